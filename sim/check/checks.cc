@@ -153,10 +153,10 @@ void Checks::crashed(std::size_t group, NodeId node, Time at) {
   }
 }
 
-void Checks::clock_faulted(std::size_t group, NodeId node) {
+void Checks::clock_changed(std::size_t group, NodeId node, const ClockChange& change) {
   for (const auto* members : {&trackers_, &checkers_, &meters_}) {
     for (const Member& each : *members) {
-      if (each.scope.contains(group)) each.listener->clock_faulted(node);
+      if (each.scope.contains(group)) each.listener->clock_changed(node, change);
     }
   }
 }

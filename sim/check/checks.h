@@ -39,7 +39,7 @@ class Checks {
     }
   }
   void crashed(std::size_t group, NodeId node, Time at);
-  void clock_faulted(std::size_t group, NodeId node);
+  void clock_changed(std::size_t group, NodeId node, const ClockChange& change);
   void impaired(std::size_t group, NodeId node, bool begins, Time at);
 
   bool compares(std::size_t group) const { return !comparers_[group].empty(); }

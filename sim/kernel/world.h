@@ -175,6 +175,7 @@ class World {
   // How long a flush of the node takes now, and at which rate its clock runs.
   const Distribution& flush(NodeId node) const;
   std::int64_t clock_drift(NodeId node) const { return at(node).clock.drift_ppb(); }
+  bool clock_stopped(NodeId node) const { return holds<condition::FrozenClock>(at(node)); }
   // How many of the journal's records are durable.
   std::uint64_t durable(NodeId node) const { return at(node).durable; }
   // The index, from 0, of the first record that no snapshot has replaced.

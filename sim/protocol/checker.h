@@ -48,6 +48,14 @@ struct Group {
   }
 };
 
+// The course of a node's clock from the true time `at` on.
+struct ClockChange {
+  Time at;
+  Duration jump;               // positive is forward
+  std::int64_t drift_ppb = 0;  // parts per billion; positive is fast
+  bool stopped = false;        // the clock may catch up at the next change, without a `jump`
+};
+
 class Subscriptions;
 
 // A checker or a tracker. A tracker derives state that several checkers need, such as the logs of
@@ -62,8 +70,9 @@ class FactListener {
   // The node has lost its volatile state. Its next facts belong to its next life.
   virtual void crashed(NodeId /*node*/, Time /*at*/) {}
 
-  // A fault has set or stopped the node's clock, or has changed its rate.
-  virtual void clock_faulted(NodeId /*node*/) {}
+  // A fault has set or stopped the node's clock or has changed its rate, or the node has booted
+  // with a clock that drifts. Until the first call, the clock runs at the true rate.
+  virtual void clock_changed(NodeId /*node*/, const ClockChange& /*change*/) {}
 };
 
 class Checker : public FactListener {

@@ -14,6 +14,7 @@
 
 #include <any>
 #include <cstddef>
+#include <cstdint>
 #include <string_view>
 #include <vector>
 
@@ -28,6 +29,8 @@ struct PeerGroup {
   std::vector<NodeId> nodes;  // ascending
   const AlgorithmInfo* algorithm = nullptr;
   const std::any* config = nullptr;
+  std::int64_t drift_ppm = 0;  // without faults, each clock is fast or slow by at most this
+  bool gets_workload = false;  // as the workload's target, or as a member of the target
 
   bool serves(Operation operation) const;
   // The group's options, or null if its algorithm has options of another type.

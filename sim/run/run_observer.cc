@@ -101,16 +101,16 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
   if (seen.what == Sight::stated) {
     hear(seen, world);
   } else {
-    see_other(seen);
+    see_other(seen, world);
   }
   if ((injector_.sights() & sight(seen.what)) != 0) injector_.see(seen, world);
 }
 
-[[gnu::noinline]] void RunObserver::see_other(const Occurrence& seen) {
+[[gnu::noinline]] void RunObserver::see_other(const Occurrence& seen, const World& world) {
   for (WorldWatcher* watcher : checks_.watchers()) notify(*watcher, seen);
   if ((changing & sight(seen.what)) != 0) ++changes_;
   if ((impairing & sight(seen.what)) != 0) {
-    notify_impairment(checks_, group_of_[seen.node.value], seen);
+    notify_impairment(checks_, group_of_[seen.node.value], seen, world);
   }
   if (seen.what == Sight::received) {
     leadership_.received(seen.node, seen.peer, seen.cause, seen.at);
@@ -118,6 +118,9 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
     crashed(seen);
   } else if (seen.what == Sight::booted) {
     injector_.booted(seen.node, seen.at);
+    if (world.clock_drift(seen.node) != 0) {
+      notify_clock(checks_, group_of_[seen.node.value], seen, world);
+    }
     note_speaker(seen.node, group_of_[seen.node.value]);
     changes_ += voters_[group_of_[seen.node.value]].forget(seen.node);
   } else if (seen.what == Sight::broke_rule) {

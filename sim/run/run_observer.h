@@ -71,7 +71,7 @@ class RunObserver final : public Observer {
   };
 
   void hear(const Occurrence& seen, const World& world);
-  void see_other(const Occurrence& seen);
+  void see_other(const Occurrence& seen, const World& world);
   void note_speaker(NodeId node, std::size_t group);
   void compare_accounts(const World& world);
   void follow_leader(const HeardFact& heard, const World& world);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sim/kernel/condition.h"
+#include "sim/kernel/world.h"
 
 namespace ballast {
 namespace {
@@ -39,10 +40,17 @@ void notify(WorldWatcher& watcher, const Occurrence& seen) {
   }
 }
 
-void notify_impairment(Checks& checks, std::size_t group, const Occurrence& seen) {
+void notify_clock(Checks& checks, std::size_t group, const Occurrence& seen, const World& world) {
+  checks.clock_changed(
+      group, seen.node,
+      {seen.at, seen.step, world.clock_drift(seen.node), world.clock_stopped(seen.node)});
+}
+
+void notify_impairment(Checks& checks, std::size_t group, const Occurrence& seen,
+                       const World& world) {
   if (seen.condition != nullptr) return;  // the condition is a link's
   if (seen.what == Sight::clock_set || seen.sentence == condition::FrozenClock::name) {
-    checks.clock_faulted(group, seen.node);
+    notify_clock(checks, group, seen, world);
   }
   checks.impaired(group, seen.node, seen.what == Sight::imposed, seen.at);
 }

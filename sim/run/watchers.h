@@ -15,6 +15,10 @@ constexpr SightMask impairing =
     sight(Sight::imposed) | sight(Sight::lifted) | sight(Sight::resumed) | sight(Sight::clock_set);
 
 // Passes an `impairing` occurrence at a node of this group on to the checks.
-void notify_impairment(Checks& checks, std::size_t group, const Occurrence& seen);
+void notify_impairment(Checks& checks, std::size_t group, const Occurrence& seen,
+                       const World& world);
+
+// Tells the checks how the clock of the occurrence's node runs now.
+void notify_clock(Checks& checks, std::size_t group, const Occurrence& seen, const World& world);
 
 }  // namespace ballast

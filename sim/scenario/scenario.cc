@@ -43,6 +43,21 @@ std::vector<Group> Scenario::node_groups() const {
   return all;
 }
 
+namespace {
+
+bool gets_workload(const Scenario& s, const NodeGroup& group) {
+  if (!s.workload) return false;
+  for (const NodeGroup& target : s.groups) {
+    // The default target is the first group.
+    if (!s.workload->target.empty() && target.name != s.workload->target) continue;
+    return &target == &group ||
+           std::count(target.members.begin(), target.members.end(), group.name) > 0;
+  }
+  return false;
+}
+
+}  // namespace
+
 Peers Scenario::peers_of(const NodeGroup& own) const {
   std::vector<Group> all = node_groups();
   Peers peers;
@@ -50,6 +65,8 @@ Peers Scenario::peers_of(const NodeGroup& own) const {
     const NodeGroup& group = groups[i];
     if (&group == &own) peers.own_index = i;
     peers.groups.push_back({group.name, std::move(all[i].nodes), group.algorithm, &group.config});
+    peers.groups.back().drift_ppm = group.clock.value_or(clock).drift_ppm;
+    peers.groups.back().gets_workload = gets_workload(*this, group);
   }
   return peers;
 }

@@ -39,6 +39,10 @@ class Claims {
   void hold(NodeId node, const Account& held) {
     checks_.compare(0, held, {nullptr, last_, {}, at_, node, life(node)});
   }
+  // The node's clock jumps, and then runs with this drift.
+  void set_clock(NodeId node, Duration jump, std::int64_t ppm = 0) {
+    checks_.clock_changed(0, node, {at_, jump, ppm * 1000});
+  }
   // A pause of the node, or a change of its clock, is over.
   void resume(NodeId node) { checks_.impaired(0, node, false, at_); }
 

@@ -26,7 +26,7 @@ class CellHistory final : public FactListener {
   };
 
   void subscribe(Subscriptions& to) override;
-  void clock_faulted(NodeId) override { clock_faulted_ = true; }
+  void clock_changed(NodeId, const ClockChange&) override { clock_faulted_ = true; }
   Notable on(const CellChanged& change, const HeardFact& heard);
 
   // Null if the session has not expired.
