@@ -18,6 +18,13 @@ void fold(Fingerprint& f, std::string_view text) {
   if (filled > 0) f.fold(word);
 }
 
+void write_json(JsonWriter& w, NodeId v) {
+  if (w.style() == JsonWriter::Style::typed) {
+    w.begin_object().member(JsonWriter::node_tag, v.value).end_object();
+  } else {
+    w.value(v.value);
+  }
+}
 void write_json(JsonWriter& w, Duration v) { w.value(to_text(v)); }
 void write_json(JsonWriter& w, Time v) { w.value(to_text(Duration{v.ns})); }
 void write_json(JsonWriter& w, const DurationRange& v) {

@@ -191,6 +191,7 @@ template <class Tag, class Rep>
 void write_json(JsonWriter& w, const Id<Tag, Rep>& v) {
   w.value(v.value);
 }
+void write_json(JsonWriter& w, NodeId v);
 void write_json(JsonWriter& w, Duration v);
 void write_json(JsonWriter& w, Time v);
 void write_json(JsonWriter& w, const DurationRange& v);

@@ -51,7 +51,7 @@ void JsonWriter::separate() {
 }
 
 void JsonWriter::line() {
-  if (style_ == Style::compact) return;
+  if (style_ != Style::indented) return;
   out_ += '\n';
   out_.append(static_cast<std::size_t>(depth_) * 2, ' ');
 }

@@ -14,9 +14,13 @@ namespace ballast {
 // fraction as a string, or scale it.
 class JsonWriter {
  public:
-  enum class Style { compact, indented };
+  // `typed` is compact, but writes a NodeId as {"$node":3}, so that a story can name the node.
+  enum class Style { compact, indented, typed };
+  static constexpr std::string_view node_tag = "$node";
 
   explicit JsonWriter(std::string& out, Style style = Style::compact) : out_(out), style_(style) {}
+
+  Style style() const { return style_; }
 
   JsonWriter& begin_object() { return open('{'); }
   JsonWriter& end_object() { return close('}'); }

@@ -56,6 +56,8 @@ std::string to_text(Time t) {
   return (t.ns < 0 ? "-" : "") + decimal(magnitude(t.ns), 9, 3) + " s";
 }
 
+std::string to_brief_text(Time t) { return to_text(Time{t.ns / 1000 * 1000}); }
+
 std::string to_text(const Ratio& r) {
   const Ratio exact = r.reduced();
   if (exact.denominator == 1) return digits(exact.numerator);

@@ -233,7 +233,7 @@ Scenario with_random_faults(const Scenario& scenario, const Profile& profile, st
   if (!s.workload && profile.liveness > 0 && s.groups.front().algorithm->operations.empty()) {
     add_quiet_period(s, scenario.faults.size());
   }
-  if (s.workload && profile.liveness > 0 && !s.check.liveness) {
+  if (s.workload && profile.liveness > 0 && !s.check.liveness && !s.check.excepts(Liveness::name)) {
     s.check.liveness = Liveness{};
     s.check.liveness->patience = profile.liveness;
     s.check.progress.reset();

@@ -270,11 +270,12 @@ void ShrinkSearch::drop_checks() {
             &CheckSpec::linearizable, &CheckSpec::progress, &CheckSpec::stable_leader);
 }
 
-// A scenario file with clients but without the default history check has to list every safety check
-// by name. Putting that check back keeps the file short.
+// A scenario file with clients but without the default history check has to say so.
+// Putting that check back keeps the file short.
 void ShrinkSearch::restore_default_checks(const Scenario& original) {
   Scenario s = result_.scenario;
-  const bool all_checks = !s.check.safety || s.check.safety->size() == checks().size();
+  const bool all_checks =
+      !s.check.safety || s.check.safety->size() + s.check.except.size() >= checks().size();
   if (!s.workload || !all_checks || s.check.linearizable || !original.check.linearizable) return;
   s.check.linearizable = original.check.linearizable;
   Trial trial = judge(std::move(s));

@@ -96,6 +96,7 @@ class Observer {
   // Whether the observer needs the state of the next occurrence. Serialising a state can cost more
   // than the step itself, so the world asks each time.
   virtual bool wants_next_state() const { return true; }
+  virtual JsonWriter::Style state_style() const { return JsonWriter::Style::compact; }
   virtual void see(const Occurrence& occurrence, const World& world) = 0;
 };
 

@@ -461,7 +461,7 @@ void World::capture_state(const Node& node) {
 }
 
 void World::serialise_state(const Node& node) {
-  JsonWriter w(state_);
+  JsonWriter w(state_, watcher_.observer->state_style());
   w.begin_object();
   node.process->write_state(w);
   w.end_object();

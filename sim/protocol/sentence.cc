@@ -73,18 +73,31 @@ std::string Sentence::text(std::uint32_t servers) const {
   return out;
 }
 
+std::string Sentence::brief(std::uint32_t servers) const {
+  Sentence shortened = *this;
+  for (Part& part : shortened.parts_) {
+    if (part.brief.empty()) continue;
+    const bool ambiguous = std::any_of(parts_.begin(), parts_.end(), [&](const Part& other) {
+      return other.brief == part.brief && other.text != part.text;
+    });
+    if (!ambiguous) part.text = part.brief;
+  }
+  return shortened.text(servers);
+}
+
 void Sentence::add(std::string_view text) {
   if (!text.empty()) parts_.push_back({std::string(text), {}});
 }
 
 void Sentence::add(std::int64_t number) { add(std::to_string(number)); }
 void Sentence::add(std::uint64_t number) { add(std::to_string(number)); }
-void Sentence::add(Time time) { add(to_text(time)); }
+void Sentence::add(Time time) { parts_.push_back({to_text(time), {}, to_brief_text(time)}); }
 
 // A randomly drawn duration reads better in seconds: "1.32309621 s" instead of "1323096210ns".
 void Sentence::add(Duration duration) {
   const bool unwieldy = duration.ns >= 1'000'000 && duration.ns % 1000 != 0;
-  add(unwieldy ? to_text(Time{duration.ns}) : to_text(duration));
+  if (unwieldy) return add(Time{duration.ns});
+  add(to_text(duration));
 }
 
 void Sentence::add(NodeId node) {
@@ -97,8 +110,9 @@ void Sentence::add(ValueDigest value) {
   constexpr std::int64_t largest_plain = 1'000'000'000'000;
   const auto number = static_cast<std::int64_t>(value.value);
   if (-largest_plain < number && number < largest_plain) return add(number);
-  add("#");
-  add(to_hex(value.value));
+  std::string hash = "#";
+  hash += to_hex(value.value);
+  parts_.push_back({hash, {}, hash.substr(0, 7)});
 }
 
 void Sentence::add(const Ballot& ballot) {

@@ -4,7 +4,7 @@
 //
 // A sentence keeps its terms, slots, ballots, requests and nodes as values: its subjects. A story
 // selects the events that share a subject with the violation, so the wording never matters to it.
-// Only text() turns a sentence into a string.
+// Only text() and brief() turn a sentence into a string.
 #pragma once
 
 #include <concepts>
@@ -113,6 +113,9 @@ class Sentence {
 
   // Nodes 1 to `servers` are written n1, n2; the nodes above them are the clients c1, c2.
   std::string text(std::uint32_t servers = ~std::uint32_t{0}) const;
+  // The same for a story: times in whole microseconds, and six digits of each hash. Two values that
+  // would then look alike keep all their digits.
+  std::string brief(std::uint32_t servers) const;
 
  private:
   friend class SentenceArgument;
@@ -123,6 +126,7 @@ class Sentence {
   struct Part {
     std::string text;
     NodeId node;
+    std::string brief = {};  // the short form of a time or a hash
   };
 
   [[gnu::cold]] Sentence(Pattern pattern, std::initializer_list<SentenceArgument> arguments);

@@ -71,6 +71,7 @@ class StallTeller {
     }
     switch (stall_.diagnosis.kind) {
       case Diagnosis::Kind::none:
+      case Diagnosis::Kind::aftermath:
         break;
       case Diagnosis::Kind::transient:
         say("The stall is temporary: in a longer run, answers resume without any repair");

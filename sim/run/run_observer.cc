@@ -26,7 +26,7 @@ std::vector<CheckInfo> wanted_checks(const Scenario& scenario, const RunOptions&
   std::vector<CheckInfo> wanted;
   for (const CheckInfo& info : checks()) {
     if (names && std::find(names->begin(), names->end(), info.name) == names->end()) continue;
-    wanted.push_back(info);
+    if (!scenario.check.excepts(info.name)) wanted.push_back(info);
   }
   return wanted;
 }

@@ -31,6 +31,7 @@ class RunObserver final : public Observer {
   SightMask wants() const override;
   bool wants_states() const override { return recorder_ != nullptr && recorder_->wants_states(); }
   bool wants_next_state() const override { return recorder_->wants_next_state(); }
+  JsonWriter::Style state_style() const override { return recorder_->state_style(); }
   void see(const Occurrence& seen, const World& world) override;
   // Whether the world must query wants() again. The observer needs messages only while followers
   // have yet to hear from a new leader.

@@ -31,10 +31,12 @@ struct Diagnosis {
     none,       // no experiments were made
     transient,  // answers resume without any repair
     blocked,    // answers resume after a repair
-    stuck       // answers do not resume, even with every fault repaired
+    stuck,      // answers do not resume, even with every fault repaired
+    aftermath   // all faults have ended, but answers come in time only in a run without some
   };
   Kind kind = Kind::none;
   std::vector<Obstacle> obstacles = {};  // if blocked: a minimal set that keeps the stall going
+  std::vector<std::string_view> ended_faults = {};  // if aftermath: a minimal set of fault names
 
   friend bool operator==(const Diagnosis&, const Diagnosis&) = default;
 };
@@ -46,6 +48,7 @@ struct StallEvidence {
   std::vector<NodeId> flushing = {};             // the nodes that wait for their disks
   std::vector<NodeId> damaged = {};              // the nodes that cannot start
   std::vector<ActiveCondition> conditions = {};  // faults of disks, clocks and processors
+  bool awaits_leader = false;  // the experiments waited for a stable leader instead of an answer
 };
 
 // Collects the evidence from the world at the time of the violation.
@@ -54,6 +57,13 @@ StallEvidence observe_stall(const World& world, Time since);
 // Adds a diagnosis. Each experiment lasts for `limit` of simulated time, or for a fixed number of
 // events.
 StallEvidence diagnose_stall(const World& world, Time since, Duration limit);
+
+class Leadership;
+
+// The same for a lack of stable leaders: an experiment waits until a node has led the highest term
+// for `tenure`.
+StallEvidence diagnose_leadership(const World& world, Time since, Duration limit,
+                                  const Leadership& leadership, Duration tenure);
 
 // Continues copies of the world with several other seeds, and returns the time until a client gets
 // an answer in one of them. Recurring states are a livelock only if no seed escapes them.

@@ -243,33 +243,30 @@ void add_workload(Page& page, const Scenario& s) {
 }
 
 // Naming every safety check is the same as the default.
-bool names_all(const std::vector<std::string>& names) {
-  const auto all = checks();
-  return std::equal(
-      names.begin(), names.end(), all.begin(), all.end(),
-      [](const std::string& name, const CheckInfo& info) { return name == info.name; });
+bool names_all(const CheckSpec& check) {
+  return std::all_of(checks().begin(), checks().end(), [&](const CheckInfo& info) {
+    return check.excepts(info.name) ||
+           std::find(check.safety->begin(), check.safety->end(), info.name) != check.safety->end();
+  });
 }
 
 void add_checks(Page& page, const Scenario& s) {
   CheckSpec check = s.check;
-  if (check.safety && names_all(*check.safety)) check.safety.reset();
+  if (check.safety && names_all(check)) check.safety.reset();
   const auto usual = usual_linearizable(s);
   if (!check.safety && usual) {
     const bool is_usual = check.linearizable && check.linearizable->model == usual->model &&
                           check.linearizable->budget == usual->budget;
-    // Omitting `check` would add the default linearizability check, so list the safety checks.
-    if (!check.linearizable) {
-      check.safety.emplace();
-      for (const CheckInfo& info : checks()) check.safety->emplace_back(info.name);
-    }
+    if (!check.linearizable) check.except.emplace_back(Linearizable::name);
     if (is_usual) check.linearizable.reset();
   }
-  const bool extra = check.linearizable || check.progress || check.liveness || check.availability ||
-                     check.stable_leader || check.recovery;
-  if (!check.safety && !extra) return;
   std::vector<Value> all;
   if (check.safety) {
     for (const std::string& name : *check.safety) all.push_back(tree(name));
+  }
+  if (!check.except.empty()) {
+    all.push_back({Value::Kind::object});
+    all.back().children.emplace_back(tree(check.except)).key = "except";
   }
   const auto add = [&](const auto& options) {
     using Options = std::remove_cvref_t<decltype(options)>;
@@ -289,6 +286,7 @@ void add_checks(Page& page, const Scenario& s) {
   if (check.availability) add(*check.availability);
   if (check.stable_leader) add(*check.stable_leader);
   if (check.recovery) add(*check.recovery);
+  if (all.empty()) return;
   Value list{Value::Kind::array};
   list.children = std::move(all);
   page.member("check", on_one_line(list));

@@ -89,6 +89,10 @@ std::vector<Group> Scenario::named_groups() const {
   return all;
 }
 
+bool CheckSpec::excepts(std::string_view name) const {
+  return std::find(except.begin(), except.end(), name) != except.end();
+}
+
 const std::any& NodeGroup::config_of(NodeId node) const {
   const std::any* best = &config;
   for (const NodeVariant& variant : variants) {

@@ -302,12 +302,15 @@ std::optional<Linearizable> usual_linearizable(const Scenario& scenario);
 // The properties to check. The default is every safety check, plus linearizability.
 struct CheckSpec {
   std::optional<std::vector<std::string>> safety;  // names; default: all
+  // Checks that stay off although they are on by default: {"except": ["log_matching"]}.
+  std::vector<std::string> except;
   std::optional<Linearizable> linearizable;
   std::optional<Progress> progress;
   std::optional<Liveness> liveness;
   std::optional<Availability> availability;
   std::optional<StableLeader> stable_leader;
   std::optional<Recovery> recovery;
+  bool excepts(std::string_view name) const;
   bool while_faults_stand() const { return availability || stable_leader; }
 };
 

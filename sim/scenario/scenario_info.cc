@@ -50,7 +50,16 @@ TypeInfo check_info() {
   std::vector<std::string_view> names;
   for (const CheckInfo& info : checks()) names.push_back(info.name);
   std::vector<TypeInfo> forms{TypeInfo::word(names)};
-  for (TypeInfo& info : run_check_infos()) forms.push_back(TypeInfo::named(std::move(info)));
+  const std::vector<TypeInfo> run_checks = run_check_infos();
+  for (const TypeInfo& info : run_checks) {
+    forms.push_back(TypeInfo::named(info));
+    names.push_back(info.name);
+  }
+  const TypeInfo name = TypeInfo::word(names);
+  forms.push_back(TypeInfo::object(
+      "", "",
+      {FieldInfo::required("except", TypeInfo::one_of({name, TypeInfo::list_of(name)}),
+                           "Checks that stay off although they are on by default.")}));
   TypeInfo info = TypeInfo::one_of(std::move(forms));
   info.name = "check";
   return info;
@@ -94,7 +103,8 @@ TypeInfo scenario_info() {
        FieldInfo::optional("faults", type_info<std::vector<Fault>>(), "The fault schedule."),
        FieldInfo::optional(
            "check", TypeInfo::list_of(check_info()),
-           "The properties to check. If no safety check is named, all of them run."),
+           "The properties to check. If no safety check is named, all of them run. The entry "
+           "{\"except\": [\"log_matching\"]} turns single checks off."),
        FieldInfo::optional("expect", type_info<ExpectSpec>(), ExpectSpec::doc),
        FieldInfo::optional("statistics", type_info<StatisticsSpec>(), StatisticsSpec::doc),
        FieldInfo::optional("budget", type_info<BudgetSpec>(), BudgetSpec::doc)});

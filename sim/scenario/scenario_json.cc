@@ -95,12 +95,34 @@ bool read_groups(const Value& v, std::vector<NodeGroup>& groups, Reader& r) {
   return is_object && good;
 }
 
-bool read_check(const Value& v, CheckSpec& check, Reader& r) {
+bool read_excepted(const Value& v, CheckSpec& check, Reader& r) {
+  if (!v.is(Value::Kind::string)) return r.wrong(v, "the name of a check");
   const std::vector<std::string_view> names = check_names();
+  if (std::find(names.begin(), names.end(), v.text) == names.end()) {
+    return r.unknown(v.at, v.text, names);
+  }
+  if (!check.excepts(v.text)) check.except.push_back(v.text);
+  return true;
+}
+
+bool read_except(const NamedBody& named, CheckSpec& check, Reader& r) {
+  if (named.body == nullptr) {
+    return r.error(named.name_at, R"(except needs names, as in {"except": ["log_matching"]})");
+  }
+  if (!named.body->is(Value::Kind::array)) return read_excepted(*named.body, check, r);
+  bool good = true;
+  for (const Value& each : named.body->children) good = read_excepted(each, check, r) && good;
+  return good;
+}
+
+bool read_check(const Value& v, CheckSpec& check, Reader& r) {
+  std::vector<std::string_view> names = check_names();
+  names.push_back("except");
   const std::optional<NamedBody> named =
       read_named(v, "the name of a check, or an object with that one key", r);
   if (!named) return false;
   const Reader::Level level = r.enter(named->name);
+  if (named->name == "except") return read_except(*named, check, r);
   if (named->name == Linearizable::name) {
     return read_body(*named, check.linearizable.emplace(), r);
   }
@@ -126,6 +148,11 @@ bool read_checks(const Value& v, CheckSpec& check, Reader& r) {
   for (std::size_t i = 0; i < v.children.size(); ++i) {
     const Reader::Level level = r.enter(i);
     good = read_check(v.children[i], check, r) && good;
+  }
+  for (const Value& each : v.children) {
+    const std::string& name = each.children.empty() ? each.text : each.children[0].key;
+    if (!check.excepts(name)) continue;
+    good = r.error(each.at, "the check " + in_quotes(name) + " is both named and excepted");
   }
   // A list that names only whole-run checks keeps all safety checks.
   if (check.safety->empty()) check.safety.reset();
@@ -254,7 +281,13 @@ void write_checks(JsonWriter& w, const CheckSpec& check) {
   if (check.safety) {
     for (const std::string& name : *check.safety) w.value(std::string_view(name));
   } else {
-    for (const CheckInfo& info : checks()) w.value(info.name);
+    for (const CheckInfo& info : checks()) {
+      if (!check.excepts(info.name)) w.value(info.name);
+    }
+  }
+  if (!check.except.empty()) {
+    write_json(w.begin_object().key("except"), check.except);
+    w.end_object();
   }
   if (check.linearizable) write_named(w, *check.linearizable);
   if (check.progress) write_named(w, *check.progress);
@@ -274,7 +307,7 @@ void write_member(JsonWriter& w, std::string_view key, const T& v) {
 }  // namespace
 
 std::optional<Linearizable> usual_linearizable(const Scenario& scenario) {
-  if (!scenario.workload) return std::nullopt;
+  if (!scenario.workload || scenario.check.excepts(Linearizable::name)) return std::nullopt;
   const Workload& workload = *scenario.workload;
   std::vector<Operation> asked;
   if (workload.script) {
