@@ -1,9 +1,5 @@
-// A heartbeat failure detector that any algorithm can hold as a member. It sends nothing and sets
-// no timers: its owner reports heartbeats and the local time, and asks for verdicts.
-//
-//   on_start:        detector_.watch(peer, step.now());
-//   on a heartbeat:  detector_.heard(from, step.now());
-//   every interval:  detector_.advance(step.now());  if (detector_.suspects(peer)) ...
+// The rules that judge heartbeats. A Detector sends nothing and sets no timers: its owner reports
+// heartbeats and the local time, and asks for verdicts. Other algorithms use it through health.h.
 //
 // Each method is a rule for the deadline of the next heartbeat; see Detector::allowed_silence().
 #pragma once

@@ -7,9 +7,11 @@
 namespace ballast::detection {
 namespace {
 
-const Register<heartbeat::Heartbeat, Hook::inactivity_timeout, Hook::vary, Hook::goals>
+const Register<heartbeat::Heartbeat, Hook::inactivity_timeout, Hook::vary, Hook::goals,
+               Hook::has_declared_failed>
     registered_heartbeat;
-const Register<swim::Swim, Hook::inactivity_timeout, Hook::vary, Hook::goals, Hook::opens>
+const Register<swim::Swim, Hook::inactivity_timeout, Hook::vary, Hook::goals, Hook::opens,
+               Hook::has_declared_failed>
     registered_swim;
 
 }  // namespace

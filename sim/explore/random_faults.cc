@@ -83,7 +83,7 @@ void vary_network(Scenario& s, Stream& random) {
   const NetworkSpec usual;
   Duration shortest = s.workload ? std::min(inactivity_timeout_of(s), s.workload->timeout)
                                  : inactivity_timeout_of(s);
-  if (has_connected_groups(s)) {
+  if (has_connected_groups(s) || s.detector.algorithm != nullptr) {
     for (const NodeGroup& group : s.groups) {
       shortest = std::min(shortest, group.algorithm->inactivity_timeout(group.config));
     }

@@ -42,6 +42,7 @@ struct Group {
   std::vector<NodeId> nodes;  // ascending
   QuorumSystem quorums = {};
   std::string_view algorithm = {};  // empty for the clients
+  std::string_view detector = {};   // the failure detector that runs beside it, if any
 
   bool is_quorum(Phase phase, const std::vector<NodeId>& some) const {
     return ballast::is_quorum(quorums, phase, nodes, some);

@@ -90,6 +90,14 @@ class Hosted final : public Process {
     return true;
   }
 
+  bool owns(PayloadRef payload) const override { return payload.type == message_type_; }
+  bool suspects([[maybe_unused]] NodeId node) const override {
+    if constexpr (requires { node_->has_declared_failed(node); }) {
+      return node_->has_declared_failed(node);
+    }
+    return false;
+  }
+
   std::optional<Account> account() const override {
     if constexpr (requires { node_->account(); }) {
       // Constructs the account inside the optional: a copy would cause store-forwarding stalls.

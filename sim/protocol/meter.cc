@@ -35,7 +35,7 @@ const Figure* Figures::find(std::string_view name) const {
 bool MeterInfo::measures(std::span<const Group> groups) const {
   for (const Group& group : groups) {
     for (const std::string_view algorithm : algorithms) {
-      if (algorithm == group.algorithm) return true;
+      if (algorithm == group.algorithm || algorithm == group.detector) return true;
     }
   }
   return false;

@@ -59,6 +59,10 @@ class Process {
   // Changes a client's request rate and duplicates. Other processes ignore this.
   virtual void set_load(const Load&) {}
 
+  // For a failure detector: whether the payload is one of its messages, and its verdict on a node.
+  virtual bool owns(PayloadRef) const { return false; }
+  virtual bool suspects(NodeId) const { return false; }
+
   virtual std::string_view algorithm() const = 0;
   virtual std::uint32_t timer_count() const = 0;
   virtual std::string_view timer_name(std::uint32_t timer) const = 0;

@@ -67,6 +67,9 @@ enum class Hook : std::uint8_t {
   // (peers.h), and returns why they do not suit; empty if they do. In a scenario with such an
   // algorithm, random faults hit all groups of servers and not only the first.
   connect,
+  // bool P::has_declared_failed(NodeId) const, for any node: makes P a failure detector that
+  // scenarios can run beside other algorithms (sidecar.h). P must not write to its journal.
+  has_declared_failed,
 };
 
 // An algorithm as scenarios see it. The functions call the hooks of the same name, or their
@@ -94,6 +97,7 @@ struct AlgorithmInfo {
   };
   bool forgets = false;                                                    // has Hook::remembers
   std::string (*connect)(std::any& config, const Peers& peers) = nullptr;  // null without the hook
+  bool detects = false;  // has Hook::has_declared_failed
 };
 
 // Something that an algorithm lets users choose by name, such as a policy: for `list` and
@@ -145,7 +149,8 @@ class Register {
             timers,
             &open_goals,
             has<Hook::remembers>,
-            has<Hook::connect> ? &connect : nullptr};
+            has<Hook::connect> ? &connect : nullptr,
+            has<Hook::has_declared_failed>};
   }
 
  private:
@@ -177,6 +182,7 @@ class Register {
     check_hook<Hook::account, requires(const P& node) { node.account(); }>();
     check_hook<Hook::remembers, requires(const P& node) { node.remembers(); }>();
     check_hook<Hook::connect, requires { &Config::connect; }>();
+    check_hook<Hook::has_declared_failed, requires { &P::has_declared_failed; }>();
     // clang-format on
   }
 

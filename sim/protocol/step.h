@@ -16,6 +16,8 @@
 
 namespace ballast {
 
+class Process;
+
 // The environment that the host provides for one step, independent of the algorithm's types.
 struct StepContext {
   NodeId self;
@@ -25,6 +27,9 @@ struct StepContext {
   Pools* pools = nullptr;
   Effects* effects = nullptr;
   std::uint32_t node_count = std::numeric_limits<std::uint32_t>::max();  // in the whole world
+  const Process* detector = nullptr;                                     // see sidecar.h
+
+  bool suspects(NodeId node) const;
 };
 
 template <class P>
@@ -47,6 +52,13 @@ class Step {
 
   // This node's own clock. It may be off, drift and jump, also backwards; 0 is its origin.
   Time now() const { return context_.local_now; }
+
+  // Whether the scenario has a "failure_detector", which runs beside the algorithm on every server.
+  bool has_detector() const { return context_.detector != nullptr; }
+  // Whether that detector, on this node, has declared a server failed. The verdict may be wrong,
+  // and may differ between nodes. No event announces a change, so poll it. False without a
+  // detector.
+  bool suspects(NodeId node) const { return context_.suspects(node); }
 
   // Appends a record to the journal. The record is durable before this step's messages and facts
   // leave the node. After a crash, on_recover() receives every durable record, in order.

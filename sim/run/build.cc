@@ -4,6 +4,7 @@
 
 #include "sim/base/assert.h"
 #include "sim/load/client.h"
+#include "sim/protocol/sidecar.h"
 #include "sim/run/run.h"
 
 namespace ballast {
@@ -37,7 +38,11 @@ void add_servers(const Scenario& s, World& world) {
       settings.name = to_text(NodeId{number});
       settings.clock = draw_clock(group.clock.value_or(s.clock), s.seed, {number});
       settings.flush = group.disk.value_or(s.disk).flush;
-      world.add_node(std::move(settings), make_server(group, {number}, peers));
+      std::unique_ptr<Process> server = make_server(group, {number}, peers);
+      if (const auto& [detector, config] = s.detector; detector != nullptr) {
+        server = with_sidecar(std::move(server), detector->make(config), s.server_count());
+      }
+      world.add_node(std::move(settings), std::move(server));
     }
   }
 }

@@ -456,6 +456,9 @@ class CrossValidator {
         known.emplace_back(process->timer_name(timer));
       }
     }
+    if (const AlgorithmInfo* detector = scenario_.detector.algorithm) {
+      for (const std::string_view timer : detector->timers) known.emplace_back(timer);
+    }
     if (std::find(known.begin(), known.end(), disturb.timer) != known.end()) return;
     const std::vector<std::string_view> words(known.begin(), known.end());
     wrong(fault.where,

@@ -173,6 +173,16 @@ class Page {
   bool first_ = true;
 };
 
+Value changed_options(const ConfigSpec& spec, const std::any& config) {
+  const auto options = [&](const std::any& values) {
+    std::string text;
+    JsonWriter writer(text);
+    spec.write(writer, values);
+    return tree_of(text);
+  };
+  return differing(options(config), options(spec.defaults));
+}
+
 Value group_tree(const NodeGroup& group) {
   std::string json;
   JsonWriter w(json);
@@ -185,13 +195,7 @@ Value group_tree(const NodeGroup& group) {
     part.key = key;
     v.children.push_back(std::move(part));
   };
-  const auto config = [&](const std::any& values) {
-    std::string text;
-    JsonWriter writer(text);
-    group.algorithm->config.write(writer, values);
-    return tree_of(text);
-  };
-  Value changed = differing(config(group.config), config(group.algorithm->config.defaults));
+  Value changed = changed_options(group.algorithm->config, group.config);
   if (!changed.children.empty()) add("config", std::move(changed));
   if (group.members != std::vector<std::string>{group.name}) add("members", tree(group.members));
   if (group.disk) add("disk", tree(*group.disk));
@@ -305,6 +309,11 @@ std::string minimal_json(const Scenario& s, const std::vector<std::string>& rema
   page.open("nodes");
   for (const NodeGroup& group : s.groups) page.member(group.name, on_one_line(group_tree(group)));
   page.close();
+  if (const auto& [detector, config] = s.detector; detector != nullptr) {
+    page.open("failure_detector");
+    page.member(detector->name, on_one_line(changed_options(detector->config, config)));
+    page.close();
+  }
   add_network(page, s);
   page.member_unless_usual("disk", s.disk, usual.disk);
   page.member_unless_usual("clock", s.clock, usual.clock);

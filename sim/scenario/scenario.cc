@@ -38,6 +38,7 @@ std::vector<Group> Scenario::node_groups() const {
     if (group.algorithm == nullptr) continue;
     all.back().quorums = group.algorithm->quorums(group.config);
     all.back().algorithm = group.algorithm->name;
+    if (detector.algorithm != nullptr) all.back().detector = detector.algorithm->name;
   }
   if (workload) add("client", workload->clients);
   return all;
@@ -112,6 +113,9 @@ Duration inactivity_timeout_of(const Scenario& scenario) {
   Duration longest{1};
   for (const NodeGroup& group : scenario.groups) {
     longest = std::max(longest, group.algorithm->inactivity_timeout(group.config));
+  }
+  if (const auto& [detector, config] = scenario.detector; detector != nullptr) {
+    longest = std::max(longest, detector->inactivity_timeout(config));
   }
   return std::min(longest, limit);
 }

@@ -336,6 +336,12 @@ struct NodeGroup {
   const std::any& config_of(NodeId node) const;
 };
 
+// The failure detector that every server runs beside its algorithm; see protocol/sidecar.h.
+struct DetectorSpec {
+  const AlgorithmInfo* algorithm = nullptr;  // null for none
+  std::any config;
+};
+
 // --- The scenario --------------------------------------------------------------------------------
 
 struct Scenario {
@@ -345,6 +351,7 @@ struct Scenario {
   Duration duration{10'000'000'000};
   Ties ties = Ties::fifo;
   std::vector<NodeGroup> groups;
+  DetectorSpec detector;
   NetworkSpec network;
   DiskSpec disk;
   ClockSpec clock;

@@ -46,6 +46,19 @@ TypeInfo group_info() {
        FieldInfo::optional("clock", type_info<ClockSpec>(), "Overrides `clock` for this group.")});
 }
 
+TypeInfo detector_info() {
+  std::vector<TypeInfo> forms;
+  for (const AlgorithmInfo& info : algorithms()) {
+    if (!info.detects) continue;
+    TypeInfo options = info.config.info;
+    options.name = info.name;
+    forms.push_back(TypeInfo::named(std::move(options)));
+  }
+  TypeInfo info = TypeInfo::one_of(std::move(forms));
+  info.may_be_null = true;
+  return info;
+}
+
 TypeInfo check_info() {
   std::vector<std::string_view> names;
   for (const CheckInfo& info : checks()) names.push_back(info.name);
@@ -94,6 +107,10 @@ TypeInfo scenario_info() {
                   "seed."),
        FieldInfo::required("nodes", TypeInfo::map_of(group_info()),
                            "Groups of nodes by name. Nodes are numbered consecutively, from 1."),
+       FieldInfo::optional(
+           "failure_detector", detector_info(),
+           "A failure detector that every server runs beside its algorithm, like Consul's agent. "
+           "Algorithms that watch other nodes then follow its verdicts."),
        FieldInfo::optional("network", type_info<NetworkSpec>(), NetworkSpec::doc),
        FieldInfo::optional("disk", type_info<DiskSpec>(), DiskSpec::doc),
        FieldInfo::optional("clock", type_info<ClockSpec>(), ClockSpec::doc),

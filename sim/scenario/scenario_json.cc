@@ -95,6 +95,31 @@ bool read_groups(const Value& v, std::vector<NodeGroup>& groups, Reader& r) {
   return is_object && good;
 }
 
+bool read_detector(const Value& v, Scenario& s, Reader& r) {
+  if (v.is(Value::Kind::null)) return true;
+  const std::optional<NamedBody> named =
+      read_named(v, "the name of a failure detector, or an object with that one key", r);
+  if (!named) return false;
+  const AlgorithmInfo* algorithm = find_algorithm(named->name);
+  if (algorithm == nullptr || !algorithm->detects) {
+    std::vector<std::string_view> names;
+    for (const AlgorithmInfo& info : algorithms()) {
+      if (info.detects) names.push_back(info.name);
+    }
+    return r.unknown(named->name_at, named->name, names);
+  }
+  bool good = true;
+  for (const NodeGroup& group : s.groups) {
+    if (group.algorithm == nullptr || !group.algorithm->detects) continue;
+    good = r.error(named->name_at,
+                   "nodes." + group.name +
+                       " already runs a failure detector; remove failure_detector or that group");
+  }
+  s.detector = {algorithm, algorithm->config.defaults};
+  const Reader::Level level = r.enter(named->name);
+  return algorithm->config.read_body(*named, s.detector.config, r) && good;
+}
+
 bool read_excepted(const Value& v, CheckSpec& check, Reader& r) {
   if (!v.is(Value::Kind::string)) return r.wrong(v, "the name of a check");
   const std::vector<std::string_view> names = check_names();
@@ -195,6 +220,10 @@ std::optional<Scenario> read_scenario(const Value& value, Problems& problems) {
     const Reader::Level level = r.enter("nodes");
     nodes_known = read_groups(*nodes, s.groups, r);
     if (!nodes_known) object.fail();
+  }
+  if (const Value* detector = object.take("failure_detector")) {
+    const Reader::Level level = r.enter("failure_detector");
+    if (!read_detector(*detector, s, r)) object.fail();
   }
   object.may_have("network", s.network);
   object.may_have("disk", s.disk);
@@ -348,6 +377,11 @@ std::string resolved_json(const Scenario& s) {
   w.key("nodes").begin_object();
   for (const NodeGroup& group : s.groups) write_group(w, group);
   w.end_object();
+  if (s.detector.algorithm != nullptr) {
+    w.key("failure_detector").begin_object().key(s.detector.algorithm->name);
+    s.detector.algorithm->config.write(w, s.detector.config);
+    w.end_object();
+  }
   write_member(w, "network", s.network);
   write_member(w, "disk", s.disk);
   write_member(w, "clock", s.clock);

@@ -31,16 +31,18 @@ constexpr FigureInfo mistake_duration{
     "The mean length of a false suspicion. A crash or the end of the run also ends one."};
 constexpr FigureInfo missed_probes{"missed_probes", FigureUnit::share,
                                    "SWIM: the probes of running members that got no ack."};
-constexpr FigureInfo message_rate{"message_rate", FigureUnit::number,
-                                  "The messages sent, per node and second."};
+constexpr FigureInfo message_rate{
+    "message_rate", FigureUnit::number,
+    "The messages of a detector that runs alone, per node and second."};
 
 class Quality final : public Meter, public WorldWatcher {
  public:
-  explicit Quality(std::span<const Group> groups)
-      : detectors_(detector_nodes(groups)),
-        nodes_(detectors_.back().value + 1),
-        views_(nodes_.size() * nodes_.size()) {
-    for (const NodeId id : detectors_) nodes_[id.value].measured = true;
+  explicit Quality(std::span<const Group> groups) {
+    for (const Group& group : groups) {
+      if (group.algorithm.empty()) continue;
+      nodes_.resize(group.nodes.back().value + 1);
+      for (const NodeId id : group.nodes) nodes_[id.value].only_detects = only_detects(group);
+    }
   }
 
   void subscribe(Subscriptions& to) override {
@@ -74,7 +76,7 @@ class Quality final : public Meter, public WorldWatcher {
   }
 
   void sent(NodeId from, NodeId, Time, std::optional<Time>) override {
-    messages_ += is_measured(from);
+    messages_ += is_measured(from) && nodes_[from.value].only_detects;
   }
 
   void paused(NodeId id, bool, Time) override { touch(id); }
@@ -84,17 +86,19 @@ class Quality final : public Meter, public WorldWatcher {
   void crashed(NodeId id, Time at) override {
     if (!is_measured(id)) return;
     end_life(id, at);
-    nodes_[id.value] = {.measured = true, .touched = true, .up = false, .since = at};
+    set_up(id, false, at);
   }
 
   void booted(NodeId id, Time at) override {
     if (!is_measured(id) || nodes_[id.value].up) return;
     end_outage(id);
-    nodes_[id.value] = {.measured = true, .touched = true, .up = true, .since = at};
+    set_up(id, true, at);
   }
 
   void report(Figures& out, Time ended) override {
-    for (const NodeId id : detectors_) nodes_[id.value].up ? end_life(id, ended) : end_outage(id);
+    for (NodeId id{1}; is_measured(id); ++id.value) {
+      nodes_[id.value].up ? end_life(id, ended) : end_outage(id);
+    }
     constexpr Wide second = 1'000'000'000;
     out.set(first_suspicion, first_suspicions_.ns, first_suspicions_.count);
     out.set(detection_time, detections_.ns, detections_.count);
@@ -104,21 +108,22 @@ class Quality final : public Meter, public WorldWatcher {
     out.set(healthy_failures, second * 3600 * healthy_failures_, uptime_.ns);
     out.set(mistake_duration, mistakes_.ns, mistakes_.count);
     out.set(missed_probes, missed_probes_, probes_);
-    out.set(message_rate, second * messages_, uptime_.ns);
+    if (messages_ > 0) out.set(message_rate, second * messages_, uptime_.ns);
   }
 
  private:
-  struct Node {
-    bool measured = false;
-    bool touched = false;  // by a fault
-    bool up = true;
-    Time since;
-  };
   struct View {
     std::optional<Status> status;  // nothing if the observer does not watch the member
     bool mistaken = false;
     Time suspected_at;
     Time failed_at;
+  };
+  struct Node {
+    bool only_detects = false;  // so all its messages count
+    bool touched = false;       // by a fault
+    bool up = true;
+    Time since;
+    std::vector<View> views;  // by member; empty until the node states a belief
   };
   struct Total {
     Wide ns = 0;
@@ -130,11 +135,20 @@ class Quality final : public Meter, public WorldWatcher {
     }
   };
 
-  bool is_measured(NodeId id) const {
-    return id.value < nodes_.size() && nodes_[id.value].measured;
-  }
+  bool is_measured(NodeId id) const { return id.value < nodes_.size(); }
   View& view_of(NodeId observer, NodeId member) {
-    return views_[observer.value * nodes_.size() + member.value];
+    std::vector<View>& views = nodes_[observer.value].views;
+    if (views.empty()) {
+      views.resize(nodes_.size());
+      observers_.push_back(observer);
+    }
+    return views[member.value];
+  }
+
+  void set_up(NodeId id, bool up, Time at) {
+    touch(id);
+    nodes_[id.value].up = up;
+    nodes_[id.value].since = at;
   }
 
   void touch(NodeId id) {
@@ -147,18 +161,17 @@ class Quality final : public Meter, public WorldWatcher {
   }
 
   void end_life(NodeId id, Time at) {
-    uptime_.add(at - nodes_[id.value].since);
-    for (const NodeId other : detectors_) {
-      end_mistake(view_of(id, other), at);
-      end_mistake(view_of(other, id), at);
-    }
+    Node& node = nodes_[id.value];
+    if (!node.views.empty()) uptime_.add(at - node.since);
+    for (View& view : node.views) end_mistake(view, at);
+    for (const NodeId observer : observers_) end_mistake(view_of(observer, id), at);
   }
 
   // Only the observers that ran throughout the outage count.
   void end_outage(NodeId member) {
     const Time crash = nodes_[member.value].since;
     Time first = Time::max();
-    for (const NodeId observer : detectors_) {
+    for (const NodeId observer : observers_) {
       const Node& node = nodes_[observer.value];
       const View& view = view_of(observer, member);
       if (!node.up || node.since > crash || !view.status) continue;
@@ -172,10 +185,9 @@ class Quality final : public Meter, public WorldWatcher {
     if (first != Time::max()) first_suspicions_.add(first - crash);
   }
 
-  std::vector<NodeId> detectors_;
+  std::vector<NodeId> observers_;
   std::vector<Node> nodes_;  // by node number
-  std::vector<View> views_;
-  Total uptime_;
+  Total uptime_;             // of the observers
   Total first_suspicions_;
   Total detections_;
   Total mistakes_;
@@ -187,7 +199,8 @@ class Quality final : public Meter, public WorldWatcher {
   std::uint64_t messages_ = 0;
 };
 
-const RegisterMeter<Quality> quality_meter({"heartbeat", "swim"},
+const RegisterMeter<Quality> quality_meter({"heartbeat", "swim", "replica_monitor",
+                                            "shard_directory"},
                                            {first_suspicion, detection_time, undetected,
                                             false_suspicions, false_failures, healthy_failures,
                                             mistake_duration, missed_probes, message_rate});

@@ -4,13 +4,21 @@
 
 namespace ballast::detection {
 
+namespace {
+
 std::vector<NodeId> detector_nodes(std::span<const Group> groups) {
   std::vector<NodeId> nodes;
   for (const Group& group : groups) {
-    if (group.algorithm != "heartbeat" && group.algorithm != "swim") continue;
+    if (group.detector.empty() && !only_detects(group)) continue;
     for (const NodeId node : group.nodes) nodes.push_back(node);
   }
   return nodes;
+}
+
+}  // namespace
+
+bool only_detects(const Group& group) {
+  return group.algorithm == "heartbeat" || group.algorithm == "swim";
 }
 
 Truth::Truth(std::span<const Group> groups)

@@ -37,7 +37,7 @@ class Truth final : public FactListener, public WorldWatcher {
 
   explicit Truth(std::span<const Group> groups);
 
-  // The nodes of the groups that run a detector. The accessors REQUIRE these.
+  // The nodes that run a detector, alone or as a sidecar. The accessors REQUIRE these.
   const std::vector<NodeId>& detectors() const { return detectors_; }
   bool covers(NodeId id) const { return id.value < nodes_.size(); }
   const Node& node(NodeId id) const { return nodes_[id.value]; }
@@ -66,7 +66,7 @@ class Truth final : public FactListener, public WorldWatcher {
   Time last_link_fault_;  // on any link: a cut may drop messages that are routed through it
 };
 
-// The nodes that run "heartbeat" or "swim", ascending.
-std::vector<NodeId> detector_nodes(std::span<const Group> groups);
+// Whether a failure detector is the algorithm of the group.
+bool only_detects(const Group& group);
 
 }  // namespace ballast::detection

@@ -23,12 +23,7 @@ void Config::vary(Stream& random, Duration round_trip) {
 
 std::unique_ptr<Heartbeat> Heartbeat::clone() const { return std::make_unique<Heartbeat>(*this); }
 
-void Heartbeat::on_recover(const Record& record) {
-  own_.incarnation = std::get<Beat>(record).incarnation + 1;
-}
-
 void Heartbeat::on_start(Step<Heartbeat>& step) {
-  step.replace_journal(own_);
   step.observe(Believes{step.self(), {own_.incarnation}});
   for (const NodeId member : step.members()) {
     if (member == step.self()) continue;
@@ -44,9 +39,15 @@ void Heartbeat::on_start(Step<Heartbeat>& step) {
 
 void Heartbeat::on_message(NodeId from, const Message& message, Step<Heartbeat>& step) {
   if (!std::binary_search(step.members().begin(), step.members().end(), from)) return;
+  if (const auto* outdated = std::get_if<Outdated>(&message)) {
+    return on_outdated(outdated->latest, step);
+  }
   const Beat& beat = std::get<Beat>(message);
   Peer& peer = peers_[from.value];
-  if (!is_fresh(beat, peer)) return step.reach(Goal::stale_heartbeat);
+  if (!is_fresh(beat, peer)) {
+    if (beat < peer.latest) step.send(from, Outdated{peer.latest});
+    return step.reach(Goal::stale_heartbeat);
+  }
   const bool restarted = beat.incarnation != peer.latest.incarnation;
   const bool was_failed = peer.failed;
   peer = {beat, restarted ? 1 : peer.heartbeats + 1};
@@ -57,6 +58,15 @@ void Heartbeat::on_message(NodeId from, const Message& message, Step<Heartbeat>&
     state_belief(from, step);
   }
   arm_deadline(step);
+}
+
+// A heartbeat that this life has not sent yet must come from an earlier life.
+void Heartbeat::on_outdated(Beat latest, Step<Heartbeat>& step) {
+  if (latest <= own_) return;
+  own_ = {latest.incarnation + 1};
+  step.observe(Believes{step.self(), {own_.incarnation}});
+  beat_due_ = step.now();
+  on_timer(Timer::beat, step);
 }
 
 void Heartbeat::on_timer(Timer timer, Step<Heartbeat>& step) {
@@ -77,7 +87,7 @@ void Heartbeat::beat(Step<Heartbeat>& step) {
   step.set_timer(Timer::beat, beat_due_ - step.now());
   step.observe(Watching{
       .detects_within = std::max(detector_.longest_timeout(), options_.max_local_pause) + interval,
-      .recovers_within = interval * 2,
+      .recovers_within = interval * 5,  // a heartbeat, Outdated, and the next heartbeat
       .max_delay = interval,
       .notices_pause = interval + options_.max_local_pause});
 }

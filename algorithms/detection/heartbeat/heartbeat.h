@@ -1,5 +1,6 @@
 // All-to-all heartbeats: each node sends one to every member in each interval, and a Detector
-// judges the silences. A node counts its restarts on disk, like Cassandra's generation.
+// judges the silences. Nothing is kept on disk: a restarted node learns from its peers which
+// incarnation it has to exceed.
 #pragma once
 
 #include <memory>
@@ -43,6 +44,13 @@ struct Beat {
       Fields{field("incarnation", &Beat::incarnation), field("sequence", &Beat::sequence)};
 };
 
+// Answers a heartbeat that is older than the latest one from the same node.
+struct Outdated {
+  Beat latest;
+  static constexpr std::string_view name = "Outdated";
+  static constexpr auto fields = Fields{field("latest", &Outdated::latest)};
+};
+
 enum class Timer : std::uint8_t { beat, deadline };
 constexpr auto enumerators(Timer) { return std::array<std::string_view, 2>{"beat", "deadline"}; }
 
@@ -59,11 +67,11 @@ class Heartbeat {
       {"declared_failed", "A node declared a silent member failed."},
       {"verdict_revoked", "A heartbeat came from an incarnation that was declared failed."},
       {"restart_seen", "A heartbeat came from a new incarnation."},
-      {"stale_heartbeat", "A node ignored a duplicated or overtaken heartbeat."},
+      {"stale_heartbeat", "A node ignored a heartbeat that was no newer than the latest."},
   }};
   using Config = heartbeat::Config;
-  using Message = std::variant<Beat>;
-  using Record = std::variant<Beat>;  // one for each start
+  using Message = std::variant<Beat, Outdated>;
+  using Record = std::variant<Beat>;  // never written
   using Timer = heartbeat::Timer;
   using State = Beat;
 
@@ -72,12 +80,15 @@ class Heartbeat {
   virtual ~Heartbeat() = default;
   virtual std::unique_ptr<Heartbeat> clone() const;
 
-  void on_recover(const Record& record);
+  void on_recover(const Record&) {}
   void on_start(Step<Heartbeat>& step);
   void on_message(NodeId from, const Message& message, Step<Heartbeat>& step);
   void on_timer(Timer timer, Step<Heartbeat>& step);
   void on_request(const Request&, Step<Heartbeat>&) {}
   State state() const { return own_; }
+  bool has_declared_failed(NodeId node) const {
+    return node.value < peers_.size() && peers_[node.value].failed;
+  }
 
  protected:
   struct Peer {
@@ -95,6 +106,7 @@ class Heartbeat {
   std::vector<Peer> peers_;  // by node number
 
  private:
+  void on_outdated(Beat latest, Step<Heartbeat>& step);
   void beat(Step<Heartbeat>& step);
   void judge(Step<Heartbeat>& step);
   void state_belief(NodeId member, Step<Heartbeat>& step) const;

@@ -15,8 +15,7 @@
 
 namespace ballast::detection::swim {
 
-// The part of a Step that Membership needs. An algorithm embeds SWIM by implementing this, as
-// swim.cc does.
+// The part of a Step that Membership needs. swim.cc implements it, and so do the tests.
 class Host {
  public:
   virtual Time now() const = 0;
@@ -48,6 +47,9 @@ class Membership {
   // REQUIRES that `member` was passed to start().
   Belief belief(NodeId member) const {
     return member == self_ ? Belief{incarnation_} : members_[member.value].belief;
+  }
+  bool has_declared_failed(NodeId node) const {
+    return is_listed(node) && belief(node).status == Status::failed;
   }
   std::uint32_t incarnation() const { return incarnation_; }
   // Lifeguard's local health score: 0 is healthy.

@@ -39,6 +39,7 @@ class Swim {
   void on_timer(Timer timer, Step<Swim>& step);
   void on_request(const Request&, Step<Swim>&) {}
   State state() const { return {membership_->incarnation(), membership_->health()}; }
+  bool has_declared_failed(NodeId node) const { return membership_->has_declared_failed(node); }
 
  private:
   NodeOf<Membership> membership_;
