@@ -23,6 +23,9 @@ class Clock {
     return reading_ + elapsed + Duration{gain(elapsed.ns)};
   }
 
+  // The sum of all jumps.
+  Duration jumped() const { return jumped_; }
+
   // Converts a non-negative `span` of this clock to true time. Timers count spans, so drift affects
   // them and jumps do not. Rounds up, so that the clock shows the full span when a timer fires;
   // otherwise a node could keep setting timers for the last nanosecond.
@@ -39,6 +42,7 @@ class Clock {
   // Sets the clock forward or back by `step`, at true time `truth`.
   void jump(Time truth, Duration step) {
     reading_ = local(truth) + step;
+    jumped_ = jumped_ + step;
     since_ = truth;
   }
   // Runs at another rate from true time `truth` on, without a jump.
@@ -57,6 +61,7 @@ class Clock {
 
   Time since_;    // true time of the last change
   Time reading_;  // the local time at that moment
+  Duration jumped_;
   std::int64_t drift_ppb_ = 0;
 };
 

@@ -77,6 +77,7 @@ struct Occurrence {
   std::uint32_t timer = 0;               // fired
   const Fact* fact = nullptr;            // stated
   std::string_view sentence;             // broke_rule, imposed, lifted, damaged
+  std::string_view evidence;             // broke_rule: see Effects::evidence
   Duration step;                         // clock_set
   const LinkCondition* condition = nullptr;  // imposed, lifted: of a link
   // persisted: the number of new records; crashed: the number of lost records; damaged, refused:

@@ -194,8 +194,15 @@ void World::start(NodeId id) {
   effects_.clear();
   handler_watch_.enter(id, event);
   counters_.node_faults.clocks_frozen += holds<condition::FrozenClock>(node);
-  return {id,          members_[node.members], local_time(node), &node.choices, &pools_, &effects_,
-          node_count()};
+  const Time local = node.clock.local(now_);
+  return {.self = id,
+          .members = members_[node.members],
+          .local_now = holds<condition::FrozenClock>(node) ? node.frozen_at : local,
+          .choices = &node.choices,
+          .pools = &pools_,
+          .effects = &effects_,
+          .node_count = node_count(),
+          .monotonic = local - node.clock.jumped()};
 }
 
 [[gnu::always_inline]] inline void World::finish_step(Node& node, NodeId id, EventId step) {
@@ -207,8 +214,8 @@ void World::start(NodeId id) {
     if (watched(Sight::broke_rule)) {
       capture_state(node);
       Occurrence seen = occurrence(Sight::broke_rule, id, step);
-      std::string sentence(effects_.broken_rule);
-      if (!effects_.thrown.empty()) sentence += ", but threw " + effects_.thrown;
+      const std::string sentence = std::string(effects_.broken_rule) + effects_.detail;
+      seen.evidence = effects_.evidence;
       seen.sentence = sentence;
       seen.state = state_;
       show(seen);

@@ -17,6 +17,7 @@
 namespace ballast {
 
 class Fact;
+class FieldSource;
 class Sentence;
 class Subject;
 
@@ -41,6 +42,7 @@ class FactKind {
 
   virtual void fold_into(Fingerprint& fingerprint, const Fact& fact) const = 0;
   virtual void write(JsonWriter& w, const Fact& fact) const = 0;
+  virtual Fact read(FieldSource& source) const = 0;
   virtual std::span<const std::string_view> field_names() const = 0;
   virtual Sentence words(const Fact& fact) const = 0;
   virtual std::vector<Subject> topics(const Fact& fact) const = 0;

@@ -60,7 +60,10 @@ struct Effects {
   // The rule that the step broke, a sentence with static storage: of a failed ensure(), or that a
   // handler throws nothing. Empty for none.
   std::string_view broken_rule;
-  std::string thrown;  // the exception, if the rule is the latter: type and message
+  // Continues the sentence, as in ", but threw ...". Is not part of the fingerprint.
+  std::string detail;
+  // Ends the sentence, but does not identify the failure. Must last until the node's next step.
+  std::string_view evidence;
 
   void clear() {
     timers.clear();
@@ -70,8 +73,9 @@ struct Effects {
     ahead.clear();
     facts_before.clear();
     record_bytes = records = records_digest = reached = replacing = 0;
-    broken_rule = {};
-    thrown.clear();
+    if (broken_rule.empty()) return;
+    broken_rule = evidence = {};
+    detail.clear();
   }
 };
 

@@ -141,7 +141,7 @@ class Hosted final : public Process {
       context.effects->broken_rule = broken.sentence;
     } catch (...) {
       context.effects->broken_rule = throws_nothing;
-      context.effects->thrown = exception_in_words();
+      context.effects->detail = ", but threw " + exception_in_words();
     }
   }
 

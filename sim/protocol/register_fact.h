@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "sim/protocol/any_fact.h"
+#include "sim/protocol/field_source.h"
 #include "sim/protocol/sentence.h"
 
 namespace ballast {
@@ -86,6 +87,11 @@ class RegisterFact final : FactKind {
     fingerprint = local;
   }
   void write(JsonWriter& w, const Fact& fact) const override { write_json(w, fact.unchecked<F>()); }
+  Fact read(FieldSource& source) const override {
+    F fact{};
+    source.fill(fact, F::fields);
+    return fact;
+  }
   std::span<const std::string_view> field_names() const override {
     static constexpr auto names = F::fields.all(
         [](const auto&... f) { return std::array<std::string_view, sizeof...(f)>{f.name...}; });

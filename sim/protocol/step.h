@@ -28,6 +28,7 @@ struct StepContext {
   Effects* effects = nullptr;
   std::uint32_t node_count = std::numeric_limits<std::uint32_t>::max();  // in the whole world
   const Process* detector = nullptr;                                     // see sidecar.h
+  Time monotonic = {};  // the node's clock without jumps and freezes; timers follow it
 
   bool suspects(NodeId node) const;
 };

@@ -125,12 +125,9 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
     changes_ += voters_[group_of_[seen.node.value]].forget(seen.node);
   } else if (seen.what == Sight::broke_rule) {
     // As a C string, the rule becomes the pattern that identifies the failure.
-    checks_.objections().raise({"ensure",
-                                std::string(seen.sentence).c_str(),
-                                seen.event,
-                                seen.at,
-                                seen.node,
-                                {seen.event}});
+    Sentence sentence(std::string(seen.sentence).c_str());
+    sentence += std::string(seen.evidence);
+    checks_.objections().raise({"ensure", sentence, seen.event, seen.at, seen.node, {seen.event}});
   }
 }
 
