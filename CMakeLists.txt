@@ -1,34 +1,44 @@
 cmake_minimum_required(VERSION 3.22)
-
-# Set before project(), which would choose -O3 and RelWithDebInfo's -O2. NDEBUG concerns third-party
-# headers only: SIM_ASSERT is always on.
-set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG" CACHE STRING "Flags of a release build")
-set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O1 -g1" CACHE STRING "Flags of a build with line numbers")
 project(ballast VERSION 0.1.0 LANGUAGES CXX)
 
-if(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
-  set(CMAKE_BUILD_TYPE Release CACHE STRING "Release, Debug or RelWithDebInfo" FORCE)
-endif()
-option(BALLAST_WERROR "Treat warnings as errors" ON)
+option(BALLAST_WERROR "Treat warnings as errors" ${PROJECT_IS_TOP_LEVEL})
 option(BALLAST_SANITIZE "Build with AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
-option(BALLAST_TESTS "Build the tests" ON)
+option(BALLAST_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
+set(BALLAST_ALONE "^$" CACHE STRING "Regular expression: the files that you edit, compiled alone")
 
+# These are plain variables, so that they do not reach a project that calls add_subdirectory().
+# NDEBUG concerns third-party headers only: SIM_ASSERT is always on.
+set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG")
+set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O1 -g1")
+add_compile_options($<$<CONFIG:>:-O2>)
+if(NOT DEFINED CMAKE_UNITY_BUILD)
+  set(CMAKE_UNITY_BUILD ON)
+endif()
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
-set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
 find_package(Threads REQUIRED)
 find_package(Boost 1.74 REQUIRED)
 find_package(nlohmann_json 3.11 REQUIRED)
 find_package(CLI11 2.1 REQUIRED)
 
-# One set of flags for every target. Determinism forbids fused multiply-add (-ffp-contract=off), and
-# -fno-tree-slp-vectorize avoids store-forwarding stalls when small structs are copied.
+# Everything that reaches the files of users. Determinism forbids fused multiply-add.
+add_library(ballast_contract INTERFACE)
+target_compile_features(ballast_contract INTERFACE cxx_std_20)
+target_compile_options(ballast_contract INTERFACE -ffp-contract=off)
+if(NOT PROJECT_IS_TOP_LEVEL)
+  set(hide_warnings SYSTEM)
+endif()
+target_include_directories(ballast_contract ${hide_warnings} INTERFACE
+  $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)
+
+# The flags of our own files. -fno-tree-slp-vectorize avoids store-forwarding stalls when small
+# structs are copied.
 add_library(ballast_flags INTERFACE)
-target_include_directories(ballast_flags INTERFACE ${PROJECT_SOURCE_DIR})
+target_link_libraries(ballast_flags INTERFACE ballast_contract)
 target_compile_options(ballast_flags INTERFACE
-  -ffp-contract=off -fno-tree-slp-vectorize -Wall -Wextra -Wpedantic -Wconversion -Wshadow
+  -fno-tree-slp-vectorize -Wall -Wextra -Wpedantic -Wconversion -Wshadow
   # __FILE__ names a place in the source tree, so that a compiler cache serves every clone.
   -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=
   $<$<BOOL:${BALLAST_WERROR}>:-Werror>
@@ -37,7 +47,7 @@ target_compile_options(ballast_flags INTERFACE
 if(BALLAST_SANITIZE)
   target_compile_options(ballast_flags INTERFACE -fsanitize=address,undefined
     -fno-sanitize-recover=all -fno-omit-frame-pointer)
-  target_link_options(ballast_flags INTERFACE -fsanitize=address,undefined)
+  target_link_options(ballast_contract INTERFACE -fsanitize=address,undefined)
 endif()
 if(BALLAST_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Debug")
   target_compile_definitions(ballast_flags INTERFACE _GLIBCXX_ASSERTIONS)
@@ -75,24 +85,28 @@ function(ballast_precompile library header)
   target_precompile_headers(${library} PRIVATE ${header} ${ARGN})
 endfunction()
 ballast_precompile(ballast_hot sim/protocol/precompiled.h)
+ballast_precompile(ballast_warm sim/protocol/precompiled.h)
+target_compile_options(ballast_warm PUBLIC $<$<CONFIG:Release,>:-Os>)
 ballast_precompile(ballast_cold sim/protocol/precompiled.h <filesystem> <fstream> <chrono>)
 target_compile_options(ballast_cold PUBLIC -O0)
 
-# ballast_compile(TARGET KIND [UNIT...]) compiles a target as ballast_hot (optimised) or as
-# ballast_cold (not optimised), with several files in one translation unit. Each UNIT is a regular
-# expression, and the first that matches a path counts. Files with the same text in its first
-# parentheses are compiled together; "()" joins all that match. Other files are compiled alone.
+# ballast_compile(TARGET KIND [UNIT...]) compiles a target as ballast_hot (optimised for speed),
+# ballast_warm (for size, which is quicker) or ballast_cold (not optimised), with several files in
+# one translation unit. Each UNIT is a regular expression, and the first that matches a path counts.
+# Files with the same text in its first parentheses are compiled together; "()" joins all that
+# match. Other files are compiled alone.
 # See sim/decisions/0012-build-time.md.
 function(ballast_compile target kind)
   target_link_libraries(${target} PRIVATE ${kind})
   target_precompile_headers(${target} REUSE_FROM ${kind})
   set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
   get_target_property(sources ${target} SOURCES)
+  list(FILTER sources EXCLUDE REGEX "^/|${BALLAST_ALONE}")
   foreach(source IN LISTS sources)
     set(rule 0)
     foreach(pattern IN LISTS ARGN)
       math(EXPR rule "${rule} + 1")
-      if(NOT IS_ABSOLUTE ${source} AND source MATCHES "${pattern}")
+      if(source MATCHES "${pattern}")
         string(MAKE_C_IDENTIFIER "${CMAKE_MATCH_1}_${rule}" unit)
         set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${unit})
         break()
@@ -104,16 +118,32 @@ endfunction()
 add_subdirectory(sim)
 add_subdirectory(algorithms)
 
-# Objects, because a static library would drop the files that only register themselves. Optimised
-# objects come first, because the linker keeps the first copy of an inline function.
-add_library(ballast_all INTERFACE)
-target_link_libraries(ballast_all INTERFACE $<TARGET_OBJECTS:ballast_kernel>
-  $<TARGET_OBJECTS:ballast_sim> $<TARGET_OBJECTS:ballast_algorithms>
-  $<TARGET_OBJECTS:ballast_algorithms_cold> ballast_sim_cold ballast_flags Threads::Threads)
+# The fastest objects come first, because the linker keeps the first copy of an inline function.
+add_library(ballast_archive STATIC)
+foreach(part kernel sim algorithms algorithms_warm algorithms_cold sim_cold)
+  target_sources(ballast_archive PRIVATE $<TARGET_OBJECTS:ballast_${part}>)
+endforeach()
 
-add_executable(ballast sim/cli/main.cc)
-ballast_compile(ballast ballast_hot)
-target_link_libraries(ballast PRIVATE ballast_all)
+# The whole archive, because the linker would drop the files that only register themselves.
+add_library(ballast_simulator INTERFACE)
+target_link_libraries(ballast_simulator INTERFACE
+  -Wl,--whole-archive ballast_archive -Wl,--no-whole-archive ballast_contract Threads::Threads)
+
+add_library(ballast_main STATIC sim/cli/main.cc)
+target_link_libraries(ballast_main PRIVATE ballast_contract)
+
+foreach(name contract archive simulator main)
+  add_library(ballast::${name} ALIAS ballast_${name})
+  set_target_properties(ballast_${name} PROPERTIES EXPORT_NAME ${name})
+endforeach()
+
+include(sim/cmake/add_simulator.cmake)
+ballast_add_simulator(ballast)
+target_link_libraries(ballast PRIVATE ballast_flags)
+
+if(PROJECT_IS_TOP_LEVEL)
+  include(sim/cmake/install.cmake)
+endif()
 
 if(BALLAST_TESTS)
   enable_testing()

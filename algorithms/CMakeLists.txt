@@ -15,12 +15,21 @@ set(cold ${hot})
 list(FILTER cold INCLUDE REGEX "/(mutants|config)[.]cc$")
 list(REMOVE_ITEM hot ${cold})
 
+# The services around consensus are optimised for size, which saves a quarter of their compile time.
+set(services "detection|replication|placement|locks")
+set(warm ${hot})
+list(FILTER warm INCLUDE REGEX "^(${services})/")
+list(REMOVE_ITEM hot ${warm})
+
 # The shipped algorithms are compiled in units of a few seconds each. In any other folder each
 # file is compiled alone, so that its names clash with none.
-set(shipped "(consensus/[a-z_]+|balancing|detection|replication|placement|locks)")
+set(shipped "(consensus/[a-z_]+|balancing|${services})")
 add_library(ballast_algorithms OBJECT ${hot})
 ballast_compile(ballast_algorithms ballast_hot
   "^(balancing/policies)/[a-k]" "^(balancing/policies)/[l-p]" "^(balancing/policies)/"
-  "^${shipped}/(.*/)?checks/" "^consensus/(raft|epaxos|multi_paxos)/register" "^${shipped}/")
+  "^${shipped}/(.*/)?checks/" "^consensus/(raft|epaxos|multi_paxos)/register"
+  "^consensus/(raft)/(clients|membership|snapshot)" "^${shipped}/")
+add_library(ballast_algorithms_warm OBJECT ${warm})
+ballast_compile(ballast_algorithms_warm ballast_warm "^${shipped}/(.*/)?checks/" "^${shipped}/")
 add_library(ballast_algorithms_cold OBJECT ${cold} ${CMAKE_CURRENT_BINARY_DIR}/bugs.cc)
 ballast_compile(ballast_algorithms_cold ballast_cold "^${shipped}/")

@@ -1,13 +1,15 @@
-# The profiles that users copy are the ones that are built in.
-file(GLOB BALLAST_PROFILE_FILES CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/sim/fault/profiles/*.json)
-set(BALLAST_PROFILES "")
-foreach(profile ${BALLAST_PROFILE_FILES})
-  get_filename_component(name ${profile} NAME_WE)
-  file(READ ${profile} text)
-  string(APPEND BALLAST_PROFILES "      {\"${name}\", R\"json(${text})json\"},\n")
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${profile})
+# Text files that are built in; see base/embedded.h.
+file(GLOB_RECURSE embedded CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
+  cli/jobs/*
+  fault/profiles/*.json)
+list(SORT embedded)
+set(BALLAST_EMBEDDED "")
+foreach(path IN LISTS embedded)
+  file(READ ${path} text)
+  string(APPEND BALLAST_EMBEDDED "    {\"sim/${path}\", R\"embedded(${text})embedded\"sv},\n")
 endforeach()
-configure_file(fault/profiles.cc.in ${CMAKE_CURRENT_BINARY_DIR}/profiles.cc @ONLY)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${embedded})
+configure_file(base/embedded.cc.in embedded.cc @ONLY)
 
 file(GLOB_RECURSE hot CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.cc)
 list(REMOVE_ITEM hot cli/main.cc)
@@ -38,7 +40,8 @@ ballast_compile(ballast_sim ballast_hot
   "^()(scenario|explore|report)/" "^()(protocol|check)/" "^([a-z]+)/")
 target_link_libraries(ballast_sim PRIVATE nlohmann_json::nlohmann_json)
 
-add_library(ballast_sim_cold STATIC ${cold} ${CMAKE_CURRENT_BINARY_DIR}/profiles.cc)
-ballast_compile(ballast_sim_cold ballast_cold "^()(base|fault|scenario|history)/" "^()")
+add_library(ballast_sim_cold OBJECT ${cold} ${CMAKE_CURRENT_BINARY_DIR}/embedded.cc)
+ballast_compile(ballast_sim_cold ballast_cold "^()(base|fault|history)/" "^cli/(command_line)"
+  "^([a-z]+)/")
 target_link_libraries(ballast_sim_cold PRIVATE CLI11::CLI11)
 target_compile_definitions(ballast_sim_cold PRIVATE BALLAST_VERSION="${PROJECT_VERSION}")

@@ -19,7 +19,7 @@ foreach(file IN LISTS BALLAST_TEST_FILES)
     add_executable(test_${folder})
     list(APPEND folders ${folder})
     target_link_libraries(test_${folder} PRIVATE
-      ballast_test_main ballast_all)
+      ballast_test_main ballast::simulator)
     # A test case that takes more than a few seconds is marked `* doctest::test_suite("long")`.
     add_test(NAME ${folder} COMMAND test_${folder} --test-suite-exclude=long)
   endif()
@@ -51,7 +51,7 @@ foreach(file IN LISTS BALLAST_BENCH_FILES)
   get_filename_component(name ${file} NAME_WE)
   add_executable(bench_${name} EXCLUDE_FROM_ALL ${file})
   target_compile_options(bench_${name} PRIVATE -O2)
-  target_link_libraries(bench_${name} PRIVATE ballast_all)
+  target_link_libraries(bench_${name} PRIVATE ballast::simulator ballast_flags)
   add_dependencies(bench bench_${name})
 endforeach()
 
@@ -135,10 +135,8 @@ add_custom_command(OUTPUT ${newcomer}
     --into ${CMAKE_CURRENT_BINARY_DIR}
   DEPENDS ${PROJECT_SOURCE_DIR}/scripts/new_algorithm.py
     ${PROJECT_SOURCE_DIR}/algorithms/example/echo.cc)
-add_executable(ballast_with_newcomer ${PROJECT_SOURCE_DIR}/sim/cli/main.cc ${newcomer}
-  support/broken_algorithms.cc)
+ballast_add_simulator(ballast_with_newcomer ${newcomer} support/broken_algorithms.cc)
 ballast_compile(ballast_with_newcomer ballast_cold)
-target_link_libraries(ballast_with_newcomer PRIVATE ballast_all)
 add_test(NAME new_algorithm COMMAND ballast_with_newcomer list algorithms
   WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 set_tests_properties(new_algorithm PROPERTIES PASS_REGULAR_EXPRESSION "newcomer")

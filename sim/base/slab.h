@@ -46,7 +46,7 @@ class Slab {
  private:
   static constexpr std::size_t chunk_size = 64;
   struct Chunk {
-    T elements[chunk_size] = {};
+    T elements[chunk_size];  // std::make_unique value-initialises them
   };
   void grow() {
     chunks_.push_back(std::make_unique<Chunk>());

@@ -1,0 +1,18 @@
+#include "sim/fault/profile.h"
+
+#include "sim/base/embedded.h"
+
+namespace ballast {
+
+// The profiles that users copy are the ones that are built in.
+std::vector<NamedProfile> built_in_profiles() {
+  constexpr std::string_view folder = "sim/fault/profiles/";
+  std::vector<NamedProfile> profiles;
+  for (const EmbeddedFile& file : embedded_files(folder)) {
+    const std::string_view name = file.path.substr(folder.size());
+    profiles.push_back({name.substr(0, name.find('.')), file.text});
+  }
+  return profiles;
+}
+
+}  // namespace ballast
