@@ -31,7 +31,6 @@
 
 #include "algorithms/balancing/admission.h"
 #include "algorithms/balancing/budget.h"
-#include "algorithms/balancing/bugs.h"
 #include "algorithms/balancing/messages.h"
 #include "algorithms/balancing/options.h"
 #include "algorithms/balancing/outlier.h"
@@ -41,6 +40,7 @@
 #include "sim/base/ring.h"
 #include "sim/base/slab.h"
 #include "sim/protocol/goal.h"
+#include "sim/protocol/mutant.h"
 #include "sim/protocol/step.h"
 
 namespace ballast {
@@ -67,6 +67,8 @@ inline constexpr std::array<GoalInfo, 7> balancer_goals{{
     {"late_answer_ignored", "An endpoint answered a request that had ended or gone elsewhere."},
 }};
 
+using BalancerBug = MutantOption<struct BalancerBugTag>;  // names a class of mutants.cc
+
 struct BalancerConfig {
   PolicyChoice policy{"round_robin"};
   std::vector<std::uint64_t> weights;
@@ -74,7 +76,7 @@ struct BalancerConfig {
   std::uint32_t retries = 0;
   Duration probe_interval{100'000'000};
   std::uint64_t probe_failures = 3;
-  BalancerBug bug = BalancerBug::none;
+  BalancerBug bug = {};
   std::optional<BackOff> backoff;
   Duration per_try_timeout;
   std::optional<BudgetOptions> retry_budget;

@@ -16,6 +16,7 @@ struct CrashedRequestsVanish final : Mutant<CrashedRequestsVanish, Balancer> {
     release(pending);
   }
 };
+const RegisterMutant<CrashedRequestsVanish> crashed_requests_vanish("crashed_requests_vanish");
 
 // A completed request counts as load for ever. "Least loaded" then means "least often picked", and
 // a slow endpoint gets as many requests as a fast one.
@@ -26,6 +27,7 @@ struct NeverCountsCompletions final : Mutant<NeverCountsCompletions, Balancer> {
     if (!good) Balancer::finish_attempt(attempt, good, cancelled, step);
   }
 };
+const RegisterMutant<NeverCountsCompletions> never_counts_completions("never_counts_completions");
 
 // A request counts as load only while its answer is streamed. Answers are single messages here, so
 // every endpoint looks idle.
@@ -37,31 +39,13 @@ struct LoadCountedOnAnswer final : Mutant<LoadCountedOnAnswer, Balancer> {
     return Balancer::pick_endpoint(Pick(pick, Candidates(idle)));
   }
 };
-
-template <class Node>
-std::unique_ptr<Balancer> make_node(const Balancer::Config& config) {
-  return std::unique_ptr<Balancer>(new Node(config));
-}
-
-std::unique_ptr<Balancer> make_mutant(const Balancer::Config& config) {
-  switch (config.bug) {
-    case BalancerBug::none:
-      break;
-    case BalancerBug::crashed_requests_vanish:
-      return make_node<CrashedRequestsVanish>(config);
-    case BalancerBug::never_counts_completions:
-      return make_node<NeverCountsCompletions>(config);
-    case BalancerBug::load_counted_on_answer:
-      return make_node<LoadCountedOnAnswer>(config);
-  }
-  return make_node<Balancer>(config);
-}
+const RegisterMutant<LoadCountedOnAnswer> load_counted_on_answer("load_counted_on_answer");
 
 }  // namespace
 }  // namespace balancing
 
 std::unique_ptr<Balancer> Balancer::make(const Config& config) {
-  return balancing::make_mutant(config);
+  return config.bug.make<Balancer>(config);
 }
 
 }  // namespace ballast

@@ -35,6 +35,7 @@ ALLOWED = {
     ("mutable static", "sim/protocol/any_fact.cc"): "the register of facts, likewise",
     ("mutable static", "sim/protocol/checker.cc"): "the register of checks, likewise",
     ("mutable static", "sim/protocol/meter.cc"): "the register of meters, likewise",
+    ("mutable static", "sim/protocol/mutant.h"): "the registers of mutants, likewise",
     ("mutable static", "sim/protocol/sentence.h"): "only the address is used, to identify a type",
     ("unstable order", "sim/kernel/event_queue.cc"):
         "partitions pending events, whose order is total: no two of them are equal",

@@ -76,7 +76,7 @@ class SchemaWriter {
         return;
       case Kind::word:
         w_.key("enum").begin_array();
-        for (const std::string& word : info.words) w_.value(std::string_view(word));
+        for (const std::string_view word : info.allowed_words()) w_.value(word);
         w_.end_array();
         return;
       case Kind::list:

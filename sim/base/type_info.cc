@@ -37,6 +37,11 @@ TypeInfo& TypeInfo::operator=(const TypeInfo&) = default;
 TypeInfo& TypeInfo::operator=(TypeInfo&&) noexcept = default;
 TypeInfo::~TypeInfo() = default;
 
+std::vector<std::string_view> TypeInfo::allowed_words() const {
+  if (registered_words != nullptr) return *registered_words;
+  return {words.begin(), words.end()};
+}
+
 TypeInfo TypeInfo::of(Kind kind) {
   TypeInfo info;
   info.kind = kind;
@@ -221,7 +226,7 @@ bool is_named(const TypeInfo& info) {
 bool only_shortens(const TypeInfo& info, const std::vector<TypeInfo>& alternatives) {
   return info.kind == Kind::word &&
          std::any_of(alternatives.begin(), alternatives.end(), [&](const TypeInfo& other) {
-           return is_named(other) && info.words[0] == other.fields[0].name;
+           return is_named(other) && info.allowed_words()[0] == other.fields[0].name;
          });
 }
 
@@ -248,7 +253,7 @@ std::string kind_in_words(const TypeInfo& info) {
     case Kind::one_of: {
       if (!info.name.empty()) return info.name;
       std::vector<std::string> parts;
-      for (const std::string& word : info.words) parts.push_back(in_quotes(word));
+      for (const std::string_view word : info.allowed_words()) parts.push_back(in_quotes(word));
       for (const TypeInfo& part : info.parts) {
         if (!only_shortens(part, info.parts)) parts.push_back(in_words(part));
       }

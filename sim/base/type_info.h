@@ -53,6 +53,8 @@ struct TypeInfo {
   std::string max = {};
   bool may_be_null = false;
   std::vector<std::string> words = {};
+  // Replaces `words` if they come from a registry, which may still grow before main() runs.
+  const std::vector<std::string_view>* registered_words = nullptr;
   std::vector<TypeInfo> parts = {};
   std::vector<FieldInfo> fields;
 
@@ -63,6 +65,8 @@ struct TypeInfo {
   TypeInfo& operator=(const TypeInfo&);
   TypeInfo& operator=(TypeInfo&&) noexcept;
   ~TypeInfo();
+
+  std::vector<std::string_view> allowed_words() const;
 
   static TypeInfo of(Kind kind);
   static TypeInfo word(std::span<const std::string_view> words);
@@ -201,8 +205,7 @@ std::string options_table(const TypeInfo& object);
 // A whole JSON Schema (draft-07) for documents of this type.
 std::string json_schema(const TypeInfo& root, std::string_view title);
 
-// --- Type-erased configurations ------------------------
-// ------------------------------------------
+// --- Type-erased configurations ----------------------------------------------------------------
 
 // How a registry reads, describes and writes the Config of an algorithm, a policy or a check:
 //

@@ -6,17 +6,22 @@
 //     using Mutant::Mutant;
 //     bool may_commit(LogIndex) const override { return true; }
 //   };
+//   const RegisterMutant<CommitPriorTerm> commit_prior_term("commit_prior_term");
 //
-// An algorithm P with mutants has a virtual destructor and two more members:
+// An algorithm P with mutants has the option `MutantOption<struct BugTag> bug`, a virtual
+// destructor and two more members:
 //
-//   static std::unique_ptr<P> make(const Config&);  // P, or the mutant that the options name
+//   static std::unique_ptr<P> make(const Config& config) { return config.bug.make<P>(config); }
 //   virtual std::unique_ptr<P> clone() const;
 #pragma once
 
 #include <memory>
+#include <string_view>
 #include <type_traits>
+#include <vector>
 
 #include "sim/base/clone_ptr.h"
+#include "sim/base/type_info.h"
 
 namespace ballast {
 
@@ -27,6 +32,67 @@ struct Mutant : P {
     // std::make_unique would instantiate a std::unique_ptr for each mutant, which is slow to
     // compile.
     return std::unique_ptr<P>(new Self(static_cast<const Self&>(*this)));
+  }
+};
+
+// The mutants of one algorithm. The list is complete and constant once main() runs.
+class MutantList {
+ public:
+  using Factory = void* (*)(const void* config);
+
+  MutantList();
+  ~MutantList();
+  // Throws std::logic_error if the name is taken.
+  void add(std::string_view name, Factory create);
+  // Returns null for "none", and throws std::logic_error for an unknown name.
+  Factory factory(std::string_view name) const;
+  bool read(const Value& v, std::string_view& name, Reader& r) const;
+  TypeInfo info() const;
+
+ private:
+  std::vector<std::string_view> names_;
+  std::vector<Factory> factories_;
+};
+
+// The option `bug`: the name of a registered mutant, or "none". Each algorithm needs its own tag.
+template <class Tag>
+struct MutantOption {
+  std::string_view name = "none";
+
+  // Creates the algorithm P, or its mutant of this name.
+  template <class P, class Config>
+  std::unique_ptr<P> make(const Config& config) const {
+    const MutantList::Factory create = list().factory(name);
+    return std::unique_ptr<P>(create ? static_cast<P*>(create(&config)) : new P(config));
+  }
+  static MutantList& list() {
+    static MutantList all;
+    return all;
+  }
+
+  friend bool operator==(const MutantOption&, const MutantOption&) = default;
+  friend void write_json(JsonWriter& w, const MutantOption& option) { w.value(option.name); }
+  friend bool read(const Value& v, MutantOption& out, Reader& r, const Limits&) {
+    return list().read(v, out.name, r);
+  }
+  friend TypeInfo make_type_info(Type<MutantOption>, const Limits&) { return list().info(); }
+};
+
+// Makes the mutant M a value of its algorithm's option `bug`. Define one at namespace scope.
+template <class M>
+class RegisterMutant {
+ public:
+  explicit RegisterMutant(const char* name) { add(name, &M::make); }
+
+ private:
+  // The signature of make() tells the algorithm and its Config.
+  template <class P, class Config>
+  static void add(const char* name, std::unique_ptr<P> (*)(const Config&)) {
+    decltype(Config::bug)::list().add(name, &create<P, Config>);
+  }
+  template <class P, class Config>
+  static void* create(const void* config) {
+    return static_cast<P*>(new M(*static_cast<const Config*>(config)));
   }
 };
 

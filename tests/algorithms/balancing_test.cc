@@ -362,7 +362,7 @@ TEST_CASE("a balancer handles only answers of its endpoints") {
 
 TEST_CASE("bug crashed_requests_vanish: lost requests get no answer") {
   BalancerConfig config;
-  config.bug = BalancerBug::crashed_requests_vanish;
+  config.bug = BalancerBug{"crashed_requests_vanish"};
   BalancerBench balancer(config);
   balancer.start();
   balancer.ask_for(1);
@@ -376,7 +376,7 @@ TEST_CASE("bug crashed_requests_vanish: lost requests get no answer") {
 }
 
 TEST_CASE("bug load_counted_on_answer: the policy does not see outstanding requests") {
-  for (const BalancerBug bug : {BalancerBug::none, BalancerBug::load_counted_on_answer}) {
+  for (const BalancerBug bug : {BalancerBug{}, BalancerBug{"load_counted_on_answer"}}) {
     BalancerConfig config;
     config.policy = {"never_queue"};
     config.bug = bug;
@@ -384,13 +384,13 @@ TEST_CASE("bug load_counted_on_answer: the policy does not see outstanding reque
     balancer.start();
     balancer.ask_for(1);
     balancer.ask_for(2);
-    CHECK(balancer.state().endpoints[0].active == (bug == BalancerBug::none ? 1 : 2));
+    CHECK(balancer.state().endpoints[0].active == (bug == BalancerBug{} ? 1 : 2));
   }
 }
 
 TEST_CASE("bug never_counts_completions: load only ever grows") {
   BalancerConfig config;
-  config.bug = BalancerBug::never_counts_completions;
+  config.bug = BalancerBug{"never_counts_completions"};
   BalancerBench balancer(config);
   balancer.start();
   balancer.ask_for(1);

@@ -59,7 +59,7 @@ inline Entry accepted(const Ballot& in, const Request& request, Attributes attri
   return entry;
 }
 
-inline Config of_counters(Bug bug = Bug::none) {
+inline Config of_counters(Bug bug = Bug{}) {
   Config config;
   config.bug = bug;
   config.machine = MachineKind::counter;

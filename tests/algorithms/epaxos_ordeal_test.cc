@@ -53,7 +53,7 @@ TEST_CASE("epaxos: the correct code stays safe, and progresses after faults end"
   std::uint64_t ballots = 0;
   for (std::uint64_t seed = 1; seed <= tries(150); ++seed) {
     CAPTURE(seed);
-    Ordeal<Epaxos> ordeal(settings_of_epaxos(seed, Bug::none));
+    Ordeal<Epaxos> ordeal(settings_of_epaxos(seed, Bug{}));
     ordeal.run(1000);
     committed += ordeal.heard<InstanceCommitted>();
     executed += ordeal.heard<InstanceExecuted>();
@@ -79,23 +79,23 @@ TEST_CASE("epaxos: the correct code stays safe, and progresses after faults end"
 }
 
 TEST_CASE("epaxos: mutants are caught within a stated number of steps" * doctest::skip(sanitized)) {
-  CHECK_FALSE(epaxos_caught(Bug::vote_ballot_after_restart, 50'000).empty());
-  CHECK_FALSE(epaxos_caught(Bug::commit_not_durable, 200'000).empty());
-  CHECK_FALSE(epaxos_caught(Bug::ballot_not_durable, 50'000).empty());
-  CHECK_FALSE(epaxos_caught(Bug::accept_below_ballot, 50'000).empty());
-  CHECK_FALSE(epaxos_caught(Bug::execute_before_commit, 10'000).empty());
-  CHECK_FALSE(epaxos_caught(Bug::execute_without_waiting, 10'000).empty());
-  CHECK_FALSE(epaxos_caught(Bug::cycle_in_found_order, 200'000).empty());
-  CHECK_FALSE(epaxos_caught(Bug::conflicts_not_recorded, 50'000).empty());
-  CHECK_FALSE(epaxos_caught(Bug::reads_do_not_interfere, 20'000).empty());
-  CHECK_FALSE(epaxos_caught(Bug::deps_not_merged, 20'000).empty());
-  CHECK_FALSE(epaxos_caught(Bug::fast_path_with_others, 20'000).empty());
-  CHECK_FALSE(epaxos_caught(Bug::preaccepted_ignored, 300'000).empty());
-  CHECK_FALSE(epaxos_caught(Bug::deps_lost_in_recovery, 300'000).empty());
+  CHECK_FALSE(epaxos_caught(Bug{"vote_ballot_after_restart"}, 50'000).empty());
+  CHECK_FALSE(epaxos_caught(Bug{"commit_not_durable"}, 200'000).empty());
+  CHECK_FALSE(epaxos_caught(Bug{"ballot_not_durable"}, 50'000).empty());
+  CHECK_FALSE(epaxos_caught(Bug{"accept_below_ballot"}, 50'000).empty());
+  CHECK_FALSE(epaxos_caught(Bug{"execute_before_commit"}, 10'000).empty());
+  CHECK_FALSE(epaxos_caught(Bug{"execute_without_waiting"}, 10'000).empty());
+  CHECK_FALSE(epaxos_caught(Bug{"cycle_in_found_order"}, 200'000).empty());
+  CHECK_FALSE(epaxos_caught(Bug{"conflicts_not_recorded"}, 50'000).empty());
+  CHECK_FALSE(epaxos_caught(Bug{"reads_do_not_interfere"}, 20'000).empty());
+  CHECK_FALSE(epaxos_caught(Bug{"deps_not_merged"}, 20'000).empty());
+  CHECK_FALSE(epaxos_caught(Bug{"fast_path_with_others"}, 20'000).empty());
+  CHECK_FALSE(epaxos_caught(Bug{"preaccepted_ignored"}, 300'000).empty());
+  CHECK_FALSE(epaxos_caught(Bug{"deps_lost_in_recovery"}, 300'000).empty());
 }
 
 TEST_CASE("epaxos: leaving seq unchanged is safe") {
-  CHECK(epaxos_caught(Bug::seq_not_updated, 100'000).empty());
+  CHECK(epaxos_caught(Bug{"seq_not_updated"}, 100'000).empty());
 }
 
 }  // namespace epaxos_ordeal_test

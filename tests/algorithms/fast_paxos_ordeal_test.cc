@@ -25,7 +25,7 @@ Request some_proposal(std::uint64_t number, Stream& random) {
 }
 
 struct Options {
-  Bug bug = Bug::none;
+  Bug bug = Bug{};
   fast_paxos::Recovery recovery = fast_paxos::Recovery::coordinated;
   std::uint64_t fast_turns = 1;
   std::uint32_t nodes = 0;  // 0: four to seven
@@ -61,7 +61,7 @@ TEST_CASE(
   for (std::uint64_t seed = 1; seed <= tries(3000); ++seed) {
     CAPTURE(seed);
     const auto recovery = static_cast<fast_paxos::Recovery>(seed % 3);
-    Ordeal<FastPaxos> ordeal(settings(seed, {Bug::none, recovery, seed / 3 % 4, 0}));
+    Ordeal<FastPaxos> ordeal(settings(seed, {Bug{}, recovery, seed / 3 % 4, 0}));
     ordeal.run(1000);
     const bool recovered = ordeal.recovers(3000, [](Ordeal<FastPaxos>& group) {
       const auto knows = [&](NodeId node) { return group.state(node).learner.decided.has_value(); };
@@ -84,30 +84,30 @@ TEST_CASE("fast paxos: every mutant is caught within a stated number of steps" *
           doctest::test_suite("long") * doctest::skip(sanitized)) {
   const auto finds = [](const Options& options, std::uint64_t budget) {
     const std::string property = caught(options, budget);
-    CAPTURE(static_cast<int>(options.bug));
+    CAPTURE(options.bug.name);
     CHECK_FALSE(property.empty());
   };
-  finds({Bug::second_vote}, 10'000);
-  finds({Bug::accept_below_promise}, 100'000);
-  finds({Bug::late_vote}, 3'000'000);
-  finds({Bug::recovery_in_same_round}, 100'000);
-  finds({Bug::promise_not_persisted}, 100'000);
-  finds({Bug::vote_not_persisted}, 1'000'000);
-  finds({Bug::round_not_persisted, fast_paxos::Recovery::coordinated, 0, 3}, 10'000'000);
-  finds({Bug::any_over_votes, fast_paxos::Recovery::coordinated, 100}, 3'000'000);
-  finds({Bug::largest_value}, 1'000'000);
-  finds({Bug::highest_round_ignored, fast_paxos::Recovery::coordinated, 100}, 1'000'000);
-  finds({Bug::recovery_without_quorum}, 100'000);
-  finds({Bug::recovery_in_later_round}, 1'000'000);
-  finds({Bug::own_pick_in_classic_round, fast_paxos::Recovery::uncoordinated}, 1'000'000);
-  finds({Bug::promises_counted_twice}, 1'000'000);
-  finds({Bug::fast_majority, fast_paxos::Recovery::coordinated, 1, 5}, 1'000'000);
-  finds({Bug::votes_counted_twice}, 1'000'000);
+  finds({Bug{"second_vote"}}, 10'000);
+  finds({Bug{"accept_below_promise"}}, 100'000);
+  finds({Bug{"late_vote"}}, 3'000'000);
+  finds({Bug{"recovery_in_same_round"}}, 100'000);
+  finds({Bug{"promise_not_persisted"}}, 100'000);
+  finds({Bug{"vote_not_persisted"}}, 1'000'000);
+  finds({Bug{"round_not_persisted"}, fast_paxos::Recovery::coordinated, 0, 3}, 10'000'000);
+  finds({Bug{"any_over_votes"}, fast_paxos::Recovery::coordinated, 100}, 3'000'000);
+  finds({Bug{"largest_value"}}, 1'000'000);
+  finds({Bug{"highest_round_ignored"}, fast_paxos::Recovery::coordinated, 100}, 1'000'000);
+  finds({Bug{"recovery_without_quorum"}}, 100'000);
+  finds({Bug{"recovery_in_later_round"}}, 1'000'000);
+  finds({Bug{"own_pick_in_classic_round"}, fast_paxos::Recovery::uncoordinated}, 1'000'000);
+  finds({Bug{"promises_counted_twice"}}, 1'000'000);
+  finds({Bug{"fast_majority"}, fast_paxos::Recovery::coordinated, 1, 5}, 1'000'000);
+  finds({Bug{"votes_counted_twice"}}, 1'000'000);
 }
 
 TEST_CASE("fast paxos: the value with most votes is the one that satisfies O4, if any does") {
-  CHECK(caught({Bug::most_votes}, 300'000).empty());
-  CHECK(caught({Bug::most_votes, fast_paxos::Recovery::uncoordinated, 100}, 300'000).empty());
+  CHECK(caught({Bug{"most_votes"}}, 300'000).empty());
+  CHECK(caught({Bug{"most_votes"}, fast_paxos::Recovery::uncoordinated, 100}, 300'000).empty());
 }
 
 }  // namespace fast_paxos_ordeal_test

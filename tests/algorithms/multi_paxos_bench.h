@@ -47,7 +47,7 @@ inline Config with_bug(Bug bug) {
 // n1 of three. Its rounds are 3, 6, 9 and so on.
 class MultiPaxosBench : public Bench<MultiPaxos> {
  public:
-  explicit MultiPaxosBench(Config config = with_bug(Bug::none))
+  explicit MultiPaxosBench(Config config = with_bug(Bug{}))
       : Bench(n1, {n1, n2, n3}, std::move(config)) {
     start();
   }

@@ -33,7 +33,7 @@ TEST_CASE(
 }
 
 TEST_CASE("multi-paxos: a majority of acceptors elects, however often each of them promises") {
-  Bench<MultiPaxos> node(n1, {n1, n2, n3, {4}, {5}}, with_bug(Bug::none));
+  Bench<MultiPaxos> node(n1, {n1, n2, n3, {4}, {5}}, with_bug(Bug{}));
   node.start();
   node.fire(Timer::election);
   const Promise promise{node.state().promised, {}, {}};
@@ -110,7 +110,7 @@ TEST_CASE("multi-paxos, R2: decisions may arrive in any order, but are executed 
 }
 
 TEST_CASE("multi-paxos, R5: a leader stays within one window of its last executed slot") {
-  Config config = with_bug(Bug::none);
+  Config config = with_bug(Bug{});
   config.window = 2;
   MultiPaxosBench node(config);
   node.be_elected();
@@ -174,7 +174,7 @@ TEST_CASE("multi-paxos: a request that is repeated is proposed once and executed
 }
 
 TEST_CASE("multi-paxos, PML 5.3: a leader answers reads by itself while a quorum's leases last") {
-  Config config = with_bug(Bug::none);
+  Config config = with_bug(Bug{});
   config.lease = Duration{100'000'000};
   config.drift_ppm = 100'000;  // the leader relies on nine tenths of the lease
   MultiPaxosBench node(config);
@@ -190,7 +190,7 @@ TEST_CASE("multi-paxos, PML 5.3: a leader answers reads by itself while a quorum
 }
 
 TEST_CASE("multi-paxos: lease reads wait until the slots of earlier leaders are executed") {
-  Config config = with_bug(Bug::none);
+  Config config = with_bug(Bug{});
   config.lease = Duration{100'000'000};
   MultiPaxosBench node(config);
   const auto won = node.be_elected({vote(1, ballot(2, n3), 5)});

@@ -21,7 +21,7 @@ Request change(std::uint64_t number, Administration what, std::int64_t value) {
   return {{client, 2, number}, command};
 }
 
-Config three_of_five(Bug bug = Bug::none) {
+Config three_of_five(Bug bug = Bug{}) {
   Config config = with_bug(bug);
   config.voters = 3;
   config.window = 4;
@@ -63,16 +63,16 @@ TEST_CASE("multi-paxos: only the promises of voters count") {
 }
 
 TEST_CASE("multi-paxos: only the votes of voters count") {
-  for (const Bug bug : {Bug::none, Bug::everybody_counts}) {
+  for (const Bug bug : {Bug{}, Bug{"everybody_counts"}}) {
     FiveBench node(three_of_five(bug));
     node.be_elected();
     node.promise(n3);
     node.ask(add(1, 1));
     node.receive(n4, multi_paxos::Accepted{node.own(), Slot{1}});
     const auto step = node.receive(n5, multi_paxos::Accepted{node.own(), Slot{1}});
-    CHECK((step.messages<Decision>() > 0) == (bug == Bug::everybody_counts));
+    CHECK((step.messages<Decision>() > 0) == (bug == Bug{"everybody_counts"}));
     CHECK(node.receive(n3, multi_paxos::Accepted{node.own(), Slot{1}}).messages<Decision>() ==
-          (bug == Bug::none ? 4 : 0));
+          (bug == Bug{} ? 4 : 0));
   }
 }
 
@@ -135,7 +135,7 @@ TEST_CASE("multi-paxos: no-ops fill the window until a change takes effect, and 
 }
 
 TEST_CASE("multi-paxos: a node that restarts from a checkpoint remembers the voters") {
-  for (const Bug bug : {Bug::none, Bug::configurations_not_in_checkpoint}) {
+  for (const Bug bug : {Bug{}, Bug{"configurations_not_in_checkpoint"}}) {
     Config config = three_of_five(bug);
     config.checkpoint_every = 1;
     FiveBench node(config);
@@ -143,7 +143,7 @@ TEST_CASE("multi-paxos: a node that restarts from a checkpoint remembers the vot
     node.change_to(0b11000);
     const auto started = node.crash_and_recover();
     const bool knows = started.facts.size() > 1 && started.fact<VotersChanged>(1).from == Slot{5};
-    CHECK(knows == (bug == Bug::none));
+    CHECK(knows == (bug == Bug{}));
   }
 }
 
@@ -193,14 +193,14 @@ TEST_CASE("multi-paxos: membership changes under random faults") {
   std::uint64_t changes = 0;
   for (std::uint64_t seed = 1; seed <= 300; ++seed) {
     CAPTURE(seed);
-    Ordeal<MultiPaxos> ordeal(settings(seed, Bug::none));
+    Ordeal<MultiPaxos> ordeal(settings(seed, Bug{}));
     ordeal.run(1500);
     changes += ordeal.heard<VotersChanged>();
     if (!ordeal.objections().empty()) FAIL(ordeal.objections().all().front().sentence.text());
   }
   CHECK(changes > 3000);
-  for (const Bug bug : {Bug::change_at_once, Bug::prepared_once, Bug::everybody_counts}) {
-    CAPTURE(name_of(bug));
+  for (const Bug bug : {Bug{"change_at_once"}, Bug{"prepared_once"}, Bug{"everybody_counts"}}) {
+    CAPTURE(bug.name);
     CHECK_FALSE(
         first_broken<MultiPaxos>([&](std::uint64_t seed) { return settings(seed, bug); }, 3'000'000)
             .empty());

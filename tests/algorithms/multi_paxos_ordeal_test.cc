@@ -50,7 +50,7 @@ TEST_CASE("multi-paxos: no property is violated, and decisions resume once fault
   std::uint64_t checkpoints = 0;
   for (std::uint64_t seed = 1; seed <= tries(600); ++seed) {
     CAPTURE(seed);
-    Ordeal<MultiPaxos> ordeal(settings(seed, Bug::none));
+    Ordeal<MultiPaxos> ordeal(settings(seed, Bug{}));
     ordeal.run(1000);
     elections += ordeal.heard<Elected>();
     executions += ordeal.heard<Executed>();
@@ -75,20 +75,20 @@ TEST_CASE("multi-paxos: no property is violated, and decisions resume once fault
 
 TEST_CASE("multi-paxos: every mutant is caught within a stated number of steps" *
           doctest::skip(sanitized)) {
-  CHECK_FALSE(caught(Bug::accept_below_promise, 20'000).empty());
-  CHECK_FALSE(caught(Bug::accept_above_accepted, 50'000).empty());
-  CHECK_FALSE(caught(Bug::largest_value, 2'000'000).empty());
-  CHECK_FALSE(caught(Bug::first_heard_value, 2'000'000).empty());
-  CHECK_FALSE(caught(Bug::promise_counted_twice, 2'000'000).empty());
-  CHECK_FALSE(caught(Bug::promise_not_persisted, 500'000).empty());
-  CHECK_FALSE(caught(Bug::vote_not_persisted, 500'000).empty());
-  CHECK_FALSE(caught(Bug::shared_ballots, 50'000).empty());
-  CHECK_FALSE(caught(Bug::votes_ignored, 50'000).empty());
-  CHECK_FALSE(caught(Bug::gap_skipped, 200'000).empty());
-  CHECK_FALSE(caught(Bug::checkpoint_hides_votes, 2'000'000).empty());
-  CHECK_FALSE(caught(Bug::decision_of_any_ballot, 2'000'000).empty());
-  CHECK_FALSE(caught(Bug::checkpoint_without_sessions, 500'000).empty());
-  CHECK_FALSE(caught(Bug::decided_when_asked, 50'000).empty());
+  CHECK_FALSE(caught(Bug{"accept_below_promise"}, 20'000).empty());
+  CHECK_FALSE(caught(Bug{"accept_above_accepted"}, 50'000).empty());
+  CHECK_FALSE(caught(Bug{"largest_value"}, 2'000'000).empty());
+  CHECK_FALSE(caught(Bug{"first_heard_value"}, 2'000'000).empty());
+  CHECK_FALSE(caught(Bug{"promise_counted_twice"}, 2'000'000).empty());
+  CHECK_FALSE(caught(Bug{"promise_not_persisted"}, 500'000).empty());
+  CHECK_FALSE(caught(Bug{"vote_not_persisted"}, 500'000).empty());
+  CHECK_FALSE(caught(Bug{"shared_ballots"}, 50'000).empty());
+  CHECK_FALSE(caught(Bug{"votes_ignored"}, 50'000).empty());
+  CHECK_FALSE(caught(Bug{"gap_skipped"}, 200'000).empty());
+  CHECK_FALSE(caught(Bug{"checkpoint_hides_votes"}, 2'000'000).empty());
+  CHECK_FALSE(caught(Bug{"decision_of_any_ballot"}, 2'000'000).empty());
+  CHECK_FALSE(caught(Bug{"checkpoint_without_sessions"}, 500'000).empty());
+  CHECK_FALSE(caught(Bug{"decided_when_asked"}, 50'000).empty());
 }
 
 }  // namespace multi_paxos_ordeal_test

@@ -60,7 +60,7 @@ TEST_CASE("multi-paxos: the leader's heartbeat repeats which slots are decided")
 }
 
 TEST_CASE("multi-paxos, PML 5.2: a checkpoint replaces all slots before it") {
-  Config config = with_bug(Bug::none);
+  Config config = with_bug(Bug{});
   config.checkpoint_every = 3;
   MultiPaxosBench node(config);
   node.execute(4);
@@ -131,7 +131,7 @@ TEST_CASE("multi-paxos: a leader steps down when it learns of another leader's d
 }
 
 TEST_CASE("multi-paxos, PML 5.3: an acceptor keeps candidates out until its lease is over") {
-  Config config = with_bug(Bug::none);
+  Config config = with_bug(Bug{});
   config.lease = Duration{100'000'000};
   MultiPaxosBench node(config);
   node.set_clock(Time{1'000'000'000});
@@ -153,7 +153,7 @@ TEST_CASE("multi-paxos, PML 5.3: an acceptor keeps candidates out until its leas
 }
 
 TEST_CASE("flexible quorums: the sizes of the two phases may differ") {
-  Config config = with_bug(Bug::none);
+  Config config = with_bug(Bug{});
   config.quorums = quorum::Sizes{3, 1};
   MultiPaxosBench node(config);
   node.be_elected();

@@ -59,7 +59,7 @@ TEST_CASE("paxos: no property is violated, and every node learns the decision on
   std::uint64_t decisions = 0;
   for (std::uint64_t seed = 1; seed <= tries(3000); ++seed) {
     CAPTURE(seed);
-    Ordeal<Paxos> ordeal(settings(seed, Bug::none, Checked::all));
+    Ordeal<Paxos> ordeal(settings(seed, Bug{}, Checked::all));
     ordeal.run(1000);
     const bool recovered = ordeal.recovers(2000, [](Ordeal<Paxos>& group) {
       // A node that missed the votes learns the decision with the next proposal (section 2.3).
@@ -82,34 +82,34 @@ TEST_CASE("paxos: no property is violated, and every node learns the decision on
 
 TEST_CASE("paxos: every mutant is caught within a stated number of runs" *
           doctest::skip(sanitized)) {
-  CHECK(caught(Bug::accept_above_accepted, Checked::all, 1, 5) == "promise_never_lowered");
-  CHECK(caught(Bug::promise_overwritten, Checked::all, 1, 5) == "promise_never_lowered");
-  CHECK(caught(Bug::largest_value, Checked::all, 1, 1000) == "votes_safe");
-  CHECK(caught(Bug::promise_not_persisted, Checked::all, 1, 20) == "promise_never_lowered");
-  CHECK(caught(Bug::no_ballots, Checked::all, 1, 5) == "one_value_per_ballot");
-  CHECK_FALSE(caught(Bug::accept_below_promise, Checked::all, 1, 5).empty());
-  CHECK_FALSE(caught(Bug::own_value_kept, Checked::all, 1, 100).empty());
-  CHECK_FALSE(caught(Bug::first_heard_value, Checked::all, 1, 3000).empty());
-  CHECK_FALSE(caught(Bug::promise_counted_twice, Checked::all, 1, 3000).empty());
-  CHECK_FALSE(caught(Bug::votes_counted_twice, Checked::all, 1, 3000).empty());
-  CHECK_FALSE(caught(Bug::vote_not_persisted, Checked::all, 1, 3000).empty());
-  CHECK_FALSE(caught(Bug::round_not_persisted, Checked::all, 1, 1000).empty());
-  CHECK_FALSE(caught(Bug::shared_ballots, Checked::all, 1, 100).empty());
+  CHECK(caught(Bug{"accept_above_accepted"}, Checked::all, 1, 5) == "promise_never_lowered");
+  CHECK(caught(Bug{"promise_overwritten"}, Checked::all, 1, 5) == "promise_never_lowered");
+  CHECK(caught(Bug{"largest_value"}, Checked::all, 1, 1000) == "votes_safe");
+  CHECK(caught(Bug{"promise_not_persisted"}, Checked::all, 1, 20) == "promise_never_lowered");
+  CHECK(caught(Bug{"no_ballots"}, Checked::all, 1, 5) == "one_value_per_ballot");
+  CHECK_FALSE(caught(Bug{"accept_below_promise"}, Checked::all, 1, 5).empty());
+  CHECK_FALSE(caught(Bug{"own_value_kept"}, Checked::all, 1, 100).empty());
+  CHECK_FALSE(caught(Bug{"first_heard_value"}, Checked::all, 1, 3000).empty());
+  CHECK_FALSE(caught(Bug{"promise_counted_twice"}, Checked::all, 1, 3000).empty());
+  CHECK_FALSE(caught(Bug{"votes_counted_twice"}, Checked::all, 1, 3000).empty());
+  CHECK_FALSE(caught(Bug{"vote_not_persisted"}, Checked::all, 1, 3000).empty());
+  CHECK_FALSE(caught(Bug{"round_not_persisted"}, Checked::all, 1, 1000).empty());
+  CHECK_FALSE(caught(Bug{"shared_ballots"}, Checked::all, 1, 100).empty());
 }
 
 TEST_CASE("paxos: the harmless mutant violates no property") {
-  CHECK(caught(Bug::shared_ballots_once, Checked::all, 1, 300).empty());
+  CHECK(caught(Bug{"shared_ballots_once"}, Checked::all, 1, 300).empty());
 }
 
 // The invariants of Paxos catch a mutant long before it does harm. The harm itself, two different
 // decisions, occurs in far fewer runs.
 TEST_CASE("paxos: every mutant lets two nodes decide differently" * doctest::test_suite("long") *
           doctest::skip(sanitized)) {
-  CHECK(caught(Bug::accept_above_accepted, Checked::agreement_only, 1, 1000) == "agreement");
-  CHECK(caught(Bug::promise_overwritten, Checked::agreement_only, 1, 1000) == "agreement");
-  CHECK(caught(Bug::largest_value, Checked::agreement_only, 1, 3000) == "agreement");
-  CHECK(caught(Bug::promise_not_persisted, Checked::agreement_only, 1, 30'000) == "agreement");
-  CHECK(caught(Bug::no_ballots, Checked::agreement_only, 1, 10) == "agreement");
+  CHECK(caught(Bug{"accept_above_accepted"}, Checked::agreement_only, 1, 1000) == "agreement");
+  CHECK(caught(Bug{"promise_overwritten"}, Checked::agreement_only, 1, 1000) == "agreement");
+  CHECK(caught(Bug{"largest_value"}, Checked::agreement_only, 1, 3000) == "agreement");
+  CHECK(caught(Bug{"promise_not_persisted"}, Checked::agreement_only, 1, 30'000) == "agreement");
+  CHECK(caught(Bug{"no_ballots"}, Checked::agreement_only, 1, 10) == "agreement");
 }
 
 }  // namespace paxos_ordeal_test

@@ -31,7 +31,7 @@ Config with_bug(Bug bug) {
 // n1 of three or five nodes, booted.
 class PaxosBench : public Bench<Paxos> {
  public:
-  explicit PaxosBench(Bug bug = Bug::none, std::vector<NodeId> members = {n1, n2, n3})
+  explicit PaxosBench(Bug bug = Bug{}, std::vector<NodeId> members = {n1, n2, n3})
       : Bench(n1, std::move(members), with_bug(bug)) {
     start();
   }
@@ -88,7 +88,7 @@ TEST_CASE(
 TEST_CASE(
     "paxos 2.2 phase 2a: if the proposer receives a response to its prepare requests from a "
     "majority of acceptors, then it sends an accept request") {
-  PaxosBench node(Bug::none, {n1, n2, n3, n4, n5});
+  PaxosBench node(Bug{}, {n1, n2, n3, n4, n5});
   node.ask(propose(5));
   node.receive(n1, Promise{ballot(1, n1), {}});
   CHECK(node.receive(n4, Promise{ballot(1, n1), {}}).silent());
@@ -120,7 +120,7 @@ TEST_CASE("paxos: a late promise, or a promise for another ballot, is ignored") 
 TEST_CASE(
     "paxos 2.2 P2c: v is the value of the highest-numbered proposal among all proposals "
     "numbered less than n accepted by the acceptors in S") {
-  PaxosBench node(Bug::none, {n1, n2, n3, n4, n5});
+  PaxosBench node(Bug{}, {n1, n2, n3, n4, n5});
   node.ask(propose(5));
   node.receive(n2, Refused{ballot(1, n1), ballot(8, n4)});
   node.fire(Timer::back_off);
@@ -338,7 +338,7 @@ TEST_CASE("paxos 2.3: the learner could ask the acceptors what proposals they ha
 TEST_CASE(
     "paxos 2.3: to learn that a value has been chosen, a learner must find out that a "
     "proposal has been accepted by a majority of acceptors") {
-  PaxosBench node(Bug::none, {n1, n2, n3, n4, n5});
+  PaxosBench node(Bug{}, {n1, n2, n3, n4, n5});
   const paxos::Accepted vote{ballot(1, n2), 7};
   CHECK(node.receive(n1, vote).silent());
   CHECK(node.receive(n2, vote).silent());
@@ -444,7 +444,7 @@ TEST_CASE("paxos: only proposals are served") {
 // --- Mutants ------------------------------------------------------------------------------------
 
 TEST_CASE("paxos bug accept_above_accepted: a proposal below the promise is accepted") {
-  PaxosBench node(Bug::accept_above_accepted);
+  PaxosBench node(Bug{"accept_above_accepted"});
   node.receive(n2, Accept{ballot(1, n2), 6});
   node.receive(n3, Prepare{ballot(3, n3)});
   const auto step = node.receive(n2, Accept{ballot(2, n2), 7});
@@ -456,7 +456,7 @@ TEST_CASE("paxos bug accept_above_accepted: a proposal below the promise is acce
 }
 
 TEST_CASE("paxos bug promise_overwritten: a late prepare request takes a promise back") {
-  PaxosBench node(Bug::promise_overwritten);
+  PaxosBench node(Bug{"promise_overwritten"});
   node.receive(n3, Prepare{ballot(3, n3)});
   const auto step = node.receive(n2, Prepare{ballot(1, n2)});
   CHECK(step.message<Promise>() == Promise{ballot(1, n2), {}});
@@ -465,7 +465,7 @@ TEST_CASE("paxos bug promise_overwritten: a late prepare request takes a promise
 }
 
 TEST_CASE("paxos bug largest_value: the largest value wins over that of the highest ballot") {
-  PaxosBench node(Bug::largest_value);
+  PaxosBench node(Bug{"largest_value"});
   node.ask(propose(99));
   node.receive(n2, Promise{ballot(1, n1), Vote{ballot(0, n3), 90}});
   const auto step = node.receive(n3, Promise{ballot(1, n1), Vote{ballot(0, n4), 7}});
@@ -474,7 +474,7 @@ TEST_CASE("paxos bug largest_value: the largest value wins over that of the high
 }
 
 TEST_CASE("paxos bug promise_not_persisted: a promise is forgotten in a crash, a vote is not") {
-  PaxosBench node(Bug::promise_not_persisted);
+  PaxosBench node(Bug{"promise_not_persisted"});
   node.receive(n2, Accept{ballot(1, n2), 6});
   CHECK(node.receive(n3, Prepare{ballot(3, n3)}).persist.empty());
   node.crash_and_recover();
@@ -483,7 +483,7 @@ TEST_CASE("paxos bug promise_not_persisted: a promise is forgotten in a crash, a
 }
 
 TEST_CASE("paxos bug no_ballots: the later proposal overwrites, and a majority lasts a moment") {
-  PaxosBench node(Bug::no_ballots);
+  PaxosBench node(Bug{"no_ballots"});
   const auto asked = node.ask(propose(5));
   CHECK(asked.messages<Prepare>() == 0);
   CHECK(asked.message<Accept>() == Accept{Ballot{}, 5});

@@ -12,7 +12,7 @@ namespace {
 
 const std::vector<NodeId> five{n1, n2, n3, n4, n5};
 
-Config voting(std::uint32_t voters, Bug bug = Bug::none) {
+Config voting(std::uint32_t voters, Bug bug = Bug{}) {
   Config config;
   config.voters = voters;
   config.bug = bug;
@@ -95,23 +95,23 @@ TEST_CASE("raft 4.2.1: a server that is far behind does not become a voter") {
 }
 
 TEST_CASE("raft 4.1: a change may not begin until the one before has been committed") {
-  for (const Bug bug : {Bug::none, Bug::overlapping_changes}) {
+  for (const Bug bug : {Bug{}, Bug{"overlapping_changes"}}) {
     CAPTURE(bug);
     RaftBench node = leader_of_five(voting(3, bug));
     node.ask(change(1, Administration::add_learner, 4));
     const auto second = node.ask(change(2, Administration::remove, 3));
-    CHECK(second.records<Append>() == (bug == Bug::none ? 0 : 1));
-    if (bug == Bug::none) CHECK(second.replies[0].response.outcome == Outcome::failed);
+    CHECK(second.records<Append>() == (bug == Bug{} ? 0 : 1));
+    if (bug == Bug{}) CHECK(second.replies[0].response.outcome == Outcome::failed);
   }
 }
 
 TEST_CASE("raft-dev 2015: no change until an entry of the current term is committed") {
-  for (const Bug bug : {Bug::none, Bug::change_before_own_commit}) {
+  for (const Bug bug : {Bug{}, Bug{"change_before_own_commit"}}) {
     CAPTURE(bug);
     RaftBench node(five, voting(0, bug));
     node.be_elected();
     CHECK(node.ask(change(1, Administration::remove, 5)).records<Append>() ==
-          (bug == Bug::none ? 0 : 1));
+          (bug == Bug{} ? 0 : 1));
   }
 }
 
@@ -133,7 +133,7 @@ TEST_CASE("raft 4.1: after a restart the latest configuration in the log counts"
 TEST_CASE(
     "raft 4.3: under a joint configuration elections and commitment need majorities of both, and "
     "its leader ends it once it is committed") {
-  for (const Bug bug : {Bug::none, Bug::joint_one_majority}) {
+  for (const Bug bug : {Bug{}, Bug{"joint_one_majority"}}) {
     CAPTURE(bug);
     RaftBench node = leader_of_five(voting(3, bug));
     const auto joint = node.ask(change(1, Administration::set_voters, 0b11001));  // n1, n4, n5
@@ -142,8 +142,8 @@ TEST_CASE(
     CHECK(joint.message_to<AppendEntries>(n5) != nullptr);
     node.receive(n4, matched(1, 0, 2));
     const auto both = node.receive(n5, matched(1, 0, 2));
-    CHECK(node.state().commit_index == LogIndex{bug == Bug::none ? 1u : 2u});
-    if (bug != Bug::none) continue;
+    CHECK(node.state().commit_index == LogIndex{bug == Bug{} ? 1u : 2u});
+    if (bug != Bug{}) continue;
     CHECK(both.replies.empty());
     const auto ended = node.receive(n2, matched(1, 1, 2));
     CHECK(ended.record<Append>().entry == configures(1, 1, {0b11001, 0, 0}));
@@ -175,7 +175,7 @@ TEST_CASE("raft 4.3: a new leader ends its predecessor's joint configuration") {
 }
 
 TEST_CASE("raft bug change_without_joint: the old voters are gone at once") {
-  RaftBench node = leader_of_five(voting(3, Bug::change_without_joint));
+  RaftBench node = leader_of_five(voting(3, Bug{"change_without_joint"}));
   CHECK(node.ask(change(1, Administration::set_voters, 0b11001)).record<Append>().entry ==
         configures(1, 1, {0b11001, 0, 0}));
 }
@@ -225,7 +225,7 @@ TEST_CASE("raft 4 and 7: the configuration is part of a snapshot") {
 TEST_CASE(
     "raft 4.2.2: a removed server stands until its removal is committed, without counting its own "
     "vote") {
-  for (const Bug bug : {Bug::none, Bug::removed_never_stand}) {
+  for (const Bug bug : {Bug{}, Bug{"removed_never_stand"}}) {
     CAPTURE(bug);
     // Figure 4.7: of n1 and n2, n1 has begun to remove itself, and n2 has not heard of it. n2 is
     // refused by n1, whose log is longer: only n1 can lead.
@@ -233,8 +233,8 @@ TEST_CASE(
     node.start();
     node.receive(n2, append_entries(1, 0, 0, {noop(1), configures(1, 1, {0b10, 0, 0})}, 1));
     const auto asks = node.fire(Timer::election);
-    CHECK(asks.messages<RequestVote>() == (bug == Bug::none ? 1 : 0));
-    if (bug != Bug::none) continue;
+    CHECK(asks.messages<RequestVote>() == (bug == Bug{} ? 1 : 0));
+    if (bug != Bug{}) continue;
     CHECK(node.state().role == Role::candidate);
     node.receive(n2, granted(2));
     CHECK(node.state().role == Role::leader);
@@ -299,23 +299,23 @@ TEST_CASE("raft: election quorums must intersect all other quorums, unless unsaf
 }
 
 TEST_CASE("raft bug empty_change_while_joint: a second joint entry follows the first") {
-  for (const Bug bug : {Bug::none, Bug::empty_change_while_joint}) {
+  for (const Bug bug : {Bug{}, Bug{"empty_change_while_joint"}}) {
     CAPTURE(bug);
     RaftBench node = leader_of_five(voting(3, bug));
     node.ask(change(1, Administration::set_voters, 0b11001));
     const auto step = node.ask(change(2, Administration::add_voter, 4));  // a voter already
-    CHECK(step.records<Append>() == (bug == Bug::none ? 0 : 1));
+    CHECK(step.records<Append>() == (bug == Bug{} ? 0 : 1));
   }
 }
 
 TEST_CASE("raft bug vote_cleared_by_join: a node that is asked to join votes twice") {
-  for (const Bug bug : {Bug::none, Bug::vote_cleared_by_join}) {
+  for (const Bug bug : {Bug{}, Bug{"vote_cleared_by_join"}}) {
     CAPTURE(bug);
     RaftBench node(five, voting(3, bug));
     node.receive(n2, RequestVote{Term{1}, {}, {}});
     node.ask(change(1, Administration::add_voter, 1));
     CHECK(node.receive(n3, RequestVote{Term{1}, {}, {}}).message<VoteReply>().vote ==
-          (bug == Bug::none ? Vote::already_voted : Vote::granted));
+          (bug == Bug{} ? Vote::already_voted : Vote::granted));
   }
 }
 

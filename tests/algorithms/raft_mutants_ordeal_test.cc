@@ -45,37 +45,37 @@ Ordeal<Raft>::Settings with_mutant(std::uint64_t seed, Bug bug) {
 
 TEST_CASE("raft: election mutants are caught within a stated number of steps" *
           doctest::skip(sanitized)) {
-  CHECK_FALSE(caught(with_mutant, Bug::term_not_persisted, 500'000).empty());
-  CHECK_FALSE(caught(with_mutant, Bug::up_to_date_by_length, 2'000'000).empty());
-  CHECK_FALSE(caught(with_mutant, Bug::up_to_date_by_term, 500'000).empty());
-  CHECK(caught(with_mutant, Bug::vote_cleared_on_step_down, 2'000'000) == "vote_once_per_term");
-  CHECK(caught(with_mutant, Bug::second_vote_if_newer, 500'000) == "vote_once_per_term");
-  CHECK_FALSE(caught(with_mutant, Bug::votes_counted_twice, 5'000'000).empty());
-  CHECK_FALSE(caught(with_mutant, Bug::elected_by_half, 100'000).empty());
+  CHECK_FALSE(caught(with_mutant, Bug{"term_not_persisted"}, 500'000).empty());
+  CHECK_FALSE(caught(with_mutant, Bug{"up_to_date_by_length"}, 2'000'000).empty());
+  CHECK_FALSE(caught(with_mutant, Bug{"up_to_date_by_term"}, 500'000).empty());
+  CHECK(caught(with_mutant, Bug{"vote_cleared_on_step_down"}, 2'000'000) == "vote_once_per_term");
+  CHECK(caught(with_mutant, Bug{"second_vote_if_newer"}, 500'000) == "vote_once_per_term");
+  CHECK_FALSE(caught(with_mutant, Bug{"votes_counted_twice"}, 5'000'000).empty());
+  CHECK_FALSE(caught(with_mutant, Bug{"elected_by_half"}, 100'000).empty());
 }
 
 TEST_CASE("raft: replication mutants are caught within a stated number of steps" *
           doctest::skip(sanitized)) {
-  CHECK_FALSE(caught(with_mutant, Bug::previous_term_not_compared, 500'000).empty());
-  CHECK_FALSE(caught(with_mutant, Bug::conflicting_entries_kept, 500'000).empty());
-  CHECK_FALSE(caught(with_mutant, Bug::truncates_always, 2'000'000).empty());
-  CHECK_FALSE(caught(with_mutant, Bug::suffix_rewritten, 100'000).empty());
-  CHECK_FALSE(caught(with_mutant, Bug::stale_leader_obeyed, 500'000).empty());
-  CHECK(caught(with_mutant, Bug::match_index_falls, 100'000) == "ensure");
+  CHECK_FALSE(caught(with_mutant, Bug{"previous_term_not_compared"}, 500'000).empty());
+  CHECK_FALSE(caught(with_mutant, Bug{"conflicting_entries_kept"}, 500'000).empty());
+  CHECK_FALSE(caught(with_mutant, Bug{"truncates_always"}, 2'000'000).empty());
+  CHECK_FALSE(caught(with_mutant, Bug{"suffix_rewritten"}, 100'000).empty());
+  CHECK_FALSE(caught(with_mutant, Bug{"stale_leader_obeyed"}, 500'000).empty());
+  CHECK(caught(with_mutant, Bug{"match_index_falls"}, 100'000) == "ensure");
 }
 
 TEST_CASE("raft: commitment mutants are caught within a stated number of steps" *
           doctest::skip(sanitized)) {
-  CHECK(caught(with_mutant, Bug::commit_by_half, 20'000) == "quorum_log");
-  CHECK(caught(with_mutant, Bug::committed_when_sent, 20'000) == "quorum_log");
-  CHECK(caught(with_mutant, Bug::commit_prior_term, 100'000) == "never_commit_entry_prev_terms");
-  CHECK_FALSE(caught(with_mutant, Bug::commit_index_falls, 100'000).empty());
-  CHECK_FALSE(caught(with_mutant, Bug::tail_truncated_on_election, 100'000).empty());
+  CHECK(caught(with_mutant, Bug{"commit_by_half"}, 20'000) == "quorum_log");
+  CHECK(caught(with_mutant, Bug{"committed_when_sent"}, 20'000) == "quorum_log");
+  CHECK(caught(with_mutant, Bug{"commit_prior_term"}, 100'000) == "never_commit_entry_prev_terms");
+  CHECK_FALSE(caught(with_mutant, Bug{"commit_index_falls"}, 100'000).empty());
+  CHECK_FALSE(caught(with_mutant, Bug{"tail_truncated_on_election"}, 100'000).empty());
 }
 
 TEST_CASE("raft: harmless mutants violate no check") {
-  CHECK(caught(with_mutant, Bug::candidate_not_resigned, 500'000).empty());
-  CHECK(caught(with_mutant, Bug::higher_term_in_replies_ignored, 500'000).empty());
+  CHECK(caught(with_mutant, Bug{"candidate_not_resigned"}, 500'000).empty());
+  CHECK(caught(with_mutant, Bug{"higher_term_in_replies_ignored"}, 500'000).empty());
 }
 
 }  // namespace raft_mutants_ordeal_test

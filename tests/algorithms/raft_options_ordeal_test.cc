@@ -95,7 +95,7 @@ TEST_CASE(
   std::uint64_t taken = 0;
   for (std::uint64_t seed = 1; seed <= 500; ++seed) {
     CAPTURE(seed);
-    Ordeal<Raft> ordeal(settings(seed, Bug::none));
+    Ordeal<Raft> ordeal(settings(seed, Bug{}));
     ordeal.run(1000);
     installed += ordeal.heard<SnapshotInstalled>();
     taken += ordeal.heard<SnapshotTaken>();
@@ -120,7 +120,7 @@ TEST_CASE("raft violates no check under membership changes") {
   std::uint64_t changes = 0;
   for (std::uint64_t seed = 1; seed <= tries(500); ++seed) {
     CAPTURE(seed);
-    Ordeal<Raft> ordeal(changing(seed, Bug::none));
+    Ordeal<Raft> ordeal(changing(seed, Bug{}));
     ordeal.run(1000);
     changes += ordeal.heard<Reconfigured>();
     if (!ordeal.objections().empty()) FAIL(ordeal.objections().all().front().sentence.text());
@@ -130,18 +130,18 @@ TEST_CASE("raft violates no check under membership changes") {
 
 TEST_CASE("raft: mutants of the options are caught within a stated number of steps" *
           doctest::test_suite("long") * doctest::skip(sanitized)) {
-  CHECK(caught(settings, Bug::own_vote_not_stored, 400'000) == "vote_once_per_term");
-  CHECK(caught(settings, Bug::last_term_forgotten, 200'000) == "leader_completeness");
-  CHECK(caught(settings, Bug::snapshot_sets_term, 200'000) == "term_monotonic");
-  CHECK(caught(settings, Bug::sessions_not_in_snapshot, 20'000'000) == "snapshots_agree");
-  CHECK_FALSE(caught(settings, Bug::snapshot_drops_tail, 500'000).empty());
-  CHECK_FALSE(caught(settings, Bug::pre_votes_count, 500'000).empty());
-  CHECK(caught(changing, Bug::overlapping_changes, 500'000) == "max_one_reconfiguration");
-  CHECK_FALSE(caught(changing, Bug::removed_leader_counts, 5'000'000).empty());
-  CHECK_FALSE(caught(changing, Bug::learners_count, 5'000'000).empty());
-  CHECK_FALSE(caught(changing, Bug::configuration_not_in_snapshot, 5'000'000).empty());
-  CHECK_FALSE(caught(changing, Bug::change_without_joint, 2'000'000).empty());
-  CHECK_FALSE(caught(changing, Bug::joint_one_majority, 2'000'000).empty());
+  CHECK(caught(settings, Bug{"own_vote_not_stored"}, 400'000) == "vote_once_per_term");
+  CHECK(caught(settings, Bug{"last_term_forgotten"}, 200'000) == "leader_completeness");
+  CHECK(caught(settings, Bug{"snapshot_sets_term"}, 200'000) == "term_monotonic");
+  CHECK(caught(settings, Bug{"sessions_not_in_snapshot"}, 20'000'000) == "snapshots_agree");
+  CHECK_FALSE(caught(settings, Bug{"snapshot_drops_tail"}, 500'000).empty());
+  CHECK_FALSE(caught(settings, Bug{"pre_votes_count"}, 500'000).empty());
+  CHECK(caught(changing, Bug{"overlapping_changes"}, 500'000) == "max_one_reconfiguration");
+  CHECK_FALSE(caught(changing, Bug{"removed_leader_counts"}, 5'000'000).empty());
+  CHECK_FALSE(caught(changing, Bug{"learners_count"}, 5'000'000).empty());
+  CHECK_FALSE(caught(changing, Bug{"configuration_not_in_snapshot"}, 5'000'000).empty());
+  CHECK_FALSE(caught(changing, Bug{"change_without_joint"}, 2'000'000).empty());
+  CHECK_FALSE(caught(changing, Bug{"joint_one_majority"}, 2'000'000).empty());
 }
 
 }  // namespace raft_options_ordeal_test

@@ -41,7 +41,7 @@ TEST_CASE("raft: correct code violates no check, and commits again once the faul
   std::uint64_t decisions = 0;
   for (std::uint64_t seed = 1; seed <= tries(1000); ++seed) {
     CAPTURE(seed);
-    Ordeal<Raft> ordeal(core(seed, Bug::none));
+    Ordeal<Raft> ordeal(core(seed, Bug{}));
     ordeal.run(1000);
     elections += ordeal.heard<Elected>();
     decisions += ordeal.heard<Decided>();
@@ -66,16 +66,16 @@ TEST_CASE("raft: correct code violates no check, and commits again once the faul
 
 TEST_CASE("raft: every mutant is caught within a stated number of steps" *
           doctest::skip(sanitized)) {
-  CHECK(caught(core, Bug::vote_not_persisted, 200'000) == "vote_once_per_term");
-  CHECK(caught(core, Bug::no_up_to_date_check, 50'000) == "leader_completeness");
+  CHECK(caught(core, Bug{"vote_not_persisted"}, 200'000) == "vote_once_per_term");
+  CHECK(caught(core, Bug{"no_up_to_date_check"}, 50'000) == "leader_completeness");
   // Both mutants violate several properties; the seed decides which check fails first.
-  CHECK_FALSE(caught(core, Bug::append_without_previous_check, 20'000).empty());
-  CHECK_FALSE(caught(core, Bug::truncate_on_commit, 20'000).empty());
+  CHECK_FALSE(caught(core, Bug{"append_without_previous_check"}, 20'000).empty());
+  CHECK_FALSE(caught(core, Bug{"truncate_on_commit"}, 20'000).empty());
 }
 
 TEST_CASE("raft: Figure 8 is found, though it takes three elections and an interrupted one" *
           doctest::test_suite("long") * doctest::skip(sanitized)) {
-  CHECK(caught(core, Bug::commit_prior_term, 30'000'000) == "leader_completeness");
+  CHECK(caught(core, Bug{"commit_prior_term"}, 30'000'000) == "leader_completeness");
 }
 
 }  // namespace raft_ordeal_test

@@ -10,7 +10,7 @@ using namespace ballast::raft;
 
 namespace {
 
-Config parallel(Bug bug = Bug::none) {
+Config parallel(Bug bug = Bug{}) {
   Config config;
   config.parallel_writes = true;
   config.bug = bug;
@@ -33,13 +33,13 @@ TEST_CASE(
 }
 
 TEST_CASE("raft 10.2.1: the leader counts itself when its disk has the entries") {
-  for (const Bug bug : {Bug::none, Bug::leader_counts_unwritten}) {
+  for (const Bug bug : {Bug{}, Bug{"leader_counts_unwritten"}}) {
     CAPTURE(bug);
     RaftBench node({n1, n2, n3}, parallel(bug));
     node.be_elected();
     node.receive(n2, matched(1, 0, 1));
-    CHECK(node.state().commit_index == LogIndex{bug == Bug::none ? 0u : 1u});
-    if (bug != Bug::none) continue;
+    CHECK(node.state().commit_index == LogIndex{bug == Bug{} ? 0u : 1u});
+    if (bug != Bug{}) continue;
     node.receive(n1, Written{Term{1}, LogIndex{1}});
     CHECK(node.state().commit_index == LogIndex{1});
   }

@@ -11,7 +11,7 @@ using namespace ballast::raft;
 
 namespace {
 
-Config with(bool pre_vote, bool check_quorum, Bug bug = Bug::none) {
+Config with(bool pre_vote, bool check_quorum, Bug bug = Bug{}) {
   Config config;
   config.pre_vote = pre_vote;
   config.check_quorum = check_quorum;
@@ -167,7 +167,7 @@ TEST_CASE("raft 4.2.3: a leader is not disturbed either; a higher term in a repl
 }
 
 TEST_CASE("raft bug own_vote_not_stored: a candidate votes for another one in its own term") {
-  for (const Bug bug : {Bug::none, Bug::own_vote_not_stored}) {
+  for (const Bug bug : {Bug{}, Bug{"own_vote_not_stored"}}) {
     CAPTURE(bug);
     RaftBench node({n1, n2, n3, n4, n5}, with(true, false, bug));
     node.fire(Timer::election);
@@ -175,8 +175,7 @@ TEST_CASE("raft bug own_vote_not_stored: a candidate votes for another one in it
     node.receive(n3, would(1));
     REQUIRE(node.state().role == Role::candidate);
     const auto step = node.receive(n4, RequestVote{Term{1}, {}, {}});
-    CHECK(step.message<VoteReply>().vote ==
-          (bug == Bug::none ? Vote::already_voted : Vote::granted));
+    CHECK(step.message<VoteReply>().vote == (bug == Bug{} ? Vote::already_voted : Vote::granted));
   }
 }
 

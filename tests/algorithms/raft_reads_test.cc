@@ -11,7 +11,7 @@ using namespace ballast::raft;
 
 namespace {
 
-Config with(Reads reads, Bug bug = Bug::none) {
+Config with(Reads reads, Bug bug = Bug{}) {
   Config config;
   config.reads = reads;
   config.check_quorum = reads == Reads::lease;
@@ -56,14 +56,14 @@ TEST_CASE(
 }
 
 TEST_CASE("raft 6.4: one round serves all reads that came before it; later ones need a new one") {
-  for (const Bug bug : {Bug::none, Bug::read_round_reused}) {
+  for (const Bug bug : {Bug{}, Bug{"read_round_reused"}}) {
     CAPTURE(bug);
     RaftBench node = leader(with(Reads::read_index, bug));
     node.ask(read(2));
     // The answer to round 1 may have been sent before this read came.
     CHECK(node.ask({{client, 7, 1}, {Operation::read, 7, 0, 0, 0}}).silent());
     const auto first = node.receive(n2, HeartbeatReply{Term{1}, 1});
-    if (bug == Bug::read_round_reused) {
+    if (bug == Bug{"read_round_reused"}) {
       CHECK(first.replies.size() == 2);
       continue;
     }
@@ -83,7 +83,7 @@ TEST_CASE("raft 6.4: a round whose answers are lost is repeated with the heartbe
 
 TEST_CASE(
     "raft 6.4: a leader that has not committed an entry of its term waits until it has done so") {
-  for (const Bug bug : {Bug::none, Bug::read_before_own_commit}) {
+  for (const Bug bug : {Bug{}, Bug{"read_before_own_commit"}}) {
     CAPTURE(bug);
     RaftBench node({n1, n2, n3}, with(Reads::read_index, bug));
     // The new leader holds a committed entry and does not know that it is committed.
@@ -91,8 +91,8 @@ TEST_CASE(
     node.be_elected();
     node.ask(read(6));
     const auto round = node.receive(n3, HeartbeatReply{Term{2}, 1});
-    CHECK(round.replies.size() == (bug == Bug::none ? 0 : 1));
-    if (bug == Bug::none) {
+    CHECK(round.replies.size() == (bug == Bug{} ? 0 : 1));
+    if (bug == Bug{}) {
       const auto committed = node.receive(n3, matched(2, 2, 3));
       REQUIRE(committed.replies.size() == 1);
       CHECK(committed.replies[0].response.value == 5);
@@ -115,7 +115,7 @@ TEST_CASE("raft 6.4: reads that wait for the no-op do not hold back a follower's
 }
 
 TEST_CASE("raft bug read_without_quorum: a leader that may have been deposed answers at once") {
-  RaftBench node = leader(with(Reads::read_index, Bug::read_without_quorum));
+  RaftBench node = leader(with(Reads::read_index, Bug{"read_without_quorum"}));
   CHECK(node.ask(read(2)).replies.size() == 1);
 }
 
@@ -149,14 +149,14 @@ TEST_CASE(
 
 TEST_CASE("raft bug lease_too_long: the lease outlasts the time for which followers wait") {
   CHECK(with(Reads::lease).lease() < 150_ms);
-  for (const Bug bug : {Bug::none, Bug::lease_too_long}) {
+  for (const Bug bug : {Bug{}, Bug{"lease_too_long"}}) {
     CAPTURE(bug);
     RaftBench node = leader(with(Reads::lease, bug));
     node.set_clock(at(1100));
     node.fire(Timer::heartbeat);
     node.receive(n2, HeartbeatReply{Term{1}, 1});
     node.set_clock(at(1251));
-    CHECK(node.ask(read(2)).replies.empty() == (bug == Bug::none));
+    CHECK(node.ask(read(2)).replies.empty() == (bug == Bug{}));
   }
 }
 
@@ -272,17 +272,17 @@ TEST_CASE(
   CHECK(step.messages<PreVote>() == 0);
   CHECK(step.message<TransferVote>() == TransferVote{Term{2}, LogIndex{1}, Term{1}});
 
-  for (const Bug bug : {Bug::none, Bug::transfer_vote_refused}) {
+  for (const Bug bug : {Bug{}, Bug{"transfer_vote_refused"}}) {
     config.bug = bug;
     RaftBench voter({n1, n2, n3}, config);
     voter.hold({noop(1)});
     const auto asked = voter.receive(n3, TransferVote{Term{2}, LogIndex{1}, Term{1}});
-    CHECK(asked.silent() == (bug == Bug::transfer_vote_refused));
+    CHECK(asked.silent() == (bug == Bug{"transfer_vote_refused"}));
   }
 }
 
 TEST_CASE("raft 3.10 and 6.4.1: a leader gives up its lease when it sends TimeoutNow") {
-  for (const Bug bug : {Bug::none, Bug::lease_kept_in_transfer}) {
+  for (const Bug bug : {Bug{}, Bug{"lease_kept_in_transfer"}}) {
     CAPTURE(bug);
     RaftBench node = leader(with(Reads::lease, bug));
     node.fire(Timer::heartbeat);
@@ -292,7 +292,7 @@ TEST_CASE("raft 3.10 and 6.4.1: a leader gives up its lease when it sends Timeou
     node.fire(Timer::election);  // aborts; TimeoutNow may still be in flight
     node.fire(Timer::heartbeat);
     node.receive(n2, HeartbeatReply{Term{1}, 2});
-    CHECK(node.ask(read(2)).replies.empty() == (bug == Bug::none));
+    CHECK(node.ask(read(2)).replies.empty() == (bug == Bug{}));
   }
 }
 

@@ -283,13 +283,13 @@ TEST_CASE(
 TEST_CASE(
     "raft, Figure 2: after an empty heartbeat a follower acknowledges and commits only up to the "
     "previous entry") {
-  for (const Bug bug : {Bug::none, Bug::acks_own_last_index, Bug::commit_not_clipped}) {
+  for (const Bug bug : {Bug{}, Bug{"acks_own_last_index"}, Bug{"commit_not_clipped"}}) {
     RaftBench node({n1, n2, n3}, with_bug(bug));
     node.hold({noop(1), entry(1, 10), entry(1, 20)});
     const auto step = node.receive(n3, append_entries(2, 1, 1, {}, 2));
     const bool further = step.message<AppendReply>().match_index > LogIndex{1};
-    CHECK(further == (bug == Bug::acks_own_last_index));
-    CHECK((node.state().commit_index > LogIndex{1}) == (bug == Bug::commit_not_clipped));
+    CHECK(further == (bug == Bug{"acks_own_last_index"}));
+    CHECK((node.state().commit_index > LogIndex{1}) == (bug == Bug{"commit_not_clipped"}));
   }
 }
 

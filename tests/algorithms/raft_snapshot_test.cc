@@ -11,7 +11,7 @@ using namespace ballast::raft;
 
 namespace {
 
-Config every(std::uint64_t entries, Bug bug = Bug::none) {
+Config every(std::uint64_t entries, Bug bug = Bug{}) {
   Config config;
   config.snapshot_after = entries;
   config.snapshot_chunk = 4;
@@ -201,38 +201,38 @@ TEST_CASE("raft 7: chunks of two leaders are never mixed, and an old leader's ar
 }
 
 TEST_CASE("raft 8 and 7: sessions are part of the snapshot") {
-  for (const Bug bug : {Bug::none, Bug::sessions_not_in_snapshot}) {
+  for (const Bug bug : {Bug{}, Bug{"sessions_not_in_snapshot"}}) {
     CAPTURE(bug);
     RaftBench node({n1, n2, n3}, every(2, bug));
     node.hold({noop(1), entry(1, 10)}, 2);
     node.crash_and_recover();
     node.be_elected();
     const auto step = node.ask(write(10, 10));  // executed before
-    CHECK(step.replies.size() == (bug == Bug::none ? 1 : 0));
-    CHECK(step.records<Append>() == (bug == Bug::none ? 0 : 1));
+    CHECK(step.replies.size() == (bug == Bug{} ? 1 : 0));
+    CHECK(step.records<Append>() == (bug == Bug{} ? 0 : 1));
   }
 }
 
 TEST_CASE(
     "raft bug last_term_forgotten: a log that a snapshot has emptied seems older than any other") {
-  for (const Bug bug : {Bug::none, Bug::last_term_forgotten}) {
+  for (const Bug bug : {Bug{}, Bug{"last_term_forgotten"}}) {
     CAPTURE(bug);
     RaftBench node({n1, n2, n3}, every(2, bug));
     node.hold({noop(3), entry(3, 10)}, 2);
     CHECK(node.receive(n3, RequestVote{Term{4}, LogIndex{2}, Term{2}}).message<VoteReply>().vote ==
-          (bug == Bug::none ? Vote::stale_log : Vote::granted));
+          (bug == Bug{} ? Vote::stale_log : Vote::granted));
     CHECK(node.fire(Timer::election).message<RequestVote>().last_term ==
-          Term{bug == Bug::none ? 3u : 0u});
+          Term{bug == Bug{} ? 3u : 0u});
   }
 }
 
 TEST_CASE("raft bug snapshot_sets_term: the term falls to that of an entry") {
-  for (const Bug bug : {Bug::none, Bug::snapshot_sets_term}) {
+  for (const Bug bug : {Bug{}, Bug{"snapshot_sets_term"}}) {
     CAPTURE(bug);
     RaftBench node({n1, n2, n3}, every(100, bug));
     const Words words = image({10});
     node.receive(n2, chunk(7, 5, 3, words, 0, words.size()));
-    CHECK(node.state().term == Term{bug == Bug::none ? 7u : 3u});
+    CHECK(node.state().term == Term{bug == Bug{} ? 7u : 3u});
   }
 }
 
@@ -257,19 +257,19 @@ TEST_CASE("raft 7: a follower reports lost chunks, and ignores delayed chunks of
 }
 
 TEST_CASE("raft bug conflict_survives_snapshot: the entry after the snapshot is rejected") {
-  for (const Bug bug : {Bug::none, Bug::conflict_survives_snapshot}) {
+  for (const Bug bug : {Bug{}, Bug{"conflict_survives_snapshot"}}) {
     CAPTURE(bug);
     RaftBench node({n1, n2, n3}, every(100, bug));
     node.hold({noop(1), entry(1, 10)});
     REQUIRE(node.receive(n3, chunk(2, 2, 2, image({}), 0, 1000)).message<InstallReply>().installed);
     const auto step = node.receive(n3, append_entries(2, 2, 2, {entry(2, 20)}));
     CHECK(step.message<AppendReply>().result ==
-          (bug == Bug::none ? AppendResult::matched : AppendResult::conflict));
+          (bug == Bug{} ? AppendResult::matched : AppendResult::conflict));
   }
 }
 
 TEST_CASE("raft bug snapshot_replaced_while_sent: a new snapshot restarts the transfer") {
-  for (const Bug bug : {Bug::none, Bug::snapshot_replaced_while_sent}) {
+  for (const Bug bug : {Bug{}, Bug{"snapshot_replaced_while_sent"}}) {
     CAPTURE(bug);
     RaftBench node({n1, n2, n3}, every(2, bug));
     node.be_elected();
@@ -281,7 +281,7 @@ TEST_CASE("raft bug snapshot_replaced_while_sent: a new snapshot restarts the tr
     node.ask(write(3, 30));
     node.receive(n2, matched(1, 2, 4));
     const auto step = node.receive(n3, has(1, 2, 8));
-    CHECK(step.message<InstallSnapshot>().offset == (bug == Bug::none ? 8 : 0));
+    CHECK(step.message<InstallSnapshot>().offset == (bug == Bug{} ? 8 : 0));
   }
 }
 

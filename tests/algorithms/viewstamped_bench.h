@@ -59,7 +59,7 @@ inline Config with_bug(Bug bug) {
 // A replica in a group of three: n1 leads view 1, n2 view 2, n3 view 3, n1 view 4.
 class ViewstampedBench : public Bench<ViewstampedReplication> {
  public:
-  explicit ViewstampedBench(NodeId self = n1, Config config = with_bug(Bug::none))
+  explicit ViewstampedBench(NodeId self = n1, Config config = with_bug(Bug{}))
       : Bench(self, {n1, n2, n3}, std::move(config)) {
     start();
   }

@@ -50,7 +50,7 @@ TEST_CASE(
 TEST_CASE(
     "viewstamped replication, 4.1: with f PREPAREOK messages from different backups the primary "
     "considers the operation, and all earlier ones, to be committed, executes and replies") {
-  Bench<ViewstampedReplication> node(n1, {n1, n2, n3, {4}, {5}}, with_bug(Bug::none));
+  Bench<ViewstampedReplication> node(n1, {n1, n2, n3, {4}, {5}}, with_bug(Bug{}));
   node.start();
   node.ask(add(1, 5));
   node.ask({{client, 2, 1}, {Operation::add, 7, 6, 0, 0}});
@@ -121,7 +121,7 @@ TEST_CASE(
 }
 
 TEST_CASE("viewstamped replication, 6.2: a busy primary batches new requests") {
-  Config config = with_bug(Bug::none);
+  Config config = with_bug(Bug{});
   config.batch = 3;
   ViewstampedBench node(n1, config);
   const std::vector<Request> all = requests(5);
@@ -139,7 +139,7 @@ TEST_CASE("viewstamped replication, 6.2: a busy primary batches new requests") {
 TEST_CASE(
     "viewstamped replication, 6.3: the primary answers reads by itself if it holds valid leases "
     "from f other replicas") {
-  Config config = with_bug(Bug::none);
+  Config config = with_bug(Bug{});
   config.lease = 100_ms;
   config.drift_ppm = 100'000;
   ViewstampedBench node(n1, config);
@@ -153,7 +153,7 @@ TEST_CASE(
 }
 
 TEST_CASE("viewstamped replication, 6.3: a new view starts only after leases have expired") {
-  Config config = with_bug(Bug::none);
+  Config config = with_bug(Bug{});
   config.lease = 100_ms;
   ViewstampedBench node(n2, config);
   node.set_clock(Time{1'000'000'000});
@@ -170,7 +170,7 @@ TEST_CASE("viewstamped replication, 6.3: a new view starts only after leases hav
 }
 
 TEST_CASE("viewstamped replication, 6.3: a new primary first commits what it has taken over") {
-  Config config = with_bug(Bug::none);
+  Config config = with_bug(Bug{});
   config.lease = 100_ms;
   ViewstampedBench node(n2, config);
   node.change_view(2);

@@ -55,7 +55,7 @@ TEST_CASE("viewstamped replication: the correct code stays safe, and progresses 
   std::uint64_t checkpoints = 0;
   for (std::uint64_t seed = 1; seed <= tries(600); ++seed) {
     CAPTURE(seed);
-    Ordeal<ViewstampedReplication> ordeal(settings(seed, Bug::none));
+    Ordeal<ViewstampedReplication> ordeal(settings(seed, Bug{}));
     ordeal.run(1000);
     views += ordeal.heard<Elected>();
     executions += ordeal.heard<Executed>();
@@ -82,26 +82,26 @@ TEST_CASE("viewstamped replication: the correct code stays safe, and progresses 
 
 TEST_CASE("viewstamped replication: mutants are caught within a stated number of steps" *
           doctest::test_suite("long") * doctest::skip(sanitized)) {
-  CHECK_FALSE(caught(Bug::state_transfer_truncates, 2'000'000).empty());
-  CHECK_FALSE(caught(Bug::recovery_skipped, 200'000).empty());
-  CHECK_FALSE(caught(Bug::recovering_replica_takes_part, 500'000).empty());
-  CHECK_FALSE(caught(Bug::recovery_from_any, 1'000'000).empty());
-  CHECK_FALSE(caught(Bug::view_instead_of_last_normal, 2'000'000).empty());
-  CHECK_FALSE(caught(Bug::first_log_of_view_wins, 200'000).empty());
-  CHECK_FALSE(caught(Bug::view_started_by_half, 200'000).empty());
-  CHECK_FALSE(caught(Bug::do_view_change_counted_twice, 1'000'000).empty());
-  CHECK_FALSE(caught(Bug::start_view_taken_again, 1'000'000).empty());
-  CHECK_FALSE(caught(Bug::prepare_in_view_change, 1'000'000).empty());
-  CHECK_FALSE(caught(Bug::prepare_of_earlier_view, 200'000).empty());
-  CHECK_FALSE(caught(Bug::prepare_gap_ignored, 50'000).empty());
-  CHECK_FALSE(caught(Bug::prepare_ok_counted_twice, 500'000).empty());
-  CHECK_FALSE(caught(Bug::committed_when_logged, 50'000).empty());
-  CHECK_FALSE(caught(Bug::commit_of_later_view, 1'000'000).empty());
-  CHECK_FALSE(caught(Bug::checkpoint_without_client_table, 1'000'000).empty());
+  CHECK_FALSE(caught(Bug{"state_transfer_truncates"}, 2'000'000).empty());
+  CHECK_FALSE(caught(Bug{"recovery_skipped"}, 200'000).empty());
+  CHECK_FALSE(caught(Bug{"recovering_replica_takes_part"}, 500'000).empty());
+  CHECK_FALSE(caught(Bug{"recovery_from_any"}, 1'000'000).empty());
+  CHECK_FALSE(caught(Bug{"view_instead_of_last_normal"}, 2'000'000).empty());
+  CHECK_FALSE(caught(Bug{"first_log_of_view_wins"}, 200'000).empty());
+  CHECK_FALSE(caught(Bug{"view_started_by_half"}, 200'000).empty());
+  CHECK_FALSE(caught(Bug{"do_view_change_counted_twice"}, 1'000'000).empty());
+  CHECK_FALSE(caught(Bug{"start_view_taken_again"}, 1'000'000).empty());
+  CHECK_FALSE(caught(Bug{"prepare_in_view_change"}, 1'000'000).empty());
+  CHECK_FALSE(caught(Bug{"prepare_of_earlier_view"}, 200'000).empty());
+  CHECK_FALSE(caught(Bug{"prepare_gap_ignored"}, 50'000).empty());
+  CHECK_FALSE(caught(Bug{"prepare_ok_counted_twice"}, 500'000).empty());
+  CHECK_FALSE(caught(Bug{"committed_when_logged"}, 50'000).empty());
+  CHECK_FALSE(caught(Bug{"commit_of_later_view"}, 1'000'000).empty());
+  CHECK_FALSE(caught(Bug{"checkpoint_without_client_table"}, 1'000'000).empty());
 }
 
 TEST_CASE("viewstamped replication: a commit-number that is learnt late is safe") {
-  CHECK(caught(Bug::own_commit_number_kept, 300'000).empty());
+  CHECK(caught(Bug{"own_commit_number_kept"}, 300'000).empty());
 }
 
 }  // namespace viewstamped_ordeal_test

@@ -37,7 +37,7 @@ TEST_CASE(
     "viewstamped replication, 4.2: with STARTVIEWCHANGE from f others, a replica sends "
     "DOVIEWCHANGE "
     "to the new primary") {
-  Bench<ViewstampedReplication> node(n3, {n1, n2, n3, {4}, {5}}, with_bug(Bug::none));
+  Bench<ViewstampedReplication> node(n3, {n1, n2, n3, {4}, {5}}, with_bug(Bug{}));
   node.start();
   node.receive(n1, prepare(1, 1, 3, 1));
   CHECK(node.receive({4}, StartViewChange{view(2)}).messages<DoViewChange>() == 0);
@@ -51,7 +51,7 @@ TEST_CASE(
 TEST_CASE(
     "viewstamped replication, 4.2: the new primary waits for f + 1 DOVIEWCHANGE messages from "
     "different replicas, including itself") {
-  Bench<ViewstampedReplication> node(n2, {n1, n2, n3, {4}, {5}}, with_bug(Bug::none));
+  Bench<ViewstampedReplication> node(n2, {n1, n2, n3, {4}, {5}}, with_bug(Bug{}));
   node.start();
   const Lives lives{1, 1, 1, 1, 1};
   node.receive(n3, change(2, 1, logs(0), lives));
@@ -64,7 +64,7 @@ TEST_CASE(
 
 TEST_CASE(
     "viewstamped replication, 4.2: the new log is of the largest v', and of these the longest") {
-  Bench<ViewstampedReplication> node(n2, {n1, n2, n3, {4}, {5}}, with_bug(Bug::none));
+  Bench<ViewstampedReplication> node(n2, {n1, n2, n3, {4}, {5}}, with_bug(Bug{}));
   node.start();
   const Lives lives{1, 1, 1, 1, 1};
   SUBCASE("the view goes first") {
@@ -141,7 +141,7 @@ TEST_CASE("viewstamped replication, DISC 2017: messages sent before a crash do n
     CHECK(node.state().status == Status::primary);
   }
   SUBCASE("and others may know of the crash where the new primary does not") {
-    Bench<ViewstampedReplication> other(n2, {n1, n2, n3, {4}, {5}}, with_bug(Bug::none));
+    Bench<ViewstampedReplication> other(n2, {n1, n2, n3, {4}, {5}}, with_bug(Bug{}));
     other.start();
     other.receive(n3, change(2, 1, logs(0), {1, 1, 1, 1, 1}));
     other.receive({4}, change(2, 1, logs(0), {1, 1, 2, 1, 1}));

@@ -152,7 +152,7 @@ TEST_CASE("a correct balancer violates no check, whatever its policy" *
     if (!made->misfit(8, 8).empty()) continue;  // it must be told of its endpoints
     const bool has_rule = made->rule() != PickRule::nothing;
     for (std::uint64_t seed = 1; seed <= (has_rule ? tries(5) : 1); ++seed) {
-      Drive drive(std::string(policy), BalancerBug::none, seed);
+      Drive drive(std::string(policy), BalancerBug{}, seed);
       CHECK(drive.run(has_rule ? 20_s : 12_s) == "");
       for (const int count : drive.endings) CHECK(count > 0);
     }
@@ -161,16 +161,16 @@ TEST_CASE("a correct balancer violates no check, whatever its policy" *
 
 TEST_CASE("mutant: the requests of crashed endpoints vanish") {
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {
-    Drive drive("round_robin", BalancerBug::crashed_requests_vanish, seed);
+    Drive drive("round_robin", BalancerBug{"crashed_requests_vanish"}, seed);
     CHECK(drive.run(20_s) == "conservation");
   }
 }
 
 TEST_CASE("mutant: least loaded never counts completions") {
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {
-    Drive drive("least_loaded", BalancerBug::never_counts_completions, seed);
+    Drive drive("least_loaded", BalancerBug{"never_counts_completions"}, seed);
     CHECK(drive.run(20_s) == "picks_least_loaded");
-    Drive other("weighted_random", BalancerBug::never_counts_completions, seed);
+    Drive other("weighted_random", BalancerBug{"never_counts_completions"}, seed);
     CHECK(other.run(5_s) == "");  // which does not look at the load
   }
 }

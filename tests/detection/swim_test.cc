@@ -64,12 +64,12 @@ TEST_CASE("swim: only independent accusers shorten a suspicion") {
 }
 
 TEST_CASE("swim: an old alive does not revive a member that has failed again") {
-  for (const Bug bug : {Bug::none, Bug::failed_keeps_incarnation}) {
+  for (const Bug bug : {Bug{}, Bug{"failed_keeps_incarnation"}}) {
     Embedded host({.bug = bug});
     host.hear({n2, {1, Status::failed}});
     host.hear({n2, {10, Status::failed}});
     host.hear({n2, {2, Status::alive}});
-    CHECK((host.node->belief(n2).status == Status::failed) == (bug == Bug::none));
+    CHECK((host.node->belief(n2).status == Status::failed) == (bug == Bug{}));
   }
 }
 

@@ -388,13 +388,13 @@ TEST_CASE("epaxos, RGS: a replica records a command that it validates, and repor
 // Found by a sweep: n2 knew n4's second command only from an Accept, and reported it as a conflict
 // of n2's first command, which had taken the fast path.
 TEST_CASE("epaxos, RGS: Accept carries the initial attributes") {
-  for (const Bug bug : {Bug::none, Bug::initial_not_told}) {
+  for (const Bug bug : {Bug{}, Bug{"initial_not_told"}}) {
     EpaxosBench node(n1, of_counters(bug));
     node.receive(
         n4, Accept{at(n4, 1), {}, add(7, 3), after({0, 1, 1, 0, 0}, 3), after({0, 1, 0, 0, 0}, 2)});
     node.receive(n5, Prepare{at(n2, 1), ballot(1, n5)});
     const auto step = node.receive(n5, Validate{at(n2, 1), ballot(1, n5), add(7, 1), nothing(), 1});
-    CHECK(step.message_to<ValidateOk>(n5)->conflicts.empty() == (bug == Bug::none));
+    CHECK(step.message_to<ValidateOk>(n5)->conflicts.empty() == (bug == Bug{}));
   }
 }
 

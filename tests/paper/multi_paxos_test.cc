@@ -117,7 +117,7 @@ TEST_CASE("pmmc, A1: an acceptor can only adopt strictly increasing ballot numbe
         group.hear(n3, n2, multi_paxos::Prepare{{1, n2}, {}});
         return group.last().messages<Refused>() == 1 && group.broken().empty();
       },
-      {Bug::promise_not_persisted});
+      {Bug{"promise_not_persisted"}});
 }
 
 TEST_CASE("pmmc, A2: an acceptor can only accept in the ballot that it has adopted") {
@@ -130,7 +130,7 @@ TEST_CASE("pmmc, A2: an acceptor can only accept in the ballot that it has adopt
         group.deliver<Accept>(n1, n3);
         return group.last().messages<Refused>() == 1 && group.broken().empty();
       },
-      {Bug::accept_below_promise, Bug::accept_above_accepted});
+      {Bug{"accept_below_promise"}, Bug{"accept_above_accepted"}});
 }
 
 TEST_CASE("pmmc, A3: an acceptor cannot remove what it has accepted, nor pass over it") {
@@ -143,7 +143,7 @@ TEST_CASE("pmmc, A3: an acceptor cannot remove what it has accepted, nor pass ov
         group.settle();
         return group.broken().empty() && group.sum() == 11;
       },
-      {Bug::vote_not_persisted});
+      {Bug{"vote_not_persisted"}});
   // The slots of a checkpoint are decided, and the promise says so.
   check_rule(
       [](Bug bug) {
@@ -153,7 +153,7 @@ TEST_CASE("pmmc, A3: an acceptor cannot remove what it has accepted, nor pass ov
         group.settle();
         return group.broken().empty();
       },
-      {Bug::checkpoint_hides_votes});
+      {Bug{"checkpoint_hides_votes"}});
 }
 
 TEST_CASE("pmmc, A4: two acceptors that accept in one ballot and slot accept the same command") {
@@ -167,7 +167,7 @@ TEST_CASE("pmmc, A4: two acceptors that accept in one ballot and slot accept the
         group.settle();
         return group.broken().empty();
       },
-      {Bug::shared_ballots});
+      {Bug{"shared_ballots"}});
 }
 
 TEST_CASE(
@@ -180,7 +180,7 @@ TEST_CASE(
         group.settle();
         return group.broken().empty();
       },
-      {Bug::votes_ignored});
+      {Bug{"votes_ignored"}});
   check_rule(
       [](Bug bug) {
         MultiPaxosGroup group(bug, 5);
@@ -198,7 +198,7 @@ TEST_CASE(
         group.settle({n4, n5});
         return group.broken().empty() && !group.leads(n5);
       },
-      {Bug::promise_counted_twice});
+      {Bug{"promise_counted_twice"}});
 }
 
 TEST_CASE(
@@ -222,13 +222,13 @@ TEST_CASE(
         }
         return true;
       },
-      {Bug::largest_value, Bug::first_heard_value, Bug::votes_ignored});
+      {Bug{"largest_value"}, Bug{"first_heard_value"}, Bug{"votes_ignored"}});
 }
 
 // --- Commanders ----------------------------------------------------------------------------------
 
 TEST_CASE("pmmc, C1: for any ballot and slot, at most one command is asked for") {
-  MultiPaxosGroup group(Bug::none);
+  MultiPaxosGroup group(Bug{});
   group.lead(n1);
   group.add(n1, 5);
   const Vote asked = group.last().message<Accept>().proposal;
@@ -243,7 +243,7 @@ TEST_CASE("pmmc, C1: for any ballot and slot, at most one command is asked for")
 
 TEST_CASE(
     "pmmc, C2: a command that a majority has accepted in a slot is asked for in later ballots") {
-  MultiPaxosGroup group = decided_by_two(counting(Bug::none));
+  MultiPaxosGroup group = decided_by_two(counting(Bug{}));
   group.stand(n3, {n2});
   const auto won = group.last().message<Accept>().proposal;
   CHECK(won.slot == Slot{1});
@@ -265,7 +265,7 @@ TEST_CASE("pmmc, R1: no two different commands are decided for the same slot") {
         group.settle();
         return group.broken().empty();
       },
-      {Bug::decided_when_asked});
+      {Bug{"decided_when_asked"}});
   check_rule(
       [](Bug bug) {
         MultiPaxosGroup group(bug, 5);
@@ -276,7 +276,7 @@ TEST_CASE("pmmc, R1: no two different commands are decided for the same slot") {
         group.deliver<multi_paxos::Accepted>(n2, n1);
         return group.executed(n1) == Slot{0};  // two of five have accepted it
       },
-      {Bug::votes_counted_twice});
+      {Bug{"votes_counted_twice"}});
   check_rule(
       [](Bug bug) {
         MultiPaxosGroup group(bug, 5);
@@ -292,7 +292,7 @@ TEST_CASE("pmmc, R1: no two different commands are decided for the same slot") {
         group.beat(n2);  // tells n5 that slot 1 is decided
         return group.broken().empty() && group.executed(n5) == Slot{1};
       },
-      {Bug::decision_of_any_ballot});
+      {Bug{"decision_of_any_ballot"}});
 }
 
 TEST_CASE("pmmc, R2 and R3: a replica executes the commands of all slots, in slot order") {
@@ -315,7 +315,7 @@ TEST_CASE("pmmc, R2 and R3: a replica executes the commands of all slots, in slo
         group.settle();
         return waited && group.executed(n3) == Slot{2} && group.broken().empty();
       },
-      {Bug::gap_skipped});
+      {Bug{"gap_skipped"}});
 }
 
 TEST_CASE("pmmc, R3: a command that is decided in two slots is executed once") {
@@ -334,11 +334,11 @@ TEST_CASE("pmmc, R3: a command that is decided in two slots is executed once") {
         group.settle();
         return group.sum() == 5 && group.broken().empty();
       },
-      {Bug::checkpoint_without_sessions});
+      {Bug{"checkpoint_without_sessions"}});
 }
 
 TEST_CASE("pmmc, R4: a late checkpoint does not undo executed slots") {
-  MultiPaxosGroup group(counting(Bug::none, 1));
+  MultiPaxosGroup group(counting(Bug{}, 1));
   group.lead(n1);
   group.isolate(n3);
   group.add(n1, 5);
@@ -358,7 +358,7 @@ TEST_CASE("pmmc, R4: a late checkpoint does not undo executed slots") {
 }
 
 TEST_CASE("pml 5.2: a leader steps down if the only checkpoint that it needs is out of reach") {
-  MultiPaxosGroup group(counting(Bug::none, 1));
+  MultiPaxosGroup group(counting(Bug{}, 1));
   group.lead(n3);
   group.add(n3, 5);
   group.accept(n3, n1);
@@ -374,7 +374,7 @@ TEST_CASE("pml 5.2: a leader steps down if the only checkpoint that it needs is 
 }
 
 TEST_CASE("pmmc, R5: a leader stays within one window of its last executed slot") {
-  Config config = counting(Bug::none);
+  Config config = counting(Bug{});
   config.window = 2;
   MultiPaxosGroup group(config);
   group.lead(n1);
@@ -391,7 +391,7 @@ TEST_CASE("pmmc, R5: a leader stays within one window of its last executed slot"
 TEST_CASE(
     "paxos, 3: a new leader executes phase 1 for infinitely many instances, with one message to "
     "each of the others") {
-  MultiPaxosGroup group(Bug::none);
+  MultiPaxosGroup group(Bug{});
   group.fire(n1, Timer::election);
   CHECK(group.in_flight().size() == 2);
   group.settle();
@@ -418,7 +418,7 @@ TEST_CASE("paxos, 3: a new leader fills the gaps that it finds with no-ops") {
         group.settle();
         return group.executed(n2) == Slot{2} && group.broken().empty();
       },
-      {Bug::gaps_left});
+      {Bug{"gaps_left"}});
 }
 
 TEST_CASE(
@@ -434,7 +434,7 @@ TEST_CASE(
         group.deliver<multi_paxos::Accepted>(n5, n1);
         return group.executed(n1) == Slot{0};  // three of five members, but only one voter
       },
-      {Bug::everybody_counts});
+      {Bug{"everybody_counts"}});
   check_rule(
       [](Bug bug) {
         MultiPaxosGroup group = three_of_five(bug);
@@ -448,7 +448,7 @@ TEST_CASE(
         }();
         return said != nullptr && said->from == Slot{4};
       },
-      {Bug::change_at_once});
+      {Bug{"change_at_once"}});
 }
 
 TEST_CASE(
@@ -462,7 +462,7 @@ TEST_CASE(
         group.settle({n1, n2});  // neither is a voter from slot 4 on
         return !group.leads(n1);
       },
-      {Bug::prepared_once});
+      {Bug{"prepared_once"}});
 }
 
 TEST_CASE("paxos, 3: a checkpoint includes the state that specifies the servers") {
@@ -476,7 +476,7 @@ TEST_CASE("paxos, 3: a checkpoint includes the state that specifies the servers"
         group.lead(n4);
         return group.leads(n4);
       },
-      {Bug::configurations_not_in_checkpoint});
+      {Bug{"configurations_not_in_checkpoint"}});
 }
 
 // --- "Paxos Made Live", 5.3 ----------------------------------------------------------------------
@@ -494,7 +494,7 @@ TEST_CASE("pml 5.3: a leader answers reads by itself only as long as it holds th
         group.settle();
         return group.answers().size() == 1;  // the read has no answer
       },
-      {Bug::read_without_lease});
+      {Bug{"read_without_lease"}});
 }
 
 }  // namespace multi_paxos_test

@@ -20,7 +20,7 @@ constexpr NodeId n1{1}, n2{2}, n3{3};
 
 class PaxosGroup : public Cluster<Paxos> {
  public:
-  explicit PaxosGroup(Bug bug = Bug::none) : Cluster<Paxos>(3, with(bug)) {}
+  explicit PaxosGroup(Bug bug = Bug{}) : Cluster<Paxos>(3, with(bug)) {}
 
   void propose(NodeId node, std::int64_t value) {
     ask(node, {{NodeId{9}, node.value, 1}, {Operation::propose, 0, value, 0, 0}});
@@ -56,7 +56,7 @@ class PaxosGroup : public Cluster<Paxos> {
 PaxosGroup chosen_by_two(Bug bug) {
   PaxosGroup group(bug);
   group.propose(n1, 10);
-  if (bug != Bug::no_ballots) group.prepare(n1, {n1, n2});
+  if (bug != Bug{"no_ballots"}) group.prepare(n1, {n1, n2});
   group.accept(n1, n1);
   group.accept(n1, n2);
   group.drop_all();
@@ -93,7 +93,7 @@ TEST_CASE(
         group.deliver<paxos::Accepted>(n2, n3);
         return !group.decided(n3);  // one acceptor has accepted it
       },
-      {Bug::votes_counted_twice});
+      {Bug{"votes_counted_twice"}});
 }
 
 TEST_CASE("paxos, P1: an acceptor must accept the first proposal that it receives") {
@@ -117,7 +117,7 @@ TEST_CASE(
         group.accept(n1, n2);
         return !group.vote(n2) && group.last().messages<Refused>() == 1;
       },
-      {Bug::accept_below_promise, Bug::accept_above_accepted});
+      {Bug{"accept_below_promise"}, Bug{"accept_above_accepted"}});
   check_rule(
       [](Bug bug) {
         PaxosGroup group(bug);
@@ -129,7 +129,7 @@ TEST_CASE(
         group.deliver<paxos::Prepare>(n1, n2);  // late
         return group.state(n2).acceptor.promised == Ballot{1, n3};
       },
-      {Bug::promise_overwritten});
+      {Bug{"promise_overwritten"}});
 }
 
 TEST_CASE(
@@ -139,12 +139,12 @@ TEST_CASE(
       [](Bug bug) {
         PaxosGroup group = chosen_by_two(bug);
         group.propose(n3, 30);
-        if (bug != Bug::no_ballots) group.prepare(n3, {n2, n3});
+        if (bug != Bug{"no_ballots"}) group.prepare(n3, {n2, n3});
         if (group.asks_for(n3) != 10) return false;
         group.settle();
         return group.decided(n1) == 10 && group.broken().empty();
       },
-      {Bug::own_value_kept, Bug::no_ballots});
+      {Bug{"own_value_kept"}, Bug{"no_ballots"}});
 }
 
 TEST_CASE(
@@ -167,7 +167,7 @@ TEST_CASE(
         group.prepare(n1, {n1, n2});
         return group.asks_for(n1) == 10 && group.broken().empty();
       },
-      {Bug::largest_value, Bug::first_heard_value, Bug::own_value_kept});
+      {Bug{"largest_value"}, Bug{"first_heard_value"}, Bug{"own_value_kept"}});
 }
 
 TEST_CASE("paxos, P2c: or any value, if no acceptor among them has accepted anything") {
@@ -180,7 +180,7 @@ TEST_CASE("paxos, P2c: or any value, if no acceptor among them has accepted anyt
 TEST_CASE(
     "paxos, 2.2, phase 1b: an acceptor responds with a promise, and with the highest-numbered "
     "proposal that it has accepted") {
-  PaxosGroup group = chosen_by_two(Bug::none);
+  PaxosGroup group = chosen_by_two(Bug{});
   group.propose(n3, 30);
   group.deliver<paxos::Prepare>(n3, n2);
   CHECK(group.last().message<Promise>() == Promise{{1, n3}, Vote{{1, n1}, 10}});
@@ -196,7 +196,7 @@ TEST_CASE("paxos, 2.2, phase 2a: a proposer needs responses from a majority of a
         group.deliver<Promise>(n2, n1);
         return !group.asks_for(n1);
       },
-      {Bug::promise_counted_twice});
+      {Bug{"promise_counted_twice"}});
 }
 
 TEST_CASE(
@@ -236,13 +236,13 @@ TEST_CASE(
         group.hear(n3, n3, paxos::Accepted{{2, n2}, 10});
         return !too_soon && group.decided(n3) == 10;
       },
-      {Bug::votes_of_all_ballots});
+      {Bug{"votes_of_all_ballots"}});
 }
 
 TEST_CASE(
     "paxos, 2.3: because of message loss a value could be chosen with no learner ever finding out; "
     "it can find out by asking the acceptors") {
-  PaxosGroup group = chosen_by_two(Bug::none);
+  PaxosGroup group = chosen_by_two(Bug{});
   for (const NodeId node : group.nodes()) REQUIRE_FALSE(group.decided(node));
   group.fire(n3, Timer::inquire);
   group.settle();
@@ -291,7 +291,7 @@ TEST_CASE(
         group.accept(n1, n2);
         return !group.vote(n2);
       },
-      {Bug::promise_not_persisted});
+      {Bug{"promise_not_persisted"}});
   check_rule(
       [](Bug bug) {
         PaxosGroup group = chosen_by_two(bug);
@@ -300,7 +300,7 @@ TEST_CASE(
         group.prepare(n3, {n2, n3});
         return group.asks_for(n3) == 10;
       },
-      {Bug::vote_not_persisted});
+      {Bug{"vote_not_persisted"}});
 }
 
 TEST_CASE(
@@ -315,7 +315,7 @@ TEST_CASE(
         group.prepare(n3, {n2, n3});
         return group.broken().empty();
       },
-      {Bug::shared_ballots});
+      {Bug{"shared_ballots"}});
 }
 
 TEST_CASE(
@@ -331,7 +331,7 @@ TEST_CASE(
         group.propose(n1, 20);
         return std::get<Preparing>(group.state(n1).proposer.phase).ballot == Ballot{2, n1};
       },
-      {Bug::round_not_persisted});
+      {Bug{"round_not_persisted"}});
 }
 
 }  // namespace paxos_made_simple_test

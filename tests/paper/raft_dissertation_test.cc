@@ -12,12 +12,12 @@ using namespace ballast::literals;
 
 namespace {
 
-Config voting(std::uint32_t voters, Bug bug = Bug::none) {
+Config voting(std::uint32_t voters, Bug bug = Bug{}) {
   Config config = with_bug(bug);
   config.voters = voters;
   return config;
 }
-Config checking_quorum(Bug bug = Bug::none) {
+Config checking_quorum(Bug bug = Bug{}) {
   Config config = with_bug(bug);
   config.check_quorum = true;
   return config;
@@ -65,7 +65,7 @@ TEST_CASE(
         group.settle();
         return waited && group.answers().size() == 1;
       },
-      {Bug::acknowledged_before_written});
+      {Bug{"acknowledged_before_written"}});
   // The rule also holds for a leader that sends entries before it has written them (10.2.1).
   check_rule(
       [](Bug bug) {
@@ -81,7 +81,7 @@ TEST_CASE(
         group.settle();
         return waited && group.state(n1).commit_index == LogIndex{2};
       },
-      {Bug::leader_counts_unwritten});
+      {Bug{"leader_counts_unwritten"}});
 }
 
 TEST_CASE(
@@ -189,7 +189,7 @@ TEST_CASE(
         group.settle({n1, n4, n5});  // of five
         return group.broken().empty();
       },
-      {Bug::overlapping_changes});
+      {Bug{"overlapping_changes"}});
 }
 
 TEST_CASE(
@@ -256,7 +256,7 @@ TEST_CASE(
         group.settle();
         return group.broken().empty();
       },
-      {Bug::change_before_own_commit});
+      {Bug{"change_before_own_commit"}});
 }
 
 // --- 4.2: availability ---------------------------------------------------------------------------
@@ -295,7 +295,7 @@ TEST_CASE(
         group.settle();
         return group.state(n2).last_index == LogIndex{3} && !group.leads(n1);
       },
-      {Bug::removed_never_stand});
+      {Bug{"removed_never_stand"}});
 }
 
 TEST_CASE(
@@ -327,7 +327,7 @@ TEST_CASE(
         group.settle();
         return group.leads(n2);
       },
-      {Bug::transfer_vote_refused});
+      {Bug{"transfer_vote_refused"}});
 }
 
 // --- 6.2: routing requests to the leader ---------------------------------------------------------
@@ -371,7 +371,7 @@ TEST_CASE(
         }
         return true;
       },
-      {Bug::read_round_reused});
+      {Bug{"read_round_reused"}});
 }
 
 TEST_CASE(
@@ -392,11 +392,11 @@ TEST_CASE(
         group.beat(n1);
         return group.answers().size() == 2 && group.answer().value == 10;
       },
-      {Bug::read_before_applied});
+      {Bug{"read_before_applied"}});
 }
 
 TEST_CASE("dissertation 6.4: one round of heartbeats serves any number of queries that waited") {
-  RaftGroup group(3, read_by_followers(Bug::none));
+  RaftGroup group(3, read_by_followers(Bug{}));
   group.lead(n1);
   group.ask_to_read(n1);
   for (std::uint32_t session = 10; session < 20; ++session) {
@@ -412,7 +412,7 @@ TEST_CASE("dissertation 6.4: one round of heartbeats serves any number of querie
 TEST_CASE(
     "dissertation 6.4.1: within the lease the leader serves queries without additional "
     "communication") {
-  RaftGroup group = leased(Bug::none);
+  RaftGroup group = leased(Bug{});
   group.ask_to_read(n1);
   CHECK(group.answer() == Response{Outcome::ok, 10, {}});
   CHECK(group.in_flight().empty());
@@ -432,8 +432,8 @@ TEST_CASE(
         group.ask_to_read(n1);
         return group.answer().value != 10;
       },
-      {Bug::lease_too_long});
-  RaftGroup group = leased(Bug::none);
+      {Bug{"lease_too_long"}});
+  RaftGroup group = leased(Bug{});
   group.wait(147_ms);  // 150 ms times 99/101
   group.fire(n2, Timer::election);
   CHECK(group.state(n2).role == Role::follower);
@@ -458,7 +458,7 @@ TEST_CASE("dissertation 6.4.1: a leader expires its lease before it transfers le
         group.ask_to_read(n1);
         return group.leads(n2) && group.answer().value != 10;
       },
-      {Bug::lease_kept_in_transfer});
+      {Bug{"lease_kept_in_transfer"}});
 }
 
 // --- 9.6: preventing disruptions when a server rejoins the cluster -------------------------------
@@ -474,7 +474,7 @@ TEST_CASE("dissertation 9.6: a majority of pre-votes is not a majority of votes"
         group.deliver<PreVoteReply>(n2, n1);
         return group.state(n1).role == Role::candidate;
       },
-      {Bug::pre_votes_count});
+      {Bug{"pre_votes_count"}});
 }
 
 }  // namespace raft_dissertation_test

@@ -46,7 +46,7 @@ TEST_CASE("raft 5.1: there is at most one leader in a given term") {
         group.stand(n3, {n4});
         return group.broken().empty();
       },
-      {Bug::elected_by_half});
+      {Bug{"elected_by_half"}});
 }
 
 TEST_CASE("raft 5.1: each server stores a current term, which increases monotonically over time") {
@@ -58,7 +58,7 @@ TEST_CASE("raft 5.1: each server stores a current term, which increases monotoni
         group.crash_and_restart(n3);
         return group.state(n3).term == Term{1};
       },
-      {Bug::term_not_persisted});
+      {Bug{"term_not_persisted"}});
 }
 
 TEST_CASE(
@@ -87,7 +87,7 @@ TEST_CASE(
         group.replicate(n1, n3);
         return group.state(n1).role == Role::follower && group.state(n1).term == Term{2};
       },
-      {Bug::higher_term_in_replies_ignored});
+      {Bug{"higher_term_in_replies_ignored"}});
 }
 
 TEST_CASE("raft 5.1: if a server receives a request with a stale term, it rejects the request") {
@@ -106,7 +106,7 @@ TEST_CASE("raft 5.1: if a server receives a request with a stale term, it reject
         return group.log(n3) == before &&
                group.last().message<AppendReply>().result == AppendResult::stale_term;
       },
-      {Bug::stale_leader_obeyed});
+      {Bug{"stale_leader_obeyed"}});
 }
 
 // --- 5.2: leader election ------------------------------------------------------------------------
@@ -140,7 +140,7 @@ TEST_CASE(
         group.stand(n1, {n2});
         return !group.leads(n1);
       },
-      {Bug::elected_by_half});
+      {Bug{"elected_by_half"}});
   check_rule(
       [](Bug bug) {
         RaftGroup group(5, bug);
@@ -150,7 +150,7 @@ TEST_CASE(
         group.deliver<VoteReply>(n2, n1);
         return !group.leads(n1);
       },
-      {Bug::votes_counted_twice});
+      {Bug{"votes_counted_twice"}});
 }
 
 TEST_CASE("raft 5.2: ... for the same term") {
@@ -178,7 +178,7 @@ TEST_CASE(
         group.stand(n1, {n3});
         return group.broken().empty() && group.state(n3).voted_for == n2;
       },
-      {Bug::second_vote_if_newer});
+      {Bug{"second_vote_if_newer"}});
 }
 
 TEST_CASE(
@@ -195,7 +195,7 @@ TEST_CASE(
         group.stand_in(2, n5, {n1});
         return group.broken().empty() && group.state(n1).voted_for == n1;
       },
-      {Bug::vote_cleared_on_step_down});
+      {Bug{"vote_cleared_on_step_down"}});
 }
 
 TEST_CASE(
@@ -208,7 +208,7 @@ TEST_CASE(
         group.stand(n2, {n3});
         return group.broken().empty() && !group.leads(n2);
       },
-      {Bug::vote_not_persisted});
+      {Bug{"vote_not_persisted"}});
   check_rule(
       [](Bug bug) {
         Config config = with_bug(bug);
@@ -220,7 +220,7 @@ TEST_CASE(
         group.hear(n1, n3, RequestVote{Term{1}, {}, {}});
         return group.last().message<VoteReply>().vote == Vote::already_voted;
       },
-      {Bug::own_vote_not_stored});
+      {Bug{"own_vote_not_stored"}});
 }
 
 TEST_CASE("raft 5.2: at most one candidate can win the election for a particular term") {
@@ -232,7 +232,7 @@ TEST_CASE("raft 5.2: at most one candidate can win the election for a particular
         group.stand(n2, {n3});
         return group.broken().empty() && group.leads(n1) != group.leads(n2);
       },
-      {Bug::vote_not_persisted});
+      {Bug{"vote_not_persisted"}});
 }
 
 TEST_CASE(
@@ -258,7 +258,7 @@ TEST_CASE(
         group.deliver<AppendEntries>(n2, n1);
         return group.state(n1).role == Role::follower;
       },
-      {Bug::candidate_not_resigned});
+      {Bug{"candidate_not_resigned"}});
 }
 
 TEST_CASE(
@@ -274,7 +274,7 @@ TEST_CASE(
         return group.state(n3).role == Role::candidate &&
                group.last().message<AppendReply>().result == AppendResult::stale_term;
       },
-      {Bug::stale_leader_obeyed});
+      {Bug{"stale_leader_obeyed"}});
 }
 
 TEST_CASE(

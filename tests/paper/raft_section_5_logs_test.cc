@@ -104,7 +104,7 @@ TEST_CASE(
         group.replicate(n1, n2);
         return group.answers().size() == 1 && group.answer().outcome == Outcome::ok;
       },
-      {Bug::committed_when_sent});
+      {Bug{"committed_when_sent"}});
 }
 
 TEST_CASE(
@@ -134,7 +134,7 @@ TEST_CASE("raft 5.3: a log entry is committed once its leader has replicated it 
         group.replicate(n1, n3);
         return !by_two && group.state(n1).commit_index == LogIndex{2};
       },
-      {Bug::commit_by_half});
+      {Bug{"commit_by_half"}});
 }
 
 TEST_CASE(
@@ -152,7 +152,7 @@ TEST_CASE(
         return group.state(n2).commit_index == LogIndex{2} &&
                group.state(n2).applied_index == LogIndex{2};
       },
-      {Bug::commit_loop_breaks});
+      {Bug{"commit_loop_breaks"}});
 }
 
 TEST_CASE(
@@ -186,7 +186,7 @@ TEST_CASE("raft 5.3: a server keeps its commit index under a leader with a lower
         group.deliver<AppendEntries>(n2, n3);
         return group.broken().empty() && group.state(n3).commit_index == LogIndex{2};
       },
-      {Bug::commit_index_falls});
+      {Bug{"commit_index_falls"}});
 }
 
 TEST_CASE(
@@ -199,8 +199,8 @@ TEST_CASE(
         group.beat(n3);
         return group.broken().empty() && group.equal_logs();
       },
-      {Bug::append_without_previous_check, Bug::previous_term_not_compared,
-       Bug::conflicting_entries_kept});
+      {Bug{"append_without_previous_check"}, Bug{"previous_term_not_compared"},
+       Bug{"conflicting_entries_kept"}});
 }
 
 TEST_CASE(
@@ -214,18 +214,18 @@ TEST_CASE(
                                                              {1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3}};
   for (const auto& follower : followers) {
     CAPTURE(follower.size());
-    CHECK(refusals(follower, Bug::none) < 100);
+    CHECK(refusals(follower, Bug{}) < 100);
   }
   // Followers that only have extra entries reject nothing.
   for (const std::size_t lacking : {0u, 1u, 4u, 5u}) {
-    CHECK(refusals(followers[lacking], Bug::conflict_not_backed_up) == 100);
+    CHECK(refusals(followers[lacking], Bug{"conflict_not_backed_up"}) == 100);
   }
 }
 
 TEST_CASE(
     "raft 5.3: one AppendEntries will be required for each term with conflicting entries, rather "
     "than one per entry") {
-  CHECK(refusals({1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3}, Bug::none) == 2);  // terms 3 and 2
+  CHECK(refusals({1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3}, Bug{}) == 2);  // terms 3 and 2
 }
 
 TEST_CASE(
@@ -242,9 +242,9 @@ TEST_CASE(
       [&](Bug bug) {
         return hears(bug, 1).last().message<AppendReply>().match_index == LogIndex{1};
       },
-      {Bug::acks_own_last_index});
+      {Bug{"acks_own_last_index"}});
   check_rule([&](Bug bug) { return hears(bug, 3).state(n2).commit_index == LogIndex{1}; },
-             {Bug::commit_not_clipped});
+             {Bug{"commit_not_clipped"}});
 }
 
 TEST_CASE("raft 5.3: a follower keeps acknowledged entries when it learns a commit index") {
@@ -258,7 +258,7 @@ TEST_CASE("raft 5.3: a follower keeps acknowledged entries when it learns a comm
         group.deliver<AppendEntries>(n1, n2);  // carries entry 3 and commit index 2
         return group.log(n2).size() == 3;
       },
-      {Bug::truncate_on_commit});
+      {Bug{"truncate_on_commit"}});
 }
 
 TEST_CASE(
@@ -270,7 +270,7 @@ TEST_CASE(
         group.hear(n1, n2, matched(1, 0, 1));
         return group.state(n1).commit_index == LogIndex{0};
       },
-      {Bug::stale_append_reply_counts});
+      {Bug{"stale_append_reply_counts"}});
   check_rule(
       [](Bug bug) {
         RaftGroup group(3, bug);
@@ -280,7 +280,7 @@ TEST_CASE(
         group.hear(n1, n2, matched(1, 0, 1));
         return group.broken().empty();
       },
-      {Bug::match_index_falls});
+      {Bug{"match_index_falls"}});
 }
 
 TEST_CASE("raft 5.3: a leader never overwrites or deletes entries in its own log") {
@@ -294,7 +294,7 @@ TEST_CASE("raft 5.3: a leader never overwrites or deletes entries in its own log
         group.stand(n2, {n3});
         return group.broken().empty() && group.log(n2) == std::vector{noop(1), noop(2)};
       },
-      {Bug::tail_truncated_on_election});
+      {Bug{"tail_truncated_on_election"}});
 }
 
 TEST_CASE(
@@ -327,7 +327,7 @@ TEST_CASE(
         group.settle();
         return group.broken().empty() && !group.leads(n3);
       },
-      {Bug::no_up_to_date_check, Bug::up_to_date_by_term});
+      {Bug{"no_up_to_date_check"}, Bug{"up_to_date_by_term"}});
 }
 
 TEST_CASE(
@@ -353,7 +353,7 @@ TEST_CASE(
         group.settle();
         return group.broken().empty() && !group.leads(n1);
       },
-      {Bug::up_to_date_by_length});
+      {Bug{"up_to_date_by_length"}});
   check_rule(
       [&](Bug bug) {
         RaftGroup group = group_of(bug);
@@ -361,7 +361,7 @@ TEST_CASE(
         group.stand_in(3, n2, {n1});
         return group.leads(n2);
       },
-      {Bug::up_to_date_by_both, Bug::up_to_date_by_length});
+      {Bug{"up_to_date_by_both"}, Bug{"up_to_date_by_length"}});
 }
 
 TEST_CASE(
@@ -379,7 +379,7 @@ TEST_CASE(
         group.stand_in(3, n2, {n3});
         return longer_wins && group.leads(n2) && group.broken().empty();
       },
-      {Bug::up_to_date_by_term});
+      {Bug{"up_to_date_by_term"}});
 }
 
 TEST_CASE("raft 5.4.2: Raft never commits log entries from previous terms by counting replicas") {
@@ -388,7 +388,7 @@ TEST_CASE("raft 5.4.2: Raft never commits log entries from previous terms by cou
         RaftGroup group = figure_8(bug);
         return group.broken().empty() && group.state(n1).commit_index == LogIndex{0};
       },
-      {Bug::commit_prior_term});
+      {Bug{"commit_prior_term"}});
 }
 
 TEST_CASE("raft 5.4.2: an entry stored on a majority can still be overwritten: Figure 8 (d)") {
@@ -405,7 +405,7 @@ TEST_CASE("raft 5.4.2: an entry stored on a majority can still be overwritten: F
         group.beat(n5);
         return group.broken().empty() && group.equal_logs() && group.log(n1).front() == noop(2);
       },
-      {Bug::commit_prior_term});
+      {Bug{"commit_prior_term"}});
 }
 
 TEST_CASE(
@@ -421,7 +421,7 @@ TEST_CASE(
         group.stand_in(4, n5, {n3, n4});  // n5 cannot win an election any more
         return committed && !group.leads(n5) && group.broken().empty();
       },
-      {Bug::commit_loop_breaks});
+      {Bug{"commit_loop_breaks"}});
 }
 
 TEST_CASE(
@@ -441,7 +441,7 @@ TEST_CASE(
         group.settle();
         return group.broken().empty() && !group.leads(n5);
       },
-      {Bug::no_up_to_date_check, Bug::up_to_date_by_term});
+      {Bug{"no_up_to_date_check"}, Bug{"up_to_date_by_term"}});
 }
 
 // --- 5.5: follower and candidate crashes ---------------------------------------------------------
@@ -477,7 +477,7 @@ TEST_CASE(
         group.deliver<AppendEntries>(n1, n2);  // the first one, again
         return group.last().persist.empty() && group.log(n2).size() == 3;
       },
-      {Bug::truncates_always, Bug::suffix_rewritten});
+      {Bug{"truncates_always"}, Bug{"suffix_rewritten"}});
 }
 
 }  // namespace raft_section_5_logs_test

@@ -56,11 +56,11 @@ TEST_CASE(
         group.stand_in(2, n5, {n4, n1});  // a majority of five
         return group.broken().empty();
       },
-      {Bug::change_without_joint});
+      {Bug{"change_without_joint"}});
 }
 
 TEST_CASE("raft 6: log entries are replicated to all servers in both configurations") {
-  RaftGroup group = changing(Bug::none);
+  RaftGroup group = changing(Bug{});
   for (const NodeId node : {n2, n3, n4, n5}) {
     group.replicate(n1, node);
     CHECK(holds_change(group, node));
@@ -69,7 +69,7 @@ TEST_CASE("raft 6: log entries are replicated to all servers in both configurati
 
 TEST_CASE("raft 6: any server from either configuration may serve as leader") {
   for (const bool old : {true, false}) {
-    RaftGroup group = changing(Bug::none);
+    RaftGroup group = changing(Bug{});
     for (const NodeId node : {n2, n3, n4, n5}) group.deliver<AppendEntries>(n1, node);
     group.drop_all();
     group.crash(n1);
@@ -89,7 +89,7 @@ TEST_CASE(
         group.replicate(n1, n5);
         return group.state(n1).commit_index == LogIndex{1};  // n1 is the only old voter
       },
-      {Bug::joint_one_majority});
+      {Bug{"joint_one_majority"}});
   check_rule(
       [](Bug bug) {
         RaftGroup group = changing(bug);
@@ -100,9 +100,9 @@ TEST_CASE(
         group.stand(n5, {n3, n4});  // n3 is the only old voter
         return !group.leads(n5);
       },
-      {Bug::joint_one_majority});
+      {Bug{"joint_one_majority"}});
   // The old voters alone are not enough either.
-  RaftGroup group = changing(Bug::none);
+  RaftGroup group = changing(Bug{});
   group.replicate(n1, n2);
   CHECK(group.state(n1).commit_index == LogIndex{1});
   group.replicate(n1, n4);
@@ -114,7 +114,7 @@ TEST_CASE(
 TEST_CASE(
     "raft 6: a server always uses the latest configuration in its log, regardless of whether the "
     "entry is committed") {
-  RaftGroup group = changing(Bug::none);
+  RaftGroup group = changing(Bug{});
   group.deliver<AppendEntries>(n1, n4);
   CHECK(group.state(n4).commit_index < LogIndex{2});
   group.fire(n4, Timer::election);
@@ -136,14 +136,14 @@ TEST_CASE(
         group.stand(n2, {n3});  // this node knows only the old configuration
         return !group.leads(n2) && group.broken().empty();
       },
-      {Bug::no_up_to_date_check, Bug::up_to_date_by_term});
+      {Bug{"no_up_to_date_check"}, Bug{"up_to_date_by_term"}});
 }
 
 TEST_CASE(
     "raft 6: it is then safe for the leader to create a log entry describing C_new and replicate "
     "it "
     "to the cluster") {
-  RaftGroup group = changing(Bug::none);
+  RaftGroup group = changing(Bug{});
   group.replicate(n1, n3);
   CHECK(group.log(n1).size() == 2);
   group.replicate(n1, n4);
@@ -154,7 +154,7 @@ TEST_CASE(
 TEST_CASE(
     "raft 6: when C_new has been committed, the old configuration is irrelevant and servers not in "
     "the new configuration can be shut down") {
-  RaftGroup group = changing(Bug::none);
+  RaftGroup group = changing(Bug{});
   group.settle();
   group.crash(n1);
   group.crash(n2);
@@ -177,7 +177,7 @@ TEST_CASE(
         group.replicate(n1, n4);
         return group.log(n4).size() == 3 && group.state(n1).commit_index == LogIndex{2};
       },
-      {Bug::learners_count});
+      {Bug{"learners_count"}});
 }
 
 TEST_CASE(
@@ -190,11 +190,11 @@ TEST_CASE(
         group.replicate(n1, n2);
         return group.state(n1).commit_index == LogIndex{1};  // one of two
       },
-      {Bug::removed_leader_counts});
+      {Bug{"removed_leader_counts"}});
 }
 
 TEST_CASE("raft 6: a removed leader steps down once it has committed the C_new log entry") {
-  RaftGroup group = three_of_five(Bug::none);
+  RaftGroup group = three_of_five(Bug{});
   group.administer(n1, Administration::remove, 1);
   group.replicate(n1, n2);
   CHECK(group.leads(n1));
@@ -208,7 +208,7 @@ TEST_CASE(
     "within the minimum election timeout of hearing from a leader does not update its term or "
     "vote") {
   for (const bool check_quorum : {true, false}) {
-    RaftGroup group = three_of_five(Bug::none, check_quorum);
+    RaftGroup group = three_of_five(Bug{}, check_quorum);
     group.administer(n1, Administration::remove, 3);
     group.settle();
     group.beat(n1);

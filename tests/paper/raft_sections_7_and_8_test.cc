@@ -68,13 +68,13 @@ TEST_CASE(
         return group.state(n2).last_index ==
                LogIndex{4};  // acknowledged, but not known to be committed
       },
-      {Bug::snapshot_drops_tail});
+      {Bug{"snapshot_drops_tail"}});
 }
 
 TEST_CASE(
     "raft 7: the last included index and term are preserved to support the consistency check for "
     "the first log entry following the snapshot, and elections") {
-  RaftGroup group = lagging(compacting(Bug::none));
+  RaftGroup group = lagging(compacting(Bug{}));
   group.settle();
   group.ask_to_write(n1, 30);
   group.replicate(n1, n2);  // the snapshot has replaced the whole log
@@ -86,7 +86,7 @@ TEST_CASE(
         without.stand(n3, {n2});
         return !without.leads(n3);
       },
-      {Bug::last_term_forgotten});
+      {Bug{"last_term_forgotten"}});
 }
 
 TEST_CASE("raft 7: the snapshot also includes the latest configuration in the log") {
@@ -104,13 +104,13 @@ TEST_CASE("raft 7: the snapshot also includes the latest configuration in the lo
         group.fire(n4, Timer::election);
         return group.last().messages<RequestVote>() == 3;
       },
-      {Bug::configuration_not_in_snapshot});
+      {Bug{"configuration_not_in_snapshot"}});
 }
 
 TEST_CASE(
     "raft 7: once a server completes writing a snapshot, it may delete all log entries up through "
     "the last included index") {
-  RaftGroup group = lagging(compacting(Bug::none));
+  RaftGroup group = lagging(compacting(Bug{}));
   CHECK(log_in(group.journal(n2)).base == LogIndex{3});
   CHECK(group.log(n2).empty());
   group.crash_and_restart(n2);
@@ -121,7 +121,7 @@ TEST_CASE(
 TEST_CASE(
     "raft 7: the leader sends a snapshot to a follower that lags behind when it has already "
     "discarded the next log entry that it needs to send") {
-  RaftGroup group = lagging(compacting(Bug::none));
+  RaftGroup group = lagging(compacting(Bug{}));
   group.fire(n1, Timer::heartbeat);
   CHECK(group.last().message_to<InstallSnapshot>(n3) != nullptr);
   CHECK(group.last().message_to<AppendEntries>(n2) != nullptr);
@@ -133,7 +133,7 @@ TEST_CASE(
 TEST_CASE(
     "raft 7: the follower discards its entire log; it is all superseded by the snapshot, and may "
     "have uncommitted entries that conflict with it") {
-  RaftGroup group(3, compacting(Bug::none));
+  RaftGroup group(3, compacting(Bug{}));
   group.lead(n1);
   group.isolate(n1);
   for (const std::int64_t value : {10, 20, 30, 40}) group.ask_to_write(n1, value);
@@ -163,7 +163,7 @@ TEST_CASE(
         group.deliver<InstallSnapshot>(n1, n3);
         return group.state(n3).last_index == LogIndex{4} && group.broken().empty();
       },
-      {Bug::old_snapshot_installed});
+      {Bug{"old_snapshot_installed"}});
 }
 
 TEST_CASE("raft 7, Figure 13: InstallSnapshot of a stale term is answered with the current one") {
@@ -178,7 +178,7 @@ TEST_CASE("raft 7, Figure 13: InstallSnapshot of a stale term is answered with t
 }
 
 TEST_CASE("raft 7, Figure 13: data is written at the given offset, until done is true") {
-  Config config = compacting(Bug::none);
+  Config config = compacting(Bug{});
   config.snapshot_chunk = 4;
   RaftGroup group = lagging(config);
   group.fire(n1, Timer::heartbeat);
@@ -202,7 +202,7 @@ TEST_CASE("raft 7, Figure 13: the term of a snapshot's last entry is not the ter
         group.beat(n2);
         return group.state(n3).term == Term{2} && group.broken().empty();
       },
-      {Bug::snapshot_sets_term});
+      {Bug{"snapshot_sets_term"}});
 }
 
 // --- 8: client interaction -----------------------------------------------------------------------
@@ -241,7 +241,7 @@ TEST_CASE(
         group.settle();
         return group.answer() == Response{Outcome::ok, 5, {}};
       },
-      {Bug::retry_executed_again});
+      {Bug{"retry_executed_again"}});
 }
 
 TEST_CASE("raft 8: executed commands are still recognised after a snapshot") {
@@ -263,7 +263,7 @@ TEST_CASE("raft 8: executed commands are still recognised after a snapshot") {
         group.settle();
         return group.answer() == Response{Outcome::ok, 5, {}} && group.broken().empty();
       },
-      {Bug::sessions_not_in_snapshot});
+      {Bug{"sessions_not_in_snapshot"}});
 }
 
 TEST_CASE(
@@ -285,7 +285,7 @@ TEST_CASE(
         group.settle();
         return group.answers().size() == 2 && group.answer().value == 10;
       },
-      {Bug::read_before_own_commit});
+      {Bug{"read_before_own_commit"}});
 }
 
 TEST_CASE(
@@ -304,7 +304,7 @@ TEST_CASE(
         group.settle();
         return group.answers().size() == 1;  // the answer to the write
       },
-      {Bug::read_without_quorum});
+      {Bug{"read_without_quorum"}});
 }
 
 }  // namespace raft_sections_7_and_8_test

@@ -13,7 +13,7 @@ namespace ballast {
 // true if the rule has held.
 template <class Bug, class Story>
 void check_rule(Story holds, std::initializer_list<Bug> without_it) {
-  CHECK(holds(Bug::none));
+  CHECK(holds(Bug{}));
   for (const Bug bug : without_it) {
     CAPTURE(bug);
     CHECK_FALSE(holds(bug));

@@ -93,7 +93,7 @@ TEST_CASE(
         group.deliver<viewstamped_replication::Prepare>(n1, n3);
         return group.op(n3) == OpNumber{0};
       },
-      {Bug::prepare_gap_ignored});
+      {Bug{"prepare_gap_ignored"}});
 }
 
 TEST_CASE("vrr 4.1: the primary waits for f PREPAREOK messages from different backups") {
@@ -108,7 +108,7 @@ TEST_CASE("vrr 4.1: the primary waits for f PREPAREOK messages from different ba
         group.prepare(n1, n3);
         return waits && group.sum() == 1;
       },
-      {Bug::prepare_ok_counted_twice, Bug::committed_when_logged});
+      {Bug{"prepare_ok_counted_twice"}, Bug{"committed_when_logged"}});
 }
 
 TEST_CASE(
@@ -123,7 +123,7 @@ TEST_CASE(
         group.settle();
         return group.answers().size() == 2 && group.sum() == 5;
       },
-      {Bug::retry_executed_again});
+      {Bug{"retry_executed_again"}});
 }
 
 TEST_CASE("vrr 4: if the sender is behind, the receiver drops the message: a PREPARE") {
@@ -137,7 +137,7 @@ TEST_CASE("vrr 4: if the sender is behind, the receiver drops the message: a PRE
         group.deliver<viewstamped_replication::Prepare>(n1, n3);
         return group.op(n3) == OpNumber{0} && group.broken().empty();
       },
-      {Bug::prepare_of_earlier_view});
+      {Bug{"prepare_of_earlier_view"}});
 }
 
 TEST_CASE("vrr 4: if the sender is behind, the receiver drops the message: a PREPAREOK") {
@@ -149,7 +149,7 @@ TEST_CASE("vrr 4: if the sender is behind, the receiver drops the message: a PRE
         group.hear(n1, n3, PrepareOk{View{1}, OpNumber{1}});
         return group.answers().empty();
       },
-      {Bug::prepare_ok_of_earlier_view});
+      {Bug{"prepare_ok_of_earlier_view"}});
 }
 
 TEST_CASE("vrr 4: replicas only process normal protocol messages when their status is normal") {
@@ -161,7 +161,7 @@ TEST_CASE("vrr 4: replicas only process normal protocol messages when their stat
         group.deliver<viewstamped_replication::Prepare>(n1, n3);
         return group.op(n3) == OpNumber{0} && group.broken().empty();
       },
-      {Bug::prepare_in_view_change});
+      {Bug{"prepare_in_view_change"}});
 }
 
 TEST_CASE(
@@ -173,7 +173,7 @@ TEST_CASE(
         group.deliver<Commit>(n2, n1);
         return group.state(n1).commit == OpNumber{0} && group.broken().empty();
       },
-      {Bug::commit_of_later_view});
+      {Bug{"commit_of_later_view"}});
 }
 
 // --- 4.2: view changes ---------------------------------------------------------------------------
@@ -193,7 +193,7 @@ TEST_CASE(
         group.settle();
         return group.status(n2) == Status::primary && group.broken().empty();
       },
-      {Bug::view_started_by_half});
+      {Bug{"view_started_by_half"}});
   check_rule(
       [](Bug bug) {
         ViewstampedGroup group(bug, 5);
@@ -206,7 +206,7 @@ TEST_CASE(
         group.deliver<DoViewChange>(n3, n2);
         return group.status(n2) == Status::view_change;
       },
-      {Bug::do_view_change_counted_twice});
+      {Bug{"do_view_change_counted_twice"}});
 }
 
 TEST_CASE(
@@ -219,7 +219,7 @@ TEST_CASE(
         return group.status(n3) == Status::primary && group.op(n3) == OpNumber{1} &&
                group.broken().empty();
       },
-      {Bug::longest_log_wins});
+      {Bug{"longest_log_wins"}});
 }
 
 TEST_CASE("vrr 4.2: if several messages have the same v', it selects the one with the largest n") {
@@ -231,7 +231,7 @@ TEST_CASE("vrr 4.2: if several messages have the same v', it selects the one wit
         group.change_view(n2);
         return group.op(n2) == OpNumber{1} && group.broken().empty();
       },
-      {Bug::first_log_of_view_wins});
+      {Bug{"first_log_of_view_wins"}});
 }
 
 TEST_CASE("vrr 4.2: v' is the view in which the replica's status was last normal") {
@@ -248,7 +248,7 @@ TEST_CASE("vrr 4.2: v' is the view in which the replica's status was last normal
         return group.status(n2) == Status::primary && group.op(n2) == OpNumber{1} &&
                group.broken().empty();
       },
-      {Bug::view_instead_of_last_normal});
+      {Bug{"view_instead_of_last_normal"}});
 }
 
 TEST_CASE(
@@ -268,7 +268,7 @@ TEST_CASE(
         group.deliver<StartView>(n2, n3);
         return group.op(n3) == OpNumber{1} && group.broken().empty();
       },
-      {Bug::start_view_taken_again});
+      {Bug{"start_view_taken_again"}});
 }
 
 // --- 4.3: recovery -------------------------------------------------------------------------------
@@ -286,7 +286,7 @@ TEST_CASE(
         group.change_view(n2);
         return group.status(n2) != Status::primary && group.broken().empty();
       },
-      {Bug::recovering_replica_takes_part, Bug::recovery_skipped});
+      {Bug{"recovering_replica_takes_part"}, Bug{"recovery_skipped"}});
 }
 
 TEST_CASE(
@@ -300,7 +300,7 @@ TEST_CASE(
         group.settle();
         return waits && group.status(n3) == Status::backup;
       },
-      {Bug::recovery_from_one, Bug::recovery_skipped});
+      {Bug{"recovery_from_one"}, Bug{"recovery_skipped"}});
 }
 
 TEST_CASE("vrr 4.3: ... all containing the nonce it sent in its RECOVERY message") {
@@ -313,7 +313,7 @@ TEST_CASE("vrr 4.3: ... all containing the nonce it sent in its RECOVERY message
         for (const NodeId other : {n1, n2}) group.deliver<RecoveryResponse>(other, n3);
         return group.status(n3) == Status::recovering;
       },
-      {Bug::nonce_ignored});
+      {Bug{"nonce_ignored"}});
 }
 
 TEST_CASE("vrr 4.3: ... including one from the primary of the latest view it learns of") {
@@ -326,7 +326,7 @@ TEST_CASE("vrr 4.3: ... including one from the primary of the latest view it lea
         group.settle();
         return group.op(n3) == OpNumber{1} && group.broken().empty();
       },
-      {Bug::recovery_from_any});
+      {Bug{"recovery_from_any"}});
 }
 
 // --- 5: pragmatics -------------------------------------------------------------------------------
@@ -348,7 +348,7 @@ TEST_CASE("vrr 5.1: a replica that is given a checkpoint is given the client-tab
         group.settle();
         return group.sum() == 5 && group.broken().empty();
       },
-      {Bug::checkpoint_without_client_table});
+      {Bug{"checkpoint_without_client_table"}});
 }
 
 TEST_CASE(
@@ -366,7 +366,7 @@ TEST_CASE(
         group.deliver<Commit>(n2, n3);
         return group.op(n3) == OpNumber{1} && group.broken().empty();
       },
-      {Bug::state_transfer_truncates});
+      {Bug{"state_transfer_truncates"}});
 }
 
 // --- 6: optimizations ----------------------------------------------------------------------------
@@ -385,7 +385,7 @@ TEST_CASE(
         group.settle();
         return group.answers().size() == 1;  // that of the request
       },
-      {Bug::read_without_lease});
+      {Bug{"read_without_lease"}});
 }
 
 }  // namespace viewstamped_replication_test

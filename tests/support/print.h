@@ -5,6 +5,7 @@
 #include <ostream>
 
 #include "sim/base/describe.h"
+#include "sim/protocol/mutant.h"
 
 namespace ballast {
 
@@ -15,6 +16,10 @@ std::ostream& operator<<(std::ostream& out, const Id<Tag, Rep>& id) {
 template <NamedEnum E>
 std::ostream& operator<<(std::ostream& out, E e) {
   return out << name_of(e);
+}
+template <class Tag>
+std::ostream& operator<<(std::ostream& out, const MutantOption<Tag>& option) {
+  return out << option.name;
 }
 template <Described T>
 std::ostream& operator<<(std::ostream& out, const T& v) {

@@ -50,11 +50,11 @@
 #include <variant>
 #include <vector>
 
-#include "algorithms/consensus/epaxos/bugs.h"
 #include "algorithms/consensus/epaxos/types.h"
 #include "algorithms/consensus/replica.h"
 #include "sim/base/random.h"
 #include "sim/protocol/goal.h"
+#include "sim/protocol/mutant.h"
 #include "sim/protocol/quorum.h"
 #include "sim/protocol/step.h"
 
@@ -113,12 +113,14 @@ inline constexpr std::array<GoalInfo, 16> goals{{
     {"ballot_overtaken", "A replica stopped leading an instance because of a higher ballot (4.7)."},
 }};
 
+using Bug = MutantOption<struct BugTag>;  // names a class of mutants.cc
+
 struct Config {
   FastQuorum fast_quorum = FastQuorum::optimized;
   Duration resend_interval{50'000'000};
   DurationRange recovery_timeout{{200'000'000}, {400'000'000}};
   MachineKind machine = MachineKind::register_;
-  Bug bug = Bug::none;
+  Bug bug = {};
 
   // Describes a conflict between these options; empty if there is none.
   std::string problem() const;

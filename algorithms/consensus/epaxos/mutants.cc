@@ -17,12 +17,15 @@ struct VoteBallotAfterRestart final : Mutant<VoteBallotAfterRestart, Epaxos> {
     Epaxos::on_start(step);
   }
 };
+const RegisterMutant<VoteBallotAfterRestart> vote_ballot_after_restart("vote_ballot_after_restart");
 
 // A replica forgets pre-accepted commands in a crash, so a later command misses a dependency.
 struct PreacceptReplyNotDurable final : Mutant<PreacceptReplyNotDurable, Epaxos> {
   using Mutant::Mutant;
   void persist_pre_accept(const Instance&, Step_&) override {}
 };
+const RegisterMutant<PreacceptReplyNotDurable> preaccept_reply_not_durable(
+    "preaccept_reply_not_durable");
 
 // A replica forgets its promise in a crash, and then accepts in a lower ballot.
 struct BallotNotDurable final : Mutant<BallotNotDurable, Epaxos> {
@@ -31,6 +34,7 @@ struct BallotNotDurable final : Mutant<BallotNotDurable, Epaxos> {
     state_ballot(instance, step);
   }
 };
+const RegisterMutant<BallotNotDurable> ballot_not_durable("ballot_not_durable");
 
 // A leader forgets its commit in a crash. Its PrepareOk then makes recovery rule out the fast path.
 struct CommitNotDurable final : Mutant<CommitNotDurable, Epaxos> {
@@ -42,6 +46,7 @@ struct CommitNotDurable final : Mutant<CommitNotDurable, Epaxos> {
     act_on_commit(instance, step);
   }
 };
+const RegisterMutant<CommitNotDurable> commit_not_durable("commit_not_durable");
 
 // --- Interference (4.2) ------------------------------------------------------------------------
 
@@ -53,6 +58,7 @@ struct ConflictsNotRecorded final : Mutant<ConflictsNotRecorded, Epaxos> {
     if (instance.replica == self_ || is_committed) Epaxos::index_command(instance);
   }
 };
+const RegisterMutant<ConflictsNotRecorded> conflicts_not_recorded("conflicts_not_recorded");
 
 // Reads interfere with nothing, so replicas order a read and a write differently.
 struct ReadsDoNotInterfere final : Mutant<ReadsDoNotInterfere, Epaxos> {
@@ -70,6 +76,7 @@ struct ReadsDoNotInterfere final : Mutant<ReadsDoNotInterfere, Epaxos> {
     return initial != nullptr ? *initial : Attributes{Deps(members_.size()), 1};
   }
 };
+const RegisterMutant<ReadsDoNotInterfere> reads_do_not_interfere("reads_do_not_interfere");
 
 // Only keys interfere. A request that its client has abandoned may run before the next request of
 // the session at one replica, and be dropped as stale at another.
@@ -80,6 +87,7 @@ struct SessionsDoNotInterfere final : Mutant<SessionsDoNotInterfere, Epaxos> {
   }
   const Latest* session_conflicts(const Request&) const override { return nullptr; }
 };
+const RegisterMutant<SessionsDoNotInterfere> sessions_do_not_interfere("sessions_do_not_interfere");
 
 // A replica never raises the leader's seq. This mutant is safe: all replicas agree on seq, and
 // clients are answered after execution.
@@ -92,6 +100,7 @@ struct SeqNotUpdated final : Mutant<SeqNotUpdated, Epaxos> {
     return found;
   }
 };
+const RegisterMutant<SeqNotUpdated> seq_not_updated("seq_not_updated");
 
 // --- The commit protocol (4.3.1) ---------------------------------------------------------------
 
@@ -100,6 +109,7 @@ struct FastPathWithMajority final : Mutant<FastPathWithMajority, Epaxos> {
   using Mutant::Mutant;
   std::size_t fast_quorum() const override { return majority(members_.size()); }
 };
+const RegisterMutant<FastPathWithMajority> fast_path_with_majority("fast_path_with_majority");
 
 // Replies that add dependencies count for the fast path, so those dependencies are lost.
 struct FastPathWithOthers final : Mutant<FastPathWithOthers, Epaxos> {
@@ -108,6 +118,7 @@ struct FastPathWithOthers final : Mutant<FastPathWithOthers, Epaxos> {
     return stage.answers.from.size() >= fast_quorum();
   }
 };
+const RegisterMutant<FastPathWithOthers> fast_path_with_others("fast_path_with_others");
 
 // A leader continues phase 1 after it has joined a higher ballot. Recovery takes its PrepareOk as a
 // promise not to commit.
@@ -119,6 +130,7 @@ struct FastPathAfterJoining final : Mutant<FastPathAfterJoining, Epaxos> {
     Epaxos::abandon_lower_ballot(instance, step);
   }
 };
+const RegisterMutant<FastPathAfterJoining> fast_path_after_joining("fast_path_after_joining");
 
 // The slow path drops the dependencies that the replies have added.
 struct DepsNotMerged final : Mutant<DepsNotMerged, Epaxos> {
@@ -127,6 +139,7 @@ struct DepsNotMerged final : Mutant<DepsNotMerged, Epaxos> {
     return cells_.at(instance).entry.initial;
   }
 };
+const RegisterMutant<DepsNotMerged> deps_not_merged("deps_not_merged");
 
 // A replica accepts in a low ballot, after it has told a higher one that nothing is accepted.
 struct AcceptBelowBallot final : Mutant<AcceptBelowBallot, Epaxos> {
@@ -136,6 +149,7 @@ struct AcceptBelowBallot final : Mutant<AcceptBelowBallot, Epaxos> {
     return true;
   }
 };
+const RegisterMutant<AcceptBelowBallot> accept_below_ballot("accept_below_ballot");
 
 // A replica does not learn the initial attributes from Accept. It then reports a false conflict,
 // and recovery rules out a fast path that another command did take.
@@ -146,6 +160,7 @@ struct InitialNotTold final : Mutant<InitialNotTold, Epaxos> {
     Epaxos::vote(instance, ballot, request, attributes, cell(instance).entry.initial, step);
   }
 };
+const RegisterMutant<InitialNotTold> initial_not_told("initial_not_told");
 
 // The leader counts AcceptOk messages instead of replicas.
 struct AnswersCountedTwice final : Mutant<AnswersCountedTwice, Epaxos> {
@@ -154,6 +169,7 @@ struct AnswersCountedTwice final : Mutant<AnswersCountedTwice, Epaxos> {
     stage.answers.from.push_back(acceptor);
   }
 };
+const RegisterMutant<AnswersCountedTwice> answers_counted_twice("answers_counted_twice");
 
 // --- Execution (4.3.2) -------------------------------------------------------------------------
 
@@ -166,18 +182,21 @@ struct ExecuteBeforeCommit final : Mutant<ExecuteBeforeCommit, Epaxos> {
     if (request) execute(instance, step);
   }
 };
+const RegisterMutant<ExecuteBeforeCommit> execute_before_commit("execute_before_commit");
 
 // Execution skips uncommitted dependencies, which other replicas execute first.
 struct ExecuteWithoutWaiting final : Mutant<ExecuteWithoutWaiting, Epaxos> {
   using Mutant::Mutant;
   std::optional<Instance> find_blocker(Closure&) const override { return std::nullopt; }
 };
+const RegisterMutant<ExecuteWithoutWaiting> execute_without_waiting("execute_without_waiting");
 
 // A cycle is executed in the order of the search, which differs between replicas.
 struct CycleInFoundOrder final : Mutant<CycleInFoundOrder, Epaxos> {
   using Mutant::Mutant;
   void order_cycle(std::vector<Instance>&) const override {}
 };
+const RegisterMutant<CycleInFoundOrder> cycle_in_found_order("cycle_in_found_order");
 
 // The replica keeps no client table, so a retried request takes effect twice.
 struct RetryExecutedAgain final : Mutant<RetryExecutedAgain, Epaxos> {
@@ -191,6 +210,7 @@ struct RetryExecutedAgain final : Mutant<RetryExecutedAgain, Epaxos> {
     Epaxos::execute(instance, step);
   }
 };
+const RegisterMutant<RetryExecutedAgain> retry_executed_again("retry_executed_again");
 
 // --- Recovery (4.7) ----------------------------------------------------------------------------
 
@@ -202,6 +222,7 @@ struct UnseenNotRecovered final : Mutant<UnseenNotRecovered, Epaxos> {
     return cells_.contains(instance) && Epaxos::may_need_recovery(instance);
   }
 };
+const RegisterMutant<UnseenNotRecovered> unseen_not_recovered("unseen_not_recovered");
 
 // As published (Sutra 2020): a replica reports the highest ballot joined as the ballot of its vote.
 // An old value then supersedes one that was accepted later.
@@ -213,12 +234,14 @@ struct OneBallotVariable final : Mutant<OneBallotVariable, Epaxos> {
     return reported;
   }
 };
+const RegisterMutant<OneBallotVariable> one_ballot_variable("one_ballot_variable");
 
 // Recovery takes the first accepted value instead of the one with the highest ballot.
 struct AnyAcceptedTaken final : Mutant<AnyAcceptedTaken, Epaxos> {
   using Mutant::Mutant;
   bool supersedes(const Entry&, const Entry&) const override { return false; }
 };
+const RegisterMutant<AnyAcceptedTaken> any_accepted_taken("any_accepted_taken");
 
 // Recovery drops the dependencies of an accepted command, which may be committed elsewhere.
 struct DepsLostInRecovery final : Mutant<DepsLostInRecovery, Epaxos> {
@@ -229,6 +252,7 @@ struct DepsLostInRecovery final : Mutant<DepsLostInRecovery, Epaxos> {
     Epaxos::accept_again(instance, stripped, step);
   }
 };
+const RegisterMutant<DepsLostInRecovery> deps_lost_in_recovery("deps_lost_in_recovery");
 
 // Recovery replaces a pre-accepted command with a no-op, although it may have taken the fast path.
 struct PreacceptedIgnored final : Mutant<PreacceptedIgnored, Epaxos> {
@@ -238,6 +262,7 @@ struct PreacceptedIgnored final : Mutant<PreacceptedIgnored, Epaxos> {
     accept_no_op(instance, step);
   }
 };
+const RegisterMutant<PreacceptedIgnored> preaccepted_ignored("preaccepted_ignored");
 
 // Recovery always repeats phase 1, which may change attributes that the fast path has committed.
 struct FastPathForgotten final : Mutant<FastPathForgotten, Epaxos> {
@@ -247,81 +272,20 @@ struct FastPathForgotten final : Mutant<FastPathForgotten, Epaxos> {
     return false;
   }
 };
+const RegisterMutant<FastPathForgotten> fast_path_forgotten("fast_path_forgotten");
 
 // Recovery keeps the initial attributes without asking for conflicts.
 struct ValidationSkipped final : Mutant<ValidationSkipped, Epaxos> {
   using Mutant::Mutant;
   bool needs_validation(std::size_t) const override { return false; }
 };
-
-template <class Node>
-std::unique_ptr<Epaxos> make_node(const Epaxos::Config& config) {
-  return std::unique_ptr<Epaxos>(new Node(config));
-}
-
-std::unique_ptr<Epaxos> make_mutant(const Epaxos::Config& config) {
-  switch (config.bug) {
-    case Bug::none:
-      break;
-    case Bug::vote_ballot_after_restart:
-      return make_node<VoteBallotAfterRestart>(config);
-    case Bug::preaccept_reply_not_durable:
-      return make_node<PreacceptReplyNotDurable>(config);
-    case Bug::ballot_not_durable:
-      return make_node<BallotNotDurable>(config);
-    case Bug::commit_not_durable:
-      return make_node<CommitNotDurable>(config);
-    case Bug::conflicts_not_recorded:
-      return make_node<ConflictsNotRecorded>(config);
-    case Bug::reads_do_not_interfere:
-      return make_node<ReadsDoNotInterfere>(config);
-    case Bug::sessions_do_not_interfere:
-      return make_node<SessionsDoNotInterfere>(config);
-    case Bug::seq_not_updated:
-      return make_node<SeqNotUpdated>(config);
-    case Bug::fast_path_with_majority:
-      return make_node<FastPathWithMajority>(config);
-    case Bug::fast_path_with_others:
-      return make_node<FastPathWithOthers>(config);
-    case Bug::fast_path_after_joining:
-      return make_node<FastPathAfterJoining>(config);
-    case Bug::deps_not_merged:
-      return make_node<DepsNotMerged>(config);
-    case Bug::accept_below_ballot:
-      return make_node<AcceptBelowBallot>(config);
-    case Bug::initial_not_told:
-      return make_node<InitialNotTold>(config);
-    case Bug::answers_counted_twice:
-      return make_node<AnswersCountedTwice>(config);
-    case Bug::execute_before_commit:
-      return make_node<ExecuteBeforeCommit>(config);
-    case Bug::execute_without_waiting:
-      return make_node<ExecuteWithoutWaiting>(config);
-    case Bug::cycle_in_found_order:
-      return make_node<CycleInFoundOrder>(config);
-    case Bug::retry_executed_again:
-      return make_node<RetryExecutedAgain>(config);
-    case Bug::unseen_not_recovered:
-      return make_node<UnseenNotRecovered>(config);
-    case Bug::one_ballot_variable:
-      return make_node<OneBallotVariable>(config);
-    case Bug::any_accepted_taken:
-      return make_node<AnyAcceptedTaken>(config);
-    case Bug::deps_lost_in_recovery:
-      return make_node<DepsLostInRecovery>(config);
-    case Bug::preaccepted_ignored:
-      return make_node<PreacceptedIgnored>(config);
-    case Bug::fast_path_forgotten:
-      return make_node<FastPathForgotten>(config);
-    case Bug::validation_skipped:
-      return make_node<ValidationSkipped>(config);
-  }
-  return make_node<Epaxos>(config);
-}
+const RegisterMutant<ValidationSkipped> validation_skipped("validation_skipped");
 
 }  // namespace
 }  // namespace epaxos
 
-std::unique_ptr<Epaxos> Epaxos::make(const Config& config) { return epaxos::make_mutant(config); }
+std::unique_ptr<Epaxos> Epaxos::make(const Config& config) {
+  return config.bug.make<Epaxos>(config);
+}
 
 }  // namespace ballast

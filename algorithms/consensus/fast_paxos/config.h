@@ -6,10 +6,10 @@
 #include <string>
 #include <string_view>
 
-#include "algorithms/consensus/fast_paxos/bugs.h"
 #include "sim/base/random.h"
 #include "sim/base/time.h"
 #include "sim/protocol/fact_ids.h"
+#include "sim/protocol/mutant.h"
 #include "sim/protocol/quorum.h"
 
 namespace ballast::fast_paxos {
@@ -22,6 +22,8 @@ constexpr auto enumerators(Recovery) {
 // The smallest size of fast quorums that meets the Quorum Requirement with these classic quorums.
 std::size_t least_fast_quorum(const QuorumSystem& classic, std::size_t members);
 
+using Bug = MutantOption<struct BugTag>;  // names a class of mutants.cc
+
 struct Config {
   Recovery recovery = Recovery::coordinated;
   std::uint64_t fast_turns = 1;
@@ -33,7 +35,7 @@ struct Config {
   std::uint32_t back_off_doublings = 5;
   DurationRange take_over = {{300'000'000}, {600'000'000}};
   DurationRange inquire = {{300'000'000}, {500'000'000}};
-  Bug bug = Bug::none;
+  Bug bug = {};
 
   // The longest time for which a node without the decision stays silent.
   Duration inactivity_timeout() const;

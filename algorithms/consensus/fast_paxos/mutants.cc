@@ -1,10 +1,11 @@
 // Mutants of Fast Paxos: each class breaks one rule on purpose, and violates safety unless its
 // comment says otherwise. Numbers refer to Lamport, "Fast Paxos", 2006.
+#include "algorithms/consensus/paxos/mutants.h"
+
 #include <algorithm>
 #include <memory>
 
 #include "algorithms/consensus/fast_paxos/fast_paxos.h"
-#include "sim/protocol/mutant.h"
 
 namespace ballast::fast_paxos {
 namespace {
@@ -17,6 +18,7 @@ struct OnlyFastRounds final : Mutant<OnlyFastRounds, FastPaxos> {
   using Mutant::Mutant;
   bool may_begin_fast(std::uint64_t, const Rounds&) const override { return true; }
 };
+const RegisterMutant<OnlyFastRounds> only_fast_rounds("only_fast_rounds");
 
 // The coordinator counts messages, not acceptors (2.2.1, 2a).
 struct PromisesCountedTwice final : Mutant<PromisesCountedTwice, FastPaxos> {
@@ -29,12 +31,14 @@ struct PromisesCountedTwice final : Mutant<PromisesCountedTwice, FastPaxos> {
            is_quorum_of(preparing.ballot, Phase::one, members, acceptors_of(preparing.promises));
   }
 };
+const RegisterMutant<PromisesCountedTwice> promises_counted_twice("promises_counted_twice");
 
 // The coordinator sends "any" although a reported value may have been chosen (3.1).
 struct AnyOverVotes final : Mutant<AnyOverVotes, FastPaxos> {
   using Mutant::Mutant;
   bool may_send_any(const Ballot& round, bool) const override { return is_fast(round); }
 };
+const RegisterMutant<AnyOverVotes> any_over_votes("any_over_votes");
 
 // --- Picking a value (Figure 2) -----------------------------------------------------------------
 
@@ -46,6 +50,7 @@ struct LargestValue final : Mutant<LargestValue, FastPaxos> {
     return v.back();
   }
 };
+const RegisterMutant<LargestValue> largest_value("largest_value");
 
 // The coordinator picks the largest value of any round, although it may have lost to round k.
 struct HighestRoundIgnored final : Mutant<HighestRoundIgnored, FastPaxos> {
@@ -62,6 +67,7 @@ struct HighestRoundIgnored final : Mutant<HighestRoundIgnored, FastPaxos> {
     return v.back();
   }
 };
+const RegisterMutant<HighestRoundIgnored> highest_round_ignored("highest_round_ignored");
 
 // Looks wrong but is safe: the coordinator picks the most frequent value of V. If a fast quorum of
 // f voted for a value, at most n - f acceptors of Q voted otherwise, and by the Quorum Requirement
@@ -75,6 +81,7 @@ struct MostVotes final : Mutant<MostVotes, FastPaxos> {
     });
   }
 };
+const RegisterMutant<MostVotes> most_votes("most_votes");
 
 // --- Acceptor -----------------------------------------------------------------------------------
 
@@ -86,6 +93,7 @@ struct SecondVote final : Mutant<SecondVote, FastPaxos> {
     return has_voted_in(vote.ballot) ? acceptor_.vote != vote : FastPaxos::may_vote_fast(vote);
   }
 };
+const RegisterMutant<SecondVote> second_vote("second_vote");
 
 // The acceptor votes in a fast round although it has promised a higher round (2.2.1, 2b).
 struct LateVote final : Mutant<LateVote, FastPaxos> {
@@ -94,12 +102,14 @@ struct LateVote final : Mutant<LateVote, FastPaxos> {
     return !acceptor_.vote || acceptor_.vote->ballot < vote.ballot;
   }
 };
+const RegisterMutant<LateVote> late_vote("late_vote");
 
 // The acceptor accepts a coordinator's value whatever it has promised (2.2.1, 2b).
 struct AcceptBelowPromise final : Mutant<AcceptBelowPromise, FastPaxos> {
   using Mutant::Mutant;
   bool may_accept(const Ballot&) const override { return true; }
 };
+const RegisterMutant<AcceptBelowPromise> accept_below_promise("accept_below_promise");
 
 // --- Learner ------------------------------------------------------------------------------------
 
@@ -111,6 +121,7 @@ struct FastMajority final : Mutant<FastMajority, FastPaxos> {
     return is_quorum(config_.quorums, Phase::two, members, learner_.voters_for(vote));
   }
 };
+const RegisterMutant<FastMajority> fast_majority("fast_majority");
 
 // The learner counts messages, not acceptors (2.2.1).
 struct VotesCountedTwice final : Mutant<VotesCountedTwice, FastPaxos> {
@@ -125,19 +136,18 @@ struct VotesCountedTwice final : Mutant<VotesCountedTwice, FastPaxos> {
     return learner_.voters_for(vote).size() >= needed;
   }
 };
+const RegisterMutant<VotesCountedTwice> votes_counted_twice("votes_counted_twice");
 
 // The learner adds up the votes for a value across rounds (2.2.1). A round between them may carry
 // another value, which a higher round then adopts.
 struct VotesOfAllRounds final : Mutant<VotesOfAllRounds, FastPaxos> {
   using Mutant::Mutant;
   bool is_chosen(const Vote& vote, Members members) const override {
-    std::vector<NodeId> voters;
-    for (const VoteHeard& heard : learner_.votes) {
-      if (heard.vote.value == vote.value) voters.push_back(heard.acceptor);
-    }
+    const std::vector<NodeId> voters = paxos::voters_in_any_ballot(learner_.votes, vote.value);
     return is_quorum_of(vote.ballot, Phase::two, members, voters);
   }
 };
+const RegisterMutant<VotesOfAllRounds> votes_of_all_rounds("votes_of_all_rounds");
 
 // --- Collision recovery (3.2) -------------------------------------------------------------------
 
@@ -148,6 +158,7 @@ struct RecoveryWithoutQuorum final : Mutant<RecoveryWithoutQuorum, FastPaxos> {
   bool may_still_choose(const Promises&, Members) const override { return false; }
   bool is_recovery_quorum(Ballot, const Promises&, Members) const override { return true; }
 };
+const RegisterMutant<RecoveryWithoutQuorum> recovery_without_quorum("recovery_without_quorum");
 
 // Recovery reuses the round that collided, so acceptors replace votes that may form a quorum.
 struct RecoveryInSameRound final : Mutant<RecoveryInSameRound, FastPaxos> {
@@ -161,6 +172,7 @@ struct RecoveryInSameRound final : Mutant<RecoveryInSameRound, FastPaxos> {
     FastPaxos::receive(from, accept, step);
   }
 };
+const RegisterMutant<RecoveryInSameRound> recovery_in_same_round("recovery_in_same_round");
 
 // The coordinator treats votes of round i as promises for a round after i + 1. The rounds in
 // between may choose another value.
@@ -174,6 +186,7 @@ struct RecoveryInLaterRound final : Mutant<RecoveryInLaterRound, FastPaxos> {
     start_phase_2(later, value, step);
   }
 };
+const RegisterMutant<RecoveryInLaterRound> recovery_in_later_round("recovery_in_later_round");
 
 // Uncoordinated recovery runs in a classic round, and each acceptor uses whichever votes it has
 // heard. Acceptors may then pick different values, which only a fast round tolerates.
@@ -188,86 +201,25 @@ struct OwnPickInClassicRound final : Mutant<OwnPickInClassicRound, FastPaxos> {
     cast({successor(round), *value}, step);
   }
 };
+const RegisterMutant<OwnPickInClassicRound> own_pick_in_classic_round("own_pick_in_classic_round");
 
 // --- Stable storage (2.4.2) ---------------------------------------------------------------------
 
 // After a crash the coordinator begins a round again, perhaps with another value (2.2.1, 1a).
-struct RoundNotPersisted final : Mutant<RoundNotPersisted, FastPaxos> {
-  using Mutant::Mutant;
-  void persist(const Record& record, Step<FastPaxos>& step) override {
-    if (!std::holds_alternative<RoundUsed>(record)) step.persist(record);
-  }
-};
+const RegisterMutant<paxos::NotPersisted<FastPaxos, RoundUsed>> round_not_persisted(
+    "round_not_persisted");
 
 // A crash erases a promise on which a coordinator still relies.
-struct PromiseNotPersisted final : Mutant<PromiseNotPersisted, FastPaxos> {
-  using Mutant::Mutant;
-  void persist(const Record& record, Step<FastPaxos>& step) override {
-    if (!std::holds_alternative<PromiseGiven>(record)) step.persist(record);
-  }
-};
+const RegisterMutant<paxos::NotPersisted<FastPaxos, PromiseGiven>> promise_not_persisted(
+    "promise_not_persisted");
 
 // A crash erases a vote, and votes are the only durable record of the decision.
-struct VoteNotPersisted final : Mutant<VoteNotPersisted, FastPaxos> {
-  using Mutant::Mutant;
-  void persist(const Record& record, Step<FastPaxos>& step) override {
-    if (!std::holds_alternative<Vote>(record)) step.persist(record);
-  }
-};
-
-// --- Factory ------------------------------------------------------------------------------------
-
-template <class Node>
-std::unique_ptr<FastPaxos> make_node(const Config& config) {
-  return std::unique_ptr<FastPaxos>(new Node(config));
-}
+const RegisterMutant<paxos::NotPersisted<FastPaxos, Vote>> vote_not_persisted("vote_not_persisted");
 
 }  // namespace
 
 std::unique_ptr<FastPaxos> FastPaxos::make(const Config& config) {
-  switch (config.bug) {
-    case Bug::none:
-      break;
-    case Bug::largest_value:
-      return make_node<LargestValue>(config);
-    case Bug::highest_round_ignored:
-      return make_node<HighestRoundIgnored>(config);
-    case Bug::any_over_votes:
-      return make_node<AnyOverVotes>(config);
-    case Bug::fast_majority:
-      return make_node<FastMajority>(config);
-    case Bug::second_vote:
-      return make_node<SecondVote>(config);
-    case Bug::late_vote:
-      return make_node<LateVote>(config);
-    case Bug::accept_below_promise:
-      return make_node<AcceptBelowPromise>(config);
-    case Bug::promise_not_persisted:
-      return make_node<PromiseNotPersisted>(config);
-    case Bug::vote_not_persisted:
-      return make_node<VoteNotPersisted>(config);
-    case Bug::round_not_persisted:
-      return make_node<RoundNotPersisted>(config);
-    case Bug::promises_counted_twice:
-      return make_node<PromisesCountedTwice>(config);
-    case Bug::votes_counted_twice:
-      return make_node<VotesCountedTwice>(config);
-    case Bug::votes_of_all_rounds:
-      return make_node<VotesOfAllRounds>(config);
-    case Bug::recovery_in_same_round:
-      return make_node<RecoveryInSameRound>(config);
-    case Bug::recovery_in_later_round:
-      return make_node<RecoveryInLaterRound>(config);
-    case Bug::recovery_without_quorum:
-      return make_node<RecoveryWithoutQuorum>(config);
-    case Bug::own_pick_in_classic_round:
-      return make_node<OwnPickInClassicRound>(config);
-    case Bug::only_fast_rounds:
-      return make_node<OnlyFastRounds>(config);
-    case Bug::most_votes:
-      return make_node<MostVotes>(config);
-  }
-  return make_node<FastPaxos>(config);
+  return config.bug.make<FastPaxos>(config);
 }
 
 }  // namespace ballast::fast_paxos

@@ -6,13 +6,15 @@
 #include <string>
 #include <string_view>
 
-#include "algorithms/consensus/multi_paxos/bugs.h"
 #include "algorithms/consensus/multi_paxos/types.h"
 #include "sim/base/random.h"
 #include "sim/base/time.h"
+#include "sim/protocol/mutant.h"
 #include "sim/protocol/quorum.h"
 
 namespace ballast::multi_paxos {
+
+using Bug = MutantOption<struct BugTag>;  // names a class of mutants.cc
 
 struct Config {
   DurationRange election_timeout{{150'000'000}, {300'000'000}};
@@ -25,7 +27,7 @@ struct Config {
   QuorumSystem quorums;
   bool unsafe_quorums = false;
   MachineKind machine = MachineKind::register_;
-  Bug bug = Bug::none;
+  Bug bug = {};
 
   // Explains why these options contradict each other; empty if they do not.
   std::string problem() const;

@@ -19,6 +19,7 @@ struct SharedBallots final : Mutant<SharedBallots, MultiPaxos> {
     return {round + 1, {}};
   }
 };
+const RegisterMutant<SharedBallots> shared_ballots("shared_ballots");
 
 // The candidate counts messages, not acceptors. With duplicates, its "majority" may miss every
 // acceptor that voted for a decided value.
@@ -30,6 +31,7 @@ struct PromiseCountedTwice final : Mutant<PromiseCountedTwice, MultiPaxos> {
            MultiPaxos::is_elected(candidate, step);
   }
 };
+const RegisterMutant<PromiseCountedTwice> promise_counted_twice("promise_counted_twice");
 
 // A new leader adopts the largest value reported for a slot, whatever its ballot (A5).
 struct LargestValue final : Mutant<LargestValue, MultiPaxos> {
@@ -38,12 +40,14 @@ struct LargestValue final : Mutant<LargestValue, MultiPaxos> {
     return value_of(reported.value) > value_of(kept.value);
   }
 };
+const RegisterMutant<LargestValue> largest_value("largest_value");
 
 // A new leader adopts the first value reported for a slot, whatever its ballot (A5).
 struct FirstHeardValue final : Mutant<FirstHeardValue, MultiPaxos> {
   using Mutant::Mutant;
   bool supersedes(const Vote&, const Vote&) const override { return false; }
 };
+const RegisterMutant<FirstHeardValue> first_heard_value("first_heard_value");
 
 // A new leader proposes no-ops in place of reported values, which may be decided (A5).
 struct VotesIgnored final : Mutant<VotesIgnored, MultiPaxos> {
@@ -52,12 +56,14 @@ struct VotesIgnored final : Mutant<VotesIgnored, MultiPaxos> {
     fill_gap(slot, step);
   }
 };
+const RegisterMutant<VotesIgnored> votes_ignored("votes_ignored");
 
 // Violates liveness. A new leader leaves gaps open, so later slots are never executed.
 struct GapsLeft final : Mutant<GapsLeft, MultiPaxos> {
   using Mutant::Mutant;
   void fill_gap(Slot, Step<MultiPaxos>&) override {}
 };
+const RegisterMutant<GapsLeft> gaps_left("gaps_left");
 
 // The leader counts messages, not acceptors (R1).
 struct VotesCountedTwice final : Mutant<VotesCountedTwice, MultiPaxos> {
@@ -68,6 +74,7 @@ struct VotesCountedTwice final : Mutant<VotesCountedTwice, MultiPaxos> {
     if (enough || is_quorum_at(slot, asked.accepted_by, step)) decide(slot, asked.value, step);
   }
 };
+const RegisterMutant<VotesCountedTwice> votes_counted_twice("votes_counted_twice");
 
 // The leader treats a value as decided after its own vote alone (R1).
 struct DecidedWhenAsked final : Mutant<DecidedWhenAsked, MultiPaxos> {
@@ -76,6 +83,7 @@ struct DecidedWhenAsked final : Mutant<DecidedWhenAsked, MultiPaxos> {
     learn(slot, SlotValue(asked.value), step);
   }
 };
+const RegisterMutant<DecidedWhenAsked> decided_when_asked("decided_when_asked");
 
 // The leader answers reads locally without a lease, although a newer leader may have completed
 // writes (PML 5.3).
@@ -83,6 +91,7 @@ struct ReadWithoutLease final : Mutant<ReadWithoutLease, MultiPaxos> {
   using Mutant::Mutant;
   bool holds_lease(const Leader&, Step<MultiPaxos>&) const override { return true; }
 };
+const RegisterMutant<ReadWithoutLease> read_without_lease("read_without_lease");
 
 // --- Acceptor -----------------------------------------------------------------------------------
 
@@ -91,6 +100,7 @@ struct AcceptBelowPromise final : Mutant<AcceptBelowPromise, MultiPaxos> {
   using Mutant::Mutant;
   bool may_accept(const Vote&) const override { return true; }
 };
+const RegisterMutant<AcceptBelowPromise> accept_below_promise("accept_below_promise");
 
 // The acceptor compares a proposal with its last vote in the slot instead of its promise (A2).
 struct AcceptAboveAccepted final : Mutant<AcceptAboveAccepted, MultiPaxos> {
@@ -100,6 +110,7 @@ struct AcceptAboveAccepted final : Mutant<AcceptAboveAccepted, MultiPaxos> {
     return last == nullptr || proposal.ballot >= last->ballot;
   }
 };
+const RegisterMutant<AcceptAboveAccepted> accept_above_accepted("accept_above_accepted");
 
 // A crash erases a promise on which a leader still relies (Lamport 2001, 2.5).
 struct PromiseNotPersisted final : Mutant<PromiseNotPersisted, MultiPaxos> {
@@ -110,6 +121,7 @@ struct PromiseNotPersisted final : Mutant<PromiseNotPersisted, MultiPaxos> {
     MultiPaxos::persist_checkpoint(std::move(record), step);
   }
 };
+const RegisterMutant<PromiseNotPersisted> promise_not_persisted("promise_not_persisted");
 
 // A crash erases votes, the only durable record of recent decisions (Lamport 2001, 2.5).
 struct VoteNotPersisted final : Mutant<VoteNotPersisted, MultiPaxos> {
@@ -120,6 +132,7 @@ struct VoteNotPersisted final : Mutant<VoteNotPersisted, MultiPaxos> {
     MultiPaxos::persist_checkpoint(std::move(record), step);
   }
 };
+const RegisterMutant<VoteNotPersisted> vote_not_persisted("vote_not_persisted");
 
 // --- Replica ------------------------------------------------------------------------------------
 
@@ -135,6 +148,7 @@ struct DecisionOfAnyBallot final : Mutant<DecisionOfAnyBallot, MultiPaxos> {
     for (const Vote& own : votes) learn(own.slot, own.value, step);
   }
 };
+const RegisterMutant<DecisionOfAnyBallot> decision_of_any_ballot("decision_of_any_ballot");
 
 // The replica executes each decision when it arrives, instead of when its turn comes (R3).
 struct GapSkipped final : Mutant<GapSkipped, MultiPaxos> {
@@ -145,6 +159,7 @@ struct GapSkipped final : Mutant<GapSkipped, MultiPaxos> {
   }
   void execute(Slot, const SlotValue&, Step<MultiPaxos>&) override {}
 };
+const RegisterMutant<GapSkipped> gap_skipped("gap_skipped");
 
 // The replica sends a lagging peer its undecided votes as if they were decisions (R1).
 struct VotesToldAsDecisions final : Mutant<VotesToldAsDecisions, MultiPaxos> {
@@ -157,6 +172,7 @@ struct VotesToldAsDecisions final : Mutant<VotesToldAsDecisions, MultiPaxos> {
     return known;
   }
 };
+const RegisterMutant<VotesToldAsDecisions> votes_told_as_decisions("votes_told_as_decisions");
 
 // --- Checkpoints (PML 5.2) ----------------------------------------------------------------------
 
@@ -170,6 +186,7 @@ struct CheckpointHidesVotes final : Mutant<CheckpointHidesVotes, MultiPaxos> {
     return answer;
   }
 };
+const RegisterMutant<CheckpointHidesVotes> checkpoint_hides_votes("checkpoint_hides_votes");
 
 // A checkpoint replaces the journal but omits the promise that the journal held.
 struct PromiseNotInCheckpoint final : Mutant<PromiseNotInCheckpoint, MultiPaxos> {
@@ -179,6 +196,7 @@ struct PromiseNotInCheckpoint final : Mutant<PromiseNotInCheckpoint, MultiPaxos>
     MultiPaxos::persist_checkpoint(std::move(record), step);
   }
 };
+const RegisterMutant<PromiseNotInCheckpoint> promise_not_in_checkpoint("promise_not_in_checkpoint");
 
 // A replica that restarts from a checkpoint returns to the initial voters, whose quorums need not
 // intersect the current ones.
@@ -189,6 +207,8 @@ struct ConfigurationsNotInCheckpoint final : Mutant<ConfigurationsNotInCheckpoin
     MultiPaxos::persist_checkpoint(std::move(record), step);
   }
 };
+const RegisterMutant<ConfigurationsNotInCheckpoint> configurations_not_in_checkpoint(
+    "configurations_not_in_checkpoint");
 
 // A checkpoint from a peer loses the client sessions, so retried requests are executed again.
 struct CheckpointWithoutSessions final : Mutant<CheckpointWithoutSessions, MultiPaxos> {
@@ -198,6 +218,8 @@ struct CheckpointWithoutSessions final : Mutant<CheckpointWithoutSessions, Multi
     machine_.forget_sessions();
   }
 };
+const RegisterMutant<CheckpointWithoutSessions> checkpoint_without_sessions(
+    "checkpoint_without_sessions");
 
 // --- Membership (Lamport 2001, section 3) -------------------------------------------------------
 
@@ -207,12 +229,14 @@ struct ChangeAtOnce final : Mutant<ChangeAtOnce, MultiPaxos> {
   using Mutant::Mutant;
   Slot takes_effect_at(Slot slot) const override { return slot.next(); }
 };
+const RegisterMutant<ChangeAtOnce> change_at_once("change_at_once");
 
 // The leader does not repeat phase 1 for a new configuration, and misses the new voters' votes.
 struct PreparedOnce final : Mutant<PreparedOnce, MultiPaxos> {
   using Mutant::Mutant;
   void prepare_for_change(const Leader&, Step<MultiPaxos>&) override {}
 };
+const RegisterMutant<PreparedOnce> prepared_once("prepared_once");
 
 // Promises and votes of non-voting members count towards quorums.
 struct EverybodyCounts final : Mutant<EverybodyCounts, MultiPaxos> {
@@ -222,68 +246,12 @@ struct EverybodyCounts final : Mutant<EverybodyCounts, MultiPaxos> {
     return nodes.size() >= majority(step.members().size());
   }
 };
-
-// --- Factory ------------------------------------------------------------------------------------
-
-template <class Node>
-std::unique_ptr<MultiPaxos> make_node(const Config& config) {
-  return std::unique_ptr<MultiPaxos>(new Node(config));
-}
+const RegisterMutant<EverybodyCounts> everybody_counts("everybody_counts");
 
 }  // namespace
 
 std::unique_ptr<MultiPaxos> MultiPaxos::make(const Config& config) {
-  switch (config.bug) {
-    case Bug::none:
-      break;
-    case Bug::accept_below_promise:
-      return make_node<AcceptBelowPromise>(config);
-    case Bug::accept_above_accepted:
-      return make_node<AcceptAboveAccepted>(config);
-    case Bug::largest_value:
-      return make_node<LargestValue>(config);
-    case Bug::first_heard_value:
-      return make_node<FirstHeardValue>(config);
-    case Bug::promise_counted_twice:
-      return make_node<PromiseCountedTwice>(config);
-    case Bug::promise_not_persisted:
-      return make_node<PromiseNotPersisted>(config);
-    case Bug::vote_not_persisted:
-      return make_node<VoteNotPersisted>(config);
-    case Bug::shared_ballots:
-      return make_node<SharedBallots>(config);
-    case Bug::votes_ignored:
-      return make_node<VotesIgnored>(config);
-    case Bug::gap_skipped:
-      return make_node<GapSkipped>(config);
-    case Bug::checkpoint_hides_votes:
-      return make_node<CheckpointHidesVotes>(config);
-    case Bug::promise_not_in_checkpoint:
-      return make_node<PromiseNotInCheckpoint>(config);
-    case Bug::votes_told_as_decisions:
-      return make_node<VotesToldAsDecisions>(config);
-    case Bug::decision_of_any_ballot:
-      return make_node<DecisionOfAnyBallot>(config);
-    case Bug::checkpoint_without_sessions:
-      return make_node<CheckpointWithoutSessions>(config);
-    case Bug::read_without_lease:
-      return make_node<ReadWithoutLease>(config);
-    case Bug::votes_counted_twice:
-      return make_node<VotesCountedTwice>(config);
-    case Bug::decided_when_asked:
-      return make_node<DecidedWhenAsked>(config);
-    case Bug::gaps_left:
-      return make_node<GapsLeft>(config);
-    case Bug::change_at_once:
-      return make_node<ChangeAtOnce>(config);
-    case Bug::prepared_once:
-      return make_node<PreparedOnce>(config);
-    case Bug::configurations_not_in_checkpoint:
-      return make_node<ConfigurationsNotInCheckpoint>(config);
-    case Bug::everybody_counts:
-      return make_node<EverybodyCounts>(config);
-  }
-  return make_node<MultiPaxos>(config);
+  return config.bug.make<MultiPaxos>(config);
 }
 
 }  // namespace ballast::multi_paxos

@@ -4,12 +4,14 @@
 #include <cstdint>
 #include <string_view>
 
-#include "algorithms/consensus/paxos/bugs.h"
 #include "sim/base/random.h"
 #include "sim/base/time.h"
+#include "sim/protocol/mutant.h"
 #include "sim/protocol/quorum.h"
 
 namespace ballast::paxos {
+
+using Bug = MutantOption<struct BugTag>;  // names a class of mutants.cc
 
 struct Config {
   DurationRange retransmit = {{150'000'000}, {200'000'000}};
@@ -18,7 +20,7 @@ struct Config {
   DurationRange inquire = {{300'000'000}, {500'000'000}};
   QuorumSystem quorums;
   bool unsafe_quorums = false;
-  Bug bug = Bug::none;
+  Bug bug = {};
 
   // The longest time for which a node without the decision stays silent.
   Duration inactivity_timeout() const { return inquire.max; }

@@ -1,10 +1,11 @@
 // Mutants of Paxos: each class breaks one rule on purpose, and violates safety unless its comment
 // says otherwise. Numbers refer to "Paxos Made Simple".
+#include "algorithms/consensus/paxos/mutants.h"
+
 #include <algorithm>
 #include <memory>
 
 #include "algorithms/consensus/paxos/paxos.h"
-#include "sim/protocol/mutant.h"
 
 namespace ballast::paxos {
 namespace {
@@ -17,12 +18,14 @@ struct NoBallots final : Mutant<NoBallots, Paxos> {
   using Mutant::Mutant;
   void start_ballot(Step<Paxos>& step) override { start_phase_2(Ballot{}, *proposer_.own, step); }
 };
+const RegisterMutant<NoBallots> no_ballots("no_ballots");
 
 // Two proposers may use the same ballot, and issue different values in it (2.5).
 struct SharedBallots final : Mutant<SharedBallots, Paxos> {
   using Mutant::Mutant;
   Ballot ballot_for(std::uint64_t round, NodeId) const override { return {round, {}}; }
 };
+const RegisterMutant<SharedBallots> shared_ballots("shared_ballots");
 
 // Looks wrong but is safe. Ballots are shared, but an acceptor promises each ballot only once, so
 // at most one of its proposers finds a majority.
@@ -34,6 +37,7 @@ struct SharedBallotsOnce final : Mutant<SharedBallotsOnce, Paxos> {
     if (prepare.ballot != acceptor_.promised) Paxos::receive(from, prepare, step);
   }
 };
+const RegisterMutant<SharedBallotsOnce> shared_ballots_once("shared_ballots_once");
 
 // The proposer counts messages, not acceptors (2.2). With duplicates, its "majority" may miss every
 // acceptor that voted for the chosen value.
@@ -45,12 +49,14 @@ struct PromiseCountedTwice final : Mutant<PromiseCountedTwice, Paxos> {
            is_quorum(config_.quorums, Phase::one, members, acceptors_of(preparing.promises));
   }
 };
+const RegisterMutant<PromiseCountedTwice> promise_counted_twice("promise_counted_twice");
 
 // The proposer ignores the reported values, although one of them may have been chosen (P2c).
 struct OwnValueKept final : Mutant<OwnValueKept, Paxos> {
   using Mutant::Mutant;
   std::int64_t pick_value(const Promises&) const override { return *proposer_.own; }
 };
+const RegisterMutant<OwnValueKept> own_value_kept("own_value_kept");
 
 // The proposer picks the largest reported value, which may have lost to a higher ballot (P2c).
 struct LargestValue final : Mutant<LargestValue, Paxos> {
@@ -63,6 +69,7 @@ struct LargestValue final : Mutant<LargestValue, Paxos> {
     return largest;
   }
 };
+const RegisterMutant<LargestValue> largest_value("largest_value");
 
 // The proposer picks the first reported value, which may have lost to a higher ballot (P2c).
 struct FirstHeardValue final : Mutant<FirstHeardValue, Paxos> {
@@ -74,6 +81,7 @@ struct FirstHeardValue final : Mutant<FirstHeardValue, Paxos> {
     return *proposer_.own;
   }
 };
+const RegisterMutant<FirstHeardValue> first_heard_value("first_heard_value");
 
 // --- Acceptor -----------------------------------------------------------------------------------
 
@@ -82,6 +90,7 @@ struct PromiseOverwritten final : Mutant<PromiseOverwritten, Paxos> {
   using Mutant::Mutant;
   bool may_promise(const Ballot&) const override { return true; }
 };
+const RegisterMutant<PromiseOverwritten> promise_overwritten("promise_overwritten");
 
 // The acceptor labels its vote with the ballot of its last promise (2.2; imdea-software/swiftpaxos
 // 3). An old vote then beats newer ones that may have chosen another value.
@@ -92,12 +101,14 @@ struct VoteInPromisedBallot final : Mutant<VoteInPromisedBallot, Paxos> {
     return Vote{acceptor_.promised, acceptor_.vote->value};
   }
 };
+const RegisterMutant<VoteInPromisedBallot> vote_in_promised_ballot("vote_in_promised_ballot");
 
 // The acceptor accepts every proposal, whatever it has promised (P1a).
 struct AcceptBelowPromise final : Mutant<AcceptBelowPromise, Paxos> {
   using Mutant::Mutant;
   bool may_accept(const Ballot&) const override { return true; }
 };
+const RegisterMutant<AcceptBelowPromise> accept_below_promise("accept_below_promise");
 
 // The acceptor compares a proposal with its last vote instead of its promise (P1a).
 struct AcceptAboveAccepted final : Mutant<AcceptAboveAccepted, Paxos> {
@@ -106,6 +117,7 @@ struct AcceptAboveAccepted final : Mutant<AcceptAboveAccepted, Paxos> {
     return !acceptor_.vote || ballot >= acceptor_.vote->ballot;
   }
 };
+const RegisterMutant<AcceptAboveAccepted> accept_above_accepted("accept_above_accepted");
 
 // The acceptor presents its own vote as the decision, although it may be the only such vote (2.3).
 struct VoteToldAsDecision final : Mutant<VoteToldAsDecision, Paxos> {
@@ -117,6 +129,7 @@ struct VoteToldAsDecision final : Mutant<VoteToldAsDecision, Paxos> {
     step.send(from, Decision{acceptor_.vote->value});
   }
 };
+const RegisterMutant<VoteToldAsDecision> vote_told_as_decision("vote_told_as_decision");
 
 // --- Learner ------------------------------------------------------------------------------------
 
@@ -132,95 +145,33 @@ struct VotesCountedTwice final : Mutant<VotesCountedTwice, Paxos> {
            Paxos::is_chosen(vote, members);
   }
 };
+const RegisterMutant<VotesCountedTwice> votes_counted_twice("votes_counted_twice");
 
 // The learner adds up the votes for a value across ballots (2.3). A ballot between them may carry
 // another value, which a higher ballot then adopts.
 struct VotesOfAllBallots final : Mutant<VotesOfAllBallots, Paxos> {
   using Mutant::Mutant;
   bool is_chosen(const Vote& vote, Members members) const override {
-    std::vector<NodeId> voters;
-    for (const VoteHeard& heard : learner_.votes) {
-      if (heard.vote.value == vote.value) voters.push_back(heard.acceptor);
-    }
+    const std::vector<NodeId> voters = voters_in_any_ballot(learner_.votes, vote.value);
     return is_quorum(config_.quorums, Phase::two, members, voters);
   }
 };
+const RegisterMutant<VotesOfAllBallots> votes_of_all_ballots("votes_of_all_ballots");
 
 // --- Stable storage (2.5) -----------------------------------------------------------------------
 
 // After a crash the proposer uses a ballot again, with another value.
-struct RoundNotPersisted final : Mutant<RoundNotPersisted, Paxos> {
-  using Mutant::Mutant;
-  void persist(const Record& record, Step<Paxos>& step) override {
-    if (!std::holds_alternative<RoundUsed>(record)) step.persist(record);
-  }
-};
+const RegisterMutant<NotPersisted<Paxos, RoundUsed>> round_not_persisted("round_not_persisted");
 
 // A crash erases a promise on which a proposer still relies.
-struct PromiseNotPersisted final : Mutant<PromiseNotPersisted, Paxos> {
-  using Mutant::Mutant;
-  void persist(const Record& record, Step<Paxos>& step) override {
-    if (!std::holds_alternative<PromiseGiven>(record)) step.persist(record);
-  }
-};
+const RegisterMutant<NotPersisted<Paxos, PromiseGiven>> promise_not_persisted(
+    "promise_not_persisted");
 
 // A crash erases a vote, and votes are the only durable record of the decision.
-struct VoteNotPersisted final : Mutant<VoteNotPersisted, Paxos> {
-  using Mutant::Mutant;
-  void persist(const Record& record, Step<Paxos>& step) override {
-    if (!std::holds_alternative<Vote>(record)) step.persist(record);
-  }
-};
-
-// --- Factory ------------------------------------------------------------------------------------
-
-template <class Node>
-std::unique_ptr<Paxos> make_node(const Config& config) {
-  return std::unique_ptr<Paxos>(new Node(config));
-}
+const RegisterMutant<NotPersisted<Paxos, Vote>> vote_not_persisted("vote_not_persisted");
 
 }  // namespace
 
-std::unique_ptr<Paxos> Paxos::make(const Config& config) {
-  switch (config.bug) {
-    case Bug::none:
-      break;
-    case Bug::accept_above_accepted:
-      return make_node<AcceptAboveAccepted>(config);
-    case Bug::accept_below_promise:
-      return make_node<AcceptBelowPromise>(config);
-    case Bug::promise_overwritten:
-      return make_node<PromiseOverwritten>(config);
-    case Bug::largest_value:
-      return make_node<LargestValue>(config);
-    case Bug::first_heard_value:
-      return make_node<FirstHeardValue>(config);
-    case Bug::own_value_kept:
-      return make_node<OwnValueKept>(config);
-    case Bug::promise_counted_twice:
-      return make_node<PromiseCountedTwice>(config);
-    case Bug::votes_counted_twice:
-      return make_node<VotesCountedTwice>(config);
-    case Bug::votes_of_all_ballots:
-      return make_node<VotesOfAllBallots>(config);
-    case Bug::vote_in_promised_ballot:
-      return make_node<VoteInPromisedBallot>(config);
-    case Bug::vote_told_as_decision:
-      return make_node<VoteToldAsDecision>(config);
-    case Bug::promise_not_persisted:
-      return make_node<PromiseNotPersisted>(config);
-    case Bug::vote_not_persisted:
-      return make_node<VoteNotPersisted>(config);
-    case Bug::round_not_persisted:
-      return make_node<RoundNotPersisted>(config);
-    case Bug::no_ballots:
-      return make_node<NoBallots>(config);
-    case Bug::shared_ballots:
-      return make_node<SharedBallots>(config);
-    case Bug::shared_ballots_once:
-      return make_node<SharedBallotsOnce>(config);
-  }
-  return make_node<Paxos>(config);
-}
+std::unique_ptr<Paxos> Paxos::make(const Config& config) { return config.bug.make<Paxos>(config); }
 
 }  // namespace ballast::paxos

@@ -8,12 +8,12 @@
 #include <string_view>
 
 #include "algorithms/consensus/machine.h"
-#include "algorithms/consensus/raft/bugs.h"
 #include "sim/base/describe.h"
 #include "sim/base/distribution.h"
 #include "sim/base/random.h"
 #include "sim/base/ratio.h"
 #include "sim/protocol/goal.h"
+#include "sim/protocol/mutant.h"
 #include "sim/protocol/quorum.h"
 
 namespace ballast::raft {
@@ -155,6 +155,8 @@ constexpr auto enumerators(Reads) {
   return std::array<std::string_view, 3>{"log", "read_index", "lease"};
 }
 
+using Bug = MutantOption<struct BugTag>;  // names a class of mutants.cc
+
 struct Config {
   DurationRange election_timeout{{150'000'000}, {300'000'000}};
   Duration heartbeat{50'000'000};
@@ -176,7 +178,7 @@ struct Config {
   QuorumSystem quorums;
   bool unsafe_quorums = false;
   MachineKind machine = MachineKind::register_;
-  Bug bug = Bug::none;
+  Bug bug = {};
 
   // Describes a conflict between the options; empty if there is none.
   std::string problem() const;

@@ -17,6 +17,7 @@ struct VoteNotPersisted final : Mutant<VoteNotPersisted, Raft> {
   using Mutant::Mutant;
   NodeId durable_vote() const override { return {}; }
 };
+const RegisterMutant<VoteNotPersisted> vote_not_persisted("vote_not_persisted");
 
 // Writes a new term only with the next vote. After a crash the node obeys earlier leaders again.
 struct TermNotPersisted final : Mutant<TermNotPersisted, Raft> {
@@ -27,6 +28,7 @@ struct TermNotPersisted final : Mutant<TermNotPersisted, Raft> {
     if (vote) step.persist(TermAndVote{term, vote});
   }
 };
+const RegisterMutant<TermNotPersisted> term_not_persisted("term_not_persisted");
 
 // With pre_vote, a candidate counts its own vote without recording it, and can vote again.
 struct OwnVoteNotStored final : Mutant<OwnVoteNotStored, Raft> {
@@ -35,6 +37,7 @@ struct OwnVoteNotStored final : Mutant<OwnVoteNotStored, Raft> {
     Raft::set_term_and_vote(term, config_.pre_vote && vote == step.self() ? NodeId{} : vote, step);
   }
 };
+const RegisterMutant<OwnVoteNotStored> own_vote_not_stored("own_vote_not_stored");
 
 // Writes the term first and the vote second. A crash in between leaves the new term with the old
 // vote, which the node then repeats without comparing logs.
@@ -48,6 +51,7 @@ struct VoteWrittenAfterTerm final : Mutant<VoteWrittenAfterTerm, Raft> {
     return voted_for_ == candidate ? Vote::granted : Raft::decide_vote(candidate, request);
   }
 };
+const RegisterMutant<VoteWrittenAfterTerm> vote_written_after_term("vote_written_after_term");
 
 // Erases term and vote before it writes the new ones. A crash in between loses both.
 struct VoteRewrittenInPlace final : Mutant<VoteRewrittenInPlace, Raft> {
@@ -57,6 +61,7 @@ struct VoteRewrittenInPlace final : Mutant<VoteRewrittenInPlace, Raft> {
     Raft::set_term_and_vote(term, vote, step);
   }
 };
+const RegisterMutant<VoteRewrittenInPlace> vote_rewritten_in_place("vote_rewritten_in_place");
 
 // Requests votes before its own vote is durable. After a crash the node can reuse the term.
 struct VoteAskedBeforeWritten final : Mutant<VoteAskedBeforeWritten, Raft> {
@@ -67,6 +72,7 @@ struct VoteAskedBeforeWritten final : Mutant<VoteAskedBeforeWritten, Raft> {
     }
   }
 };
+const RegisterMutant<VoteAskedBeforeWritten> vote_asked_before_written("vote_asked_before_written");
 
 // --- Comparing terms (5.1) ---------------------------------------------------------------------
 
@@ -78,6 +84,7 @@ struct StaleVoteCounts final : Mutant<StaleVoteCounts, Raft> {
     Raft::refuse_stale(from, message, step);
   }
 };
+const RegisterMutant<StaleVoteCounts> stale_vote_counts("stale_vote_counts");
 
 // Accepts entries from a deposed leader, which may overwrite committed entries.
 struct StaleLeaderObeyed final : Mutant<StaleLeaderObeyed, Raft> {
@@ -88,6 +95,7 @@ struct StaleLeaderObeyed final : Mutant<StaleLeaderObeyed, Raft> {
     Raft::refuse_stale(from, message, step);
   }
 };
+const RegisterMutant<StaleLeaderObeyed> stale_leader_obeyed("stale_leader_obeyed");
 
 // Counts an acknowledgement of an earlier term, although those entries may have been replaced.
 struct StaleAppendReplyCounts final : Mutant<StaleAppendReplyCounts, Raft> {
@@ -97,6 +105,7 @@ struct StaleAppendReplyCounts final : Mutant<StaleAppendReplyCounts, Raft> {
     Raft::refuse_stale(from, message, step);
   }
 };
+const RegisterMutant<StaleAppendReplyCounts> stale_append_reply_counts("stale_append_reply_counts");
 
 // Completes an append of the old leader after voting in the next term. The old leader commits
 // entries that the vote did not take into account.
@@ -115,6 +124,8 @@ struct AcknowledgedAfterLaterVote final : Mutant<AcknowledgedAfterLaterVote, Raf
     acknowledge(from, {request->term, AppendResult::matched, previous, match, {}, {}}, step);
   }
 };
+const RegisterMutant<AcknowledgedAfterLaterVote> acknowledged_after_later_vote(
+    "acknowledged_after_later_vote");
 
 // Harmless. Ignores a later term in a reply; the node learns that term from the next request.
 struct HigherTermInRepliesIgnored final : Mutant<HigherTermInRepliesIgnored, Raft> {
@@ -124,6 +135,8 @@ struct HigherTermInRepliesIgnored final : Mutant<HigherTermInRepliesIgnored, Raf
            std::holds_alternative<AppendReply>(message) || Raft::ignores_later_term(message, step);
   }
 };
+const RegisterMutant<HigherTermInRepliesIgnored> higher_term_in_replies_ignored(
+    "higher_term_in_replies_ignored");
 
 // With check_quorum, treats the target of a leadership transfer as a disruptive server, so that no
 // transfer succeeds (etcd 36d7d43, dragonboat 223).
@@ -134,6 +147,7 @@ struct TransferVoteRefused final : Mutant<TransferVoteRefused, Raft> {
     return Raft::ignores_later_term(by_transfer ? Message{RequestVote{}} : message, step);
   }
 };
+const RegisterMutant<TransferVoteRefused> transfer_vote_refused("transfer_vote_refused");
 
 // --- Elections (5.2, 5.4.1) --------------------------------------------------------------------
 
@@ -145,18 +159,21 @@ struct NoUpToDateCheck final : Mutant<NoUpToDateCheck, Raft> {
     return vote == Vote::stale_log ? Vote::granted : vote;
   }
 };
+const RegisterMutant<NoUpToDateCheck> no_up_to_date_check("no_up_to_date_check");
 
 // Compares only lengths. A log can be long with uncommitted entries and lack committed ones.
 struct UpToDateByLength final : Mutant<UpToDateByLength, Raft> {
   using Mutant::Mutant;
   bool is_up_to_date(LogIndex last, Term) const override { return last >= log_.last_index(); }
 };
+const RegisterMutant<UpToDateByLength> up_to_date_by_length("up_to_date_by_length");
 
 // Compares only last terms. The shorter of two such logs can lack committed entries.
 struct UpToDateByTerm final : Mutant<UpToDateByTerm, Raft> {
   using Mutant::Mutant;
   bool is_up_to_date(LogIndex, Term last) const override { return last >= last_log_term(); }
 };
+const RegisterMutant<UpToDateByTerm> up_to_date_by_term("up_to_date_by_term");
 
 // Demands both the later term and the longer log. Two nodes can refuse each other for ever.
 struct UpToDateByBoth final : Mutant<UpToDateByBoth, Raft> {
@@ -165,6 +182,7 @@ struct UpToDateByBoth final : Mutant<UpToDateByBoth, Raft> {
     return last_term >= last_log_term() && last_index >= log_.last_index();
   }
 };
+const RegisterMutant<UpToDateByBoth> up_to_date_by_both("up_to_date_by_both");
 
 // Grants a second vote to a candidate with a newer log. The first candidate still counts its vote.
 struct SecondVoteIfNewer final : Mutant<SecondVoteIfNewer, Raft> {
@@ -176,6 +194,7 @@ struct SecondVoteIfNewer final : Mutant<SecondVoteIfNewer, Raft> {
     return Raft::decide_vote(candidate, request);
   }
 };
+const RegisterMutant<SecondVoteIfNewer> second_vote_if_newer("second_vote_if_newer");
 
 // Clears the vote when it steps down within a term, and can then vote again.
 struct VoteClearedOnStepDown final : Mutant<VoteClearedOnStepDown, Raft> {
@@ -185,6 +204,7 @@ struct VoteClearedOnStepDown final : Mutant<VoteClearedOnStepDown, Raft> {
     if (voted_for_) set_term_and_vote(term, NodeId{}, step);
   }
 };
+const RegisterMutant<VoteClearedOnStepDown> vote_cleared_on_step_down("vote_cleared_on_step_down");
 
 // Clears the vote on hearing the leader. A delayed RequestVote then gets a second vote.
 struct VoteClearedByAppend final : Mutant<VoteClearedByAppend, Raft> {
@@ -194,6 +214,7 @@ struct VoteClearedByAppend final : Mutant<VoteClearedByAppend, Raft> {
     if (voted_for_) set_term_and_vote(term_, NodeId{}, step);
   }
 };
+const RegisterMutant<VoteClearedByAppend> vote_cleared_by_append("vote_cleared_by_append");
 
 // Counts votes instead of voters, so a duplicated reply counts twice.
 struct VotesCountedTwice final : Mutant<VotesCountedTwice, Raft> {
@@ -205,6 +226,7 @@ struct VotesCountedTwice final : Mutant<VotesCountedTwice, Raft> {
   Term counted_in;
   std::size_t votes = 0;
 };
+const RegisterMutant<VotesCountedTwice> votes_counted_twice("votes_counted_twice");
 
 // Wins with one vote less than a majority. Two such sets need not intersect.
 struct ElectedByHalf final : Mutant<ElectedByHalf, Raft> {
@@ -215,6 +237,7 @@ struct ElectedByHalf final : Mutant<ElectedByHalf, Raft> {
     return counted.in_favour + (phase == Phase::one ? 1 : 0) >= majority(counted.voters);
   }
 };
+const RegisterMutant<ElectedByHalf> elected_by_half("elected_by_half");
 
 // Counts pre-votes as votes. The nodes that granted them can still elect another candidate.
 struct PreVotesCount final : Mutant<PreVotesCount, Raft> {
@@ -224,6 +247,7 @@ struct PreVotesCount final : Mutant<PreVotesCount, Raft> {
     return before ? Candidate{before->granted} : Raft::new_candidate(step);
   }
 };
+const RegisterMutant<PreVotesCount> pre_votes_count("pre_votes_count");
 
 // Harmless. Remains a candidate on hearing the leader of its term; it cannot win that term.
 struct CandidateNotResigned final : Mutant<CandidateNotResigned, Raft> {
@@ -234,6 +258,7 @@ struct CandidateNotResigned final : Mutant<CandidateNotResigned, Raft> {
     reset_election_timer(step);
   }
 };
+const RegisterMutant<CandidateNotResigned> candidate_not_resigned("candidate_not_resigned");
 
 // --- Log replication, the follower's side (5.3) ------------------------------------------------
 
@@ -246,6 +271,8 @@ struct AppendWithoutPreviousCheck final : Mutant<AppendWithoutPreviousCheck, Raf
     return Raft::take_entries(std::min(previous, log_.last_index()), entries, step);
   }
 };
+const RegisterMutant<AppendWithoutPreviousCheck> append_without_previous_check(
+    "append_without_previous_check");
 
 // Skips the consistency check for a request without entries.
 struct EmptyAppendNotChecked final : Mutant<EmptyAppendNotChecked, Raft> {
@@ -258,6 +285,7 @@ struct EmptyAppendNotChecked final : Mutant<EmptyAppendNotChecked, Raft> {
     return Raft::take_entries(std::min(previous, log_.last_index()), entries, step);
   }
 };
+const RegisterMutant<EmptyAppendNotChecked> empty_append_not_checked("empty_append_not_checked");
 
 // Checks only that the log is long enough.
 struct PreviousTermNotCompared final : Mutant<PreviousTermNotCompared, Raft> {
@@ -266,12 +294,15 @@ struct PreviousTermNotCompared final : Mutant<PreviousTermNotCompared, Raft> {
     return request.previous_index <= log_.last_index();
   }
 };
+const RegisterMutant<PreviousTermNotCompared> previous_term_not_compared(
+    "previous_term_not_compared");
 
 // Keeps a conflicting entry and acknowledges the leader's.
 struct ConflictingEntriesKept final : Mutant<ConflictingEntriesKept, Raft> {
   using Mutant::Mutant;
   void overwrite(LogIndex, const Entry&, Step<Raft>&) override {}
 };
+const RegisterMutant<ConflictingEntriesKept> conflicting_entries_kept("conflicting_entries_kept");
 
 // Truncates after the entries of every request. A delayed request deletes acknowledged entries.
 struct TruncatesAlways final : Mutant<TruncatesAlways, Raft> {
@@ -283,6 +314,7 @@ struct TruncatesAlways final : Mutant<TruncatesAlways, Raft> {
     return last_new;
   }
 };
+const RegisterMutant<TruncatesAlways> truncates_always("truncates_always");
 
 // Deletes matching entries and appends them again. A crash in between loses acknowledged entries.
 struct SuffixRewritten final : Mutant<SuffixRewritten, Raft> {
@@ -293,6 +325,7 @@ struct SuffixRewritten final : Mutant<SuffixRewritten, Raft> {
     return Raft::take_entries(previous, entries, step);
   }
 };
+const RegisterMutant<SuffixRewritten> suffix_rewritten("suffix_rewritten");
 
 // Acknowledges its whole log, including entries left over from another leader.
 struct AcksOwnLastIndex final : Mutant<AcksOwnLastIndex, Raft> {
@@ -303,6 +336,7 @@ struct AcksOwnLastIndex final : Mutant<AcksOwnLastIndex, Raft> {
     Raft::acknowledge(leader, whole_log, step);
   }
 };
+const RegisterMutant<AcksOwnLastIndex> acks_own_last_index("acks_own_last_index");
 
 // Acknowledges entries before they are durable.
 struct AcknowledgedBeforeWritten final : Mutant<AcknowledgedBeforeWritten, Raft> {
@@ -311,6 +345,8 @@ struct AcknowledgedBeforeWritten final : Mutant<AcknowledgedBeforeWritten, Raft>
     step.send_ahead(leader, reply);
   }
 };
+const RegisterMutant<AcknowledgedBeforeWritten> acknowledged_before_written(
+    "acknowledged_before_written");
 
 // --- Log replication, the leader's side (5.3) --------------------------------------------------
 
@@ -322,6 +358,8 @@ struct TailTruncatedOnElection final : Mutant<TailTruncatedOnElection, Raft> {
     Raft::start_replication(step);
   }
 };
+const RegisterMutant<TailTruncatedOnElection> tail_truncated_on_election(
+    "tail_truncated_on_election");
 
 // Does not lower nextIndex after a rejection. The follower rejects the same entries for ever.
 struct ConflictNotBackedUp final : Mutant<ConflictNotBackedUp, Raft> {
@@ -330,6 +368,7 @@ struct ConflictNotBackedUp final : Mutant<ConflictNotBackedUp, Raft> {
     return false;
   }
 };
+const RegisterMutant<ConflictNotBackedUp> conflict_not_backed_up("conflict_not_backed_up");
 
 // Takes the hint of a rejection for an acknowledgement. The logs may differ there too.
 struct ConflictHintIsMatch final : Mutant<ConflictHintIsMatch, Raft> {
@@ -341,6 +380,7 @@ struct ConflictHintIsMatch final : Mutant<ConflictHintIsMatch, Raft> {
     return retries;
   }
 };
+const RegisterMutant<ConflictHintIsMatch> conflict_hint_is_match("conflict_hint_is_match");
 
 // Takes a delayed rejection for proof that the follower has lost entries, and panics.
 struct LateConflictIsFatal final : Mutant<LateConflictIsFatal, Raft> {
@@ -352,12 +392,14 @@ struct LateConflictIsFatal final : Mutant<LateConflictIsFatal, Raft> {
     return Raft::take_conflict(follower, reply, step);
   }
 };
+const RegisterMutant<LateConflictIsFatal> late_conflict_is_fatal("late_conflict_is_fatal");
 
 // Lets a delayed acknowledgement lower matchIndex.
 struct MatchIndexFalls final : Mutant<MatchIndexFalls, Raft> {
   using Mutant::Mutant;
   bool advances_match(const Leader::Progress&, LogIndex) const override { return true; }
 };
+const RegisterMutant<MatchIndexFalls> match_index_falls("match_index_falls");
 
 // --- Commitment (5.3, 5.4.2) and clients (8) ---------------------------------------------------
 
@@ -366,12 +408,14 @@ struct CommitPriorTerm final : Mutant<CommitPriorTerm, Raft> {
   using Mutant::Mutant;
   bool may_commit(LogIndex) const override { return true; }
 };
+const RegisterMutant<CommitPriorTerm> commit_prior_term("commit_prior_term");
 
 // Stops at the first uncommitted entry of an earlier term, and never commits anything after it.
 struct CommitLoopBreaks final : Mutant<CommitLoopBreaks, Raft> {
   using Mutant::Mutant;
   bool may_commit(LogIndex) const override { return Raft::may_commit(commit_index_.next()); }
 };
+const RegisterMutant<CommitLoopBreaks> commit_loop_breaks("commit_loop_breaks");
 
 // Commits with one replica less than a majority.
 struct CommitByHalf final : Mutant<CommitByHalf, Raft> {
@@ -382,6 +426,7 @@ struct CommitByHalf final : Mutant<CommitByHalf, Raft> {
     return counted.in_favour + (phase == Phase::two ? 1 : 0) >= majority(counted.voters);
   }
 };
+const RegisterMutant<CommitByHalf> commit_by_half("commit_by_half");
 
 // Commits an entry as soon as it is sent.
 struct CommittedWhenSent final : Mutant<CommittedWhenSent, Raft> {
@@ -391,6 +436,7 @@ struct CommittedWhenSent final : Mutant<CommittedWhenSent, Raft> {
     finish_change(step);
   }
 };
+const RegisterMutant<CommittedWhenSent> committed_when_sent("committed_when_sent");
 
 // With parallel_writes, the leader counts itself before its own write is durable.
 struct LeaderCountsUnwritten final : Mutant<LeaderCountsUnwritten, Raft> {
@@ -400,6 +446,7 @@ struct LeaderCountsUnwritten final : Mutant<LeaderCountsUnwritten, Raft> {
     Raft::recount_after_append(leader, step);
   }
 };
+const RegisterMutant<LeaderCountsUnwritten> leader_counts_unwritten("leader_counts_unwritten");
 
 // Neither side limits leaderCommit to the last new entry. The follower commits entries left over
 // from another leader.
@@ -410,6 +457,7 @@ struct CommitNotClipped final : Mutant<CommitNotClipped, Raft> {
     Raft::learn_commit(request, log_.last_index(), step);
   }
 };
+const RegisterMutant<CommitNotClipped> commit_not_clipped("commit_not_clipped");
 
 // Adopts the lower commit index of a new leader.
 struct CommitIndexFalls final : Mutant<CommitIndexFalls, Raft> {
@@ -421,6 +469,7 @@ struct CommitIndexFalls final : Mutant<CommitIndexFalls, Raft> {
     step.observe(Committed{committed, term_});
   }
 };
+const RegisterMutant<CommitIndexFalls> commit_index_falls("commit_index_falls");
 
 // Deletes the entries after each new commit index. The leader may have counted them already.
 struct TruncateOnCommit final : Mutant<TruncateOnCommit, Raft> {
@@ -431,6 +480,7 @@ struct TruncateOnCommit final : Mutant<TruncateOnCommit, Raft> {
     if (commit_index_ > before && log_.last_index() > commit_index_) truncate(commit_index_, step);
   }
 };
+const RegisterMutant<TruncateOnCommit> truncate_on_commit("truncate_on_commit");
 
 // Forgets the sessions before each command, so a retry takes effect twice.
 struct RetryExecutedAgain final : Mutant<RetryExecutedAgain, Raft> {
@@ -444,6 +494,7 @@ struct RetryExecutedAgain final : Mutant<RetryExecutedAgain, Raft> {
     }
   }
 };
+const RegisterMutant<RetryExecutedAgain> retry_executed_again("retry_executed_again");
 
 // --- Reads that bypass the log (dissertation 6.4) ----------------------------------------------
 
@@ -452,12 +503,14 @@ struct ReadBeforeOwnCommit final : Mutant<ReadBeforeOwnCommit, Raft> {
   using Mutant::Mutant;
   LogIndex read_index(const Leader&) const override { return commit_index_; }
 };
+const RegisterMutant<ReadBeforeOwnCommit> read_before_own_commit("read_before_own_commit");
 
 // Reads without confirming its leadership. A deposed leader returns stale values.
 struct ReadWithoutQuorum final : Mutant<ReadWithoutQuorum, Raft> {
   using Mutant::Mutant;
   std::uint64_t confirming_round(const Leader&) const override { return 0; }
 };
+const RegisterMutant<ReadWithoutQuorum> read_without_quorum("read_without_quorum");
 
 // Confirms a read with heartbeats that were sent before the read arrived.
 struct ReadRoundReused final : Mutant<ReadRoundReused, Raft> {
@@ -466,24 +519,28 @@ struct ReadRoundReused final : Mutant<ReadRoundReused, Raft> {
     return leader.reads.open() ? leader.reads.round : Raft::confirming_round(leader);
   }
 };
+const RegisterMutant<ReadRoundReused> read_round_reused("read_round_reused");
 
 // Reads before the state machine has reached the read index.
 struct ReadBeforeApplied final : Mutant<ReadBeforeApplied, Raft> {
   using Mutant::Mutant;
   LogIndex last_readable() const override { return {~std::uint64_t{0}}; }
 };
+const RegisterMutant<ReadBeforeApplied> read_before_applied("read_before_applied");
 
 // Holds a lease for the longest election timeout, not the shortest (sofa-jraft 26).
 struct LeaseTooLong final : Mutant<LeaseTooLong, Raft> {
   using Mutant::Mutant;
   Duration lease_duration() const override { return config_.election_timeout.max; }
 };
+const RegisterMutant<LeaseTooLong> lease_too_long("lease_too_long");
 
 // Keeps its lease after sending TimeoutNow, although the target may have been elected.
 struct LeaseKeptInTransfer final : Mutant<LeaseKeptInTransfer, Raft> {
   using Mutant::Mutant;
   bool has_given_up_lease(const Leader&) const override { return false; }
 };
+const RegisterMutant<LeaseKeptInTransfer> lease_kept_in_transfer("lease_kept_in_transfer");
 
 // --- Snapshots (7) -----------------------------------------------------------------------------
 
@@ -494,6 +551,7 @@ struct LastTermForgotten final : Mutant<LastTermForgotten, Raft> {
     return log_.base_index() == log_.last_index() ? Term{} : log_.last_term();
   }
 };
+const RegisterMutant<LastTermForgotten> last_term_forgotten("last_term_forgotten");
 
 // Takes the snapshot's last term for the current term. The term falls, and the node votes again.
 struct SnapshotSetsTerm final : Mutant<SnapshotSetsTerm, Raft> {
@@ -505,6 +563,7 @@ struct SnapshotSetsTerm final : Mutant<SnapshotSetsTerm, Raft> {
     Raft::reset_to_snapshot(last_index, last_term, step);
   }
 };
+const RegisterMutant<SnapshotSetsTerm> snapshot_sets_term("snapshot_sets_term");
 
 // Keeps the term of a conflicting entry at the snapshot's last index. The follower then rejects
 // every AppendEntries that continues from the snapshot.
@@ -515,6 +574,8 @@ struct ConflictSurvivesSnapshot final : Mutant<ConflictSurvivesSnapshot, Raft> {
     Raft::reset_to_snapshot(last_index, conflicts ? log_.term_at(last_index) : last_term, step);
   }
 };
+const RegisterMutant<ConflictSurvivesSnapshot> conflict_survives_snapshot(
+    "conflict_survives_snapshot");
 
 // Installs every snapshot. A delayed snapshot replaces newer state.
 struct OldSnapshotInstalled final : Mutant<OldSnapshotInstalled, Raft> {
@@ -524,6 +585,7 @@ struct OldSnapshotInstalled final : Mutant<OldSnapshotInstalled, Raft> {
     reset_to_snapshot(last_index, last_term, step);
   }
 };
+const RegisterMutant<OldSnapshotInstalled> old_snapshot_installed("old_snapshot_installed");
 
 // Takes new snapshots during a transfer. Each one restarts the transfer, so a follower on a slow
 // link does not catch up while clients write (ClickHouse/NuRaft PR 118).
@@ -531,6 +593,8 @@ struct SnapshotReplacedWhileSent final : Mutant<SnapshotReplacedWhileSent, Raft>
   using Mutant::Mutant;
   bool is_sending_snapshot() const override { return false; }
 };
+const RegisterMutant<SnapshotReplacedWhileSent> snapshot_replaced_while_sent(
+    "snapshot_replaced_while_sent");
 
 // Leaves the later entries out of the snapshot's record. A crash loses acknowledged entries.
 struct SnapshotDropsTail final : Mutant<SnapshotDropsTail, Raft> {
@@ -540,6 +604,7 @@ struct SnapshotDropsTail final : Mutant<SnapshotDropsTail, Raft> {
     Raft::persist_snapshot(std::move(snapshot), step);
   }
 };
+const RegisterMutant<SnapshotDropsTail> snapshot_drops_tail("snapshot_drops_tail");
 
 // Leaves the vote out of the snapshot's record. After a crash the node votes again.
 struct SnapshotLosesVote final : Mutant<SnapshotLosesVote, Raft> {
@@ -549,6 +614,7 @@ struct SnapshotLosesVote final : Mutant<SnapshotLosesVote, Raft> {
     Raft::persist_snapshot(std::move(snapshot), step);
   }
 };
+const RegisterMutant<SnapshotLosesVote> snapshot_loses_vote("snapshot_loses_vote");
 
 // Keeps its old configuration when it loads a snapshot.
 struct ConfigurationNotInSnapshot final : Mutant<ConfigurationNotInSnapshot, Raft> {
@@ -559,6 +625,8 @@ struct ConfigurationNotInSnapshot final : Mutant<ConfigurationNotInSnapshot, Raf
     base_configuration_ = old;
   }
 };
+const RegisterMutant<ConfigurationNotInSnapshot> configuration_not_in_snapshot(
+    "configuration_not_in_snapshot");
 
 // Leaves the sessions out of the snapshot. A node that loads it executes retries again.
 struct SessionsNotInSnapshot final : Mutant<SessionsNotInSnapshot, Raft> {
@@ -569,6 +637,7 @@ struct SessionsNotInSnapshot final : Mutant<SessionsNotInSnapshot, Raft> {
     return Raft::image_of(copy);
   }
 };
+const RegisterMutant<SessionsNotInSnapshot> sessions_not_in_snapshot("sessions_not_in_snapshot");
 
 // --- Membership changes (dissertation 4) -------------------------------------------------------
 
@@ -578,12 +647,14 @@ struct ChangeBeforeOwnCommit final : Mutant<ChangeBeforeOwnCommit, Raft> {
   using Mutant::Mutant;
   bool has_committed_in_term(const Leader&) const override { return true; }
 };
+const RegisterMutant<ChangeBeforeOwnCommit> change_before_own_commit("change_before_own_commit");
 
 // Begins a change before the previous change is committed.
 struct OverlappingChanges final : Mutant<OverlappingChanges, Raft> {
   using Mutant::Mutant;
   bool is_changing() const override { return false; }
 };
+const RegisterMutant<OverlappingChanges> overlapping_changes("overlapping_changes");
 
 // Lets a change that alters nothing bypass the checks while a joint configuration is in force.
 struct EmptyChangeWhileJoint final : Mutant<EmptyChangeWhileJoint, Raft> {
@@ -596,6 +667,7 @@ struct EmptyChangeWhileJoint final : Mutant<EmptyChangeWhileJoint, Raft> {
     propose(Entry{term_, to_request(request.id, *next)}, leader, step);
   }
 };
+const RegisterMutant<EmptyChangeWhileJoint> empty_change_while_joint("empty_change_while_joint");
 
 // Switches to a new set of voters directly. Old and new majorities can be disjoint (Figure 4.2).
 struct ChangeWithoutJoint final : Mutant<ChangeWithoutJoint, Raft> {
@@ -607,6 +679,7 @@ struct ChangeWithoutJoint final : Mutant<ChangeWithoutJoint, Raft> {
     return next;
   }
 };
+const RegisterMutant<ChangeWithoutJoint> change_without_joint("change_without_joint");
 
 // Needs no majority of the old voters in a joint configuration.
 struct JointOneMajority final : Mutant<JointOneMajority, Raft> {
@@ -616,6 +689,7 @@ struct JointOneMajority final : Mutant<JointOneMajority, Raft> {
     return voters != configuration().voters || Raft::has_majority(phase, voters, supporters, step);
   }
 };
+const RegisterMutant<JointOneMajority> joint_one_majority("joint_one_majority");
 
 // Counts itself in the majority of a configuration that removes it.
 struct RemovedLeaderCounts final : Mutant<RemovedLeaderCounts, Raft> {
@@ -627,6 +701,7 @@ struct RemovedLeaderCounts final : Mutant<RemovedLeaderCounts, Raft> {
     return counted.in_favour >= majority(counted.voters);
   }
 };
+const RegisterMutant<RemovedLeaderCounts> removed_leader_counts("removed_leader_counts");
 
 // Counts learners in the majority of the voters.
 struct LearnersCount final : Mutant<LearnersCount, Raft> {
@@ -637,6 +712,7 @@ struct LearnersCount final : Mutant<LearnersCount, Raft> {
     return all.in_favour >= majority(tally(voters, supporters, step.members()).voters);
   }
 };
+const RegisterMutant<LearnersCount> learners_count("learners_count");
 
 // Does not recount after a change. If the leader is the only voter left, the change never commits.
 struct NotCountedAfterChange final : Mutant<NotCountedAfterChange, Raft> {
@@ -645,12 +721,14 @@ struct NotCountedAfterChange final : Mutant<NotCountedAfterChange, Raft> {
     if (!is_configuration(log_[log_.last_index()])) Raft::recount_after_append(leader, step);
   }
 };
+const RegisterMutant<NotCountedAfterChange> not_counted_after_change("not_counted_after_change");
 
 // Never stands once its removal is in its log, although no other node may be able to win.
 struct RemovedNeverStand final : Mutant<RemovedNeverStand, Raft> {
   using Mutant::Mutant;
   bool may_stand(NodeId self) const override { return configuration().is_voter(self); }
 };
+const RegisterMutant<RemovedNeverStand> removed_never_stand("removed_never_stand");
 
 // Clears its vote when it is asked to join the group, and can then vote again in the same term.
 struct VoteClearedByJoin final : Mutant<VoteClearedByJoin, Raft> {
@@ -664,106 +742,11 @@ struct VoteClearedByJoin final : Mutant<VoteClearedByJoin, Raft> {
     Raft::redirect(request, to, step);
   }
 };
-
-// --- From the option `bug` to a class ----------------------------------------------------------
-
-// Not std::make_unique, which would instantiate a std::unique_ptr for each class.
-template <class Node>
-std::unique_ptr<Raft> create(const Config& config) {
-  return std::unique_ptr<Raft>(new Node(config));
-}
-
-struct Factory {
-  Bug bug;
-  std::unique_ptr<Raft> (*create)(const Config&);
-};
-
-constexpr Factory factories[] = {
-    {Bug::none, create<Raft>},
-    {Bug::vote_not_persisted, create<VoteNotPersisted>},
-    {Bug::term_not_persisted, create<TermNotPersisted>},
-    {Bug::own_vote_not_stored, create<OwnVoteNotStored>},
-    {Bug::vote_written_after_term, create<VoteWrittenAfterTerm>},
-    {Bug::vote_rewritten_in_place, create<VoteRewrittenInPlace>},
-    {Bug::vote_asked_before_written, create<VoteAskedBeforeWritten>},
-    {Bug::stale_vote_counts, create<StaleVoteCounts>},
-    {Bug::stale_leader_obeyed, create<StaleLeaderObeyed>},
-    {Bug::stale_append_reply_counts, create<StaleAppendReplyCounts>},
-    {Bug::acknowledged_after_later_vote, create<AcknowledgedAfterLaterVote>},
-    {Bug::higher_term_in_replies_ignored, create<HigherTermInRepliesIgnored>},
-    {Bug::transfer_vote_refused, create<TransferVoteRefused>},
-    {Bug::no_up_to_date_check, create<NoUpToDateCheck>},
-    {Bug::up_to_date_by_length, create<UpToDateByLength>},
-    {Bug::up_to_date_by_term, create<UpToDateByTerm>},
-    {Bug::up_to_date_by_both, create<UpToDateByBoth>},
-    {Bug::second_vote_if_newer, create<SecondVoteIfNewer>},
-    {Bug::vote_cleared_on_step_down, create<VoteClearedOnStepDown>},
-    {Bug::vote_cleared_by_append, create<VoteClearedByAppend>},
-    {Bug::votes_counted_twice, create<VotesCountedTwice>},
-    {Bug::elected_by_half, create<ElectedByHalf>},
-    {Bug::pre_votes_count, create<PreVotesCount>},
-    {Bug::candidate_not_resigned, create<CandidateNotResigned>},
-    {Bug::append_without_previous_check, create<AppendWithoutPreviousCheck>},
-    {Bug::empty_append_not_checked, create<EmptyAppendNotChecked>},
-    {Bug::previous_term_not_compared, create<PreviousTermNotCompared>},
-    {Bug::conflicting_entries_kept, create<ConflictingEntriesKept>},
-    {Bug::truncates_always, create<TruncatesAlways>},
-    {Bug::suffix_rewritten, create<SuffixRewritten>},
-    {Bug::acks_own_last_index, create<AcksOwnLastIndex>},
-    {Bug::acknowledged_before_written, create<AcknowledgedBeforeWritten>},
-    {Bug::tail_truncated_on_election, create<TailTruncatedOnElection>},
-    {Bug::conflict_not_backed_up, create<ConflictNotBackedUp>},
-    {Bug::conflict_hint_is_match, create<ConflictHintIsMatch>},
-    {Bug::late_conflict_is_fatal, create<LateConflictIsFatal>},
-    {Bug::match_index_falls, create<MatchIndexFalls>},
-    {Bug::commit_prior_term, create<CommitPriorTerm>},
-    {Bug::commit_loop_breaks, create<CommitLoopBreaks>},
-    {Bug::commit_by_half, create<CommitByHalf>},
-    {Bug::committed_when_sent, create<CommittedWhenSent>},
-    {Bug::leader_counts_unwritten, create<LeaderCountsUnwritten>},
-    {Bug::commit_not_clipped, create<CommitNotClipped>},
-    {Bug::commit_index_falls, create<CommitIndexFalls>},
-    {Bug::truncate_on_commit, create<TruncateOnCommit>},
-    {Bug::retry_executed_again, create<RetryExecutedAgain>},
-    {Bug::read_before_own_commit, create<ReadBeforeOwnCommit>},
-    {Bug::read_without_quorum, create<ReadWithoutQuorum>},
-    {Bug::read_round_reused, create<ReadRoundReused>},
-    {Bug::read_before_applied, create<ReadBeforeApplied>},
-    {Bug::lease_too_long, create<LeaseTooLong>},
-    {Bug::lease_kept_in_transfer, create<LeaseKeptInTransfer>},
-    {Bug::last_term_forgotten, create<LastTermForgotten>},
-    {Bug::snapshot_sets_term, create<SnapshotSetsTerm>},
-    {Bug::conflict_survives_snapshot, create<ConflictSurvivesSnapshot>},
-    {Bug::old_snapshot_installed, create<OldSnapshotInstalled>},
-    {Bug::snapshot_replaced_while_sent, create<SnapshotReplacedWhileSent>},
-    {Bug::snapshot_drops_tail, create<SnapshotDropsTail>},
-    {Bug::snapshot_loses_vote, create<SnapshotLosesVote>},
-    {Bug::configuration_not_in_snapshot, create<ConfigurationNotInSnapshot>},
-    {Bug::sessions_not_in_snapshot, create<SessionsNotInSnapshot>},
-    {Bug::change_before_own_commit, create<ChangeBeforeOwnCommit>},
-    {Bug::overlapping_changes, create<OverlappingChanges>},
-    {Bug::empty_change_while_joint, create<EmptyChangeWhileJoint>},
-    {Bug::change_without_joint, create<ChangeWithoutJoint>},
-    {Bug::joint_one_majority, create<JointOneMajority>},
-    {Bug::removed_leader_counts, create<RemovedLeaderCounts>},
-    {Bug::learners_count, create<LearnersCount>},
-    {Bug::not_counted_after_change, create<NotCountedAfterChange>},
-    {Bug::removed_never_stand, create<RemovedNeverStand>},
-    {Bug::vote_cleared_by_join, create<VoteClearedByJoin>},
-};
-
-constexpr bool lists_every_bug_in_order() {
-  std::size_t next = 0;
-  for (const Factory& factory : factories) {
-    if (static_cast<std::size_t>(factory.bug) != next++) return false;
-  }
-  return next == enumerators(Bug{}).size();
-}
-static_assert(lists_every_bug_in_order());
+const RegisterMutant<VoteClearedByJoin> vote_cleared_by_join("vote_cleared_by_join");
 
 }  // namespace
 }  // namespace ballast::raft
 
 std::unique_ptr<ballast::Raft> ballast::Raft::make(const Config& config) {
-  return raft::factories[static_cast<std::size_t>(config.bug)].create(config);
+  return config.bug.make<Raft>(config);
 }

@@ -19,6 +19,7 @@ struct PrepareOfEarlierView final : Mutant<PrepareOfEarlierView, Vr> {
     return Vr::follows(from, view, step) || (view < view_ && is_backup_in(view_));
   }
 };
+const RegisterMutant<PrepareOfEarlierView> prepare_of_earlier_view("prepare_of_earlier_view");
 
 // A replica keeps acknowledging requests during a view change. It has already sent its log to the
 // new primary, which never learns of them.
@@ -29,6 +30,7 @@ struct PrepareInViewChange final : Mutant<PrepareInViewChange, Vr> {
            (view == last_normal_ && std::holds_alternative<ViewChange>(role_));
   }
 };
+const RegisterMutant<PrepareInViewChange> prepare_in_view_change("prepare_in_view_change");
 
 // A backup appends requests despite a gap, so they get the wrong op-numbers.
 struct PrepareGapIgnored final : Mutant<PrepareGapIgnored, Vr> {
@@ -39,6 +41,7 @@ struct PrepareGapIgnored final : Mutant<PrepareGapIgnored, Vr> {
     Vr::receive(from, Prepare{prepare.view, op, prepare.requests, prepare.commit}, step);
   }
 };
+const RegisterMutant<PrepareGapIgnored> prepare_gap_ignored("prepare_gap_ignored");
 
 // The primary counts PrepareOk messages instead of backups.
 struct PrepareOkCountedTwice final : Mutant<PrepareOkCountedTwice, Vr> {
@@ -56,6 +59,7 @@ struct PrepareOkCountedTwice final : Mutant<PrepareOkCountedTwice, Vr> {
   }
   std::map<std::pair<View, OpNumber>, std::size_t> messages_;
 };
+const RegisterMutant<PrepareOkCountedTwice> prepare_ok_counted_twice("prepare_ok_counted_twice");
 
 // The primary ignores the view of a PrepareOk, which may acknowledge a different request.
 struct PrepareOkOfEarlierView final : Mutant<PrepareOkOfEarlierView, Vr> {
@@ -65,12 +69,15 @@ struct PrepareOkOfEarlierView final : Mutant<PrepareOkOfEarlierView, Vr> {
     Vr::receive(from, PrepareOk{view_, ok.op}, step);
   }
 };
+const RegisterMutant<PrepareOkOfEarlierView> prepare_ok_of_earlier_view(
+    "prepare_ok_of_earlier_view");
 
 // The primary commits a request that no backup has yet. The next primary may never see it.
 struct CommittedWhenLogged final : Mutant<CommittedWhenLogged, Vr> {
   using Mutant::Mutant;
   OpNumber prepared_by_quorum(const Step_&) const override { return log_.last(); }
 };
+const RegisterMutant<CommittedWhenLogged> committed_when_logged("committed_when_logged");
 
 // A replica applies the commit-number of a later view to its old log. The view change may have
 // replaced those requests.
@@ -82,6 +89,7 @@ struct CommitOfLaterView final : Mutant<CommitOfLaterView, Vr> {
     Vr::receive(from, commit, step);
   }
 };
+const RegisterMutant<CommitOfLaterView> commit_of_later_view("commit_of_later_view");
 
 // The replica keeps no client table, so a retried request takes effect twice.
 struct RetryExecutedAgain final : Mutant<RetryExecutedAgain, Vr> {
@@ -98,12 +106,14 @@ struct RetryExecutedAgain final : Mutant<RetryExecutedAgain, Vr> {
     }
   }
 };
+const RegisterMutant<RetryExecutedAgain> retry_executed_again("retry_executed_again");
 
 // The primary answers reads without leases (6.3). A newer primary may have completed writes.
 struct ReadWithoutLease final : Mutant<ReadWithoutLease, Vr> {
   using Mutant::Mutant;
   bool holds_leases(const Step_&) const override { return true; }
 };
+const RegisterMutant<ReadWithoutLease> read_without_lease("read_without_lease");
 
 // --- View changes (4.2) ------------------------------------------------------------------------
 
@@ -116,6 +126,8 @@ struct ViewInsteadOfLastNormal final : Mutant<ViewInsteadOfLastNormal, Vr> {
     Vr::begin_view_change(view, step);
   }
 };
+const RegisterMutant<ViewInsteadOfLastNormal> view_instead_of_last_normal(
+    "view_instead_of_last_normal");
 
 // The new primary waits for one DoViewChange too few. All of them may lack a committed request.
 struct ViewStartedByHalf final : Mutant<ViewStartedByHalf, Vr> {
@@ -124,6 +136,7 @@ struct ViewStartedByHalf final : Mutant<ViewStartedByHalf, Vr> {
     return Vr::view_change_quorum(step) - 1;
   }
 };
+const RegisterMutant<ViewStartedByHalf> view_started_by_half("view_started_by_half");
 
 // The new primary counts DoViewChange messages instead of replicas.
 struct DoViewChangeCountedTwice final : Mutant<DoViewChangeCountedTwice, Vr> {
@@ -136,6 +149,8 @@ struct DoViewChangeCountedTwice final : Mutant<DoViewChangeCountedTwice, Vr> {
   View counted_in_;
   std::size_t messages_ = 0;
 };
+const RegisterMutant<DoViewChangeCountedTwice> do_view_change_counted_twice(
+    "do_view_change_counted_twice");
 
 // The new primary takes the longest log, which may hold requests that a later view has replaced.
 struct LongestLogWins final : Mutant<LongestLogWins, Vr> {
@@ -144,6 +159,7 @@ struct LongestLogWins final : Mutant<LongestLogWins, Vr> {
     return a.state.log.last() > b.state.log.last();
   }
 };
+const RegisterMutant<LongestLogWins> longest_log_wins("longest_log_wins");
 
 // The new primary takes the first log of the latest view, which may lack committed requests.
 struct FirstLogOfViewWins final : Mutant<FirstLogOfViewWins, Vr> {
@@ -152,6 +168,7 @@ struct FirstLogOfViewWins final : Mutant<FirstLogOfViewWins, Vr> {
     return a.last_normal > b.last_normal;
   }
 };
+const RegisterMutant<FirstLogOfViewWins> first_log_of_view_wins("first_log_of_view_wins");
 
 // The new primary keeps its own commit-number. This mutant is slower but safe: its log holds all
 // committed requests, and it prepares them again.
@@ -159,12 +176,14 @@ struct OwnCommitNumberKept final : Mutant<OwnCommitNumberKept, Vr> {
   using Mutant::Mutant;
   OpNumber new_commit_number() const override { return commit_; }
 };
+const RegisterMutant<OwnCommitNumberKept> own_commit_number_kept("own_commit_number_kept");
 
 // A late or duplicated StartView resets the log, and erases requests acknowledged in that view.
 struct StartViewTakenAgain final : Mutant<StartViewTakenAgain, Vr> {
   using Mutant::Mutant;
   bool has_entered(View) const override { return false; }
 };
+const RegisterMutant<StartViewTakenAgain> start_view_taken_again("start_view_taken_again");
 
 // --- Recovery (4.3) ----------------------------------------------------------------------------
 
@@ -173,6 +192,7 @@ struct RecoverySkipped final : Mutant<RecoverySkipped, Vr> {
   using Mutant::Mutant;
   void begin_recovery(Step_& step) override { enter(View{1}, step); }
 };
+const RegisterMutant<RecoverySkipped> recovery_skipped("recovery_skipped");
 
 // A recovering replica joins view changes, and contributes an empty log to the quorum.
 struct RecoveringReplicaTakesPart final : Mutant<RecoveringReplicaTakesPart, Vr> {
@@ -183,6 +203,8 @@ struct RecoveringReplicaTakesPart final : Mutant<RecoveringReplicaTakesPart, Vr>
            std::holds_alternative<DoViewChange>(message);
   }
 };
+const RegisterMutant<RecoveringReplicaTakesPart> recovering_replica_takes_part(
+    "recovering_replica_takes_part");
 
 // A replica accepts responses to an earlier Recovery, which lack requests it has acknowledged
 // since.
@@ -190,24 +212,28 @@ struct NonceIgnored final : Mutant<NonceIgnored, Vr> {
   using Mutant::Mutant;
   bool is_current_nonce(std::uint64_t) const override { return true; }
 };
+const RegisterMutant<NonceIgnored> nonce_ignored("nonce_ignored");
 
 // A replica recovers from the first primary that answers, which may have been deposed.
 struct RecoveryFromOne final : Mutant<RecoveryFromOne, Vr> {
   using Mutant::Mutant;
   std::size_t recovery_quorum(const Step_&) const override { return 1; }
 };
+const RegisterMutant<RecoveryFromOne> recovery_from_one("recovery_from_one");
 
 // A replica recovers from a backup, which may lack requests that the replica has acknowledged.
 struct RecoveryFromAny final : Mutant<RecoveryFromAny, Vr> {
   using Mutant::Mutant;
   bool may_supply_log(NodeId, View, const Step_&) const override { return true; }
 };
+const RegisterMutant<RecoveryFromAny> recovery_from_any("recovery_from_any");
 
 // As published: a message counts towards a quorum although its sender has crashed since.
 struct EarlierLivesCount final : Mutant<EarlierLivesCount, Vr> {
   using Mutant::Mutant;
   bool is_from_earlier_life(std::size_t, const Lives&) const override { return false; }
 };
+const RegisterMutant<EarlierLivesCount> earlier_lives_count("earlier_lives_count");
 
 // --- Checkpoints and state transfer (5.1, 5.2) -------------------------------------------------
 
@@ -228,6 +254,7 @@ struct StateTransferTruncates final : Mutant<StateTransferTruncates, Vr> {
     Vr::ask_for_state(from, view, step);
   }
 };
+const RegisterMutant<StateTransferTruncates> state_transfer_truncates("state_transfer_truncates");
 
 // A transferred checkpoint lacks the client table, so retries of earlier requests run again.
 struct CheckpointWithoutClientTable final : Mutant<CheckpointWithoutClientTable, Vr> {
@@ -237,73 +264,14 @@ struct CheckpointWithoutClientTable final : Mutant<CheckpointWithoutClientTable,
     machine_.forget_sessions();
   }
 };
-
-template <class Node>
-std::unique_ptr<Vr> make_node(const Vr::Config& config) {
-  return std::unique_ptr<Vr>(new Node(config));
-}
-
-std::unique_ptr<Vr> make_mutant(const Vr::Config& config) {
-  switch (config.bug) {
-    case Bug::none:
-      break;
-    case Bug::prepare_of_earlier_view:
-      return make_node<PrepareOfEarlierView>(config);
-    case Bug::prepare_in_view_change:
-      return make_node<PrepareInViewChange>(config);
-    case Bug::prepare_gap_ignored:
-      return make_node<PrepareGapIgnored>(config);
-    case Bug::prepare_ok_counted_twice:
-      return make_node<PrepareOkCountedTwice>(config);
-    case Bug::prepare_ok_of_earlier_view:
-      return make_node<PrepareOkOfEarlierView>(config);
-    case Bug::committed_when_logged:
-      return make_node<CommittedWhenLogged>(config);
-    case Bug::commit_of_later_view:
-      return make_node<CommitOfLaterView>(config);
-    case Bug::retry_executed_again:
-      return make_node<RetryExecutedAgain>(config);
-    case Bug::read_without_lease:
-      return make_node<ReadWithoutLease>(config);
-    case Bug::view_instead_of_last_normal:
-      return make_node<ViewInsteadOfLastNormal>(config);
-    case Bug::view_started_by_half:
-      return make_node<ViewStartedByHalf>(config);
-    case Bug::do_view_change_counted_twice:
-      return make_node<DoViewChangeCountedTwice>(config);
-    case Bug::longest_log_wins:
-      return make_node<LongestLogWins>(config);
-    case Bug::first_log_of_view_wins:
-      return make_node<FirstLogOfViewWins>(config);
-    case Bug::own_commit_number_kept:
-      return make_node<OwnCommitNumberKept>(config);
-    case Bug::start_view_taken_again:
-      return make_node<StartViewTakenAgain>(config);
-    case Bug::recovery_skipped:
-      return make_node<RecoverySkipped>(config);
-    case Bug::recovering_replica_takes_part:
-      return make_node<RecoveringReplicaTakesPart>(config);
-    case Bug::nonce_ignored:
-      return make_node<NonceIgnored>(config);
-    case Bug::recovery_from_one:
-      return make_node<RecoveryFromOne>(config);
-    case Bug::recovery_from_any:
-      return make_node<RecoveryFromAny>(config);
-    case Bug::earlier_lives_count:
-      return make_node<EarlierLivesCount>(config);
-    case Bug::state_transfer_truncates:
-      return make_node<StateTransferTruncates>(config);
-    case Bug::checkpoint_without_client_table:
-      return make_node<CheckpointWithoutClientTable>(config);
-  }
-  return make_node<Vr>(config);
-}
+const RegisterMutant<CheckpointWithoutClientTable> checkpoint_without_client_table(
+    "checkpoint_without_client_table");
 
 }  // namespace
 }  // namespace viewstamped_replication
 
 std::unique_ptr<ViewstampedReplication> ViewstampedReplication::make(const Config& config) {
-  return viewstamped_replication::make_mutant(config);
+  return config.bug.make<ViewstampedReplication>(config);
 }
 
 }  // namespace ballast

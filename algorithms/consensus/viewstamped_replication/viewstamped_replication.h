@@ -47,10 +47,10 @@
 #include <vector>
 
 #include "algorithms/consensus/replica.h"
-#include "algorithms/consensus/viewstamped_replication/bugs.h"
 #include "algorithms/consensus/viewstamped_replication/types.h"
 #include "sim/base/random.h"
 #include "sim/protocol/goal.h"
+#include "sim/protocol/mutant.h"
 #include "sim/protocol/quorum.h"
 #include "sim/protocol/step.h"
 
@@ -96,6 +96,8 @@ inline constexpr std::array<GoalInfo, 15> goals{{
     {"given_checkpoint", "A replica was sent a checkpoint instead of requests (5.1)."},
 }};
 
+using Bug = MutantOption<struct BugTag>;  // names a class of mutants.cc
+
 struct Config {
   DurationRange view_change_timeout{{150'000'000}, {300'000'000}};
   Duration commit_interval{50'000'000};
@@ -104,7 +106,7 @@ struct Config {
   std::optional<Duration> lease;
   std::uint64_t drift_ppm = 1000;
   MachineKind machine = MachineKind::register_;
-  Bug bug = Bug::none;
+  Bug bug = {};
 
   // Describes a conflict between these options; empty if there is none.
   std::string problem() const;

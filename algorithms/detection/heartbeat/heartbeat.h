@@ -10,20 +10,16 @@
 #include "algorithms/detection/detector.h"
 #include "algorithms/detection/facts.h"
 #include "sim/protocol/goal.h"
+#include "sim/protocol/mutant.h"
 #include "sim/protocol/step.h"
 
 namespace ballast::detection::heartbeat {
 
-// mutants.cc defines and explains each.
-enum class Bug : std::uint8_t { none, own_pause_blamed, needs_two_heartbeats, counter_restarts };
-constexpr auto enumerators(Bug) {
-  return std::array<std::string_view, 4>{"none", "own_pause_blamed", "needs_two_heartbeats",
-                                         "counter_restarts"};
-}
+using Bug = MutantOption<struct BugTag>;  // names a class of mutants.cc
 
 struct Config {
   DetectorOptions detector;
-  Bug bug = Bug::none;
+  Bug bug = {};
 
   Duration inactivity_timeout() const;
   // Draws other timings for one run of a sweep.

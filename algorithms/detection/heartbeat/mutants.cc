@@ -13,6 +13,7 @@ struct OwnPauseBlamed final : Mutant<OwnPauseBlamed, Heartbeat> {
     detector_ = Detector(unguarded);
   }
 };
+const RegisterMutant<OwnPauseBlamed> own_pause_blamed("own_pause_blamed");
 
 // The node waits for a measured gap before it judges. A member that dies after its first heartbeat
 // stays alive forever.
@@ -22,6 +23,7 @@ struct NeedsTwoHeartbeats final : Mutant<NeedsTwoHeartbeats, Heartbeat> {
     return peers_[member.value].heartbeats != 1 && Heartbeat::has_failed(member);
   }
 };
+const RegisterMutant<NeedsTwoHeartbeats> needs_two_heartbeats("needs_two_heartbeats");
 
 // A heartbeat needs a higher counter even after a restart. A restarted member stays failed until
 // it has been up for as long as in its previous life.
@@ -31,22 +33,12 @@ struct CounterRestarts final : Mutant<CounterRestarts, Heartbeat> {
     return Heartbeat::is_fresh(beat, peer) && beat.sequence > peer.latest.sequence;
   }
 };
+const RegisterMutant<CounterRestarts> counter_restarts("counter_restarts");
 
 }  // namespace
 
 std::unique_ptr<Heartbeat> Heartbeat::make(const Config& config) {
-  using Pointer = std::unique_ptr<Heartbeat>;
-  switch (config.bug) {
-    case Bug::none:
-      break;
-    case Bug::own_pause_blamed:
-      return Pointer(new OwnPauseBlamed(config));
-    case Bug::needs_two_heartbeats:
-      return Pointer(new NeedsTwoHeartbeats(config));
-    case Bug::counter_restarts:
-      return Pointer(new CounterRestarts(config));
-  }
-  return Pointer(new Heartbeat(config));
+  return config.bug.make<Heartbeat>(config);
 }
 
 }  // namespace ballast::detection::heartbeat

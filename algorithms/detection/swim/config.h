@@ -3,28 +3,11 @@
 
 #include "algorithms/detection/detector.h"
 #include "sim/base/random.h"
+#include "sim/protocol/mutant.h"
 
 namespace ballast::detection::swim {
 
-// mutants.cc defines and explains each.
-enum class Bug : std::uint8_t {
-  none,
-  stale_sender_ignored,
-  failed_keeps_incarnation,
-  timer_outlives_incarnation,
-  suspects_before_helpers,
-  no_tombstone,
-  accuser_raises_incarnation
-};
-constexpr auto enumerators(Bug) {
-  return std::array<std::string_view, 7>{"none",
-                                         "stale_sender_ignored",
-                                         "failed_keeps_incarnation",
-                                         "timer_outlives_incarnation",
-                                         "suspects_before_helpers",
-                                         "no_tombstone",
-                                         "accuser_raises_incarnation"};
-}
+using Bug = MutantOption<struct BugTag>;  // names a class of mutants.cc
 
 struct Config {
   Duration probe_interval = {1'000'000'000};
@@ -43,7 +26,7 @@ struct Config {
   std::uint32_t updates_per_packet = 32;
   Duration push_pull_interval = {30'000'000'000};
   Duration reconnect_interval = {30'000'000'000};
-  Bug bug = Bug::none;
+  Bug bug = {};
 
   // These scale with the number of members, as in memberlist.
   Duration suspicion_timeout(std::size_t members, std::size_t confirmations) const;

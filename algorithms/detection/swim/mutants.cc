@@ -15,6 +15,7 @@ struct StaleSenderIgnored final : Mutant<StaleSenderIgnored, Membership> {
     Membership::receive(from, packet, host);
   }
 };
+const RegisterMutant<StaleSenderIgnored> stale_sender_ignored("stale_sender_ignored");
 
 // A later failure of a failed member does not raise the stored incarnation, so a delayed "alive"
 // from between the two revives it.
@@ -27,6 +28,7 @@ struct FailedKeepsIncarnation final : Mutant<FailedKeepsIncarnation, Membership>
     Membership::adopt(update, host);
   }
 };
+const RegisterMutant<FailedKeepsIncarnation> failed_keeps_incarnation("failed_keeps_incarnation");
 
 // The suspicion timer belongs to the member and not to its incarnation, so it kills the next one.
 struct TimerOutlivesIncarnation final : Mutant<TimerOutlivesIncarnation, Membership> {
@@ -35,6 +37,8 @@ struct TimerOutlivesIncarnation final : Mutant<TimerOutlivesIncarnation, Members
     if (belief(member).status != Status::alive) Membership::cancel_suspicion(member);
   }
 };
+const RegisterMutant<TimerOutlivesIncarnation> timer_outlives_incarnation(
+    "timer_outlives_incarnation");
 
 // The member is suspected as soon as the direct ping times out, which makes the helpers useless.
 struct SuspectsBeforeHelpers final : Mutant<SuspectsBeforeHelpers, Membership> {
@@ -44,6 +48,7 @@ struct SuspectsBeforeHelpers final : Mutant<SuspectsBeforeHelpers, Membership> {
     Membership::ask_helpers(host);
   }
 };
+const RegisterMutant<SuspectsBeforeHelpers> suspects_before_helpers("suspects_before_helpers");
 
 // The node deletes a member that it has declared failed. Any old gossip brings the member back.
 struct NoTombstone final : Mutant<NoTombstone, Membership> {
@@ -53,6 +58,7 @@ struct NoTombstone final : Mutant<NoTombstone, Membership> {
     members_[member.value].belief.incarnation = 0;
   }
 };
+const RegisterMutant<NoTombstone> no_tombstone("no_tombstone");
 
 // The accuser raises the incarnation to make its suspicion win. Only the member itself may do that.
 struct AccuserRaisesIncarnation final : Mutant<AccuserRaisesIncarnation, Membership> {
@@ -62,28 +68,13 @@ struct AccuserRaisesIncarnation final : Mutant<AccuserRaisesIncarnation, Members
     Membership::suspect_target(host);
   }
 };
+const RegisterMutant<AccuserRaisesIncarnation> accuser_raises_incarnation(
+    "accuser_raises_incarnation");
 
 }  // namespace
 
 std::unique_ptr<Membership> Membership::make(const Config& config) {
-  using Pointer = std::unique_ptr<Membership>;
-  switch (config.bug) {
-    case Bug::none:
-      break;
-    case Bug::stale_sender_ignored:
-      return Pointer(new StaleSenderIgnored(config));
-    case Bug::failed_keeps_incarnation:
-      return Pointer(new FailedKeepsIncarnation(config));
-    case Bug::timer_outlives_incarnation:
-      return Pointer(new TimerOutlivesIncarnation(config));
-    case Bug::suspects_before_helpers:
-      return Pointer(new SuspectsBeforeHelpers(config));
-    case Bug::no_tombstone:
-      return Pointer(new NoTombstone(config));
-    case Bug::accuser_raises_incarnation:
-      return Pointer(new AccuserRaisesIncarnation(config));
-  }
-  return Pointer(new Membership(config));
+  return config.bug.make<Membership>(config);
 }
 
 }  // namespace ballast::detection::swim
