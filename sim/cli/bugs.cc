@@ -6,6 +6,7 @@
 #include "sim/cli/interrupt.h"
 #include "sim/cli/load.h"
 #include "sim/explore/bug_hunt.h"
+#include "sim/explore/invocation.h"
 #include "sim/report/version.h"
 #include "sim/scenario/minimal.h"
 
@@ -256,7 +257,7 @@ std::vector<const MutantInfo*> choose(const BugCatalogue& catalogue, const BugsC
     for (const MutantInfo& mutant : catalogue.mutants()) ids.push_back(mutant.id);
     const std::string_view meant = closest(id, ids);
     wrong += "ballast bugs: \"" + id + "\" is not a known mutant" +
-             (meant.empty() ? std::string("; ballast bugs list shows them")
+             (meant.empty() ? "; " + own_command("bugs") + "list shows them"
                             : "; did you mean " + std::string(meant) + "?") +
              "\n";
   }

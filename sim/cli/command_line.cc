@@ -11,6 +11,7 @@
 #include "sim/base/json_writer.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/watchdog.h"
+#include "sim/explore/invocation.h"
 #include "sim/report/output.h"
 #include "sim/report/version.h"
 
@@ -108,6 +109,11 @@ class CommandLine {
     return command_ == nullptr ? "ballast" : "ballast " + std::string(command_->name);
   }
 
+  std::string help_command() const {
+    std::string text = own_command(command_ == nullptr ? "--help" : command_->name);
+    return command_ == nullptr ? text.erase(text.size() - 1) : text + "--help";
+  }
+
  private:
   const CLI::App& parser() const { return *app_.get_subcommand(std::string(command_->name)); }
 
@@ -152,7 +158,7 @@ ExitCode execute_and_report_errors(const std::vector<std::string>& words) {
   try {
     return line.execute(words);
   } catch (const UsageError& error) {
-    complain(line.name() + ": " + error.sentence + "\nSee " + line.name() + " --help.\n");
+    complain(line.name() + ": " + error.sentence + "\nSee " + line.help_command() + ".\n");
     return ExitCode::usage;
   } catch (const InputError& error) {
     complain(error.text);
@@ -171,6 +177,7 @@ ExitCode execute_and_report_errors(const std::vector<std::string>& words) {
 }  // namespace
 
 int run_command_line(int argc, const char* const* argv) {
+  if (argc > 0) set_invocation(argv[0]);
   watch_for_endless_handlers();
   std::signal(SIGXFSZ, SIG_IGN);  // a file size limit becomes a write error, like a full disk
   return static_cast<int>(execute_and_report_errors({argv + 1, argv + argc}));

@@ -6,6 +6,7 @@
 #include "sim/cli/interrupt.h"
 #include "sim/cli/load.h"
 #include "sim/explore/interval.h"
+#include "sim/explore/invocation.h"
 
 namespace ballast {
 namespace {
@@ -124,7 +125,7 @@ std::string as_text(const Frontier& frontier, const Range& range, const SeedList
             ", so smaller values may break it too\n";
   }
   const ScenarioOptions options = with_varied(base, range.path, range.text(high));
-  return text + "  replay  ballast run " + shell_quoted(options.file) + " --seed " +
+  return text + "  replay  " + own_command("run") + shell_quoted(options.file) + " --seed " +
          std::to_string(frontier.probes.at(high).first_seed) + scenario_arguments(options) + "\n";
 }
 

@@ -1,6 +1,6 @@
-// Generates job scripts for Slurm, GNU parallel, make and GitHub Actions. Each task runs one shard
-// into its own directory. Only `ballast merge` gives the verdict: a scheduler's exit code is the
-// number of failed tasks (GNU parallel) or their highest code (Slurm).
+// Generates job scripts from the templates in sim/cli/jobs. Each task runs one shard into its own
+// directory. Only `ballast merge` gives the verdict: a scheduler's exit code is the number of
+// failed tasks (GNU parallel) or their highest code (Slurm).
 #pragma once
 
 #include <string>

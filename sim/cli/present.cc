@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/explore/invocation.h"
 #include "sim/measure/latency.h"
 #include "sim/report/json_text.h"
 #include "sim/report/names.h"
@@ -208,9 +209,8 @@ std::string present(const Scenario& scenario, const RunOutcome& outcome, const S
   text += labelled("fingerprint", to_hex(outcome.fingerprint));
   if (!about.results.empty()) text += labelled("results", visible(about.results));
   if (!about.replay.empty()) text += labelled("replay", about.replay);
-  if (!about.results.empty() && outcome.ok > 0) {
-    text += labelled("plot", "scripts/plot " + shell_quoted(about.results));
-  }
+  const std::string plot = about.results.empty() ? "" : plot_command(about.results);
+  if (!plot.empty() && outcome.ok > 0) text += labelled("plot", plot);
   return text;
 }
 

@@ -4,6 +4,7 @@
 #include "sim/cli/interrupt.h"
 #include "sim/cli/load.h"
 #include "sim/cli/present.h"
+#include "sim/explore/invocation.h"
 #include "sim/explore/random_faults.h"
 #include "sim/explore/trials.h"
 #include "sim/report/manifest.h"
@@ -57,7 +58,7 @@ ExitCode execute_run(const Arguments& arguments) {
   ResultDirectory directory(in_results ? "results/" + stem + "/" + name : out,
                             {options.file, options.profile});
 
-  const std::string again = "ballast run " + shell_quoted(options.file) + " --seed " +
+  const std::string again = own_command("run") + shell_quoted(options.file) + " --seed " +
                             std::to_string(scenario.seed) + scenario_arguments(options);
   set_replay_command(again.c_str());
   catch_interrupts();
@@ -69,10 +70,11 @@ ExitCode execute_run(const Arguments& arguments) {
   const std::string text =
       format == Format::json
           ? recorded.summary
-          : present(scenario, recorded.outcome, recorded.story ? &*recorded.story : nullptr,
-                    {options.file, directory.path(),
-                     "ballast replay " + shell_quoted(directory.path()), arguments.has("--quiet")},
-                    paint);
+          : present(
+                scenario, recorded.outcome, recorded.story ? &*recorded.story : nullptr,
+                {options.file, directory.path(),
+                 own_command("replay") + shell_quoted(directory.path()), arguments.has("--quiet")},
+                paint);
   if (!print(text)) return ExitCode::io_error;
   if (recorded.diverged) {
     complain("ballast: the same run came out differently the second time: not deterministic\n");

@@ -5,6 +5,7 @@
 #include "sim/cli/interrupt.h"
 #include "sim/cli/load.h"
 #include "sim/cli/sources.h"
+#include "sim/explore/invocation.h"
 #include "sim/explore/trials.h"
 #include "sim/report/output.h"
 #include "sim/report/shrunk.h"
@@ -56,8 +57,8 @@ std::string as_text(const Shrunk& shrunk, const ShrunkFiles& files, const std::s
           " failed with another cause; " +
           (shrunk.complete ? "nothing more can be removed" : "time ran out") + "\n";
   text += "  failure id   " + files.id + "\n  scenario     " + place + ".json\n  story        " +
-          place + ".md\n  replay       ballast replay " + shell_quoted(place + ".repro.json") +
-          "\n";
+          place + ".md\n  replay       " + own_command("replay") +
+          shell_quoted(place + ".repro.json") + "\n";
   return text;
 }
 

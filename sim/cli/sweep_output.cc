@@ -4,6 +4,7 @@
 
 #include "sim/cli/github.h"
 #include "sim/cli/present.h"
+#include "sim/explore/invocation.h"
 #include "sim/report/quantities.h"
 #include "sim/report/statistics.h"
 #include "sim/report/sweep/files.h"
@@ -95,7 +96,7 @@ std::string corpus(const SweepPart& part, const Painter& paint) {
   for (const CorpusCase& each : part.corpus) {
     if (is_good(each.result)) continue;
     text += wrapped(paint(Color::red, visible(each.file)) + ": " + in_words(each));
-    text += "    ballast replay " + shell_quoted(each.file) + "\n";
+    text += "    " + own_command("replay") + shell_quoted(each.file) + "\n";
   }
   return text;
 }
@@ -177,7 +178,8 @@ std::string failures(const SweepResult& result, const std::string& results, cons
                     std::to_string(kind.first.seed));
     text += wrapped("  " + kind.first.sentence);
     if (!kind.shrunk.empty()) text += wrapped("  smallest schedule found: " + kind.shrunk);
-    text += "    ballast replay " + shell_quoted(results + "/" + failure_folder(kind)) + "\n";
+    text +=
+        "    " + own_command("replay") + shell_quoted(results + "/" + failure_folder(kind)) + "\n";
   }
   if (totals.written() < totals.kinds.size()) {
     text += "  and " + counted(totals.kinds.size() - totals.written(), "more kind") +
@@ -228,7 +230,8 @@ std::string sweep_text(const SweepResult& result, const std::string& results, bo
                     sum.first_inconclusive->sentence);
   }
   text += labelled("results", visible(results));
-  if (sum.ok > 0) text += labelled("plot", "scripts/plot " + shell_quoted(results));
+  const std::string plot = plot_command(results);
+  if (!plot.empty() && sum.ok > 0) text += labelled("plot", plot);
   return text;
 }
 

@@ -5,6 +5,7 @@
 #include "sim/base/assert.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/load.h"
+#include "sim/explore/invocation.h"
 #include "sim/protocol/remarks.h"
 #include "sim/run/elections.h"
 #include "sim/run/run.h"
@@ -76,7 +77,7 @@ ExitCode execute_fingerprints(const Arguments& arguments) {
       complain(loaded.errors);
       continue;
     }
-    const std::string again = "ballast run " + shell_quoted(file);
+    const std::string again = own_command("run") + shell_quoted(file);
     set_replay_command(again.c_str());
     const RunOutcome outcome = run(*loaded.scenario);
     set_replay_command(nullptr);

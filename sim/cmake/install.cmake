@@ -3,6 +3,7 @@ include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 
 set(headers ${CMAKE_INSTALL_INCLUDEDIR}/ballast)
+set(shared ${CMAKE_INSTALL_DATADIR}/ballast)
 set(package ${CMAKE_INSTALL_LIBDIR}/cmake/ballast)
 
 install(TARGETS ballast)
@@ -15,6 +16,19 @@ install(DIRECTORY sim/base sim/protocol DESTINATION ${headers}/sim FILES_MATCHIN
 install(DIRECTORY algorithms/balancing DESTINATION ${headers}/algorithms FILES_MATCHING
   REGEX "/(policy|candidates|load_report|hashing)[.]h$" REGEX "/balancing/(checks|policies)$" EXCLUDE)
 
-write_basic_package_version_file(ballast-config-version.cmake COMPATIBILITY SameMinorVersion)
-install(FILES sim/cmake/ballast-config.cmake sim/cmake/add_simulator.cmake
-  ${PROJECT_BINARY_DIR}/ballast-config-version.cmake DESTINATION ${package})
+# These files lie as in the source tree, because they find each other by relative paths.
+install(FILES sim/cmake/add_simulator.cmake DESTINATION ${shared}/sim/cmake)
+install(PROGRAMS scripts/plot scripts/setup DESTINATION ${shared}/scripts)
+install(DIRECTORY scripts/plots DESTINATION ${shared}/scripts PATTERN __pycache__ EXCLUDE)
+
+set(staged ${PROJECT_BINARY_DIR}/package)
+configure_package_config_file(sim/cmake/ballast-config.cmake.in ${staged}/ballast-config.cmake
+  INSTALL_DESTINATION ${package} PATH_VARS shared)
+write_basic_package_version_file(${staged}/ballast-config-version.cmake
+  COMPATIBILITY SameMinorVersion)
+install(FILES ${staged}/ballast-config.cmake ${staged}/ballast-config-version.cmake
+  DESTINATION ${package})
+
+file(RELATIVE_PATH data ${CMAKE_INSTALL_FULL_BINDIR} ${CMAKE_INSTALL_FULL_DATADIR})
+file(CREATE_LINK ${data}/ballast/scripts/plot ${staged}/ballast-plot SYMBOLIC)
+install(FILES ${staged}/ballast-plot TYPE BIN)

@@ -1,6 +1,7 @@
 #include "sim/report/shrunk.h"
 
 #include "sim/base/escape.h"
+#include "sim/explore/invocation.h"
 #include "sim/report/json_text.h"
 #include "sim/report/names.h"
 #include "sim/report/repro.h"
@@ -22,9 +23,9 @@ std::string smallest(const Shrunk& shrunk, const std::string& place) {
       text += "| " + markdown_code(need.item) + " | " + markdown(in_words(need)) + " |\n";
     }
   }
-  text += "\n```sh\nballast replay " + shell_quoted(place + ".repro.json") +
+  text += "\n```sh\n" + own_command("replay") + shell_quoted(place + ".repro.json") +
           "   # see it again, bit for bit\n";
-  text += "ballast run " + shell_quoted(place + ".json") +
+  text += own_command("run") + shell_quoted(place + ".json") +
           " --trace full   # open it: trace, history, metrics\n```\n";
   return text;
 }

@@ -342,9 +342,8 @@ class Names(OutputCase):
                 self.harmless(each.stderr)
         # The command that is shown can be pasted.
         again = [line for line in shown[2].stdout.splitlines() if "ballast replay" in line]
-        subprocess.run(["bash", "-c", again[0].split("replay", 1)[1].replace(
-            "ballast", command_line_test.BALLAST, 1)], cwd=self.folder, check=True,
-            capture_output=True)
+        subprocess.run(["bash", "-c", again[0].split("replay", 1)[1]], cwd=self.folder, check=True,
+                       capture_output=True)
 
     def test_files_are_escaped(self):
         github = {**self.plain, "GITHUB_ACTIONS": "true",

@@ -439,7 +439,7 @@ class Ci(SweepCase):
         lines = [line for line in shown.splitlines() if line.startswith("::error ")]
         self.assertEqual(len(lines), 1)
         self.assertIn("file=bug.json,title=vote_once_per_term after partition%2C crash::", lines[0])
-        self.assertIn("%0Aballast run bug.json --seed ", lines[0])
+        self.assertIn(f"%0A{command_line_test.BALLAST} run bug.json --seed ", lines[0])
         markdown = (self.folder / "step.md").read_text()
         self.assertEqual(markdown, (self.folder / "out/summary.md").read_text())
         self.assertTrue(markdown.startswith("## VIOLATED: "))

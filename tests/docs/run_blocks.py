@@ -51,6 +51,8 @@ def check_console(where, body, ballast, folder):
             continue
         typed = re.sub(r"^(scripts|build/release)/ballast\b", ballast, command)
         _, printed = run(typed, folder)
+        printed = [line.replace(ballast, command.split()[0]).replace(ROOT + "/", "")
+                   for line in printed]
         if not matches([line for line in expected], printed):
             failures.append(f"{where}: $ {command}\n--- shown\n" + "\n".join(expected)
                             + "\n--- printed\n" + "\n".join(printed))

@@ -62,8 +62,8 @@ class Plots(unittest.TestCase):
         return {pathlib.Path(line).stem for line in self.plot(*words).stdout.split()}
 
     def test_results_say_how_they_are_plotted(self):
-        self.assertIn("plot         scripts/plot raft\n", self.raft)
-        self.assertIn("plot         scripts/plot grid\n", self.grid)
+        self.assertIn(f"plot         {ROOT}/scripts/plot raft\n", self.raft)
+        self.assertIn(f"plot         {ROOT}/scripts/plot grid\n", self.grid)
 
     def test_a_sweep_of_a_failure_detector_gives_its_curve(self):
         self.ballast("sweep", ROOT / "scenarios/detection/heartbeat.json", "--seeds", "1..2",

@@ -4,6 +4,7 @@
 
 #include "sim/base/escape.h"
 #include "sim/base/text.h"
+#include "sim/explore/invocation.h"
 #include "sim/explore/random_faults.h"
 
 namespace ballast {
@@ -44,7 +45,7 @@ std::string label(const SweepPlan& plan, const SweepCell& cell) {
 }
 
 std::string run_command(const SweepCell& cell, std::uint64_t seed) {
-  return "ballast run " + shell_quoted(cell.file) + " --seed " + std::to_string(seed) +
+  return own_command("run") + shell_quoted(cell.file) + " --seed " + std::to_string(seed) +
          visible(cell.arguments);  // may come from an untrusted part.json
 }
 

@@ -5,6 +5,7 @@
 
 #include "sim/base/assert.h"
 #include "sim/base/escape.h"
+#include "sim/explore/invocation.h"
 #include "sim/report/names.h"
 #include "sim/scenario/json.h"
 
@@ -30,7 +31,7 @@ CorpusResult judge(const Repro& repro, const RunOutcome& outcome) {
 }
 
 CorpusCase replay(const Corpus::Entry& entry, const volatile int* interrupted) {
-  const std::string again = "ballast replay " + shell_quoted(entry.file);
+  const std::string again = own_command("replay") + shell_quoted(entry.file);
   set_replay_command(again.c_str());
   const RunOutcome outcome = run(entry.repro.scenario, {nullptr, true, interrupted});
   set_replay_command(nullptr);

@@ -1,4 +1,5 @@
 #include "sim/base/escape.h"
+#include "sim/explore/invocation.h"
 #include "sim/report/sweep/files.h"
 #include "sim/report/sweep/phrases.h"
 
@@ -90,7 +91,7 @@ void add_cell(const SweepResult& result, std::size_t i, Suite& suite) {
 std::string junit_xml(const SweepResult& result) {
   Suite suite;
   for (const CorpusCase& each : result.part().corpus) {
-    const std::string again = "ballast replay " + shell_quoted(each.file);
+    const std::string again = own_command("replay") + shell_quoted(each.file);
     if (is_good(each.result)) {
       suite.good("corpus", each.file);
     } else if (each.result == CorpusResult::regression) {

@@ -1,0 +1,114 @@
+# A nightly sweep in @count@ shards. Save as .github/workflows/sweep.yml.
+#
+# Pin Ballast with two repository variables (a copy of Ballast's own repository needs neither):
+#   gh variable set BALLAST_REPOSITORY --body OWNER/ballast
+#   gh variable set BALLAST_REF --body COMMIT_OR_TAG
+#
+# Each sweep first replays the corpus of earlier failures. To add one, download the artifact "sweep"
+# and commit its failures/ID/repro.json as tests/corpus/NAME.repro.json.
+name: sweep
+on:
+  schedule:
+    - cron: '23 2 * * *'
+  workflow_dispatch:
+permissions:
+  contents: read
+defaults:
+  run:
+    shell: bash
+env:
+  # "ballast", or the name that your CMakeLists.txt gives to ballast_add_simulator().
+  SIMULATOR: '@simulator@'
+jobs:
+  # All jobs share one build, because the merge rejects parts of two builds.
+  build:
+    runs-on: ubuntu-latest
+    container: buildpack-deps:bookworm
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/checkout@v4
+        id: pinned
+        with:
+          repository: ${{ vars.BALLAST_REPOSITORY || github.repository }}
+          ref: ${{ vars.BALLAST_REF || github.sha }}
+          path: .ballast/source
+      - name: Install the compiler and the libraries
+        run: |
+          if [[ ! -e .ballast/source/sim/cmake/install.cmake ]]; then
+            echo '::error::Set the repository variables BALLAST_REPOSITORY and BALLAST_REF.'
+            exit 1
+          fi
+          .ballast/source/scripts/setup
+      - uses: actions/cache@v4
+        id: cache
+        with:
+          path: .ballast/installed
+          key: ballast-${{ runner.arch }}-${{ steps.pinned.outputs.commit }}
+      - name: Build Ballast
+        if: steps.cache.outputs.cache-hit != 'true'
+        run: |
+          .ballast/source/scripts/ballast --version
+          cmake --install .ballast/source/build/release --prefix .ballast/installed
+      - name: Build the simulator
+        run: |
+          if [[ $SIMULATOR == ballast ]]; then
+            cp .ballast/installed/bin/ballast ballast-simulator
+          else
+            cmake -S . -B .ballast/build -G Ninja -DCMAKE_BUILD_TYPE=Release \
+              -DCMAKE_PREFIX_PATH="$PWD/.ballast/installed" \
+              -DCMAKE_RUNTIME_OUTPUT_DIRECTORY="$PWD/.ballast/bin"
+            cmake --build .ballast/build --target "$SIMULATOR"
+            cp ".ballast/bin/$SIMULATOR" ballast-simulator
+          fi
+      - uses: actions/upload-artifact@v4
+        with:
+          name: simulator
+          path: ballast-simulator
+  shard:
+    needs: build
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [@shards@]
+    runs-on: ubuntu-latest
+    container: buildpack-deps:bookworm
+    steps:
+      - uses: actions/checkout@v4
+      # If a scenario names a "program" that must be compiled, compile it here and in the merge job.
+      - uses: actions/download-artifact@v4
+        with:
+          name: simulator
+      - name: Sweep seeds that no earlier night has seen
+        run: |
+          chmod +x ballast-simulator
+          offset=$(((GITHUB_RUN_NUMBER - 1) * @seed_span@))
+          ./ballast-simulator sweep @nightly_arguments@ \
+            --shard ${{ matrix.shard }}/@count@ --out .ballast/part
+      - uses: actions/upload-artifact@v4
+        with:
+          name: part-${{ matrix.shard }}
+          path: .ballast/part
+          include-hidden-files: true
+  merge:
+    needs: [build, shard]
+    if: ${{ !cancelled() && needs.build.result == 'success' }}
+    runs-on: ubuntu-latest
+    container: buildpack-deps:bookworm
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/download-artifact@v4
+        with:
+          name: simulator
+      - uses: actions/download-artifact@v4
+        with:
+          pattern: part-*
+          path: .ballast/parts
+      - name: Judge all shards together
+        run: |
+          chmod +x ballast-simulator
+          ./ballast-simulator merge .ballast/parts --out results/nightly
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: sweep
+          path: results/nightly

@@ -1,0 +1,37 @@
+#include "sim/explore/invocation.h"
+
+#include <filesystem>
+
+#include "sim/base/escape.h"
+
+namespace ballast {
+namespace {
+
+std::string_view invoked_as = "ballast";
+
+}  // namespace
+
+void set_invocation(std::string_view program) { invoked_as = program; }
+
+std::string own_command(std::string_view verb) {
+  return shell_quoted(invoked_as) + " " + std::string(verb) + " ";
+}
+
+std::string own_path() {
+  std::error_code error;
+  return std::filesystem::read_symlink("/proc/self/exe", error).string();
+}
+
+std::string plot_command(std::string_view results) {
+  namespace fs = std::filesystem;
+  std::error_code error;
+  // ballast_add_simulator() and the installation put this link beside the program.
+  std::string script = fs::canonical(fs::path(own_path()).replace_filename("ballast-plot"), error);
+  if (error) return {};
+  const std::string here = fs::current_path(error).string() + "/";
+  if (!error && script.starts_with(here)) script.erase(0, here.size());
+  if (script.find('/') == std::string::npos) script = "./" + script;
+  return shell_quoted(script) + " " + shell_quoted(results);
+}
+
+}  // namespace ballast
