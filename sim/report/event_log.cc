@@ -38,7 +38,7 @@ void EventLog::see(const Occurrence& seen, const World& world) {
   outages_.see(seen);
   for (WorldWatcher* watcher : checks_.watchers()) notify(*watcher, seen);
   if ((impairing & sight(seen.what)) != 0) {
-    notify_impairment(checks_, group_of_[seen.node.value], seen);
+    notify_impairment(checks_, group_of_[seen.node.value], seen, world);
   }
   LoggedEvent& moment = moments_.emplace_back();
   moment.number = forgotten_ + moments_.size() - 1;
