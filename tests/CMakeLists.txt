@@ -127,12 +127,19 @@ ballast_script_test(documents ${Python3_EXECUTABLE} tests/docs/run_blocks.py
   $<TARGET_FILE:ballast> README.md sim/cli/README.md scenarios/README.md results/README.md
   scenarios/curves/README.md algorithms/README.md)
 
+# These tests repeat the same code for many events: only the nightly lane sanitizes them.
+set_tests_properties(documents oracles paper compare measure PROPERTIES LABELS repetitive)
+
+ballast_script_test(project
+  ${Python3_EXECUTABLE} tests/project/project_test.py ${PROJECT_BINARY_DIR})
+set_tests_properties(project PROPERTIES LABELS "heavy;long")
+
 # The output of scripts/new_algorithm.py is built into a second program, which must list it.
 set(newcomer ${CMAKE_CURRENT_BINARY_DIR}/newcomer/newcomer.cc)
 add_custom_command(OUTPUT ${newcomer}
-  COMMAND ${CMAKE_COMMAND} -E rm -f ${newcomer}
+  COMMAND ${CMAKE_COMMAND} -E rm -rf ${CMAKE_CURRENT_BINARY_DIR}/newcomer
   COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/scripts/new_algorithm.py newcomer
-    --into ${CMAKE_CURRENT_BINARY_DIR}
+    --into ${CMAKE_CURRENT_BINARY_DIR}/newcomer
   DEPENDS ${PROJECT_SOURCE_DIR}/scripts/new_algorithm.py
     ${PROJECT_SOURCE_DIR}/algorithms/example/echo.cc)
 ballast_add_simulator(ballast_with_newcomer ${newcomer} support/broken_algorithms.cc)

@@ -9,6 +9,8 @@ ALLOWED = {
         "names the parser's number type; the values are read from their text",
     ("width", "sim/base/json_parser.cc"): "the parser's number type, as above",
     ("thread", "sim/explore/trials.cc"): "runs independent trials in parallel",
+    ("file", "sim/explore/invocation.cc"): "finds the program and the plotting script",
+    ("global", "sim/explore/invocation.cc"): "the name of the program, which no run reads",
     ("closure", "sim/explore/trials.h"): "the trial function, which no world holds",
     ("closure", "sim/explore/trials.cc"): "the trial function, as above",
     ("closure", "sim/explore/shrink_search.h"): "generates candidates, as above",

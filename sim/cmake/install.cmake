@@ -2,6 +2,8 @@
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 
+set(CMAKE_INSTALL_MESSAGE NEVER)
+install(CODE "message(STATUS \"Installing Ballast in \${CMAKE_INSTALL_PREFIX}\")")
 set(headers ${CMAKE_INSTALL_INCLUDEDIR}/ballast)
 set(shared ${CMAKE_INSTALL_DATADIR}/ballast)
 set(package ${CMAKE_INSTALL_LIBDIR}/cmake/ballast)
@@ -14,7 +16,8 @@ install(EXPORT ballast-targets NAMESPACE ballast:: DESTINATION ${package})
 # An algorithm includes the contract. A policy also includes the interface of the balancer.
 install(DIRECTORY sim/base sim/protocol DESTINATION ${headers}/sim FILES_MATCHING PATTERN *.h)
 install(DIRECTORY algorithms/balancing DESTINATION ${headers}/algorithms FILES_MATCHING
-  REGEX "/(policy|candidates|load_report|hashing)[.]h$" REGEX "/balancing/(checks|policies)$" EXCLUDE)
+  REGEX "/(policy|candidates|load_report|hashing)[.]h$"
+  REGEX "/balancing/(checks|policies)$" EXCLUDE)
 
 # These files lie as in the source tree, because they find each other by relative paths.
 install(FILES sim/cmake/add_simulator.cmake DESTINATION ${shared}/sim/cmake)

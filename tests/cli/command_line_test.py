@@ -303,7 +303,7 @@ class Texts(Case):
     def test_about_ten_lines_and_the_commands_to_replay_and_plot(self):
         shown = self.ballast("run", self.small).stdout.splitlines()
         self.assertLessEqual(len(shown), 14)
-        self.assertEqual(shown[-2].split(), ["replay", "ballast", "replay",
+        self.assertEqual(shown[-2].split(), ["replay", BALLAST, "replay",
                                              "results/small/seed-7"])
         self.assertEqual(shown[-1].split(),
                          ["plot", f"{ROOT}/scripts/plot", "results/small/seed-7"])

@@ -415,10 +415,23 @@ class Names(OutputCase):
         self.assertNotIn("${{ github", step)
         # Expand the expressions as GitHub does.
         step = step.replace("${{ '${{' }}", "${{").replace("${{ matrix.shard }}", "1")
-        self.write("ballast", '#!/usr/bin/env bash\nprintf %s "$2" >seen\n')
-        (self.folder / "ballast").chmod(0o755)
+        self.write("ballast-simulator", '#!/usr/bin/env bash\nprintf %s "$2" >seen\n')
         self.run_script("bash", "-ec", step)
         self.assertEqual((self.folder / "seen").read_bytes().decode(), self.odd)
+
+    def test_the_job_for_kubernetes(self):
+        sweep = ("sweep", self.odd, "--seeds", "1..4", "--profile", "none", "--corpus", "none")
+        os.symlink(command_line_test.BALLAST, self.folder / "ballast-simulator")
+        self.ballast(*sweep, "--out", "whole")
+        job = self.ballast(*sweep, "--emit", "kubernetes", "--shards", "2", "--out", "$(a)").stdout
+        self.assertIn("  completionMode: Indexed\n  completions: 2\n", job)
+        # Kubernetes turns $$ into $.
+        pod = job.split("- |\n")[1].split("resources:")[0].replace("$$", "$")
+        for index in (0, 1):
+            self.run_script("env", f"JOB_COMPLETION_INDEX={index}", "bash", "-c", pod)
+        merge, = [line[1:] for line in job.splitlines() if "simulator merge" in line]
+        self.run_script("bash", "-c", merge)
+        self.same_directories("whole", "$(a)")
 
     def test_untrusted_parts(self):
         self.ballast("sweep", "bug.json", "--seeds", "1..9", "--shard", "1/1", "--out", "part",
