@@ -3,6 +3,7 @@ project(ballast VERSION 0.1.0 LANGUAGES CXX)
 
 option(BALLAST_WERROR "Treat warnings as errors" ${PROJECT_IS_TOP_LEVEL})
 option(BALLAST_SANITIZE "Build with AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
+set(BALLAST_NO_SANITIZE "" CACHE STRING "Checks of the sanitizers to leave out, with commas")
 option(BALLAST_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 set(BALLAST_ALONE "^$" CACHE STRING "Regular expression: the files that you edit, compiled alone")
 
@@ -46,7 +47,8 @@ target_compile_options(ballast_flags INTERFACE
   $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 if(BALLAST_SANITIZE)
   target_compile_options(ballast_flags INTERFACE -fsanitize=address,undefined
-    -fno-sanitize-recover=all -fno-omit-frame-pointer)
+    -fno-sanitize-recover=all -fno-omit-frame-pointer
+    $<$<BOOL:${BALLAST_NO_SANITIZE}>:-fno-sanitize=${BALLAST_NO_SANITIZE}>)
   target_link_options(ballast_contract INTERFACE -fsanitize=address,undefined)
 endif()
 if(BALLAST_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Debug")
