@@ -17,7 +17,8 @@ list(REMOVE_ITEM hot cli/main.cc)
 # Code that reads options or writes text is not optimised, unless it runs for every event or seed.
 set(cold ${hot})
 set(of_text "^(scenario|explore|report|cli|history/explanations)/"
-  "^base/(json_schema|type_info|problems|distribution_json)[.]" "^fault/fault_json[.]")
+  "^base/(json_schema|type_info|problems|distribution_json)[.]" "^fault/fault_json[.]"
+  "^foreign/program[.]")
 set(for_every_seed "^scenario/(scenario|json)[.]" "^explore/(random_faults|interval|compare)[.]"
   "^report/(trace|series|recording)[.]")
 list(JOIN of_text "|" of_text)
@@ -41,7 +42,7 @@ ballast_compile(ballast_sim ballast_hot
 target_link_libraries(ballast_sim PRIVATE nlohmann_json::nlohmann_json)
 
 add_library(ballast_sim_cold OBJECT ${cold} ${CMAKE_CURRENT_BINARY_DIR}/embedded.cc)
-ballast_compile(ballast_sim_cold ballast_cold "^()(base|fault|history)/" "^cli/(command_line)"
-  "^([a-z]+)/")
+ballast_compile(ballast_sim_cold ballast_cold "^()(base|fault|foreign|history)/"
+  "^cli/(command_line)" "^([a-z]+)/")
 target_link_libraries(ballast_sim_cold PRIVATE CLI11::CLI11)
 target_compile_definitions(ballast_sim_cold PRIVATE BALLAST_VERSION="${PROJECT_VERSION}")

@@ -104,6 +104,10 @@ ballast_script_test(check_history
   ${Python3_EXECUTABLE} tests/cli/check_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(foreign_histories
   ${Python3_EXECUTABLE} tests/cli/foreign_histories_test.py $<TARGET_FILE:ballast>)
+ballast_script_test(programs
+  ${Python3_EXECUTABLE} tests/foreign/program_test.py $<TARGET_FILE:ballast>)
+ballast_script_test(program_schema
+  ${Python3_EXECUTABLE} tests/foreign/schema_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(cases
   ${Python3_EXECUTABLE} tests/cases/cases_test.py $<TARGET_FILE:ballast>)
 # A browser checks the pages.

@@ -24,6 +24,7 @@ BELOW = {
     "sim/protocol": ["sim/base"],
     "algorithms": CORE,
     "sim/kernel": CORE,
+    "sim/foreign": CORE,
     "sim/history": CORE,
     "sim/check": [*CORE, "sim/kernel", "sim/history"],
     "sim/measure": [*CORE, "sim/kernel"],
@@ -44,9 +45,10 @@ FOREIGN = [
      "nlohmann/json stays in sim/base/json_parser.cc"),
     (r"boost/", r"sim/kernel/topology\.cc$", "Boost.Graph stays in sim/kernel/topology.cc"),
     (r"doctest/", r"tests/", "doctest stays in tests"),
-    (r"(sys/.*|unistd\.h|fcntl\.h|signal\.h|csignal)$",
-     r"(sim/cli|tests)/|sim/scenario/read_file\.cc$|sim/report/output\.cc$",
-     "only sim/cli, and what reads and writes files, talks to the operating system"),
+    (r"(sys/.*|unistd\.h|fcntl\.h|signal\.h|spawn\.h|csignal)$",
+     r"(sim/cli|tests)/|sim/scenario/read_file\.cc$|sim/report/output\.cc$"
+     r"|sim/foreign/child\.cc$",
+     "only sim/cli, and the code for files and child processes, talks to the operating system"),
 ]
 
 

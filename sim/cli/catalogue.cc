@@ -11,6 +11,7 @@
 #include "sim/protocol/meter.h"
 #include "sim/protocol/register.h"
 #include "sim/scenario/json.h"
+#include "sim/scenario/programs.h"
 
 namespace ballast {
 namespace {
@@ -190,10 +191,15 @@ std::vector<Entry> scenario_entries() {
   for (fs::recursive_directory_iterator at(root, error), end; !error && at != end;
        at.increment(error)) {
     if (at->path().extension() != ".json") continue;
-    const Loaded loaded = load({at->path().string(), {}, std::nullopt});
-    if (!loaded.scenario) continue;
-    entries.push_back({visible(at->path().string()), visible(loaded.scenario->name),
-                       visible(loaded.scenario->description) + "\n"});
+    const std::string file = at->path().string();
+    Problems ignored;
+    const Value tree = parse_json(read_file(file).text, file, ignored).value_or(Value{});
+    // A listing starts no program.
+    if (!names_program(tree) && !load({file, {}, std::nullopt}).scenario) continue;
+    const auto text = [&](std::string_view key) {
+      return tree.find(key) == nullptr ? "" : visible(tree.find(key)->text);
+    };
+    entries.push_back({visible(file), text("name"), text("description") + "\n"});
   }
   std::stable_sort(entries.begin(), entries.end(),
                    [](const Entry& a, const Entry& b) { return a.name < b.name; });
@@ -320,12 +326,34 @@ ExitCode execute_list(const Arguments& arguments) {
   return print(text) ? ExitCode::held : ExitCode::io_error;
 }
 
+std::string program_in_words(const std::string& command) try {
+  if (command.empty()) throw UsageError{"name the command, as in: describe program ./mynode"};
+  const foreign::Hello& hello = foreign::Program::of({command}).hello();
+  std::string operations;
+  for (const Operation operation : hello.operations) add_listed(operations, name_of(operation));
+  std::string timers;
+  for (const std::string& timer : hello.timers) add_listed(timers, timer);
+  std::string text =
+      wrap(hello.name + ": ", hello.summary.empty() ? "A program." : hello.summary, 2) + "\n";
+  text += wrap("Serves: ", operations.empty() ? "no requests" : operations, 2);
+  text += wrap("Timers: ", timers.empty() ? "none" : timers, 2);
+  text += "Patience: " + to_text(hello.patience) + "\n";
+  if (!hello.options.children.empty()) text += "Options:\n";
+  for (const Value& option : hello.options.children) {
+    text += wrap("  " + visible(option.key) + ": ", visible(option.text), 4);
+  }
+  return text;
+} catch (const foreign::ProgramError& error) {
+  throw InputError{"ballast describe: " + error.text() + "\n", ExitCode::invalid_scenario};
+}
+
 ExitCode execute_describe(const Arguments& arguments) {
   const std::string word = arguments.text("KIND");
   const std::string name = arguments.text("NAME");
   if (name.empty() && (word.empty() || word == "scenario")) {
     return print(scenario_in_words()) ? ExitCode::held : ExitCode::io_error;
   }
+  if (word == "program") return print(program_in_words(name)) ? ExitCode::held : ExitCode::io_error;
   const Kind* kind = find_kind(word);
   if (kind == nullptr) return unknown_kind("describe", word, false);
   const std::vector<Entry> entries = kind->entries();
@@ -361,18 +389,18 @@ CommandSpec list_spec() {
 }
 
 CommandSpec describe_spec() {
-  return {
-      "describe",
-      "Show the options of a listed item, with defaults and units",
-      "Examples:\n"
-      "  ballast describe algorithm raft\n"
-      "  ballast describe fault partition\n"
-      "  ballast describe scenario",
-      {{"KIND", "",
-        "algorithm, policy, fault, trigger, profile, check, fact, consistency, model, distribution "
-        "or scenario (the default)"},
-       {"NAME", "", "The item to describe; default all of this kind"}},
-      execute_describe};
+  return {"describe",
+          "Show the options of a listed item, with defaults and units",
+          "Examples:\n"
+          "  ballast describe algorithm raft\n"
+          "  ballast describe fault partition\n"
+          "  ballast describe program 'python3 mynode.py'\n"
+          "  ballast describe scenario",
+          {{"KIND", "",
+            "algorithm, policy, fault, trigger, profile, check, fact, consistency, model, "
+            "distribution, program or scenario (the default)"},
+           {"NAME", "", "The item to describe; default all of this kind"}},
+          execute_describe};
 }
 
 CommandSpec schema_spec() {

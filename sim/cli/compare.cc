@@ -359,6 +359,7 @@ CommandSpec compare_spec() {
        set_option,
        until_option,
        recordings_option,
+       program_option,
        jobs_option,
        format_option},
       execute_compare};

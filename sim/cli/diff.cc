@@ -41,8 +41,8 @@ std::string as_json(const Divergence& parting) {
 ExitCode execute_diff(const Arguments& arguments) {
   const Format format = format_of(arguments);
   const std::uint64_t context = arguments.number("--context", 0, 1000).value_or(3);
-  const NamedRun a = find_run(arguments.text("A"), arguments.text("--recordings"));
-  const NamedRun b = find_run(arguments.text("B"), arguments.text("--recordings"));
+  const NamedRun a = find_run(arguments.text("A"), arguments);
+  const NamedRun b = find_run(arguments.text("B"), arguments);
   for (const NamedRun* each : {&a, &b}) {
     if (each->scenario) continue;
     complain(each->errors);
@@ -77,6 +77,7 @@ CommandSpec diff_spec() {
            {"B", "", "The second run, in any of these forms", Occurs::once},
            {"--context", "N", "Lines to show before and after; default 3"},
            recordings_option,
+           program_option,
            format_option},
           execute_diff};
 }

@@ -91,7 +91,7 @@ ExitCode execute_fork(const Arguments& arguments) {
   const std::uint32_t jobs = jobs_of(arguments);
   const std::optional<Duration> at = arguments.duration("--at", Duration{});
   const std::uint64_t seeds = continuation_count(arguments);
-  const NamedRun given = find_run(path, arguments.text("--recordings"));
+  const NamedRun given = find_run(path, arguments);
   if (!given.scenario) {
     complain(given.errors);
     return given.code;
@@ -135,6 +135,7 @@ CommandSpec fork_spec() {
            {"--at", "TIME", "Fork only at this time; default at points over the whole run"},
            {"--seeds", "N", "Number of continuations at each point; default 40"},
            recordings_option,
+           program_option,
            jobs_option,
            format_option,
            color_option},

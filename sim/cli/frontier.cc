@@ -184,6 +184,7 @@ CommandSpec frontier_spec() {
            set_option,
            until_option,
            recordings_option,
+           program_option,
            jobs_option,
            format_option},
           execute_frontier};

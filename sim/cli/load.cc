@@ -7,6 +7,7 @@
 #include "sim/explore/random_faults.h"
 #include "sim/scenario/embed.h"
 #include "sim/scenario/json.h"
+#include "sim/scenario/programs.h"
 
 namespace ballast {
 
@@ -15,11 +16,13 @@ std::optional<Scenario> load_text(const ScenarioOptions& options, const std::str
   const std::size_t before = problems.count();
   std::optional<Value> value = parse_json(text, options.file, problems);
   if (!value) return std::nullopt;
+  replace_program(*value, options.program, problems);  // first, so that --set reaches its options
   for (const std::string& assignment : options.set) set_value(*value, assignment, problems);
   for (const std::string& assignment : options.varied) {
     set_value(*value, assignment, problems, options.varied_by);
   }
   embed_recordings(*value, options.file, problems, options.recordings);
+  locate_programs(*value, options.file, problems);
   std::optional<Scenario> scenario = read_scenario(*value, problems);
   if (problems.count() != before) return std::nullopt;
   if (scenario && options.until) scenario->end_at(*options.until);
@@ -48,9 +51,11 @@ Loaded load(const ScenarioOptions& options) {
     loaded.errors = problems.to_text();
     return loaded;
   }
-  if (options.set.empty() && !options.until) return loaded;
+  if (options.set.empty() && !options.until && options.program.empty()) return loaded;
   Problems ignored;
-  const std::optional<Scenario> original = load_text(without_changes(options), file.text, ignored);
+  const std::optional<Scenario> original =
+      options.program.empty() ? load_text(without_changes(options), file.text, ignored)
+                              : std::nullopt;
   const std::string now = resolved_json(*loaded.scenario);
   if (original && resolved_json(*original) == now) return loaded;
   loaded.changed = to_hex(digest(now)).substr(0, 8);
@@ -103,6 +108,7 @@ std::string scenario_arguments(const ScenarioOptions& options) {
   if (options.until) text += " --until " + to_text(*options.until);
   if (!options.profile.empty()) text += " --profile " + shell_quoted(options.profile);
   if (!options.recordings.empty()) text += " --recordings " + shell_quoted(options.recordings);
+  if (!options.program.empty()) text += " --program " + shell_quoted(options.program);
   return text;
 }
 

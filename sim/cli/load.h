@@ -43,7 +43,7 @@ struct LoadedProfile {
 };
 LoadedProfile load_profile(const std::string& word);
 
-// Formats --set, --until, --profile and --recordings for a shell, each with a leading space.
+// Formats the options besides the file for a shell, each with a leading space.
 std::string scenario_arguments(const ScenarioOptions& options);
 
 // Like load() and load_profile(), but these throw InputError.

@@ -8,6 +8,7 @@ ScenarioOptions scenario_options(const Arguments& arguments, std::string file) {
   ScenarioOptions options{std::move(file), arguments.all("--set"),
                           arguments.duration("--until", Duration{1})};
   options.recordings = arguments.text("--recordings");
+  options.program = arguments.text("--program");
   return options;
 }
 

@@ -29,6 +29,7 @@ struct ScenarioOptions {
   // sweep of a scenario without faults, and "none" otherwise.
   std::string profile = {};
   std::string recordings = {};  // an additional folder from which recordings may be read
+  std::string program = {};     // the value of --program
 };
 
 inline constexpr OptionSpec file_option{"FILE", "", "Scenario file", Occurs::once};
@@ -45,6 +46,8 @@ inline constexpr OptionSpec profile_option{
     "Add random faults from this profile; a sweep of a scenario without faults uses \"default\""};
 inline constexpr OptionSpec recordings_option{
     "--recordings", "DIR", "Also let scenarios read recordings below this directory"};
+inline constexpr OptionSpec program_option{
+    "--program", "COMMAND", "Run this in place of the first program, or of the first algorithm"};
 inline constexpr OptionSpec trace_option =
     choice_option<TraceLevel>("--trace", "Detail of the trace; default messages");
 inline constexpr OptionSpec trace_cap_option{
@@ -61,7 +64,7 @@ inline constexpr OptionSpec format_option =
 inline constexpr OptionSpec color_option =
     choice_option<ColorChoice>("--color", "When to use colour; default auto");
 
-// Reads --set, --until and --recordings.
+// Reads --set, --until, --recordings and --program.
 ScenarioOptions scenario_options(const Arguments& arguments, std::string file);
 SeedList seeds_of(const Arguments& arguments, std::string_view fallback = {});
 std::uint32_t jobs_of(const Arguments& arguments);  // 0 means one per processor

@@ -8,14 +8,17 @@
 #include "sim/cli/present.h"
 #include "sim/cli/sources.h"
 #include "sim/report/evidence.h"
+#include "sim/report/program_log.h"
 #include "sim/report/version.h"
 
 namespace ballast {
 namespace {
 
 std::string sentence(const Repro& expected, const RunOutcome& outcome, const Comparison& compared) {
+  const std::string other = "another program than the one that was recorded";
   if (compared.same_fingerprint) {
-    return "reproduced, bit for bit (fingerprint " + to_hex(outcome.fingerprint) + ")";
+    return "reproduced, bit for bit (fingerprint " + to_hex(outcome.fingerprint) + ")" +
+           (compared.same_program ? "" : ", by " + other);
   }
   std::string why = "; first divergence between event " + with_commas(compared.parted_after) +
                     " and " + with_commas(compared.parted_before);
@@ -24,9 +27,9 @@ std::string sentence(const Repro& expected, const RunOutcome& outcome, const Com
         " (it was written by " + expected.tool + ", this is " + std::string(tool_version()) + ")";
   }
   if (compared.same_violation && expected.verdict == Verdict::violated) {
-    return "same violation, different trace" + why;
+    return "same violation, different trace" + (compared.same_program ? "" : ", by " + other) + why;
   }
-  return "not reproduced" + why;
+  return (compared.same_program ? "not reproduced" : other) + why;
 }
 
 std::string sentence(const Altered& altered) {
@@ -40,6 +43,7 @@ std::string as_json(const Repro& expected, const RunOutcome& outcome, const Comp
   JsonWriter w(text, JsonWriter::Style::indented);
   w.begin_object().member("reproduced", compared.same_fingerprint);
   w.member("same_violation", compared.same_violation);
+  if (!compared.same_program) w.member("same_program", false);
   w.member("expected", std::string_view(to_hex(expected.fingerprint)));
   w.member("fingerprint", std::string_view(to_hex(outcome.fingerprint)));
   w.member("verdict", name_of(outcome.verdict));
@@ -67,7 +71,7 @@ ExitCode execute_replay(const Arguments& arguments) {
     return ExitCode::no_input;
   }
   Problems problems;
-  const std::optional<Repro> repro = read_sources(sources, problems);
+  const std::optional<Repro> repro = read_sources(sources, problems, arguments.text("--program"));
   if (!repro) {
     complain(problems.to_text());
     return ExitCode::invalid_scenario;
@@ -81,7 +85,8 @@ ExitCode execute_replay(const Arguments& arguments) {
   // If the fingerprints differ, comparing the files adds nothing.
   std::error_code ignored;
   std::vector<Altered> altered;
-  if (compared.same_fingerprint && std::filesystem::is_directory(path, ignored)) {
+  if (compared.same_fingerprint && compared.same_program && !arguments.has("--program") &&
+      std::filesystem::is_directory(path, ignored)) {
     altered = find_altered(path);
   }
   std::string text;
@@ -99,6 +104,8 @@ ExitCode execute_replay(const Arguments& arguments) {
     }
   }
   if (!print(text)) return ExitCode::io_error;
+  if (!compared.same_fingerprint && compared.same_program)
+    complain(why_not_deterministic(repro->scenario));
   return compared.same_fingerprint && altered.empty() ? ExitCode::held : ExitCode::diverged;
 }
 
@@ -112,6 +119,7 @@ CommandSpec replay_spec() {
           "  ballast replay repro.json\n\n"
           "Exit code 4 if the run differs, or if its trace or its history was altered.",
           {{"PATH", "", "The directory of a run, or a repro.json", Occurs::once},
+           program_option,
            format_option,
            color_option},
           execute_replay};

@@ -8,6 +8,7 @@
 #include "sim/explore/random_faults.h"
 #include "sim/explore/trials.h"
 #include "sim/report/manifest.h"
+#include "sim/report/program_log.h"
 #include "sim/report/results.h"
 
 namespace ballast {
@@ -78,6 +79,7 @@ ExitCode execute_run(const Arguments& arguments) {
   if (!print(text)) return ExitCode::io_error;
   if (recorded.diverged) {
     complain("ballast: the same run came out differently the second time: not deterministic\n");
+    complain(why_not_deterministic(scenario));
   }
   if (*interrupted() != 0) return ExitCode::interrupted;
   return verdict_code(expect_violation, scenario, recorded);
@@ -97,6 +99,7 @@ CommandSpec run_spec() {
            until_option,
            profile_option,
            recordings_option,
+           program_option,
            {"--seed", "N", "Use this seed instead of the scenario's"},
            trace_option,
            trace_cap_option,

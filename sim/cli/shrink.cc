@@ -94,7 +94,7 @@ ExitCode execute_shrink(const Arguments& arguments) {
   const std::uint32_t jobs = jobs_of(arguments);
   const Duration limit =
       arguments.duration("--for", Duration{1'000'000}).value_or(Duration{30'000'000'000});
-  const NamedRun given = find_run(path, arguments.text("--recordings"));
+  const NamedRun given = find_run(path, arguments);
   if (!given.scenario) {
     complain(given.errors);
     return given.code;
@@ -153,6 +153,7 @@ CommandSpec shrink_spec() {
        {"--for", "TIME", "Time limit of the search; default 30s"},
        {"--out", "PATH", "A directory or a .json file; default beside the input"},
        recordings_option,
+       program_option,
        jobs_option,
        format_option,
        color_option},

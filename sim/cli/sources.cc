@@ -6,6 +6,7 @@
 #include "sim/explore/seeds.h"
 #include "sim/scenario/embed.h"
 #include "sim/scenario/json.h"
+#include "sim/scenario/programs.h"
 
 namespace ballast {
 
@@ -32,9 +33,11 @@ Sources find_sources(const std::string& path) {
   return sources;
 }
 
-std::optional<Repro> read_sources(const Sources& sources, Problems& problems) {
-  return sources.texts.size() == 1 ? read_repro(sources.texts[0], problems)
-                                   : read_result(sources.texts[0], sources.texts[1], problems);
+std::optional<Repro> read_sources(const Sources& sources, Problems& problems,
+                                  const std::string& program) {
+  return sources.texts.size() == 1
+             ? read_repro(sources.texts[0], problems, program)
+             : read_result(sources.texts[0], sources.texts[1], problems, program);
 }
 
 namespace {
@@ -46,10 +49,10 @@ NamedRun refused(const Problems& problems) {
   return run;
 }
 
-NamedRun of_repro(const Sources& sources) {
+NamedRun of_repro(const Sources& sources, const std::string& program) {
   Problems problems;
   NamedRun run;
-  run.repro = read_sources(sources, problems);
+  run.repro = read_sources(sources, problems, program);
   if (!run.repro) return refused(problems);
   run.scenario = run.repro->scenario;
   return run;
@@ -57,7 +60,7 @@ NamedRun of_repro(const Sources& sources) {
 
 }  // namespace
 
-NamedRun find_run(const std::string& path, const std::string& recordings) {
+NamedRun find_run(const std::string& path, const Arguments& arguments) {
   std::error_code ignored;
   std::string file = path;
   std::optional<std::uint64_t> seed;
@@ -78,9 +81,11 @@ NamedRun find_run(const std::string& path, const std::string& recordings) {
   std::optional<Value> value = parse_json(sources.texts[0].text, sources.texts[0].name, problems);
   if (!value || !problems.empty()) return refused(problems);
   if (sources.texts.size() == 2 || value->find("scenario") != nullptr) {
-    run = of_repro(sources);
+    run = of_repro(sources, arguments.text("--program"));
   } else {
-    embed_recordings(*value, sources.texts[0].name, problems, recordings);
+    embed_recordings(*value, sources.texts[0].name, problems, arguments.text("--recordings"));
+    replace_program(*value, arguments.text("--program"), problems);
+    locate_programs(*value, sources.texts[0].name, problems);
     run.scenario = read_scenario(*value, problems);
     if (!run.scenario || !problems.empty()) return refused(problems);
   }

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/cli/arguments.h"
 #include "sim/cli/exit_code.h"
 #include "sim/report/repro.h"
 
@@ -19,7 +20,8 @@ struct Sources {
 // `path` is a repro.json or the directory of a run.
 Sources find_sources(const std::string& path);
 // REQUIRES that there was no error.
-std::optional<Repro> read_sources(const Sources& sources, Problems& problems);
+std::optional<Repro> read_sources(const Sources& sources, Problems& problems,
+                                  const std::string& program);
 
 // A run given as a result directory, a repro.json, a scenario, or FILE@SEED.
 struct NamedRun {
@@ -29,6 +31,7 @@ struct NamedRun {
   std::string errors;
   ExitCode code = ExitCode::held;
 };
-NamedRun find_run(const std::string& path, const std::string& recordings);
+// Reads --recordings and --program.
+NamedRun find_run(const std::string& path, const Arguments& arguments);
 
 }  // namespace ballast

@@ -6,6 +6,7 @@
 #include "sim/cli/job_script.h"
 #include "sim/cli/sweep_output.h"
 #include "sim/explore/trials.h"
+#include "sim/report/program_log.h"
 #include "sim/report/sweep/record.h"
 
 namespace ballast {
@@ -108,6 +109,11 @@ ExitCode execute(const SweepCommand& command, const std::string& command_line) {
                             inputs_of(command, loaded.plan));
   catch_interrupts();
   const SweepPart part = record_with_progress(command, loaded, corpus, command_line, directory);
+  if (const std::optional<Example>& first = part.totals.first_diverged;
+      first && *interrupted() == 0) {
+    complain(
+        why_not_deterministic(loaded.scenario(first->run % loaded.plan.cells.size(), first->seed)));
+  }
   if (command.shard) return finish_shard(part, directory.path(), command);
   if (in_results) point_at("results/latest", loaded.plan.place);
   return show_sweep(SweepResult(part), directory.path(), command.format, command.quiet,

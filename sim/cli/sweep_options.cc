@@ -161,6 +161,7 @@ CommandSpec sweep_spec() {
        until_option,
        profile_option,
        recordings_option,
+       program_option,
        {"--seeds", "A..B", "A range (1..1000), one seed (7, 0x1f) or a list (1..10,99)",
         Occurs::once},
        {"--grid", "PATH=FROM:TO:STEP|A,B,C", "Also sweep over these values; may be repeated",

@@ -85,8 +85,9 @@ class Planner {
     out_.add_cell(std::move(cell), std::move(scenario), std::move(profile));
   }
 
-  // Whether --set or --until changes the scenario.
+  // Whether --set, --until or --program changes the scenario.
   static bool changes(const ScenarioOptions& options, const std::string& text) {
+    if (!options.program.empty()) return true;
     if (options.set.empty() && !options.until) return false;
     Problems ignored;
     const auto original = load_text(without_changes(options), text, ignored);

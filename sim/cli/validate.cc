@@ -10,6 +10,7 @@
 #include "sim/run/elections.h"
 #include "sim/run/run.h"
 #include "sim/scenario/offered_load.h"
+#include "sim/scenario/programs.h"
 
 namespace ballast {
 namespace {
@@ -33,6 +34,10 @@ std::string remarks_on(const Scenario& scenario) {
       const std::string remark = entry.remark(group.config, others);
       if (!remark.empty()) text += "  " + to_text(NodeId{first}) + ": " + remark + "\n";
     }
+    if (const foreign::Program* program = program_of(group)) {
+      text += "  " + visible(group.name) + ": " + visible(program->launch().command) +
+              " answers as " + program->hello().name + "\n";
+    }
     first += group.count;
   }
   return text;
@@ -46,6 +51,7 @@ ExitCode execute_validate(const Arguments& arguments) {
   for (const std::string& file : arguments.all("FILES")) {
     ScenarioOptions options{file, {}, std::nullopt};
     options.recordings = arguments.text("--recordings");
+    options.program = arguments.text("--program");
     const Loaded loaded = load(options);
     if (!loaded.scenario) {
       complain(loaded.errors);
@@ -71,6 +77,7 @@ ExitCode execute_fingerprints(const Arguments& arguments) {
   for (const std::string& file : arguments.all("FILES")) {
     ScenarioOptions options{file, {}, std::nullopt};
     options.recordings = arguments.text("--recordings");
+    options.program = arguments.text("--program");
     const Loaded loaded = load(options);
     code = both(code, loaded.code);
     if (!loaded.scenario) {
@@ -92,7 +99,7 @@ CommandSpec validate_spec() {
   return {"validate",
           "Check scenario files and report every error",
           "Example:\n  ballast validate scenarios/*/*.json",
-          {files_option, recordings_option},
+          {files_option, recordings_option, program_option},
           execute_validate};
 }
 
@@ -100,7 +107,7 @@ CommandSpec fingerprints_spec() {
   return {"fingerprints",
           "Run scenarios and show only their fingerprints",
           "Example:\n  ballast fingerprints scenarios/quick/*.json",
-          {files_option, recordings_option},
+          {files_option, recordings_option, program_option},
           execute_fingerprints};
 }
 

@@ -17,6 +17,18 @@ std::string algorithm_with_mutant(const NodeGroup& group) {
   return std::string(group.algorithm->name) + (bug == nullptr ? "" : "." + bug->text);
 }
 
+// Keeps the words that have no digit, so that "tocommit(28)" and "tocommit(3)" are one failure.
+std::string without_numbers(const std::string& text) {
+  std::string kept;
+  for (std::size_t from = 0, to = 0; to != std::string::npos; from = to + 1) {
+    to = text.find_first_of(" ,:=()[]{}", from);
+    const std::string word = text.substr(from, to - from);
+    if (word.empty() || word.find_first_of("0123456789") != std::string::npos) continue;
+    kept += (kept.empty() ? "" : " ") + word;
+  }
+  return kept;
+}
+
 }  // namespace
 
 Cause cause_of(const Scenario& scenario, const RunOutcome& outcome) {
@@ -27,6 +39,7 @@ Cause cause_of(const Scenario& scenario, const RunOutcome& outcome) {
   }
   cause.property = first.property;
   cause.rule = first.sentence.pattern();
+  if (cause.property == "ensure") cause.rule = without_numbers(cause.rule);
   if (outcome.stall) cause.diagnosis = outcome.stall->diagnosis;
   return cause;
 }

@@ -38,17 +38,22 @@ std::vector<history::Band> bands_beside(const std::string& history_file) {
   const std::optional<Value> resolved = tree_of((folder / "scenario.resolved.json").string());
   if (!summary || !resolved) return {};
   Problems problems;
-  const std::optional<Scenario> scenario = read_scenario(*resolved, problems);
+  const Value* nodes = resolved->find("nodes");
   const Value* faults = summary->find("faults");
-  if (!scenario || faults == nullptr) return {};
+  if (nodes == nullptr || faults == nullptr) return {};
+  // Names need only the sizes of the groups. Reading the whole scenario would start its programs.
+  Reader reader(problems, "result");
+  Scenario sizes;
+  for (const Value& group : nodes->children) {
+    ObjectReader(group, reader).may_have("count", sizes.groups.emplace_back().count);
+  }
   std::vector<history::Band> bands;
   for (const Value& each : faults->children) {
     const Value* fired = each.find("fired");
     const Value* what = each.find("fault");
-    Reader reader(problems, "faults");
     Fault fault;
     if (fired == nullptr || !fired->truth || what == nullptr) continue;
-    if (read(*what, fault, reader)) bands.push_back(band_of(fault, Names(*scenario)));
+    if (read(*what, fault, reader)) bands.push_back(band_of(fault, Names(sizes)));
   }
   return bands;
 }

@@ -8,6 +8,7 @@
 #include "sim/report/summary.h"
 #include "sim/report/version.h"
 #include "sim/scenario/json.h"
+#include "sim/scenario/programs.h"
 
 namespace ballast {
 namespace {
@@ -23,6 +24,7 @@ class Document {
     refuse(found == nullptr ? value_.at : found->at, key);
     return nullptr;
   }
+  bool has(std::string_view key) const { return value_.find(key) != nullptr; }
   std::string text(std::string_view key) {
     const Value* found = member(key, Value::Kind::string);
     return found == nullptr ? std::string() : found->text;
@@ -62,6 +64,7 @@ void read_outcome(Document& document, Repro& out) {
   if (document.number("format") != known_format) document.refuse("format");
   out.tool = document.text("tool");
   out.fingerprint = document.hash("fingerprint");
+  if (document.has("program_digest")) out.program_digest = document.text("program_digest");
   const std::string verdict = document.text("verdict");
   constexpr auto verdicts = enumerators(Verdict{});
   const auto word = std::find(verdicts.begin(), verdicts.end(), verdict);
@@ -73,6 +76,13 @@ void read_outcome(Document& document, Repro& out) {
   const auto prefixes = read_prefixes(document.member("prefixes", Value::Kind::object));
   if (!prefixes) document.refuse("prefixes");
   out.prefixes = prefixes.value_or(PrefixHashes{});
+}
+
+std::optional<Scenario> read_recorded(Value scenario, const std::string& file, Problems& problems,
+                                      const std::string& program) {
+  replace_program(scenario, program, problems);
+  locate_programs(scenario, file, problems);
+  return problems.empty() ? read_scenario(scenario, problems) : std::nullopt;
 }
 
 }  // namespace
@@ -90,6 +100,8 @@ std::string repro_json(const Scenario& scenario, const RunOutcome& outcome) {
   w.member("seed", scenario.seed);
   w.member("failure_id", std::string_view(failure_id(cause_of(scenario, outcome))));
   w.member("fingerprint", std::string_view(to_hex(outcome.fingerprint)));
+  if (const std::string programs = programs_digest(scenario); !programs.empty())
+    w.member("program_digest", programs);
   w.key("prefixes");
   write_prefixes(w, outcome.prefixes, 512);
   std::string resolved = resolved_json(as_it_happened(scenario, outcome));
@@ -103,7 +115,8 @@ std::string repro_json(const Scenario& scenario, const RunOutcome& outcome) {
   return out + "\n";
 }
 
-std::optional<Repro> read_repro(const NamedText& repro, Problems& problems) {
+std::optional<Repro> read_repro(const NamedText& repro, Problems& problems,
+                                const std::string& program) {
   const std::optional<Value> value = parse_json(repro.text, repro.name, problems);
   if (!value || !problems.empty()) return std::nullopt;
   Document document(*value, problems);
@@ -113,14 +126,14 @@ std::optional<Repro> read_repro(const NamedText& repro, Problems& problems) {
   out.schema = document.number("fingerprint_schema");
   const Value* inner = document.member("scenario", Value::Kind::object);
   if (!document.good()) return std::nullopt;
-  std::optional<Scenario> scenario = read_scenario(*inner, problems);
+  std::optional<Scenario> scenario = read_recorded(*inner, repro.name, problems, program);
   if (!scenario) return std::nullopt;
   out.scenario = std::move(*scenario);
   return out;
 }
 
 std::optional<Repro> read_result(const NamedText& scenario, const NamedText& summary,
-                                 Problems& problems) {
+                                 Problems& problems, const std::string& program) {
   const std::optional<Value> resolved = parse_json(scenario.text, scenario.name, problems);
   const std::optional<Value> came_of_it = parse_json(summary.text, summary.name, problems);
   if (!resolved || !came_of_it || !problems.empty()) return std::nullopt;
@@ -133,7 +146,7 @@ std::optional<Repro> read_result(const NamedText& scenario, const NamedText& sum
     const Value* property = violations->children.front().find("property");
     if (property != nullptr) out.property = property->text;
   }
-  std::optional<Scenario> read = read_scenario(*resolved, problems);
+  std::optional<Scenario> read = read_recorded(*resolved, scenario.name, problems, program);
   if (!read) return std::nullopt;
   out.scenario = std::move(*read);
   return out;
@@ -141,6 +154,7 @@ std::optional<Repro> read_result(const NamedText& scenario, const NamedText& sum
 
 Comparison compare(const Repro& expected, const RunOutcome& outcome) {
   Comparison result;
+  result.same_program = expected.program_digest == programs_digest(expected.scenario);
   result.same_fingerprint = expected.fingerprint == outcome.fingerprint;
   const std::string property =
       outcome.violations.empty() ? std::string() : outcome.violations.front().property;

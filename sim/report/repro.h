@@ -17,23 +17,26 @@ struct Repro {
   std::uint64_t schema = Fingerprint::schema;
   std::uint64_t fingerprint = 0;
   PrefixHashes prefixes;
+  std::string program_digest = {};  // as recorded; see programs_digest()
 };
 
 // repro.json of a run that was violated.
 std::string repro_json(const Scenario& scenario, const RunOutcome& outcome);
 
 // Reads repro.json, or scenario.resolved.json and summary.json of any run. If a run did not write
-// them, returns nothing and adds the reasons to the problems.
+// them, returns nothing and adds the reasons to the problems. `program` is the value of --program.
 struct NamedText {
   std::string name;
   std::string text;
 };
-std::optional<Repro> read_repro(const NamedText& repro, Problems& problems);
+std::optional<Repro> read_repro(const NamedText& repro, Problems& problems,
+                                const std::string& program = {});
 std::optional<Repro> read_result(const NamedText& scenario, const NamedText& summary,
-                                 Problems& problems);
+                                 Problems& problems, const std::string& program = {});
 
 // The comparison of a replay with its expected result.
 struct Comparison {
+  bool same_program = true;  // the files of the scenario's programs are the recorded ones
   bool same_fingerprint = false;
   bool same_violation = false;  // the same verdict, and the same property broke first
   // The runs diverge between these event numbers. Both are equal if the place is unknown.

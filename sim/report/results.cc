@@ -7,6 +7,7 @@
 #include <fstream>
 #include <system_error>
 
+#include "sim/report/program_log.h"
 #include "sim/report/repro.h"
 #include "sim/report/series.h"
 #include "sim/report/summary.h"
@@ -19,12 +20,29 @@ namespace {
 namespace fs = std::filesystem;
 
 // The names that a run or a sweep writes. A directory with any other name belongs to the user.
-constexpr std::array<std::string_view, 22> known_files{
-    "elections.csv", "endpoints.csv", "failures",          "grid.csv",     "history.jsonl",
-    "junit.xml",     "latency.csv",   "manifest.json",     "metrics.csv",  "part.json",
-    "plots",         "queue.csv",     "repro.json",        "runs.csv",     "scenario.resolved.json",
-    "shrunk.json",   "shrunk.md",     "shrunk.repro.json", "summary.json", "summary.md",
-    "trace.jsonl",   "violation.md"};
+constexpr std::array<std::string_view, 23> known_files{"elections.csv",
+                                                       "endpoints.csv",
+                                                       "failures",
+                                                       "grid.csv",
+                                                       "history.jsonl",
+                                                       "junit.xml",
+                                                       "latency.csv",
+                                                       "manifest.json",
+                                                       "metrics.csv",
+                                                       "part.json",
+                                                       "plots",
+                                                       "program.log",
+                                                       "queue.csv",
+                                                       "repro.json",
+                                                       "runs.csv",
+                                                       "scenario.resolved.json",
+                                                       "shrunk.json",
+                                                       "shrunk.md",
+                                                       "shrunk.repro.json",
+                                                       "summary.json",
+                                                       "summary.md",
+                                                       "trace.jsonl",
+                                                       "violation.md"};
 
 OutputError cannot_create(const std::string& path, std::string_view why) {
   return {true, path + ": cannot create the results: " + std::string(why)};
@@ -371,7 +389,9 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
   if (with_history) history = directory.open(prefix + "history.jsonl");
   Recording recording(wanted, with_history ? &history : nullptr);
   RecordedRun result;
-  result.outcome = run(scenario, {&recording, options.check, options.interrupted});
+  ProgramLog programs;
+  result.outcome = run(with_history ? with_listener(scenario, programs) : scenario,
+                       {&recording, options.check, options.interrupted});
   recording.finish();
   std::optional<RecordedEnd> end;
   const bool interrupted = options.interrupted != nullptr && *options.interrupted != 0;
@@ -386,6 +406,8 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
     kept.write(trace);
     close_or_throw(trace, directory.shown(prefix + "trace.jsonl"));
   }
+  if (const std::string log = programs.text(); !log.empty())
+    directory.write(prefix + "program.log", log);
   directory.write(prefix + "metrics.csv", recording.metrics_csv());
   write_series(recording.spread(), result.outcome, directory, prefix);
   directory.write(prefix + "scenario.resolved.json", resolved_json(scenario));

@@ -8,6 +8,7 @@
 #include "sim/report/statistics.h"
 #include "sim/report/version.h"
 #include "sim/run/figures.h"
+#include "sim/scenario/programs.h"
 
 namespace ballast {
 namespace {
@@ -156,6 +157,8 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
   scenario.expect ? w.value(name_of(scenario.expect->verdict)) : w.null();
   w.member("as_expected", outcome.as_expected);
   w.member("fingerprint", std::string_view(to_hex(outcome.fingerprint)));
+  if (const std::string programs = programs_digest(scenario); !programs.empty())
+    w.member("program_digest", programs);
   w.key("reasons");
   write_json(w, outcome.reasons);
   w.key("notes");

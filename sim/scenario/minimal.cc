@@ -5,6 +5,7 @@
 
 #include "sim/base/escape.h"
 #include "sim/scenario/json.h"
+#include "sim/scenario/programs.h"
 
 namespace ballast {
 namespace {
@@ -173,14 +174,14 @@ class Page {
   bool first_ = true;
 };
 
-Value changed_options(const ConfigSpec& spec, const std::any& config) {
+Value changed_options(const ConfigSpec& spec, const std::any& config, const std::any& usual) {
   const auto options = [&](const std::any& values) {
     std::string text;
     JsonWriter writer(text);
     spec.write(writer, values);
     return tree_of(text);
   };
-  return differing(options(config), options(spec.defaults));
+  return differing(options(config), options(usual));
 }
 
 Value group_tree(const NodeGroup& group) {
@@ -188,15 +189,23 @@ Value group_tree(const NodeGroup& group) {
   JsonWriter w(json);
   w.begin_object();
   if (group.count != 1) w.member("count", group.count);
-  w.member("algorithm", group.algorithm->name);
+  write_algorithm(w, group);
   w.end_object();
   Value v = tree_of(json);
   const auto add = [&](std::string_view key, Value part) {
     part.key = key;
     v.children.push_back(std::move(part));
   };
-  Value changed = changed_options(group.algorithm->config, group.config);
+  Value changed =
+      changed_options(group.algorithm->config, group.config, group.algorithm->config.defaults);
   if (!changed.children.empty()) add("config", std::move(changed));
+  Value variants{Value::Kind::array};
+  for (const NodeVariant& variant : group.variants) {
+    const Value own = changed_options(group.algorithm->config, variant.config, group.config);
+    variants.children.push_back(
+        tree_of("{\"nodes\":" + to_json(variant.nodes) + ",\"config\":" + to_json(own) + "}"));
+  }
+  if (!variants.children.empty()) add("variants", std::move(variants));
   if (group.members != std::vector<std::string>{group.name}) add("members", tree(group.members));
   if (group.disk) add("disk", tree(*group.disk));
   if (group.clock) add("clock", tree(*group.clock));
@@ -311,7 +320,8 @@ std::string minimal_json(const Scenario& s, const std::vector<std::string>& rema
   page.close();
   if (const auto& [detector, config] = s.detector; detector != nullptr) {
     page.open("failure_detector");
-    page.member(detector->name, on_one_line(changed_options(detector->config, config)));
+    page.member(detector->name,
+                on_one_line(changed_options(detector->config, config, detector->config.defaults)));
     page.close();
   }
   add_network(page, s);

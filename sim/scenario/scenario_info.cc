@@ -2,6 +2,7 @@
 // the structure around them, and must match read_scenario().
 #include "sim/protocol/checker.h"
 #include "sim/scenario/cross_validation.h"
+#include "sim/scenario/programs.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast {
@@ -22,20 +23,23 @@ TypeInfo group_info() {
     configs.push_back(info.config.info);
     configs.back().name = info.name;
   }
+  std::vector<TypeInfo> changes = configs;
+  changes.push_back(TypeInfo::map_of(TypeInfo::of(Kind::any)));  // of a program
   const TypeInfo variant = TypeInfo::object(
       "variant", "Nodes of the group whose options differ.",
       {FieldInfo::required("nodes", type_info<Selector>(), "The nodes, by number."),
-       FieldInfo::required("config", TypeInfo::one_of(configs),
+       FieldInfo::required("config", TypeInfo::one_of(std::move(changes)),
                            "The options that differ from those of the group.")});
   FieldInfo config = FieldInfo::optional(
       "config", TypeInfo::one_of(std::move(configs)),
       "The options of the algorithm; `ballast describe algorithm NAME` shows them.");
   config.chosen_by = "algorithm";
-  return TypeInfo::object(
+  TypeInfo group = TypeInfo::object(
       "group", "Nodes that run the same algorithm.",
       {FieldInfo::optional("count", type_info<std::uint32_t>({1, most_nodes}),
                            "The number of nodes.", "1"),
-       FieldInfo::required("algorithm", TypeInfo::word(names), "The algorithm that the nodes run."),
+       FieldInfo::optional("algorithm", TypeInfo::word(names),
+                           "The algorithm that the nodes run; required without `program`."),
        config,
        FieldInfo::optional("variants", TypeInfo::list_of(variant),
                            "Nodes of the group with options of their own."),
@@ -44,6 +48,8 @@ TypeInfo group_info() {
            "The groups that form these nodes' member list; by default their own group."),
        FieldInfo::optional("disk", type_info<DiskSpec>(), "Overrides `disk` for this group."),
        FieldInfo::optional("clock", type_info<ClockSpec>(), "Overrides `clock` for this group.")});
+  for (FieldInfo& each : program_fields()) group.fields.push_back(std::move(each));
+  return group;
 }
 
 TypeInfo detector_info() {

@@ -5,6 +5,7 @@
 #include "sim/protocol/checker.h"
 #include "sim/scenario/cross_validation.h"
 #include "sim/scenario/offered_load.h"
+#include "sim/scenario/programs.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast {
@@ -58,7 +59,9 @@ bool read_group(std::string_view name, const Value& v, NodeGroup& group, Reader&
   ObjectReader object(v, r);
   object.may_have("count", group.count, {1, most_nodes});
   const Value* algorithm = object.take("algorithm");
-  if (algorithm == nullptr) {
+  if (object.take("program") != nullptr) {
+    read_program(v, object, group, r);
+  } else if (algorithm == nullptr) {
     object.missing("algorithm");
   } else {
     const Reader::Level level = r.enter("algorithm");
@@ -70,7 +73,7 @@ bool read_group(std::string_view name, const Value& v, NodeGroup& group, Reader&
     }
   }
   if (const Value* config = object.take("config"); group.algorithm != nullptr) {
-    group.config = group.algorithm->config.defaults;
+    if (!group.config.has_value()) group.config = group.algorithm->config.defaults;
     if (config != nullptr) {
       const Reader::Level level = r.enter("config");
       if (!group.algorithm->config.read(*config, group.config, r)) object.fail();
@@ -271,7 +274,7 @@ namespace {
 void write_group(JsonWriter& w, const NodeGroup& group) {
   w.key(group.name).begin_object();
   w.member("count", group.count);
-  w.member("algorithm", group.algorithm->name);
+  write_algorithm(w, group);
   w.key("config");
   group.algorithm->config.write(w, group.config);
   if (!group.variants.empty()) {

@@ -6,6 +6,7 @@
 #include "sim/base/text.h"
 #include "sim/explore/invocation.h"
 #include "sim/explore/random_faults.h"
+#include "sim/scenario/programs.h"
 
 namespace ballast {
 
@@ -14,7 +15,7 @@ void LoadedPlan::add_cell(SweepCell cell, Scenario scenario, std::optional<Profi
   scenario.seed = seeds[0];
   cell.name = scenario.name;
   if (profile) cell.profile = to_json(*profile);
-  cell.digest = to_hex(digest(resolved_json(scenario) + cell.profile));
+  cell.digest = to_hex(digest(identity_of(scenario) + cell.profile));
   if (scenario.expect) cell.expect = scenario.expect->verdict;
   for (const FigureInfo& figure : figures_for(scenario.node_groups())) {
     bool known = false;

@@ -1,0 +1,30 @@
+// A running program, as the protocol of README.md sees it. The channel of a program that speaks
+// another protocol translates each line.
+#pragma once
+
+#include <memory>
+#include <span>
+#include <string_view>
+
+#include "sim/foreign/child.h"
+
+namespace ballast::foreign {
+
+class Channel {
+ public:
+  virtual ~Channel() = default;
+  // Sends an event and returns the answer, which lasts until the next call. Neither has a newline.
+  // The first event is `hello`. Throws ProgramError, after which only log() may be called.
+  virtual std::string_view ask(std::string_view event) = 0;
+  // The program's standard error during the last event.
+  virtual std::string_view log() const = 0;
+  // The output that followed the last answer; a correct program has none.
+  virtual std::string_view surplus() const { return {}; }
+};
+
+// The values of "speaks".
+std::span<const std::string_view> dialects();
+// Throws ProgramError. REQUIRES that `launch.speaks` is one of dialects().
+std::unique_ptr<Channel> open_channel(const Launch& launch);
+
+}  // namespace ballast::foreign
