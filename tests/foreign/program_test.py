@@ -103,7 +103,8 @@ class Protocol(Case):
             {"at": "550ms", "clock_drift": {"nodes": 1, "ppm": 250_000}}])
         self.play(0)
         ticks = [(e["now"] // 10**6, e["monotonic"] // 10**6) for e in self.events("timer")]
-        self.assertEqual(ticks[:5], [(100, 100), (-800, 200), (-750, 300), (-700, 400), (-488, 112)])
+        self.assertEqual(ticks[:5],
+                         [(100, 100), (-800, 200), (-750, 300), (-700, 400), (-488, 112)])
 
     def test_messages_wait_for_the_disk_unless_they_are_ahead(self):
         self.canned({"effects": [
@@ -260,7 +261,7 @@ class Commands(Case):
             self.ballast(f"sweep s.json --seeds 1..2 --profile none --shard {shard}/2 --out part",
                          0, cwd=self.top / folder)
         self.ballast("merge a/part b/part --out whole", 0, "HELD")
-        self.ballast("merge a/part changed/part --out mixed", 65)
+        self.ballast("merge a/part changed/part --out mixed", 2, "has another scenario")
 
     def test_no_descendant_survives(self):
         # The program and its child hold a named pipe, which ends when both are dead.

@@ -1,4 +1,4 @@
-"""One durable server of registers and locks, or a balancer. The option `flaw` makes it misbehave."""
+"""A durable server of registers and locks, or a balancer. The option `flaw` makes it misbehave."""
 import json
 import os
 import sys
@@ -25,7 +25,7 @@ class Node:
         session, result = tuple(request[:2]), 0
         if operation == "write":
             self.values[key] = value
-        elif operation == "read":
+        elif operation == "read" or operation == "acquire" and self.holders.get(key) == session:
             result = self.values.get(key, 0)
         elif operation == "acquire" and (key not in self.holders or self.flaw == "generous"):
             self.holders[key] = session
@@ -71,7 +71,8 @@ class Node:
             yield {"do": "reply", "request": request, "value": self.sessions[session][1]}
 
     def on_reply(self, event):
-        yield {"do": "reply", "request": self.jobs[event["request"][2]], "outcome": event["outcome"]}
+        request = self.jobs[event["request"][2]]
+        yield {"do": "reply", "request": request, "outcome": event["outcome"]}
 
 
 def main():
