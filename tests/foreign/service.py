@@ -55,10 +55,10 @@ class Node:
     def on_request(self, event):
         request = event["request"]
         if event["operation"] == "work":
-            self.count += 1
-            self.jobs[self.count] = request
-            yield {"do": "request", "to": self.members[self.count % len(self.members)],
-                   "request": [self.me, 0, self.count], "operation": "work", "work": event["work"]}
+            job = event["now"]  # unique across lives
+            self.jobs[job] = request
+            yield {"do": "request", "to": self.members[job % len(self.members)],
+                   "request": [self.me, 0, job], "operation": "work", "work": event["work"]}
             return
         session = tuple(request[:2])
         if self.sessions.get(session, (0, 0))[0] < request[2]:
