@@ -79,13 +79,14 @@ void FaultInjector::follow(const Firing& firing, FaultEnd point, Time now) {
   }
 }
 
+// A repeated trigger can leave very many firings due, so they form a heap.
+constexpr auto is_due_later = [](const auto& a, const auto& b) {
+  return std::tuple(a.at, a.step, a.order) > std::tuple(b.at, b.step, b.order);
+};
+
 void FaultInjector::push(Time at, Step step, std::size_t index, NodeId trigger) {
-  const Due due{at, next_order_++, step, index, trigger};
-  const auto place =
-      std::lower_bound(due_.begin(), due_.end(), due, [](const Due& a, const Due& b) {
-        return std::tuple(a.at, a.step, a.order) > std::tuple(b.at, b.step, b.order);
-      });
-  due_.insert(place, due);
+  due_.push_back({at, next_order_++, step, index, trigger});
+  std::push_heap(due_.begin(), due_.end(), is_due_later);
 }
 
 void FaultInjector::act(World& world) {
@@ -94,7 +95,8 @@ void FaultInjector::act(World& world) {
     push(at, Step::begin, firing.index, firing.trigger);
   }
   triggered_.clear();
-  while (!due_.empty() && due_.back().at <= world.now()) {
+  while (!due_.empty() && due_.front().at <= world.now()) {
+    std::pop_heap(due_.begin(), due_.end(), is_due_later);
     const Due due = due_.back();
     due_.pop_back();
     switch (due.step) {

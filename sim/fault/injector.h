@@ -41,7 +41,7 @@ class FaultInjector {
 
   // When the next fault begins, ends or flaps; Time::max() if none does any more. Faults that wait
   // for a role, or for an event, are looked at again whenever act() is called.
-  Time next_at() const { return due_.empty() ? Time::max() : due_.back().at; }
+  Time next_at() const { return due_.empty() ? Time::max() : due_.front().at; }
   bool is_waiting() const { return !waiting_.empty() || !triggered_.empty(); }
   // Does everything that is due at world.now().
   void act(World& world);
@@ -110,7 +110,7 @@ class FaultInjector {
   RoleTracker roles_;
   DamageBound bound_;
   std::vector<Stream> random_;  // by index into schedule_
-  std::vector<Due> due_;        // sorted, the next one last
+  std::vector<Due> due_;        // a heap, the next one first
   std::uint64_t next_order_ = 0;
   std::vector<Waiting> waiting_;
   std::vector<Armed> armed_;

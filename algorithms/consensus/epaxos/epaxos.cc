@@ -65,6 +65,7 @@ void Epaxos::on_start(Step_& step) {
   committed_.assign(members_.size(), 0);
   executed_.assign(members_.size(), 0);
   heard_.assign(members_.size(), false);
+  rows_.assign(members_.size(), {{}, std::vector<std::uint64_t>(members_.size())});
   std::vector<Instance> committed;
   for (auto& [instance, known] : cells_) {
     cell(instance);

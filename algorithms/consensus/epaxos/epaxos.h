@@ -211,6 +211,13 @@ class Epaxos {
     Attributes reached;
     std::vector<std::uint64_t> seen;  // by member: instances up to here have been followed
   };
+  // The instances of one member, as execution sees them. The vectors are indexed by instance
+  // number, because find_blocker() scans a whole backlog after each commit.
+  struct Row {
+    std::vector<Instance> blockers;  // number 0 if the instance does not wait
+    // For each committed prefix, the union of its dependencies: one number for each member.
+    std::vector<std::uint64_t> prefix_deps;
+  };
 
   // The commit protocol (epaxos.cc).
   void receive(NodeId from, const epaxos::PreAccept& asked, Step_& step);
@@ -303,7 +310,10 @@ class Epaxos {
   struct Search;
   void execute_ready(const Instance& instance, Step_& step);
   void release(const Instance& instance, std::vector<Instance>& ready);
+  Instance blocker_of(const Instance& instance) const;
+  void set_blocker(const Instance& instance, const Instance& blocker);
   std::optional<Instance> blocked_by(const Instance& instance) const;
+  std::optional<Instance> follow_row(std::size_t i, Closure& closure) const;
   void try_to_execute(const Instance& root, std::vector<Instance>& ready, Step_& step);
   virtual std::optional<Instance> find_blocker(Closure& closure) const;
   virtual void order_cycle(std::vector<Instance>& cycle) const;
@@ -327,9 +337,9 @@ class Epaxos {
   std::map<Instance, Leading> leading_;
   std::uint64_t recovering_ = 0;                     // how many of leading_ are recoveries
   std::map<Instance, std::uint64_t> stuck_;          // scans that found an instance uncommitted
-  std::map<Instance, Instance> waits_for_;           // a blocked instance and its blocker
+  std::vector<Row> rows_;                            // by member
   std::map<Instance, Closure> closures_;             // of the blocked instances
-  std::map<Instance, std::vector<Instance>> waits_;  // the inverse of waits_for_
+  std::map<Instance, std::vector<Instance>> waits_;  // the inverse of Row::blockers
   std::map<Instance, std::uint64_t> waited_for_;     // resend ticks spent on each blocker
   std::map<SessionKey, std::uint64_t> asked_;        // the request that each client awaits here
   Machine machine_;

@@ -76,9 +76,15 @@ struct Epaxos::Search {
 // Tries to execute a newly committed instance and the instances that waited for it.
 void Epaxos::execute_ready(const Instance& instance, Step_& step) {
   std::uint64_t& prefix = committed_[member(instance.replica)];
+  std::vector<std::uint64_t>& deps = rows_[member(instance.replica)].prefix_deps;
+  const std::size_t n = members_.size();
   for (;;) {
     const auto next = cells_.find({instance.replica, prefix + 1});
     if (next == cells_.end() || next->second.entry.status != Status::committed) break;
+    for (std::size_t i = 0; i < n; ++i) {
+      const std::uint64_t before = deps[prefix * n + i];
+      deps.push_back(std::max(before, next->second.entry.attributes.on(i)));
+    }
     ++prefix;
   }
   std::vector<Instance> ready{instance};
@@ -91,10 +97,21 @@ void Epaxos::release(const Instance& instance, std::vector<Instance>& ready) {
   const auto found = waits_.find(instance);
   if (found == waits_.end()) return;
   for (const Instance& one : found->second) {
-    waits_for_.erase(one);
+    set_blocker(one, {});
     ready.push_back(one);
   }
   waits_.erase(found);
+}
+
+Instance Epaxos::blocker_of(const Instance& instance) const {
+  const std::vector<Instance>& blockers = rows_[member(instance.replica)].blockers;
+  return instance.number < blockers.size() ? blockers[instance.number] : Instance{};
+}
+
+void Epaxos::set_blocker(const Instance& instance, const Instance& blocker) {
+  std::vector<Instance>& blockers = rows_[member(instance.replica)].blockers;
+  if (instance.number >= blockers.size()) blockers.resize(instance.number + 1);
+  blockers[instance.number] = blocker;
 }
 
 // Follows the chain of waits from `instance`. If the chain ends at an uncommitted instance, returns
@@ -102,13 +119,37 @@ void Epaxos::release(const Instance& instance, std::vector<Instance>& ready) {
 std::optional<Instance> Epaxos::blocked_by(const Instance& instance) const {
   std::optional<Instance> last;
   Instance at = instance;
-  for (auto next = waits_for_.find(at); next != waits_for_.end(); next = waits_for_.find(at)) {
+  for (Instance next = blocker_of(at); next.number != 0; next = blocker_of(at)) {
     last = at;
-    at = next->second;
+    at = next;
   }
+  if (at.number <= committed_[member(at.replica)]) return std::nullopt;
   const auto end = cells_.find(at);
   const bool is_committed = end != cells_.end() && end->second.entry.status == Status::committed;
   return is_committed ? std::nullopt : last;
+}
+
+// Adds the dependencies of the reached instances of member i to `closure`. Stops at the first
+// instance that is blocked, and returns the instance to wait for.
+std::optional<Instance> Epaxos::follow_row(std::size_t i, Closure& closure) const {
+  const Row& row = rows_[i];
+  std::uint64_t last = closure.reached.on(i);
+  std::optional<Instance> waits;
+  Instance cleared;  // neighbours mostly have the same blocker, whose chain is followed only once
+  const std::uint64_t end = std::min<std::uint64_t>(last + 1, row.blockers.size());
+  for (std::uint64_t number = closure.seen[i] + 1; number < end && !waits; ++number) {
+    const Instance& blocker = row.blockers[number];
+    if (blocker.number == 0 || blocker == cleared) continue;
+    waits = blocked_by({members_[i], number});
+    cleared = blocker;
+    if (waits) last = number - 1;
+  }
+  closure.seen[i] = last;
+  const std::size_t n = members_.size();
+  for (std::size_t k = 0; k < n; ++k) {
+    closure.reached.deps[k] = std::max(closure.reached.deps[k], row.prefix_deps[last * n + k]);
+  }
+  return waits;
 }
 
 // Extends `closure` and returns an instance to wait for: an uncommitted dependency, or an instance
@@ -121,13 +162,9 @@ std::optional<Instance> Epaxos::find_blocker(Closure& closure) const {
       const std::uint64_t last = closure.reached.on(i);
       if (committed_[i] < last) return Instance{members_[i], committed_[i] + 1};
       closure.seen[i] = std::max(closure.seen[i], executed_[i]);
-      while (closure.seen[i] < last) {
-        const Instance next{members_[i], closure.seen[i] + 1};
-        if (const auto waits = blocked_by(next)) return waits;
-        closure.reached.merge(cells_.at(next).entry.attributes);
-        ++closure.seen[i];
-        grows = true;
-      }
+      if (closure.seen[i] >= last) continue;
+      if (const auto waits = follow_row(i, closure)) return waits;
+      grows = true;
     }
   }
   return std::nullopt;
@@ -139,17 +176,18 @@ std::optional<Instance> Epaxos::find_blocker(Closure& closure) const {
 void Epaxos::try_to_execute(const Instance& root, std::vector<Instance>& ready, Step_& step) {
   if (cell(root).executed) return;
   const std::size_t own = member(root.replica);
-  Closure closure{cells_.at(root).entry.attributes, executed_};
-  if (const auto begun = closures_.extract(root)) closure = std::move(begun.mapped());
+  const auto [kept, is_new] = closures_.try_emplace(root);
+  Closure& closure = kept->second;
+  if (is_new) closure = {cells_.at(root).entry.attributes, executed_};
   closure.reached.deps.resize(members_.size());
   if (const auto blocking = find_blocker(closure)) {
     step.reach(Goal::execution_waited);
-    waits_for_[root] = *blocking;
+    set_blocker(root, *blocking);
     waits_[*blocking].push_back(root);
-    closures_.emplace(root, std::move(closure));
     return;
   }
-  Attributes& reached = closure.reached;
+  Attributes reached = std::move(closure.reached);
+  closures_.erase(kept);
   reached.deps[own] = std::max(reached.deps[own], root.number);
   Search search;
   search.nodes.resize(members_.size());
@@ -192,7 +230,7 @@ void Epaxos::execute_together(std::vector<Instance> cycle, std::vector<Instance>
   }
   for (const Instance& instance : cycle) {
     execute(instance, step);
-    waits_for_.erase(instance);
+    set_blocker(instance, {});
     closures_.erase(instance);
     release(instance, ready);
   }
