@@ -24,14 +24,15 @@ class LeaderAppendOnly final : public Checker {
 
   void on(const Appended& appended, const HeardFact& heard) {
     if (!leaders_[heard.node].leads || appended.index > logs_->change().old_last_index) return;
-    report(Sentence("overwrote entry {}", appended.index), heard);
+    report({"{} overwrote entry {}", leader(heard), appended.index}, heard);
   }
   void on(const Truncated& truncated, const HeardFact& heard) {
     if (!leaders_[heard.node].leads) return;
-    report(Sentence("removed what followed entry {}", truncated.last_kept), heard);
+    report({"{} removed what followed entry {}", leader(heard), truncated.last_kept}, heard);
   }
   void on(const SnapshotInstalled&, const HeardFact& heard) {
-    if (leaders_[heard.node].leads) report("put a snapshot in the place", heard);
+    if (!leaders_[heard.node].leads) return;
+    report({"{} put a snapshot in the place", leader(heard)}, heard);
   }
 
  private:
@@ -41,12 +42,15 @@ class LeaderAppendOnly final : public Checker {
     EventId elected_in;
   };
 
-  void report(const Sentence& action, const HeardFact& heard) {
-    const Leader& leader = leaders_[heard.node];
-    raise(heard,
-          Sentence("{}, leader of term {}, {} of its own log at {}, when the log ended at {}",
-                   heard.node, leader.term, action, heard.at, logs_->change().old_last_index),
-          {leader.elected_in});
+  Sentence leader(const HeardFact& heard) {
+    return {"{}, leader of term {},", heard.node, leaders_[heard.node].term};
+  }
+
+  // The action comes first, because its pattern identifies the failure.
+  void report(Sentence action, const HeardFact& heard) {
+    action += {" of its own log at {}, when the log ended at {}", heard.at,
+               logs_->change().old_last_index};
+    raise(heard, action, {leaders_[heard.node].elected_in});
   }
 
   NodeLogs* logs_ = nullptr;

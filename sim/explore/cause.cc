@@ -51,6 +51,7 @@ std::string failure_id(const Cause& cause) {
   fold(all, cause.rule);
   all.fold(static_cast<std::uint64_t>(cause.diagnosis.kind));
   for (const Obstacle each : cause.diagnosis.obstacles) all.fold(static_cast<std::uint64_t>(each));
+  for (const std::string_view each : cause.diagnosis.ended_faults) fold(all, each);
   return to_hex(all.value()).substr(0, 12);
 }
 

@@ -7,6 +7,68 @@
 namespace ballast {
 namespace {
 
+// The first attempt and the first answer among the operations that began after the healing.
+struct FirstOperations {
+  Time attempt = Time::max();
+  Time answer = Time::max();
+
+  void note(const HistoryLine& line, Time healed) {
+    const ClientOperation& op = *line.operation;
+    if (answer != Time::max() || op.invoked < healed) return;
+    attempt = std::min(attempt, op.invoked);
+    if (!line.invocation && op.outcome == Returning::ok) answer = op.returned;
+  }
+};
+
+class ProgressRecorder final : public Recorder {
+ public:
+  explicit ProgressRecorder(Time healed) : healed_(healed) {}
+
+  SightMask wants() const override { return 0; }
+  void see(const Occurrence& /*seen*/, const World& /*world*/) override {}
+  void begin(const Scenario& /*scenario*/, const World& /*world*/) override {}
+  void sample(const Sample& /*sample*/) override {}
+  void line(const HistoryLine& line) override { first_.note(line, healed_); }
+  const FirstOperations& first() const { return first_; }
+
+ private:
+  Time healed_;
+  FirstOperations first_;
+};
+
+// Runs the scenario without checks, and judges its progress from `healed` on.
+bool misses_deadline(const Scenario& scenario, Time healed) {
+  ProgressRecorder recorder(healed);
+  const Time ended = run(scenario, {&recorder, false}).ended;
+  const Time deadline = saturating_add(recorder.first().attempt, scenario.check.progress->within);
+  return deadline < recorder.first().answer && deadline <= ended;
+}
+
+// No fault is left to repair, so the experiments replay the run. Each omits one more kind of fault,
+// and the omission stands if the deadline is still missed.
+Diagnosis diagnose_aftermath(const RunContext& context, Time healed) {
+  Scenario needed = context.scenario;
+  needed.faults.clear();
+  for (const FiredFault& each : context.injector.fired()) {
+    // Event numbers shift with every omission.
+    if (each.fired) needed.faults.emplace_back(each.fault).after_event.reset();
+  }
+  Diagnosis diagnosis;
+  for (std::size_t kind = AnyFault::names.size(); kind-- > 0;) {
+    Scenario without = needed;
+    const auto omitted =
+        std::erase_if(without.faults, [&](const Fault& f) { return f.action.index() == kind; });
+    if (omitted == 0) continue;
+    if (misses_deadline(without, healed)) {
+      needed = std::move(without);
+    } else {
+      diagnosis.kind = Diagnosis::Kind::aftermath;
+      diagnosis.ended_faults.push_back(AnyFault::names[kind]);
+    }
+  }
+  return diagnosis;
+}
+
 class ProgressCheck final : public RunCheck {
  public:
   explicit ProgressCheck(const RunContext& run) : RunCheck(Progress::name, run) {
@@ -14,39 +76,32 @@ class ProgressCheck final : public RunCheck {
   }
 
   void on_operation(const HistoryLine& line) override {
-    if (first_answer_ != Time::max()) return;
-    const ClientOperation& op = *line.operation;
-    const std::optional<Time> healed = run_.injector.healed_at();
-    if (!healed || op.invoked < *healed) return;
-    first_attempt_ = std::min(first_attempt_, op.invoked);
-    if (!line.invocation && op.outcome == Returning::ok) first_answer_ = op.returned;
+    if (const std::optional<Time> healed = run_.injector.healed_at()) first_.note(line, *healed);
   }
 
   void finish() override {
     const std::optional<Time> healed = run_.injector.healed_at();
     if (!healed) return cannot_judge("a fault had not ended when the run did");
-    if (first_attempt_ == Time::max()) {
+    if (first_.attempt == Time::max()) {
       return cannot_judge("no operation began after the last fault ended at " + to_text(*healed));
     }
     const Duration within = run_.scenario.check.progress->within;
-    const Time deadline = saturating_add(first_attempt_, within);
-    if (first_answer_ <= deadline) return;
+    const Time deadline = saturating_add(first_.attempt, within);
+    if (first_.answer <= deadline) return;
     if (deadline > run_.world.now()) {
       return cannot_judge("the run ended at " + to_text(run_.world.now()) +
                           ", before the deadline at " + to_text(deadline));
     }
     raise(Sentence("the last fault ended at {}, but of the operations begun from {} on none was "
                    "answered within {}",
-                   *healed, first_attempt_, within),
-          deadline, StallEvidence{first_attempt_});
+                   *healed, first_.attempt, within),
+          deadline, StallEvidence{first_.attempt, diagnose_aftermath(run_, *healed)});
   }
 
-  void report() override { tally(first_attempt_ != Time::max()); }
+  void report() override { tally(first_.attempt != Time::max()); }
 
  private:
-  // Both refer to the operations that began after the last fault had ended.
-  Time first_attempt_ = Time::max();
-  Time first_answer_ = Time::max();
+  FirstOperations first_;
 };
 
 }  // namespace

@@ -26,7 +26,7 @@ class StableLeaderCheck final : public RunCheck {
     raise(Sentence("a quorum of the voters has been up and connected since {}, but no leader was "
                    "in office for {} after {}; there were {} elections in the run",
                    quorum_.since(), tenure_, since, run_.observer.elections()),
-          now, observe_stall(run_.world, since));
+          now, diagnose_leadership(run_.world, since, limit_, run_.observer.leadership(), tenure_));
   }
 
   void report() override { tally(quorum_.was_exercised()); }

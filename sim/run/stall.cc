@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "sim/base/random.h"
+#include "sim/run/leadership.h"
 
 namespace ballast {
 namespace {
@@ -22,6 +23,25 @@ class FirstAnswer final : public Observer {
   bool came_ = false;
 };
 
+class LeaderWatch final : public Observer {
+ public:
+  explicit LeaderWatch(const Leadership& so_far) : leadership_(so_far) {}
+  SightMask wants() const override { return sight(Sight::stated) | sight(Sight::crashed); }
+  void see(const Occurrence& seen, const World& /*world*/) override {
+    if (seen.what == Sight::crashed) {
+      leadership_.crashed(seen.node, seen.at);
+    } else if (const auto* elected = seen.fact->get_if<Elected>()) {
+      leadership_.elected(elected->term, seen.node, seen.at, seen.event, {});
+    } else if (const auto* down = seen.fact->get_if<SteppedDown>()) {
+      leadership_.stepped_down(down->term, seen.node, seen.at);
+    }
+  }
+  Time since() const { return leadership_.since(); }
+
+ private:
+  Leadership leadership_;
+};
+
 // Together these allow some thousands of elections among five nodes.
 constexpr std::uint64_t seeds_to_try = 8;
 constexpr std::uint64_t events_per_experiment = 40'000;
@@ -35,6 +55,20 @@ std::optional<Time> next_answer(World world, Time end) {
     if (answer.came()) return world.now();
   }
   return std::nullopt;
+}
+
+// Runs the world until a leader has been in office for `tenure`. If the events run out first, a
+// leader that has been in office for most of the experiment counts as stable.
+bool gets_stable_leader(World world, Time end, const Leadership& so_far, Duration tenure) {
+  LeaderWatch leader(so_far);
+  world.observe(&leader);
+  const Time start = world.now();
+  const std::uint64_t last = world.counters().events + events_per_experiment;
+  while (world.counters().events < last) {
+    if (!world.step(end)) return saturating_add(leader.since(), tenure) <= end;
+    if (saturating_add(leader.since(), tenure) <= world.now()) return true;
+  }
+  return leader.since() < start + (world.now() - start) / 2;
 }
 
 // Returns whether there was anything to repair. Lifting a condition may create no event.
@@ -79,20 +113,22 @@ bool repair(Obstacle obstacle, World& world) {
   return any;
 }
 
-Diagnosis diagnose(World world, Time end) {
+// `recovers` runs a copy of a world, and returns whether the stall ends there.
+template <class Experiment>
+Diagnosis diagnose(World world, const Experiment& recovers) {
   std::vector<Obstacle> in_force;  // last kind first
   World healthy = world;
   for (std::size_t i = enumerators(Obstacle{}).size(); i-- > 0;) {
     const auto obstacle = static_cast<Obstacle>(i);
     if (repair(obstacle, healthy)) in_force.push_back(obstacle);
   }
-  if (!next_answer(std::move(healthy), end)) return {Diagnosis::Kind::stuck};
-  if (next_answer(world, end)) return {Diagnosis::Kind::transient};
+  if (!recovers(healthy)) return {Diagnosis::Kind::stuck};
+  if (recovers(world)) return {Diagnosis::Kind::transient};
   Diagnosis diagnosis{Diagnosis::Kind::blocked};
   for (const Obstacle obstacle : in_force) {
     World repaired = world;
     repair(obstacle, repaired);
-    if (next_answer(repaired, end)) {
+    if (recovers(repaired)) {
       diagnosis.obstacles.push_back(obstacle);
     } else {
       world = std::move(repaired);
@@ -128,7 +164,19 @@ StallEvidence observe_stall(const World& world, Time since) {
 
 StallEvidence diagnose_stall(const World& world, Time since, Duration limit) {
   StallEvidence stall = observe_stall(world, since);
-  stall.diagnosis = diagnose(world, saturating_add(world.now(), limit));
+  const Time end = saturating_add(world.now(), limit);
+  stall.diagnosis =
+      diagnose(world, [&](const World& each) { return next_answer(each, end).has_value(); });
+  return stall;
+}
+
+StallEvidence diagnose_leadership(const World& world, Time since, Duration limit,
+                                  const Leadership& leadership, Duration tenure) {
+  StallEvidence stall = observe_stall(world, since);
+  stall.awaits_leader = true;
+  const Time end = saturating_add(world.now(), limit);
+  stall.diagnosis = diagnose(
+      world, [&](const World& each) { return gets_stable_leader(each, end, leadership, tenure); });
   return stall;
 }
 

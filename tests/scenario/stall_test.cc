@@ -84,6 +84,39 @@ TEST_CASE("stall: a cut-off coordinator does not shrink into a slow disk") {
   CHECK(minimal_json(shrunk.scenario).find("agreement") == std::string::npos);
 }
 
+// The second fault alone violates the same property, and the search tries that candidate first.
+void check_keeps_first_fault(const Scenario& both) {
+  Scenario second = both;
+  second.faults.erase(second.faults.begin());
+  const RunOutcome outcome = run(both);
+  REQUIRE(run(second).violations.at(0).property == outcome.violations.at(0).property);
+  CHECK(failure_id(cause_of(second, run(second))) != failure_id(cause_of(both, outcome)));
+  const Shrunk shrunk = shrink(both, outcome, {1, 0, nullptr, false});
+  REQUIRE(shrunk.scenario.faults.size() == 1);
+  CHECK(name_of(shrunk.scenario.faults[0].action) == name_of(both.faults[0].action));
+}
+
+TEST_CASE("stall: slow progress after a crash does not shrink into another fault, or into none") {
+  Scenario s = coordinated(R"({ "at": "1s", "crash": 2, "for": "1s" },
+    { "at": "1s", "latency": "500ms", "for": "1s" })");
+  s.network.fifo = true;  // later messages queue behind the delayed ones
+  s.check.availability.reset();
+  s.check.progress = Progress{20_ms};
+  check_keeps_first_fault(s);
+  check_story_has(stall_story_of(s), {"The cause is the earlier fault \"crash\""});
+}
+
+TEST_CASE("stall: leaders that slow disks unseat do not shrink into lossy links") {
+  const Scenario s = scenario_from(R"({ "name": "unstable", "duration": "6s",
+    "nodes": { "server": { "count": 3, "algorithm": "raft" } },
+    "workload": { "clients": 1, "arrivals": { "poisson": "5/s" }, "operations": { "write": 1 } },
+    "check": [ { "stable_leader": { "lasts": 3, "patience": 12 } } ],
+    "faults": [ { "at": "0s", "slow_disk": { "nodes": "all", "flush": "400ms" } },
+                { "at": "0s", "loss": "95%" } ] })");
+  check_keeps_first_fault(s);
+  check_story_has(stall_story_of(s), {"The cause is disk faults: a leader stays in office"});
+}
+
 TEST_CASE("stall: the story says what is broken, since when, and what a request waits for") {
   check_story_has(stall_story_of(coordinated(cut_off)),
                   {"The cause is cut links", "n1 has been cut off from n2 since 1.000 s",

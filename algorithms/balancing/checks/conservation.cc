@@ -108,8 +108,8 @@ class Conservation final : public Checker {
 
   void record(const Ended& ended, BalancerState& state, const HeardFact& heard) {
     Admission* admission = state.admissions.find(ended.ticket);
-    const std::string_view wrong = mistake(ended, admission, state);
-    if (!wrong.empty()) return report_ending(ended, admission, wrong, heard);
+    const char* wrong = mistake(ended, admission, state);
+    if (wrong != nullptr) return report_ending(ended, admission, wrong, heard);
     admission->ended = true;
     admission->ending = ended.ending;
     admission->event = heard.event;
@@ -118,28 +118,28 @@ class Conservation final : public Checker {
   }
 
   [[gnu::noinline]] void report_ending(const Ended& ended, const Admission* admission,
-                                       std::string_view wrong, const HeardFact& heard) const {
-    Sentence sentence("{} ended {} (ticket {}) at {} as {}{}", heard.node, ended.request,
-                      ended.ticket, heard.at, ended.ending, wrong);
+                                       const char* wrong, const HeardFact& heard) const {
+    Sentence sentence(wrong, Sentence("{} ended {} (ticket {}) at {} as {}", heard.node,
+                                      ended.request, ended.ticket, heard.at, ended.ending));
     if (admission == nullptr) return raise(heard, sentence);
     if (admission->ended) sentence += Sentence(", as {} at {}", admission->ending, admission->at);
     raise(heard, sentence, {admission->event});
   }
 
-  // Says what is wrong with this ending; empty if nothing is.
-  static std::string_view mistake(const Ended& ended, const Admission* admission,
-                                  const BalancerState& state) {
+  // Returns the pattern of a sentence that says what is wrong with this ending; null if nothing is.
+  static const char* mistake(const Ended& ended, const Admission* admission,
+                             const BalancerState& state) {
     if (admission == nullptr) {
-      return ended.ticket < state.admissions.next() ? ", although it had ended long before"
-                                                    : ", although it had never admitted it";
+      return ended.ticket < state.admissions.next() ? "{}, although it had ended long before"
+                                                    : "{}, although it had never admitted it";
     }
-    if (admission->ended) return ", although it had ended before";
+    if (admission->ended) return "{}, although it had ended before";
     if (admission->request != ended.request) {
-      return ", although it had admitted another request under this ticket";
+      return "{}, although it had admitted another request under this ticket";
     }
     const bool needs_endpoint = ended.ending == Ending::completed || ended.ending == Ending::lost;
-    if (needs_endpoint && !admission->endpoint) return ", although it had sent it to no endpoint";
-    return {};
+    if (needs_endpoint && !admission->endpoint) return "{}, although it had sent it to no endpoint";
+    return nullptr;
   }
 
   [[gnu::noinline]] void report_overdue(const Admission& admission, const HeardFact& heard) const {
