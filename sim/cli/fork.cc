@@ -7,7 +7,6 @@
 #include "sim/cli/sources.h"
 #include "sim/explore/interval.h"
 #include "sim/report/divergence.h"
-#include "sim/report/json_text.h"
 
 namespace ballast {
 namespace {
@@ -20,7 +19,7 @@ std::string interval_text(std::uint64_t failures, std::uint64_t runs) {
 }
 
 std::string line(const ForkPoint& point) {
-  std::string text = "  " + to_text(point.at);
+  std::string text = "  " + to_brief_text(point.at);
   text += "  after event " + with_commas(point.after_event) + "  " + with_commas(point.violated) +
           " of " + with_commas(point.runs) + " (" + interval_text(point.violated, point.runs) + ")";
   if (point.another > 0) text += ", " + with_commas(point.another) + " violate another property";
@@ -41,7 +40,7 @@ struct ForkReport {
 
 std::string as_text(const ForkReport& found, const RunOutcome& outcome, bool whole) {
   const Violation& first = outcome.violations.front();
-  std::string text = first.property + " is violated at " + to_text(first.at) + ", event " +
+  std::string text = first.property + " is violated at " + to_brief_text(first.at) + ", event " +
                      with_commas(first.event.value) +
                      "; continuations with new seeds that violate it (95 % interval)\n";
   for (const ForkPoint& point : found.curve) text += line(point);
@@ -53,8 +52,9 @@ std::string as_text(const ForkReport& found, const RunOutcome& outcome, bool who
     return text + "nearly certain from the start: the scenario fails with almost every seed\n";
   }
   text += "turning point: event " + with_commas(found.turning->after_event) + " at " +
-          to_text(found.turning->at) + ", after which " + with_commas(found.turning->violated) +
-          " of " + with_commas(found.turning->runs) + " continuations violate it\n";
+          to_brief_text(found.turning->at) + ", after which " +
+          with_commas(found.turning->violated) + " of " + with_commas(found.turning->runs) +
+          " continuations violate it\n";
   for (const Happening& each : found.event) text += wrap("  ", in_words(each), 6);
   return text;
 }
@@ -117,7 +117,7 @@ ExitCode execute_fork(const Arguments& arguments) {
   }
   if (*interrupted() != 0) return ExitCode::interrupted;
   const std::string text =
-      format == Format::json ? as_json(found, outcome) : readable(as_text(found, outcome, !at));
+      format == Format::json ? as_json(found, outcome) : as_text(found, outcome, !at);
   return print(text) ? ExitCode::held : ExitCode::io_error;
 }
 

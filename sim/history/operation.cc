@@ -73,11 +73,11 @@ std::string say_transaction(const RecordedOperation& operation, const Values& va
 
 }  // namespace
 
-std::string say(const RecordedOperation& operation, const Values& values) {
-  if (operation.action == Action::txn) {
-    return say_transaction(operation, values) + (operation.known() ? "" : " (unknown)");
-  }
-  std::string text(name_of(operation.action));
+namespace {
+
+// Appends arguments and outcome to `text`. `yields` precedes a result that follows no argument.
+std::string say_as(std::string text, const char* yields, const RecordedOperation& operation,
+                   const Values& values) {
   const bool says_result = operation.outcome == Completion::ok && operation.result != nil;
   switch (operation.action) {
     case Action::write:
@@ -98,10 +98,10 @@ std::string say(const RecordedOperation& operation, const Values& values) {
       break;
     case Action::read:
     case Action::dequeue:
-      if (operation.outcome == Completion::ok) text += " -> " + values.say(operation.result);
+      if (operation.outcome == Completion::ok) text += yields + values.say(operation.result);
       break;
     case Action::acquire:
-      if (says_result) text += " -> " + values.say(operation.result);
+      if (says_result) text += yields + values.say(operation.result);
       break;
     case Action::erase:
       if (operation.outcome == Completion::refused) return text + " (found nothing)";
@@ -117,6 +117,20 @@ std::string say(const RecordedOperation& operation, const Values& values) {
   if (operation.outcome == Completion::refused) text += " (refused)";
   if (operation.outcome == Completion::unknown) text += " (unknown)";
   return text;
+}
+
+}  // namespace
+
+std::string say(const RecordedOperation& operation, const Values& values) {
+  if (operation.action == Action::txn) {
+    return say_transaction(operation, values) + (operation.known() ? "" : " (unknown)");
+  }
+  return say_as(std::string(name_of(operation.action)), " -> ", operation, values);
+}
+
+std::string say_briefly(const RecordedOperation& operation, const Values& values) {
+  if (operation.action == Action::txn) return say(operation, values);
+  return say_as(std::string(1, name_of(operation.action).front()), " ", operation, values);
 }
 
 std::string say_process(Word process, const Values& values) {

@@ -71,7 +71,9 @@ struct RecordedOperation {
 // Something that happened beside the operations, such as a fault.
 struct Remark {
   Time at;
-  std::string text;
+  std::string action;  // such as "start-partition"
+  std::string value = {};
+  std::string text() const { return value.empty() ? action : action + " " + value; }
 };
 
 // The unit of a history's times. A history without times uses line numbers, or event numbers from 1
@@ -131,6 +133,8 @@ void put_in_order(History& history);
 
 // "write 5", "read -> [1 2]", "cas 1 -> 2 (refused)"
 std::string say(const RecordedOperation& operation, const Values& values);
+// "w 5", "r [1 2]": for labels with little room.
+std::string say_briefly(const RecordedOperation& operation, const Values& values);
 // "process 3", "process client-a"
 std::string say_process(Word process, const Values& values);
 // "1.204 s", or "line 17" or "event 17" of a history without times.

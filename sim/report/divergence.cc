@@ -11,7 +11,7 @@ namespace {
 std::string message(const Occurrence& seen, const World& world, const Names& names) {
   const AnyPool& pool = world.pools()[seen.payload];
   std::string json;
-  JsonWriter w(json);
+  JsonWriter w(json, JsonWriter::Style::typed);
   w.begin_object();
   pool.write_members(seen.payload.slot, w);
   w.end_object();
@@ -68,8 +68,8 @@ std::string what(const Occurrence& seen, const World& world, const Names& names)
 }  // namespace
 
 std::string in_words(const Happening& happening) {
-  return readable(to_text(happening.at) + "  event " + with_commas(happening.event.value) + "  " +
-                  happening.node + "  " + happening.what);
+  return to_brief_text(happening.at) + "  event " + with_commas(happening.event.value) + "  " +
+         happening.node + "  " + happening.what;
 }
 
 Happenings::Happenings(const Scenario& scenario, std::uint64_t first, std::uint64_t last)

@@ -59,7 +59,7 @@ void EventLog::see(const Occurrence& seen, const World& world) {
     const AnyPool& pool = world.pools()[seen.payload];
     moment.name = pool.message_name(seen.payload.slot);
     note_request(pool, seen.payload, moment);
-    JsonWriter w(moment.json);
+    JsonWriter w(moment.json, state_style());
     w.begin_object();
     pool.write_members(seen.payload.slot, w);
     w.end_object();
@@ -86,14 +86,14 @@ void EventLog::see(const Occurrence& seen, const World& world) {
 void EventLog::keep_records(LoggedEvent& moment, const Occurrence& seen, const World& world) {
   const Process& process = world.process(seen.node);
   std::deque<std::string>& newest = records_[seen.node.value];
-  JsonWriter w(moment.json);
+  JsonWriter w(moment.json, state_style());
   if (seen.what == Sight::booted) {
     w.raw(seen.state);
   } else if (seen.what == Sight::persisted) {
     w.begin_array();
     for (std::uint64_t i = process.journal_size() - seen.records; i < process.journal_size(); ++i) {
       std::string record;
-      JsonWriter one(record);
+      JsonWriter one(record, state_style());
       one.begin_object().key(process.record_name(i)).begin_object();
       process.write_record(i, one);
       one.end_object().end_object();

@@ -47,6 +47,7 @@ class EventLog final : public Recorder {
 
   SightMask wants() const override { return all_sights; }
   bool wants_states() const override { return true; }
+  JsonWriter::Style state_style() const override { return JsonWriter::Style::typed; }
   void see(const Occurrence& seen, const World& world) override;
   void begin(const Scenario&, const World&) override {}
   void line(const HistoryLine&) override {}

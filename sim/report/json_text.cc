@@ -10,14 +10,18 @@
 namespace ballast {
 namespace {
 
+bool is_node(const Value& v) { return v.find(JsonWriter::node_tag) != nullptr; }
+
 bool holds_objects(const Value& list) {
   return std::any_of(list.children.begin(), list.children.end(), [](const Value& each) {
-    return each.is(Value::Kind::object) || (each.is(Value::Kind::array) && holds_objects(each));
+    return (each.is(Value::Kind::object) && !is_node(each)) ||
+           (each.is(Value::Kind::array) && holds_objects(each));
   });
 }
 
 std::uint64_t member_number(const Value& object, std::string_view key) {
   const Value* found = object.find(key);
+  if (found != nullptr && is_node(*found)) return member_number(*found, JsonWriter::node_tag);
   return found == nullptr ? 0 : std::strtoull(found->text.c_str(), nullptr, 10);
 }
 
@@ -26,16 +30,18 @@ std::string text_of(const Value& object, std::string_view key) {
   return found == nullptr ? std::string() : found->text;
 }
 
+NodeId member_node(const Value& object, std::string_view key) {
+  return {static_cast<std::uint32_t>(member_number(object, key))};
+}
+
 RequestId request_id_of(const Value& id) {
-  return {{static_cast<std::uint32_t>(member_number(id, "client"))},
-          static_cast<std::uint32_t>(member_number(id, "session")),
+  return {member_node(id, "client"), static_cast<std::uint32_t>(member_number(id, "session")),
           member_number(id, "sequence")};
 }
 
-// Whether the object is another node's report: {"acceptor":2,"vote":{"ballot":...,"value":7}}.
-bool is_heard_from_other(const Value& object) {
-  return object.is(Value::Kind::object) && object.children.size() > 1 &&
-         object.children.front().key == "acceptor";
+// Whether the object pairs a node with one value, such as its vote.
+bool is_about_node(const Value& v) {
+  return v.is(Value::Kind::object) && v.children.size() == 2 && is_node(v.children[0]);
 }
 
 bool is_empty(const Value& v) {
@@ -74,7 +80,9 @@ struct JsonWords {
 
   std::string list(const Value& v) const {
     if (v.children.empty()) return "none";
-    if (of_state && is_heard_from_other(v.children.front())) return heard_from_others(v);
+    if (of_state && std::all_of(v.children.begin(), v.children.end(), is_about_node)) {
+      return by_node(v);
+    }
     if (holds_objects(v)) return "of " + std::to_string(v.children.size());
     std::string text;
     for (const Value& each : v.children) text += (text.empty() ? "" : ", ") + any(each);
@@ -92,27 +100,26 @@ struct JsonWords {
     return "[" + text + "]";
   }
 
-  // "[n1: 7 in ballot 1.n1, n2: nothing]"
-  std::string heard_from_others(const Value& v) const {
+  // "[n1: vote (ballot 1.n1, value 7), n2: vote none]"
+  std::string by_node(const Value& v) const {
     std::string text;
     for (const Value& each : v.children) {
-      const NodeId other{static_cast<std::uint32_t>(member_number(each, "acceptor"))};
-      const Value& said = each.children.back();
-      const Value* ballot = said.find("ballot");
-      const Value* value = said.find("value");
-      const std::string vote = ballot != nullptr && value != nullptr
-                                   ? any(*value) + " in ballot " + any(*ballot)
-                                   : (is_empty(said) ? std::string("nothing") : any(said));
-      text += (text.empty() ? "" : ", ") + names.of(other) + ": " + vote;
+      const Value& value = each.children[1];
+      text +=
+          (text.empty() ? "" : ", ") + any(each.children[0]) + ": " + value.key + " " + any(value);
     }
     return "[" + text + "]";
   }
 
   std::string object(const Value& v) const {
+    if (is_node(v)) {
+      const NodeId node = member_node(v, JsonWriter::node_tag);
+      return node ? names.of(node) : "none";
+    }
     const Value* round = v.find("round");
     const Value* proposer = v.find("proposer");
     if (round != nullptr && proposer != nullptr && v.children.size() == 2) {
-      return round->text == "0" ? "0" : round->text + ".n" + proposer->text;
+      return round->text == "0" ? "0" : round->text + "." + to_text(member_node(v, "proposer"));
     }
     const Value* id = v.find("id");
     const Value* command = v.find("command");
@@ -143,7 +150,7 @@ struct JsonWords {
   // "the answer to request 7 of c1 (redirect to n2)"
   std::string answer(const Value& id, const Value& response) const {
     std::string outcome = text_of(response, "outcome");
-    const NodeId leader{static_cast<std::uint32_t>(member_number(response, "leader"))};
+    const NodeId leader = member_node(response, "leader");
     if (outcome == "ok") outcome += ", value " + text_of(response, "value");
     if (outcome == "redirect" && leader) outcome += " to " + names.of(leader);
     return names.of(Sentence("the answer to {} ({})", request_id_of(id), outcome));
@@ -153,20 +160,6 @@ struct JsonWords {
 std::string cut_short(std::string text, std::size_t longest) {
   if (text.size() > longest) text = text.substr(0, longest - 3) + "...";
   return text;
-}
-
-// Cuts the decimals of "0.183117142 s" to microseconds.
-std::string with_short_times(const std::string& text) {
-  constexpr std::size_t kept = 6;
-  std::string out;
-  for (std::size_t i = 0; i < text.size();) {
-    const std::size_t end = std::min(text.find_first_not_of("0123456789", i), text.size());
-    const bool decimals = i > 0 && text[i - 1] == '.' && text.compare(end, 2, " s") == 0;
-    out.append(text, i, decimals ? std::min(end - i, kept) : end - i);
-    if (end < text.size()) out += text[end];
-    i = end + 1;
-  }
-  return out;
 }
 
 }  // namespace
@@ -226,29 +219,6 @@ std::string message_in_words(std::string_view name, std::string_view json, const
   }
   const std::string members = cut_short(words.members(*value), 110);
   return std::string(name) + (members.empty() ? "" : " (" + members + ")");
-}
-
-std::string readable(std::string text) {
-  constexpr std::size_t length = 16;
-  const auto digest_at = [&](std::size_t hash) {
-    const std::string_view digits = std::string_view(text).substr(hash + 1, length);
-    return digits.size() == length &&
-           digits.find_first_not_of("0123456789abcdef") == std::string_view::npos;
-  };
-  std::vector<std::string> digests;
-  for (std::size_t i = 0; (i = text.find('#', i)) != std::string::npos; ++i) {
-    if (digest_at(i)) digests.push_back(text.substr(i + 1, length));
-  }
-  std::sort(digests.begin(), digests.end());
-  digests.erase(std::unique(digests.begin(), digests.end()), digests.end());
-  std::size_t kept = 4;
-  for (std::size_t i = 1; i < digests.size(); ++i) {
-    while (kept < length && digests[i].compare(0, kept, digests[i - 1], 0, kept) == 0) ++kept;
-  }
-  for (std::size_t i = 0; (i = text.find('#', i)) != std::string::npos; ++i) {
-    if (digest_at(i)) text.erase(i + 1 + kept, length - kept);
-  }
-  return with_short_times(text);
 }
 
 }  // namespace ballast

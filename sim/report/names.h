@@ -18,8 +18,9 @@ class Names {
     return "c" + std::to_string(node.value - servers_);
   }
   std::string of(const Sentence& sentence) const { return sentence.text(servers_); }
+  std::string brief(const Sentence& sentence) const { return sentence.brief(servers_); }
   // The action that a fact states, without its node: "voted for n3 in term 7".
-  std::string words(const Fact& fact) const { return of(fact.kind().words(fact)); }
+  std::string words(const Fact& fact) const { return brief(fact.kind().words(fact)); }
 
  private:
   std::uint32_t servers_;

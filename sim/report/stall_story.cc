@@ -61,7 +61,7 @@ class StallTeller {
   static constexpr std::size_t most_servers = 3;
   static constexpr std::size_t most_steps = 12;
 
-  void say(const Sentence& sentence) { story_.sentences.push_back(names_.of(sentence) + "."); }
+  void say(const Sentence& sentence) { story_.sentences.push_back(names_.brief(sentence) + "."); }
   void show(const LoggedEvent* event, int weight) { story_.rows.push_back({event, weight}); }
 
   void tell_diagnosis(bool any_outage) {
@@ -69,21 +69,30 @@ class StallTeller {
     for (const Obstacle each : stall_.diagnosis.obstacles) {
       obstacles += (obstacles.empty() ? "" : " together with ") + std::string(name_of(each));
     }
+    for (const std::string_view each : stall_.diagnosis.ended_faults) {
+      obstacles += (obstacles.empty() ? "" : " together with ") + in_quotes(each);
+    }
+    const char* relief = stall_.awaits_leader ? "a leader stays in office" : "answers resume";
     switch (stall_.diagnosis.kind) {
       case Diagnosis::Kind::none:
-      case Diagnosis::Kind::aftermath:
         break;
       case Diagnosis::Kind::transient:
-        say("The stall is temporary: in a longer run, answers resume without any repair");
+        say({"The stall is temporary: in a longer run, {} without any repair", relief});
         break;
       case Diagnosis::Kind::blocked:
         say(
-            {"The cause is {}: answers resume in a copy of the run with all faults repaired, but "
-             "not if these remain",
-             obstacles});
+            {"The cause is {}: {} in a copy of the run with all faults repaired, but not if these "
+             "remain",
+             obstacles, relief});
         break;
       case Diagnosis::Kind::stuck:
-        if (any_outage) say("Answers did not resume in a copy of the run with all faults repaired");
+        if (!any_outage) break;
+        say({"{} in a copy of the run with all faults repaired",
+             stall_.awaits_leader ? "No leader stayed in office" : "Answers did not resume"});
+        break;
+      case Diagnosis::Kind::aftermath:
+        say({"The cause is the earlier fault {}: a replay without it does not miss the deadline",
+             obstacles});
         break;
     }
   }

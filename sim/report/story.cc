@@ -56,7 +56,7 @@ class Telling {
     story.property = violation_.property;
     story.summary = property_.summary;
     story.source = property_.source;
-    story.sentence = names_.of(violation_.sentence);
+    story.sentence = names_.brief(violation_.sentence);
     story.at = violation_.at;
     if (!violation_.witnesses.empty()) story.event = violation_.event;
     subjects_.add(violation_.sentence.subjects());
@@ -65,8 +65,8 @@ class Telling {
     for (const Violation& objection : moments_.objections()) {
       if (objection.property == violation_.property || objection.event > violation_.event) continue;
       if (story.before.size() == most_before) break;
-      story.before.push_back(objection.property + " at " + to_text(objection.at) + ": " +
-                             names_.of(objection.sentence));
+      story.before.push_back(objection.property + " at " + to_brief_text(objection.at) + ": " +
+                             names_.brief(objection.sentence));
       subjects_.add(objection.sentence.subjects());
       for (const EventId event : objection.witnesses) involve(event);
     }
@@ -138,7 +138,8 @@ class Telling {
   // sent at 1.199 s on receiving RequestVote (...) from n4, which ..."
   std::string cause_of(const LoggedEvent& witness) {
     std::string text = names_.of(witness.node) + " " + deed(witness) + " at " +
-                       to_text(witness.at) + " (event " + with_commas(witness.event.value) + ")";
+                       to_brief_text(witness.at) + " (event " + with_commas(witness.event.value) +
+                       ")";
     EventId step = witness.cause;
     for (int hop = 0; hop < most_hops; ++hop) {
       const LoggedEvent* start = moments_.start_of(step);
@@ -153,7 +154,7 @@ class Telling {
               names_.of(start->peer);
       const LoggedEvent* sending = moments_.sending(start->message);
       if (sending == nullptr || hop + 1 == most_hops) break;
-      text += ", which " + names_.of(start->peer) + " had sent at " + to_text(sending->at);
+      text += ", which " + names_.of(start->peer) + " had sent at " + to_brief_text(sending->at);
       step = sending->cause;
     }
     return text + ".";
@@ -172,21 +173,21 @@ class Telling {
     if (answer == nullptr) return;
     const RequestId request = end->fact->get<Returned>().request;
     story.causes.push_back(names_.of(answer->node) + " answered " +
-                           names_.of(Sentence("{}", request)) + " at " + to_text(answer->at) +
+                           names_.of(Sentence("{}", request)) + " at " + to_brief_text(answer->at) +
                            shown(answer->state) + ".");
     const LoggedEvent* elected = moments_.leader_at(*answer);
     if (elected == nullptr) return;
     const std::string term = std::to_string(elected->fact->get<Elected>().term.value);
     if (elected->node == answer->node) {
       story.causes.push_back(names_.of(answer->node) + " was the leader then, elected in term " +
-                             term + " at " + to_text(elected->at) + ".");
+                             term + " at " + to_brief_text(elected->at) + ".");
       return;
     }
     keep(elected, 90);
     subjects_.nodes.insert(elected->node);
     const LoggedEvent* known = moments_.shown_before(*answer, elected->node);
     story.causes.push_back("The leader then was " + names_.of(elected->node) +
-                           ", elected in term " + term + " at " + to_text(elected->at) +
+                           ", elected in term " + term + " at " + to_brief_text(elected->at) +
                            (known == nullptr ? std::string() : shown(known->state)) + ".");
   }
   std::string shown(const std::string& state) const {
@@ -285,14 +286,16 @@ class Telling {
       if (story.losses.size() >= most_losses) continue;
       if (moment.what == Sight::crashed) story.losses.push_back(loss(moment));
       if (reboot) {
-        story.losses.push_back(names_.of(moment.node) + " started again at " + to_text(moment.at) +
-                               " with " + state_in_words(moment.json, names_, longest_state) + ".");
+        story.losses.push_back(names_.of(moment.node) + " started again at " +
+                               to_brief_text(moment.at) + " with " +
+                               state_in_words(moment.json, names_, longest_state) + ".");
       }
     }
   }
 
   std::string loss(const LoggedEvent& crash) const {
-    return names_.of(crash.node) + " crashed at " + to_text(crash.at) + " and " + lost(crash) + ".";
+    return names_.of(crash.node) + " crashed at " + to_brief_text(crash.at) + " and " +
+           lost(crash) + ".";
   }
   std::string lost(const LoggedEvent& crash) const {
     if (crash.lost == 0) return "lost no record";
@@ -341,7 +344,7 @@ class Telling {
     const LoggedEvent* sending = moments_.sending(moment.message);
     std::string text = "received " + message_in_words(moment.name, moment.json, names_) + " from " +
                        names_.of(moment.peer);
-    if (sending != nullptr) text += ", sent at " + to_text(sending->at);
+    if (sending != nullptr) text += ", sent at " + to_brief_text(sending->at);
     if (with_state_.contains(moment.number) && !moment.state.empty()) {
       text += "; had " + state_in_words(moment.state, names_, longest_state);
     }
@@ -397,7 +400,7 @@ class Telling {
       std::string text = "fault: " + std::string(name_of(fault.action));
       const std::string options = options_in_words(fault.action, names_);
       if (!options.empty()) text += ", " + options;
-      if (fault.lasts) text += Sentence(", for {}", *fault.lasts).text();
+      if (fault.lasts) text += names_.brief({", for {}", *fault.lasts});
       rows.push_back({fault.at, "", text, {fault.after_event.value_or(0)}, {}, false});
     }
     if (rows.size() > most_faults) rows.erase(rows.begin(), rows.end() - most_faults);

@@ -43,6 +43,7 @@ class StoryTeller final : public Recorder {
 
   SightMask wants() const override { return moments_.wants(); }
   bool wants_states() const override { return moments_.wants_states(); }
+  JsonWriter::Style state_style() const override { return moments_.state_style(); }
   void see(const Occurrence& seen, const World& world) override { moments_.see(seen, world); }
   void begin(const Scenario&, const World&) override {}
   void line(const HistoryLine&) override {}

@@ -1,5 +1,4 @@
 #include "sim/base/escape.h"
-#include "sim/report/json_text.h"
 #include "sim/report/story.h"
 
 namespace ballast {
@@ -21,7 +20,7 @@ std::string table(const Story& story) {
   for (const StoryRow& row : story.rows) {
     const std::string mark = row.clashes ? "**" : "";
     const bool own = row.cause == row.event || !row.cause;
-    text += "| " + to_text(row.at) + " | " + markdown(row.node) + " | " + mark +
+    text += "| " + to_brief_text(row.at) + " | " + markdown(row.node) + " | " + mark +
             markdown(row.what) + mark + " | " + with_commas(row.event.value) + " | " +
             (own ? std::string() : with_commas(row.cause.value)) + " |\n";
   }
@@ -39,7 +38,7 @@ std::string violation_md(const Scenario& scenario, const Story& story, std::stri
   text += "The property: " + markdown(story.summary);
   if (!story.source.empty()) text += " (" + markdown(story.source) + ")";
   text += "\n\nScenario \"" + markdown(scenario.name) + "\", seed " +
-          std::to_string(scenario.seed) + ", at " + to_text(story.at) + ", " +
+          std::to_string(scenario.seed) + ", at " + to_brief_text(story.at) + ", " +
           (story.event ? "event " + with_commas(story.event.value)
                        : std::string("found when the run was over")) +
           ".\n";
@@ -50,7 +49,7 @@ std::string violation_md(const Scenario& scenario, const Story& story, std::stri
   text += list("Earlier violations of other properties", story.before);
   text += table(story);
   text += list("Final state of the nodes involved", story.states);
-  return readable(std::move(text));
+  return text;
 }
 
 std::vector<std::string> in_short(const Story& story, std::size_t most) {
@@ -59,7 +58,6 @@ std::vector<std::string> in_short(const Story& story, std::size_t most) {
   for (const std::string& cause : story.causes) lines.push_back(cause);
   for (const std::string& loss : story.losses) lines.push_back(loss);
   if (lines.size() > most) lines.resize(most);
-  for (std::string& line : lines) line = readable(std::move(line));
   return lines;
 }
 

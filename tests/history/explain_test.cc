@@ -316,12 +316,12 @@ TEST_CASE("a page shades the faults of nemeses and runs, and draws every operati
   Builder builder(Model::reg);
   builder.write(3, 10, 20).write(5, 30, 40).read(3, 50, 70).write(9, 80, 0);
   put_in_order(builder.history);
-  builder.history.remarks = {{Time{15}, "start-partition \"majority\""},
-                             {Time{16}, "start-partition \"done\""},
+  builder.history.remarks = {{Time{15}, "start-partition", "\"majority\""},
+                             {Time{16}, "start-partition", "\"done\""},
                              {Time{45}, "stop-partition"},
                              {Time{47}, "stop-partition"},
                              {Time{60}, "bump-clock"},
-                             {Time{65}, "kill \"n1\""}};
+                             {Time{65}, "kill", "\"n1\""}};
   const std::vector<Band> bands = bands_of(builder.history);
   REQUIRE(bands.size() == 3);
   CHECK(bands[0].from == Time{15});

@@ -134,7 +134,7 @@ TEST_CASE("an operation that ends as info or not at all is unknown; the nemesis 
 )");
   CHECK(words(history) == "0 : write 1 (unknown) 1; 1 : write 2 (unknown) 4");
   REQUIRE(history.remarks.size() == 1);
-  CHECK(history.remarks[0].text == "kill \"n1\"");
+  CHECK(history.remarks[0].text() == "kill \"n1\"");
 }
 
 TEST_CASE("events at one time: calls come before returns") {

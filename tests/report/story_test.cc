@@ -47,7 +47,7 @@ TEST_CASE("a forgotten vote is seen: two votes, the crash between them, and noth
   CHECK(says(told, "on receiving RequestVote (term 1"));
   CHECK(says(told, "when its timer \"election\" fired"));
   CHECK(says(told, "n3 crashed at 0.187 s"));
-  CHECK(says(told, "n3 started again at 0.191 s with term 1, voted_for 0"));
+  CHECK(says(told, "n3 started again at 0.191 s with term 1, voted_for none"));
   CHECK(says(told, "fault: partition, groups [1, 2], for 1s"));
 }
 
@@ -192,9 +192,25 @@ TEST_CASE("JSON reads as words") {
 }
 
 TEST_CASE("digests and times are cut to what tells them apart") {
-  CHECK(readable("#00c3aaaaaaaaaaaa and #00c3bbbbbbbbbbbb at 0.183117142 s, 1.5 s") ==
-        "#00c3a and #00c3b at 0.183117 s, 1.5 s");
-  CHECK(readable("#12 and 0.123456789s") == "#12 and 0.123456789s");
+  const ValueDigest a{0x12c3'45aa'aaaa'aaaa};
+  const ValueDigest b{0x12c3'45bb'bbbb'bbbb};
+  const Time at{183'117'142};
+  CHECK(Sentence("{} at {}", a, at).brief(3) == "#12c345 at 0.183117 s");
+  CHECK(Sentence("{} {}", a, b).brief(3) == "#12c345aaaaaaaaaa #12c345bbbbbbbbbb");
+  CHECK(Sentence("{} {}", at, at + Duration{1}).brief(3) == "0.183117142 s 0.183117143 s");
+  CHECK(Sentence("plain 0.183117142 s").brief(3) == "plain 0.183117142 s");
+}
+
+TEST_CASE("a story names the nodes in messages and states") {
+  std::string json;
+  JsonWriter w(json, JsonWriter::Style::typed);
+  write_json(w.begin_object().key("to"), std::vector<NodeId>{{2}, {4}, {}});
+  write_json(w.key("term"), Term{2});
+  write_json(w.key("ballot"), Ballot{3, {2}});
+  w.end_object();
+  CHECK(members_in_words(json, three_nodes()) == "to [n2, c1, none], term 2, ballot 3.n2");
+  CHECK(state_in_words(R"({"heard":[{"peer":{"$node":2},"vote":7}]})", three_nodes()) ==
+        "heard [n2: vote 7]");
 }
 
 TEST_CASE("a story does not accuse a paused balancer of holding its requests") {

@@ -37,23 +37,12 @@ std::string fitting(const std::string& text, int width) {
   return text.substr(0, end) + "\u2026";
 }
 
-// "w 5", where "write 5" does not fit.
-std::string in_brief(const std::string& what) {
-  const std::size_t blank = what.find(' ');
-  if (blank == std::string::npos) return what.substr(0, 1);
-  const std::size_t arrow = what.find("-> ");
-  const bool answers = arrow == blank + 1;
-  return what.substr(0, 1) + " " + what.substr(answers ? arrow + 3 : blank + 1);
-}
-
 // Formats a time with enough decimals to tell typical neighbouring events apart.
 std::string tick(const History& history, Time at, Duration typical) {
-  std::string text = say_time(history, at);
-  if (history.unit != TimeUnit::nanosecond) return text;
-  std::size_t decimals = 9;
-  for (std::int64_t unit = 10; unit <= typical.ns && decimals > 3; unit *= 10) --decimals;
-  const std::size_t end = std::min(text.find('.') + 1 + decimals, text.size() - 2);
-  return text.substr(0, end) + " s";
+  if (history.unit != TimeUnit::nanosecond) return say_time(history, at);
+  std::int64_t unit = 1;
+  while (unit * 10 <= typical.ns && unit < 1'000'000) unit *= 10;
+  return say_time(history, Time{at.ns / unit * unit});
 }
 
 }  // namespace
@@ -311,7 +300,8 @@ class Chart {
     const bool labelled = label != section_.labels.end();
     const int room = labelled ? (width - 8) * 6 / 7 : width - 8;  // digits are wider
     std::string shown = fitting(what, room);
-    if (shown != what) shown = fitting(labelled ? label->second.brief : in_brief(what), room);
+    if (shown != what)
+      shown = fitting(labelled ? label->second.brief : say_briefly(op, history_.values), room);
     const int least = std::max(100, static_cast<int>(shown.size()) * (letter + 1));
     for (int at = 0; at == 0 || at + least < width; at += repeat) {
       text += "<text" + attribute("x", from + at + 5) + attribute("y", rows_.text_y(y)) + ">" +
@@ -431,12 +421,12 @@ std::vector<Band> bands_of(const History& history) {
   std::map<std::string, std::size_t> standing;  // by the word that began it
   std::map<std::string, std::size_t> over;
   for (const Remark& remark : history.remarks) {
-    const std::string word = remark.text.substr(0, remark.text.find(' '));
+    const std::string& word = remark.action;
     const std::string began = opened_by(word);
     if (word.starts_with("start") || word == "pause" || word == "kill") {
       if (!standing.contains(word)) {
         standing[word] = bands.size();
-        bands.push_back({remark.at, Time::max(), remark.text});
+        bands.push_back({remark.at, Time::max(), remark.text()});
       }
       over.erase(word);
     } else if (standing.contains(began)) {
@@ -446,7 +436,7 @@ std::vector<Band> bands_of(const History& history) {
     } else if (over.contains(began)) {
       bands[over[began]].to = remark.at;
     } else {
-      bands.push_back({remark.at, remark.at, remark.text});
+      bands.push_back({remark.at, remark.at, remark.text()});
     }
   }
   return bands;

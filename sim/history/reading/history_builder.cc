@@ -19,10 +19,9 @@ bool is_integer(Word w) { return w > -Values::most_integer && w < Values::most_i
 }  // namespace
 
 void HistoryBuilder::remark(const ParsedLine& line) {
-  std::string text(line.f);
   const Word value = whole(line.value);
-  if (value != nil) text += " " + history_.values.say(value);
-  remarks_.push_back({time_of(line), std::move(text)});
+  remarks_.push_back(
+      {time_of(line), std::string(line.f), value == nil ? "" : history_.values.say(value)});
 }
 
 const Spelling* HistoryBuilder::spelling_of(std::string_view f) const {
