@@ -1,6 +1,8 @@
 """The project's rules. Each yields (path, line, message), and carries small example trees that it
 must reject: `scripts/tidy.py --self-test` tries them one by one."""
 import ast
+import collections
+import difflib
 import pathlib
 import re
 from dataclasses import dataclass
@@ -311,6 +313,28 @@ def dead_headers(tree):
     for path in tree.code:
         if path.endswith(".h") and path not in included and "precompiled" not in path:
             yield path, 1, "nothing includes it"
+
+
+HOOKS = "sim/protocol/register.h"
+
+
+@rule("misspelt hook", {HOOKS: "enum class Hook { vary, remembers };\n",
+                        "algorithms/a/a.cc": "struct A {\n  bool remembres() const;\n};\n"})
+def misspelt_hooks(tree):
+    """The compiler cannot see a misspelt hook that Register does not list either. Such a member has
+    nearly the name of a hook, and nothing uses it."""
+    listed = re.search(r"enum class Hook\b.*?\{(.*?)\}", tree.code.get(HOOKS, ""), re.S)
+    hooks = re.findall(r"\w+", listed[1]) + ["problem"] if listed else []
+    codes = {path: code for path, code in tree.code.items() if path.startswith("algorithms/")}
+    # A definition outside the class is no use.
+    text = re.sub(r"^\w.*?::\w+\(", "", "\n".join(codes.values()), flags=re.M)
+    uses = collections.Counter(re.findall(r"\w+", text))
+    member = re.compile(r"^ +(?!return)(?:[\w:<>,]+ )+(\w+)(?:\(|\[\]| =)", re.M)
+    for path, code in codes.items():
+        for line, found in prose.matches(member, code):
+            if uses[found[1]] == 1 and found[1] not in hooks:
+                for hook in difflib.get_close_matches(found[1], hooks, 1, 0.75):
+                    yield path, line, f"nothing uses {found[1]}; did you mean the hook {hook}?"
 
 
 @rule("dead reference", {"sim/README.md": "see [the clock](kernel/sundial.h)\n"},

@@ -313,7 +313,16 @@ CommandSpec bugs_spec() {
       "  ballast bugs show raft.truncate_on_commit > planted.json\n\n"
       "A mutant is an algorithm with one known bug. Each trial sweeps its own seeds until a run\n"
       "violates a property or the budget is spent. Exit code 0 if the expected mutants were\n"
-      "found, no harmless mutant was reported, and every failure replayed exactly; else 1.",
+      "found, no harmless mutant was reported, and every failure replayed exactly; else 1.\n\n"
+      "The class of a mutant is the median number of events until it is found:\n"
+      "  R0 up to 1,000   R1 up to 10,000   R2 up to 100,000   R3 up to 1,000,000   R4 more\n\n"
+      "These values of --portfolio turn one technique of the default profile off:\n"
+      "  no-swarm      every run uses all families of faults, not a random subset\n"
+      "  no-ambushes   faults fire at random times only, never on an event such as a vote\n"
+      "  no-targets    faults hit random nodes, never a role such as the leader\n"
+      "  no-knobs      runs do not vary the algorithm's options or the network\n"
+      "  no-untimed    no run draws delays so widely that any message may arrive next\n"
+      "  no-shorter    no run ends early",
       {choice_option<BugsAction>("ACTION", "List the mutants, run them, or show their scenarios",
                                  Occurs::once),
        {"ID", "", "Ids of mutants, or prefixes such as raft.; default all", Occurs::any_number},
@@ -323,8 +332,7 @@ CommandSpec bugs_spec() {
                              "Use all checks (default), only those of leaders, decisions and "
                              "answers, or only the client history"),
        {"--portfolio", "NAME",
-        "Profile of random faults, or the default profile without one technique: no-swarm, "
-        "no-ambushes, no-targets, no-knobs, no-untimed, no-shorter"},
+        "Profile of random faults, or the default profile without one technique; see below"},
        choice_option<Rarity>("--up-to", "Skip mutants that are rarer than this class"),
        {"--correct", "N", "Also run N events of each correct algorithm, to detect false alarms"},
        {"--shrink", "TIME", "Shrink the first failure of each mutant for this long, as in 10s"},

@@ -89,6 +89,19 @@ std::string percent_of_millionths(std::int64_t millionths) {
   return fixed_point((millionths + (millionths < 0 ? -50 : 50)) / 100, 2) + " %";
 }
 
+// Whether the two values gave the same result with every seed.
+bool is_tie(const Difference& pair) {
+  return pair.estimate.values > 1 && pair.estimate.mean == 0 && pair.estimate.half_width == 0;
+}
+
+// One line stands for the rows of all ties.
+std::string ties_as_text(const std::vector<Difference>& pairs) {
+  if (std::none_of(pairs.begin(), pairs.end(), is_tie)) return {};
+  const bool all = std::all_of(pairs.begin(), pairs.end(), is_tie);
+  return all ? "  no difference with any seed\n"
+             : "  the other pairs: no difference with any seed\n";
+}
+
 std::string ComparisonPrinter::of_value(std::size_t value) const {
   return "  " + padded(axis_.values[value], 2 * width() + 3) + "  ";
 }
@@ -114,6 +127,7 @@ std::string ComparisonPrinter::failures_as_text(const std::vector<Difference>& s
             "\n";
   }
   for (const Difference& pair : shares) {
+    if (is_tie(pair)) continue;
     std::string amount = pair.estimate.mean > 0 ? "+" : "";
     amount += percent_of_millionths(pair.estimate.mean);
     if (pair.estimate.values > 1) {
@@ -122,7 +136,7 @@ std::string ComparisonPrinter::failures_as_text(const std::vector<Difference>& s
     }
     text += of_pair(pair) + padded(amount, 28) + (pair.is_real() ? "  real\n" : "  unclear\n");
   }
-  return text;
+  return text + ties_as_text(shares);
 }
 
 std::string ComparisonPrinter::figures_as_text() const {
@@ -133,11 +147,13 @@ std::string ComparisonPrinter::figures_as_text() const {
       text += of_value(i) + figure_words(info.unit, values[i], result_.confidence) + "\n";
     }
     for (const Difference& pair : pairs) {
+      if (is_tie(pair)) continue;
       std::string amount = pair.estimate.mean > 0 ? "+" : "";
       amount += figure_words(info.unit, pair.estimate.mean, 1 << fine_bits) + " +- " +
                 figure_words(info.unit, pair.estimate.half_width, 1 << fine_bits);
       text += of_pair(pair) + padded(amount, 28) + (pair.is_real() ? "  real\n" : "  unclear\n");
     }
+    text += ties_as_text(pairs);
   }
   return text;
 }
@@ -168,6 +184,7 @@ std::string ComparisonPrinter::requests_as_text() const {
     }
     for (std::size_t i = 0; i < shares.size(); ++i) {
       const Difference& pair = compared.differences[i];
+      if (is_tie(pair)) continue;
       const bool differ = what != Measure::throughput && result_.failures_differ(shares[i]);
       any_differ = any_differ || differ;
       text += of_pair(pair) + padded(amount_text(what, pair.estimate, true), 28);
@@ -179,6 +196,7 @@ std::string ComparisonPrinter::requests_as_text() const {
       }
       text += "\n";
     }
+    text += ties_as_text(compared.differences);
   }
   text += result_.same_jobs
               ? "\nEvery value got the same requests at the same times. "

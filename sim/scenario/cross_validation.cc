@@ -466,7 +466,17 @@ class CrossValidator {
           closest(disturb.timer, words));
   }
 
+  void check_fact(const Fault& fault, std::string_view name) {
+    std::vector<std::string_view> names;
+    for (const FactKind* kind : fact_kinds()) names.push_back(kind->name);
+    if (name.empty() || std::find(names.begin(), names.end(), name) != names.end()) return;
+    wrong(fault.where,
+          "when: there is no fact " + in_quotes(name) + "; `ballast list facts` shows them all",
+          closest(name, names));
+  }
+
   void check_trigger(const Fault& fault) {
+    if (fault.when && fault.when->what == TriggerEvent::stated) check_fact(fault, fault.when->of);
     const auto named = [&](std::string_view id) {
       return std::count_if(scenario_.faults.begin(), scenario_.faults.end(),
                            [&](const Fault& other) { return other.id == id; });

@@ -64,6 +64,12 @@ class Compare(Case):
         self.assertIn("real", one)
         self.assertIn("the same requests", one)
 
+    def test_pairs_without_any_difference_get_no_rows(self):
+        shown = self.ballast("compare", "equal.json", "--until", "1s", "--seeds", "1..2", "--vary",
+                             "queue_limit=1000000,2000000,3000000").stdout
+        self.assertIn("no difference with any seed", shown)
+        self.assertNotIn(" - ", shown)
+
     def test_usage_errors(self):
         says = {
             ("policy=random",): "got one value",

@@ -15,6 +15,29 @@ from command_line_test import SMALL
 from output_test import OutputCase
 
 
+class NamesOfChecksAndFacts(OutputCase):
+    def scenario(self, **members):
+        return self.write("x.json", json.dumps({**SMALL, **members}))
+
+    def test_except_turns_single_checks_off_also_in_the_resolved_scenario(self):
+        def checks(path, out):
+            self.ballast("run", path, "--out", out)
+            return set(json.loads((self.folder / out / "summary.json").read_text())["checks"])
+
+        off = ["log_matching", "linearizable"]
+        usual = checks(self.scenario(check=[]), "all")
+        fewer = checks(self.scenario(check=[{"except": off}]), "fewer")
+        self.assertEqual(usual - fewer, set(off))
+        self.assertEqual(checks("fewer/scenario.resolved.json", "again"), fewer)
+
+    def test_wrong_names_are_refused(self):
+        error = self.ballast("validate", self.scenario(
+            check=["agreement", {"except": ["log_maching", "agreement"]}],
+            faults=[{"when": {"what": "stated", "of": "electd"}, "crash": 1}]), code=65).stderr
+        for words in ('mean "log_matching"', "both named and excepted", 'mean "elected"'):
+            self.assertIn(words, error)
+
+
 class Recordings(OutputCase):
     def scenario(self, path):
         (self.folder / "scenarios").mkdir(exist_ok=True)
