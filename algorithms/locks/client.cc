@@ -29,7 +29,8 @@ void LockClient::on_message(NodeId from, const Message& message, Step<LockClient
     receive(from, *reply, step);
   } else if (const auto* ack = std::get_if<Ack>(&message)) {
     Handle& handle = handles_[ack->key];
-    const bool awaited = ack->section == handle.write.section && ack->number == handle.write.number;
+    const bool awaited =
+        ack->section == handle.access.section && ack->number == handle.access.number;
     if (handle.phase == Phase::writing && awaited) end_step(handle, ack->accepted, step);
   }
   advance_all(step);
@@ -68,6 +69,8 @@ void LockClient::open_session(Step<LockClient>& step) {
   session_ = {};
   session_.nonce = static_cast<std::uint32_t>(step.choose(std::uint64_t{1} << 32));
   session_.lease_ends = step.now();
+  step.observe(LeaseRequested{config_.cell_nodes.front(), config_.cell_nodes.back(),
+                              config_.service.max_drift, config_.excuse_clock_faults});
   send_keep_alive(true, step);
 }
 
@@ -142,8 +145,10 @@ void LockClient::handle_event(const Event& event, Step<LockClient>& step) {
     };
     if (concerns(EventKind::file_changed)) handle.cached.reset();
     const bool asks = handle.phase == Phase::calling || handle.phase == Phase::queued;
-    if (concerns(EventKind::lock_acquired) && asks && handle.call.method == Method::lock) {
-      call(handle, Method::lock, step);  // the answer has the token
+    const Method method = handle.call.method;
+    const bool queues = method == Method::lock || method == Method::lock_shared;
+    if (concerns(EventKind::lock_acquired) && asks && queues) {
+      call(handle, method, step);  // the answer has the token
     }
   }
 }
@@ -236,23 +241,28 @@ void LockClient::serve(Handle& handle, Step<LockClient>& step) {
       if (handle.token == 0) return call(handle, Method::try_lock, step);
       if (!is_owner) return finish(handle, {}, step);
       handle.owner_heard = step.now();
-      use_lock(handle, step);
+      use_lock(handle, false, step);
       return finish(handle, {Outcome::ok, static_cast<std::int64_t>(handle.token), {}}, step);
     case Operation::release:
       if (is_owner) handle.owner.reset();
       return finish(handle, {Outcome::ok, is_owner, {}}, step);
     case Operation::work:
       if (handle.owner) break;  // the job would block the owner's release
-      if (handle.token == 0) return call(handle, Method::lock, step);
-      use_lock(handle, step);
-      handle.write = {handle.key, handle.token, handle.token, handle.steps_done + 1};
-      handle.phase = Phase::computing;
-      handle.deadline = alarm_.wake_in(config_.job.step_time, step);
-      return;
+      return continue_job(handle, step);
     default:
       break;
   }
   finish(handle, {Outcome::failed, 0, {}}, step);
+}
+
+// Takes the lock, or begins the next step. The mode follows from the request, so retries keep it.
+void LockClient::continue_job(Handle& handle, Step<LockClient>& step) {
+  const bool shared = config_.readers.happens(mix(digest(handle.requests.front().id)));
+  if (handle.token == 0) return call(handle, shared ? Method::lock_shared : Method::lock, step);
+  use_lock(handle, shared, step);
+  handle.access = {handle.key, handle.token, handle.token, handle.steps_done + 1, shared};
+  handle.phase = Phase::computing;
+  handle.deadline = alarm_.wake_in(config_.job.step_time, step);
 }
 
 void LockClient::finish(Handle& handle, Response response, Step<LockClient>& step) {
@@ -291,6 +301,7 @@ void LockClient::take_result(const Reply& reply, Step<LockClient>& step) {
     case Method::write_ephemeral:
       return finish(handle, {}, step);
     case Method::lock:
+    case Method::lock_shared:
       if (is_mine(result.holder)) {
         handle.token = result.token;
         handle.in_job = true;
@@ -317,13 +328,12 @@ bool LockClient::may_cache(const Reply& reply) const {
 }
 
 Response LockClient::read(const Result& result, Caching source, Step<LockClient>& step) {
-  step.observe(FileRead{result.key, session_.id, result.value, result.as_of, source,
-                        config_.excuse_clock_faults});
+  step.observe(FileRead{result.key, session_.id, result.value, result.as_of, source});
   return {Outcome::ok, result.value, {}};
 }
 
-void LockClient::use_lock(const Handle& handle, Step<LockClient>& step) {
-  step.observe(LockUsed{handle.key, session_.id, handle.token, config_.excuse_clock_faults});
+void LockClient::use_lock(const Handle& handle, bool shared, Step<LockClient>& step) {
+  step.observe(LockUsed{handle.key, session_.id, handle.token, shared});
 }
 
 // A step ends with its write, whatever has become of the lock since the check. No real process can
@@ -336,7 +346,7 @@ void LockClient::deadline_passed(Handle& handle, Step<LockClient>& step) {
     handle.phase = Phase::idle;  // no answer: the step is repeated, with a new check
     return;
   }
-  step.send(resource, handle.write);
+  step.send(resource, handle.access);
   handle.phase = Phase::writing;
   handle.deadline = alarm_.wake_in(config_.service.lease / 2, step);
 }
@@ -344,11 +354,9 @@ void LockClient::deadline_passed(Handle& handle, Step<LockClient>& step) {
 // After a refusal, the job unlocks and queues for the lock again.
 void LockClient::end_step(Handle& handle, bool accepted, Step<LockClient>& step) {
   handle.phase = Phase::idle;
-  if (accepted && ++handle.steps_done < config_.job.steps) return;
+  if (accepted && ++handle.steps_done % config_.job.steps != 0) return;
   handle.in_job = false;
-  if (!accepted) return;
-  handle.steps_done = 0;
-  finish(handle, {}, step);
+  if (accepted) finish(handle, {}, step);
 }
 
 }  // namespace ballast::locks

@@ -2,7 +2,7 @@
 // and serves these requests:
 //
 //   work              runs a job under the lock `key`: waits for the lock, writes to the resource
-//                     with the lock's token, and unlocks
+//                     with the lock's token, and unlocks. A reader's job shares the lock, and reads
 //   acquire, release  hold a lock on behalf of the caller, like a Consul agent. A repeated acquire
 //                     returns the same token for as long as the lock is held
 //   read, write       access the file `key`, through the cache
@@ -93,8 +93,8 @@ class LockClient {
     bool stated = false;  // as LockGranted
     // The lock is held for a job or for the caller of an acquire.
     bool in_job = false;
-    std::uint32_t steps_done = 0;
-    GuardedWrite write;
+    std::uint32_t steps_done = 0;  // of all jobs, because a reader's jobs may have the same token
+    Access access;
     std::optional<RequestId> owner;
     Time owner_heard;
   };
@@ -124,7 +124,8 @@ class LockClient {
   virtual bool is_mine(SessionId holder) const;
   virtual bool may_cache(const Reply& reply) const;
   Response read(const Result& result, Caching source, Step<LockClient>& step);
-  void use_lock(const Handle& handle, Step<LockClient>& step);
+  void continue_job(Handle& handle, Step<LockClient>& step);
+  void use_lock(const Handle& handle, bool shared, Step<LockClient>& step);
   void deadline_passed(Handle& handle, Step<LockClient>& step);
   void end_step(Handle& handle, bool accepted, Step<LockClient>& step);
 

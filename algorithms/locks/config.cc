@@ -2,11 +2,43 @@
 
 #include <algorithm>
 
+#include "algorithms/locks/redlock.h"
 #include "algorithms/locks/resource.h"
+#include "sim/protocol/register.h"
 
 namespace ballast::locks {
 
 using namespace literals;
+
+namespace {
+
+// Why the clocks of the own group and of its servers can break a lease without any fault.
+std::string drift_misfit(const Peers& peers, const PeerGroup& servers, Ratio max_drift) {
+  const std::int64_t slow = peers.own().drift_ppm;
+  const std::int64_t fast = servers.drift_ppm;
+  if (!falls_behind(true_rate - slow * 1000, true_rate + fast * 1000, max_drift)) return {};
+  return Sentence(
+             "{} needs clocks within max_drift, but clock.drift_ppm lets its own run slow by {} "
+             "ppm and those of \"{}\" fast by {} ppm. Lower the drift, raise max_drift to their "
+             "sum, or set excuse_clock_faults to false to see leases break",
+             std::string(peers.own().algorithm->name), slow, std::string(servers.name), fast)
+      .text();
+}
+
+// Whether the group's jobs use this resource under the locks of another service.
+bool competes(const PeerGroup& group, const std::string& resource, const std::string& service) {
+  if (const auto* client = group.options<ClientConfig>()) {
+    return client->job.resource == resource && client->cell != service;
+  }
+  const auto* redlock = group.options<RedlockConfig>();
+  return redlock != nullptr && redlock->job.resource == resource && redlock->servers != service;
+}
+
+}  // namespace
+
+bool falls_behind(std::int64_t rate, std::int64_t other_rate, Ratio max_drift) {
+  return rate < less_drift({other_rate}, max_drift).ns;
+}
 
 Duration less_drift(Duration time, Ratio drift) {
   if (time <= Duration{}) return {};
@@ -48,20 +80,39 @@ std::string ServiceConfig::connect(const Peers& peers) {
   if (group == nullptr || !group->serves(Operation::cas) || !group->serves(Operation::read)) {
     return "store must name a group that serves read and cas, such as one of raft or multi_paxos";
   }
-  for (const PeerGroup& other : peers.groups) {
-    if (&other != &peers.own() && other.options<ServiceConfig>() != nullptr) {
-      return "store: only one group may run lock_service, because the checks follow one cell";
-    }
+  for (const Operation operation : {Operation::read, Operation::cas}) {
+    if (group->algorithm->linearizable(*group->config, operation)) continue;
+    return "store must name a group that promises linearizability, such as one of raft or "
+           "multi_paxos";
   }
+  if (group->gets_workload) {
+    return "store must name a group that only the cell uses, but the workload reaches \"" + store +
+           "\". Set workload.target to a group that runs lock_client";
+  }
+  for (const PeerGroup& other : peers.groups) {
+    const auto* cell = other.options<ServiceConfig>();
+    if (&other == &peers.own() || cell == nullptr || cell->store != store) continue;
+    return "store must name a group that only this cell uses, but \"" + std::string(other.name) +
+           "\" keeps its log there too. Give each cell a store of its own";
+  }
+  if (Ratio{1, 2} < max_drift)
+    return "max_drift must be at most 50%, or too little of a lease is left";
+  first_node = peers.own().nodes.front();
   store_nodes = group->nodes;
   return {};
 }
 
-std::string JobConfig::connect(const Peers& peers) {
+std::string JobConfig::connect(const Peers& peers, const std::string& service) {
   if (resource.empty()) return {};
   const PeerGroup* group = peers.find(resource);
   if (group == nullptr || group->options<Resource::Config>() == nullptr) {
     return "job.resource must name a group that runs fenced_resource";
+  }
+  for (const PeerGroup& other : peers.groups) {
+    if (!competes(other, resource, service)) continue;
+    return "job.resource must name a group that one service guards, but \"" +
+           std::string(other.name) +
+           "\" takes its locks elsewhere. Give each service a resource of its own";
   }
   resource_nodes = group->nodes;
   return {};
@@ -83,7 +134,21 @@ std::string ClientConfig::connect(const Peers& peers) {
   }
   cell_nodes = group->nodes;
   service = *group->options<ServiceConfig>();
-  return job.connect(peers);
+  const std::string problem = job.connect(peers, cell);
+  if (!problem.empty() || !excuse_clock_faults) return problem;
+  return drift_misfit(peers, *group, service.max_drift);
+}
+
+std::string RedlockConfig::connect(const Peers& peers) {
+  const PeerGroup* group = peers.find(servers);
+  if (group == nullptr || group->options<RedisServer::Config>() == nullptr) {
+    return "servers must name a group that runs redlock_server";
+  }
+  if (job.step_time >= less_drift(ttl, max_drift)) return "job.step_time must be less than the ttl";
+  server_nodes = group->nodes;
+  const std::string problem = job.connect(peers, servers);
+  if (!problem.empty() || !excuse_clock_faults) return problem;
+  return drift_misfit(peers, *group, max_drift);
 }
 
 }  // namespace ballast::locks

@@ -8,9 +8,9 @@
 #include <string_view>
 #include <vector>
 
-#include "algorithms/locks/bugs.h"
 #include "sim/base/random.h"
 #include "sim/base/ratio.h"
+#include "sim/protocol/mutant.h"
 #include "sim/protocol/peers.h"
 #include "sim/protocol/request.h"
 
@@ -24,6 +24,11 @@ inline constexpr std::size_t most_queued = 16;
 // The part of a time that is certain to remain if a clock's rate is off by `drift`.
 Duration less_drift(Duration time, Ratio drift);
 
+// Whether a clock falls behind another by more than `max_drift`. Rates are in parts per billion of
+// the true rate.
+inline constexpr std::int64_t true_rate = 1'000'000'000;
+bool falls_behind(std::int64_t rate, std::int64_t other_rate, Ratio max_drift);
+
 enum class Style : std::uint8_t { chubby, zookeeper, consul };
 constexpr auto enumerators(Style) {
   return std::array<std::string_view, 3>{"chubby", "zookeeper", "consul"};
@@ -34,6 +39,8 @@ constexpr auto enumerators(Caching) {
   return std::array<std::string_view, 3>{"none", "invalidate", "watch"};
 }
 
+using ServiceBug = MutantOption<struct ServiceBugTag>;  // names a class of mutants.cc
+
 struct ServiceConfig {
   std::string store = "store";
   Style style = Style::chubby;
@@ -41,11 +48,13 @@ struct ServiceConfig {
   Duration grace{45'000'000'000};
   std::optional<Duration> lock_delay;
   std::optional<Caching> cache;
+  bool health_check = true;
   Ratio max_drift{1, 100};
   Duration master_timeout{4'000'000'000};
-  ServiceBug bug = ServiceBug::none;
+  ServiceBug bug = {};
   // Set by connect().
   std::vector<NodeId> store_nodes;
+  NodeId first_node;  // identifies the cell
 
   // The options, or the defaults of the style.
   Duration delay() const;
@@ -85,6 +94,9 @@ struct ServiceConfig {
             "How clients cache files. invalidate (default for chubby): a write waits until all "
             "copies are dropped. watch (zookeeper): a write fires one-shot watches and does not "
             "wait, so reads may be stale. none (consul): every read asks the master."),
+      field("health_check", &ServiceConfig::health_check,
+            "consul: a session also ends when the scenario's failure_detector, if there is one, "
+            "declares its client failed. This is Consul's check serfHealth."),
       field("max_drift", &ServiceConfig::max_drift,
             "How much slower a client's clock may run than the master's. Clients shorten their "
             "leases by this share."),
@@ -104,7 +116,8 @@ struct JobConfig {
   // Set by connect().
   std::vector<NodeId> resource_nodes;
 
-  std::string connect(const Peers& peers);
+  // `service` names the group that grants the locks.
+  std::string connect(const Peers& peers, const std::string& service);
   // The node that guards a key; none if there is no resource.
   NodeId resource_of(std::uint64_t key) const;
 
@@ -123,16 +136,20 @@ struct JobConfig {
 
 inline constexpr std::string_view job_help = "The work that a job does while it holds its lock.";
 inline constexpr std::string_view excuse_help =
-    "Whether a clock fault waives the checks that rest on leases, for the rest of the run. Turn "
-    "this off to see what a wrong clock does. Fencing is always checked.";
+    "Whether a lease is exempt from the checks once a clock of its client or its servers has "
+    "broken the bound max_drift. Turn this off to see what a wrong clock does. Fencing is always "
+    "checked.";
+
+using ClientBug = MutantOption<struct ClientBugTag>;  // names a class of mutants.cc
 
 struct ClientConfig {
   std::string cell = "cell";
   JobConfig job;
+  Ratio readers;
   bool ephemeral = false;
   std::optional<Duration> hold_limit;
   bool excuse_clock_faults = true;
-  ClientBug bug = ClientBug::none;
+  ClientBug bug = {};
   // Set by connect().
   std::vector<NodeId> cell_nodes;
   ServiceConfig service;
@@ -146,19 +163,21 @@ struct ClientConfig {
   std::string connect(const Peers& peers);
 
   static constexpr std::string_view name = "lock_client";
-  static constexpr auto fields =
-      Fields{field("cell", &ClientConfig::cell, "The group of lock_service nodes."),
-             field("job", &ClientConfig::job, job_help),
-             field("ephemeral", &ClientConfig::ephemeral,
-                   "Whether the files that this client writes are deleted when its session ends, "
-                   "like ZooKeeper's ephemeral nodes and Consul's behavior \"delete\"."),
-             field("hold_limit", &ClientConfig::hold_limit,
-                   "Releases a lock that was taken with acquire if its owner has not repeated the "
-                   "acquire for this long; null for never.")
-                 .at_least(one_millisecond)
-                 .at_most(one_day),
-             field("excuse_clock_faults", &ClientConfig::excuse_clock_faults, excuse_help),
-             field("bug", &ClientConfig::bug, "Runs a mutant with this bug.")};
+  static constexpr auto fields = Fields{
+      field("cell", &ClientConfig::cell, "The group of lock_service nodes."),
+      field("job", &ClientConfig::job, job_help),
+      field("readers", &ClientConfig::readers,
+            "The share of jobs that take their lock in shared mode and only read the resource."),
+      field("ephemeral", &ClientConfig::ephemeral,
+            "Whether the files that this client writes are deleted when its session ends, "
+            "like ZooKeeper's ephemeral nodes and Consul's behavior \"delete\"."),
+      field("hold_limit", &ClientConfig::hold_limit,
+            "Releases a lock that was taken with acquire if its owner has not repeated the "
+            "acquire for this long; null for never.")
+          .at_least(one_millisecond)
+          .at_most(one_day),
+      field("excuse_clock_faults", &ClientConfig::excuse_clock_faults, excuse_help),
+      field("bug", &ClientConfig::bug, "Runs a mutant with this bug.")};
 };
 
 }  // namespace ballast::locks

@@ -1,5 +1,6 @@
 #include "algorithms/locks/database.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "sim/base/assert.h"
@@ -31,6 +32,10 @@ std::uint64_t caller_of(const RequestId& id) {
 }
 
 }  // namespace
+
+bool is_among(SessionId session, const std::vector<SessionId>& sessions) {
+  return std::count(sessions.begin(), sessions.end(), session) > 0;
+}
 
 bool fits_log(const Request& request) {
   if (request.command.key >> key_bits != 0) return false;
@@ -91,24 +96,16 @@ void Database::execute(const Change& change) {
                                   static_cast<std::uint32_t>(change.value)};
       break;
     case ChangeKind::expire:
+    case ChangeKind::revoke:
       sessions.erase(change.session);
       break;
     case ChangeKind::enqueue:
-      locks[change.key].waiters.push_back(change.session);
+    case ChangeKind::enqueue_shared:
+    case ChangeKind::grant:
+    case ChangeKind::grant_shared:
+    case ChangeKind::release:
+      replace_claim(locks[change.key], change.session, change.kind);
       break;
-    case ChangeKind::grant: {
-      Lock& lock = locks[change.key];
-      std::erase(lock.waiters, change.session);
-      lock.holder = change.session;
-      lock.token = revision;
-      break;
-    }
-    case ChangeKind::release: {
-      Lock& lock = locks[change.key];
-      std::erase(lock.waiters, change.session);
-      if (lock.holder == change.session) lock.holder = {};
-      break;
-    }
     case ChangeKind::write:
       files[change.key] = {change.value, change.session};
       last_write_[caller_of(change.request)] = change.request.sequence;
@@ -116,6 +113,17 @@ void Database::execute(const Change& change) {
     case ChangeKind::remove:
       files[change.key] = {};
       break;
+  }
+}
+
+// A session has at most one claim to a lock.
+void Database::replace_claim(Lock& lock, SessionId session, ChangeKind kind) const {
+  for (auto* list : {&lock.holders, &lock.waiters, &lock.readers}) std::erase(*list, session);
+  if (kind == ChangeKind::release) return;
+  if (grants_lock(kind) && lock.holders.empty()) lock.token = revision;
+  (grants_lock(kind) ? lock.holders : lock.waiters).push_back(session);
+  if (kind == ChangeKind::enqueue_shared || kind == ChangeKind::grant_shared) {
+    lock.readers.push_back(session);
   }
 }
 

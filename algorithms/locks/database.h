@@ -14,28 +14,43 @@
 
 namespace ballast::locks {
 
-//   elect    the node `key` becomes the master
-//   open     the node `key` gets a session; `value` is its nonce
-//   expire   the session ends
-//   enqueue  the session waits for the lock `key`
-//   grant    the session holds the lock
-//   release  the session neither holds the lock nor waits for it
-//   write    the file `key` gets a value; with a session, the file is ephemeral
-//   remove   the file is deleted
+//   elect           the node `key` becomes the master
+//   open            the node `key` gets a session; `value` is its nonce
+//   expire          the session ends, because its lease has run out
+//   revoke          the session ends, because its node has failed the health check
+//   enqueue         the session waits for the lock `key`
+//   enqueue_shared  the same, as a reader
+//   grant           the session holds the lock
+//   grant_shared    the same, as a reader
+//   release         the session neither holds the lock nor waits for it
+//   write           the file `key` gets a value; with a session, the file is ephemeral
+//   remove          the file is deleted
 enum class ChangeKind : std::uint8_t {
   elect,
   open,
   expire,
+  revoke,
   enqueue,
+  enqueue_shared,
   grant,
+  grant_shared,
   release,
   write,
   remove
 };
 constexpr auto enumerators(ChangeKind) {
-  return std::array<std::string_view, 8>{"elect", "open",    "expire", "enqueue",
-                                         "grant", "release", "write",  "remove"};
+  return std::array<std::string_view, 11>{"elect",   "open",           "expire", "revoke",
+                                          "enqueue", "enqueue_shared", "grant",  "grant_shared",
+                                          "release", "write",          "remove"};
 }
+constexpr bool ends_session(ChangeKind kind) {
+  return kind == ChangeKind::expire || kind == ChangeKind::revoke;
+}
+constexpr bool grants_lock(ChangeKind kind) {
+  return kind == ChangeKind::grant || kind == ChangeKind::grant_shared;
+}
+
+bool is_among(SessionId session, const std::vector<SessionId>& sessions);
 
 struct Change {
   ChangeKind kind = ChangeKind::elect;
@@ -58,9 +73,10 @@ class Database {
     std::uint32_t nonce = 0;
   };
   struct Lock {
-    SessionId holder;
-    Revision token = 0;
+    std::vector<SessionId> holders;  // one writer, or any number of readers
     std::vector<SessionId> waiters;  // oldest first
+    std::vector<SessionId> readers;  // the holders and waiters in shared mode
+    Revision token = 0;              // the grant that took the free lock; all holders share it
   };
   struct File {
     std::int64_t value = 0;
@@ -82,6 +98,7 @@ class Database {
 
  private:
   void execute(const Change& change);
+  void replace_claim(Lock& lock, SessionId session, ChangeKind kind) const;
 
   FlatMap<std::uint64_t, std::uint64_t> last_write_;  // sequence numbers, by caller
   Change partial_;                                    // the first words of a write

@@ -14,10 +14,16 @@ Sentence change_in_words(const CellChanged& f) {
       return Sentence("{} has session {}", node, f.session);
     case ChangeKind::expire:
       return Sentence("session {} has expired", f.session);
+    case ChangeKind::revoke:
+      return Sentence("session {} has ended, because its node failed the health check", f.session);
     case ChangeKind::enqueue:
       return Sentence("session {} waits for lock {}", f.session, f.key);
+    case ChangeKind::enqueue_shared:
+      return Sentence("session {} waits for lock {} as a reader", f.session, f.key);
     case ChangeKind::grant:
       return Sentence("session {} holds lock {} with token {}", f.session, f.key, f.revision);
+    case ChangeKind::grant_shared:
+      return Sentence("session {} holds lock {} as a reader", f.session, f.key);
     case ChangeKind::release:
       return Sentence("session {} has no claim to lock {}", f.session, f.key);
     case ChangeKind::write:
@@ -37,9 +43,15 @@ const RegisterFact<CellChanged> cell_changed_fact({
         },
     .topics = [](const CellChanged& f) -> Topics {
       if (f.kind == ChangeKind::elect) return {};
-      if (f.kind == ChangeKind::open || f.kind == ChangeKind::expire) return {f.session};
+      if (f.kind == ChangeKind::open || ends_session(f.kind)) return {f.session};
       return {f.key};
     },
+});
+
+const RegisterFact<LeaseRequested> lease_requested_fact({
+    .summary = "A lock client asks for a new lease, and states the clock drift that it allows for.",
+    .words = [](const LeaseRequested&) { return Sentence("asked for a new lease"); },
+    .in_stories = InStories::never,
 });
 
 const RegisterFact<SessionChanged> session_changed_fact({
@@ -67,11 +79,11 @@ const RegisterFact<FileRead> file_read_fact({
 });
 
 const RegisterFact<Guarded> guarded_fact({
-    .summary = "The guarded resource has accepted or refused a write.",
+    .summary = "The guarded resource has accepted or refused an access.",
     .words =
         [](const Guarded& f) {
-          return Sentence("{} a write of {} under lock {} {}", f.accepted ? "accepted" : "refused",
-                          f.writer, f.key,
+          return Sentence("{} a {} of {} under lock {} {}", f.accepted ? "accepted" : "refused",
+                          f.shared ? "read" : "write", f.client, f.key,
                           f.token == 0 ? "without a token" : Sentence("with token {}", f.token));
         },
 });

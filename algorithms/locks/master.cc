@@ -5,13 +5,6 @@
 #include "algorithms/locks/service.h"
 
 namespace ballast::locks {
-namespace {
-
-bool is_among(SessionId session, const std::vector<SessionId>& sessions) {
-  return std::count(sessions.begin(), sessions.end(), session) > 0;
-}
-
-}  // namespace
 
 // --- Sessions -----------------------------------------------------------------------------------
 
@@ -34,6 +27,7 @@ void Service::take_over(Step<Service>& step) {
 
 void Service::receive(NodeId from, const KeepAlive& keep_alive, Step<Service>& step) {
   const Database& draft = master_->draft;
+  if (!keep_alive.session && fails_health_check(from, step)) return;
   const SessionId id =
       keep_alive.session ? keep_alive.session : open_session(from, keep_alive.nonce, step);
   if (!draft.is_alive(id)) {
@@ -69,17 +63,28 @@ void Service::renew_if_due(SessionId id, Session& session, Step<Service>& step) 
   const bool holds_back = config_.style == Style::chubby && !session.latest.urgent;
   if (holds_back && !alarm_.is_due(session.expires - config_.margin(), step)) return;
   // A client cannot keep its session without acknowledging events, so no write waits for ever.
-  const Time from = session.events.empty() ? step.now() : session.events.front().raised;
+  Time from = step.now();
+  if (!session.events.empty()) from = std::min(from, session.events.front().raised);
   session.expires = std::max(session.expires, from + config_.lifetime());
   session.lease = {session.latest.number, session.latest.sent,
                    from + config_.lease - session.received};
   reply(id, {}, step);
 }
 
+// Consul's check serfHealth. The detector can be wrong, and the client is not asked, so only the
+// lock-delay and the tokens protect the resource.
+bool Service::fails_health_check(NodeId client, Step<Service>& step) const {
+  return config_.style == Style::consul && config_.health_check && step.suspects(client);
+}
+
 // Acts on the deadlines of all sessions and locks.
 void Service::check_leases(Step<Service>& step) {
   for (auto& [id, session] : master_->sessions) renew_if_due(id, session, step);
   const auto expired = std::erase_if(master_->sessions, [&](const auto& each) {
+    if (fails_health_check(master_->draft.sessions.at(each.first).client, step)) {
+      record({ChangeKind::revoke, {}, each.first});
+      return true;
+    }
     if (!alarm_.is_due(each.second.expires, step)) return false;
     step.reach(ServiceGoal::session_expired);
     record({ChangeKind::expire, {}, each.first});
@@ -145,6 +150,7 @@ void Service::receive(const Call& call, Step<Service>& step) {
       }
       return finish_writes(step);
     case Method::lock:
+    case Method::lock_shared:
     case Method::try_lock:
       // A refused try_lock must stay refused: the client may already have that answer.
       if (!repeated) lock(call);
@@ -165,54 +171,70 @@ bool Service::is_stale(const Call& call, std::uint64_t last_call) const {
 void Service::answer(const Call& call, bool cacheable, Step<Service>& step) {
   Database& draft = master_->draft;
   const Database::Lock& state = draft.locks[call.key];
+  SessionId holder = state.holders.empty() ? SessionId{} : state.holders.front();
+  if (is_among(call.session, state.holders)) holder = call.session;
   reply(call.session,
-        {call.number, call.key, draft.files[call.key].value, cacheable, state.holder, state.token,
+        {call.number, call.key, draft.files[call.key].value, cacheable, holder, state.token,
          draft.revision},
         step);
 }
 
 // --- Locks --------------------------------------------------------------------------------------
 
+// A reader does not pass the queue, or readers could starve a writer.
 void Service::lock(const Call& call) {
   const Database::Lock& state = master_->draft.locks[call.key];
-  if (state.holder == call.session || is_among(call.session, state.waiters)) return;
-  if (!state.holder) {
-    record({ChangeKind::grant, call.key, call.session});
-  } else if (call.method == Method::lock) {
-    record({ChangeKind::enqueue, call.key, call.session});
+  if (is_among(call.session, state.holders) || is_among(call.session, state.waiters)) return;
+  const bool shared = call.method == Method::lock_shared;
+  if (state.waiters.empty() && admits(state, shared)) {
+    record({shared ? ChangeKind::grant_shared : ChangeKind::grant, call.key, call.session});
+  } else if (call.method != Method::try_lock) {
+    record({shared ? ChangeKind::enqueue_shared : ChangeKind::enqueue, call.key, call.session});
   }
 }
 
-// Only the holder can unlock: a repeated call must not free the lock of the next holder.
-void Service::unlock(KeyId key, SessionId session) {
-  if (master_->draft.locks[key].holder == session) record({ChangeKind::release, key, session});
+// 2.4: one client holds a lock in exclusive mode, or any number hold it in shared mode.
+bool Service::admits(const Database::Lock& state, bool shared) const {
+  return state.holders.empty() || (shared && is_among(state.holders.front(), state.readers));
 }
 
-// Takes the lock from an expired holder, and gives a free lock to its oldest waiter. Only that
-// waiter is woken, as in ZooKeeper's lock recipe.
+// Only a holder can unlock: a repeated call must not free the lock of the next holder.
+void Service::unlock(KeyId key, SessionId session) {
+  if (is_among(session, master_->draft.locks[key].holders)) {
+    record({ChangeKind::release, key, session});
+  }
+}
+
+// Takes the lock from expired holders, and serves the queue in order for as long as the lock admits
+// the next waiter. No other waiter is woken, as in ZooKeeper's lock recipes.
 void Service::pass_on(KeyId key, Step<Service>& step) {
   const Database::Lock& state = master_->draft.locks[key];
-  if (state.holder) {
-    if (master_->draft.is_alive(state.holder) || !lock_delay_is_over(key, state.holder, step))
-      return;
-    master_->blocked_until[key].reset();
-    record({ChangeKind::release, key, state.holder});
+  for (std::size_t i = state.holders.size(); i-- > 0;) {
+    const SessionId holder = state.holders[i];
+    if (!master_->draft.is_alive(holder) && lock_delay_is_over(holder, step)) {
+      record({ChangeKind::release, key, holder});
+    }
   }
-  while (!state.waiters.empty() && !may_wait(state.waiters.front())) {
-    record({ChangeKind::release, key, state.waiters.front()});
+  while (!state.waiters.empty()) {
+    const SessionId next = state.waiters.front();
+    const bool shared = is_among(next, state.readers);
+    if (!may_wait(next)) {
+      record({ChangeKind::release, key, next});
+      continue;
+    }
+    if (!admits(state, shared)) return;
+    record({shared ? ChangeKind::grant_shared : ChangeKind::grant, key, next});
+    raise(next, EventKind::lock_acquired, key, step);
   }
-  if (state.waiters.empty()) return;
-  record({ChangeKind::grant, key, state.waiters.front()});
-  raise(state.holder, EventKind::lock_acquired, key, step);
 }
 
 bool Service::may_wait(SessionId waiter) const { return master_->draft.is_alive(waiter); }
 
 // 2.4: the lock of a failed holder stays blocked for a while, so that the holder's requests can
 // drain. The delay starts when the expiry is in the log. A new master starts it again.
-bool Service::lock_delay_is_over(KeyId key, SessionId holder, Step<Service>& step) {
+bool Service::lock_delay_is_over(SessionId holder, Step<Service>& step) {
   if (database_.is_alive(holder)) return false;
-  std::optional<Time>& until = master_->blocked_until[key];
+  std::optional<Time>& until = master_->blocked_until[holder];
   if (!until) until = step.now() + config_.delay();
   return alarm_.is_due(*until, step);
 }

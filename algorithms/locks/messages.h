@@ -36,11 +36,19 @@ struct KeepAlive {
              field("last_event", &KeepAlive::last_event)};
 };
 
-// A busy lock puts the caller of `lock` into its queue, and refuses the caller of `try_lock`.
-enum class Method : std::uint8_t { read, write, write_ephemeral, lock, try_lock, unlock };
+// A busy lock queues the callers of `lock` and `lock_shared`, and refuses the caller of `try_lock`.
+enum class Method : std::uint8_t {
+  read,
+  write,
+  write_ephemeral,
+  lock,
+  lock_shared,
+  try_lock,
+  unlock
+};
 constexpr auto enumerators(Method) {
-  return std::array<std::string_view, 6>{"read", "write",    "write_ephemeral",
-                                         "lock", "try_lock", "unlock"};
+  return std::array<std::string_view, 7>{"read",        "write",    "write_ephemeral", "lock",
+                                         "lock_shared", "try_lock", "unlock"};
 }
 
 // A session has at most one open call for each key. Numbers rise; a retry repeats its number.
@@ -92,7 +100,7 @@ struct Result {
   KeyId key;
   std::int64_t value = 0;  // of the file
   bool cacheable = false;
-  SessionId holder;  // of the lock
+  SessionId holder;  // of the lock; the caller, if it is one of several
   Revision token = 0;
   Revision as_of = 0;
   static constexpr std::string_view name = "Result";
@@ -142,16 +150,19 @@ struct Fetch {
 
 // --- To the resource and to Redlock's servers ---------------------------------------------------
 
-// A write from within a critical section.
-struct GuardedWrite {
+// An access to the resource from within a critical section. Key, token and mode are the sequencer
+// of the Chubby paper.
+struct Access {
   KeyId key;
   Revision token = 0;         // 0 if the lock provides none
   std::uint64_t section = 0;  // identifies the critical section
   std::uint32_t number = 0;
-  static constexpr std::string_view name = "GuardedWrite";
+  bool shared = false;  // a read under a shared lock; otherwise a write
+  static constexpr std::string_view name = "Access";
   static constexpr auto fields =
-      Fields{field("key", &GuardedWrite::key), field("token", &GuardedWrite::token),
-             field("section", &GuardedWrite::section), field("number", &GuardedWrite::number)};
+      Fields{field("key", &Access::key), field("token", &Access::token),
+             field("section", &Access::section), field("number", &Access::number),
+             field("shared", &Access::shared)};
 };
 
 // With a time to live: "SET key value NX PX ttl". Without: deletes the key if it has this value.
@@ -165,7 +176,7 @@ struct RedisCommand {
              field("ttl", &RedisCommand::ttl)};
 };
 
-// Answers a GuardedWrite or, with number 0, a SET.
+// Answers an Access or, with number 0, a SET.
 struct Ack {
   KeyId key;
   std::uint64_t section = 0;
@@ -177,8 +188,7 @@ struct Ack {
              field("number", &Ack::number), field("accepted", &Ack::accepted)};
 };
 
-using Message =
-    std::variant<KeepAlive, Call, Reply, Heartbeat, Fetch, GuardedWrite, RedisCommand, Ack>;
+using Message = std::variant<KeepAlive, Call, Reply, Heartbeat, Fetch, Access, RedisCommand, Ack>;
 
 // The Record of the algorithms that keep nothing on disk.
 struct NoRecord {

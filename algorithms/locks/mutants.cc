@@ -20,9 +20,10 @@ struct GrantToExpiredWaiter final : Mutant<GrantToExpiredWaiter, Service> {
   using Mutant::Mutant;
   bool may_wait(SessionId) const override { return true; }
 };
+const RegisterMutant<GrantToExpiredWaiter> grant_to_expired_waiter("grant_to_expired_waiter");
 
-// A master that was stuck has seen no KeepAlives. Its expiries still reach the log, although its
-// successor has renewed the leases (etcd 15247).
+// A master that is stuck on its disk, paused or cut off gets no more KeepAlives. Its expiries still
+// reach the log, although its successor has renewed the leases (etcd 15247).
 struct DeposedMasterExpires final : Mutant<DeposedMasterExpires, Service> {
   using Mutant::Mutant;
   void step_down(Step<Service>& step) override {
@@ -39,6 +40,7 @@ struct DeposedMasterExpires final : Mutant<DeposedMasterExpires, Service> {
   }
   std::vector<SessionId> expired;
 };
+const RegisterMutant<DeposedMasterExpires> deposed_master_expires("deposed_master_expires");
 
 // Sessions are written down only with their first lock. A new master neither tells the others of
 // the fail-over nor waits for them, until they send a KeepAlive (Burrows 2006, 4.4).
@@ -46,7 +48,7 @@ struct ReadersForgotten final : Mutant<ReadersForgotten, Service> {
   using Mutant::Mutant;
   bool knows(SessionId id) const {
     bool known = !master_->draft.is_alive(id) || master_->sessions.at(id).latest.number > 0;
-    for (const auto& [key, state] : database_.locks) known |= state.holder == id;
+    for (const auto& [key, state] : database_.locks) known |= is_among(id, state.holders);
     return known;
   }
   bool must_acknowledge(SessionId id, const Event& event) const override {
@@ -57,6 +59,7 @@ struct ReadersForgotten final : Mutant<ReadersForgotten, Service> {
     if (knows(message.session)) Service::send_when_confirmed(to, message, revision, step);
   }
 };
+const RegisterMutant<ReadersForgotten> readers_forgotten("readers_forgotten");
 
 // A new master gives the sessions a short time to report, not the longest lease that the old master
 // may have granted (Burrows 2006, 2.9).
@@ -69,6 +72,7 @@ struct LeasesNotExtended final : Mutant<LeasesNotExtended, Service> {
     }
   }
 };
+const RegisterMutant<LeasesNotExtended> leases_not_extended("leases_not_extended");
 
 // The master renews leases without asking whether it is still the master (Ongaro 2014, 6.4).
 struct RepliesUnconfirmed final : Mutant<RepliesUnconfirmed, Service> {
@@ -79,14 +83,17 @@ struct RepliesUnconfirmed final : Mutant<RepliesUnconfirmed, Service> {
     Service::send_when_confirmed(to, message, revision, step);
   }
 };
+const RegisterMutant<RepliesUnconfirmed> replies_unconfirmed("replies_unconfirmed");
 
 // A repeated unlock frees the lock of the next holder (a release must name its holder).
 struct UnlockByAnyone final : Mutant<UnlockByAnyone, Service> {
   using Mutant::Mutant;
   void unlock(KeyId key, SessionId) override {
-    if (const SessionId holder = master_->draft.locks[key].holder) Service::unlock(key, holder);
+    const std::vector<SessionId>& holders = master_->draft.locks[key].holders;
+    if (!holders.empty()) Service::unlock(key, holders.front());
   }
 };
+const RegisterMutant<UnlockByAnyone> unlock_by_anyone("unlock_by_anyone");
 
 // A delayed copy of an unlock frees the lock that the same session has taken again (Burrows
 // 2006, 2.9).
@@ -96,12 +103,40 @@ struct StaleCallExecuted final : Mutant<StaleCallExecuted, Service> {
     return call.method != Method::unlock && Service::is_stale(call, last_call);
   }
 };
+const RegisterMutant<StaleCallExecuted> stale_call_executed("stale_call_executed");
 
 // The lock of a failed holder is free at once (Burrows 2006, 2.4).
 struct LockDelaySkipped final : Mutant<LockDelaySkipped, Service> {
   using Mutant::Mutant;
-  bool lock_delay_is_over(KeyId, SessionId, Step<Service>&) override { return true; }
+  bool lock_delay_is_over(SessionId, Step<Service>&) override { return true; }
 };
+const RegisterMutant<LockDelaySkipped> lock_delay_skipped("lock_delay_skipped");
+
+// The master takes a failed health check for proof of a crash, and frees the node's locks at once
+// (Consul's manual, Sessions).
+struct HealthCheckTrusted final : Mutant<HealthCheckTrusted, Service> {
+  using Mutant::Mutant;
+  void record(const Change& change) override {
+    if (change.kind == ChangeKind::revoke) revoked.push_back(change.session);
+    Service::record(change);
+  }
+  bool lock_delay_is_over(SessionId holder, Step<Service>& step) override {
+    return is_among(holder, revoked) || Service::lock_delay_is_over(holder, step);
+  }
+  std::vector<SessionId> revoked;
+};
+const RegisterMutant<HealthCheckTrusted> health_check_trusted("health_check_trusted");
+
+// A reader waits only for a live writer, and so enters within the lock-delay (Burrows 2006, 2.4).
+struct ReaderJoinsFailedWriter final : Mutant<ReaderJoinsFailedWriter, Service> {
+  using Mutant::Mutant;
+  bool admits(const Database::Lock& state, bool shared) const override {
+    return Service::admits(state, shared) ||
+           (shared && !master_->draft.is_alive(state.holders.front()));
+  }
+};
+const RegisterMutant<ReaderJoinsFailedWriter> reader_joins_failed_writer(
+    "reader_joins_failed_writer");
 
 // The master sends invalidations, but does not wait for them (Burrows 2006, 2.7).
 struct WriteBeforeInvalidation final : Mutant<WriteBeforeInvalidation, Service> {
@@ -110,6 +145,8 @@ struct WriteBeforeInvalidation final : Mutant<WriteBeforeInvalidation, Service> 
     return event.kind != EventKind::file_changed && Service::must_acknowledge(id, event);
   }
 };
+const RegisterMutant<WriteBeforeInvalidation> write_before_invalidation(
+    "write_before_invalidation");
 
 // A master deletes only the files of the sessions that it has opened itself (Burrows 2006, 2.9).
 struct EphemeralSurvivesFailover final : Mutant<EphemeralSurvivesFailover, Service> {
@@ -118,6 +155,8 @@ struct EphemeralSurvivesFailover final : Mutant<EphemeralSurvivesFailover, Servi
     return file.owner.value > database_.epoch && Service::is_orphan(file);
   }
 };
+const RegisterMutant<EphemeralSurvivesFailover> ephemeral_survives_failover(
+    "ephemeral_survives_failover");
 
 // --- The client ---------------------------------------------------------------------------------
 
@@ -133,6 +172,7 @@ struct OldSessionLockAdopted final : Mutant<OldSessionLockAdopted, LockClient> {
   }
   SessionId previous;
 };
+const RegisterMutant<OldSessionLockAdopted> old_session_lock_adopted("old_session_lock_adopted");
 
 // The client counts a whole lease from the moment at which it misses an answer (CURATOR-460).
 struct LeaseFromDisconnect final : Mutant<LeaseFromDisconnect, LockClient> {
@@ -144,6 +184,7 @@ struct LeaseFromDisconnect final : Mutant<LeaseFromDisconnect, LockClient> {
     LockClient::keep_alive_overdue(step);
   }
 };
+const RegisterMutant<LeaseFromDisconnect> lease_from_disconnect("lease_from_disconnect");
 
 // Renewal stops at the first error, so every election costs all locks (Consul pull request 912).
 struct GivesUpAtFirstError final : Mutant<GivesUpAtFirstError, LockClient> {
@@ -153,6 +194,7 @@ struct GivesUpAtFirstError final : Mutant<GivesUpAtFirstError, LockClient> {
     LockClient::keep_alive_overdue(step);
   }
 };
+const RegisterMutant<GivesUpAtFirstError> gives_up_at_first_error("gives_up_at_first_error");
 
 // A holder that is cut off continues its job until it learns that the lock is gone (Consul 1843).
 struct HolderIgnoresJeopardy final : Mutant<HolderIgnoresJeopardy, LockClient> {
@@ -161,12 +203,15 @@ struct HolderIgnoresJeopardy final : Mutant<HolderIgnoresJeopardy, LockClient> {
     return handle.in_job || LockClient::may_act(handle);
   }
 };
+const RegisterMutant<HolderIgnoresJeopardy> holder_ignores_jeopardy("holder_ignores_jeopardy");
 
 // The library replaces an expired session, and the application keeps its locks (ClickHouse 116690).
 struct SessionReplacedSilently final : Mutant<SessionReplacedSilently, LockClient> {
   using Mutant::Mutant;
   void forget_lock(Handle&) override {}
 };
+const RegisterMutant<SessionReplacedSilently> session_replaced_silently(
+    "session_replaced_silently");
 
 // The lease counts from the arrival of the reply, however long that was in flight (Burrows
 // 2006, 2.8).
@@ -177,6 +222,7 @@ struct LeaseFromReply final : Mutant<LeaseFromReply, LockClient> {
            less_drift(std::min(lease.length, config_.service.lease), config_.service.max_drift);
   }
 };
+const RegisterMutant<LeaseFromReply> lease_from_reply("lease_from_reply");
 
 // A stale set: the client caches a value whose invalidation has overtaken it (Nishtala et al.
 // 2013, 3.2.1).
@@ -184,6 +230,7 @@ struct OvertakenReadCached final : Mutant<OvertakenReadCached, LockClient> {
   using Mutant::Mutant;
   bool may_cache(const Reply&) const override { return true; }
 };
+const RegisterMutant<OvertakenReadCached> overtaken_read_cached("overtaken_read_cached");
 
 // The client keeps its cache after a fail-over, though the new master knows none of its watches
 // (Burrows 2006, 2.9).
@@ -196,6 +243,7 @@ struct WatchesLostAtFailover final : Mutant<WatchesLostAtFailover, LockClient> {
     }
   }
 };
+const RegisterMutant<WatchesLostAtFailover> watches_lost_at_failover("watches_lost_at_failover");
 
 // --- The resource -------------------------------------------------------------------------------
 
@@ -204,12 +252,14 @@ struct TokensIgnored final : Mutant<TokensIgnored, Resource> {
   using Mutant::Mutant;
   bool accepts(Revision, Revision) const override { return true; }
 };
+const RegisterMutant<TokensIgnored> tokens_ignored("tokens_ignored");
 
 // The resource forgets its highest tokens in a crash (Kleppmann 2016).
 struct TokenNotPersisted final : Mutant<TokenNotPersisted, Resource> {
   using Mutant::Mutant;
   void on_recover(const Record&) override {}
 };
+const RegisterMutant<TokenNotPersisted> token_not_persisted("token_not_persisted");
 
 // --- Redlock's server ---------------------------------------------------------------------------
 
@@ -219,93 +269,31 @@ struct NoRestartDelay final : Mutant<NoRestartDelay, RedisServer> {
   using Mutant::Mutant;
   void on_recover(const Record&) override {}
 };
+const RegisterMutant<NoRestartDelay> no_restart_delay("no_restart_delay");
 
 // A plain DEL removes the lock of another client (Distributed Locks with Redis).
 struct DeleteWithoutCompare final : Mutant<DeleteWithoutCompare, RedisServer> {
   using Mutant::Mutant;
   bool may_delete(const Entry&, std::uint64_t) const override { return true; }
 };
+const RegisterMutant<DeleteWithoutCompare> delete_without_compare("delete_without_compare");
 
 }  // namespace
 
 std::unique_ptr<Service> Service::make(const Config& config) {
-  using Node = std::unique_ptr<Service>;
-  switch (config.bug) {
-    case ServiceBug::none:
-      break;
-    case ServiceBug::grant_to_expired_waiter:
-      return Node(new GrantToExpiredWaiter(config));
-    case ServiceBug::deposed_master_expires:
-      return Node(new DeposedMasterExpires(config));
-    case ServiceBug::readers_forgotten:
-      return Node(new ReadersForgotten(config));
-    case ServiceBug::leases_not_extended:
-      return Node(new LeasesNotExtended(config));
-    case ServiceBug::replies_unconfirmed:
-      return Node(new RepliesUnconfirmed(config));
-    case ServiceBug::unlock_by_anyone:
-      return Node(new UnlockByAnyone(config));
-    case ServiceBug::stale_call_executed:
-      return Node(new StaleCallExecuted(config));
-    case ServiceBug::lock_delay_skipped:
-      return Node(new LockDelaySkipped(config));
-    case ServiceBug::write_before_invalidation:
-      return Node(new WriteBeforeInvalidation(config));
-    case ServiceBug::ephemeral_survives_failover:
-      return Node(new EphemeralSurvivesFailover(config));
-  }
-  return Node(new Service(config));
+  return config.bug.make<Service>(config);
 }
 
 std::unique_ptr<LockClient> LockClient::make(const Config& config) {
-  using Node = std::unique_ptr<LockClient>;
-  switch (config.bug) {
-    case ClientBug::none:
-      break;
-    case ClientBug::old_session_lock_adopted:
-      return Node(new OldSessionLockAdopted(config));
-    case ClientBug::lease_from_disconnect:
-      return Node(new LeaseFromDisconnect(config));
-    case ClientBug::gives_up_at_first_error:
-      return Node(new GivesUpAtFirstError(config));
-    case ClientBug::holder_ignores_jeopardy:
-      return Node(new HolderIgnoresJeopardy(config));
-    case ClientBug::session_replaced_silently:
-      return Node(new SessionReplacedSilently(config));
-    case ClientBug::lease_from_reply:
-      return Node(new LeaseFromReply(config));
-    case ClientBug::overtaken_read_cached:
-      return Node(new OvertakenReadCached(config));
-    case ClientBug::watches_lost_at_failover:
-      return Node(new WatchesLostAtFailover(config));
-  }
-  return Node(new LockClient(config));
+  return config.bug.make<LockClient>(config);
 }
 
 std::unique_ptr<Resource> Resource::make(const Config& config) {
-  using Node = std::unique_ptr<Resource>;
-  switch (config.bug) {
-    case ResourceBug::none:
-      break;
-    case ResourceBug::tokens_ignored:
-      return Node(new TokensIgnored(config));
-    case ResourceBug::token_not_persisted:
-      return Node(new TokenNotPersisted(config));
-  }
-  return Node(new Resource(config));
+  return config.bug.make<Resource>(config);
 }
 
 std::unique_ptr<RedisServer> RedisServer::make(const Config& config) {
-  using Node = std::unique_ptr<RedisServer>;
-  switch (config.bug) {
-    case RedisBug::none:
-      break;
-    case RedisBug::no_restart_delay:
-      return Node(new NoRestartDelay(config));
-    case RedisBug::delete_without_compare:
-      return Node(new DeleteWithoutCompare(config));
-  }
-  return Node(new RedisServer(config));
+  return config.bug.make<RedisServer>(config);
 }
 
 }  // namespace ballast::locks

@@ -51,16 +51,6 @@ void RedisServer::on_request(const Request& request, Step<RedisServer>& step) {
 
 // --- The client ---------------------------------------------------------------------------------
 
-std::string RedlockConfig::connect(const Peers& peers) {
-  const PeerGroup* group = peers.find(servers);
-  if (group == nullptr || group->options<RedisServer::Config>() == nullptr) {
-    return "servers must name a group that runs redlock_server";
-  }
-  if (job.step_time >= less_drift(ttl, max_drift)) return "job.step_time must be less than the ttl";
-  server_nodes = group->nodes;
-  return job.connect(peers);
-}
-
 void Redlock::on_request(const Request& request, Step<Redlock>& step) {
   if (jobs_.size() >= most_queued || std::count(jobs_.begin(), jobs_.end(), request) > 0) return;
   jobs_.push_back(request);
@@ -93,7 +83,7 @@ void Redlock::on_timer(Timer, Step<Redlock>& step) {
   }
   const NodeId resource = config_.job.resource_of(key_.value);
   if (!resource) return end_step(step);
-  step.send(resource, GuardedWrite{key_, 0, value_, steps_done_ + 1});
+  step.send(resource, Access{key_, 0, value_, steps_done_ + 1});
   phase_ = Phase::writing;
   step.set_timer(Timer::alarm, config_.ttl / 2);
 }
@@ -104,6 +94,8 @@ void Redlock::lock(Step<Redlock>& step) {
   key_ = {jobs_.front().command.key};
   value_ = 1 + step.choose(std::uint64_t{1} << 52);
   valid_until_ = step.now() + less_drift(config_.ttl, config_.max_drift);
+  step.observe(LeaseRequested{config_.server_nodes.front(), config_.server_nodes.back(),
+                              config_.max_drift, config_.excuse_clock_faults});
   answered_.clear();
   grants_ = 0;
   for (const NodeId node : config_.server_nodes)
@@ -127,7 +119,7 @@ void Redlock::count_answer(NodeId from, bool granted, Step<Redlock>& step) {
 void Redlock::begin_step(Step<Redlock>& step) {
   if (step.now() + config_.job.step_time >= valid_until_) return unlock(step);
   if (!holds()) step.observe(LockGranted{key_.value, step.self(), 0});
-  step.observe(LockUsed{key_, {}, value_, config_.excuse_clock_faults});
+  step.observe(LockUsed{key_, {}, value_});
   phase_ = Phase::computing;
   step.set_timer(Timer::alarm, config_.job.step_time);
 }

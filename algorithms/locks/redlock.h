@@ -14,8 +14,11 @@
 
 #include "algorithms/locks/alarm.h"
 #include "algorithms/locks/facts.h"
+#include "sim/protocol/mutant.h"
 
 namespace ballast::locks {
+
+using RedisBug = MutantOption<struct RedisBugTag>;  // names a class of mutants.cc
 
 // Keeps keys with a time to live, in memory only.
 class RedisServer {
@@ -24,7 +27,7 @@ class RedisServer {
   static constexpr std::string_view summary = "An independent Redis server for redlock.";
   static constexpr std::array<Operation, 0> operations{};
   struct Config {
-    RedisBug bug = RedisBug::none;
+    RedisBug bug = {};
     static constexpr std::string_view name = "redlock_server";
     static constexpr auto fields =
         Fields{field("bug", &Config::bug, "Runs a mutant with this bug.")};

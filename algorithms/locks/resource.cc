@@ -13,20 +13,21 @@ void Resource::on_start(Step<Resource>& step) {
   if (state_.highest.size() > 0) step.reach(ResourceGoal::tokens_recovered);
 }
 
-// An equal token is a further write of the same holder.
+// An equal token belongs to the same writer, or to readers that share the lock.
 bool Resource::accepts(Revision token, Revision highest) const { return token >= highest; }
 
 void Resource::on_message(NodeId from, const Message& message, Step<Resource>& step) {
-  const auto& write = std::get<GuardedWrite>(message);
-  Revision& highest = state_.highest[write.key.value];
-  const bool accepted = accepts(write.token, highest);
+  const auto& access = std::get<Access>(message);
+  Revision& highest = state_.highest[access.key.value];
+  const bool accepted = accepts(access.token, highest);
   if (!accepted) step.reach(ResourceGoal::stale_token_refused);
-  if (write.token > highest) {
-    highest = write.token;
-    step.persist(Fence{write.key, highest});
+  // A read raises the fence too, or an old writer could write between two reads.
+  if (access.token > highest) {
+    highest = access.token;
+    step.persist(Fence{access.key, highest});
   }
-  step.observe(Guarded{write.key, from, write.token, write.section, accepted});
-  step.send(from, Ack{write.key, write.section, write.number, accepted});
+  step.observe(Guarded{access.key, from, access.token, access.section, accepted, access.shared});
+  step.send(from, Ack{access.key, access.section, access.number, accepted});
 }
 
 void Resource::on_request(const Request& request, Step<Resource>& step) {

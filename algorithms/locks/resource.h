@@ -1,5 +1,5 @@
-// The storage server that the locks protect. It refuses a write whose token is lower than one that
-// it has accepted (the sequencers of the Chubby paper, 2.4).
+// The storage server that the locks protect. It refuses an access whose token is lower than one
+// that it has accepted (the sequencers of the Chubby paper, 2.4).
 #pragma once
 
 #include <array>
@@ -11,8 +11,11 @@
 #include "algorithms/locks/alarm.h"
 #include "algorithms/locks/facts.h"
 #include "algorithms/locks/goals.h"
+#include "sim/protocol/mutant.h"
 
 namespace ballast::locks {
+
+using ResourceBug = MutantOption<struct ResourceBugTag>;  // names a class of mutants.cc
 
 class Resource {
  public:
@@ -22,7 +25,7 @@ class Resource {
   static constexpr std::array<Operation, 0> operations{};
   static constexpr auto goals = resource_goals;
   struct Config {
-    ResourceBug bug = ResourceBug::none;
+    ResourceBug bug = {};
     static constexpr std::string_view name = "fenced_resource";
     static constexpr auto fields =
         Fields{field("bug", &Config::bug, "Runs a mutant with this bug.")};

@@ -17,7 +17,14 @@ Service::State Service::state() const {
   return {master_.has_value(), database_.epoch, database_.revision, database_.sessions.size()};
 }
 
-// The node has no disk. A random session keeps its requests apart from those of its earlier lives.
+void Service::on_recover(const Record& record) {
+  const LogWord& logged = std::get<LogWord>(record);
+  if (logged.revision != log_.size() + 1) return;  // the store has whatever the disk has lost
+  log_.push_back(logged.word);
+  database_.apply(logged.word);
+}
+
+// A random session keeps the node's requests apart from those of its earlier lives.
 void Service::on_start(Step<Service>& step) {
   request_.id = {step.self(), static_cast<std::uint32_t>(step.choose(std::uint64_t{1} << 32)), 0};
   wait_for_master(step);
@@ -69,10 +76,7 @@ void Service::receive(NodeId from, const Heartbeat& heartbeat, Step<Service>& st
   if (heartbeat.after > log_.size()) {
     step.send(from, Fetch{log_.size()});
   } else {
-    while (log_.size() < end) {
-      log_.push_back(heartbeat.words[log_.size() - heartbeat.after]);
-      database_.apply(log_.back());
-    }
+    while (log_.size() < end) append(heartbeat.words[log_.size() - heartbeat.after], step);
   }
   wait_for_master(step);
 }
@@ -130,7 +134,7 @@ void Service::on_answer(NodeId from, const Answer& answer, Step<Service>& step) 
     const auto change = learn(static_cast<std::uint64_t>(request_.command.value), step);
     if (master_) {
       master_->unwritten.erase(master_->unwritten.begin());
-      if (change && change->kind == ChangeKind::expire) check_leases(step);  // starts lock-delays
+      if (change && ends_session(change->kind)) check_leases(step);  // starts lock-delays
     } else if (database_.epoch == database_.revision) {
       take_over(step);
     }
@@ -138,13 +142,20 @@ void Service::on_answer(NodeId from, const Answer& answer, Step<Service>& step) 
   return master_ ? still_master(step) : reached_end_of_log(step);
 }
 
-std::optional<Change> Service::learn(std::uint64_t word, Step<Service>& step) {
+std::optional<Change> Service::append(std::uint64_t word, Step<Service>& step) {
   log_.push_back(word);
-  const std::optional<Change> change = database_.apply(word);
+  step.persist(LogWord{log_.size(), word});
+  return database_.apply(word);
+}
+
+// The word is durable in the store, so the fact does not wait for this node's disk.
+std::optional<Change> Service::learn(std::uint64_t word, Step<Service>& step) {
+  const std::optional<Change> change = append(word, step);
   if (!change) return change;
-  const Duration delay = change->kind == ChangeKind::expire ? config_.delay() : Duration{};
-  step.observe(CellChanged{database_.revision, change->kind, change->key, change->session,
-                           change->value, less_drift(delay, config_.max_drift)});
+  const Duration delay = ends_session(change->kind) ? config_.delay() : Duration{};
+  step.observe_ahead(CellChanged{database_.revision, config_.first_node, change->kind, change->key,
+                                 change->session, change->value,
+                                 less_drift(delay, config_.max_drift)});
   return change;
 }
 

@@ -27,6 +27,15 @@
 
 namespace ballast::locks {
 
+// A node keeps a copy of the log on its disk, so that it reads only the rest after a restart.
+struct LogWord {
+  Revision revision = 0;
+  std::uint64_t word = 0;
+  static constexpr std::string_view name = "LogWord";
+  static constexpr auto fields =
+      Fields{field("revision", &LogWord::revision), field("word", &LogWord::word)};
+};
+
 class Service {
  public:
   static constexpr std::string_view name = "lock_service";
@@ -37,7 +46,7 @@ class Service {
   static constexpr auto goals = service_goals;
   using Config = ServiceConfig;
   using Message = locks::Message;
-  using Record = std::variant<NoRecord>;
+  using Record = std::variant<LogWord>;
   using Timer = locks::Timer;
   struct State {
     bool master = false;
@@ -57,7 +66,7 @@ class Service {
   static std::unique_ptr<Service> make(const Config& config);
   virtual std::unique_ptr<Service> clone() const;
 
-  void on_recover(const Record&) {}
+  void on_recover(const Record& record);
   void on_start(Step<Service>& step);
   void on_message(NodeId from, const Message& message, Step<Service>& step);
   void on_timer(Timer, Step<Service>& step);
@@ -94,8 +103,8 @@ class Service {
     std::map<SessionId, Session> sessions;
     FlatMap<KeyId, std::vector<SessionId>> watchers;  // the sessions that may cache each file
     std::vector<PendingWrite> writes;
-    FlatMap<KeyId, std::optional<Time>> blocked_until;  // lock-delays
-    Revision announced = 0;                             // to the standbys
+    FlatMap<SessionId, std::optional<Time>> blocked_until;  // lock-delays
+    Revision announced = 0;                                 // to the standbys
     Time next_heartbeat;
   };
 
@@ -105,11 +114,12 @@ class Service {
   void wait_for_master(Step<Service>& step);
   void ask_store(std::uint64_t word, Step<Service>& step);
   void send_to_store(Step<Service>& step);
+  std::optional<Change> append(std::uint64_t word, Step<Service>& step);
   std::optional<Change> learn(std::uint64_t word, Step<Service>& step);
   virtual void reached_end_of_log(Step<Service>& step);
   virtual void step_down(Step<Service>& step);
   void still_master(Step<Service>& step);
-  void record(const Change& change);
+  virtual void record(const Change& change);
   virtual void send_when_confirmed(NodeId to, Reply reply, Revision revision, Step<Service>& step);
   void flush(Step<Service>& step);
 
@@ -118,6 +128,7 @@ class Service {
   void receive(NodeId from, const KeepAlive& keep_alive, Step<Service>& step);
   SessionId open_session(NodeId client, std::uint32_t nonce, Step<Service>& step);
   void renew_if_due(SessionId id, Session& session, Step<Service>& step);
+  bool fails_health_check(NodeId client, Step<Service>& step) const;
   void check_leases(Step<Service>& step);
   void raise(SessionId id, EventKind kind, KeyId key, Step<Service>& step);
   void reply(SessionId id, const Result& result, Step<Service>& step);
@@ -129,10 +140,11 @@ class Service {
   virtual bool is_stale(const Call& call, std::uint64_t last_call) const;
   void answer(const Call& call, bool cacheable, Step<Service>& step);
   void lock(const Call& call);
+  virtual bool admits(const Database::Lock& state, bool shared) const;
   virtual void unlock(KeyId key, SessionId session);
   void pass_on(KeyId key, Step<Service>& step);
   virtual bool may_wait(SessionId waiter) const;
-  virtual bool lock_delay_is_over(KeyId key, SessionId holder, Step<Service>& step);
+  virtual bool lock_delay_is_over(SessionId holder, Step<Service>& step);
   void read(const Call& call, Step<Service>& step);
   void begin_write(const PendingWrite& write, Step<Service>& step);
   void finish_writes(Step<Service>& step);

@@ -1,6 +1,7 @@
 // Each check of the locks accepts a correct sequence of facts, and objects to one wrong fact more.
 #include <doctest/doctest.h>
 
+#include "algorithms/detection/facts.h"
 #include "algorithms/locks/facts.h"
 #include "tests/support/claims.h"
 
@@ -14,9 +15,18 @@ constexpr KeyId key0{0};
 constexpr SessionId of_alice{101}, of_bob{102};
 
 struct CellClaims : Claims {
-  explicit CellClaims(const char* check) : Claims(check, {"all", {master, alice, bob}}) {}
+  explicit CellClaims(const char* check)
+      : Claims(check, {"all", {master, alice, bob}, {}, "lock_service"}) {
+    for (const NodeId client : {alice, bob}) request_lease(client);
+  }
+  void request_lease(NodeId client) { state(client, LeaseRequested{master, master, {1, 100}}); }
+  // Elects the node, or opens a session for it.
+  Revision enrol(ChangeKind kind, NodeId node) {
+    state(master, CellChanged{++revision, master, kind, {node.value}, {}, 0, {}});
+    return revision;
+  }
   Revision change(ChangeKind kind, SessionId session, std::int64_t value = 0) {
-    state(master, CellChanged{++revision, kind, key0, session, value, 1_s});
+    state(master, CellChanged{++revision, master, kind, key0, session, value, 1_s});
     return revision;
   }
   Revision revision = 0;
@@ -90,6 +100,61 @@ TEST_CASE("lock_held and lease_order: a lock is not used after its release or it
     REQUIRE(claims.accepted());
     claims.state(alice, use);
     CHECK_FALSE(claims.accepted());
+  }
+}
+
+TEST_CASE("lease_order: only a clock that breaks the bound during the lease is an excuse") {
+  const auto excused = [](NodeId node, Duration jump, std::int64_t ppm, bool earlier = false) {
+    CellClaims claims("lease_order");
+    claims.set_clock(node, jump, ppm);
+    if (earlier) claims.request_lease(alice);
+    claims.change(ChangeKind::expire, of_alice);
+    claims.state(alice, LockUsed{key0, of_alice, 1});
+    return claims.accepted();
+  };
+  CHECK_FALSE(excused(master, {}, 10'101));
+  CHECK(excused(master, {}, 10'102));
+  CHECK_FALSE(excused(alice, {}, -10'000));
+  CHECK(excused(alice, {}, -10'001));
+  CHECK(excused(master, 1_s, 0));
+  CHECK(excused(alice, -1_s, 0));
+  CHECK_FALSE(excused(master, -1_s, -200'000));
+  CHECK_FALSE(excused(alice, 1_s, 200'000));
+  CHECK_FALSE(excused(bob, -1_s, -200'000));
+  CHECK_FALSE(excused(master, 1_s, 0, true));
+  CHECK(excused(master, {}, 200'000, true));
+}
+
+TEST_CASE("only readers may hold a lock together, and they share its token") {
+  for (const char* check : {"lock_grant", "lock_held", "exclusive_writes", "one_valid_holder"}) {
+    CAPTURE(check);
+    CellClaims claims(check);
+    const Revision token = claims.change(ChangeKind::grant_shared, of_alice);
+    claims.change(ChangeKind::grant_shared, of_bob);
+    const auto act = [&](NodeId node, bool shared) {
+      claims.state(node, LockUsed{key0, node == alice ? of_alice : of_bob, token, shared});
+      claims.state(master, Guarded{key0, node, token, token, true, shared});
+    };
+    for (const NodeId node : {alice, bob, alice}) act(node, true);
+    REQUIRE(claims.accepted());
+    act(bob, false);
+    act(alice, true);
+    claims.change(ChangeKind::release, of_bob);
+    claims.change(ChangeKind::grant, of_bob);
+    CHECK_FALSE(claims.accepted());
+  }
+}
+
+TEST_CASE("session_health: a suspicion is no reason to revoke a session") {
+  using detection::Status;
+  for (const Status status : {Status::suspected, Status::failed}) {
+    CellClaims claims("session_health");
+    claims.enrol(ChangeKind::elect, master);
+    const SessionId session{claims.enrol(ChangeKind::open, alice)};
+    claims.state(bob, detection::Believes{alice, {1, Status::failed}});
+    claims.state(master, detection::Believes{alice, {1, status}});
+    claims.change(ChangeKind::revoke, session);
+    CHECK(claims.accepted() == (status == Status::failed));
   }
 }
 

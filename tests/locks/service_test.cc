@@ -1,4 +1,4 @@
-// The lock service in whole runs. `test_locks -tc='oracle*'` prints the table of results/locks.md.
+// The lock service in whole runs. `test_locks -tc='oracle*'` prints the table of its oracles.
 #include <doctest/doctest.h>
 
 #include <algorithm>
@@ -22,6 +22,19 @@ using Values = std::vector<std::int64_t>;
 
 Scenario example(const std::string& name, const Settings& settings = {}) {
   return load_file("scenarios/locks/" + name + ".json", settings);
+}
+
+// Empty if the scenario is valid.
+std::string errors_of(const std::string& name, const Settings& settings) {
+  Problems problems;
+  const auto path = root / "scenarios/locks" / (name + ".json");
+  Value value = *parse_json(read_file(path.string()).text, "test", problems);
+  for (const std::string& setting : settings) set_value(value, setting, problems);
+  return read_scenario(value, problems) ? "" : problems.to_text();
+}
+
+bool refuses(const std::string& name, const std::string& setting, const std::string& words) {
+  return errors_of(name, {setting}).find(words) != std::string::npos;
 }
 
 std::string broken(const RunOutcome& outcome) {
@@ -104,17 +117,95 @@ TEST_CASE("the log holds the largest write, and discards a write that a fail-ove
 }
 
 TEST_CASE("a reference to the wrong group is an error that names the option") {
-  const std::string text = read_file((root / "scenarios/locks/chubby.json").string()).text;
   for (const std::string option :
        {"nodes.cell.config.store", "nodes.app.config.cell", "nodes.app.config.job.resource"}) {
     for (const char* group : {"=app", "=missing"}) {
-      Problems problems;
-      Value value = *parse_json(text, "test", problems);
-      set_value(value, option + group, problems);
-      CHECK_FALSE(read_scenario(value, problems).has_value());
-      CHECK(problems.to_text().find(option + " must name a group") != std::string::npos);
+      CHECK(refuses("chubby", option + group, option + " must name a group"));
     }
   }
+}
+
+TEST_CASE("a scenario in which correct code would break its promises is an error") {
+  CHECK(refuses("zookeeper", "workload.target=store", "the workload reaches"));
+  CHECK(refuses("zookeeper", "workload={}", "the workload reaches"));
+  CHECK(refuses("two_cells", "nodes.west.config.store=east_store", "a store of its own"));
+  CHECK(
+      refuses("two_cells", "nodes.app.config.job.resource=west_storage", "a resource of its own"));
+  CHECK(refuses("chubby", "nodes.cell.config.max_drift=1", "at most 50%"));
+  for (const char* name : {"chubby", "redlock_pause"}) {
+    CHECK(errors_of(name, {"clock.drift_ppm=5025"}) == "");
+    CHECK(refuses(name, "clock.drift_ppm=5026", "within max_drift"));
+    CHECK(refuses(name, "nodes.app.clock.drift_ppm=10001", "within max_drift"));
+  }
+  CHECK(errors_of("clock_drift", {"clock.drift_ppm=50000"}) == "");
+}
+
+TEST_CASE("readers work side by side, and do not starve a writer") {
+  const auto with = [](const std::string& readers) {
+    return run(example("shared_locks", {"faults=[]", "nodes.app.config.readers=" + readers}));
+  };
+  CHECK(figure(with("0"), "shared_holders") == 0);
+  CHECK(figure(with("0.8"), "shared_holders") > 10);
+  CHECK(figure(with("0.8"), "double_holders") == 0);
+  CHECK(with("1").ok > with("0").ok * 3 / 2);
+  // A job takes 1.5 s. The last reader waits for the first reader and for the writer.
+  const std::string script = R"({"at": "10s", "client": 1, "work": {"key": 0}},
+    {"at": "10100ms", "client": 2, "work": {"key": 0}}, {"at": "10200ms", "client": 3, "work": {"key": 0}})";
+  const Settings readers{R"(nodes.app.variants=[{"nodes": [7, 9], "config": {"readers": 1}}])"};
+  CHECK(scripted_run(script, readers).last_latency > 4300_ms);
+}
+
+TEST_CASE("each detector can end the session of a crashed holder before its TTL does") {
+  Settings detectors{"failure_detector=swim"};
+  for (const std::string method : {"fixed_timeout", "phi_akka", "phi_cassandra", "nfd_e"}) {
+    detectors.push_back(R"(failure_detector={"heartbeat": {"detector": {"method": ")" + method +
+                        R"(", "threshold": 3}}})");
+  }
+  for (const std::string& detector : detectors) {
+    CAPTURE(detector);
+    const RunOutcome outcome = run(example("health_check", {detector}));
+    CHECK(figure(outcome, "revoked_sessions") == 1);
+    CHECK(figure(outcome, "lock_recovery") > (15_s).ns);
+    CHECK(figure(outcome, "lock_recovery") < (30_s).ns);
+  }
+  const RunOutcome by_ttl = run(example("health_check", {"nodes.cell.config.health_check=false"}));
+  CHECK(figure(by_ttl, "lock_recovery") >= (30_s).ns);
+}
+
+TEST_CASE("each of two cells is checked and counted") {
+  const RunOutcome outcome = run(example("two_cells"));
+  CHECK(figure(outcome, "masters") == 3);
+  CHECK(figure(outcome, "jeopardies") == 2);
+  CHECK(figure(outcome, "double_holders") == 0);
+  for (const std::string cell : {"east", "west"}) {
+    Settings settings{"nodes.app.config.job.steps=1000",
+                      "nodes.app.variants.0.config.job.steps=1000",
+                      R"(faults=[{"at": "20s", "pause": "app", "for": "30s"}])"};
+    CHECK(broken(run(example("two_cells", settings))) == "");
+    settings.push_back("nodes." + cell + ".config.bug=lock_delay_skipped");
+    CHECK(broken(run(example("two_cells", settings))) == "lock_grant");
+  }
+}
+
+TEST_CASE("a master that was stuck on its disk ends no session, unlike that of etcd 15247") {
+  const RunOutcome outcome = run(example("stalled_master"));
+  CHECK(figure(outcome, "masters") == 2);
+  CHECK(figure(outcome, "expired_sessions") == 0);
+  CHECK(broken(run(example("stalled_master", {"nodes.cell.config.bug=deposed_master_expires"}))) ==
+        "lease_order");
+}
+
+TEST_CASE("a new master waits for a reader that is cut off, unlike that of section 4.4") {
+  Settings settings{
+      "nodes.cell.config.lease=30s",
+      R"(faults=[{"at": "10s", "partition": [[7], "cell"]},
+               {"at": "10s", "when": {"what": "sent", "of": "Reply"}, "crash": "trigger"}])",
+      R"(workload={"target": "app", "clients": 2, "retry_after": null, "timeout": "50s", "script": [
+         {"at": "9s", "client": 1, "read": 0}, {"at": "11s", "client": 2, "read": 0},
+         {"at": "20s", "client": 2, "write": 5}, {"at": "33500ms", "client": 1, "read": 0}]})"};
+  CHECK(figure(run(example("cache_invalidation", settings)), "masters") == 2);
+  settings.push_back("nodes.cell.config.bug=readers_forgotten");
+  CHECK(broken(run(example("cache_invalidation", settings))) == "cache_consistency");
 }
 
 TEST_CASE("acquire keeps its token across a fail-over, and the next holder gets a higher one") {
@@ -209,6 +300,10 @@ TEST_CASE("oracle: a lease holds up to its bound of clock drift, and no further"
   CHECK(with("app", -10'000) == "");
   CHECK(with("app", -10'150) == "lease_order");
   CHECK(with("cell", 10'250, "true") == "");
+  // A fault within the bound hides no bug.
+  CHECK(broken(run(example("clock_drift", {"nodes.app.config.excuse_clock_faults=true",
+                                           "nodes.app.config.bug=lease_from_disconnect"}))) ==
+        "lease_order");
 }
 
 TEST_CASE("oracle: each client sends one KeepAlive per renewal interval") {
@@ -257,8 +352,8 @@ TEST_CASE("oracle: a write waits one lease for a reader that has just crashed") 
   CHECK(scripted_run(script, {crash, "nodes.cell.config.cache=watch"}).last_latency < 100_ms);
 }
 
-// A lease has 1.8 to 12 s left when the cell fails. The election adds 4 to 13 s to the downtime,
-// because restarted nodes first wait for a master, and again for the one that they find in the log.
+// A lease has 1.8 to 12 s left when the cell fails. The election adds 4 to 6 s to the downtime,
+// because restarted nodes first wait for a master.
 TEST_CASE("oracle: sessions survive an outage shorter than their lease plus the grace period") {
   for (int seed = 1; seed <= 10; ++seed) {
     const auto expired = [&](const std::string& down) {
@@ -266,7 +361,7 @@ TEST_CASE("oracle: sessions survive an outage shorter than their lease plus the 
                               "faults.0.for=" + down};
       return figure(run(example("master_failover", settings)), "expired_sessions");
     };
-    CHECK(expired("33s") == 0);
+    CHECK(expired("39s") == 0);
     CHECK(expired("53s") == 3);
   }
 }

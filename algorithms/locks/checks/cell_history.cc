@@ -1,28 +1,52 @@
 #include "algorithms/locks/checks/cell_history.h"
 
-#include <utility>
-
 namespace ballast::locks {
 
-void CellHistory::subscribe(Subscriptions& to) { to.hear<CellChanged>(this); }
-
-Notable CellHistory::on(const CellChanged& change, const HeardFact& heard) {
-  if (change.revision <= revision_) return Notable::no;
-  revision_ = change.revision;
-  const Entry entry{change, heard.at, heard.event};
-  if (change.kind == ChangeKind::expire) {
-    expiries_[change.session] = entry;
-  } else if (change.kind == ChangeKind::grant) {
-    Key& key = keys_[change.key];
-    key.previous_grant = std::exchange(key.grant, entry);
-    key.previous_release = std::exchange(key.release, {});
-  } else if (change.kind == ChangeKind::release) {
-    Key& key = keys_[change.key];
-    if (key.grant.session == change.session && !key.release.event) key.release = entry;
-  } else if (change.kind == ChangeKind::write || change.kind == ChangeKind::remove) {
-    keys_[change.key].versions.push_back(entry);
+bool CellHistory::add(const Entry& entry) {
+  if (entry.revision < log_.size()) return false;
+  while (log_.size() <= entry.revision) log_.push_back(entry);
+  if (entry.kind == ChangeKind::elect) {
+    election_ = entry;
+  } else if (ends_session(entry.kind)) {
+    ends_[entry.session] = entry.revision;
+  } else if (grants_lock(entry.kind)) {
+    Key& key = keys_[entry.key];
+    if (key.holders.empty()) key.token = entry.revision;
+    key.holders.push_back(entry);
+  } else if (entry.kind == ChangeKind::release) {
+    release(entry);
+  } else if (entry.kind == ChangeKind::write || entry.kind == ChangeKind::remove) {
+    keys_[entry.key].versions.push_back(entry);
   }
-  return Notable::yes;
+  return true;
+}
+
+void CellHistory::release(const Entry& entry) {
+  Key& key = keys_[entry.key];
+  for (auto grant = key.holders.begin(); grant != key.holders.end(); ++grant) {
+    if (grant->session != entry.session) continue;
+    const Entry* end = end_of(entry.session);
+    if (end != nullptr && entry.at - end->at < end->lock_delay) key.delayed.push_back(*grant);
+    key.last_release = entry.event;
+    key.holders.erase(grant);
+    return;
+  }
+}
+
+const CellHistory::Entry* CellHistory::at(Revision revision) const {
+  return revision < log_.size() && log_[revision].revision == revision ? &log_[revision] : nullptr;
+}
+
+NodeId CellHistory::master() const { return {static_cast<std::uint32_t>(election_.key.value)}; }
+
+NodeId CellHistory::client_of(SessionId session) const {
+  const Entry* opening = at(session.value);
+  return {opening == nullptr ? 0 : static_cast<std::uint32_t>(opening->key.value)};
+}
+
+const CellHistory::Entry* CellHistory::end_of(SessionId session) const {
+  const Revision* end = ends_.find(session);
+  return end == nullptr ? nullptr : at(*end);
 }
 
 // Reads are recent, so the search starts at the end.
@@ -41,6 +65,22 @@ const CellHistory::Entry* CellHistory::version_at(KeyId key, Revision revision) 
 const CellHistory::Entry* CellHistory::version_after(KeyId key, Revision revision) {
   const std::size_t count = versions_up_to(key, revision);
   return count == of(key).versions.size() ? nullptr : &of(key).versions[count];
+}
+
+void Cells::subscribe(Subscriptions& to) {
+  leases_ = to.tracker<Leases>();
+  to.hear<CellChanged>(this);
+}
+
+Notable Cells::on(const CellChanged& change, const HeardFact& heard) {
+  return of(change).add({change, heard.at, heard.event}) ? Notable::yes : Notable::no;
+}
+
+CellHistory& Cells::of_client(NodeId client) { return cells_[leases_->of(client).first_server]; }
+
+bool Cells::excused(const Leases::Terms& lease, SessionId session) {
+  const auto* end = cells_[lease.first_server].end_of(session);
+  return (end != nullptr && end->kind == ChangeKind::revoke) || leases_->excused(lease);
 }
 
 }  // namespace ballast::locks

@@ -3,14 +3,12 @@
 
 #include <vector>
 
-#include "algorithms/locks/facts.h"
-#include "sim/protocol/checker.h"
+#include "algorithms/locks/checks/leases.h"
 
 namespace ballast::locks {
 
-// Follows the cell's log, independently of Database. Only the first statement of a revision is
-// notable.
-class CellHistory final : public FactListener {
+// Follows the log of one cell, independently of Database.
+class CellHistory {
  public:
   // A change, with the time and the event of its first statement.
   struct Entry : CellChanged {
@@ -18,38 +16,54 @@ class CellHistory final : public FactListener {
     EventId event;
   };
   struct Key {
-    Entry grant;    // the latest; revision 0 if there is none
-    Entry release;  // of that grant
-    Entry previous_grant;
-    Entry previous_release;
+    std::vector<Entry> holders;  // grants that have not been released
+    std::vector<Entry> delayed;  // grants taken from an ended session within its lock-delay
+    Revision token = 0;
+    EventId last_release;
     std::vector<Entry> versions;  // writes and removals
   };
 
-  void subscribe(Subscriptions& to) override;
-  void clock_changed(NodeId, const ClockChange&) override { clock_faulted_ = true; }
-  Notable on(const CellChanged& change, const HeardFact& heard);
+  // Returns false if the revision is known.
+  bool add(const Entry& entry);
 
-  // Null if the session has not expired.
-  const Entry* expiry(SessionId session) const { return expiries_.find(session); }
+  // Null if the revision is no change.
+  const Entry* at(Revision revision) const;
+  const Entry& election() const { return election_; }
+  NodeId master() const;
+  NodeId client_of(SessionId session) const;
+  // The expiry or revocation; null if the session lives.
+  const Entry* end_of(SessionId session) const;
   const Key& of(KeyId key) { return keys_[key]; }
   // The last version of a file up to a revision, and the first after it. Null if there is none.
   const Entry* version_at(KeyId key, Revision revision);
   const Entry* version_after(KeyId key, Revision revision);
 
-  bool any_clock_faulted() const { return clock_faulted_; }
-  // Whether a clock fault waives the promise of a lease for this LockUsed or FileRead.
-  template <class Use>
-  bool excuses(const Use& use) const {
-    return clock_faulted_ && use.excuse_clock_faults;
-  }
-
  private:
+  void release(const Entry& entry);
   std::size_t versions_up_to(KeyId key, Revision revision);
 
-  Revision revision_ = 0;
-  FlatMap<SessionId, Entry> expiries_;
+  std::vector<Entry> log_;  // by revision
+  Entry election_;
+  FlatMap<SessionId, Revision> ends_;
   FlatMap<KeyId, Key> keys_;
-  bool clock_faulted_ = false;
+};
+
+// The histories of all cells. Only the first statement of a revision is notable.
+class Cells final : public FactListener {
+ public:
+  void subscribe(Subscriptions& to) override;
+  Notable on(const CellChanged& change, const HeardFact& heard);
+
+  CellHistory& of(const CellChanged& change) { return cells_[change.cell]; }
+  CellHistory& of_client(NodeId client);
+  const Leases::Terms& lease_of(NodeId client) { return leases_->of(client); }
+  // Whether the client may outlive its session: a clock has broken the bound, or a health check has
+  // ended the session before its time.
+  bool excused(const Leases::Terms& lease, SessionId session);
+
+ private:
+  Leases* leases_ = nullptr;
+  PerNode<CellHistory> cells_;  // by first node
 };
 
 }  // namespace ballast::locks

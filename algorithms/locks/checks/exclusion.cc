@@ -1,6 +1,6 @@
 // The checks of mutual exclusion, for any kind of lock.
-#include <optional>
 #include <utility>
+#include <vector>
 
 #include "algorithms/locks/checks/cell_history.h"
 
@@ -13,44 +13,61 @@ struct Action {
   std::uint64_t section = 0;
   Time at;
   EventId event;
+  bool shared = false;
+  SessionId session = {};
+  Leases::Terms lease = {};
 };
 
-// Finds an action of one client between two actions of another client's critical section.
-class Interleavings {
+// The latest action of each client in each mode, under each lock.
+class Actions {
  public:
-  struct Found {
-    Action first;
-    Action intruder;
-  };
-  std::optional<Found> add(KeyId key, const Action& action) {
-    const Action own = std::exchange(latest_[{key, action.node}], action);
-    const Action any = std::exchange(latest_[{key, NodeId{}}], action);
-    if (own.section != action.section || any.node == action.node) return std::nullopt;
-    return Found{own, any};
+  // `place` is the resource, or the first node of the service.
+  [[gnu::noinline]] std::vector<Action>& of(KeyId key, NodeId place) {
+    return latest_[{key, place}];
   }
 
  private:
-  FlatMap<std::pair<KeyId, NodeId>, Action> latest_;  // under node 0: of any node
+  FlatMap<std::pair<KeyId, NodeId>, std::vector<Action>> latest_;
 };
+
+// Stores an action, and returns the action that it replaces.
+Action replace_action(std::vector<Action>& latest, const Action& action) {
+  for (Action& each : latest) {
+    if (each.node == action.node && each.shared == action.shared) {
+      return std::exchange(each, action);
+    }
+  }
+  latest.push_back(action);
+  return {};
+}
+
+// Whether another client has acted between two actions of one critical section.
+bool intrudes(const Action& other, const Action& first, const Action& second) {
+  return first.section == second.section && other.node != second.node &&
+         other.event > first.event && !(other.shared && second.shared);
+}
 
 class Fencing final : public Checker {
  public:
   void subscribe(Subscriptions& to) override { to.hear<Guarded>(this); }
 
-  void on(const Guarded& write, const HeardFact& heard) {
-    if (!write.accepted) return;
-    const Action before = std::exchange(accepted_[{write.key, heard.node}],
-                                        {write.writer, write.token, heard.at, heard.event});
-    if (write.token >= before.section) return;
-    raise(heard,
+  void on(const Guarded& access, const HeardFact& heard) {
+    if (!access.accepted) return;
+    std::vector<Action>& latest = accepted_.of(access.key, heard.node);
+    for (const Action& before : latest) {
+      if (access.token >= before.section) continue;
+      return raise(
+          heard,
           Sentence("{} accepted token {} of {} for lock {} at {}, after token {} of {} at {}",
-                   heard.node, write.token, write.writer, write.key, heard.at, before.section,
+                   heard.node, access.token, access.client, access.key, heard.at, before.section,
                    before.node, before.at),
           {before.event});
+    }
+    replace_action(latest, {access.client, access.token, heard.at, heard.event});
   }
 
  private:
-  FlatMap<std::pair<KeyId, NodeId>, Action> accepted_;  // by lock and resource
+  Actions accepted_;
 };
 
 const RegisterCheck<Fencing> fencing_check({
@@ -66,25 +83,31 @@ class ExclusiveWrites final : public Checker {
  public:
   void subscribe(Subscriptions& to) override { to.hear<Guarded>(this); }
 
-  void on(const Guarded& write, const HeardFact& heard) {
-    if (!write.accepted) return;
-    const auto found = writes_.add(write.key, {write.writer, write.section, heard.at, heard.event});
-    if (!found) return;
-    raise(heard,
-          Sentence("{} wrote to {} at {} and at {} in one critical section of lock {}, but {} "
-                   "wrote in between, at {}",
-                   write.writer, heard.node, found->first.at, heard.at, write.key,
-                   found->intruder.node, found->intruder.at),
-          {found->first.event, found->intruder.event});
+  void on(const Guarded& access, const HeardFact& heard) {
+    if (!access.accepted) return;
+    std::vector<Action>& latest = accepted_.of(access.key, heard.node);
+    const Action action{access.client, access.section, heard.at, heard.event, access.shared};
+    const Action first = replace_action(latest, action);
+    for (const Action& other : latest) {
+      if (!intrudes(other, first, action)) continue;
+      return raise(
+          heard,
+          Sentence("{} {} {} at {} and at {} in one critical section of lock {}, but {} {} in "
+                   "between, at {}",
+                   access.client, access.shared ? "read from" : "wrote to", heard.node, first.at,
+                   heard.at, access.key, other.node, other.shared ? "read" : "wrote", other.at),
+          {first.event, other.event});
+    }
   }
 
  private:
-  Interleavings writes_;
+  Actions accepted_;
 };
 
 const RegisterCheck<ExclusiveWrites> exclusive_writes_check({
     .name = "exclusive_writes",
-    .summary = "No other client writes to the resource between two writes of one critical section.",
+    .summary = "No other client uses the resource between two accesses of one critical section, "
+               "unless both only read.",
     .source = "Kleppmann 2016",
     .scope = CheckScope::all_groups,
     .rank = 801,
@@ -94,29 +117,40 @@ const RegisterCheck<ExclusiveWrites> exclusive_writes_check({
 class OneValidHolder final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
-    cell_ = to.tracker<CellHistory>();
+    cells_ = to.tracker<Cells>();
     to.hear<LockUsed>(this);
   }
 
   void on(const LockUsed& use, const HeardFact& heard) {
-    const auto found = uses_.add(use.key, {heard.node, use.section, heard.at, heard.event});
-    if (!found || cell_->excuses(use)) return;
-    raise(heard,
-          Sentence("{} found its lock {} valid at {} and still at {}, but so did {} at {}",
-                   heard.node, use.key, found->first.at, heard.at, found->intruder.node,
-                   found->intruder.at),
-          {found->first.event, found->intruder.event});
+    const Action action{heard.node,
+                        use.section,
+                        heard.at,
+                        heard.event,
+                        use.shared,
+                        use.session,
+                        cells_->lease_of(heard.node)};
+    std::vector<Action>& latest = uses_.of(use.key, action.lease.first_server);
+    const Action first = replace_action(latest, action);
+    for (const Action& other : latest) {
+      if (!intrudes(other, first, action) || excused(action) || excused(other)) continue;
+      return raise(heard,
+                   Sentence("{} found its lock {} valid at {} and still at {}, but so did {} at {}",
+                            heard.node, use.key, first.at, heard.at, other.node, other.at),
+                   {first.event, other.event});
+    }
   }
 
  private:
-  CellHistory* cell_ = nullptr;
-  Interleavings uses_;
+  bool excused(const Action& use) const { return cells_->excused(use.lease, use.session); }
+
+  Cells* cells_ = nullptr;
+  Actions uses_;
 };
 
 const RegisterCheck<OneValidHolder> one_valid_holder_check({
     .name = "one_valid_holder",
-    .summary =
-        "With sound clocks, a client no longer finds its lock valid once another client has.",
+    .summary = "With clocks within max_drift, a client no longer finds its lock valid once another "
+               "client has, unless both are readers.",
     .source = "Distributed Locks with Redis, safety property",
     .scope = CheckScope::all_groups,
     .rank = 830,

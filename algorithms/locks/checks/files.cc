@@ -10,12 +10,13 @@ namespace {
 class CacheConsistency final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
-    cell_ = to.tracker<CellHistory>();
+    cells_ = to.tracker<Cells>();
     to.hear<FileRead>(this);
   }
 
   void on(const FileRead& read, const HeardFact& heard) {
-    const auto* version = cell_->version_at(read.key, read.as_of);
+    CellHistory& cell = cells_->of_client(heard.node);
+    const auto* version = cell.version_at(read.key, read.as_of);
     const std::int64_t value = version == nullptr ? 0 : version->value;
     if (read.value != value) {
       return raise(heard, Sentence("{} read {} from file {} at {}, but revision {} has {}",
@@ -23,11 +24,14 @@ class CacheConsistency final : public Checker {
     }
     Revision& seen = seen_[heard.node];
     seen = std::max(seen, read.as_of);
-    const auto* next = cell_->version_after(read.key, read.as_of);
+    const auto* next = cell.version_after(read.key, read.as_of);
     if (read.cache == Caching::none || next == nullptr) return;
     if (next->revision > seen) {
       if (read.cache == Caching::watch) return;
-      if (cell_->expiry(read.session) != nullptr && cell_->excuses(read)) return;
+      if (cell.end_of(read.session) != nullptr &&
+          cells_->excused(cells_->lease_of(heard.node), read.session)) {
+        return;
+      }
     }
     raise(heard,
           Sentence("{} read {} from its copy of file {} at {}, but revision {} had changed the "
@@ -38,7 +42,7 @@ class CacheConsistency final : public Checker {
   }
 
  private:
-  CellHistory* cell_ = nullptr;
+  Cells* cells_ = nullptr;
   PerNode<Revision> seen_;
 };
 
@@ -54,15 +58,16 @@ const RegisterCheck<CacheConsistency> cache_consistency_check({
 class EphemeralFiles final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
-    cell_ = to.tracker<CellHistory>();
+    cells_ = to.tracker<Cells>();
     to.hear_notable<CellChanged>(this);
     to.hear<FileRead>(this);
   }
 
   void on(const CellChanged& change, const HeardFact& heard) {
     if (change.kind != ChangeKind::remove) return;
-    const auto* file = cell_->version_at(change.key, change.revision - 1);
-    if (file == nullptr || cell_->expiry(file->session) != nullptr) return;
+    CellHistory& cell = cells_->of(change);
+    const auto* file = cell.version_at(change.key, change.revision - 1);
+    if (file == nullptr || cell.end_of(file->session) != nullptr) return;
     raise(heard,
           Sentence("file {} was deleted at {}, though it belonged to no expired session",
                    change.key, heard.at),
@@ -70,8 +75,9 @@ class EphemeralFiles final : public Checker {
   }
 
   void on(const FileRead& read, const HeardFact& heard) {
-    const auto* file = cell_->version_at(read.key, read.as_of);
-    const auto* expiry = file == nullptr ? nullptr : cell_->expiry(file->session);
+    CellHistory& cell = cells_->of_client(heard.node);
+    const auto* file = cell.version_at(read.key, read.as_of);
+    const auto* expiry = file == nullptr ? nullptr : cell.end_of(file->session);
     if (expiry == nullptr || expiry->revision > read.as_of) return;
     raise(heard,
           Sentence("{} read the ephemeral file {} at {}, but its session {} had expired at {}",
@@ -80,7 +86,7 @@ class EphemeralFiles final : public Checker {
   }
 
  private:
-  CellHistory* cell_ = nullptr;
+  Cells* cells_ = nullptr;
 };
 
 const RegisterCheck<EphemeralFiles> ephemeral_files_check({

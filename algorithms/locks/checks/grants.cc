@@ -7,44 +7,58 @@ namespace {
 class LockGrant final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
-    cell_ = to.tracker<CellHistory>();
+    cells_ = to.tracker<Cells>();
+    leases_ = to.tracker<Leases>();
     to.hear_notable<CellChanged>(this);
   }
 
   void on(const CellChanged& change, const HeardFact& heard) {
-    if (change.kind != ChangeKind::grant) return;
-    if (const auto* expiry = cell_->expiry(change.session)) {
+    if (!grants_lock(change.kind)) return;
+    CellHistory& cell = cells_->of(change);
+    if (const auto* expiry = cell.end_of(change.session)) {
       return raise(heard,
                    Sentence("lock {} was granted at {} to session {}, which had expired at {}",
                             change.key, heard.at, change.session, expiry->at),
                    {expiry->event});
     }
-    const CellHistory::Entry& before = cell_->of(change.key).previous_grant;
-    const CellHistory::Entry& release = cell_->of(change.key).previous_release;
-    if (before.event && !release.event) {
+    for (const CellHistory::Entry& before : cell.of(change.key).holders) {
+      if (!conflict(before, change)) continue;
       return raise(heard,
                    Sentence("lock {} was granted to session {} at {}, while session {} held it",
                             change.key, change.session, heard.at, before.session),
                    {before.event});
     }
-    const auto* failure = cell_->expiry(before.session);
-    if (failure == nullptr || release.revision < failure->revision) return;
-    if (heard.at - failure->at >= failure->lock_delay || cell_->any_clock_faulted()) return;
-    raise(heard,
-          Sentence("lock {} was granted at {}, within the lock-delay of session {}, which had "
-                   "expired at {}",
-                   change.key, heard.at, before.session, failure->at),
-          {failure->event});
+    for (const CellHistory::Entry& before : cell.of(change.key).delayed) {
+      const CellHistory::Entry& end = *cell.end_of(before.session);
+      if (!conflict(before, change) || heard.at - end.at >= end.lock_delay) continue;
+      if (cell_ran_fast(leases_->of(cell.client_of(before.session)), end.at)) continue;
+      return raise(heard,
+                   Sentence("lock {} was granted at {}, within the lock-delay of session {}, which "
+                            "had ended at {}",
+                            change.key, heard.at, before.session, end.at),
+                   {end.event});
+    }
   }
 
  private:
-  CellHistory* cell_ = nullptr;
+  static bool conflict(const CellChanged& a, const CellChanged& b) {
+    return a.revision != b.revision && (a.kind == ChangeKind::grant || b.kind == ChangeKind::grant);
+  }
+  bool cell_ran_fast(const Leases::Terms& lease, Time since) const {
+    for (NodeId node = lease.first_server; node <= lease.last_server; ++node.value) {
+      if (leases_->ran_fast(node, since, lease.max_drift)) return true;
+    }
+    return false;
+  }
+
+  Leases* leases_ = nullptr;
+  Cells* cells_ = nullptr;
 };
 
 const RegisterCheck<LockGrant> lock_grant_check({
     .name = "lock_grant",
     .summary = "A lock is granted only to a live session, and only while no session holds it and "
-               "no lock-delay runs.",
+               "no lock-delay runs. Only readers may join readers.",
     .source = "Burrows 2006, section 2.4",
     .scope = CheckScope::all_groups,
     .rank = 810,
@@ -54,27 +68,34 @@ const RegisterCheck<LockGrant> lock_grant_check({
 class LockHeld final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
-    cell_ = to.tracker<CellHistory>();
+    cells_ = to.tracker<Cells>();
     to.hear<LockUsed>(this);
   }
 
   void on(const LockUsed& use, const HeardFact& heard) {
-    if (!use.session || cell_->expiry(use.session) != nullptr) return;
-    const CellHistory::Key& lock = cell_->of(use.key);
-    const bool granted = lock.grant.session == use.session && lock.grant.revision == use.section;
-    if (granted && !lock.release.event) return;
-    const Sentence truth =
-        lock.release.event || !lock.grant.event
-            ? Sentence("the lock was free")
-            : Sentence("session {} held it with token {}", lock.grant.session, lock.grant.revision);
+    CellHistory& cell = cells_->of_client(heard.node);
+    if (!use.session || cell.end_of(use.session) != nullptr) return;
+    const CellHistory::Key& lock = cell.of(use.key);
+    CellHistory::Entry grant{};
+    for (const CellHistory::Entry& each : lock.holders) {
+      if (grant.session != use.session) grant = each;
+    }
+    const bool exclusive = grant.kind == ChangeKind::grant;
+    if (grant.session == use.session && lock.token == use.section && (exclusive || use.shared)) {
+      return;
+    }
+    const Sentence truth = lock.holders.empty()
+                               ? Sentence("the lock was free")
+                               : Sentence("session {} held it {}with token {}", grant.session,
+                                          exclusive ? "" : "as a reader ", lock.token);
     raise(heard,
           Sentence("{} used lock {} with token {} in session {} at {}, but {}", heard.node, use.key,
                    use.section, use.session, heard.at, truth),
-          {lock.grant.event, lock.release.event});
+          {grant.event, lock.last_release});
   }
 
  private:
-  CellHistory* cell_ = nullptr;
+  Cells* cells_ = nullptr;
 };
 
 const RegisterCheck<LockHeld> lock_held_check({

@@ -1,57 +1,76 @@
 // The figures of a run with locks. They are counted, not judged.
 #include <optional>
+#include <utility>
 #include <vector>
 
-#include "algorithms/locks/facts.h"
+#include "algorithms/locks/checks/cell_history.h"
 #include "sim/protocol/meter.h"
 
 namespace ballast::locks {
 namespace {
 
-constexpr FigureInfo double_holders{
-    "double_holders", FigureUnit::count,
-    "How often a client took a lock while another still believed that it held it."};
+constexpr FigureInfo double_holders{"double_holders", FigureUnit::count,
+                                    "How often a client took a lock while another still believed "
+                                    "that it held it, unless both were readers."};
+constexpr FigureInfo shared_holders{"shared_holders", FigureUnit::count,
+                                    "How often a reader took a lock beside other readers."};
 constexpr FigureInfo fenced_writes{"fenced_writes", FigureUnit::count,
-                                   "Writes that the resource refused for their token."};
+                                   "Writes and reads that the resource refused for their token."};
 constexpr FigureInfo lock_recovery{
     "lock_recovery", FigureUnit::duration,
     "The mean time from a holder's crash until a client holds the lock again."};
 
 class HolderMeter final : public Meter {
  public:
-  void subscribe(Subscriptions& to) override { to.hear<LockGranted, LockReleased, Guarded>(this); }
+  void subscribe(Subscriptions& to) override {
+    cells_ = to.tracker<Cells>();
+    to.hear<LockGranted, LockReleased, Guarded>(this);
+  }
 
   void on(const LockGranted& granted, const HeardFact& heard) {
-    Lock& lock = locks_[granted.lock];
-    doubles_ += !lock.believers.empty();
-    lock.believers.push_back(granted.holder);
+    Lock& lock = lock_of(granted.holder, granted.lock);
+    const auto* grant = cells_->of_client(granted.holder).at(granted.token);
+    const bool shared = grant != nullptr && grant->kind == ChangeKind::grant_shared;
+    doubles_ += !lock.writers.empty() || (!shared && !lock.readers.empty());
+    sharers_ += shared && !lock.readers.empty();
+    (shared ? lock.readers : lock.writers).push_back(granted.holder);
     if (!lock.holder_crashed) return;
     ++recoveries_;
     recovery_time_ += heard.at - *lock.holder_crashed;
     lock.holder_crashed.reset();
   }
   void on(const LockReleased& released, const HeardFact&) {
-    std::erase(locks_[released.lock].believers, released.holder);
+    lock_of(released.holder, released.lock).drop(released.holder);
   }
   void on(const Guarded& write, const HeardFact&) { refused_ += !write.accepted; }
   void crashed(NodeId node, Time at) override {
     for (auto& [key, lock] : locks_) {
-      if (std::erase(lock.believers, node) > 0 && lock.believers.empty()) lock.holder_crashed = at;
+      if (lock.drop(node) && lock.writers.empty() && lock.readers.empty()) lock.holder_crashed = at;
     }
   }
 
   void report(Figures& out, Time) override {
     out.set(double_holders, doubles_);
+    out.set(shared_holders, sharers_);
     out.set(fenced_writes, refused_);
     out.set(lock_recovery, recovery_time_, recoveries_);
   }
 
  private:
+  // The clients that believe that they hold a lock.
   struct Lock {
-    std::vector<NodeId> believers;
+    std::vector<NodeId> writers;
+    std::vector<NodeId> readers;
     std::optional<Time> holder_crashed;
+    bool drop(NodeId node) { return std::erase(writers, node) + std::erase(readers, node) > 0; }
   };
-  FlatMap<std::uint64_t, Lock> locks_;
+  Lock& lock_of(NodeId client, std::uint64_t key) {
+    return locks_[{cells_->lease_of(client).first_server, key}];
+  }
+
+  Cells* cells_ = nullptr;
+  FlatMap<std::pair<NodeId, std::uint64_t>, Lock> locks_;  // by service and key
+  std::uint64_t sharers_ = 0;
   std::uint64_t doubles_ = 0;
   std::uint64_t refused_ = 0;
   std::uint64_t recoveries_ = 0;
@@ -59,13 +78,16 @@ class HolderMeter final : public Meter {
 };
 
 const RegisterMeter<HolderMeter> holder_meter({"lock_client", "redlock"},
-                                              {double_holders, fenced_writes, lock_recovery});
+                                              {double_holders, shared_holders, fenced_writes,
+                                               lock_recovery});
 
 constexpr FigureInfo masters{"masters", FigureUnit::count, "Elections of the cell's master."};
 constexpr FigureInfo jeopardies{"jeopardies", FigureUnit::count,
                                 "How often a client's lease ran out."};
 constexpr FigureInfo expired_sessions{"expired_sessions", FigureUnit::count,
-                                      "Sessions that the cell ended."};
+                                      "Sessions whose lease ran out at the master."};
+constexpr FigureInfo revoked_sessions{"revoked_sessions", FigureUnit::count,
+                                      "Sessions that a failed health check ended."};
 constexpr FigureInfo cache_hits{"cache_hits", FigureUnit::share,
                                 "Reads that a client answered from its cache."};
 
@@ -76,10 +98,11 @@ class SessionMeter final : public Meter {
   }
 
   void on(const CellChanged& change, const HeardFact&) {
-    if (change.revision <= revision_) return;
-    revision_ = change.revision;
+    if (change.revision <= revisions_[change.cell]) return;
+    revisions_[change.cell] = change.revision;
     masters_ += change.kind == ChangeKind::elect;
     expired_ += change.kind == ChangeKind::expire;
+    revoked_ += change.kind == ChangeKind::revoke;
   }
   void on(const SessionChanged& change, const HeardFact&) {
     jeopardies_ += change.state == SessionState::jeopardy;
@@ -93,20 +116,23 @@ class SessionMeter final : public Meter {
     out.set(masters, masters_);
     out.set(jeopardies, jeopardies_);
     out.set(expired_sessions, expired_);
+    out.set(revoked_sessions, revoked_);
     out.set(cache_hits, hits_, reads_);
   }
 
  private:
-  Revision revision_ = 0;
+  PerNode<Revision> revisions_;
   std::uint64_t masters_ = 0;
   std::uint64_t jeopardies_ = 0;
   std::uint64_t expired_ = 0;
+  std::uint64_t revoked_ = 0;
   std::uint64_t reads_ = 0;
   std::uint64_t hits_ = 0;
 };
 
-const RegisterMeter<SessionMeter> session_meter({"lock_service"}, {masters, jeopardies,
-                                                                   expired_sessions, cache_hits});
+const RegisterMeter<SessionMeter> session_meter({"lock_service"},
+                                                {masters, jeopardies, expired_sessions,
+                                                 revoked_sessions, cache_hits});
 
 }  // namespace
 }  // namespace ballast::locks
