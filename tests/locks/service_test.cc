@@ -1,4 +1,4 @@
-// The lock service in whole runs. `test_locks -tc='oracle*'` prints the table of its oracles.
+// The lock service in whole runs. `test_locks -tc='oracle*'` prints rows of results/oracles.md.
 #include <doctest/doctest.h>
 
 #include <algorithm>
@@ -150,7 +150,8 @@ TEST_CASE("readers work side by side, and do not starve a writer") {
   CHECK(with("1").ok > with("0").ok * 3 / 2);
   // A job takes 1.5 s. The last reader waits for the first reader and for the writer.
   const std::string script = R"({"at": "10s", "client": 1, "work": {"key": 0}},
-    {"at": "10100ms", "client": 2, "work": {"key": 0}}, {"at": "10200ms", "client": 3, "work": {"key": 0}})";
+    {"at": "10100ms", "client": 2, "work": {"key": 0}},
+    {"at": "10200ms", "client": 3, "work": {"key": 0}})";
   const Settings readers{R"(nodes.app.variants=[{"nodes": [7, 9], "config": {"readers": 1}}])"};
   CHECK(scripted_run(script, readers).last_latency > 4300_ms);
 }
