@@ -22,6 +22,8 @@ Sentence in_words(const Version& version) {
                   Time{version.stamp}, version.coordinator);
 }
 
+Sentence in_words(const Arc& arc) { return Sentence("{} to {}", arc.first, arc.last); }
+
 namespace {
 
 const RegisterFact<ViewChosen> view_chosen_fact({
@@ -57,6 +59,16 @@ const RegisterFact<ReadLocally> read_locally_fact({
           return Sentence("read key {} as of entry {} in epoch {}", f.key, f.applied, f.epoch);
         },
     .topics = [](const ReadLocally& f) { return Topics{f.request}; },
+});
+
+const RegisterFact<UnflushedLost> unflushed_lost_fact({
+    .summary = "A replica that acknowledges from memory has restarted from its disk.",
+    .words =
+        [](const UnflushedLost& f) {
+          return Sentence("had flushed {} entries before its crash, and lost any others",
+                          f.last_kept);
+        },
+    .topics = [](const UnflushedLost&) { return Topics{}; },
 });
 
 const RegisterFact<SemiSyncSwitched> semi_sync_switched_fact({
@@ -99,6 +111,14 @@ const RegisterFact<QuorumRead> quorum_read_fact({
     .summary = "A coordinator has answered a read from R replicas, where R + W > N.",
     .words =
         [](const QuorumRead& f) { return Sentence("returned {} for key {}", f.version, f.key); },
+});
+
+const RegisterFact<AntiEntropy> anti_entropy_fact({
+    .summary = "A replica of the quorum store has begun or finished copying what a peer holds.",
+    .words =
+        [](const AntiEntropy& f) {
+          return Sentence("{} anti-entropy with {}", f.finished ? "finished" : "began", f.peer);
+        },
 });
 
 }  // namespace

@@ -50,6 +50,12 @@ struct ReadLocally {
              field("applied", &ReadLocally::applied), field("epoch", &ReadLocally::epoch)};
 };
 
+struct UnflushedLost {
+  LogIndex last_kept;
+  static constexpr std::string_view name = "unflushed_lost";
+  static constexpr auto fields = Fields{field("last_kept", &UnflushedLost::last_kept)};
+};
+
 struct SemiSyncSwitched {
   bool on = false;
   static constexpr std::string_view name = "semi_sync_switched";
@@ -59,13 +65,17 @@ struct SemiSyncSwitched {
 // --- The quorum store ---------------------------------------------------------------------------
 
 Sentence in_words(const Version& version);
+Sentence in_words(const Arc& arc);
 
 struct VersionStored {
   KeyId key;
   Version version;
+  std::uint64_t siblings = 0;  // the digest of all versions of the key that the replica now holds
+  Arc replicas = {};
   static constexpr std::string_view name = "version_stored";
-  static constexpr auto fields =
-      Fields{field("key", &VersionStored::key), field("version", &VersionStored::version)};
+  static constexpr auto fields = Fields{
+      field("key", &VersionStored::key), field("version", &VersionStored::version),
+      field("siblings", &VersionStored::siblings), field("replicas", &VersionStored::replicas)};
 };
 
 struct VersionDropped {
@@ -104,6 +114,16 @@ struct QuorumRead {
   static constexpr auto fields =
       Fields{field("key", &QuorumRead::key), field("request", &QuorumRead::request),
              field("version", &QuorumRead::version)};
+};
+
+struct AntiEntropy {
+  NodeId peer;
+  std::uint64_t tag = 0;
+  bool finished = false;
+  static constexpr std::string_view name = "anti_entropy";
+  static constexpr auto fields =
+      Fields{field("peer", &AntiEntropy::peer), field("tag", &AntiEntropy::tag),
+             field("finished", &AntiEntropy::finished)};
 };
 
 }  // namespace ballast::replication

@@ -35,6 +35,65 @@ TEST_CASE("writes wait below min_insync_replicas, and a follower stays eligible"
   CHECK(outage < 2000);  // the old leader returns after 2500 ms
 }
 
+TEST_CASE("lossy options state commits, so the checks of the log catch a needless loss") {
+  for (const std::string option :
+       {"scheme=asynchronous", "scheme=semi_synchronous", "unclean_election=true"}) {
+    CAPTURE(option);
+    const RunOutcome outcome =
+        run(shipped("primary_backup", {replica + option, replica + "bug=truncate_to_watermark",
+                                       R"(faults=[{"at": "1s", "crash": [1, 3], "for": "1s"}])"}));
+    REQUIRE(outcome.verdict == Verdict::violated);
+    CHECK(outcome.violations.front().property == "committed_truncated");
+  }
+}
+
+TEST_CASE("unflushed entries are lost only with the whole in-sync set, in an unclean election") {
+  const RunOutcome one = held("last_replica_standing");
+  CHECK(figure(one, "lost_writes") == 0);
+  CHECK(figure(one, "unclean_elections") == 0);
+  const std::string blackout = R"(faults=[{"at": "2s", "crash": [1, 2, 3], "for": "20ms"}])";
+  const RunOutcome all = held("last_replica_standing", {blackout});
+  CHECK(figure(all, "lost_writes") > 100);
+  CHECK(figure(all, "unclean_elections") == 1);
+  CHECK(figure(all, "write_outage") < 1000);
+  CHECK(figure(held("last_replica_standing", {blackout, replica + "flush_interval=100ms"}),
+               "lost_writes") < 25);
+  const RunOutcome wrong =
+      run(shipped("last_replica_standing", {replica + "bug=eligible_after_restart"}));
+  REQUIRE(wrong.verdict == Verdict::violated);
+  CHECK(wrong.violations.front().property == "loss_declared");
+}
+
+TEST_CASE("a chain routes around any one broken link, and then stays as it is") {
+  for (const std::string link : {"[[1], [2]]", "[[2], [3]]", "[[3], [4]]"}) {
+    CAPTURE(link);
+    const RunOutcome outcome =
+        held("chain_broken_link",
+             {"nodes.replica.count=4", R"(faults=[{"at": "1s", "partition": )" + link + "}]"});
+    CHECK(figure(outcome, "write_outage") < 900);
+    CHECK(outcome.elections <= 3);
+  }
+}
+
+TEST_CASE("retries add no entries, neither in a new epoch nor after the commit") {
+  // n2 has the write when n1 crashes, and the client hears no answer for two seconds.
+  const RunOutcome outcome = held(
+      "primary_backup",
+      {R"(workload={"clients": 1, "retry_after": "20ms", "script": [{"at": "1s", "write": 1}]})",
+       "network.latency=1ms",
+       R"(faults=[{"at": "1002500us", "crash": 1},
+           {"at": "1s", "loss": {"rate": "100%", "to": "client"}, "for": "2s"}])"});
+  CHECK(figure(outcome, "write_latency") > 1900);
+  CHECK(outcome.decisions == 3);  // each of the two epochs opens with an entry
+}
+
+TEST_CASE("the monitors' detectors are measured") {
+  const RunOutcome outcome = held("primary_backup");
+  CHECK(figure(outcome, "detection_time") > 100);
+  CHECK(figure(outcome, "detection_time") < 201);
+  CHECK(figure(outcome, "false_suspicions") == 0);
+}
+
 TEST_CASE("a fail-over needs a majority of the monitors to suspect the primary") {
   const auto elections = [](const std::string& monitors) {
     return held("primary_backup",
@@ -46,28 +105,62 @@ TEST_CASE("a fail-over needs a majority of the monitors to suspect the primary")
 }
 
 TEST_CASE("with a lock, the fail-over waits for the lock and not for the detector") {
-  const double outage = figure(held("lock_failover"), "write_outage");
-  CHECK(outage > 450);
-  CHECK(outage < 900);
-  CHECK(figure(held("lock_failover", {"nodes.agent.config.hold_limit=1200ms"}), "write_outage") >
-        1100);
+  for (const std::string scheme : {"asynchronous", "semi_synchronous", "synchronous", "chain"}) {
+    CAPTURE(scheme);
+    const std::string option = replica + "scheme=" + scheme;
+    const double outage = figure(held("lock_failover", {option}), "write_outage");
+    CHECK(outage > 450);
+    CHECK(outage < 900);
+    CHECK(figure(held("lock_failover", {option, "nodes.agent.config.hold_limit=1200ms"}),
+                 "write_outage") > 1100);
+  }
 }
 
+TEST_CASE("a backup that gets the lock yields to one with a more recent log") {
+  // n2 falls behind, and n3 cannot reach the lock's agent until n2 has the lock.
+  const RunOutcome outcome =
+      held("lock_failover", {replica + "scheme=semi_synchronous",
+                             R"(faults=[{"at": "2s", "partition": [[1], [2]]},
+      {"at": "2s", "partition": [[3], [12]], "for": "1900ms"}, {"at": "3s", "crash": 1}])"});
+  CHECK(figure(outcome, "lost_writes") == 0);
+  CHECK(figure(outcome, "write_outage") < 900);
+  CHECK(outcome.elections == 3);  // n1, n3, and the leader of the lock service's Raft
+}
+
+namespace {
+
+const std::string no_hints = store + "hinted_handoff=false";
+const std::string no_anti_entropy = store + "anti_entropy=null";
+const std::string early_stop = "workload.stop=2400ms";
+
+double divergent(const std::vector<std::string>& settings) {
+  return figure(held("quorum_store", settings), "divergent_keys");
+}
+
+}  // namespace
+
 TEST_CASE("hints bring a returning replica up to date, even if their holders have restarted") {
-  CHECK(figure(held("quorum_store"), "divergent_keys") == 0);
-  CHECK(figure(held("quorum_store", {store + "hinted_handoff=false"}), "divergent_keys") > 0);
+  CHECK(divergent({early_stop, no_anti_entropy}) == 0);
+  CHECK(divergent({early_stop, no_anti_entropy, no_hints}) > 20);
   const std::string faults = R"(faults=[{"at": "1s", "crash": 3, "for": "2500ms"},
       {"at": "3200ms", "crash": [1, 2, 4, 5], "for": "100ms"}])";
-  CHECK(figure(held("quorum_store", {faults}), "divergent_keys") == 0);
+  CHECK(divergent({early_stop, no_anti_entropy, faults}) == 0);
 }
 
 TEST_CASE("a read repairs a replica that has missed a write") {
-  const std::string workload = R"(workload={"script": [{"at": "100ms", "write": 1},
-      {"at": "2s", "write": 2}, {"at": "3500ms", "read": 0}]})";
-  const std::string no_hints = store + "hinted_handoff=false";
-  CHECK(figure(held("quorum_store", {workload, no_hints}), "divergent_keys") == 0);
-  CHECK(figure(held("quorum_store", {workload, no_hints, store + "read_repair=false"}),
-               "divergent_keys") == 1);
+  const std::string workload = R"(workload={"script": [{"at": "2s", "write": 2},
+      {"at": "3500ms", "read": 0}]})";
+  CHECK(divergent({workload, no_hints, no_anti_entropy}) == 0);
+  CHECK(divergent({workload, no_hints, no_anti_entropy, store + "read_repair=false"}) == 1);
+}
+
+TEST_CASE("anti-entropy alone spreads writes to all replicas") {
+  for (const std::string conflicts : {"vector_clocks", "last_write_wins"}) {
+    for (const std::string count : {"3", "8"}) {
+      CHECK(divergent({early_stop, no_hints, store + "ask_all=false", store + "w=1",
+                       store + "conflicts=" + conflicts, "nodes.store.count=" + count}) == 0);
+    }
+  }
 }
 
 TEST_CASE("a fast clock loses writes under last-write-wins, but not with vector clocks") {
@@ -82,15 +175,16 @@ TEST_CASE("CRAQ is linearizable while replicas fail only by crashing") {
   held("craq", {R"(check=["linearizable"])", "workload.keys=1"});
 }
 
-TEST_CASE("the lossless schemes are safe and live under random faults") {
+TEST_CASE("all schemes are safe and live under random faults") {
   const Profile profile = *find_profile("default");
-  for (const std::string scheme :
-       {"semi_synchronous", "synchronous", "chain", "in_sync_replicas"}) {
-    const Scenario scenario =
-        shipped("primary_backup", {"faults=[]", "disk.flush=1ms", replica + "scheme=" + scheme,
-                                   replica + "semi_sync_timeout=null"});
+  for (const std::string option :
+       {"scheme=asynchronous", "scheme=semi_synchronous", "scheme=synchronous", "scheme=chain",
+        "scheme=in_sync_replicas", "unclean_election=true", "flush_interval=300ms"}) {
+    const Scenario scenario = shipped(
+        "primary_backup",
+        {"faults=[]", "disk.flush=1ms", replica + option, replica + "semi_sync_timeout=null"});
     for (std::uint64_t seed = 1; seed <= 40; ++seed) {
-      CAPTURE(scheme);
+      CAPTURE(option);
       CAPTURE(seed);
       CHECK(run(with_random_faults(scenario, profile, seed)).verdict != Verdict::violated);
     }

@@ -28,8 +28,9 @@ constexpr FigureInfo stale_reads{
 constexpr FigureInfo lost_writes{"lost_writes", FigureUnit::count,
                                  "Acknowledged writes that the last primary lacks, or that lost to "
                                  "the timestamp of an earlier write."};
-constexpr FigureInfo divergent_keys{"divergent_keys", FigureUnit::count,
-                                    "Keys of which two nodes hold different versions at the end."};
+constexpr FigureInfo unclean_elections{
+    "unclean_elections", FigureUnit::count,
+    "Promotions of a replica from outside the in-sync set, which may lose writes."};
 }  // namespace figure
 
 // Takes the clients' point of view, so the figures mean the same for all schemes.
@@ -133,9 +134,14 @@ class LossMeter final : public Meter {
   void subscribe(Subscriptions& to) override {
     logs_ = to.tracker<NodeLogs>();
     writes_ = to.tracker<PrecedingWrites>();
-    to.hear<Elected, WriteAcknowledged, QuorumWritten, VersionDropped>(this);
+    to.hear<ViewChosen, Elected, WriteAcknowledged, QuorumWritten, VersionDropped>(this);
   }
 
+  // Several monitors may announce the same view.
+  void on(const ViewChosen& view, const HeardFact&) {
+    unclean_ += view.unclean && view.epoch > chosen_;
+    chosen_ = std::max(chosen_, view.epoch);
+  }
   void on(const Elected& elected, const HeardFact& heard) {
     if (elected.term < epoch_ ||
         !std::binary_search(replicas_.begin(), replicas_.end(), heard.node))
@@ -160,6 +166,7 @@ class LossMeter final : public Meter {
       if (is_kept(write)) lost.erase(write.request);
     }
     out.set(figure::lost_writes, lost.size());
+    if (chosen_) out.set(figure::unclean_elections, unclean_);
   }
 
  private:
@@ -170,6 +177,8 @@ class LossMeter final : public Meter {
   std::vector<NodeId> replicas_;
   NodeLogs* logs_ = nullptr;
   const PrecedingWrites* writes_ = nullptr;
+  Term chosen_;
+  std::uint64_t unclean_ = 0;
   Term epoch_;
   NodeId primary_;
   std::vector<WriteAcknowledged> acknowledged_;
@@ -177,34 +186,8 @@ class LossMeter final : public Meter {
   bool keeps_siblings_ = false;
 };
 
-const RegisterMeter<LossMeter> loss_meter({"replica", "quorum_store"}, {figure::lost_writes});
-
-class DivergenceMeter final : public Meter {
- public:
-  void subscribe(Subscriptions& to) override { to.hear<VersionStored, VersionDropped>(this); }
-
-  void on(const VersionStored& f, const HeardFact& heard) {
-    held_[f.key][heard.node] += digest(f.version);
-  }
-  void on(const VersionDropped& f, const HeardFact& heard) {
-    held_[f.key][heard.node] -= digest(f.version);
-  }
-
-  void report(Figures& out, Time) override {
-    std::uint64_t divergent = 0;
-    for (const auto& [key, nodes] : held_) {
-      const std::uint64_t first = nodes.begin()->second;
-      divergent += std::any_of(nodes.begin(), nodes.end(),
-                               [&](const auto& node) { return node.second != first; });
-    }
-    out.set(figure::divergent_keys, divergent);
-  }
-
- private:
-  FlatMap<KeyId, FlatMap<NodeId, std::uint64_t>> held_;  // the sum of the versions' digests
-};
-
-const RegisterMeter<DivergenceMeter> divergence_meter({"quorum_store"}, {figure::divergent_keys});
+const RegisterMeter<LossMeter> loss_meter({"replica", "quorum_store"},
+                                          {figure::lost_writes, figure::unclean_elections});
 
 }  // namespace
 }  // namespace ballast::replication

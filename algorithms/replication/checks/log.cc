@@ -93,6 +93,61 @@ const RegisterCheck<InSyncComplete> in_sync_complete_check({
     .scope = CheckScope::all_groups,
 });
 
+class LossDeclared final : public Checker {
+ public:
+  explicit LossDeclared(std::span<const Group> groups)
+      : replicas_(nodes_running("replica", groups)) {}
+
+  void subscribe(Subscriptions& to) override {
+    to.hear<ViewChosen>(this);
+    if (replicas_.empty()) return;
+    logs_ = to.tracker<NodeLogs>();
+    to.hear<WriteAcknowledged, Elected>(this);
+  }
+
+  void on(const ViewChosen& view, const HeardFact&) {
+    epochs_[view.epoch].clean = view.in_sync != 0 && !view.unclean;
+  }
+  void on(const WriteAcknowledged& write, const HeardFact& heard) {
+    Reign& reign = epochs_[write.epoch];
+    if (write.index > reign.last_write.index) reign = {reign.clean, write, heard.event};
+  }
+  // By log matching, comparing the last acknowledged write is enough.
+  void on(const Elected& elected, const HeardFact& heard) {
+    if (!std::binary_search(replicas_.begin(), replicas_.end(), heard.node)) return;
+    for (Term epoch = elected.term; epochs_[epoch].clean; --epoch.value) {
+      const Reign earlier = epochs_[{epoch.value - 1}];
+      const WriteAcknowledged& write = earlier.last_write;
+      if (!write.index) continue;
+      if (logs_->stated_term(heard.node, write.index) == write.written_in) return;
+      return raise(heard,
+                   Sentence("{} became the primary of epoch {} by a clean election, but lacks "
+                            "entry {}, a write that was acknowledged in epoch {}",
+                            heard.node, elected.term, write.index, write.epoch),
+                   {earlier.event});
+    }
+  }
+
+ private:
+  struct Reign {
+    bool clean = false;  // the primary comes from the previous in-sync set
+    WriteAcknowledged last_write;
+    EventId event;
+  };
+
+  std::vector<NodeId> replicas_;
+  NodeLogs* logs_ = nullptr;
+  FlatMap<Term, Reign> epochs_;
+};
+
+const RegisterCheck<LossDeclared> loss_declared_check({
+    .name = "loss_declared",
+    .summary = "An in-sync set or chain loses acknowledged writes only in an election that the "
+               "monitors declare unclean.",
+    .source = "KIP-966",
+    .scope = CheckScope::all_groups,
+});
+
 class LocalReads final : public Checker {
  public:
   explicit LocalReads(std::span<const Group> groups)

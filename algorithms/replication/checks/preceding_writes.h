@@ -16,10 +16,12 @@ namespace ballast::replication {
 // other algorithms do not pay for them.
 inline std::vector<NodeId> nodes_running(std::string_view algorithm,
                                          std::span<const Group> groups) {
+  std::vector<NodeId> nodes;
   for (const Group& group : groups) {
-    if (group.algorithm == algorithm) return group.nodes;
+    if (group.algorithm != algorithm) continue;
+    for (const NodeId node : group.nodes) nodes.push_back(node);
   }
-  return {};
+  return nodes;
 }
 
 class PrecedingWrites final : public FactListener {

@@ -60,12 +60,11 @@ void Replica::answer_read(const Request& read, const Machine& machine, LogIndex 
   step.reply(read.id, {Outcome::ok, machine.look(read.command.key), {}});
 }
 
-void Replica::apply(LogIndex index, Step<Replica>& step) {
+void Replica::apply(LogIndex index, bool answers, Step<Replica>& step) {
   const auto& [epoch, request] = log_[index.value - 1];
-  if (config_.is_lossless()) step.observe(Decided{{index.value}, {digest(request)}});
   if (!request.id.client) return;
   const std::optional<Response> response = machine_.apply(request);
-  if (!response || self_ != committer() || index <= recovered_) return;
+  if (!response || !answers) return;
   if (request.command.operation != Operation::read) {
     step.observe(WriteAcknowledged{{request.command.key}, request.id, index, epoch, view_.epoch});
   }

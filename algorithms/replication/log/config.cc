@@ -24,7 +24,7 @@ const PeerGroup* only_group(const Peers& peers) {
 }  // namespace
 
 Duration ReplicaConfig::inactivity_timeout() const {
-  return std::max(max_lag, detector.usual_timeout() + detector.interval * 2);
+  return std::max({max_lag, detector.usual_timeout() + detector.interval * 2, lock_hold_limit});
 }
 
 void ReplicaConfig::vary(Stream& random, Duration round_trip) {
@@ -41,32 +41,39 @@ bool ReplicaConfig::opens(std::size_t goal) const {
       return scheme == Scheme::semi_synchronous && semi_sync_timeout;
     case ReplicaGoal::dirty_read:
       return scheme == Scheme::craq;
+    case ReplicaGoal::ineligible:
+      return flush_interval.has_value();
     default:
       return true;
   }
 }
 
 std::string ReplicaConfig::connect(const Peers& peers) {
+  std::string mistakes;
+  const auto require = [&](bool holds, const std::string& mistake) {
+    if (!holds) mistakes += (mistakes.empty() ? "" : "; ") + mistake;
+    return holds;
+  };
   const PeerGroup* group = only_group<MonitorConfig>(peers);
-  if (group == nullptr) return "replica needs exactly one group that runs replica_monitor";
-  monitors = group->nodes;
+  if (require(group != nullptr, "replica needs exactly one group that runs replica_monitor"))
+    monitors = group->nodes;
   replicas = peers.own().nodes;
-  if (replicas.size() < 2) return "replica needs a count of 2 or more";
-  if (replicas.back().value > 64) return "replica nodes must be among the first 64 nodes";
-  if (min_insync_replicas > replicas.size())
-    return "min_insync_replicas exceeds the number of replicas";
-  if (lock.empty()) return {};
+  require(replicas.size() >= 2, "replica needs a count of 2 or more");
+  require(replicas.back().value <= 64, "replica nodes must be among the first 64 nodes");
+  require(min_insync_replicas <= replicas.size(),
+          "min_insync_replicas must be at most the count, " + std::to_string(replicas.size()));
+  require(!flush_interval || (waits_for_all() && !is_chain()),
+          "flush_interval needs the scheme synchronous or in_sync_replicas");
+  if (lock.empty()) return mistakes;
 
-  if (!waits_for_all() || unclean_election) {
-    return "lock needs a scheme with an in-sync set, and no unclean_election";
-  }
   const PeerGroup* agents = peers.find(lock);
   const auto* options = agents ? agents->options<locks::ClientConfig>() : nullptr;
-  if (options == nullptr || !options->hold_limit) {
-    return "lock must name a group that runs lock_client with a hold_limit";
+  if (require(options != nullptr && options->hold_limit,
+              "lock must name a group that runs lock_client with a hold_limit")) {
+    lock_agents = agents->nodes;
+    lock_hold_limit = *options->hold_limit;
   }
-  lock_agents = agents->nodes;
-  return {};
+  return mistakes;
 }
 
 std::string MonitorConfig::connect(const Peers& peers) {

@@ -11,6 +11,7 @@
 #include "algorithms/detection/detector.h"
 #include "sim/base/random.h"
 #include "sim/protocol/goal.h"
+#include "sim/protocol/mutant.h"
 #include "sim/protocol/peers.h"
 #include "sim/protocol/quorum.h"
 #include "sim/protocol/request.h"
@@ -31,50 +32,26 @@ constexpr auto enumerators(Scheme) {
                                          "craq",         "in_sync_replicas"};
 }
 
-// mutants.cc explains each.
-enum class ReplicaBug : std::uint8_t {
-  none,
-  truncate_to_watermark,
-  offsets_without_epochs,
-  unknown_epoch_matches,
-  epoch_not_checked,
-  acknowledged_before_flush,
-  visible_after_restart,
-  visible_after_timeout,
-  promoted_by_executed,
-  joiner_not_awaited,
-  dirty_key_read_locally
-};
-constexpr auto enumerators(ReplicaBug) {
-  return std::array<std::string_view, 11>{"none",
-                                          "truncate_to_watermark",
-                                          "offsets_without_epochs",
-                                          "unknown_epoch_matches",
-                                          "epoch_not_checked",
-                                          "acknowledged_before_flush",
-                                          "visible_after_restart",
-                                          "visible_after_timeout",
-                                          "promoted_by_executed",
-                                          "joiner_not_awaited",
-                                          "dirty_key_read_locally"};
-}
-
 enum class ReplicaGoal : std::uint8_t {
   promoted,
   fenced,
   diverged,
   rejoined,
   fell_back,
-  dirty_read
+  dirty_read,
+  ineligible
 };
-inline constexpr std::array<GoalInfo, 6> replica_goals{{
+inline constexpr std::array<GoalInfo, 7> replica_goals{{
     {"promoted", "A backup became the primary."},
     {"fenced", "A replica ignored a message of an epoch that had ended."},
     {"diverged", "A follower removed entries that its source lacked."},
     {"rejoined", "A replica returned to the in-sync set."},
     {"fell_back", "A semi-synchronous primary stopped waiting for its backups."},
     {"dirty_read", "A CRAQ node asked the tail before it answered a read."},
+    {"ineligible", "A member of the in-sync set restarted, and may have lost unflushed entries."},
 }};
+
+using ReplicaBug = MutantOption<struct ReplicaBugTag>;  // names a class of mutants.cc
 
 struct ReplicaConfig {
   Scheme scheme = Scheme::synchronous;
@@ -83,14 +60,16 @@ struct ReplicaConfig {
   std::uint32_t min_insync_replicas = 1;
   Duration max_lag = {500'000'000};
   bool unclean_election = false;
+  std::optional<Duration> flush_interval;
   std::uint32_t window = 64;
   detection::DetectorOptions detector = detection::DetectorOptions::every({50'000'000});
   std::string lock;
-  ReplicaBug bug = ReplicaBug::none;
+  ReplicaBug bug = {};
   // Set by connect().
   std::vector<NodeId> replicas;
   std::vector<NodeId> monitors;
   std::vector<NodeId> lock_agents;
+  Duration lock_hold_limit;
   // Any replica may be the last one in sync, so the liveness check must heal them all.
   QuorumSystem quorums = quorum::Grid{1};
 
@@ -101,7 +80,7 @@ struct ReplicaConfig {
   }
   // Whether these options promise that no acknowledged write is lost.
   bool is_lossless() const {
-    if (waits_for_all()) return !unclean_election;
+    if (waits_for_all()) return !unclean_election && !flush_interval;
     return scheme == Scheme::semi_synchronous && !semi_sync_timeout;
   }
   // A replica in an old epoch can answer a local read with a stale value.
@@ -139,6 +118,11 @@ struct ReplicaConfig {
       field("unclean_election", &ReplicaConfig::unclean_election,
             "Promotes a replica that is not in sync if all others are suspected. This loses "
             "acknowledged writes."),
+      field("flush_interval", &ReplicaConfig::flush_interval,
+            "synchronous, in_sync_replicas: replicas acknowledge entries from memory and flush "
+            "them this often, as Kafka's do. Writes may be lost if the whole in-sync set crashes. "
+            "With null, replicas flush first.")
+          .at_most(detection::one_hour),
       field("window", &ReplicaConfig::window,
             "The maximum number of unacknowledged entries per follower.")
           .at_least(1)
@@ -146,8 +130,8 @@ struct ReplicaConfig {
       field("detector", &ReplicaConfig::detector,
             "How the monitors detect failed replicas. Its interval also paces retransmissions."),
       field("lock", &ReplicaConfig::lock,
-            "A group of lock_client nodes. If set, the in-sync replica that gets the lock becomes "
-            "the primary, and the monitors only record that."),
+            "A group of lock_client nodes. If set, the primary renews a lock, and a fail-over "
+            "begins when a backup gets it."),
       field("bug", &ReplicaConfig::bug,
             "Runs a mutant with this bug; none runs the correct replica.")};
 };

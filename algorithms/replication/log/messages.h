@@ -53,7 +53,7 @@ struct View {
       Fields{field("epoch", &View::epoch), field("members", &View::members)};
 };
 
-// A follower acknowledges its durable log and asks for more.
+// A follower acknowledges its log and asks for more.
 struct Fetch {
   Epoch epoch;
   Position end;
@@ -110,10 +110,13 @@ struct Heartbeat {
   View view;
   Position end;
   std::vector<NodeId> wanted;  // asks for a next view with these members, unless empty
+  bool has_lock = false;
+  bool ineligible = false;  // may have lost entries that it had acknowledged
   static constexpr std::string_view name = "Heartbeat";
   static constexpr auto fields =
       Fields{field("view", &Heartbeat::view), field("end", &Heartbeat::end),
-             field("wanted", &Heartbeat::wanted)};
+             field("wanted", &Heartbeat::wanted), field("has_lock", &Heartbeat::has_lock),
+             field("ineligible", &Heartbeat::ineligible)};
 };
 
 enum class VotePhase : std::uint8_t { prepare, promise, accept, accepted };

@@ -13,7 +13,7 @@ Monitor::Monitor(const Config& config)
     : cluster_(config.cluster), detector_(cluster_.detector), state_{{{1}, cluster_.replicas}} {}
 
 void Monitor::on_start(Step<Monitor>& step) {
-  for (const NodeId replica : cluster_.replicas) detector_.watch(replica, step.now());
+  for (const NodeId replica : cluster_.replicas) detector_.watch(replica, step);
   if (state_.view.epoch == Epoch{1}) state_view(state_.view, step);
   step.set_timer(Timer::tick, cluster_.detector.interval);
 }
@@ -21,11 +21,13 @@ void Monitor::on_start(Step<Monitor>& step) {
 void Monitor::on_message(NodeId from, const Message& message, Step<Monitor>& step) {
   if (const auto* view = std::get_if<View>(&message)) learn(*view, step);
   if (const auto* heartbeat = std::get_if<Heartbeat>(&message)) {
-    detector_.heard(from, step.now());
+    detector_.heard(from, step);
     learn(heartbeat->view, step);
     if (heartbeat->view.epoch < state_.view.epoch) return step.send(from, state_.view);
     ends_[from] = heartbeat->end;
     if (!heartbeat->wanted.empty()) wanted_ = heartbeat->wanted;
+    if (heartbeat->has_lock) lock_holder_ = from;
+    if (heartbeat->ineligible) ineligible_ = from;
   }
   if (const auto* paxos = std::get_if<Vote>(&message)) {
     if (paxos->epoch < state_.view.epoch) step.send(from, state_.view);
@@ -38,7 +40,7 @@ void Monitor::on_message(NodeId from, const Message& message, Step<Monitor>& ste
 
 void Monitor::on_timer(Timer, Step<Monitor>& step) {
   step.set_timer(Timer::tick, cluster_.detector.interval / 2, cluster_.detector.interval);
-  detector_.advance(step.now());
+  detector_.advance(step);
   if (backoff_ > 0 && --backoff_ > 0) return;
   const std::optional<Change> change = needed_change();
   if (!change) return;
@@ -54,23 +56,40 @@ void Monitor::on_timer(Timer, Step<Monitor>& step) {
 std::optional<Monitor::Change> Monitor::needed_change() const {
   const NodeId primary = state_.view.primary();
   if (!primary) return promote_most_recent();
+  if (ineligible_) {
+    // KIP-966: if this empties the in-sync set, an unclean election compares the logs.
+    Change change{state_.view.members};
+    std::erase(change.members, ineligible_);
+    return change;
+  }
+  if (lock_holder_ != primary && state_.view.has(lock_holder_)) return hand_over();
   if (!wanted_.empty()) return Change{wanted_};
   if (cluster_.waits_for_all()) return remove_suspect();
   // No backup is known to be complete. A view without members freezes the logs for a comparison.
-  if (detector_.suspects(primary)) return Change{{}, primary};
+  if (cluster_.lock.empty() && detector_.suspects(primary)) return Change{{}, primary};
   return std::nullopt;
+}
+
+// The holder of the lock replaces the primary. Without an in-sync set, the logs are compared first.
+Monitor::Change Monitor::hand_over() const {
+  if (!cluster_.waits_for_all()) return {};
+  View next = state_.view;
+  std::erase(next.members, lock_holder_);
+  next.members.front() = lock_holder_;
+  next.fill_from(state_.view, cluster_.fewest_members());
+  return {next.members};
 }
 
 // Every member of an in-sync set has all committed entries, so any of them may lead.
 std::optional<Monitor::Change> Monitor::remove_suspect() const {
   const View& view = state_.view;
   const auto suspected = [&](NodeId node) { return detector_.suspects(node); };
-  if (!cluster_.lock.empty() && suspected(view.primary())) return std::nullopt;
   const auto trusted = std::find_if_not(view.members.begin(), view.members.end(), suspected);
   if (trusted == view.members.end()) {
     if (!cluster_.unclean_election || !most_recent()) return std::nullopt;
     return Change{{most_recent()}, view.primary()};
   }
+  if (!cluster_.lock.empty() && suspected(view.primary())) return std::nullopt;
   const auto suspect = std::find_if(view.members.begin(), view.members.end(), suspected);
   if (suspect == view.members.end()) return std::nullopt;
   View next{{}, {*trusted}};
@@ -90,6 +109,10 @@ std::optional<Monitor::Change> Monitor::promote_most_recent() const {
     if (end == nullptr && !detector_.suspects(replica)) return std::nullopt;
     not_ahead += end != nullptr && *end <= *ends_.find(best);
   }
+  if (cluster_.waits_for_all()) {
+    if (not_ahead < replicas.size() && !cluster_.unclean_election) return std::nullopt;
+    return Change{{best}};
+  }
   // A semi-synchronous commit is on two replicas, so only one may be left out of the comparison.
   if (cluster_.scheme == Scheme::semi_synchronous && not_ahead + 1 < replicas.size())
     return std::nullopt;
@@ -99,10 +122,14 @@ std::optional<Monitor::Change> Monitor::promote_most_recent() const {
 }
 
 // The unsuspected replica that has reported the most recent log in this epoch, if there is one.
+// The holder of the lock wins a tie.
 NodeId Monitor::most_recent() const {
   NodeId best;
   for (const auto& [replica, end] : ends_) {
-    if (!detector_.suspects(replica) && (!best || end > *ends_.find(best))) best = replica;
+    if (detector_.suspects(replica)) continue;
+    const Position* rival = ends_.find(best);
+    if (rival == nullptr || end > *rival || (end == *rival && replica == lock_holder_))
+      best = replica;
   }
   return best;
 }
@@ -161,6 +188,7 @@ void Monitor::learn(const View& view, Step<Monitor>& step) {
   step.replace_journal(state_);
   ends_ = {};
   wanted_.clear();
+  lock_holder_ = ineligible_ = {};
   proposal_ = {};
   backoff_ = 0;
 }
@@ -170,7 +198,7 @@ void Monitor::state_view(const View& view, Step<Monitor>& step) const {
   ViewChosen chosen{view.epoch, view.primary()};
   if (cluster_.waits_for_all()) {
     for (const NodeId node : view.members) chosen.in_sync |= std::uint64_t{1} << (node.value - 1);
-    chosen.unclean = !state_.view.has(view.primary());
+    chosen.unclean = view.primary() && !state_.view.has(view.primary());
   }
   step.observe_ahead(chosen);
 }

@@ -1,5 +1,6 @@
 // The monitors watch the replicas and choose the sequence of views, like Ceph's monitors or Kafka's
-// controllers. A fail-over needs a majority of them to suspect the same replica.
+// controllers. A fail-over needs a majority of them to suspect the same replica, or a backup
+// that has taken the primary's lock.
 #pragma once
 
 #include <array>
@@ -9,6 +10,7 @@
 #include <variant>
 #include <vector>
 
+#include "algorithms/detection/health.h"
 #include "algorithms/replication/log/replica.h"
 
 namespace ballast::replication {
@@ -55,6 +57,7 @@ class Monitor {
   };
 
   std::optional<Change> needed_change() const;
+  Change hand_over() const;
   std::optional<Change> remove_suspect() const;
   std::optional<Change> promote_most_recent() const;
   NodeId most_recent() const;
@@ -66,11 +69,13 @@ class Monitor {
   void state_view(const View& view, Step<Monitor>& step) const;
 
   ReplicaConfig cluster_;
-  detection::Detector detector_;
+  detection::Health detector_;
   MonitorState state_;
   // The rest refers to the present epoch.
   FlatMap<NodeId, Position> ends_;
   std::vector<NodeId> wanted_;
+  NodeId lock_holder_;
+  NodeId ineligible_;
   Vote proposal_;
   std::vector<NodeId> supporters_;
   std::uint64_t backoff_ = 0;  // ticks for which a ballot under way is left undisturbed

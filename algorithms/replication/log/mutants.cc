@@ -16,12 +16,14 @@ struct TruncateToWatermark final : Mutant<TruncateToWatermark, Replica> {
     Replica::enter(view, step);
   }
 };
+const RegisterMutant<TruncateToWatermark> truncate_to_watermark("truncate_to_watermark");
 
 // KIP-101, scenario 2: logs are compared by length, so a follower keeps entries of its own.
 struct OffsetsWithoutEpochs final : Mutant<OffsetsWithoutEpochs, Replica> {
   using Mutant::Mutant;
   bool holds(Position position) const override { return position.index <= last(); }
 };
+const RegisterMutant<OffsetsWithoutEpochs> offsets_without_epochs("offsets_without_epochs");
 
 // KIP-279: asked about an epoch that it never had, the leader uses the end of an earlier one.
 struct UnknownEpochMatches final : Mutant<UnknownEpochMatches, Replica> {
@@ -30,12 +32,14 @@ struct UnknownEpochMatches final : Mutant<UnknownEpochMatches, Replica> {
     return position.index <= end_of(position.epoch).index;
   }
 };
+const RegisterMutant<UnknownEpochMatches> unknown_epoch_matches("unknown_epoch_matches");
 
 // KIP-320: fetches and their responses are not fenced by the epoch.
 struct EpochNotChecked final : Mutant<EpochNotChecked, Replica> {
   using Mutant::Mutant;
   bool is_current(Epoch) const override { return true; }
 };
+const RegisterMutant<EpochNotChecked> epoch_not_checked("epoch_not_checked");
 
 // KIP-966: a replica counts as in sync with entries that a power failure would take from it.
 struct AcknowledgedBeforeFlush final : Mutant<AcknowledgedBeforeFlush, Replica> {
@@ -45,6 +49,29 @@ struct AcknowledgedBeforeFlush final : Mutant<AcknowledgedBeforeFlush, Replica> 
       step.send_ahead(source, Fetch{view_.epoch, end(), commit_});
   }
 };
+const RegisterMutant<AcknowledgedBeforeFlush> acknowledged_before_flush(
+    "acknowledged_before_flush");
+
+// KIP-966: the last in-sync replica loses its unflushed entries, and leads again when it returns.
+struct EligibleAfterRestart final : Mutant<EligibleAfterRestart, Replica> {
+  using Mutant::Mutant;
+  bool may_have_lost_entries() const override { return false; }
+};
+const RegisterMutant<EligibleAfterRestart> eligible_after_restart("eligible_after_restart");
+
+// RethinkDB #5289: a removed replica obeys a late copy of a view that includes it, and returns
+// under the same identity with an empty log.
+struct OldViewReactivates final : Mutant<OldViewReactivates, Replica> {
+  using Mutant::Mutant;
+  bool is_news(const View& view) const override {
+    return Replica::is_news(view) || (!view_.has(self_) && view.has(self_));
+  }
+  void enter(const View& view, Step<Replica>& step) override {
+    if (view.epoch < view_.epoch) truncate({}, step);
+    Replica::enter(view, step);
+  }
+};
+const RegisterMutant<OldViewReactivates> old_view_reactivates("old_view_reactivates");
 
 // The base of two mutants whose primary lets readers see uncommitted entries.
 template <class Self>
@@ -71,6 +98,7 @@ struct VisibleAfterRestart final : ExposesEntries<VisibleAfterRestart> {
     serve_up_to(resigned_ ? recovered_ : LogIndex{}, request, step);
   }
 };
+const RegisterMutant<VisibleAfterRestart> visible_after_restart("visible_after_restart");
 
 // Patroni PR #1414: a write becomes visible when its client stops waiting, here by asking again.
 struct VisibleAfterTimeout final : ExposesEntries<VisibleAfterTimeout> {
@@ -85,54 +113,33 @@ struct VisibleAfterTimeout final : ExposesEntries<VisibleAfterTimeout> {
   }
   Position cancelled;
 };
+const RegisterMutant<VisibleAfterTimeout> visible_after_timeout("visible_after_timeout");
 
 // orchestrator #1312: backups are compared by what they have executed, not by what they received.
 struct PromotedByExecuted final : Mutant<PromotedByExecuted, Replica> {
   using Mutant::Mutant;
   Position reported_end() const override { return position_at(commit_); }
 };
+const RegisterMutant<PromotedByExecuted> promoted_by_executed("promoted_by_executed");
 
 // KIP-497: the leader waits for a new member only once it has learnt the new view.
 struct JoinerNotAwaited final : Mutant<JoinerNotAwaited, Replica> {
   using Mutant::Mutant;
   bool delays_commit(const Follower& follower) const override { return view_.has(follower.node); }
 };
+const RegisterMutant<JoinerNotAwaited> joiner_not_awaited("joiner_not_awaited");
 
 // CRAQ, 2.3: a node returns its clean version, although the tail may have committed a newer one.
 struct DirtyKeyReadLocally final : Mutant<DirtyKeyReadLocally, Replica> {
   using Mutant::Mutant;
   bool is_dirty(std::uint64_t) const override { return false; }
 };
+const RegisterMutant<DirtyKeyReadLocally> dirty_key_read_locally("dirty_key_read_locally");
 
 }  // namespace
 
 std::unique_ptr<Replica> Replica::make(const Config& config) {
-  using Pointer = std::unique_ptr<Replica>;
-  switch (config.bug) {
-    case ReplicaBug::none:
-      break;
-    case ReplicaBug::truncate_to_watermark:
-      return Pointer(new TruncateToWatermark(config));
-    case ReplicaBug::offsets_without_epochs:
-      return Pointer(new OffsetsWithoutEpochs(config));
-    case ReplicaBug::unknown_epoch_matches:
-      return Pointer(new UnknownEpochMatches(config));
-    case ReplicaBug::epoch_not_checked:
-      return Pointer(new EpochNotChecked(config));
-    case ReplicaBug::acknowledged_before_flush:
-      return Pointer(new AcknowledgedBeforeFlush(config));
-    case ReplicaBug::visible_after_restart:
-      return Pointer(new VisibleAfterRestart(config));
-    case ReplicaBug::visible_after_timeout:
-      return Pointer(new VisibleAfterTimeout(config));
-    case ReplicaBug::promoted_by_executed:
-      return Pointer(new PromotedByExecuted(config));
-    case ReplicaBug::joiner_not_awaited:
-      return Pointer(new JoinerNotAwaited(config));
-    case ReplicaBug::dirty_key_read_locally:
-      return Pointer(new DirtyKeyReadLocally(config));
-  }
-  return std::make_unique<Replica>(config);
+  return config.bug.make<Replica>(config);
 }
 
 }  // namespace ballast::replication

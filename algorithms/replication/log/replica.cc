@@ -16,14 +16,14 @@ std::unique_ptr<Replica> Replica::clone() const { return std::make_unique<Replic
 
 void Replica::on_recover(const Record& record) {
   if (const auto* view = std::get_if<View>(&record)) view_ = *view;
-  if (const auto* entry = std::get_if<Entry>(&record)) log_.push_back(*entry);
+  if (const auto* entry = std::get_if<Entry>(&record)) extend_log(*entry);
   if (const auto* cut = std::get_if<Truncation>(&record))
     log_.resize(std::min(cut->last_kept, last()).value);
 }
 
 void Replica::on_message(NodeId from, const Message& message, Step<Replica>& step) {
   if (const auto* view = std::get_if<View>(&message)) {
-    if (view->epoch > view_.epoch) enter(*view, step);
+    if (is_news(*view)) enter(*view, step);
     return;
   }
   if (const auto* early = std::get_if<Fetch>(&message); early && early->epoch > end().epoch) {
@@ -51,21 +51,33 @@ Position Replica::end_of(Epoch epoch) const {
 }
 
 void Replica::propose(const Request& request, Step<Replica>& step) {
-  // A retry waits for its first entry, so that a stalled log does not fill with copies.
-  LogIndex& pending = proposed_[session_of(request.id)];
-  if (pending > commit_ && in_this_epoch(pending) &&
-      log_[pending.value - 1].request.id == request.id)
+  // A retry uses its first entry, of whatever epoch. Copies would stall each new primary's disk
+  // until it is deposed too.
+  const LogIndex first = proposed_[session_of(request.id)];
+  if (request.id.client && position_at(first).index &&
+      log_[first.value - 1].request.id == request.id) {
+    if (first <= commit_ && in_this_epoch(commit_)) apply(first, true, step);
     return;
-  pending = last().next();
+  }
   step.observe(Proposed{{digest(request)}});
   append({view_.epoch, request}, step);
   advance(step);
 }
 
-void Replica::append(const Entry& entry, Step<Replica>& step) {
+void Replica::extend_log(const Entry& entry) {
   log_.push_back(entry);
-  step.persist(entry);
+  proposed_[session_of(entry.request.id)] = last();
+}
+
+void Replica::append(const Entry& entry, Step<Replica>& step) {
+  extend_log(entry);
+  if (!config_.flush_interval) flush(step);
   step.observe(Appended{last(), entry.epoch, {digest(entry.request)}});
+}
+
+void Replica::flush(Step<Replica>& step) {
+  for (; flushed_ < last(); flushed_ = flushed_.next()) step.persist(log_[flushed_.value]);
+  since_flush_ = {};
 }
 
 void Replica::truncate(LogIndex last_kept, Step<Replica>& step) {
@@ -73,7 +85,7 @@ void Replica::truncate(LogIndex last_kept, Step<Replica>& step) {
   log_.resize(last_kept.value);
   step.persist(Truncation{last_kept});
   step.observe(Truncated{last_kept});
-  recovered_ = std::min(recovered_, last_kept);
+  for (LogIndex* mark : {&flushed_, &stated_, &recovered_}) *mark = std::min(*mark, last_kept);
   if (commit_ <= last_kept) return;
   // A lossy fail-over has undone applied writes, so the state is rebuilt.
   commit_ = last_kept;
@@ -138,7 +150,10 @@ void Replica::receive(NodeId from, const Fetch& fetched, Step<Replica>& step) {
 }
 
 void Replica::advance(Step<Replica>& step) {
-  if (self_ == committer()) commit(committable(), step);
+  if (self_ == committer()) {
+    commit(committable(), step);
+    if (!config_.is_lossless()) state_committed(survives_failover(), step);
+  }
   for (Follower& follower : followers_) ship(follower, step);
 }
 
@@ -169,11 +184,31 @@ LogIndex Replica::committable() const {
 
 void Replica::commit(LogIndex index, Step<Replica>& step) {
   if (index <= commit_ || !in_this_epoch(index)) return;
-  // The fact promises that the entries stay, which lossy options do not.
-  if (config_.is_lossless()) step.observe(Committed{index, view_.epoch});
+  if (config_.is_lossless()) state_committed(index, step);
   while (commit_ < index) {
     commit_ = commit_.next();
-    apply(commit_, step);
+    apply(commit_, self_ == committer() && commit_ > recovered_, step);
+  }
+}
+
+// Lossy options keep some entries too: those that every possible successor has on disk.
+LogIndex Replica::survives_failover() const {
+  if (config_.flush_interval) return {};
+  LogIndex on_one;
+  LogIndex on_all = commit_;
+  for (const Follower& follower : followers_) {
+    on_one = std::max(on_one, follower.stored);
+    on_all = std::min(on_all, follower.stored);
+  }
+  return config_.scheme == Scheme::semi_synchronous ? on_one : on_all;
+}
+
+// Promises the checks of Raft's log that these entries stay.
+void Replica::state_committed(LogIndex index, Step<Replica>& step) {
+  if (index <= stated_ || !in_this_epoch(index)) return;
+  step.observe(Committed{index, view_.epoch});
+  for (; stated_ < index; stated_ = stated_.next()) {
+    step.observe(Decided{{stated_.value + 1}, {digest(log_[stated_.value].request)}});
   }
 }
 

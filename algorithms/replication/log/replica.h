@@ -4,12 +4,13 @@
 //   primary-backup, ISR:  backup <-- primary --> backup     the primary commits
 //   chain, CRAQ:          head --> middle --> tail          the tail commits
 //
-// Four rules keep committed entries without any clock:
+// Five rules keep committed entries without any clock:
 //
 //   1. A replica heeds only messages of its own epoch, which is durable (KIP-320).
 //   2. A follower gets entries only after it has cut its log to a prefix of its source's (KIP-101).
 //   3. A primary opens its epoch with an empty entry. Older entries commit only with that one.
 //   4. Commits wait for a joining replica before the monitors are asked to add it (KIP-497).
+//   5. A replica that may have lost unflushed entries first leaves the in-sync set (KIP-966).
 #pragma once
 
 #include <array>
@@ -87,6 +88,8 @@ class Replica {
   };
 
   // views.cc: roles and their changes.
+  virtual bool is_news(const View& view) const { return view.epoch > view_.epoch; }
+  virtual bool may_have_lost_entries() const { return config_.flush_interval.has_value(); }
   virtual void enter(const View& view, Step<Replica>& step);
   void assume_role();
   NodeId committer() const;
@@ -106,13 +109,17 @@ class Replica {
   void receive(NodeId from, const Diverged& diverged, Step<Replica>& step);
   void receive(NodeId from, const Append& batch, Step<Replica>& step);
   void propose(const Request& request, Step<Replica>& step);
+  void extend_log(const Entry& entry);
   void append(const Entry& entry, Step<Replica>& step);
+  void flush(Step<Replica>& step);
   void truncate(LogIndex last_kept, Step<Replica>& step);
   void serve_early_fetches(Step<Replica>& step);
   void advance(Step<Replica>& step);
   void ship(Follower& follower, Step<Replica>& step);
   LogIndex committable() const;
   void commit(LogIndex index, Step<Replica>& step);
+  LogIndex survives_failover() const;
+  void state_committed(LogIndex index, Step<Replica>& step);
 
   // clients.cc: requests and answers.
   virtual void serve(const Request& request, Step<Replica>& step);
@@ -121,7 +128,8 @@ class Replica {
   void receive(NodeId from, const VersionQuery& query, Step<Replica>& step);
   void answer_read(const Request& read, const Machine& machine, LogIndex applied,
                    Step<Replica>& step) const;
-  void apply(LogIndex index, Step<Replica>& step);
+  // Applying an entry again changes nothing, and repeats its answer.
+  void apply(LogIndex index, bool answers, Step<Replica>& step);
 
   LogIndex last() const { return {log_.size()}; }
   Position end() const { return position_at(last()); }
@@ -138,16 +146,21 @@ class Replica {
   // Durable.
   View view_;
   std::vector<Entry> log_;
+  LogIndex flushed_;  // the entries after this one are only in memory
   // Volatile.
   LogIndex commit_;     // Kafka's high watermark; the machine has applied the log up to here
+  LogIndex stated_;     // as Committed; lossy options acknowledge more than that
   LogIndex recovered_;  // the entries up to here are from an earlier life
   Machine machine_;
   std::vector<Follower> followers_;
   FlatMap<SessionKey, LogIndex> proposed_;  // the latest entry of each session
   FlatMap<NodeId, Fetch> early_fetches_;    // arrived before our log reached their epoch
-  bool resigned_ = false;   // restarted as primary or tail, and waits for a new epoch
-  bool fell_back_ = false;  // semi-synchronous, but not waiting for backups
+  Duration since_flush_;
+  bool resigned_ = false;    // has restarted, and does nothing until a new epoch begins
+  bool ineligible_ = false;  // stays resigned until a view leaves it out (rule 5)
+  bool fell_back_ = false;   // semi-synchronous, but not waiting for backups
   RequestId lock_call_;
+  Duration lock_pause_;  // the time for which this backup still leaves the lock to a new primary
   bool has_lock_ = false;
 };
 

@@ -10,12 +10,18 @@ namespace ballast::replication {
 
 void Replica::on_start(Step<Replica>& step) {
   self_ = step.self();
-  recovered_ = last();
+  flushed_ = recovered_ = last();
   lock_call_ = {self_, static_cast<std::uint32_t>(step.choose(std::uint64_t{1} << 32)), 1};
   step.set_timer(Timer::tick, Duration{}, config_.detector.interval);
   if (!view_.epoch) return enter({{1}, config_.replicas}, step);
+  if (config_.flush_interval) {
+    step.observe(UnflushedLost{last()});
+    step.observe(Truncated{last()});
+  }
+  ineligible_ = may_have_lost_entries();
+  if (ineligible_ && view_.has(self_)) step.reach(ReplicaGoal::ineligible);
   // The crash has erased which replicas were joining, so this epoch cannot go on (rule 4).
-  resigned_ = self_ == view_.primary() || self_ == committer();
+  resigned_ = ineligible_ || self_ == view_.primary() || self_ == committer();
   if (!resigned_) assume_role();
 }
 
@@ -23,12 +29,18 @@ void Replica::enter(const View& view, Step<Replica>& step) {
   if (view_.epoch && view_.primary() != self_ && view.primary() == self_)
     step.reach(ReplicaGoal::promoted);
   if (view_.primary() && !view_.has(self_) && view.has(self_)) step.reach(ReplicaGoal::rejoined);
+  if (view.primary() && view.primary() != view_.primary()) {
+    has_lock_ = false;
+    lock_pause_ = view.primary() == self_ ? Duration{} : config_.lock_hold_limit * 2;
+  }
   view_ = view;
   step.persist(view);
   step.observe(TermStarted{view.epoch});
-  resigned_ = fell_back_ = has_lock_ = false;
+  if (view.primary() && !view.has(self_)) has_lock_ = false;
+  fell_back_ = false;
+  resigned_ = ineligible_ = ineligible_ && view.has(self_);
   assume_role();
-  if (!view.primary()) return send_heartbeat(step);
+  if (resigned_ || !view.primary()) return send_heartbeat(step);
   if (self_ != view.primary()) return fetch(step);
   step.observe(Elected{view.epoch});
   propose({}, step);
@@ -62,9 +74,13 @@ void Replica::on_timer(Timer, Step<Replica>& step) {
   }
   send_heartbeat(step);
   poll_lock(step);
+  since_flush_ += config_.detector.interval;
+  if (config_.flush_interval && since_flush_ >= *config_.flush_interval) flush(step);
 }
 
 void Replica::watch_followers(Step<Replica>& step) {
+  // A node of a chain that still waits for its own source cannot blame its followers.
+  if (!in_this_epoch(last())) return;
   for (Follower& follower : followers_) {
     if (follower.matched && follower.stored >= follower.target) {
       follower.target = last();
@@ -86,44 +102,41 @@ void Replica::watch_followers(Step<Replica>& step) {
   step.observe(SemiSyncSwitched{!timed_out});
 }
 
-// Empty if the present view should stay.
+// Each source evicts and admits its own followers. Empty if the present view should stay.
 std::vector<NodeId> Replica::wanted_members() const {
   if (resigned_) return view_.members;
+  if (!config_.waits_for_all()) return {};
   View next = view_;
   bool joiner_failed = false;
-  if (has_lock_ && view_.has(self_) && self_ != view_.primary()) {
-    std::erase(next.members, self_);
-    next.members.front() = self_;
-  } else if (config_.waits_for_all() && self_ == committer()) {
-    for (const Follower& follower : followers_) {
-      const bool joins = follower.awaited && !view_.has(follower.node);
-      if (follower.lag >= config_.max_lag) {
-        std::erase(next.members, follower.node);
-        joiner_failed |= joins;
-      } else if (joins && follower.stored >= commit_) {
-        next.members.push_back(follower.node);
-      }
+  for (const Follower& follower : followers_) {
+    const bool joins = follower.awaited && !view_.has(follower.node);
+    if (follower.lag >= config_.max_lag) {
+      std::erase(next.members, follower.node);
+      joiner_failed |= joins;
+    } else if (joins && follower.stored >= commit_) {
+      next.members.push_back(follower.node);
     }
   }
   // KIP-966: below the minimum nothing is committed, so the last members stay eligible.
   next.fill_from(view_, config_.fewest_members());
-  const bool same = next.primary() == view_.primary() &&
-                    std::is_permutation(next.members.begin(), next.members.end(),
+  const bool same = std::is_permutation(next.members.begin(), next.members.end(),
                                         view_.members.begin(), view_.members.end());
   if (same && !joiner_failed) return {};
   return next.members;
 }
 
 void Replica::send_heartbeat(Step<Replica>& step) {
-  const Heartbeat heartbeat{view_, reported_end(), wanted_members()};
+  const Heartbeat heartbeat{view_, reported_end(), wanted_members(), has_lock_, ineligible_};
   for (const NodeId monitor : config_.monitors) step.send(monitor, heartbeat);
 }
 
-// As in Patroni, the primary renews a lock, and the in-sync backups try to take it. The lock only
-// triggers the fail-over: epochs fence the old primary.
+// As in Patroni, the primary renews a lock, and the backups try to take it. The lock only triggers
+// the fail-over: epochs fence the old primary. A backup with a more recent log may be promoted in
+// place of the holder, so all backups then pause until the lock has expired and changed hands.
 void Replica::poll_lock(Step<Replica>& step) {
   const std::vector<NodeId>& agents = config_.lock_agents;
-  if (agents.empty() || !view_.has(self_)) return;
+  lock_pause_ = std::max(lock_pause_ - config_.detector.interval, Duration{});
+  if (agents.empty() || !view_.has(self_) || ineligible_ || lock_pause_ > Duration{}) return;
   const std::size_t rank = self_.value - config_.replicas.front().value;
   step.call(agents[rank % agents.size()], {lock_call_, {.operation = Operation::acquire}});
 }
@@ -131,7 +144,8 @@ void Replica::poll_lock(Step<Replica>& step) {
 void Replica::on_answer(NodeId, const Answer& answer, Step<Replica>&) {
   if (answer.request != lock_call_) return;
   ++lock_call_.sequence;
-  has_lock_ = answer.response.outcome == Outcome::ok && answer.response.value != 0;
+  has_lock_ = lock_pause_ == Duration{} && answer.response.outcome == Outcome::ok &&
+              answer.response.value != 0;
 }
 
 }  // namespace ballast::replication

@@ -3,11 +3,13 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "sim/base/describe.h"
 #include "sim/protocol/goal.h"
+#include "sim/protocol/mutant.h"
 #include "sim/protocol/quorum.h"
 #include "sim/protocol/request.h"
 
@@ -18,24 +20,20 @@ constexpr auto enumerators(Conflicts) {
   return std::array<std::string_view, 2>{"vector_clocks", "last_write_wins"};
 }
 
-// mutants.cc explains each.
-enum class StoreBug : std::uint8_t {
-  none,
-  tombstone_collected,
-  siblings_dropped,
-  reply_counted_twice
+enum class StoreGoal : std::uint8_t {
+  siblings_read,
+  read_repaired,
+  hint_delivered,
+  range_repaired
 };
-constexpr auto enumerators(StoreBug) {
-  return std::array<std::string_view, 4>{"none", "tombstone_collected", "siblings_dropped",
-                                         "reply_counted_twice"};
-}
-
-enum class StoreGoal : std::uint8_t { siblings_read, read_repaired, hint_delivered };
-inline constexpr std::array<GoalInfo, 3> store_goals{{
+inline constexpr std::array<GoalInfo, 4> store_goals{{
     {"siblings_read", "A read found concurrent versions."},
     {"read_repaired", "A read updated a replica that was behind."},
     {"hint_delivered", "A replica received a write that it had missed from a hint."},
+    {"range_repaired", "A replica received a write that it had missed through anti-entropy."},
 }};
+
+using StoreBug = MutantOption<struct StoreBugTag>;  // names a class of mutants.cc
 
 struct StoreConfig {
   std::uint32_t n = 3;
@@ -45,8 +43,9 @@ struct StoreConfig {
   bool ask_all = true;
   bool read_repair = true;
   bool hinted_handoff = true;
+  std::optional<Duration> anti_entropy = Duration{1'000'000'000};
   Duration timeout = {200'000'000};
-  StoreBug bug = StoreBug::none;
+  StoreBug bug = {};
   // A key may need any of the nodes, so the liveness check must heal them all.
   QuorumSystem quorums = quorum::Grid{1};
 
@@ -54,15 +53,20 @@ struct StoreConfig {
   bool linearizable(Operation) const { return false; }
   Duration inactivity_timeout() const { return timeout * 2; }
   std::string misfit(std::size_t members) const {
-    if (n > members) return "n exceeds the number of nodes";
-    return r > n || w > n ? "r and w must not exceed n" : "";
+    std::string mistakes;
+    if (n > members) mistakes = "n must be at most the count, " + std::to_string(members);
+    if (r <= n && w <= n) return mistakes;
+    return mistakes + (mistakes.empty() ? "" : "; ") + "r and w must be at most n, " +
+           std::to_string(n);
   }
   bool opens(std::size_t goal) const {
     switch (static_cast<StoreGoal>(goal)) {
       case StoreGoal::siblings_read:
         return conflicts == Conflicts::vector_clocks;
       case StoreGoal::read_repaired:
-        return read_repair;
+        return read_repair && (ask_all ? n : r) > 1;
+      case StoreGoal::range_repaired:
+        return anti_entropy && n > 1;
       default:
         return hinted_handoff;
     }
@@ -83,6 +87,11 @@ struct StoreConfig {
       field("hinted_handoff", &StoreConfig::hinted_handoff,
             "The coordinator keeps a write for a silent replica, and delivers it later. As in "
             "Cassandra, hints do not count towards w."),
+      field("anti_entropy", &StoreConfig::anti_entropy,
+            "The interval at which a node compares hashes with the other replicas of its keys, "
+            "and copies the ranges that differ; null for never.")
+          .at_least(1'000)
+          .at_most(3'600'000'000'000),
       field("timeout", &StoreConfig::timeout,
             "A coordinator waits for replicas for one to two times this long. Also the interval "
             "between deliveries of hints.")

@@ -17,6 +17,14 @@ struct TombstoneCollected final : Mutant<TombstoneCollected, QuorumStore> {
     QuorumStore::on_timer(timer, step);
   }
 };
+const RegisterMutant<TombstoneCollected> tombstone_collected("tombstone_collected");
+
+// Demers et al. 1987, 2: anti-entropy copies only live values, so a deletion does not spread.
+struct TombstoneNotRepaired final : Mutant<TombstoneNotRepaired, QuorumStore> {
+  using Mutant::Mutant;
+  bool is_repaired(const Object& object) const override { return object.newest().value != 0; }
+};
+const RegisterMutant<TombstoneNotRepaired> tombstone_not_repaired("tombstone_not_repaired");
 
 // Riak with allow_mult=false: only the newest of several concurrent versions is kept.
 struct SiblingsDropped final : Mutant<SiblingsDropped, QuorumStore> {
@@ -26,6 +34,7 @@ struct SiblingsDropped final : Mutant<SiblingsDropped, QuorumStore> {
     if (into.siblings.size() > 1) into.siblings = {into.newest()};
   }
 };
+const RegisterMutant<SiblingsDropped> siblings_dropped("siblings_dropped");
 
 // Replies are counted instead of replicas, so a duplicate completes a quorum.
 struct ReplyCountedTwice final : Mutant<ReplyCountedTwice, QuorumStore> {
@@ -35,22 +44,12 @@ struct ReplyCountedTwice final : Mutant<ReplyCountedTwice, QuorumStore> {
     return true;
   }
 };
+const RegisterMutant<ReplyCountedTwice> reply_counted_twice("reply_counted_twice");
 
 }  // namespace
 
 std::unique_ptr<QuorumStore> QuorumStore::make(const Config& config) {
-  using Pointer = std::unique_ptr<QuorumStore>;
-  switch (config.bug) {
-    case StoreBug::none:
-      break;
-    case StoreBug::tombstone_collected:
-      return Pointer(new TombstoneCollected(config));
-    case StoreBug::siblings_dropped:
-      return Pointer(new SiblingsDropped(config));
-    case StoreBug::reply_counted_twice:
-      return Pointer(new ReplyCountedTwice(config));
-  }
-  return std::make_unique<QuorumStore>(config);
+  return config.bug.make<QuorumStore>(config);
 }
 
 }  // namespace ballast::replication

@@ -10,6 +10,17 @@
 
 namespace ballast::replication {
 
+// The replicas of a key: consecutive members of the ring, which wraps around.
+struct Arc {
+  NodeId first;
+  NodeId last;
+  bool has(NodeId member) const {
+    return first <= last ? first <= member && member <= last : first <= member || member <= last;
+  }
+  static constexpr std::string_view name = "Arc";
+  static constexpr auto fields = Fields{field("first", &Arc::first), field("last", &Arc::last)};
+};
+
 // One write. Versions are ordered by timestamp; the other members break ties.
 struct Version {
   std::int64_t stamp = 0;  // positive; from the coordinator's clock

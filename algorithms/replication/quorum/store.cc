@@ -25,6 +25,11 @@ void QuorumStore::on_recover(const Record& record) {
   }
 }
 
+void QuorumStore::on_start(Step<QuorumStore>& step) {
+  step.set_timer(Timer::timeout, config_.timeout);
+  if (config_.anti_entropy) step.set_timer(Timer::anti_entropy, Duration{}, *config_.anti_entropy);
+}
+
 void QuorumStore::on_message(NodeId from, const Message& message, Step<QuorumStore>& step) {
   if (const auto* get = std::get_if<Get>(&message))
     step.send(from, Held{get->tag, local(get->key)});
@@ -33,6 +38,8 @@ void QuorumStore::on_message(NodeId from, const Message& message, Step<QuorumSto
     if (put->tag != 0) step.send(from, Held{put->tag, local(put->object.key)});
   }
   if (const auto* held = std::get_if<Held>(&message)) receive(from, *held, step);
+  if (const auto* compare = std::get_if<Compare>(&message)) receive(from, *compare, step);
+  if (const auto* repair = std::get_if<Repair>(&message)) receive(from, *repair, step);
 }
 
 // --- The replica --------------------------------------------------------------------------------
@@ -47,27 +54,36 @@ void QuorumStore::merge(Object& into, const Object& other) const {
   if (other.newest() > into.newest()) into = other;
 }
 
-void QuorumStore::store(const Object& incoming, Step<QuorumStore>& step) {
+bool QuorumStore::store(const Object& incoming, Step<QuorumStore>& step) {
   const Object before = local(incoming.key);
   Object after = before;
   merge(after, incoming);
-  if (after == before) return;
+  if (after == before) return false;
   step.persist(after);
   for (const Version& version : after.siblings) {
-    if (!before.has(version)) step.observe(VersionStored{{after.key}, version});
+    if (before.has(version)) continue;
+    step.observe(
+        VersionStored{{after.key}, version, digest(after.siblings), arc_of(after.key, step)});
   }
   for (const Version& version : before.siblings) {
     if (!after.has(version)) step.observe(VersionDropped{{after.key}, version, has_clocks()});
   }
   objects_[incoming.key] = std::move(after);
+  return true;
 }
 
 // --- The coordinator ----------------------------------------------------------------------------
 
+Arc QuorumStore::arc_of(std::uint64_t key, const Step<QuorumStore>& step) const {
+  const std::span<const NodeId> ring = step.members();
+  return {ring[key % ring.size()], ring[(key % ring.size() + config_.n - 1) % ring.size()]};
+}
+
 std::vector<NodeId> QuorumStore::replicas_of(std::uint64_t key,
                                              const Step<QuorumStore>& step) const {
   std::vector<NodeId> replicas(config_.n);
-  for (NodeId& replica : replicas) replica = step.members()[key++ % step.members().size()];
+  std::size_t place = key % step.members().size();
+  for (NodeId& replica : replicas) replica = step.members()[place++ % step.members().size()];
   return replicas;
 }
 
@@ -77,11 +93,8 @@ void QuorumStore::on_request(const Request& request, Step<QuorumStore>& step) {
   const Object empty{request.command.key};
   if (operation == Operation::write && !has_clocks()) return write(request, empty, step);
   // A clock entry covers all earlier versions of its coordinator, which must therefore store them.
-  if (operation != Operation::read && has_clocks()) {
-    const std::vector<NodeId> replicas = replicas_of(empty.key, step);
-    if (std::count(replicas.begin(), replicas.end(), step.self()) == 0) {
-      return step.forward(replicas[step.choose(replicas.size())], request);
-    }
+  if (operation != Operation::read && has_clocks() && !arc_of(empty.key, step).has(step.self())) {
+    return step.forward(replicas_of(empty.key, step)[step.choose(config_.n)], request);
   }
   begin({request, empty}, step);
 }
@@ -168,7 +181,8 @@ void QuorumStore::finish(const Round& round, Step<QuorumStore>& step) {
   step.reply(request.id, {Outcome::ok, newest.value, {}});
 }
 
-void QuorumStore::on_timer(Timer, Step<QuorumStore>& step) {
+void QuorumStore::on_timer(Timer timer, Step<QuorumStore>& step) {
+  if (timer == Timer::anti_entropy) return compare_with_peers(step);
   step.set_timer(Timer::timeout, config_.timeout);
   for (const auto& [tag, round] : rounds_) {
     if (!round.aged || !round.written || !config_.hinted_handoff) continue;

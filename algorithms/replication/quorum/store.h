@@ -44,6 +44,24 @@ struct Held {
   static constexpr auto fields = Fields{field("tag", &Held::tag), field("object", &Held::object)};
 };
 
+// Anti-entropy: a hash for each range of the keys that both nodes replicate.
+struct Compare {
+  Tag tag = 0;
+  std::vector<std::uint64_t> hashes;
+  static constexpr std::string_view name = "Compare";
+  static constexpr auto fields =
+      Fields{field("tag", &Compare::tag), field("hashes", &Compare::hashes)};
+};
+
+// Answers Compare with the objects of the ranges that differ.
+struct Repair {
+  Tag tag = 0;
+  std::vector<Object> objects;
+  static constexpr std::string_view name = "Repair";
+  static constexpr auto fields =
+      Fields{field("tag", &Repair::tag), field("objects", &Repair::objects)};
+};
+
 // Writes that a replica has missed. In the journal, a hint without siblings marks the delivery.
 struct Hint {
   NodeId replica;
@@ -64,8 +82,10 @@ struct StoreState {
              field("hints", &StoreState::hints)};
 };
 
-enum class StoreTimer : std::uint8_t { timeout };
-constexpr auto enumerators(StoreTimer) { return std::array<std::string_view, 1>{"timeout"}; }
+enum class StoreTimer : std::uint8_t { timeout, anti_entropy };
+constexpr auto enumerators(StoreTimer) {
+  return std::array<std::string_view, 2>{"timeout", "anti_entropy"};
+}
 
 class QuorumStore {
  public:
@@ -76,7 +96,7 @@ class QuorumStore {
   static constexpr std::array operations = {Operation::read, Operation::write, Operation::delete_};
   static constexpr auto goals = store_goals;
   using Config = StoreConfig;
-  using Message = std::variant<Get, Put, Held>;
+  using Message = std::variant<Get, Put, Held, Compare, Repair>;
   using Record = std::variant<Object, Hint>;
   using Timer = StoreTimer;
   using State = StoreState;
@@ -89,7 +109,7 @@ class QuorumStore {
   virtual std::unique_ptr<QuorumStore> clone() const;
 
   void on_recover(const Record& record);
-  void on_start(Step<QuorumStore>& step) { step.set_timer(Timer::timeout, config_.timeout); }
+  void on_start(Step<QuorumStore>& step);
   void on_message(NodeId from, const Message& message, Step<QuorumStore>& step);
   virtual void on_timer(Timer timer, Step<QuorumStore>& step);
   void on_request(const Request& request, Step<QuorumStore>& step);
@@ -112,9 +132,11 @@ class QuorumStore {
     return std::erase(round.silent, from) > 0;
   }
 
+  Arc arc_of(std::uint64_t key, const Step<QuorumStore>& step) const;
   std::vector<NodeId> replicas_of(std::uint64_t key, const Step<QuorumStore>& step) const;
   Object local(std::uint64_t key) const;
-  void store(const Object& incoming, Step<QuorumStore>& step);
+  // Returns whether the replica has learnt anything.
+  bool store(const Object& incoming, Step<QuorumStore>& step);
   void begin(Round round, Step<QuorumStore>& step);
   void write(const Request& request, const Object& seen, Step<QuorumStore>& step);
   void receive(NodeId from, const Held& held, Step<QuorumStore>& step);
@@ -123,6 +145,13 @@ class QuorumStore {
   static Tag new_tag(Step<QuorumStore>& step) { return 1 + step.choose(Tag{1} << 53); }
   bool has_clocks() const { return config_.conflicts == Conflicts::vector_clocks; }
   std::size_t quorum_of(const Round& round) const { return round.written ? config_.w : config_.r; }
+
+  // anti_entropy.cc
+  virtual bool is_repaired(const Object&) const { return true; }
+  std::vector<std::uint64_t> hashes_for(NodeId peer, const Step<QuorumStore>& step) const;
+  void compare_with_peers(Step<QuorumStore>& step) const;
+  void receive(NodeId from, const Compare& compare, Step<QuorumStore>& step) const;
+  void receive(NodeId from, const Repair& repair, Step<QuorumStore>& step);
 
   Config config_;
   FlatMap<std::uint64_t, Object> objects_;                  // durable
