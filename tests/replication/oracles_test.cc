@@ -1,4 +1,4 @@
-// Compares costs and staleness with theory. Prints the rows of results/replication.md.
+// Compares costs and staleness with theory. Prints the rows of results/oracles.md.
 #include <cmath>
 #include <cstdio>
 #include <map>
