@@ -18,7 +18,7 @@ list(REMOVE_ITEM hot cli/main.cc)
 set(cold ${hot})
 set(of_text "^(scenario|explore|report|cli|history/explanations)/"
   "^base/(json_schema|type_info|problems|distribution_json)[.]" "^fault/fault_json[.]"
-  "^foreign/program[.]")
+  "^foreign/program[.]" "maelstrom")
 set(for_every_seed "^scenario/(scenario|json)[.]" "^explore/(random_faults|interval|compare)[.]"
   "^report/(trace|series|recording)[.]")
 list(JOIN of_text "|" of_text)
@@ -41,8 +41,10 @@ ballast_compile(ballast_sim ballast_hot
   "^()(scenario|explore|report)/" "^()(protocol|check)/" "^([a-z]+)/")
 target_link_libraries(ballast_sim PRIVATE nlohmann_json::nlohmann_json)
 
-add_library(ballast_sim_cold OBJECT ${cold} ${CMAKE_CURRENT_BINARY_DIR}/embedded.cc)
-ballast_compile(ballast_sim_cold ballast_cold "^()(base|fault|foreign|history)/"
+include(foreign/maelstrom/preload.cmake)
+add_library(ballast_sim_cold OBJECT ${cold} ${CMAKE_CURRENT_BINARY_DIR}/embedded.cc
+  ${CMAKE_CURRENT_BINARY_DIR}/preload_image.cc)
+ballast_compile(ballast_sim_cold ballast_cold "(maelstrom)" "^()(base|fault|foreign|history)/"
   "^cli/(command_line)" "^([a-z]+)/")
 target_link_libraries(ballast_sim_cold PRIVATE CLI11::CLI11)
 target_compile_definitions(ballast_sim_cold PRIVATE BALLAST_VERSION="${PROJECT_VERSION}")

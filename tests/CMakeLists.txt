@@ -110,6 +110,11 @@ ballast_script_test(program_schema
   ${Python3_EXECUTABLE} tests/foreign/schema_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(cases
   ${Python3_EXECUTABLE} tests/cases/cases_test.py $<TARGET_FILE:ballast>)
+set(maelstrom ${Python3_EXECUTABLE} tests/maelstrom/maelstrom_test.py $<TARGET_FILE:ballast>
+  ${CMAKE_CXX_COMPILER})
+ballast_script_test(maelstrom ${maelstrom} Runs)
+ballast_script_test(maelstrom_long ${maelstrom} Sweeps)
+set_tests_properties(maelstrom_long PROPERTIES LABELS "heavy;long")
 # A browser checks the pages.
 ballast_script_test(page
   ${Python3_EXECUTABLE} tests/cli/page_test.py $<TARGET_FILE:ballast>)
@@ -129,7 +134,7 @@ set_tests_properties(page plots scale_parallel scale_slurm paper_numbers
 # Runs the commands in the documents, and compares their output.
 ballast_script_test(documents ${Python3_EXECUTABLE} tests/docs/run_blocks.py
   $<TARGET_FILE:ballast> README.md sim/cli/README.md scenarios/README.md results/README.md
-  scenarios/curves/README.md algorithms/README.md)
+  scenarios/curves/README.md algorithms/README.md sim/foreign/maelstrom/README.md)
 
 # These tests repeat the same code for many events: only the nightly lane sanitizes them.
 set_tests_properties(documents oracles paper compare measure PROPERTIES LABELS repetitive)

@@ -23,6 +23,7 @@ ALLOWED = {
     ("mutable static", "sim/kernel/handler_watch.cc"): "the list of worlds to watch, as above",
     ("dependencies", "sim/base/assert.cc"): "<cxxabi.h>, for readable names of exceptions",
     ("clock", "sim/foreign/child.cc"): "how long a program may take to answer",
+    ("file", "sim/foreign/maelstrom/stepper.cc"): "looks whether a program has loaded the library",
     ("thread", "sim/foreign/item.cc"): "the names of messages, which all runs share",
     ("mutable static", "sim/foreign/item.cc"): "the names of messages, as above",
     ("thread", "sim/foreign/program.cc"): "the idle processes, which all runs share",

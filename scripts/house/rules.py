@@ -26,7 +26,7 @@ BELOW = {
     "sim/protocol": ["sim/base"],
     "algorithms": CORE,
     "sim/kernel": CORE,
-    "sim/foreign": CORE,
+    "sim/foreign": [*CORE, "sim/kernel", "sim/history", "sim/check", "sim/load"],
     "sim/history": CORE,
     "sim/check": [*CORE, "sim/kernel", "sim/history"],
     "sim/measure": [*CORE, "sim/kernel"],
@@ -49,7 +49,7 @@ FOREIGN = [
     (r"doctest/", r"tests/", "doctest stays in tests"),
     (r"(sys/.*|unistd\.h|fcntl\.h|signal\.h|spawn\.h|csignal)$",
      r"(sim/cli|tests)/|sim/scenario/read_file\.cc$|sim/report/output\.cc$"
-     r"|sim/foreign/child\.cc$",
+     r"|sim/foreign/(child|maelstrom/stepper)\.cc$",
      "only sim/cli, and the code for files and child processes, talks to the operating system"),
 ]
 

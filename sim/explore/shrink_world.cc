@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "sim/explore/shrink_search.h"
+#include "sim/foreign/maelstrom/harness.h"
 #include "sim/scenario/json.h"
 
 namespace ballast {
@@ -30,9 +31,15 @@ class OperationRecorder final : public SendRecorder {
  public:
   explicit OperationRecorder(std::uint32_t servers) : servers_(servers) {}
   void see(const Occurrence& seen, const World& world) override {
-    if (seen.node.value <= servers_ || seen.payload.type != Pools::request_type) return;
-    const auto& pool = static_cast<const Pool<Request>&>(world.pools()[seen.payload]);
-    const Request& request = pool[seen.payload.slot];
+    if (seen.node.value <= servers_) return;
+    Request request;
+    if (seen.payload.type == Pools::request_type) {
+      request = static_cast<const Pool<Request>&>(world.pools()[seen.payload])[seen.payload.slot];
+    } else if (const auto* call = maelstrom::find_call(world, seen); call && !call->is_final) {
+      request = {call->id, call->command};
+    } else {
+      return;
+    }
     if (!known_.insert(request.id).second) return;
     operations.push_back(ScriptedOperation::of(world.local_time(seen.node),
                                                seen.node.value - servers_, request.command));

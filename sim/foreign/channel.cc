@@ -1,5 +1,7 @@
 #include "sim/foreign/channel.h"
 
+#include "sim/foreign/maelstrom/bridge.h"
+
 namespace ballast::foreign {
 namespace {
 
@@ -20,11 +22,12 @@ class DirectChannel final : public Channel {
 }  // namespace
 
 std::span<const std::string_view> dialects() {
-  static constexpr std::string_view names[] = {"ballast"};
+  static constexpr std::string_view names[] = {"ballast", maelstrom::dialect};
   return names;
 }
 
 std::unique_ptr<Channel> open_channel(const Launch& launch) {
+  if (launch.speaks == maelstrom::dialect) return maelstrom::open_bridge(launch);
   return std::unique_ptr<Channel>(new DirectChannel(launch));
 }
 

@@ -20,6 +20,9 @@ class Channel {
   virtual std::string_view log() const = 0;
   // The output that followed the last answer; a correct program has none.
   virtual std::string_view surplus() const { return {}; }
+  // Throws ProgramError if the program cannot run at all, for a channel that answers `hello`
+  // itself.
+  virtual void probe() {}
 };
 
 // The values of "speaks".

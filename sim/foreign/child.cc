@@ -38,7 +38,8 @@ std::vector<char*> pointers_to(std::vector<std::string>& texts) {
 
 // Starts a process in a group; group 0 is a new one. A stream of -1 is closed.
 int spawn(std::vector<std::string> words, std::vector<std::string> environment,
-          const std::string& directory, std::array<int, 3> streams, int group) {
+          const std::string& directory, std::array<int, 3> streams, int group,
+          std::span<const int> inherited = {}) {
   posix_spawn_file_actions_t actions;
   posix_spawn_file_actions_init(&actions);
   for (int target = 0; const int stream : streams) {
@@ -47,6 +48,9 @@ int spawn(std::vector<std::string> words, std::vector<std::string> environment,
     } else {
       posix_spawn_file_actions_adddup2(&actions, stream, target++);
     }
+  }
+  for (int target = Child::first_inherited; const int each : inherited) {
+    posix_spawn_file_actions_adddup2(&actions, each, target++);
   }
   posix_spawn_file_actions_addchdir_np(&actions, directory.c_str());
   posix_spawnattr_t attributes;
@@ -157,7 +161,7 @@ std::vector<std::string> words_of(std::string_view command) {
   return words;
 }
 
-void Child::Descriptor::reset(int number) {
+void Descriptor::reset(int number) {
   if (number_ >= 0) close(number_);
   number_ = number;
 }
@@ -173,7 +177,8 @@ void Child::open_pipe(Descriptor& reading, Descriptor& writing) {
   writing.reset(ends[1]);
 }
 
-Child::Child(const Launch& launch, std::vector<std::string> environment)
+Child::Child(const Launch& launch, std::vector<std::string> environment,
+             std::span<const int> inherited)
     : timeout_(launch.timeout) {
   const std::vector<std::string> words = words_of(launch.command);
   // Python otherwise orders a set of strings differently in each process.
@@ -194,7 +199,7 @@ Child::Child(const Launch& launch, std::vector<std::string> environment)
   guard_ = spawn({"/bin/sh", "-c", guard_script}, {}, "/", {guarded.get(), -1, -1}, 0);
   try {
     program_ = spawn(words, std::move(environment), launch.directory,
-                     {stdin_reader_.get(), out.get(), errors.get()}, guard_);
+                     {stdin_reader_.get(), out.get(), errors.get()}, guard_, inherited);
   } catch (const ProgramError&) {
     kill_group();
     throw;
@@ -261,6 +266,23 @@ std::string_view Child::read_line() {
   }
   consumed_ = end + 1;
   return std::string_view(output_).substr(0, end);
+}
+
+std::string Child::read_until(int done) {
+  std::string output;
+  for (Deadline deadline(timeout_); !deadline.has_passed() && output.size() <= longest_line;) {
+    // poll() looks at `done` first, and so sees all output that came before it.
+    std::array<pollfd, 3> pipes{
+        {{done, POLLIN, 0}, {stdout_.get(), POLLIN, 0}, {stderr_.get(), POLLIN, 0}}};
+    const int ready = poll(pipes.data(), pipes.size(), stdout_.get() < 0 ? 1 : 50);
+    if (ready == 1 && pipes[0].revents != 0) return output;
+    if (pipes[1].revents != 0 && !read_pipe(stdout_.get(), output)) stdout_.reset();
+    if (pipes[2].revents != 0) read_log();
+    if (ready == 0) throw_if_ended();
+  }
+  if (output.size() > longest_line) throw ProgramError{"the program wrote over 64 MiB at once"};
+  throw ProgramError{
+      "the program has not answered", " for " + to_text(timeout_) + " of real time", {}, true};
 }
 
 // Throws once the program has ended and its pipes are empty.

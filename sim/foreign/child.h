@@ -1,8 +1,10 @@
 // A child process with pipes to its three standard streams.
 #pragma once
 
+#include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "sim/base/time.h"
@@ -37,12 +39,30 @@ struct Launch {
 // Splits a command at spaces, except within quotes or after a backslash. Throws ProgramError.
 std::vector<std::string> words_of(std::string_view command);
 
+// Owns a file descriptor.
+class Descriptor {
+ public:
+  Descriptor() = default;
+  Descriptor(const Descriptor&) = delete;
+  ~Descriptor() { reset(); }
+  void reset(int number = -1);
+  int get() const { return number_; }
+
+ private:
+  int number_ = -1;
+};
+
 // The child and its descendants die with this object, or with the simulator, however that ends.
 // The constructor and read_line() throw ProgramError.
 class Child {
  public:
-  // `environment` adds to the simulator's, as "NAME=value".
-  explicit Child(const Launch& launch, std::vector<std::string> environment = {});
+  static constexpr int first_inherited = 100;
+
+  // `environment` adds to the simulator's, as "NAME=value". The child gets the `inherited`
+  // descriptors under the numbers from first_inherited on. REQUIRES that none of them has the
+  // number that an earlier one gets.
+  explicit Child(const Launch& launch, std::vector<std::string> environment = {},
+                 std::span<const int> inherited = {});
   Child(const Child&) = delete;
   Child& operator=(const Child&) = delete;
   ~Child();
@@ -56,19 +76,14 @@ class Child {
   // The standard error since the last write_line(); of a long text, the beginning and the end.
   const std::string& log() const { return log_; }
 
+  // For a program whose answers are not single lines: returns its standard output until the
+  // descriptor `done` becomes readable. Throws ProgramError.
+  std::string read_until(int done);
+  std::string take_log() { return std::exchange(log_, {}); }
+  int input() const { return stdin_.get(); }  // never blocks
+  int pid() const { return program_; }
+
  private:
-  class Descriptor {
-   public:
-    Descriptor() = default;
-    Descriptor(const Descriptor&) = delete;
-    ~Descriptor() { reset(); }
-    void reset(int number = -1);
-    int get() const { return number_; }
-
-   private:
-    int number_ = -1;
-  };
-
   static void open_pipe(Descriptor& reading, Descriptor& writing);
   void flush();
   void read_log();

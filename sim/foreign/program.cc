@@ -152,6 +152,7 @@ void merge_options(Value& options, const Value& changes) {
 Program::Program(const Launch& launch, Listener* listener) : launch_(launch) {
   std::unique_ptr<Channel> channel = open_within_limit(launch);
   hello_ = read_hello(greet(*channel, launch, listener));
+  channel->probe();
   hello_.summary = visible(hello_.summary);
   timers_.assign(hello_.timers.begin(), hello_.timers.end());
   algorithm_ = algorithm_of(*this, timers_);

@@ -144,15 +144,8 @@ void write_value(JsonWriter& w, const HistoryLine& line) {
   }
 }
 
-}  // namespace
-
-void write_json(JsonWriter& w, const HistoryLine& line, std::uint64_t index,
-                std::string_view client) {
+void write_operation(JsonWriter& w, const HistoryLine& line) {
   const ClientOperation& op = *line.operation;
-  w.begin_object();
-  w.member("index", index);
-  w.member("process", op.process);
-  w.member("type", line.invocation ? std::string_view("invoke") : name_of(op.outcome));
   w.member("f", name_of(op.operation));
   w.member("key", op.key);
   w.key("value");
@@ -164,6 +157,22 @@ void write_json(JsonWriter& w, const HistoryLine& line, std::uint64_t index,
       op.operation == Operation::acquire || op.operation == Operation::release;
   if (ok && may_be_refused) w.member("applied", op.result != 0);
   if (ok && op.operation == Operation::add) w.member("sum", op.result);
+}
+
+}  // namespace
+
+void write_json(JsonWriter& w, const HistoryLine& line, std::uint64_t index,
+                std::string_view client, std::string_view operation) {
+  const ClientOperation& op = *line.operation;
+  w.begin_object();
+  w.member("index", index);
+  w.member("process", op.process);
+  w.member("type", line.invocation ? std::string_view("invoke") : name_of(op.outcome));
+  if (operation.empty()) {
+    write_operation(w, line);
+  } else {
+    w.raw(operation);
+  }
   w.member("time", line.invocation ? op.invoked.ns : op.returned.ns);
   w.member("client", client);
   w.member("session", op.request.session);

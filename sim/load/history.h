@@ -78,8 +78,9 @@ class HistoryRecorder {
 // One line of history.jsonl, without the newline:
 //   {"index":0,"process":3,"type":"invoke","f":"write","key":7,"value":5,"time":1204000000,
 //    "client":"c1","session":0,"event":9}
-// `client` is what people call the node.
+// `client` is what people call the node. The JSON members in `operation`, if any, replace those
+// that describe the operation.
 void write_json(JsonWriter& w, const HistoryLine& line, std::uint64_t index,
-                std::string_view client);
+                std::string_view client, std::string_view operation = {});
 
 }  // namespace ballast

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/foreign/maelstrom/harness.h"
 #include "sim/kernel/world.h"
 #include "sim/run/watchers.h"
 
@@ -59,6 +60,10 @@ void EventLog::see(const Occurrence& seen, const World& world) {
     const AnyPool& pool = world.pools()[seen.payload];
     moment.name = pool.message_name(seen.payload.slot);
     note_request(pool, seen.payload, moment);
+    if (const maelstrom::Call* call = maelstrom::find_call(world, seen)) {
+      moment.request = call->id;
+      moment.response.outcome = moment.name == "error" ? Outcome::failed : Outcome::ok;
+    }
     JsonWriter w(moment.json, state_style());
     w.begin_object();
     pool.write_members(seen.payload.slot, w);

@@ -3,6 +3,7 @@
 #include <initializer_list>
 #include <ostream>
 
+#include "sim/foreign/maelstrom/harness.h"
 #include "sim/measure/latency.h"
 
 namespace ballast {
@@ -22,14 +23,15 @@ Recording::Recording(const RecordingOptions& options, std::ostream* history)
 void Recording::begin(const Scenario& scenario, const World& world) {
   trace_.begin(scenario, world);
   spread_.begin(scenario);
-  names_.resize(1);
-  for (std::uint32_t i = 1; i <= world.node_count(); ++i) names_.push_back(world.name({i}));
+  world_ = &world;
 }
 
 void Recording::line(const HistoryLine& line) {
   if (history_ == nullptr) return;
   JsonWriter w(lines_);
-  write_json(w, line, next_line_++, names_[line.operation->client.value]);
+  const ClientOperation& op = *line.operation;
+  write_json(w, line, next_line_++, world_->name(op.client),
+             maelstrom::history_members(*world_, op.request, !line.invocation && op.succeeded()));
   lines_ += '\n';
   if (lines_.size() >= buffer_bytes) finish();
 }

@@ -45,7 +45,7 @@ class Recording final : public Recorder {
  private:
   TraceSink trace_;
   std::ostream* history_;
-  std::vector<std::string> names_;  // of the nodes
+  const World* world_ = nullptr;  // during the run
   std::string lines_;
   std::uint64_t next_line_ = 0;
   std::string metrics_;

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "sim/check/checks.h"
+#include "sim/foreign/maelstrom/judge.h"
 #include "sim/report/json_text.h"
 #include "sim/report/stall_story.h"
 #include "sim/report/subjects.h"
@@ -33,6 +34,7 @@ Property property_of(const Scenario& scenario, std::string_view name) {
     return {info->summary, info->source, facts_of(*info, scenario.node_groups())};
   }
   if (name == Linearizable::name) return {Linearizable::doc, ""};
+  if (name == maelstrom::property) return {maelstrom::property_summary, ""};
   if (name == Progress::name) return {Progress::doc, ""};
   if (name == Liveness::name) return {Liveness::doc, ""};
   if (name == Availability::name) return {Availability::doc, ""};

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "sim/base/assert.h"
+#include "sim/foreign/maelstrom/harness.h"
 #include "sim/load/client.h"
 #include "sim/protocol/sidecar.h"
 #include "sim/run/run.h"
@@ -39,6 +40,9 @@ void add_servers(const Scenario& s, World& world) {
       settings.clock = draw_clock(group.clock.value_or(s.clock), s.seed, {number});
       settings.flush = group.disk.value_or(s.disk).flush;
       std::unique_ptr<Process> server = make_server(group, {number}, peers);
+      if (maelstrom::options_of(group.config)) {
+        server = maelstrom::without_repeated_requests(std::move(server), s.server_count());
+      }
       if (const auto& [detector, config] = s.detector; detector != nullptr) {
         server = with_sidecar(std::move(server), detector->make(config), s.server_count());
       }
@@ -52,12 +56,13 @@ void add_clients(const Scenario& s, const std::vector<Group>& groups, World& wor
   const auto target = std::find_if(groups.begin(), groups.end(), [&](const Group& group) {
     return group.name == s.workload->target;
   });
+  const auto options = maelstrom::options_of(s.groups.front().config);
   for (std::uint32_t i = 0; i < s.workload->clients; ++i) {
     NodeSettings settings;
     settings.name = "c" + std::to_string(i + 1);
-    world.add_node(std::move(settings),
-                   std::make_unique<Client>(
-                       ClientSettings{*s.workload, s.seed, i, target->nodes, s.server_count()}));
+    ClientSettings client{*s.workload, s.seed, i, target->nodes, s.server_count()};
+    world.add_node(std::move(settings), options ? maelstrom::make_client(*options, client)
+                                                : std::make_unique<Client>(std::move(client)));
   }
 }
 

@@ -23,18 +23,6 @@ bool outsiders_may_disrupt(const Scenario& scenario) {
   });
 }
 
-// Returns when the FIFO links in the core will have delivered their backlog. A slow link may hold
-// minutes of it.
-Time backlog_delivered_at(const std::vector<NodeId>& core, const World& world) {
-  Time clear = world.now();
-  for (const NodeId from : core) {
-    for (const NodeId to : core) {
-      if (from != to) clear = std::max(clear, world.network().last_arrival(from, to));
-    }
-  }
-  return clear;
-}
-
 // The deadline for the next answer. Each sign of progress renews it, up to twenty times the budget
 // in total. On a lossy network it also extends until clients have sent enough requests.
 class ProgressDeadline {

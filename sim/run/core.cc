@@ -121,4 +121,14 @@ void heal(const std::vector<NodeId>& core, std::uint32_t servers, bool may_disru
   }
 }
 
+Time backlog_delivered_at(const std::vector<NodeId>& core, const World& world) {
+  Time clear = world.now();
+  for (const NodeId from : core) {
+    for (const NodeId to : core) {
+      if (from != to) clear = std::max(clear, world.network().last_arrival(from, to));
+    }
+  }
+  return clear;
+}
+
 }  // namespace ballast

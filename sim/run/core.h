@@ -41,4 +41,8 @@ std::vector<NodeId> with_reserves(const Core& core);
 // `servers` are servers.
 void heal(const std::vector<NodeId>& core, std::uint32_t servers, bool may_disrupt, World& world);
 
+// Returns when the FIFO links in the core will have delivered their backlog. A slow link may hold
+// minutes of it.
+Time backlog_delivered_at(const std::vector<NodeId>& core, const World& world);
+
 }  // namespace ballast

@@ -27,6 +27,8 @@ std::vector<std::unique_ptr<RunCheck>> make_run_checks(const RunContext& run) {
   if (wanted.availability) all.push_back(make_availability_check(run));
   if (wanted.stable_leader) all.push_back(make_stable_leader_check(run));
   if (wanted.recovery) all.push_back(make_recovery_check(run));
+  // This check comes last, because it stops the clients.
+  if (auto check = make_maelstrom_check(run)) all.push_back(std::move(check));
   return all;
 }
 

@@ -83,5 +83,7 @@ std::unique_ptr<RunCheck> make_liveness_check(const RunContext& run);
 std::unique_ptr<RunCheck> make_availability_check(const RunContext& run);
 std::unique_ptr<RunCheck> make_stable_leader_check(const RunContext& run);
 std::unique_ptr<RunCheck> make_recovery_check(const RunContext& run);
+// Null unless the nodes speak Maelstrom's protocol.
+std::unique_ptr<RunCheck> make_maelstrom_check(const RunContext& run);
 
 }  // namespace ballast

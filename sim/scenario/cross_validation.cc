@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "sim/check/linearizable.h"
+#include "sim/scenario/programs.h"
 
 namespace ballast {
 namespace {
@@ -20,6 +21,7 @@ class CrossValidator {
     check_groups();
     check_quorums();
     if (good_) check_peers();
+    good_ = fit_to_maelstrom(scenario_, places_.check, r_) && good_;
     check_workload();
     check_network();
     for (std::size_t i = 0; i < scenario_.faults.size(); ++i) {

@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "sim/foreign/maelstrom/bridge.h"
+#include "sim/foreign/maelstrom/options.h"
+
 namespace ballast {
 namespace {
 
@@ -117,6 +120,12 @@ void read_program(const Value& value, ObjectReader& object, NodeGroup& group, Re
   Value options{Value::Kind::object};
   if (const Value* config = value.find("config")) foreign::merge_options(options, *config);
   launch.options = to_json(options);
+  if (launch.speaks == maelstrom::dialect) {
+    const Reader::Level level = r.enter("config");
+    maelstrom::Options checked;
+    options.at = value.find("speaks")->at;
+    if (!maelstrom::read_options(options, checked, r)) return object.fail();
+  }
   try {
     group.algorithm = &foreign::Program::of(launch).algorithm();
   } catch (const foreign::ProgramError& error) {
@@ -125,6 +134,31 @@ void read_program(const Value& value, ObjectReader& object, NodeGroup& group, Re
   }
   group.config = group.algorithm->config.defaults;
   foreign::settings_of(group.config)->check_determinism = check_determinism;
+}
+
+bool fit_to_maelstrom(Scenario& scenario, Position checks, Reader& r) {
+  bool good = true;
+  for (const NodeGroup& group : scenario.groups) {
+    const std::optional<maelstrom::Options> options = maelstrom::options_of(group.config);
+    if (!options) continue;
+    const std::string speaks = "nodes." + group.name + " speaks maelstrom, and so ";
+    if (scenario.groups.size() > 1 || !group.variants.empty()) {
+      good = r.error(group.at, speaks + "must be the only group, without variants");
+    }
+    if (!scenario.workload) {
+      return r.error(group.at, speaks + "needs clients, as in \"workload\": {\"clients\": " +
+                                   std::to_string(group.count) + "}");
+    }
+    Workload& workload = *scenario.workload;
+    workload.retry_after.reset();
+    if (options->workload == maelstrom::WorkloadKind::lin_kv) {
+      if (workload.operations.total() == 0 && !workload.script)
+        workload.operations = {.read = 1, .write = 1, .cas = 1};
+    } else if (scenario.check.linearizable) {
+      good = r.error(checks, "of Maelstrom's workloads, linearizable judges only lin-kv");
+    }
+  }
+  return good;
 }
 
 void write_algorithm(JsonWriter& w, const NodeGroup& group) {

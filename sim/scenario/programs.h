@@ -21,6 +21,9 @@ void locate_programs(Value& scenario, const std::string& file, Problems& problem
 // Reads "program" and the keys that go with it, greets the program, and sets the group's algorithm
 // and default configuration. `object` reads `value`.
 void read_program(const Value& value, ObjectReader& object, NodeGroup& group, Reader& r);
+// Checks a scenario whose nodes speak Maelstrom's protocol, and keeps its clients from repeating
+// requests. `checks` is the place of "check". Leaves other scenarios alone.
+bool fit_to_maelstrom(Scenario& scenario, Position checks, Reader& r);
 // Writes "algorithm", or "program" and the keys that go with it.
 void write_algorithm(JsonWriter& w, const NodeGroup& group);
 // Describes "program" and the keys that go with it.

@@ -84,7 +84,7 @@ def main():
     failures, seen = [], 0
     for path in sys.argv[2:]:
         folder = tempfile.mkdtemp()
-        for name in ("scenarios", "tests"):
+        for name in ("scenarios", "sim", "tests"):
             os.symlink(os.path.join(ROOT, name), os.path.join(folder, name))
         try:
             for line, language, body in blocks(os.path.join(ROOT, path)):
