@@ -82,6 +82,19 @@ bool has_dynamic_faults(const Scenario& scenario) {
                      [](const Fault& fault) { return fault.has_trigger() || fault.optional; });
 }
 
+// Makes every crash happen at the time of its fault. Returns whether a crash was staggered.
+bool drop_staggering(Scenario& scenario) {
+  bool dropped = false;
+  for (Fault& fault : scenario.faults) {
+    auto* crash = fault.action.get_if<Crash>();
+    if (crash == nullptr || crash->stagger == Duration{}) continue;
+    crash->stagger = {};
+    crash->offsets.clear();
+    dropped = true;
+  }
+  return dropped;
+}
+
 bool is_valid(Scenario& scenario) {
   Problems problems;
   Reader reader(problems, "candidate");
@@ -307,6 +320,7 @@ void ShrinkSearch::one_round() {
   drop_messages();
   reset_configs();
   simplify_values();
+  if (Scenario s = result_.scenario; drop_staggering(s)) attempt(std::move(s));
   round_times();
 }
 
