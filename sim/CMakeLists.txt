@@ -1,7 +1,10 @@
 # Text files that are built in; see base/embedded.h.
 file(GLOB_RECURSE embedded CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
   cli/jobs/*
-  fault/profiles/*.json)
+  fault/profiles/*.json
+  foreign/starters/*.json
+  foreign/starters/*.c foreign/starters/*.go foreign/starters/*.mjs
+  foreign/starters/*.py foreign/starters/*.rs)
 list(SORT embedded)
 set(BALLAST_EMBEDDED "")
 foreach(path IN LISTS embedded)

@@ -136,6 +136,17 @@ ballast_script_test(documents ${Python3_EXECUTABLE} tests/docs/run_blocks.py
   $<TARGET_FILE:ballast> README.md sim/cli/README.md scenarios/README.md results/README.md
   scenarios/curves/README.md algorithms/README.md sim/foreign/maelstrom/README.md)
 
+# The nodes of `ballast new node`, and their tutorial.
+set(starter_test ${Python3_EXECUTABLE} tests/foreign/starter_test.py $<TARGET_FILE:ballast>)
+ballast_script_test(starter ${starter_test})
+foreach(language go rust c javascript)
+  ballast_script_test(starter_${language} ${starter_test} ${language})
+  set_tests_properties(starter_${language} PROPERTIES LABELS "heavy;long")
+endforeach()
+ballast_script_test(starter_tutorial ${Python3_EXECUTABLE} tests/docs/run_blocks.py
+  $<TARGET_FILE:ballast> sim/foreign/starters/README.md)
+set_tests_properties(starter_tutorial PROPERTIES LABELS "heavy;long")
+
 # These tests repeat the same code for many events: only the nightly lane sanitizes them.
 set_tests_properties(documents oracles paper compare measure PROPERTIES LABELS repetitive)
 

@@ -19,6 +19,8 @@ CommandSpec check_spec();
 CommandSpec compare_spec();
 CommandSpec bugs_spec();
 CommandSpec merge_spec();
+CommandSpec new_spec();
+CommandSpec node_spec();
 CommandSpec validate_spec();
 CommandSpec fingerprints_spec();
 CommandSpec list_spec();
@@ -27,8 +29,8 @@ CommandSpec schema_spec();
 
 // `ballast --help` lists the commands in this order.
 inline constexpr std::array all_commands{
-    run_spec,          replay_spec, sweep_spec,    shrink_spec, fork_spec,  diff_spec,
-    frontier_spec,     check_spec,  compare_spec,  bugs_spec,   merge_spec, validate_spec,
-    fingerprints_spec, list_spec,   describe_spec, schema_spec};
+    run_spec,      replay_spec,   sweep_spec,        shrink_spec, fork_spec,     diff_spec,
+    frontier_spec, check_spec,    compare_spec,      bugs_spec,   merge_spec,    new_spec,
+    node_spec,     validate_spec, fingerprints_spec, list_spec,   describe_spec, schema_spec};
 
 }  // namespace ballast

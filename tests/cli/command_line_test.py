@@ -292,7 +292,7 @@ class Interruption(Case):
 class Texts(Case):
     def test_help_of_every_command_has_an_example(self):
         commands = ["run", "replay", "sweep", "merge", "validate", "fingerprints", "list",
-                    "describe", "schema"]
+                    "describe", "schema", "new", "node"]
         top = self.ballast("--help").stdout
         for command in commands:
             self.assertIn(command, top)

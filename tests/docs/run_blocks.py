@@ -49,7 +49,7 @@ def check_console(where, body, ballast, folder):
         command, *expected = part.rstrip("\n").split("\n")
         if command.split()[0] in SETS_UP:
             continue
-        typed = re.sub(r"^(scripts|build/release)/ballast\b", ballast, command)
+        typed = re.sub(r"^(scripts/|build/release/)?ballast\b", ballast, command)
         _, printed = run(typed, folder)
         printed = [line.replace(ballast, command.split()[0]).replace(ROOT + "/", "")
                    for line in printed]
