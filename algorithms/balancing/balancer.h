@@ -15,6 +15,7 @@
 //
 // Health: the balancer probes every endpoint once in each probe interval. An endpoint that misses
 // `probe_failures` probes in a row is down until it answers a later one. All endpoints start as up.
+// If the scenario has a "failure_detector", its verdict replaces the count of missed probes.
 // Draining, ejected and scaled-down endpoints get no new requests but may finish those they have.
 //
 // With the options of options.h, a request may have several attempts outstanding (hedging), or none
@@ -120,7 +121,8 @@ struct BalancerConfig {
             "How often every endpoint is probed. A round trip should take less.")
           .at_least(1'000),
       field("probe_failures", &BalancerConfig::probe_failures,
-            "How many probes in a row an endpoint must miss to be marked down.")
+            "How many probes in a row an endpoint must miss to be marked down. A failure_detector "
+            "in the scenario replaces this rule.")
           .at_least(1)
           .at_most(1'000'000),
       field("bug", &BalancerConfig::bug, "The mutant to run; none for the correct balancer."),

@@ -71,7 +71,9 @@ void Balancer::probe(Step<Balancer>& step) {
   ++round_;
   bool any_down = false;
   for (Member& member : members_) {
-    if (member.down || sent - member.answered < config_.probe_failures) continue;
+    const bool has_failed = step.has_detector() ? step.suspects(member.node)
+                                                : sent - member.answered >= config_.probe_failures;
+    if (member.down || !has_failed) continue;
     member.down = true;
     member.ejected = round_;
     any_down = true;
@@ -92,7 +94,7 @@ void Balancer::answered(NodeId from, std::uint64_t round, bool draining, Step<Ba
   Member& member = members_[index_of(from)];
   member.answered = std::max(member.answered, round);
   // A late answer to an old probe does not show that the endpoint is back.
-  const bool returns = member.down && round >= member.ejected;
+  const bool returns = member.down && round >= member.ejected && !step.suspects(from);
   if (!returns && member.draining == draining) return;
   if (returns) {
     member.down = false;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "algorithms/locks/config.h"
 #include "algorithms/placement/goals.h"
 
 namespace ballast::placement {
@@ -39,6 +40,8 @@ bool DirectoryConfig::opens(std::size_t goal) const {
       return splits();
     case DirectoryGoal::primary_failed_over:
       return replicas > 1;
+    case DirectoryGoal::old_directory_fenced:
+      return !lock.empty();
     default:
       return true;
   }
@@ -48,6 +51,7 @@ std::string DirectoryConfig::connect(const Peers& peers) {
   const PeerGroup* group = only_group<ServerConfig>(peers);
   if (group == nullptr) return "shard_directory needs exactly one group that runs shard_server";
   servers = group->nodes;
+  nodes = peers.own().nodes;
   if (std::uint64_t{replicas} + spares > servers.size()) {
     return "replicas (" + std::to_string(replicas) + ") and spares (" + std::to_string(spares) +
            ") need more than the " + std::to_string(servers.size()) + " servers";
@@ -57,6 +61,17 @@ std::string DirectoryConfig::connect(const Peers& peers) {
   }
   if (scatter_width && *scatter_width + 1 < replicas) {
     return "scatter_width must be at least replicas - 1";
+  }
+  if (lock.empty() && nodes.size() == 1) return {};
+  const PeerGroup* agents = peers.find(lock);
+  const auto* options = agents != nullptr ? agents->options<locks::ClientConfig>() : nullptr;
+  if (options == nullptr || !options->hold_limit) {
+    return "lock must name a group that runs lock_client with a hold_limit, which picks the active "
+           "node; see scenarios/placement/directory_failover.json";
+  }
+  lock_agents = agents->nodes;
+  if (lock_agents.size() != 1 && lock_agents.size() != nodes.size()) {
+    return "lock must name a group of one node, or of one for each node of the directory";
   }
   return {};
 }
@@ -76,10 +91,10 @@ void ServerConfig::vary(Stream& random, Duration round_trip) {
 
 std::string ServerConfig::connect(const Peers& peers) {
   const PeerGroup* group = only_group<DirectoryConfig>(peers);
-  if (group == nullptr || group->nodes.size() != 1) {
-    return "shard_server needs exactly one node that runs shard_directory";
+  if (group == nullptr) {
+    return "shard_server needs exactly one group that runs shard_directory";
   }
-  directory = group->nodes.front();
+  directories = group->nodes;
   first_server = peers.own().nodes.front();
   cluster = *group->options<DirectoryConfig>();
   return {};

@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "algorithms/detection/detector.h"
-#include "algorithms/placement/bugs.h"
 #include "algorithms/placement/shard_map.h"
 #include "sim/base/random.h"
 #include "sim/base/rate.h"
+#include "sim/protocol/mutant.h"
 #include "sim/protocol/peers.h"
 #include "sim/protocol/quorum.h"
 
@@ -37,6 +37,8 @@ constexpr auto enumerators(Scheme) {
                                          "copysets",           "least_loaded"};
 }
 
+using DirectoryBug = MutantOption<struct DirectoryBugTag>;  // names a class of mutants.cc
+
 struct DirectoryConfig {
   Sharding sharding = Sharding::hash;
   std::uint32_t shards = 16;
@@ -53,9 +55,13 @@ struct DirectoryConfig {
   std::uint32_t spares = 0;
   std::uint32_t max_moves = 4;
   detection::DetectorOptions detector = detection::DetectorOptions::every({100'000'000});
-  DirectoryBug bug = DirectoryBug::none;
+  std::string lock;
+  DirectoryBug bug = {};
 
-  std::vector<NodeId> servers;  // set by connect()
+  // Set by connect().
+  std::vector<NodeId> nodes;
+  std::vector<NodeId> servers;
+  std::vector<NodeId> lock_agents;
 
   bool splits() const { return split_keys || split_load; }
   bool balances() const { return placement == Scheme::least_loaded; }
@@ -116,10 +122,16 @@ struct DirectoryConfig {
             "The number of shards that may be copied at the same time.")
           .at_least(1),
       field("detector", &DirectoryConfig::detector,
-            "The heartbeats of the servers, and the rule for marking a server down."),
+            "The heartbeats of the servers, and the rule for marking a server down. A "
+            "failure_detector in the scenario replaces that rule."),
+      field("lock", &DirectoryConfig::lock,
+            "A group of lock_client, through which the directory's nodes compete for a lock. The "
+            "holder is active, and the others are standbys. Empty for a directory of one node."),
       field("bug", &DirectoryConfig::bug,
             "Runs a mutant with this bug; none runs the correct directory.")};
 };
+
+using ServerBug = MutantOption<struct ServerBugTag>;  // names a class of mutants.cc
 
 struct ServerConfig {
   std::vector<std::uint32_t> zones;
@@ -128,10 +140,10 @@ struct ServerConfig {
   std::uint32_t row_bytes = 1'000;
   std::uint32_t copy_batch = 16;
   Duration retransmit = {50'000'000};
-  ServerBug bug = ServerBug::none;
+  ServerBug bug = {};
 
   // Set by connect().
-  NodeId directory;
+  std::vector<NodeId> directories;
   NodeId first_server;
   DirectoryConfig cluster;
   // Any server may hold the last replica of a shard, so the liveness check must heal them all.

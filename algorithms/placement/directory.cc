@@ -8,6 +8,8 @@
 namespace ballast::placement {
 namespace {
 
+constexpr std::uint64_t lock_key = 1;  // replicas compete for lock 0
+
 // The first wanted server that is not a replica yet; none if all are.
 NodeId first_missing(const Shard& shard, const Replicas& wanted) {
   for (const NodeId server : wanted) {
@@ -19,21 +21,14 @@ NodeId first_missing(const Shard& shard, const Replicas& wanted) {
 }  // namespace
 
 Directory::Directory(const Config& config)
-    : config_(config),
-      members_(config.servers.size()),
-      detector_(config.detector),
-      subscribers_(config.servers.size()) {
-  for (std::size_t i = 0; i < members_.size(); ++i) {
-    members_[i] = {.server = config.servers[i], .in = i + config.spares < members_.size()};
-  }
-}
+    : config_(config), journal_(config.nodes), health_(config.detector) {}
 
 Directory::Directory(const Directory&) = default;
 Directory::~Directory() = default;
 std::unique_ptr<Directory> Directory::clone() const { return std::make_unique<Directory>(*this); }
 
 DirectoryState Directory::state() const {
-  State state{map_.epoch(), map_.shards().size(), moves(), {}};
+  State state{journal_.is_active(), map_.epoch(), map_.shards().size(), moves(), {}};
   for (const Member& each : members_) {
     if (!each.up) state.down.push_back(each.server);
   }
@@ -43,29 +38,29 @@ DirectoryState Directory::state() const {
 // --- Events -------------------------------------------------------------------------------------
 
 void Directory::on_recover(const Record& record) {
-  if (const auto* salt = std::get_if<Salt>(&record)) {
-    salt_ = salt->value;
-  } else if (const auto* changed = std::get_if<Member>(&record)) {
-    members_.at(index_of(changed->server)) = *changed;
-  } else {
-    for (const Shard& shard : std::get<MapUpdate>(record).shards) map_.put(shard);
-  }
+  journal_.recover(std::get<JournalCall>(record));
 }
 
 void Directory::on_start(Step<Directory>& step) {
-  if (map_.empty()) {
-    salt_ = step.choose(std::uint64_t{1} << 32);
-    step.persist(Salt{salt_});
-  }
-  if (moves() > 0) step.reach(DirectoryGoal::restarted_during_move);
-  for (const Member& each : members_) detector_.watch(each.server, step.now());
+  for (const NodeId server : config_.servers) health_.watch(server, step);
   step.set_timer(Timer::check_servers, config_.detector.interval);
+  if (config_.lock.empty()) {
+    journal_.activate_alone();
+    activate(step);
+  } else {
+    lock_call_ = {step.self(), static_cast<std::uint32_t>(step.choose(std::uint64_t{1} << 32)), 1};
+    poll_lock(step);
+  }
   reconcile(step);
 }
 
 void Directory::on_message(NodeId from, const Message& message, Step<Directory>& step) {
-  if (const auto* heartbeat = std::get_if<Heartbeat>(&message)) {
+  if (const auto* call = std::get_if<JournalCall>(&message)) {
+    if (journal_.on_call(from, *call, step)) activate(step);
+  } else if (const auto* heartbeat = std::get_if<Heartbeat>(&message)) {
     on_heartbeat(from, *heartbeat, step);
+  } else if (!journal_.is_active() || map_.empty()) {
+    return;
   } else if (const auto* done = std::get_if<CopyDone>(&message)) {
     on_copy_done(*done, step);
   } else {
@@ -76,9 +71,12 @@ void Directory::on_message(NodeId from, const Message& message, Step<Directory>&
 
 void Directory::on_timer(Timer, Step<Directory>& step) {
   step.set_timer(Timer::check_servers, config_.detector.interval);
-  detector_.advance(step.now());
+  health_.advance(step);
+  poll_lock(step);
+  journal_.retransmit(step);
+  if (!journal_.is_active()) return;
   for (Member each : members_) {
-    if (!each.up || !detector_.suspects(each.server)) continue;
+    if (!each.up || !health_.suspects(each.server)) continue;
     each.up = false;
     mark(each, step);
   }
@@ -87,6 +85,10 @@ void Directory::on_timer(Timer, Step<Directory>& step) {
 
 // The operator adds a server or drains it.
 void Directory::on_request(const Request& request, Step<Directory>& step) {
+  if (!journal_.is_active()) {
+    step.reply(request.id, {Outcome::redirect, 0, journal_.latest_holder()});
+    return;
+  }
   const Command& command = request.command;
   const auto what = static_cast<Administration>(command.key);
   const NodeId server{static_cast<std::uint32_t>(command.value)};
@@ -98,25 +100,27 @@ void Directory::on_request(const Request& request, Step<Directory>& step) {
   Member changed = member(server);
   changed.in = what == Administration::add_voter;
   mark(changed, step);
-  step.reply(request.id, {});
+  unanswered_.push_back(request.id);
   reconcile(step);
 }
 
 void Directory::on_heartbeat(NodeId from, const Heartbeat& heartbeat, Step<Directory>& step) {
+  if (!journal_.is_active()) return health_.heard(from, step);
   const Member known = member(from);
   if (heartbeat.life < known.life) return;
-  if (heartbeat.life > known.life) detector_.watch(from, step.now());
-  detector_.heard(from, step.now());
-  if (heartbeat.life > known.life || !known.up) {
+  if (heartbeat.life > known.life) health_.watch(from, step);
+  health_.heard(from, step);
+  if ((heartbeat.life > known.life || !known.up) && !health_.suspects(from)) {
     mark({from, heartbeat.life, heartbeat.location, true, known.in}, step);
   }
   subscribers_[index_of(from)].epoch = heartbeat.epoch;
-  if (heartbeat.epoch < map_.epoch()) send_map(from, step);
+  if (heartbeat.epoch < map_.epoch() && journal_.is_committed()) send_map(from, step);
 }
 
+// A report on an epoch that this node has not published may concern the map of a successor.
 void Directory::on_copy_done(const CopyDone& done, Step<Directory>& step) {
   const Shard& shard = map_.at(done.shard);
-  if (shard.epoch != done.epoch) {
+  if (shard.epoch != done.epoch || done.epoch > published_) {
     step.reach(DirectoryGoal::stale_copy_ignored);
     return;
   }
@@ -130,7 +134,8 @@ void Directory::on_copy_done(const CopyDone& done, Step<Directory>& step) {
 
 void Directory::on_load(const ShardLoad& load, Step<Directory>& step) {
   Shard shard = map_.at(load.shard);
-  if (shard.epoch != load.epoch || shard.learner) return;  // a new epoch would restart the copy
+  if (shard.epoch != load.epoch || load.epoch > published_) return;
+  if (shard.learner) return;  // a new epoch would restart the copy
   const auto weight = static_cast<std::uint32_t>(
       1 + (config_.balances() ? load.requests / config_.requests_per_weight : 0));
   const auto [low, high] = std::minmax({weight, shard.weight});
@@ -149,12 +154,52 @@ void Directory::on_load(const ShardLoad& load, Step<Directory>& step) {
   }
 }
 
+// --- Taking over --------------------------------------------------------------------------------
+
+// The same call takes a free lock and keeps a held one.
+void Directory::poll_lock(Step<Directory>& step) {
+  const std::vector<NodeId>& agents = config_.lock_agents;
+  if (agents.empty()) return;
+  const std::size_t rank = step.self().value - config_.nodes.front().value;
+  step.call(agents[rank % agents.size()], {lock_call_, {Operation::acquire, lock_key}});
+}
+
+void Directory::on_answer(NodeId, const Answer& answer, Step<Directory>& step) {
+  if (answer.request != lock_call_) return;
+  ++lock_call_.sequence;
+  const std::int64_t token = answer.response.outcome == Outcome::ok ? answer.response.value : 0;
+  if (token > 0) journal_.take_over(static_cast<std::uint64_t>(token), nodes_to_fence(), step);
+}
+
+// Rebuilds the state from the journal.
+void Directory::activate(Step<Directory>& step) {
+  members_.clear();
+  for (const NodeId server : config_.servers) {
+    members_.push_back(
+        {.server = server, .in = index_of(server) + config_.spares < config_.servers.size()});
+  }
+  subscribers_ = std::vector<Subscriber>(members_.size());
+  map_ = {};
+  plan_.clear();
+  unanswered_.clear();
+  published_ = {};
+  newly_settled_ = false;
+  for (const Edit& edit : journal_.edits()) {
+    if (edit.is_takeover()) salt_ = edit.salt;
+    if (edit.member.server) members_.at(index_of(edit.member.server)) = edit.member;
+    for (const Shard& shard : edit.shards) map_.put(shard);
+  }
+  if (map_.empty()) salt_ = step.choose(std::uint64_t{1} << 32);
+  if (moves() > 0) step.reach(DirectoryGoal::restarted_during_move);
+  journal_.append({.salt = salt_}, step);
+}
+
 // --- From the map towards the plan --------------------------------------------------------------
 
 // Creates the first map once every server has either reported or timed out.
 void Directory::create_map(Step<Directory>& step) {
   for (const Member& each : members_) {
-    if (!each.up && !detector_.suspects(each.server)) return;
+    if (!each.up && !health_.suspects(each.server)) return;
   }
   const std::uint32_t width = config_.sharding == Sharding::range ? config_.range_width : 1;
   std::vector<Shard> shards(config_.shards);
@@ -172,10 +217,21 @@ Plan Directory::make_plan(const std::vector<Shard>& shards) const {
   return Planner(config_, members_, salt_).plan(shards);
 }
 
-// Ends every step. Does nothing unless the plan or the map has changed.
+// Ends every step. Nobody learns of an edit before it is committed.
 void Directory::reconcile(Step<Directory>& step) {
+  if (!journal_.is_active()) return;
   if (map_.empty()) create_map(step);
-  if (map_.empty() || (!plan_.empty() && published_ == map_.epoch())) return;
+  if (!map_.empty() && (plan_.empty() || planned_ != map_.epoch())) follow_plan(step);
+  journal_.ship(step);
+  if (!journal_.is_committed()) return;
+  publish(step);
+  for (const RequestId& request : std::exchange(unanswered_, {})) step.reply(request, {});
+  if (std::exchange(newly_settled_, false)) {
+    step.observe(PlacementSettled{config_.replicas, config_.zone_aware, config_.balances()});
+  }
+}
+
+void Directory::follow_plan(Step<Directory>& step) {
   if (plan_.empty()) plan_ = make_plan(map_.shards());
   bool settled = true;
   for (std::size_t i = 0; i < plan_.size(); ++i) {
@@ -194,9 +250,8 @@ void Directory::reconcile(Step<Directory>& step) {
     if (shard != map_.shards()[i]) commit({shard}, step);
   }
   start_moves(step);
-  publish(step);
-  if (settled)
-    step.observe(PlacementSettled{config_.replicas, config_.zone_aware, config_.balances()});
+  planned_ = map_.epoch();
+  newly_settled_ = settled;
 }
 
 // Removes the replicas that are down. If all are down they all stay, because no other server has
@@ -259,8 +314,7 @@ std::uint32_t Directory::moves() const {
 
 void Directory::mark(Member changed, Step<Directory>& step) {
   members_[index_of(changed.server)] = changed;
-  step.persist(changed);
-  step.observe(ServerMarked{changed.server, changed.life, changed.up, changed.in});
+  journal_.append({.member = changed}, step);
   plan_.clear();
 }
 
@@ -280,10 +334,7 @@ void Directory::commit(std::vector<Shard> shards, Step<Directory>& step) {
     shard.epoch = map_.epoch().next();
     map_.put(shard);
   }
-  step.persist(MapUpdate{since, shards});
-  for (const Shard& s : shards) {
-    step.observe(ShardPlaced{s.first, s.last, s.epoch, s.replicas, s.learner, s.weight});
-  }
+  journal_.append({.shards = std::move(shards)}, step);
 }
 
 // Tells the affected servers at once. The others route with a stale map until their next heartbeat.

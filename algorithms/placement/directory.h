@@ -8,6 +8,9 @@
 // Each step is one journal record and begins a new epoch of the shard. The directory keeps no
 // procedures: after a crash it compares the map with a new plan and carries on. While the directory
 // is down, the servers keep serving with the map that they have.
+//
+// With the option `lock` the directory has several nodes. The holder of the lock is active, and the
+// others are standbys (journal.h). The servers report to all of them, as in HDFS.
 #pragma once
 
 #include <array>
@@ -17,29 +20,26 @@
 #include <variant>
 #include <vector>
 
+#include "algorithms/detection/health.h"
 #include "algorithms/placement/goals.h"
+#include "algorithms/placement/journal.h"
 #include "algorithms/placement/messages.h"
 #include "algorithms/placement/planner.h"
 #include "sim/protocol/step.h"
 
 namespace ballast::placement {
 
-// Seeds the planner's hashes, so that each run has another placement.
-struct Salt {
-  std::uint64_t value = 0;
-  static constexpr std::string_view name = "Salt";
-  static constexpr auto fields = Fields{field("value", &Salt::value)};
-};
-
 struct DirectoryState {
+  bool active = false;
   Epoch epoch;
   std::uint64_t shards = 0;
   std::uint32_t moves = 0;
   std::vector<NodeId> down;
   static constexpr std::string_view name = "State";
   static constexpr auto fields =
-      Fields{field("epoch", &DirectoryState::epoch), field("shards", &DirectoryState::shards),
-             field("moves", &DirectoryState::moves), field("down", &DirectoryState::down)};
+      Fields{field("active", &DirectoryState::active), field("epoch", &DirectoryState::epoch),
+             field("shards", &DirectoryState::shards), field("moves", &DirectoryState::moves),
+             field("down", &DirectoryState::down)};
 };
 
 enum class DirectoryTimer : std::uint8_t { check_servers };
@@ -57,7 +57,7 @@ class Directory {
   static constexpr auto goals = directory_goals;
   using Config = DirectoryConfig;
   using Message = placement::Message;
-  using Record = std::variant<Salt, Member, MapUpdate>;
+  using Record = std::variant<JournalCall>;
   using Timer = DirectoryTimer;
   using State = DirectoryState;
 
@@ -73,6 +73,7 @@ class Directory {
   void on_message(NodeId from, const Message& message, Step<Directory>& step);
   void on_timer(Timer timer, Step<Directory>& step);
   void on_request(const Request& request, Step<Directory>& step);
+  void on_answer(NodeId from, const Answer& answer, Step<Directory>& step);
   State state() const;
 
  protected:
@@ -81,13 +82,14 @@ class Directory {
   virtual Plan make_plan(const std::vector<Shard>& shards) const;
   virtual void begin_move(Shard& shard, NodeId learner, const Replicas& wanted) const;
   virtual void split(const Shard& left, const Shard& right, Step<Directory>& step);
+  virtual std::size_t nodes_to_fence() const { return majority(config_.nodes.size()); }
 
   void commit(std::vector<Shard> shards, Step<Directory>& step);
   std::size_t index_of(NodeId server) const { return server.value - config_.servers.front().value; }
   const Member& member(NodeId server) const { return members_.at(index_of(server)); }
 
   Config config_;
-  std::uint64_t salt_ = 0;       // durable
+  std::uint64_t salt_ = 0;       // durable; seeds the planner, so that runs differ
   std::vector<Member> members_;  // durable
   ShardMap map_;                 // durable
   Plan plan_;                    // empty if it must be made anew
@@ -96,14 +98,17 @@ class Directory {
   // The directory's knowledge of a server's map.
   struct Subscriber {
     Epoch epoch;
-    bool affected = false;  // one of its shards has changed in this step
+    bool affected = false;  // one of its shards has changed since the last publication
   };
 
+  void activate(Step<Directory>& step);
+  void poll_lock(Step<Directory>& step);
   void on_heartbeat(NodeId from, const Heartbeat& heartbeat, Step<Directory>& step);
   void on_copy_done(const CopyDone& done, Step<Directory>& step);
   void on_load(const ShardLoad& load, Step<Directory>& step);
   void create_map(Step<Directory>& step);
   void reconcile(Step<Directory>& step);
+  void follow_plan(Step<Directory>& step);
   bool fail_over(Shard& shard, Step<Directory>& step) const;
   void start_moves(Step<Directory>& step);
   Replicas promote_learner(const Shard& shard, const Replicas& wanted) const;
@@ -111,9 +116,14 @@ class Directory {
   void publish(Step<Directory>& step);
   void send_map(NodeId server, Step<Directory>& step);
 
-  detection::Detector detector_;
+  Journal journal_;
+  detection::Health health_;
+  RequestId lock_call_;
   std::vector<Subscriber> subscribers_;  // in the order of the members
+  std::vector<RequestId> unanswered_;    // of operators, until their edits are committed
+  Epoch planned_;                        // the map that follow_plan() has left
   Epoch published_;
+  bool newly_settled_ = false;
 };
 
 }  // namespace ballast::placement

@@ -5,6 +5,15 @@
 namespace ballast::placement {
 namespace {
 
+const RegisterFact<EditCommitted> edit_committed_fact({
+    .summary = "A majority of the directory's nodes has stored an edit of the lock's holder.",
+    .words =
+        [](const EditCommitted& f) {
+          return Sentence("committed edit {} of the directory{} with token {}", f.number,
+                          f.takeover ? ", a takeover," : "", f.token);
+        },
+});
+
 const RegisterFact<ServerMarked> server_marked_fact({
     .summary = "The directory considers a server up or down, and in or out of the cluster.",
     .words =

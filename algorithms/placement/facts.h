@@ -10,6 +10,19 @@ namespace ballast::placement {
 
 // --- The directory ------------------------------------------------------------------------------
 
+// In a directory with a lock, this precedes the facts of each edit. A node that takes over may
+// repeat edits that its predecessor has stated.
+struct EditCommitted {
+  std::uint64_t number = 0;
+  std::uint64_t token = 0;
+  std::uint64_t content = 0;  // a digest
+  bool takeover = false;
+  static constexpr std::string_view name = "edit_committed";
+  static constexpr auto fields = Fields{
+      field("number", &EditCommitted::number), field("token", &EditCommitted::token),
+      field("content", &EditCommitted::content), field("takeover", &EditCommitted::takeover)};
+};
+
 struct ServerMarked {
   NodeId server;
   Life life;
@@ -99,9 +112,12 @@ struct RouteRefused {
 struct HotKey {
   KeyId key;
   std::uint64_t requests = 0;
+  std::uint64_t limit = 0;  // split_load, in requests per window
+  Duration window;
   static constexpr std::string_view name = "hot_key";
   static constexpr auto fields =
-      Fields{field("key", &HotKey::key), field("requests", &HotKey::requests)};
+      Fields{field("key", &HotKey::key), field("requests", &HotKey::requests),
+             field("limit", &HotKey::limit), field("window", &HotKey::window)};
 };
 
 }  // namespace ballast::placement

@@ -15,16 +15,19 @@ enum class DirectoryGoal : std::uint8_t {
   move_cancelled,
   restarted_during_move,
   stale_copy_ignored,
-  shard_split
+  shard_split,
+  old_directory_fenced
 };
-inline constexpr std::array<GoalInfo, 7> directory_goals{{
+inline constexpr std::array<GoalInfo, 8> directory_goals{{
     {"primary_failed_over", "A replica took over from a primary that was marked down."},
     {"all_replicas_down", "A shard had to wait for one of its replicas to return."},
     {"replica_moved", "A learner replaced a working replica."},
     {"move_cancelled", "A new plan had no use for a learner."},
-    {"restarted_during_move", "The directory restarted while a shard had a learner."},
+    {"restarted_during_move",
+     "The directory restarted or failed over while a shard had a learner."},
     {"stale_copy_ignored", "A copy was reported complete for an epoch that had ended."},
     {"shard_split", "A shard was split."},
+    {"old_directory_fenced", "A node of the directory refused an edit with an old token."},
 }};
 
 enum class ServerGoal : std::uint8_t {

@@ -23,7 +23,7 @@ struct Heartbeat {
              field("epoch", &Heartbeat::epoch)};
 };
 
-// All shards that have changed after an epoch. Also a journal record on both sides.
+// All shards that have changed after an epoch. Also a journal record of the servers.
 struct MapUpdate {
   Epoch since;
   std::vector<Shard> shards;
@@ -125,7 +125,46 @@ struct Ack {
   static constexpr auto fields = Fields{field("call", &Ack::call)};
 };
 
-using Message =
-    std::variant<Heartbeat, MapUpdate, CopyDone, ShardLoad, Route, Replicate, Copy, Ack>;
+// --- Between the nodes of the directory; see journal.h ------------------------------------------
+
+// An atomic change of the directory: of one member, or of some shards. A node that takes over
+// changes neither, and records the salt.
+struct Edit {
+  Member member = {};
+  std::vector<Shard> shards = {};
+  std::uint64_t salt = 0;
+
+  bool is_takeover() const { return !member.server && shards.empty(); }
+  static constexpr std::string_view name = "Edit";
+  static constexpr auto fields = Fields{field("member", &Edit::member),
+                                        field("shards", &Edit::shards), field("salt", &Edit::salt)};
+};
+
+//   fence     asks a node to refuse lower ballots from now on
+//   fenced    answers with all `edits`, and the ballot in which they were `written`
+//   append    asks a node to store the `edits` that follow `position`
+//   appended  answers that the node has stored all edits up to `position`
+enum class JournalKind : std::uint8_t { fence, fenced, append, appended };
+constexpr auto enumerators(JournalKind) {
+  return std::array<std::string_view, 4>{"fence", "fenced", "append", "appended"};
+}
+
+// A fence or an append is also a journal record.
+struct JournalCall {
+  JournalKind kind = JournalKind::fence;
+  Ballot ballot;                // the lock's token, and its holder
+  std::uint64_t committed = 0;  // the number of edits that the sender knows to be committed
+  std::uint64_t position = 0;
+  std::vector<Edit> edits = {};
+  Ballot written = {};
+  static constexpr std::string_view name = "Journal";
+  static constexpr auto fields =
+      Fields{field("kind", &JournalCall::kind),           field("ballot", &JournalCall::ballot),
+             field("committed", &JournalCall::committed), field("position", &JournalCall::position),
+             field("edits", &JournalCall::edits),         field("written", &JournalCall::written)};
+};
+
+using Message = std::variant<Heartbeat, MapUpdate, CopyDone, ShardLoad, Route, Replicate, Copy, Ack,
+                             JournalCall>;
 
 }  // namespace ballast::placement

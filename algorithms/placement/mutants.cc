@@ -19,6 +19,7 @@ struct MachinesIgnored final : Mutant<MachinesIgnored, Directory> {
     Directory::mark(changed, step);
   }
 };
+const RegisterMutant<MachinesIgnored> machines_ignored("machines_ignored");
 
 // Redpanda #6058: a server is filled only to the average of the whole cluster. In a small zone that
 // is too little, and its neighbour stays overloaded.
@@ -45,6 +46,7 @@ struct QuotaIgnoresZones final : Mutant<QuotaIgnoresZones, Directory> {
     return plan;
   }
 };
+const RegisterMutant<QuotaIgnoresZones> quota_ignores_zones("quota_ignores_zones");
 
 // Redpanda PR #6845: a shard with enough healthy replicas is left alone. Replicas that doubled up
 // while a zone was down never part again.
@@ -60,6 +62,7 @@ struct SpreadNeverRepaired final : Mutant<SpreadNeverRepaired, Directory> {
     return plan;
   }
 };
+const RegisterMutant<SpreadNeverRepaired> spread_never_repaired("spread_never_repaired");
 
 // ScyllaDB #6459: the directory keeps the location that a server reported first.
 struct LocationCached final : Mutant<LocationCached, Directory> {
@@ -70,6 +73,7 @@ struct LocationCached final : Mutant<LocationCached, Directory> {
     Directory::mark(changed, step);
   }
 };
+const RegisterMutant<LocationCached> location_cached("location_cached");
 
 // HBASE-23594: a second recovery of a server works from the first one's list of shards, and
 // reassigns shards that have moved since.
@@ -89,6 +93,7 @@ struct RecoveredTwice final : Mutant<RecoveredTwice, Directory> {
   }
   std::vector<Shard> listed;
 };
+const RegisterMutant<RecoveredTwice> recovered_twice("recovered_twice");
 
 // HBASE-23693: a split takes two records. A crash between them leaves keys without a shard.
 struct SplitNotAtomic final : Mutant<SplitNotAtomic, Directory> {
@@ -98,6 +103,7 @@ struct SplitNotAtomic final : Mutant<SplitNotAtomic, Directory> {
     commit({right}, step);
   }
 };
+const RegisterMutant<SplitNotAtomic> split_not_atomic("split_not_atomic");
 
 // Elasticsearch #45851: all shards weigh the same, so the busy ones may share a server.
 struct BalancedByCount final : Mutant<BalancedByCount, Directory> {
@@ -108,6 +114,7 @@ struct BalancedByCount final : Mutant<BalancedByCount, Directory> {
     return Directory::make_plan(alike);
   }
 };
+const RegisterMutant<BalancedByCount> balanced_by_count("balanced_by_count");
 
 // A move removes the old replica first, so the shard is one copy short while the learner fills.
 struct RemovedBeforeCopied final : Mutant<RemovedBeforeCopied, Directory> {
@@ -119,6 +126,7 @@ struct RemovedBeforeCopied final : Mutant<RemovedBeforeCopied, Directory> {
     }
   }
 };
+const RegisterMutant<RemovedBeforeCopied> removed_before_copied("removed_before_copied");
 
 // A move goes to any free server instead of the planned one, so its copy is wasted.
 struct MoveIgnoresPlan final : Mutant<MoveIgnoresPlan, Directory> {
@@ -129,6 +137,15 @@ struct MoveIgnoresPlan final : Mutant<MoveIgnoresPlan, Directory> {
     }
   }
 };
+const RegisterMutant<MoveIgnoresPlan> move_ignores_plan("move_ignores_plan");
+
+// A new holder of the lock fences only the node that answers first, usually itself. It continues a
+// log that may lack committed edits.
+struct LockTrusted final : Mutant<LockTrusted, Directory> {
+  using Mutant::Mutant;
+  std::size_t nodes_to_fence() const override { return 1; }
+};
+const RegisterMutant<LockTrusted> lock_trusted("lock_trusted");
 
 // --- The server ---------------------------------------------------------------------------------
 
@@ -157,6 +174,7 @@ struct ParentServesAfterSplit final : Mutant<ParentServesAfterSplit, Server> {
   }
   Shard parent;
 };
+const RegisterMutant<ParentServesAfterSplit> parent_serves_after_split("parent_serves_after_split");
 
 // The primary answers reads alone. With a stale map, it does not know that it has been replaced.
 struct LocalReads final : Mutant<LocalReads, Server> {
@@ -165,6 +183,7 @@ struct LocalReads final : Mutant<LocalReads, Server> {
     return command.operation == Operation::read ? Replicas{} : Server::must_confirm(shard, command);
   }
 };
+const RegisterMutant<LocalReads> local_reads("local_reads");
 
 // The learner gets only the copy, and misses the writes to keys that the copy has passed.
 struct LearnerMissesWrites final : Mutant<LearnerMissesWrites, Server> {
@@ -173,6 +192,7 @@ struct LearnerMissesWrites final : Mutant<LearnerMissesWrites, Server> {
     return Server::must_confirm(shard, command).without(shard.learner);
   }
 };
+const RegisterMutant<LearnerMissesWrites> learner_misses_writes("learner_misses_writes");
 
 // RIFL (Lee et al. 2015) requires that completion records migrate with their object. Here they stay
 // behind, and the new primary executes a retry again.
@@ -182,51 +202,16 @@ struct ReceiptsNotCopied final : Mutant<ReceiptsNotCopied, Server> {
     return {row.key, row.value, row.epoch, row.revision, {}};
   }
 };
+const RegisterMutant<ReceiptsNotCopied> receipts_not_copied("receipts_not_copied");
 
 }  // namespace
 
 std::unique_ptr<Directory> Directory::make(const Config& config) {
-  using Node = std::unique_ptr<Directory>;
-  switch (config.bug) {
-    case DirectoryBug::none:
-      break;
-    case DirectoryBug::machines_ignored:
-      return Node(new MachinesIgnored(config));
-    case DirectoryBug::quota_ignores_zones:
-      return Node(new QuotaIgnoresZones(config));
-    case DirectoryBug::spread_never_repaired:
-      return Node(new SpreadNeverRepaired(config));
-    case DirectoryBug::location_cached:
-      return Node(new LocationCached(config));
-    case DirectoryBug::recovered_twice:
-      return Node(new RecoveredTwice(config));
-    case DirectoryBug::split_not_atomic:
-      return Node(new SplitNotAtomic(config));
-    case DirectoryBug::balanced_by_count:
-      return Node(new BalancedByCount(config));
-    case DirectoryBug::removed_before_copied:
-      return Node(new RemovedBeforeCopied(config));
-    case DirectoryBug::move_ignores_plan:
-      return Node(new MoveIgnoresPlan(config));
-  }
-  return Node(new Directory(config));
+  return config.bug.make<Directory>(config);
 }
 
 std::unique_ptr<Server> Server::make(const Config& config) {
-  using Node = std::unique_ptr<Server>;
-  switch (config.bug) {
-    case ServerBug::none:
-      break;
-    case ServerBug::parent_serves_after_split:
-      return Node(new ParentServesAfterSplit(config));
-    case ServerBug::local_reads:
-      return Node(new LocalReads(config));
-    case ServerBug::learner_misses_writes:
-      return Node(new LearnerMissesWrites(config));
-    case ServerBug::receipts_not_copied:
-      return Node(new ReceiptsNotCopied(config));
-  }
-  return Node(new Server(config));
+  return config.bug.make<Server>(config);
 }
 
 }  // namespace ballast::placement

@@ -86,8 +86,7 @@ void Server::on_timer(Timer timer, Step<Server>& step) {
   const DirectoryConfig& cluster = config_.cluster;
   switch (timer) {
     case Timer::heartbeat:
-      step.send(config_.directory,
-                Heartbeat{life_, config_.location_of(self_, life_), map_.epoch()});
+      report(Heartbeat{life_, config_.location_of(self_, life_), map_.epoch()}, step);
       step.set_timer(timer, cluster.detector.interval);
       return;
     case Timer::retransmit:
@@ -104,6 +103,10 @@ void Server::on_timer(Timer timer, Step<Server>& step) {
       step.set_timer(timer, cluster.load_window);
       return;
   }
+}
+
+void Server::report(const Message& message, Step<Server>& step) const {
+  for (const NodeId directory : config_.directories) step.send(directory, message);
 }
 
 // --- Rows and the map ---------------------------------------------------------------------------
@@ -306,7 +309,7 @@ void Server::send_next_batch(Transfer& transfer, Step<Server>& step) {
 
 void Server::transmit(const Transfer& transfer, Step<Server>& step) {
   if (transfer.done) {
-    step.send(config_.directory, CopyDone{transfer.shard.first, transfer.shard.epoch});
+    report(CopyDone{transfer.shard.first, transfer.shard.epoch}, step);
   } else {
     step.send(transfer.shard.learner, transfer.batch);
   }
@@ -342,24 +345,31 @@ void Server::retransmit(Step<Server>& step) {
 // --- Load and splits ----------------------------------------------------------------------------
 
 void Server::report_load(const Shard& shard, Step<Server>& step) {
+  const std::uint64_t limit = load_limit();
   std::uint32_t keys = 0;
   std::uint64_t requests = 0;
   for (auto row = begin_of(shard), end = end_of(shard); row != end; ++row, ++keys) {
     requests += row->second.requests;
-    if (is_hot(row->second.requests)) step.observe(HotKey{{row->first.key}, row->second.requests});
+    if (row->second.requests <= limit) continue;
+    step.observe(
+        HotKey{{row->first.key}, row->second.requests, limit, config_.cluster.load_window});
   }
-  Token split_at = is_hot(requests) ? load_median(shard, requests) : Token{};
+  Token split_at = requests > limit ? load_median(shard, requests) : Token{};
   if (!split_at && keys > config_.cluster.split_keys.value_or(keys)) {
     split_at = std::next(begin_of(shard), keys / 2)->first.token;
   }
   if (split_at == shard.first) split_at = {};  // the keys beyond last_token share one token
-  step.send(config_.directory, ShardLoad{shard.first, shard.epoch, requests, split_at});
+  report(ShardLoad{shard.first, shard.epoch, requests, split_at}, step);
 }
 
-bool Server::is_hot(std::uint64_t requests) const {
-  const std::optional<Rate>& limit = config_.cluster.split_load;
-  return limit && Wide{requests} * static_cast<Wide>(limit->per.ns) >
-                      Wide{limit->count} * static_cast<Wide>(config_.cluster.load_window.ns);
+// The most requests in one load window that do not exceed split_load.
+std::uint64_t Server::load_limit() const {
+  constexpr std::uint64_t unlimited = ~std::uint64_t{0};
+  const std::optional<Rate>& rate = config_.cluster.split_load;
+  if (!rate) return unlimited;
+  const Wide limit = Wide{rate->count} * static_cast<Wide>(config_.cluster.load_window.ns) /
+                     static_cast<Wide>(rate->per.ns);
+  return static_cast<std::uint64_t>(std::min<Wide>(limit, unlimited));
 }
 
 // The split that divides the requests most evenly; 0 if they all ask for one key.

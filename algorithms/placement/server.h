@@ -119,6 +119,7 @@ class Server {
     std::uint32_t age = 0;
   };
 
+  void report(const Message& message, Step<Server>& step) const;
   Address address_of(std::uint64_t key) const;
   Table::iterator begin_of(const Shard& shard);
   Table::iterator end_of(const Shard& shard);
@@ -142,7 +143,7 @@ class Server {
   void arm_retransmit(Step<Server>& step);
   void retransmit(Step<Server>& step);
   void report_load(const Shard& shard, Step<Server>& step);
-  bool is_hot(std::uint64_t requests) const;
+  std::uint64_t load_limit() const;
   Token load_median(const Shard& shard, std::uint64_t requests);
 
   Config config_;

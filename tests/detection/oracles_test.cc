@@ -1,4 +1,4 @@
-// Compares measured figures with theory. Each comparison prints a row of results/detection.md.
+// Compares measured figures with theory. Each comparison prints a row of results/oracles.md.
 #include <cmath>
 #include <cstdio>
 
@@ -41,6 +41,24 @@ TEST_CASE("oracle: a crash is detected half an interval before the timeout, plus
                                        "duration=30s", R"(faults=[{"at": "10s", "crash": "n1"}])"});
     compare(std::string("detection time in s, ") + method, timeout - 0.5 + 0.001,
             sample(scenario, 500, "detection_time"));
+  }
+}
+
+TEST_CASE("oracle: lower thresholds of phi give the timeouts of Akka's and Cassandra's formulas") {
+  struct Case {
+    std::string method, threshold;
+    double timeout;
+  };
+  for (const Case& c : {Case{"phi_akka", "1", 1.1282},
+                        {"phi_akka", "3", 1.3059},
+                        {"phi_cassandra", "1", 2.3026},
+                        {"phi_cassandra", "3", 6.9078}}) {
+    const Scenario scenario =
+        cluster("heartbeat", 2, R"("detector": {"window": 5, "threshold": )" + c.threshold + "}",
+                {"nodes.member.config.detector.method=" + c.method, "duration=20s",
+                 R"(faults=[{"at": "10s", "crash": "n1"}])"});
+    compare("detection time in s, " + c.method + ", threshold " + c.threshold,
+            c.timeout - 0.5 + 0.001, sample(scenario, 500, "detection_time"));
   }
 }
 

@@ -1,5 +1,6 @@
 // Whole runs: the figures of the meter, the claims of the scenarios, and random faults.
 #include "sim/explore/random_faults.h"
+#include "sim/scenario/minimal.h"
 #include "tests/detection/fixture.h"
 #include "tests/support/effort.h"
 
@@ -36,6 +37,40 @@ TEST_CASE("detection: the scenarios show what they describe") {
   CHECK(figure(run_shipped("partition", "reconnect_interval=1h"), "mistake_duration") > 300);
   CHECK(figure(run_shipped("slow_member", "lifeguard=false"), "healthy_failures") >
         50 * figure(run_shipped("slow_member"), "healthy_failures"));
+}
+
+TEST_CASE("detection: a node that has lost its disk is believed alive again") {
+  const RunOutcome outcome = run(cluster("heartbeat", 3, "", {R"(faults=[
+      {"at": "5s", "crash": 1, "for": "1s"}, {"at": "30s", "wipe": 1, "for": "5s"}])"}));
+  CHECK(outcome.verdict == Verdict::held);
+}
+
+constexpr const char* balanced = "scenarios/detection/balancer_health.json";
+
+// The dead endpoint gets 40 requests per second, and they all fail.
+TEST_CASE("detection: a balancer loses requests for as long as its failure_detector needs") {
+  for (const std::string method : {"fixed_timeout", "phi_akka", "phi_cassandra", "nfd_e", ""}) {
+    CAPTURE(method);
+    const std::string heartbeat =
+        R"(failure_detector={"heartbeat": {"detector": {"interval": "100ms", "method": ")" +
+        method + R"("}}})";
+    const RunOutcome outcome = run(load_file(balanced, {method.empty() ? "seed=1" : heartbeat}));
+    CHECK(outcome.verdict == Verdict::held);
+    CHECK(figure(outcome, "undetected") == 0);
+    const double seconds_lost = static_cast<double>(outcome.fail + outcome.info) / 40;
+    CHECK(seconds_lost > figure(outcome, "detection_time") * 0.8);
+    CHECK(seconds_lost < figure(outcome, "detection_time") * 1.2 + 0.15);
+  }
+}
+
+TEST_CASE("detection: a failure_detector is checked, and survives the writing of its scenario") {
+  const Scenario broken =
+      load_file(balanced, {"failure_detector.swim.bug=suspects_before_helpers"});
+  for (const std::string& text : {resolved_json(broken), minimal_json(broken, {})}) {
+    const RunOutcome outcome = run(load(text, "written", {}));
+    REQUIRE_FALSE(outcome.violations.empty());
+    CHECK(outcome.violations.front().property == "detector_probed_first");
+  }
 }
 
 TEST_CASE("detection: every detector holds under random faults, which a quiet period follows") {

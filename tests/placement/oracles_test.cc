@@ -1,5 +1,5 @@
 // Compares the planner with the formulas for moved and lost data. Prints the rows of
-// results/placement.md.
+// results/oracles.md.
 #include <doctest/doctest.h>
 
 #include <algorithm>

@@ -63,6 +63,43 @@ TEST_CASE("splits relieve a hot shard, but not a hot key") {
   CHECK(figure(key, "shards") < 12);
 }
 
+TEST_CASE("the backlog after a pause makes no key hot") {
+  const std::string pause = R"(faults=[{"at": "2s", "pause": [1, 2, 3, 4, 5, 6, 7], "for": "5s"}])";
+  CHECK(figure(held("hot_shard", {pause, "workload.timeout=1m"}), "unsplittable_hot_keys") == 0);
+}
+
+TEST_CASE("the directory is measured as a detector, and follows a failure_detector") {
+  const std::string cut =
+      R"(faults=[{"at": "1s", "partition": [["directory"], [2]], "for": "2s"}])";
+  const RunOutcome own = held("consistent_hashing", {cut});
+  CHECK(figure(own, "false_failures") > 0);
+  CHECK(figure(own, "moved_bytes") > 0);
+  // SWIM reaches the server through helpers.
+  const std::string swim =
+      R"(failure_detector={"swim": {"probe_interval": "20ms", "probe_timeout": "9ms"}})";
+  CHECK(figure(held("consistent_hashing", {cut, swim}), "moved_bytes") == 0);
+  CHECK(figure(held("zone_outage", {swim}), "moved_replicas") >= 0.33);
+}
+
+TEST_CASE("whichever node of the directory is lost, the others repair the shards") {
+  for (const std::string node : {"1", "2", "3"}) {
+    const RunOutcome outcome =
+        held("directory_failover",
+             {"workload.stop=5s", "workload.timeout=1m", option + "shards=12",
+              R"(faults=[{"at": "2500ms", "crash": 5}, {"at": "2s", "isolate": )" + node + "}]"});
+    CHECK(figure(outcome, "moved_replicas") > 0);
+    CHECK(outcome.ok == outcome.invoked);
+  }
+}
+
+TEST_CASE("a directory with standbys violates no check under random faults") {
+  const Scenario scenario = shipped("directory_failover", {});
+  for (std::uint64_t seed = 1; seed <= 30; ++seed) {
+    CAPTURE(seed);
+    CHECK(run(with_random_faults(scenario, *find_profile("default"), seed)).violations.empty());
+  }
+}
+
 TEST_CASE("requests that meet a stale map are refused, retried and answered") {
   const RunOutcome outcome = held("stale_directory", {"workload.stop=2500ms", "duration=2900ms"});
   CHECK(figure(outcome, "refused_routes") > 0);
@@ -130,9 +167,7 @@ TEST_CASE("options that cannot work are errors") {
   CHECK(error(option + "spares=4").find("more than the 6 servers") != std::string::npos);
   CHECK(error(option + "sharding=hash").find("must be \"range\"") != std::string::npos);
   CHECK(error(option + "scatter_width=1").find("at least replicas - 1") != std::string::npos);
-  CHECK(
-      error("nodes.directory.count=2").find("nodes.server: shard_server needs exactly one node") !=
-      std::string::npos);
+  CHECK(error("nodes.directory.count=2").find("lock must name a group") != std::string::npos);
 }
 
 }  // namespace ballast::placement

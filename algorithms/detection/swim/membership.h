@@ -80,6 +80,7 @@ class Membership {
   virtual void cancel_suspicion(NodeId member);
   virtual void declare_failed(NodeId member, Host& host);
 
+  NodeId self_;
   std::vector<Member> members_;  // by node number
   Probe probe_;
 
@@ -137,7 +138,6 @@ class Membership {
   Update update_about(NodeId member) const;
 
   Config config_;
-  NodeId self_;
   std::vector<NodeId> others_;
   std::uint32_t incarnation_ = 1;
   std::int64_t health_ = 0;

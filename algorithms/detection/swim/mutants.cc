@@ -1,19 +1,37 @@
 // SWIM with one bug each. bugs.json has the sources.
+#include <algorithm>
+
 #include "algorithms/detection/swim/membership.h"
 #include "sim/protocol/mutant.h"
 
 namespace ballast::detection::swim {
 namespace {
 
-// A packet from a failed member with an old incarnation is dropped without an answer. A restarted
-// member never learns which incarnation it has to exceed, and stays failed.
+// A restarted member has two ways to learn which incarnation it must exceed, and both are closed.
+// A node that holds it failed drops its packets without an answer. A node that has restarted too,
+// and has not heard of it since, drops the accusation instead of passing it on. The member stays
+// failed.
 struct StaleSenderIgnored final : Mutant<StaleSenderIgnored, Membership> {
   using Mutant::Mutant;
   void receive(NodeId from, const Packet& packet, Host& host) override {
     const Belief held = belief(from);
     if (held.status == Status::failed && packet.incarnation < held.incarnation) return;
-    Membership::receive(from, packet, host);
+    if (!knows(from)) known.push_back(from);
+    Packet filtered = packet;
+    filtered.updates.clear();
+    for (const Update& update : packet.updates) {
+      if (!knows(update.member)) {
+        if (update.belief.status != Status::alive) continue;
+        known.push_back(update.member);
+      }
+      filtered.updates.push_back(update);
+    }
+    Membership::receive(from, filtered, host);
   }
+  bool knows(NodeId member) const {
+    return member == self_ || std::find(known.begin(), known.end(), member) != known.end();
+  }
+  std::vector<NodeId> known;
 };
 const RegisterMutant<StaleSenderIgnored> stale_sender_ignored("stale_sender_ignored");
 

@@ -3,23 +3,37 @@
 namespace ballast::placement {
 
 void Layout::subscribe(Subscriptions& to) {
-  to.hear<ServerLocated, ServerMarked, ShardPlaced, ShardCopied>(this);
+  to.hear<ServerLocated, ServerMarked, ShardPlaced, ShardCopied, EditCommitted, MapPublished,
+          PlacementSettled>(this);
 }
 
 void Layout::on(const ServerLocated& located, const HeardFact& heard) {
   boots_.push_back({heard.node, located.life, located.location});
 }
 
-void Layout::on(const ServerMarked& marked, const HeardFact& heard) {
+Notable Layout::on(const EditCommitted& edit, const HeardFact& heard) {
+  if (edit.number > edits_) {
+    edits_ = edit.number;
+    editor_ = heard.node;
+  } else if (editor_ == heard.node) {
+    editor_ = {};
+  }
+  return is_current(heard.node);
+}
+
+Notable Layout::on(const ServerMarked& marked, const HeardFact& heard) {
+  if (is_current(heard.node) == Notable::no) return Notable::no;
   Member entry{marked.server, marked.life, {}, marked.up, marked.in};
   for (const Member& boot : boots_) {
     if (boot.server == marked.server && boot.life == marked.life) entry.location = boot.location;
   }
   if (servers_.size() <= marked.server.value) servers_.resize(marked.server.value + 1);
   servers_[marked.server.value] = {entry, heard.event};
+  return Notable::yes;
 }
 
-void Layout::on(const ShardPlaced& placed, const HeardFact& heard) {
+Notable Layout::on(const ShardPlaced& placed, const HeardFact& heard) {
+  if (is_current(heard.node) == Notable::no) return Notable::no;
   const Shard shard{placed.shard,    placed.last,    placed.epoch,
                     placed.replicas, placed.learner, placed.weight};
   // The right half of a split follows the left half, and has the same predecessor.
@@ -28,9 +42,10 @@ void Layout::on(const ShardPlaced& placed, const HeardFact& heard) {
     if (shard.first <= before.last) predecessor_ = before.epoch;
   }
   map_.put(shard);
-  if (versions_.size() > shard.epoch.value) return;
+  if (versions_.size() > shard.epoch.value) return Notable::yes;
   versions_.resize(shard.epoch.value + 1);
   versions_.back() = {shard, heard.event};
+  return Notable::yes;
 }
 
 void Layout::on(const ShardCopied& copied, const HeardFact& heard) {

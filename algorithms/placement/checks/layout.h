@@ -26,9 +26,13 @@ class Layout final : public FactListener {
 
   void subscribe(Subscriptions& to) override;
   void on(const ServerLocated& located, const HeardFact& heard);
-  void on(const ServerMarked& marked, const HeardFact& heard);
-  void on(const ShardPlaced& placed, const HeardFact& heard);
   void on(const ShardCopied& copied, const HeardFact& heard);
+  // The directory's facts are notable unless they repeat an edit or come from a replaced node.
+  Notable on(const EditCommitted& edit, const HeardFact& heard);
+  Notable on(const MapPublished&, const HeardFact& heard) { return is_current(heard.node); }
+  Notable on(const PlacementSettled&, const HeardFact& heard) { return is_current(heard.node); }
+  Notable on(const ServerMarked& marked, const HeardFact& heard);
+  Notable on(const ShardPlaced& placed, const HeardFact& heard);
 
   const std::vector<Shard>& shards() const { return map_.shards(); }
   // The first version with this epoch; an empty one if there is none.
@@ -49,6 +53,10 @@ class Layout final : public FactListener {
     EventId marked;
   };
 
+  Notable is_current(NodeId node) const { return Notable{edits_ == 0 || node == editor_}; }
+
+  std::uint64_t edits_ = 0;
+  NodeId editor_;  // was the first to state the latest edit, and has repeated none since
   ShardMap map_;
   std::vector<Version> versions_;  // by epoch
   Epoch predecessor_;

@@ -26,8 +26,9 @@ constexpr FigureInfo refused_routes{"refused_routes", FigureUnit::count,
                                     "Requests that were refused because of a stale map."};
 constexpr FigureInfo busiest_primary{"busiest_primary", FigureUnit::share,
                                      "Answers that came from the busiest server of their second."};
-constexpr FigureInfo hot_keys{"unsplittable_hot_keys", FigureUnit::count,
-                              "Keys that alone exceeded split_load, so that no split could help."};
+constexpr FigureInfo hot_keys{
+    "unsplittable_hot_keys", FigureUnit::count,
+    "Keys whose clients alone exceeded split_load, so that no split could help."};
 constexpr FigureInfo lost_shards{"lost_shards", FigureUnit::share,
                                  "Shards whose replicas are all crashed at the end."};
 constexpr FigureInfo data_loss{
@@ -39,16 +40,30 @@ class PlacementMeter final : public Meter {
  public:
   void subscribe(Subscriptions& to) override {
     layout_ = to.tracker<Layout>();
-    to.hear<ServerLocated, ShardPlaced, PlacementSettled, ShardCopied, KeyServed, RouteRefused,
-            HotKey>(this);
+    to.hear<ServerLocated, ShardCopied, KeyServed, RouteRefused, HotKey, Invoked>(this);
+    to.hear_notable<ShardPlaced, PlacementSettled>(this);
   }
 
   void crashed(NodeId node, Time) override { crashed_.insert(node.value); }
   void on(const ServerLocated&, const HeardFact& heard) { crashed_.erase(heard.node.value); }
   void on(const ShardCopied& copied, const HeardFact&) { bytes_ += copied.bytes; }
   void on(const RouteRefused&, const HeardFact&) { ++refused_; }
-  void on(const HotKey& hot, const HeardFact&) { hot_keys_.insert(hot.key.value); }
   void on(const PlacementSettled&, const HeardFact& heard) { end_rebalancing(heard.at); }
+
+  // A server that works off a backlog finds cool keys hot. So a key counts only if the clients
+  // exceeded the limit too, between two reports.
+  void on(const HotKey& hot, const HeardFact& heard) {
+    Demand& demand = demands_[hot.key];
+    const Duration span = std::max(heard.at - demand.since, hot.window);
+    if (WideSigned{demand.requests} * hot.window.ns > WideSigned{hot.limit} * span.ns) {
+      hot_keys_.insert(hot.key.value);
+    }
+    demand = {heard.at};
+  }
+  void on(const Invoked& invoked, const HeardFact&) {
+    const KeyId key{invoked.key};
+    if (demands_.find(key) != nullptr) ++demands_[key].requests;
+  }
 
   // Counts by the second, so that a hot spot stays visible even if it moves.
   void on(const KeyServed&, const HeardFact& heard) {
@@ -90,6 +105,10 @@ class PlacementMeter final : public Meter {
   }
 
  private:
+  struct Demand {
+    Time since;
+    std::uint64_t requests = 0;
+  };
   struct Second {
     std::int64_t number = 0;
     FlatMap<NodeId, std::uint64_t> answers = {};
@@ -105,6 +124,7 @@ class PlacementMeter final : public Meter {
   std::set<std::uint64_t> crashed_;
   std::set<std::uint64_t> first_sets_;
   std::set<std::uint64_t> hot_keys_;
+  FlatMap<KeyId, Demand> demands_;  // of the keys that were reported hot
   Second second_;
   std::uint64_t answers_ = 0;
   std::uint64_t answers_of_busiest_ = 0;

@@ -10,7 +10,7 @@ class CopiesKept final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     layout_ = to.tracker<Layout>();
-    to.hear<ShardPlaced>(this);
+    to.hear_notable<ShardPlaced>(this);
   }
 
   void on(const ShardPlaced& placed, const HeardFact& heard) {
@@ -51,11 +51,14 @@ class MovesNeeded final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     layout_ = to.tracker<Layout>();
-    to.hear<ServerMarked, ShardPlaced>(this);
+    to.hear_notable<EditCommitted, ServerMarked, ShardPlaced>(this);
   }
 
   void crashed(NodeId node, Time) override {
     if (node == directory_) changes_.clear();
+  }
+  void on(const EditCommitted& edit, const HeardFact&) {
+    if (edit.takeover) changes_.clear();
   }
   void on(const ServerMarked&, const HeardFact&) { changes_.clear(); }
 

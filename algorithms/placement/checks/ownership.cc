@@ -10,7 +10,20 @@ class ShardOwnership final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     layout_ = to.tracker<Layout>();
-    to.hear<ShardPlaced, MapPublished, KeyServed>(this);
+    to.hear_notable<ShardPlaced, MapPublished>(this);
+    to.hear<EditCommitted, KeyServed>(this);
+  }
+
+  void on(const EditCommitted& edit, const HeardFact& heard) {
+    if (edit.number > edits_.size()) {
+      edits_.push_back(edit.content);
+      committed_in_.push_back(heard.event);
+    } else if (edit.number > 0 && edit.content != edits_[edit.number - 1]) {
+      raise(heard,
+            Sentence("the directory has a split brain: {} commits a different edit {}", heard.node,
+                     edit.number),
+            {committed_in_[edit.number - 1]});
+    }
   }
 
   void on(const ShardPlaced& placed, const HeardFact& heard) {
@@ -59,6 +72,8 @@ class ShardOwnership final : public Checker {
  private:
   const Layout* layout_ = nullptr;
   Epoch latest_;
+  std::vector<std::uint64_t> edits_;
+  std::vector<EventId> committed_in_;
 };
 
 const RegisterCheck<ShardOwnership> shard_ownership_check({

@@ -13,7 +13,7 @@ class ReplicasApart final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     layout_ = to.tracker<Layout>();
-    to.hear<PlacementSettled>(this);
+    to.hear_notable<PlacementSettled>(this);
   }
 
   void on(const PlacementSettled& settled, const HeardFact& heard) {
@@ -57,7 +57,7 @@ class ShardsBalanced final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     layout_ = to.tracker<Layout>();
-    to.hear<PlacementSettled>(this);
+    to.hear_notable<PlacementSettled>(this);
   }
 
   void on(const PlacementSettled& settled, const HeardFact& heard) {
