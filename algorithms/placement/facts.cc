@@ -3,6 +3,9 @@
 #include "sim/protocol/register_fact.h"
 
 namespace ballast::placement {
+
+Subject edit_numbered(std::uint64_t number) { return Subject::of<EditCommitted>(number, 0); }
+
 namespace {
 
 const RegisterFact<EditCommitted> edit_committed_fact({
@@ -12,6 +15,7 @@ const RegisterFact<EditCommitted> edit_committed_fact({
           return Sentence("committed edit {} of the directory{} with token {}", f.number,
                           f.takeover ? ", a takeover," : "", f.token);
         },
+    .topics = [](const EditCommitted& f) { return Topics{edit_numbered(f.number)}; },
 });
 
 const RegisterFact<ServerMarked> server_marked_fact({

@@ -23,6 +23,9 @@ struct EditCommitted {
       field("content", &EditCommitted::content), field("takeover", &EditCommitted::takeover)};
 };
 
+// Selects the statements of one edit for a story.
+Subject edit_numbered(std::uint64_t number);
+
 struct ServerMarked {
   NodeId server;
   Life life;

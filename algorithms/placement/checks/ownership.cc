@@ -21,7 +21,8 @@ class ShardOwnership final : public Checker {
     } else if (edit.number > 0 && edit.content != edits_[edit.number - 1]) {
       raise(heard,
             Sentence("the directory has a split brain: {} commits a different edit {}", heard.node,
-                     edit.number),
+                     edit.number)
+                .about(edit_numbered(edit.number)),
             {committed_in_[edit.number - 1]});
     }
   }
