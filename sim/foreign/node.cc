@@ -94,6 +94,7 @@ class ProgramNode final : public Process {
     dropped_ = std::min(dropped_, durable);
     while (journal_size() > durable) journal_.pop_back();
     state_ = "{}";
+    failed_ = false;
     conversation_.end();
   }
   std::uint64_t journal_size() const override { return dropped_ + journal_.size(); }
@@ -144,6 +145,7 @@ class ProgramNode final : public Process {
   }
 
   void ask(JsonWriter& event, StepContext& context) {
+    if (failed_) return;
     event.end_object();
     Step<StepTypes> step(context, message_type_, journal_);
     try {
@@ -152,6 +154,7 @@ class ProgramNode final : public Process {
       conversation_.expect_silence();
     } catch (const ProgramError& error) {
       conversation_.abandon();
+      failed_ = true;
       evidence_ = error.evidence;
       context.effects->broken_rule = error.rule;
       context.effects->detail = error.detail;
@@ -169,6 +172,8 @@ class ProgramNode final : public Process {
   Time booted_;  // on the monotonic clock
   std::string state_ = "{}";
   std::string event_;
+  // A run ends at a mistake, but an experiment on a copy goes on. The node is then silent.
+  bool failed_ = false;
   std::string evidence_;
 };
 

@@ -288,6 +288,7 @@ class Telling {
       if (story.losses.size() >= most_losses) continue;
       if (moment.what == Sight::crashed) story.losses.push_back(loss(moment));
       if (reboot) {
+        const std::string state = state_in_words(moment.json, names_, longest_state);
         story.losses.push_back(names_.of(moment.node) + " started again at " +
                                to_brief_text(moment.at) + " with " +
                                state_in_words(moment.json, names_, longest_state) + ".");

@@ -60,6 +60,7 @@ TEST_CASE("a copy finds the first event that a program answers differently") {
   const std::string rule = run_on(copy);
   CHECK(rule.starts_with(R"(the program is not deterministic: to the event {"event":"timer")"));
   CHECK(rule.find(R"("monotonic":100000000,)") != std::string::npos);
+  CHECK_MESSAGE(run_on(copy) == "", "a failed program is not started again for each event");
 }
 
 }  // namespace

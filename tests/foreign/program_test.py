@@ -190,9 +190,12 @@ class Mistakes(Case):
                 self.play(1, part)
 
     def test_a_panic_shrinks_although_its_numbers_change(self):
-        self.service({"flaw": "panics"}, faults=CRASHES)
-        self.assertNotIn("tocommit(1)", self.play(1, "exit code 1: IndexError: tocommit("))
+        self.service(faults=CRASHES, nodes={"server": {
+            "program": SERVICE, "variants": [{"nodes": 1, "config": {"flaw": "panics"}}]}})
+        self.assertNotIn("tocommit(1)", self.play(
+            1, "exit code 1: IndexError: tocommit(", "started again at 0.450 s."))
         self.assertIn("n1 ! Traceback", self.result("program.log"))
+        self.ballast("fork out --at 300ms --seeds 2 --jobs 1", 0, "2 of 2")
         self.ballast("shrink out --jobs 1", 0)
         self.ballast("run out/shrunk.json --out small", (0, 1), "tocommit(1) is out of range")
 
