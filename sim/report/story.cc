@@ -290,8 +290,8 @@ class Telling {
       if (reboot) {
         const std::string state = state_in_words(moment.json, names_, longest_state);
         story.losses.push_back(names_.of(moment.node) + " started again at " +
-                               to_brief_text(moment.at) + " with " +
-                               state_in_words(moment.json, names_, longest_state) + ".");
+                               to_brief_text(moment.at) + (state.empty() ? "" : " with ") + state +
+                               ".");
       }
     }
   }

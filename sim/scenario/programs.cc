@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "sim/base/escape.h"
 #include "sim/foreign/maelstrom/bridge.h"
 #include "sim/foreign/maelstrom/options.h"
 
@@ -27,12 +28,12 @@ std::string real_directory(const std::filesystem::path& path) {
 }
 
 // A result may come from another checkout. The longest end of its path that exists below the
-// current directory then takes its place.
+// current directory then takes its place. Empty if there is none.
 std::string relocated(std::string path) {
   while (!path.empty() && real_directory(path).empty()) {
     path.erase(0, std::min(path.find('/'), path.size() - 1) + 1);
   }
-  return real_directory(path.empty() ? "." : path);
+  return real_directory(path);
 }
 
 std::vector<Value*> groups_in(Value& scenario) {
@@ -54,7 +55,7 @@ void locate_program(Value& group, const std::string& file, Problems& problems) {
       std::filesystem::path(file).parent_path() / (given == nullptr ? "" : given->text);
   const std::string directory = real_directory(path / ".");
   if (directory.empty()) problems.add(at, "there is no directory " + in_quotes(path.string()));
-  set_member(group, "directory", directory, at);
+  set_member(group, "directory", directory.empty() ? "." : directory, at);
 }
 
 std::vector<foreign::Settings*> all_settings(Scenario& scenario) {
@@ -116,7 +117,14 @@ void read_program(const Value& value, ObjectReader& object, NodeGroup& group, Re
     return object.fail();
   }
   if (!command.is(Value::Kind::string)) return;
-  launch.directory = relocated(launch.directory);
+  const std::string directory = relocated(launch.directory);
+  if (directory.empty()) {
+    r.error(command.at, std::string(r.path()) + ": there is no directory " +
+                            visible(launch.directory) +
+                            "; correct \"directory\", or name the program with --program");
+    return object.fail();
+  }
+  launch.directory = directory;
   Value options{Value::Kind::object};
   if (const Value* config = value.find("config")) foreign::merge_options(options, *config);
   launch.options = to_json(options);

@@ -7,6 +7,8 @@
 namespace ballast {
 namespace {
 
+using namespace literals;
+
 // A world in the middle of the second life of tests/foreign/service.py.
 World world_after_restart(const std::string& flaw) {
   Problems problems;

@@ -247,6 +247,7 @@ class Commands(Case):
         other = self.top / "other"
         other.mkdir()
         self.mine.rename(other / "mine")
+        self.ballast("replay out", 65, "there is no directory", "--program")
         self.assertNotIn("another", self.ballast("replay ../out", 0, "bit for bit", cwd=other))
         script = other / "mine/canned.sh"
         script.write_text(script.read_text().replace("cat answer", "echo {}"))
