@@ -11,7 +11,7 @@ LITERAL = re.compile(
 
 
 def is_cxx(path):
-    return path.endswith((".h", ".cc"))
+    return path.endswith((".h", ".cc")) and not path.startswith("algorithms/foreign/")  # C
 
 
 def code_of(text):

@@ -98,7 +98,7 @@ ExitCode execute_fingerprints(const Arguments& arguments) {
 CommandSpec validate_spec() {
   return {"validate",
           "Check scenario files and report every error",
-          "Example:\n  ballast validate scenarios/*/*.json",
+          "Example:\n  ballast validate scenarios/raft/*.json",
           {files_option, recordings_option, program_option},
           execute_validate};
 }
