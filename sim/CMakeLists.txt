@@ -30,9 +30,9 @@ list(FILTER cold INCLUDE REGEX ${of_text})
 list(FILTER cold EXCLUDE REGEX ${for_every_seed})
 list(REMOVE_ITEM hot ${cold})
 
-# The event loop, the clients and the histograms gain from every pass of the optimiser.
+# The event loop, the histograms and the checks of histories gain from every pass of the optimiser.
 set(kernel ${hot})
-list(FILTER kernel INCLUDE REGEX "^(kernel|measure|load|run)/")
+list(FILTER kernel INCLUDE REGEX "^(kernel|measure|load|run|history)/")
 list(REMOVE_ITEM hot ${kernel})
 add_library(ballast_kernel OBJECT ${kernel})
 ballast_compile(ballast_kernel ballast_hot "^([a-z]+)/")
@@ -47,7 +47,7 @@ target_link_libraries(ballast_sim PRIVATE nlohmann_json::nlohmann_json)
 include(foreign/maelstrom/preload.cmake)
 add_library(ballast_sim_cold OBJECT ${cold} ${CMAKE_CURRENT_BINARY_DIR}/embedded.cc
   ${CMAKE_CURRENT_BINARY_DIR}/preload_image.cc)
-ballast_compile(ballast_sim_cold ballast_cold "(maelstrom)" "^()(base|fault|foreign|history)/"
-  "^cli/(command_line)" "^([a-z]+)/")
+ballast_compile(ballast_sim_cold ballast_cold "(maelstrom)"
+  "^()(base|fault|foreign|scenario|history)/" "^()")
 target_link_libraries(ballast_sim_cold PRIVATE CLI11::CLI11)
 target_compile_definitions(ballast_sim_cold PRIVATE BALLAST_VERSION="${PROJECT_VERSION}")

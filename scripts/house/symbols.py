@@ -6,7 +6,7 @@ import subprocess
 
 # The parts that can influence an event; report and cli only observe.
 PARTS = (r"ballast_sim\.dir/(Unity/unity_)?(base|protocol|kernel|fault|load|check|measure|_2)[/_]"
-         r"|ballast_(kernel|algorithms|algorithms_warm|algorithms_cold)\.dir/")
+         r"|ballast_kernel\.dir/(?!(Unity/unity_)?history)|ballast_algorithms(_warm|_cold)?\.dir/")
 
 LIBM = ("log log2 log10 log1p exp exp2 expm1 pow sin cos sincos tan asin acos atan atan2 sinh cosh "
         "tanh asinh acosh atanh cbrt hypot lgamma tgamma erf erfc fma")

@@ -110,7 +110,7 @@ struct Response {
   Outcome outcome = Outcome::ok;
   // The result, if the outcome is ok:
   //   read     the value                     dequeue  the value taken out; 0: the queue was empty
-  //   write    0                             acquire  a fencing token, greater than all before; 0:
+  //   write    0                             acquire  the next fencing token, counted from 1; 0:
   //   cas      1: it wrote; 0: refused                another session holds the lock
   //   delete   1: there was something to     release  1: it was released; 0: the session did not
   //            delete; 0: there was nothing           hold it
