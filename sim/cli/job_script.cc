@@ -18,7 +18,7 @@ std::string replaced(std::string text, std::string_view from, std::string_view t
   return text;
 }
 
-// Quotes the options for a shell, except --jobs, --shard, --out and --emit.
+// Quotes for a shell the options that decide what a shard runs and writes.
 std::string sweep_arguments(const SweepCommand& command, const std::string& seeds) {
   std::string text;
   for (const std::string& file : command.files) text += shell_quoted(file) + " ";
@@ -35,6 +35,9 @@ std::string sweep_arguments(const SweepCommand& command, const std::string& seed
   }
   if (command.expect_violation) text += " --expect violation";
   const SweepCommand usual;
+  if (command.shrink_milliseconds != usual.shrink_milliseconds) {
+    text += " --shrink " + std::to_string(command.shrink_milliseconds) + "ms";
+  }
   if (command.trace != usual.trace) text += " --trace " + std::string(name_of(command.trace));
   if (command.trace_cap != usual.trace_cap) {
     text += " --trace-cap " + std::to_string(command.trace_cap);

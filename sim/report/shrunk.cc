@@ -23,9 +23,15 @@ std::string smallest(const Shrunk& shrunk, const std::string& place) {
       text += "| " + markdown_code(need.item) + " | " + markdown(in_words(need)) + " |\n";
     }
   }
-  text += "\n```sh\n" + own_command("replay") + shell_quoted(place + ".repro.json") +
+  // A sweep names the files from their own folder, where a relative path misses the program.
+  const bool from_folder = place == "./shrunk" && !own_path().empty();
+  const auto command = [&](const std::string& verb) {
+    return from_folder ? shell_quoted(own_path()) + " " + verb + " " : own_command(verb);
+  };
+  if (from_folder) text += "\nIn the folder of this file:\n";
+  text += "\n```sh\n" + command("replay") + shell_quoted(place + ".repro.json") +
           "   # see it again, bit for bit\n";
-  text += own_command("run") + shell_quoted(place + ".json") +
+  text += command("run") + shell_quoted(place + ".json") +
           " --trace full   # open it: trace, history, metrics\n```\n";
   return text;
 }

@@ -28,11 +28,14 @@ std::string real_directory(const std::filesystem::path& path) {
 }
 
 // A result may come from another checkout. The longest end of its path that exists below the
-// current directory then takes its place. Empty if there is none.
+// current directory then takes its place, or else the current directory if it has the same name.
+// Empty if there is none.
 std::string relocated(std::string path) {
+  const std::string name = "/" + path.substr(path.rfind('/') + 1);
   while (!path.empty() && real_directory(path).empty()) {
     path.erase(0, std::min(path.find('/'), path.size() - 1) + 1);
   }
+  if (path.empty() && real_directory(".").ends_with(name)) path = ".";
   return real_directory(path);
 }
 

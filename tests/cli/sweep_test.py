@@ -215,6 +215,14 @@ class Verdicts(SweepCase):
         again = self.ballast(*kind["again"].split()[1:]).stdout
         self.assertIn("vote_once_per_term", again)
 
+    def test_the_command_of_a_story_works_in_its_folder(self):
+        (self.folder / "mysim").symlink_to(command_line_test.BALLAST)
+        subprocess.run("./mysim sweep bug.json --seeds 1..20 --out out".split(), cwd=self.folder,
+                       check=True, capture_output=True, env={**os.environ, **PLAIN})
+        story, = self.folder.glob("out/failures/*/violation.md")
+        command, = [line for line in story.read_text().splitlines() if "# see it again" in line]
+        subprocess.run(command, shell=True, cwd=story.parent, check=True, capture_output=True)
+
     def test_a_sweep_that_holds_states_its_bound(self):
         shown = self.sweep(self.small, "--seeds", "1..100")
         self.assertIn("0 violations in 100 runs: failure probability < 3 % (95 %)", shown)
@@ -454,7 +462,9 @@ class Ci(SweepCase):
                                 "--grid", "network.loss=0:0.1:0.1")
             subprocess.run(["bash", "-n"], input=script, text=True, check=True)
             self.assertIn("/3", script)
-        workflow = self.sweep(self.small, "--seeds", "1..9", "--emit", "github", "--shards", "3")
+        workflow = self.sweep(self.small, "--seeds", "1..9", "--emit", "github", "--shards", "3",
+                              "--shrink", "90s")
+        self.assertIn(" --shrink 90000ms", workflow)
         self.assertIn("shard: [1, 2, 3]", workflow)
         self.assertIn("--shard ${{ matrix.shard }}/3", workflow)
 

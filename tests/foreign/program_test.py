@@ -249,6 +249,7 @@ class Commands(Case):
         self.mine.rename(other / "mine")
         self.ballast("replay out", 65, "there is no directory", "--program")
         self.assertNotIn("another", self.ballast("replay ../out", 0, "bit for bit", cwd=other))
+        self.ballast("replay ../../out", 0, "bit for bit", cwd=other / "mine")
         script = other / "mine/canned.sh"
         script.write_text(script.read_text().replace("cat answer", "echo {}"))
         for words, cwd in [("../out", other), ("out --program 'sh other/mine/canned.sh'", None)]:

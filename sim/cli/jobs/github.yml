@@ -85,6 +85,7 @@ jobs:
           ./ballast-simulator sweep @nightly_arguments@ \
             --shard ${{ matrix.shard }}/@count@ --out .ballast/part
       - uses: actions/upload-artifact@v4
+        if: ${{ !cancelled() }}  # an unfinished shard may have found failures too
         with:
           name: part-${{ matrix.shard }}
           path: .ballast/part
