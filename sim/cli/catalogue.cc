@@ -306,7 +306,11 @@ std::string list_of(const Kind& kind) {
   for (const Entry& entry : entries) {
     std::string line = "  " + entry.name;
     line.resize(2 + widest + 2, ' ');
-    const std::size_t sentence = std::min(entry.summary.find(". "), entry.summary.size() - 1);
+    std::size_t stop = entry.summary.find(". ");
+    while (stop != std::string::npos && entry.summary.substr(0, stop).ends_with(" et al")) {
+      stop = entry.summary.find(". ", stop + 1);
+    }
+    const std::size_t sentence = std::min(stop, entry.summary.size() - 1);
     text += wrap(line, entry.summary.substr(0, sentence + 1), line.size());
   }
   return text;
