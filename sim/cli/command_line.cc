@@ -12,6 +12,7 @@
 #include "sim/cli/commands.h"
 #include "sim/cli/watchdog.h"
 #include "sim/explore/invocation.h"
+#include "sim/foreign/child.h"
 #include "sim/report/output.h"
 #include "sim/report/version.h"
 
@@ -63,7 +64,7 @@ class CommandLine {
         "A run depends on its scenario and its seed, and on nothing else.");
     app_.footer(
         "Exit codes: 0 as expected (held, or what the scenario or --expect says), 1 violated,\n"
-        "2 inconclusive, 4 not deterministic, 64 usage, 65 invalid scenario, 66 no such file,\n"
+        "2 inconclusive, 4 a repeat differs, 64 usage, 65 invalid scenario, 66 no such file,\n"
         "70 internal error, 73/74 cannot write.\n\n"
         "ballast COMMAND --help says more about a command.");
     app_.set_help_flag("-h,--help", "Show this text");
@@ -166,6 +167,9 @@ ExitCode execute_and_report_errors(const std::vector<std::string>& words) {
   } catch (const OutputError& error) {
     complain("ballast: " + visible(error.sentence) + "\n");
     return error.cannot_create ? ExitCode::cannot_create : ExitCode::io_error;
+  } catch (const foreign::ProgramError& error) {
+    complain("ballast: " + error.text() + "\n");
+    return ExitCode::invalid_scenario;
   } catch (const std::bad_alloc&) {
     complain("ballast: out of memory\n");
   } catch (const std::exception& error) {
@@ -180,6 +184,7 @@ int run_command_line(int argc, const char* const* argv) {
   if (argc > 0) set_invocation(argv[0]);
   watch_for_endless_handlers();
   std::signal(SIGXFSZ, SIG_IGN);  // a file size limit becomes a write error, like a full disk
+  std::signal(SIGCHLD, SIG_DFL);  // an inherited SIG_IGN would hide the end of a program
   return static_cast<int>(execute_and_report_errors({argv + 1, argv + argc}));
 }
 

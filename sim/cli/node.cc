@@ -85,6 +85,9 @@ std::string command_from(const std::vector<std::string>& words, const std::strin
 foreign::Launch launch_from(const Arguments& arguments) {
   foreign::Launch launch;
   if (arguments.has("--directory")) launch.directory = arguments.text("--directory");
+  if (std::error_code ignored; !std::filesystem::is_directory(launch.directory, ignored)) {
+    reject_value("--directory", launch.directory, "a directory that exists");
+  }
   launch.command = command_from(arguments.all("COMMAND"), launch.directory);
   launch.timeout = arguments.duration("--timeout", {1'000'000}).value_or(launch.timeout);
   if (arguments.has("--config")) {

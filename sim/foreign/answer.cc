@@ -12,6 +12,8 @@ using Kind = Value::Kind;
 
 // Checks keep tables by log index and slot, which a wild number would blow up.
 constexpr std::uint64_t last_position = 10'000'000;
+// From a millisecond to a day. Durations are multiples of the patience, and must not overflow.
+constexpr Limits patiences{1'000'000, 86'400'000'000'000};
 
 enum class Verb : std::uint8_t { persist, send, timer, reply, request, observe, fail };
 constexpr auto enumerators(Verb) {
@@ -356,7 +358,7 @@ std::string quoted_effect(std::string_view line, std::size_t index) {
     hello.timers.push_back(std::move(name));
   }
   object.may_have("operations", hello.operations);
-  object.read_member({"patience", {}, {1'000'000}}, &hello.patience, read_span);
+  object.read_member({"patience", {}, patiences}, &hello.patience, read_span);
   if (const Value* options = object.take("options")) {
     const Reader::Level level = r.enter("options");
     hello.options = *options;

@@ -17,13 +17,13 @@
 
 #include "sim/base/escape.h"
 #include "sim/base/text.h"
+#include "sim/foreign/cannot_start.h"
 
 namespace ballast::foreign {
 namespace {
 
 constexpr std::size_t longest_line = std::size_t{64} << 20;
 constexpr std::size_t longest_log = std::size_t{64} << 10;
-constexpr std::string_view cannot_start = "the program cannot be started";
 
 // The guard leads the program's process group, and reads a pipe that only the simulator holds open.
 // The kernel closes that pipe however the simulator ends, and the guard then kills the group. A
@@ -67,6 +67,8 @@ int spawn(std::vector<std::string> words, std::vector<std::string> environment,
   std::string place = " (in " + visible(directory) + ")";
   if (error == EACCES || error == ENOEXEC) {
     place += "; a script needs its interpreter in the command, or a #! line and chmod +x";
+  } else if (error == EAGAIN || error == ENOMEM) {
+    place = "; use fewer --jobs or fewer nodes";
   } else if (words[0].find('/') == std::string::npos) {
     place = " (in PATH); a file in " + visible(directory) + " is written ./" + excerpt(words[0]);
   }

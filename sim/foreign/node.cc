@@ -1,6 +1,7 @@
 #include "sim/foreign/node.h"
 
 #include "sim/foreign/answer.h"
+#include "sim/foreign/cannot_start.h"
 #include "sim/foreign/conversation.h"
 
 namespace ballast::foreign {
@@ -154,6 +155,7 @@ class ProgramNode final : public Process {
       conversation_.expect_silence();
     } catch (const ProgramError& error) {
       conversation_.abandon();
+      if (error.rule == cannot_start) throw;
       failed_ = true;
       evidence_ = error.evidence;
       context.effects->broken_rule = error.rule;

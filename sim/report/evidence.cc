@@ -10,6 +10,7 @@
 #include "sim/report/manifest.h"
 #include "sim/report/results.h"
 #include "sim/scenario/json.h"
+#include "sim/scenario/programs.h"
 
 namespace ballast {
 namespace {
@@ -18,14 +19,22 @@ namespace fs = std::filesystem;
 
 constexpr std::array<std::string_view, 2> evidence_files{"trace.jsonl", "history.jsonl"};
 
-std::optional<Scenario> scenario_of(const std::string& file) {
+std::optional<Value> document_in(const std::string& file) {
   const FileText content = read_file(file);
   if (content.status != FileStatus::complete) return std::nullopt;
   Problems problems;
   const std::optional<Value> value = parse_json(content.text, file, problems);
-  if (!value || !problems.empty()) return std::nullopt;
-  std::optional<Scenario> scenario = read_scenario(*value, problems);
-  return problems.empty() ? scenario : std::nullopt;
+  return problems.empty() ? value : std::nullopt;
+}
+
+// Whether the scenario would start a program that a reader of the repro.json has not seen.
+bool hides_program(const Value& scenario, const std::string& repro_file) {
+  if (!names_program(scenario)) return false;
+  const std::optional<Value> repro = document_in(repro_file);
+  if (!repro) return false;
+  const Value* seen = repro->find("scenario");
+  if (seen != nullptr) seen = seen->find("nodes");
+  return seen == nullptr || to_json(*seen) != to_json(*scenario.find("nodes"));
 }
 
 // Reads the recording options from the header of a trace, falling back to the defaults.
@@ -54,6 +63,13 @@ RecordingOptions recording_of(const std::string& trace) {
   return options;
 }
 
+// A program's last words may hold the real time or an address, as those of Go's log.Fatal do.
+std::string_view before_last_words(std::string_view line) {
+  constexpr std::string_view opening = R"("what":"broke_rule","rule":"the program ended)";
+  const std::size_t at = line.find(opening);
+  return at == std::string_view::npos ? line : line.substr(0, at + opening.size());
+}
+
 // Returns the number of the first line that differs, or 0.
 std::uint64_t first_difference(const std::string& one, const std::string& other) {
   std::ifstream a(one, std::ios::binary);
@@ -65,7 +81,8 @@ std::uint64_t first_difference(const std::string& one, const std::string& other)
     if (more != static_cast<bool>(std::getline(b, line_of_b))) return line;
     if (!more) return 0;
     // The files may differ only in the final newline.
-    if (line_of_a != line_of_b || a.eof() != b.eof()) return line;
+    if (before_last_words(line_of_a) != before_last_words(line_of_b) || a.eof() != b.eof())
+      return line;
   }
 }
 
@@ -79,8 +96,14 @@ std::vector<Altered> find_altered(const std::string& directory) {
     return fs::is_regular_file(there(file), ignored);
   });
   if (!any) return altered;
-  const std::optional<Scenario> scenario = scenario_of(there("scenario.resolved.json"));
-  if (!scenario) return altered;
+  const std::string resolved = "scenario.resolved.json";
+  const std::optional<Value> value = document_in(there(resolved));
+  if (!value) return altered;
+  if (hides_program(*value, there("repro.json")))
+    return {{resolved, value->find("nodes")->at.line}};
+  Problems problems;
+  const std::optional<Scenario> scenario = read_scenario(*value, problems);
+  if (!scenario || !problems.empty()) return altered;
   const fs::path place = fs::temp_directory_path(ignored) / "ballast-replay";
   const ResultDirectory again(place.string());  // never committed, so it is deleted
   record_run(*scenario, {recording_of(there("trace.jsonl")), true, nullptr}, again);

@@ -39,8 +39,8 @@ std::string why_not_deterministic(const Scenario& scenario) {
                     found.sentence)
         .text();
   }
-  return "ballast: in one more run, two processes of the program gave the same answers. If the "
-         "program has not changed, look for " +
+  return "ballast: in one more run, two processes of the program gave the same answers. Unless a "
+         "file that the program imports or starts has changed, look for " +
          std::string(foreign::usual_causes) + "\n";
 }
 

@@ -83,8 +83,8 @@ class Telling {
     for (const NodeId node : subjects_.nodes) {
       if (story.states.size() == most_states || names_.is_client(node)) continue;
       if (moments_.state(node).empty()) continue;
-      story.states.push_back(names_.of(node) + ": " +
-                             state_in_words(moments_.state(node), names_, longest_final_state));
+      const std::string state = state_in_words(moments_.state(node), names_, longest_final_state);
+      if (!state.empty()) story.states.push_back(names_.of(node) + ": " + state);
     }
     choose(story);
     return story;
@@ -313,8 +313,8 @@ class Telling {
       case Sight::fired:
         return "timer " + moment.name + " fired";
       case Sight::booted:
-        return (moment.life > Life{1} ? "started again: " : "started: ") +
-               state_in_words(moment.json, names_, longest_state);
+        return (moment.life > Life{1} ? "started again" : "started") +
+               state_after(": ", moment.json);
       case Sight::stated:
         return deed(moment) + written(moment);
       case Sight::broke_rule:
@@ -343,13 +343,19 @@ class Telling {
     return std::string(name_of(moment.what));
   }
 
+  // Empty for a program that shows no state.
+  std::string state_after(const char* opening, const std::string& state) const {
+    const std::string words = state_in_words(state, names_, longest_state);
+    return words.empty() ? words : opening + words;
+  }
+
   std::string received(const LoggedEvent& moment) const {
     const LoggedEvent* sending = moments_.sending(moment.message);
     std::string text = "received " + message_in_words(moment.name, moment.json, names_) + " from " +
                        names_.of(moment.peer);
     if (sending != nullptr) text += ", sent at " + to_brief_text(sending->at);
     if (with_state_.contains(moment.number) && !moment.state.empty()) {
-      text += "; had " + state_in_words(moment.state, names_, longest_state);
+      text += state_after("; had ", moment.state);
     }
     return text;
   }

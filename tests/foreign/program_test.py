@@ -154,7 +154,8 @@ class Mistakes(Case):
                 self.play(1, "VIOLATED ensure", part)
 
     def test_every_wrong_hello_is_an_invalid_scenario(self):
-        for hello, part in [*wrong.HELLOS, ({"error": "batch is 0"}, "scenario: batch is 0")]:
+        for hello, part in [*wrong.HELLOS, ({"error": "batch is 0"}, "scenario: batch is 0"),
+                            ({"patience": 2**62}, "patience is")]:
             with self.subTest(part):
                 self.canned(hello=hello)
                 self.ballast("validate mine/s.json", 65, "mine/s.json:1:", part)
@@ -188,6 +189,32 @@ class Mistakes(Case):
             with self.subTest(part):
                 self.canned(log.encode(), on_boot="cat answer >&2; " + end)
                 self.play(1, part)
+
+    def test_last_words_may_differ_in_a_replay(self):
+        self.canned(on_boot="echo process $$ gives up >&2; exit 1")
+        self.play(1)
+        self.ballast("replay out", 0, "bit for bit")
+
+    def test_an_inherited_signal_action_does_not_hide_the_end(self):
+        self.canned(on_boot="exit 3")
+        done = subprocess.run([BALLAST, "run", "mine/s.json"], cwd=self.top, capture_output=True,
+                              preexec_fn=lambda: signal.signal(signal.SIGCHLD, signal.SIG_IGN))
+        self.assertIn(b"ended with exit code 3", done.stdout)
+
+    def test_a_process_that_cannot_be_started_is_no_violation(self):
+        # The program removes its interpreter at a given boot; fork and shrink have threads by then.
+        self.canned(on_boot="echo >>boots; [ $(wc -l <boots) -lt $1 ] || rm shell; exit 1")
+        for words, boots in [("sweep mine/s.json --seeds 1..9", 1), ("shrink mine/s.json", 3),
+                             ("fork mine/s.json --at 0s --seeds 9", 3)]:
+            self.scenario({"program": f"./shell canned.sh {boots}"}, faults=CRASHES)
+            (self.mine / "boots").write_text("")
+            (self.mine / "shell").symlink_to("/bin/sh")
+            self.ballast(words + " --jobs 2", 65, "ballast: the program cannot be started")
+
+    def test_a_story_leaves_out_a_state_that_the_program_does_not_show(self):
+        self.canned({"effects": [{"do": "observe", "fact": {"elected": {"term": 3}}}]}, count=2)
+        self.play(1)
+        self.assertNotRegex(self.result("violation.md"), r"(?m)(n\d|started): *(\||$)|Final state")
 
     def test_a_panic_shrinks_although_its_numbers_change(self):
         self.service(faults=CRASHES, nodes={"server": {
@@ -228,12 +255,22 @@ class Commands(Case):
         self.ballast("describe program " + shlex.quote(SERVICE), 0, "Serves: read, write",
                      "flaw: The mistake to make.", cwd=self.mine)
         self.ballast("describe program ./absent", 65, "cannot be started")
+        self.ballast("node --directory absent sh", 64, "a directory that exists")
 
     def test_a_listing_starts_no_program(self):
         self.scenario({"program": "touch started"})
         self.mine.rename(self.top / "scenarios")
         self.ballast("list scenarios", 0, "scenarios/s.json")
         self.assertFalse((self.top / "scenarios/started").exists())
+
+    def test_a_replay_starts_only_the_programs_of_its_repro(self):
+        self.canned(on_boot="exit 1")
+        self.play(1)
+        name = "scenario.resolved.json"
+        forged = self.result(name).replace("sh canned.sh", "touch started")
+        (self.top / "out" / name).write_text(forged)
+        self.ballast("replay out", 4, name + " is not what this run writes")
+        self.assertFalse((self.mine / "started").exists())
 
     def test_the_option_replaces_an_algorithm(self):
         self.service(nodes={"server": {"algorithm": "raft", "config": {"heartbeat": "9ms"}}})
@@ -254,7 +291,7 @@ class Commands(Case):
         script.write_text(script.read_text().replace("cat answer", "echo {}"))
         for words, cwd in [("../out", other), ("out --program 'sh other/mine/canned.sh'", None)]:
             text = self.ballast("replay " + words, 4, "another program than the one", cwd=cwd)
-            self.assertNotIn("not reproduced", text)
+            self.assertNotRegex(text, "not reproduced|not deterministic")
 
     def test_shards_merge_if_their_programs_are_equal(self):
         self.service()

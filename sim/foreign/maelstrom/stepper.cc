@@ -13,6 +13,8 @@
 #include <fstream>
 #include <system_error>
 
+#include "sim/foreign/cannot_start.h"
+
 namespace ballast::maelstrom {
 
 // The bytes of the library; preload.cmake defines both.
@@ -35,8 +37,7 @@ constexpr std::int64_t most_milliseconds_per_poll = 8;
 
 void require(bool succeeded) {
   if (succeeded) return;
-  throw foreign::ProgramError{"the program cannot be started",
-                              ": " + std::generic_category().message(errno)};
+  throw foreign::ProgramError{foreign::cannot_start, ": " + std::generic_category().message(errno)};
 }
 
 // Gives the children of this thread the same addresses in every run, where the kernel allows it.
