@@ -98,6 +98,9 @@ struct BalancerConfig {
 
   Duration inactivity_timeout() const { return timeout; }
   std::string misfit_with(std::size_t endpoints) const;
+  bool opens(std::size_t goal) const {
+    return retries > 0 || static_cast<BalancerGoal>(goal) != BalancerGoal::request_retried;
+  }
 
   static constexpr std::string_view name = "balancer";
   static constexpr auto fields = Fields{

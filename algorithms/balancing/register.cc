@@ -11,7 +11,7 @@
 namespace ballast {
 namespace {
 
-const Register<Balancer, Hook::inactivity_timeout, Hook::misfit_with, Hook::goals>
+const Register<Balancer, Hook::inactivity_timeout, Hook::misfit_with, Hook::goals, Hook::opens>
     registered_balancer;
 const Register<Endpoint, Hook::capacity> registered_endpoint;
 
