@@ -12,7 +12,7 @@ class VoteOncePerTerm final : public Checker {
 
   void on(const VoteGranted& granted, const HeardFact& heard) {
     Vote& vote = votes_[heard.node];
-    if (granted.term > vote.term) {
+    if (granted.term > vote.term || vote.event == EventId{}) {
       vote = {granted.term, granted.candidate, heard.event, heard.at, heard.life};
     } else if (granted.term == vote.term && granted.candidate != vote.candidate) {
       const char* restarted = heard.life == vote.life ? "" : ", after a restart,";

@@ -10,7 +10,7 @@ namespace {
 
 using Kind = Value::Kind;
 
-// Checks keep tables by log index and slot, which a wild number would blow up.
+// Checks keep tables by log index, slot and revision, which a wild number would blow up.
 constexpr std::uint64_t last_position = 10'000'000;
 // From a millisecond to a day. Durations are multiples of the patience, and must not overflow.
 constexpr Limits patiences{1'000'000, 86'400'000'000'000};
@@ -113,6 +113,7 @@ class FactFields final : public FieldSource {
         bounds.max = last_position;
         break;
       case FieldType::Kind::number:
+        if (name == "revision") bounds.max = last_position;
         if (type.max != UINT64_MAX || (name != "value" && name != "content")) break;
         if (v->is(Value::Kind::string)) return digest_of_text(v->text);
         bounds.min = INT64_MIN;

@@ -310,6 +310,14 @@ TEST_CASE("commit indexes are monotonic within a life") {
   }
 }
 
+TEST_CASE("a first vote may be in term 0") {
+  Claims claims("vote_once_per_term", group);
+  claims.state(n1, vote(0, n2));
+  REQUIRE(claims.accepted());
+  claims.state(n1, vote(0, n3));
+  CHECK_FALSE(claims.accepted());
+}
+
 TEST_CASE("a node votes for at most one candidate in a term, across all lives") {
   Claims claims("vote_once_per_term", group);
   const EventId first = claims.state(n1, vote(3, n2));

@@ -84,6 +84,7 @@ EFFECTS_IN_CONTEXT = [
     ({"do": "fail", "sentence": "two {} leaders"}, "the program reports: two {} leaders"),
 ]
 FACTS = [
+    ({"cell_changed": {"revision": 10**15}}, "revision"),
     ({"electd": {"term": 1}}, 'did you mean "elected"'),
     ({"elected": 1}, "expected an object"),
     ({"elected": {}}, 'missing key "term" in fact.elected'),
