@@ -60,4 +60,11 @@ std::optional<Duration> Arguments::duration(std::string_view name, Duration leas
   reject_value(name, text(name), "a duration such as \"30s\" or \"1.5s\"");
 }
 
+std::string replaced(std::string text, std::string_view from, std::string_view to) {
+  for (std::size_t i = 0; (i = text.find(from, i)) != std::string::npos; i += to.size()) {
+    text.replace(i, from.size(), to);
+  }
+  return text;
+}
+
 }  // namespace ballast

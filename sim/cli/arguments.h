@@ -91,4 +91,7 @@ struct CommandSpec {
   ExitCode (*execute)(const Arguments& arguments) = nullptr;
 };
 
+// Replaces every occurrence of `from` with `to`.
+std::string replaced(std::string text, std::string_view from, std::string_view to);
+
 }  // namespace ballast

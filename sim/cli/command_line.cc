@@ -43,6 +43,12 @@ void declare_option(CLI::App& app, const OptionSpec& spec) {
   }
 }
 
+// Spells the examples as the user calls the program, so that they can be pasted.
+std::string examples_of(const CommandSpec& spec) {
+  return replaced(std::string(spec.examples), "\n  ballast " + std::string(spec.name) + " ",
+                  "\n  " + own_command(spec.name));
+}
+
 ExitCode show_version(bool json) {
   std::string text(tool_version());
   if (json) {
@@ -73,7 +79,7 @@ class CommandLine {
     for (const auto make_spec : all_commands) {
       const CommandSpec& spec = commands_.emplace_back(make_spec());
       CLI::App* sub = app_.add_subcommand(std::string(spec.name), std::string(spec.summary));
-      sub->footer(std::string(spec.examples));
+      sub->footer(examples_of(spec));
       for (const OptionSpec& option : spec.options) declare_option(*sub, option);
     }
     app_.require_subcommand(0, 1);  // in "describe check", "check" is an argument

@@ -10,14 +10,6 @@
 namespace ballast {
 namespace {
 
-// Replaces every occurrence of `from` with `to`.
-std::string replaced(std::string text, std::string_view from, std::string_view to) {
-  for (std::size_t i = 0; (i = text.find(from, i)) != std::string::npos; i += to.size()) {
-    text.replace(i, from.size(), to);
-  }
-  return text;
-}
-
 // Quotes for a shell the options that decide what a shard runs and writes.
 std::string sweep_arguments(const SweepCommand& command, const std::string& seeds) {
   std::string text;

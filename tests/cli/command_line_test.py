@@ -299,6 +299,7 @@ class Texts(Case):
             shown = self.ballast(command, "--help").stdout
             self.assertIn(f"Usage: ballast {command}", shown)
             self.assertIn("Example", shown)
+            self.assertIn(f"\n  {BALLAST} {command} ", shown)
 
     def test_about_ten_lines_and_the_commands_to_replay_and_plot(self):
         shown = self.ballast("run", self.small).stdout.splitlines()

@@ -454,6 +454,10 @@ class Ci(SweepCase):
         self.assertNotIn("::error", self.sweep(*words, code=1))
         json.loads(self.sweep(*words, "--format", "json", code=1, env=github))
 
+    def test_a_balancer_without_retries_need_not_retry(self):
+        scenario = command_line_test.ROOT / "scenarios/detection/balancer_health.json"
+        self.assertIn("6 of 6", self.sweep(scenario, "--seeds", "1..50", "--profile", "default"))
+
     def test_job_scripts(self):
         odd = "with 'quotes' and $dollars.json"
         shutil.copy(self.folder / self.small, self.folder / odd)
