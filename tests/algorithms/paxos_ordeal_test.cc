@@ -54,7 +54,8 @@ std::string caught(Bug bug, Checked checked, std::uint64_t first, std::uint64_t 
 
 }  // namespace
 
-TEST_CASE("paxos: no property is violated, and every node learns the decision once faults stop") {
+TEST_CASE("paxos: no property is violated, and every node learns the decision once faults stop" *
+          doctest::test_suite("long")) {
   std::uint64_t refused = 0;
   std::uint64_t decisions = 0;
   for (std::uint64_t seed = 1; seed <= tries(3000); ++seed) {

@@ -49,7 +49,8 @@ std::string caught(Bug bug, std::uint64_t budget) {
 
 }  // namespace
 
-TEST_CASE("viewstamped replication: the correct code stays safe, and progresses after faults end") {
+TEST_CASE("viewstamped replication: the correct code stays safe, and progresses after faults end" *
+          doctest::test_suite("long")) {
   std::uint64_t views = 0;
   std::uint64_t executions = 0;
   std::uint64_t checkpoints = 0;

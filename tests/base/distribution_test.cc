@@ -309,7 +309,8 @@ TEST_CASE("each distribution has its exact quantiles, far into its tails") {
   }
 }
 
-TEST_CASE("a million keyed draws of each distribution agree with it") {
+TEST_CASE("a million keyed draws of each distribution agree with it" *
+          doctest::test_suite("long")) {
   constexpr int draws = 1'000'000;
   constexpr double n = draws;
   for (const Exact& exact : laws()) {

@@ -81,7 +81,8 @@ TEST_CASE("a long line is cut to the part around the error") {
             "1 error; nothing was run.\n");
 }
 
-TEST_CASE("a million errors are counted and the first hundred are shown") {
+TEST_CASE("a million errors are counted and the first hundred are shown" *
+          doctest::test_suite("long")) {
   Problems problems;
   const std::uint32_t file = problems.add_source("s.json", "x");
   for (int i = 0; i < 1'000'000; ++i) problems.add({file, 1, 1}, std::to_string(i));

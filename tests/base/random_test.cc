@@ -113,7 +113,8 @@ TEST_CASE("high, middle and low bits are spread evenly over neighbouring keys") 
   CHECK(std::abs(unevenness(low)) < 5);
 }
 
-TEST_CASE("neighbouring seeds, purposes, entities and counts are independent of each other") {
+TEST_CASE("neighbouring seeds, purposes, entities and counts are independent of each other" *
+          doctest::test_suite("long")) {
   struct Neighbour {
     const char* name;
     Where step;
