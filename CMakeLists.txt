@@ -47,8 +47,10 @@ target_compile_options(ballast_flags INTERFACE
   $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 if(BALLAST_SANITIZE)
   target_compile_options(ballast_flags INTERFACE -fsanitize=address,undefined
-    -fno-sanitize-recover=all -fno-omit-frame-pointer
-    $<$<BOOL:${BALLAST_NO_SANITIZE}>:-fno-sanitize=${BALLAST_NO_SANITIZE}>)
+    -fno-sanitize-recover=all -fno-omit-frame-pointer)
+  if(BALLAST_NO_SANITIZE)
+    target_compile_options(ballast_flags INTERFACE -fno-sanitize=${BALLAST_NO_SANITIZE})
+  endif()
   target_link_options(ballast_contract INTERFACE -fsanitize=address,undefined)
 endif()
 if(BALLAST_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Debug")
