@@ -96,6 +96,9 @@ ballast_script_test(sweeps
   ${Python3_EXECUTABLE} tests/cli/sweep_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(explain
   ${Python3_EXECUTABLE} tests/cli/explain_test.py $<TARGET_FILE:ballast>)
+set(export_test ${Python3_EXECUTABLE} tests/cli/export_test.py $<TARGET_FILE:ballast>)
+ballast_script_test(tracing ${export_test} Spans Paths)
+ballast_script_test(openmetrics ${export_test} Metrics)
 ballast_script_test(two_phase_commit
   ${Python3_EXECUTABLE} tests/cli/two_phase_commit_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(compare
@@ -136,6 +139,7 @@ set_tests_properties(page plots scale_parallel scale_slurm paper_numbers
 # Runs the commands in the documents, and compares their output.
 ballast_script_test(documents ${Python3_EXECUTABLE} tests/docs/run_blocks.py
   $<TARGET_FILE:ballast> README.md sim/cli/README.md scenarios/README.md results/README.md
+  sim/report/tracing/README.md
   scenarios/curves/README.md algorithms/README.md sim/foreign/maelstrom/README.md)
 
 # The nodes of `ballast new node`, and their tutorial.

@@ -15,6 +15,8 @@ CommandSpec shrink_spec();
 CommandSpec fork_spec();
 CommandSpec diff_spec();
 CommandSpec frontier_spec();
+CommandSpec critical_path_spec();
+CommandSpec export_spec();
 CommandSpec check_spec();
 CommandSpec compare_spec();
 CommandSpec bugs_spec();
@@ -29,8 +31,9 @@ CommandSpec schema_spec();
 
 // `ballast --help` lists the commands in this order.
 inline constexpr std::array all_commands{
-    run_spec,      replay_spec,   sweep_spec,        shrink_spec, fork_spec,     diff_spec,
-    frontier_spec, check_spec,    compare_spec,      bugs_spec,   merge_spec,    new_spec,
-    node_spec,     validate_spec, fingerprints_spec, list_spec,   describe_spec, schema_spec};
+    run_spec,      replay_spec,       sweep_spec,         shrink_spec,   fork_spec,
+    diff_spec,     frontier_spec,     critical_path_spec, export_spec,   check_spec,
+    compare_spec,  bugs_spec,         merge_spec,         new_spec,      node_spec,
+    validate_spec, fingerprints_spec, list_spec,          describe_spec, schema_spec};
 
 }  // namespace ballast

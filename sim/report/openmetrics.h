@@ -1,0 +1,58 @@
+// The metrics of every node over time, as OpenMetrics text from which Prometheus can backfill.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "sim/run/run.h"
+
+namespace ballast {
+
+// Takes a point of each series at each Sample of the run. Counters survive restarts.
+class OpenMetrics final : public Recorder {
+ public:
+  static constexpr std::string_view prefix = "# TYPE ballast_";
+
+  // Keeps the points between these two true times.
+  OpenMetrics(Time from, Time until) : from_(from), until_(until) {}
+
+  SightMask wants() const override { return all_sights; }
+  void see(const Occurrence& seen, const World& world) override;
+  void begin(const Scenario& scenario, const World& world) override;
+  void line(const HistoryLine& line) override;
+  void sample(const Sample& sample) override;
+
+  std::uint64_t samples() const { return samples_; }
+  std::string text() const;
+
+ private:
+  // The upper bounds of the latency buckets, in microseconds.
+  static constexpr std::array<std::int64_t, 16> bounds{
+      100,    250,     500,     1'000,   2'500,     5'000,     10'000,    25'000,
+      50'000, 100'000, 250'000, 500'000, 1'000'000, 2'500'000, 5'000'000, 10'000'000};
+
+  struct Node {
+    std::string labels;
+    std::array<std::uint64_t, enumerators(Sight{}).size()> seen{};
+    std::uint64_t elections = 0;
+    std::uint64_t invoked = 0;
+    std::array<std::uint64_t, enumerators(Returning{}).size()> ended{};
+    std::array<std::uint64_t, bounds.size()> buckets{};  // cumulative
+    Time latency_sum;
+    std::vector<std::string> lines;  // by family: the format forbids interleaving
+  };
+  void sample_node(NodeId id);
+
+  Time from_;
+  Time until_;
+  const World* world_ = nullptr;  // during the run
+  std::uint32_t servers_ = 0;
+  std::vector<Node> nodes_;
+  std::int64_t timestamp_ms_ = 0;
+  std::uint64_t samples_ = 0;
+};
+
+}  // namespace ballast

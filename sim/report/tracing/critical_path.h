@@ -1,0 +1,35 @@
+// The critical path of a request: the chain of causes that determined its latency, in true time.
+#pragma once
+
+#include <array>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "sim/report/tracing/tracer.h"
+
+namespace ballast::tracing {
+
+//   network  a message was on its link
+//   disk     a message waited until the sender's records were durable
+//   stalled  the node was paused, or busy with earlier events
+//   waiting  the node held the request until a timer or a message: queueing, service, a retry
+enum class Delay : std::uint8_t { network, disk, stalled, waiting };
+constexpr auto enumerators(Delay) {
+  return std::array<std::string_view, 4>{"network", "disk", "stalled", "waiting"};
+}
+
+struct PathPart {
+  Time start;
+  Duration duration;
+  Delay delay = Delay::network;
+  NodeId node;
+  NodeId peer;       // network: the receiver
+  std::string what;  // the delayed message, or the event that ended the waiting
+};
+
+// Returns parts that cover the span without gap or overlap, in order. REQUIRES that `root` is the
+// root span of a request.
+std::vector<PathPart> critical_path(const TracedRun& run, std::size_t root);
+
+}  // namespace ballast::tracing
