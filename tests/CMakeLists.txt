@@ -111,6 +111,9 @@ ballast_script_test(programs
   ${Python3_EXECUTABLE} tests/foreign/program_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(program_schema
   ${Python3_EXECUTABLE} tests/foreign/schema_test.py $<TARGET_FILE:ballast>)
+set(monitoring ${Python3_EXECUTABLE} tests/monitoring/runs_test.py $<TARGET_FILE:ballast>)
+ballast_script_test(monitoring_runs ${monitoring} Runs)
+ballast_script_test(monitoring_promtool ${monitoring} Promtool)
 ballast_script_test(cases
   ${Python3_EXECUTABLE} tests/cases/cases_test.py $<TARGET_FILE:ballast>)
 set(maelstrom ${Python3_EXECUTABLE} tests/maelstrom/maelstrom_test.py $<TARGET_FILE:ballast>

@@ -39,11 +39,14 @@ ALLOWED = {
     ("environment", "sim/cli/github.cc"): "whether this is a GitHub Actions job",
     ("floating point", "sim/explore/interval.h"): "confidence intervals, which no run depends on",
     ("floating point", "sim/explore/interval.cc"): "confidence intervals, as above",
+    ("floating point", "algorithms/monitoring/series.h"):
+        "queries must round as Prometheus does; they use only + - * /, which IEEE 754 defines",
     ("libm", "sim/explore/interval.cc"): "confidence intervals, as above",
     ("mutable static", "sim/protocol/register.cc"):
         "the register of algorithms, complete before main() and constant from then on",
     ("mutable static", "sim/protocol/any_fact.cc"): "the register of facts, likewise",
     ("mutable static", "sim/protocol/checker.cc"): "the register of checks, likewise",
+    ("mutable static", "sim/protocol/agent.cc"): "the register of agents, likewise",
     ("mutable static", "sim/protocol/meter.cc"): "the register of meters, likewise",
     ("mutable static", "sim/protocol/mutant.h"): "the registers of mutants, likewise",
     ("mutable static", "sim/protocol/sentence.h"): "only the address is used, to identify a type",

@@ -4,16 +4,19 @@
 #include <vector>
 
 #include "sim/base/clone_ptr.h"
+#include "sim/protocol/agent.h"
 
 namespace ballast {
 namespace {
 
 // The detector's timers are numbered after those of the main process.
-class WithSidecar final : public Process {
+class WithSidecar final : public ProcessWrapper {
  public:
   WithSidecar(std::unique_ptr<Process> main, std::unique_ptr<Process> detector,
               std::uint32_t servers)
-      : main_(std::move(main)), detector_(std::move(detector)), first_timer_(main_->timer_count()) {
+      : ProcessWrapper(std::move(main)),
+        detector_(std::move(detector)),
+        first_timer_(main_->timer_count()) {
     for (std::uint32_t node = 1; node <= servers; ++node) members_.push_back({node});
   }
 
@@ -48,30 +51,6 @@ class WithSidecar final : public Process {
                                 : detector_->timer_name(timer - first_timer_);
   }
 
-  void reseed(std::uint64_t seed) override { main_->reseed(seed); }
-  std::uint64_t journal_size() const override { return main_->journal_size(); }
-  void drop_before(std::uint64_t record) override { main_->drop_before(record); }
-  std::uint64_t first_record() const override { return main_->first_record(); }
-  std::uint64_t journal_bytes() const override { return main_->journal_bytes(); }
-  bool mutate_record(std::uint64_t index, Stream& draws) override {
-    return main_->mutate_record(index, draws);
-  }
-  void overwrite_record(std::uint64_t onto, std::uint64_t from) override {
-    main_->overwrite_record(onto, from);
-  }
-  bool remembers() const override { return main_->remembers(); }
-  std::string_view algorithm() const override { return main_->algorithm(); }
-  std::optional<Account> account() const override { return main_->account(); }
-  std::uint64_t state_digest() const override { return main_->state_digest(); }
-  void write_state(JsonWriter& w) const override { main_->write_state(w); }
-  void add_state_to(NormalisedState& shape) const override { main_->add_state_to(shape); }
-  std::string_view record_name(std::uint64_t index) const override {
-    return main_->record_name(index);
-  }
-  void write_record(std::uint64_t index, JsonWriter& w) const override {
-    main_->write_record(index, w);
-  }
-
  private:
   StepContext& with_verdicts(StepContext& context) const {
     context.detector = detector_.get();
@@ -94,7 +73,6 @@ class WithSidecar final : public Process {
     effects.sends.clear();
   }
 
-  ClonePtr<Process> main_;
   ClonePtr<Process> detector_;
   std::uint32_t first_timer_;
   std::vector<NodeId> members_;

@@ -5,6 +5,7 @@
 #include "sim/base/assert.h"
 #include "sim/foreign/maelstrom/harness.h"
 #include "sim/load/client.h"
+#include "sim/protocol/agent.h"
 #include "sim/protocol/sidecar.h"
 #include "sim/run/run.h"
 
@@ -30,6 +31,18 @@ std::unique_ptr<Process> make_server(const NodeGroup& group, NodeId node, const 
   return group.algorithm->make(config);
 }
 
+std::unique_ptr<Process> with_agents(std::unique_ptr<Process> server, NodeId node,
+                                     const Scenario& s) {
+  for (const NodeGroup& group : s.groups) {
+    const InstallAgent install = find_agent(group.algorithm->name);
+    if (install == nullptr) continue;
+    std::any config = group.config;
+    if (group.algorithm->connect != nullptr) group.algorithm->connect(config, s.peers_of(group));
+    server = install(std::move(server), node, config);
+  }
+  return server;
+}
+
 void add_servers(const Scenario& s, World& world) {
   std::uint32_t number = 1;
   for (const NodeGroup& group : s.groups) {
@@ -46,7 +59,7 @@ void add_servers(const Scenario& s, World& world) {
       if (const auto& [detector, config] = s.detector; detector != nullptr) {
         server = with_sidecar(std::move(server), detector->make(config), s.server_count());
       }
-      world.add_node(std::move(settings), std::move(server));
+      world.add_node(std::move(settings), with_agents(std::move(server), {number}, s));
     }
   }
 }

@@ -1,0 +1,174 @@
+// Compares the pages with the faults that really happened.
+
+#include <set>
+
+#include "algorithms/monitoring/checks/truth.h"
+#include "sim/protocol/meter.h"
+
+namespace ballast::monitoring {
+
+namespace {
+
+// Tracks the pages that announce an alert as new.
+struct Announcements final : FactListener {
+  struct Entry {
+    AlertId alert;
+    NodeId pager;
+    Time at;
+    EventId event;
+    bool duplicate = false;  // the pager's last word on the alert was "firing" already
+    bool concerns(NodeId node) const { return !node || !alert.instance || alert.instance == node; }
+  };
+  void subscribe(Subscriptions& to) override { to.hear<Paged>(this); }
+  void on(const Paged& paged, const HeardFact& heard) {
+    const std::uint64_t key = digest(paged.alert) + heard.node.value;
+    if (paged.opens_page) ++pages;
+    if (paged.news == News::resolved) firing.erase(key);
+    if (paged.news != News::firing) return;
+    all.push_back({paged.alert, heard.node, heard.at, heard.event, !firing.insert(key).second});
+  }
+  std::vector<Entry> all;
+  std::set<std::uint64_t> firing;
+  std::uint64_t pages = 0;
+};
+
+class FaultAlerted final : public Checker {
+ public:
+  void subscribe(Subscriptions& to) override {
+    truth_ = to.tracker<Truth>();
+    told_ = to.tracker<Announcements>();
+    to.hear<AlertExpected>(this);
+  }
+  void on(const AlertExpected& expected, const HeardFact& heard) {
+    expected_[{heard.node, digest(expected)}] = expected;
+  }
+  void finish(Time at, EventId last) override {
+    for (const auto& [key, expected] : expected_)
+      judge(expected, {nullptr, last, {}, at, key.first, {}});
+  }
+
+ private:
+  void judge(const AlertExpected& expected, const HeardFact& end) const {
+    const NodeId node = expected.alert.instance;
+    for (const Truth::Episode& e : truth_->episodes()) {
+      if (e.fault == expected.fault && (!node || e.node == node || e.peer == node))
+        return judge(expected, e, end);
+    }
+    raise(end, Sentence("{} is expected after a {} fault, but no such fault happened",
+                        expected.alert, expected.fault));
+  }
+
+  void judge(AlertExpected expected, const Truth::Episode& fault, const HeardFact& end) const {
+    if (!fault.peer) expected.alert.instance = fault.node;
+    const Time deadline = fault.began + expected.within;
+    const Announcements::Entry* first = nullptr;
+    for (const Announcements::Entry& told : told_->all) {
+      if (told.pager != end.node || told.at < fault.began ||
+          !told.concerns(expected.alert.instance) ||
+          told.alert.alertname.letters != expected.alert.alertname.letters)
+        continue;
+      if (first == nullptr) {
+        first = &told;
+      } else if (expected.once && told.alert.hash == first->alert.hash &&
+                 (told.duplicate || told.at < fault.recurred)) {
+        return raise(end,
+                     Sentence("{} was paged twice for one fault: at {} and at {}", told.alert,
+                              first->at, told.at),
+                     {first->event, told.event});
+      }
+    }
+    if ((first ? first->at : end.at) <= deadline) return;
+    Sentence late("{} was not paged within {} of the {} fault at {}", expected.alert,
+                  expected.within, fault.fault, fault.began);
+    if (first) late += Sentence(", but at {}", first->at);
+    raise(end, late, {first ? first->event : EventId{}});
+  }
+
+  const Truth* truth_ = nullptr;
+  const Announcements* told_ = nullptr;
+  std::map<std::pair<NodeId, std::uint64_t>, AlertExpected> expected_;
+};
+const RegisterCheck<FaultAlerted> fault_alerted(
+    {.name = "fault_alerted",
+     .summary = "Each fault that a pager's `expect` names is paged in time, and once.",
+     .source = "Beyer et al., The Site Reliability Workbook, chapter 5",
+     .scope = CheckScope::all_groups});
+
+constexpr FigureInfo time_to_alert{
+    "time_to_alert", FigureUnit::duration,
+    "The mean time from a crash to the first page about that node or about no single node."};
+constexpr FigureInfo unalerted_crashes{"unalerted_crashes", FigureUnit::count,
+                                       "Crashes that no such page followed."};
+constexpr FigureInfo page_count{"pages", FigureUnit::count,
+                                "Pages, including repeats and resolutions."};
+constexpr FigureInfo false_alerts{"false_alerts", FigureUnit::count,
+                                  "Paged alerts without any fault in the ten minutes before."};
+constexpr FigureInfo indirect_alerts{
+    "indirect_alerts", FigureUnit::count,
+    "Paged alerts about a healthy node, after a fault of a link or of another node."};
+constexpr FigureInfo duplicate_alerts{
+    "duplicate_alerts", FigureUnit::count,
+    "Alerts that were paged as new while the operator knew of them."};
+
+class AlertMeter final : public Meter {
+ public:
+  void subscribe(Subscriptions& to) override {
+    truth_ = to.tracker<Truth>();
+    told_ = to.tracker<Announcements>();
+  }
+  void report(Figures& out, Time) override {
+    report_crashes(out);
+    std::uint64_t unfounded = 0, indirect = 0, duplicates = 0;
+    for (const Announcements::Entry& told : told_->all) {
+      bool any = false, own = false;
+      for (const Truth::Episode& fault : truth_->episodes()) {
+        if (!follows(told, fault)) continue;
+        any = true;
+        own = own || !told.alert.instance || (!fault.peer && fault.node == told.alert.instance);
+      }
+      if (told.duplicate) {
+        ++duplicates;
+      } else if (!own) {
+        ++(any ? indirect : unfounded);
+      }
+    }
+    out.set(page_count, told_->pages);
+    out.set(false_alerts, unfounded);
+    out.set(indirect_alerts, indirect);
+    out.set(duplicate_alerts, duplicates);
+  }
+
+ private:
+  static bool follows(const Announcements::Entry& told, const Truth::Episode& fault) {
+    constexpr Duration aftermath{600'000'000'000};
+    return fault.began <= told.at && told.at - aftermath <= fault.ended;
+  }
+
+  void report_crashes(Figures& out) const {
+    Duration total;
+    std::uint64_t crashes = 0, alerted = 0;
+    for (const Truth::Episode& fault : truth_->episodes()) {
+      if (fault.fault != FaultClass::crash) continue;
+      ++crashes;
+      for (const Announcements::Entry& told : told_->all) {
+        if (!follows(told, fault) || told.at >= fault.recurred || !told.concerns(fault.node))
+          continue;
+        total += told.at - fault.began;
+        ++alerted;
+        break;
+      }
+    }
+    out.set(time_to_alert, total, alerted);
+    out.set(unalerted_crashes, crashes - alerted);
+  }
+
+  const Truth* truth_ = nullptr;
+  const Announcements* told_ = nullptr;
+};
+const RegisterMeter<AlertMeter> alert_meter({"pager"},
+                                            {time_to_alert, unalerted_crashes, page_count,
+                                             false_alerts, indirect_alerts, duplicate_alerts});
+
+}  // namespace
+
+}  // namespace ballast::monitoring

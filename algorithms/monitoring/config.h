@@ -1,0 +1,175 @@
+// The options of monitors and pagers. Rules and notifications have the names and defaults of
+// Prometheus and Alertmanager.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "algorithms/monitoring/facts.h"
+#include "algorithms/monitoring/query.h"
+#include "sim/protocol/mutant.h"
+#include "sim/protocol/peers.h"
+
+namespace ballast::monitoring {
+
+using namespace literals;
+
+// Describes a duration with bounds that keep sums of times from overflowing.
+template <class S>
+constexpr auto period(std::string_view name, Duration S::*member, std::string_view doc,
+                      Duration least = 1_ms) {
+  return field(name, member, doc).at_least(least.ns).at_most((3'600'000_s).ns);
+}
+
+struct Rule {
+  std::string alert;
+  std::string record;
+  Query expr;
+  Duration pending_for;
+  Duration keep_firing_for;
+  Labels labels;
+  std::string problem() const;
+  static constexpr std::string_view name = "rule";
+  static constexpr auto fields = Fields{
+      field("alert", &Rule::alert, "The name of the alert."),
+      field("record", &Rule::record, "Stores the result as this metric, instead of alerting."),
+      field("expr", &Rule::expr, "A PromQL query, such as \"up == 0\".").needed(),
+      period("for", &Rule::pending_for, "How long a result is pending before it fires.", 0_s),
+      period("keep_firing_for", &Rule::keep_firing_for,
+             "How long an alert fires after its result is gone.", 0_s),
+      field("labels", &Rule::labels, "Labels to add to each result.")};
+};
+
+struct Silence {
+  Query matchers;
+  Time from;
+  Time until;
+  std::string problem() const;
+  static constexpr std::string_view name = "silence";
+  static constexpr auto fields =
+      Fields{field("matchers", &Silence::matchers, "The muted alerts, such as \"{instance='n2'}\".")
+                 .needed(),
+             field("from", &Silence::from, "The start, on the monitor's clock."),
+             field("until", &Silence::until, "The end, on the monitor's clock.").needed()};
+};
+
+struct Inhibition {
+  Query source;
+  Query target;
+  Names equal;
+  std::string problem() const;
+  static constexpr std::string_view name = "inhibit_rule";
+  static constexpr auto fields =
+      Fields{field("source", &Inhibition::source,
+                   "The alerts that mute others, such as \"{severity='page'}\".")
+                 .needed(),
+             field("target", &Inhibition::target, "The muted alerts.").needed(),
+             field("equal", &Inhibition::equal, "The labels in which both must agree.")};
+};
+
+struct Route {
+  Names group_by = Names(1, "alertname");
+  Duration group_wait = 30_s;
+  Duration group_interval = 300_s;
+  Duration repeat_interval = 14'400_s;
+  static constexpr std::string_view name = "route";
+  static constexpr auto fields = Fields{
+      field("group_by", &Route::group_by, "Alerts that agree in these labels share a page."),
+      period("group_wait", &Route::group_wait, "The wait before a group's first page.", 0_s),
+      period("group_interval", &Route::group_interval, "The wait before a page about changes."),
+      period("repeat_interval", &Route::repeat_interval, "The wait before an unchanged page.")};
+};
+
+struct TargetLabels {
+  std::vector<NodeId> nodes;
+  Labels labels;
+  static constexpr std::string_view name = "target_labels";
+  static constexpr auto fields =
+      Fields{field("nodes", &TargetLabels::nodes, "The numbers of some targets.").needed(),
+             field("labels", &TargetLabels::labels, "Labels for all their series.").needed()};
+};
+
+struct Expectation {
+  FaultClass fault = FaultClass::crash;
+  NodeId node;
+  std::string alert;
+  Duration within = 120_s;
+  bool once = true;
+  static constexpr std::string_view name = "expectation";
+  static constexpr auto fields =
+      Fields{field("fault", &Expectation::fault, "Selects the first fault of this class.").needed(),
+             field("node", &Expectation::node, "The server that the fault hits; 0 for any."),
+             field("alert", &Expectation::alert, "The alert that must be paged.").needed(),
+             period("within", &Expectation::within, "The longest time from the fault to the page."),
+             field("once", &Expectation::once, "Forbids a second page that announces it as new.")};
+};
+
+// The alert that a pager raises when its watchdog alert stops.
+constexpr std::string_view dead_mans_switch = "DeadMansSwitch";
+
+struct PagerConfig {
+  std::string watchdog;
+  Duration watchdog_timeout = 300_s;
+  std::vector<Expectation> expect;
+  std::string connect(const Peers& peers);
+  static constexpr std::string_view name = "pager";
+  static constexpr auto fields = Fields{
+      field("watchdog", &PagerConfig::watchdog,
+            "An alert that always fires. The pager raises DeadMansSwitch when it stops."),
+      period("watchdog_timeout", &PagerConfig::watchdog_timeout,
+             "How long the watchdog alert may stay away."),
+      field("expect", &PagerConfig::expect, "The pages that the check fault_alerted demands.")};
+};
+
+struct MonitorConfig {
+  Names targets;
+  std::vector<TargetLabels> target_labels;
+  Duration interval = 60_s;
+  Duration scrape_timeout = 10_s;
+  Dialect dialect = Dialect::v3;
+  std::vector<Rule> rules;
+  std::string receiver;
+  Route route;
+  std::vector<Silence> silences;
+  std::vector<Inhibition> inhibit_rules;
+  Duration peer_timeout = 15_s;
+  Duration retry_interval = 10_s;
+  MutantOption<struct MonitorBugTag> bug;
+
+  // Set by connect().
+  struct Target {
+    NodeId node;
+    Labels labels;
+  };
+  std::vector<Target> scraped;
+  std::vector<NodeId> monitors;
+  NodeId pager;  // none if the scenario has no pager
+  std::string watchdog;
+  Route watchdog_route;
+
+  std::string problem() const;
+  std::string connect(const Peers& peers);
+  static constexpr std::string_view name = "monitor";
+  static constexpr auto fields = Fields{
+      field("targets", &MonitorConfig::targets,
+            "The groups to scrape; by default all but monitors and pagers."),
+      field("target_labels", &MonitorConfig::target_labels,
+            "Labels besides job and instance, such as a zone."),
+      period("interval", &MonitorConfig::interval, "The time between scrapes and evaluations."),
+      period("scrape_timeout", &MonitorConfig::scrape_timeout,
+             "The wait for a target; at most half of the interval is used."),
+      field("dialect", &MonitorConfig::dialect, "The version of Prometheus that queries follow."),
+      field("rules", &MonitorConfig::rules, "Alerting and recording rules, evaluated in order."),
+      field("receiver", &MonitorConfig::receiver, "The pager's group; by default the first one."),
+      field("route", &MonitorConfig::route, "How alerts are grouped into pages."),
+      field("silences", &MonitorConfig::silences, "Periods in which some alerts are muted."),
+      field("inhibit_rules", &MonitorConfig::inhibit_rules, "Alerts that mute other alerts."),
+      period("peer_timeout", &MonitorConfig::peer_timeout,
+             "How long a monitor waits for each monitor before it.", 0_s),
+      period("retry_interval", &MonitorConfig::retry_interval,
+             "The longest wait before an unacknowledged page is sent again."),
+      field("bug", &MonitorConfig::bug, "Runs a mutant with this bug.")};
+};
+
+}  // namespace ballast::monitoring

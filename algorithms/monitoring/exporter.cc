@@ -1,0 +1,189 @@
+// The exporter runs around any algorithm, counts what it does, and answers scrapes. The counters
+// are volatile, so a crash resets them. README.md lists the metrics.
+
+#include <map>
+#include <utility>
+
+#include "algorithms/monitoring/config.h"
+#include "algorithms/monitoring/messages.h"
+#include "sim/base/json_parser.h"
+#include "sim/protocol/agent.h"
+
+namespace ballast::monitoring {
+
+namespace {
+
+// Turns the numbers, booleans and words at the top of a node's visible state into gauges.
+class StateGauges final : public JsonHandler {
+ public:
+  explicit StateGauges(Samples& out) : out_(out) {}
+  bool null() override { return true; }
+  bool boolean(bool value) override { return integer(value ? 1 : 0); }
+  bool integer(std::int64_t value) override { return add("", static_cast<Number>(value)); }
+  bool other_number(const std::string&) override { return true; }
+  bool string(std::string& text) override { return !is_name(text) || add(text, 1); }
+  bool key(std::string& name) override {
+    metric_ = "state_" + name;
+    return true;
+  }
+  bool start_object() override { return ++depth_ > 0; }
+  bool end_object() override { return depth_-- > 0; }
+  bool start_array() override { return start_object(); }
+  bool end_array() override { return end_object(); }
+  bool parse_error(const JsonError&) override { return false; }
+
+ private:
+  bool add(std::string_view word, Number value) {
+    if (depth_ == 1 && is_name(metric_))
+      out_.push_back({Labels::metric(metric_).with("value", word), value});
+    return true;
+  }
+
+  Samples& out_;
+  std::string metric_;
+  int depth_ = 0;
+};
+
+class Exporter final : public ProcessWrapper {
+ public:
+  using ProcessWrapper::ProcessWrapper;
+
+  std::unique_ptr<Process> clone() const override {
+    return std::unique_ptr<Process>(new Exporter(*this));
+  }
+  void attach(Pools& pools) override {
+    main_->attach(pools);
+    type_ = pools.index_of<Message>();
+  }
+  void start(StepContext& context) override {
+    counts_.started = context.local_now;
+    main_->start(context);
+    count_effects(context);
+  }
+  void deliver(NodeId from, PayloadRef payload, StepContext& context) override {
+    if (payload.type == type_) {
+      Pool<Message>& pool = context.pools->typed<Message>(type_);
+      if (const auto* scrape = std::get_if<Scrape>(&pool[payload.slot])) {
+        const std::uint32_t slot = pool.put(Metrics{scrape->round, collect()}, 1);
+        return append(context.effects->ahead, from, {type_, slot});
+      }
+    }
+    ++counts_.received;
+    if (payload.type == Pools::request_type) {
+      ++counts_.requests;
+      const RequestId id = context.pools->requests()[payload.slot].id;
+      OpenRequest& open = counts_.open[session_of(id)];
+      if (open.sequence != id.sequence) open = {id.sequence, context.monotonic};
+    }
+    main_->deliver(from, payload, context);
+    count_effects(context);
+  }
+  void fire(std::uint32_t timer, StepContext& context) override {
+    main_->fire(timer, context);
+    count_effects(context);
+  }
+  void crash(std::uint64_t durable) override {
+    main_->crash(durable);
+    counts_ = Counts();
+  }
+
+ private:
+  struct Bound {
+    Duration most;
+    std::string_view label;
+  };
+  static constexpr Bound bounds[] = {{5_ms, "0.005"}, {10_ms, "0.01"}, {25_ms, "0.025"},
+                                     {50_ms, "0.05"}, {100_ms, "0.1"}, {250_ms, "0.25"},
+                                     {500_ms, "0.5"}, {1_s, "1"},      {2500_ms, "2.5"},
+                                     {5_s, "5"},      {10_s, "10"},    {Duration::max(), "+Inf"}};
+  static constexpr auto outcomes = enumerators(Outcome{});
+  struct OpenRequest {
+    std::uint64_t sequence = 0;
+    Time arrived;
+  };
+  struct Counts {
+    Time started;
+    Number received = 0, sent = 0, records = 0, requests = 0, waited = 0;
+    std::array<Number, outcomes.size()> responses = {};
+    std::array<Number, std::size(bounds)> buckets = {};
+    std::map<std::string_view, Number> facts;
+    std::map<std::uint64_t, OpenRequest> open;  // by session
+  };
+
+  static std::uint64_t session_of(const RequestId& id) {
+    return std::uint64_t{id.client.value} << 32 | id.session;
+  }
+
+  void count_effects(const StepContext& context) {
+    const Effects& effects = *context.effects;
+    counts_.records += static_cast<Number>(effects.records);
+    for (const auto* stated : {&effects.facts, &effects.facts_ahead}) {
+      for (const Fact& fact : *stated) ++counts_.facts[fact.name()];
+    }
+    for (const auto* sends : {&effects.sends, &effects.ahead}) {
+      for (const Outgoing& each : *sends) {
+        ++counts_.sent;
+        if (each.payload.type != Pools::answer_type) continue;
+        count_answer(context.pools->answers()[each.payload.slot], context.monotonic);
+      }
+    }
+  }
+
+  void count_answer(const Answer& answer, Time now) {
+    ++counts_.responses[static_cast<std::size_t>(answer.response.outcome)];
+    const auto open = counts_.open.find(session_of(answer.request));
+    if (open == counts_.open.end() || open->second.sequence != answer.request.sequence) return;
+    const Duration took = now - open->second.arrived;
+    counts_.open.erase(open);
+    counts_.waited += seconds(took);
+    for (std::size_t i = 0; i < std::size(bounds); ++i) {
+      if (took <= bounds[i].most) ++counts_.buckets[i];
+    }
+  }
+
+  Samples collect() const {
+    Samples out;
+    const auto add = [&](const char* metric, Number value, const char* label = "",
+                         std::string_view word = "") {
+      out.push_back({Labels::metric(metric).with(label, word), value});
+    };
+    add("process_start_time_seconds", seconds(counts_.started - Time{}));
+    add("messages_received_total", counts_.received);
+    add("messages_sent_total", counts_.sent);
+    add("journal_records_total", counts_.records);
+    add("requests_total", counts_.requests);
+    for (std::size_t i = 0; i < outcomes.size(); ++i) {
+      add("responses_total", counts_.responses[i], "outcome", outcomes[i]);
+    }
+    for (std::size_t i = 0; i < std::size(bounds); ++i) {
+      add("request_duration_seconds_bucket", counts_.buckets[i], "le", bounds[i].label);
+    }
+    add("request_duration_seconds_count", counts_.buckets.back());
+    add("request_duration_seconds_sum", counts_.waited);
+    for (const auto& [fact, count] : counts_.facts) add("facts_total", count, "fact", fact);
+    std::string state;
+    JsonWriter w(state);
+    main_->write_state(w.begin_object());
+    w.end_object();
+    StateGauges gauges(out);
+    parse_json_events(state, JsonComments::rejected, gauges);
+    return out;
+  }
+
+  std::uint32_t type_ = 0;
+  Counts counts_;
+};
+
+std::unique_ptr<Process> install_exporter(std::unique_ptr<Process> server, NodeId node,
+                                          const std::any& config) {
+  for (const MonitorConfig::Target& target : std::any_cast<MonitorConfig>(&config)->scraped) {
+    if (target.node == node) return std::unique_ptr<Process>(new Exporter(std::move(server)));
+  }
+  return server;
+}
+
+const RegisterAgent exporter_agent(MonitorConfig::name, install_exporter);
+
+}  // namespace
+
+}  // namespace ballast::monitoring

@@ -1,0 +1,150 @@
+#include "algorithms/monitoring/monitor.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "sim/protocol/register.h"
+
+namespace ballast::monitoring {
+namespace {
+const Register<Monitor, Hook::connect> monitor_algorithm;
+}
+
+Monitor::Monitor(const Config& config) : Engine(config.dialect), config_(config) {}
+Monitor::Monitor(const Monitor&) = default;
+Monitor::~Monitor() = default;
+std::unique_ptr<Monitor> Monitor::make(const Config& config) {
+  return config.bug.make<Monitor>(config);
+}
+std::unique_ptr<Monitor> Monitor::clone() const { return std::make_unique<Monitor>(*this); }
+
+void Monitor::on_recover(const Record& record) {
+  if (const auto* entry = std::get_if<LogEntry>(&record)) {
+    log_[entry->group] = *entry;
+    return;
+  }
+  const Round& round = std::get<Round>(record);
+  evaluated_ = round.at;
+  store.replace(round.scraped, round.at);
+  for (std::size_t i = 0; i < round.results.size(); ++i)
+    record_result(i, round.results[i], round.at);
+  alerts_.clear();
+  for (const Alert& alert : round.alerts) alerts_[alert.labels] = alert;
+}
+
+void Monitor::on_start(Step<Monitor>& step) {
+  turn_ = config_.peer_timeout * (step.self().value - config_.monitors.front().value);
+  scrape(step);
+}
+
+void Monitor::on_request(const Request& request, Step<Monitor>& step) {
+  step.reply(request.id, {Outcome::failed, 0, {}});
+}
+
+void Monitor::on_timer(Timer timer, Step<Monitor>& step) {
+  if (timer == Timer::scrape) scrape(step);
+  if (timer == Timer::evaluate) end_round(step);
+  if (timer == Timer::notify) notify(step);
+}
+
+void Monitor::on_message(NodeId from, const Message& message, Step<Monitor>& step) {
+  if (const auto* ack = std::get_if<PageAck>(&message)) return acknowledged(ack->id, step);
+  if (const auto* gossip = std::get_if<Gossip>(&message)) {
+    update_view(from, *gossip, step.now());
+    for (const LogEntry& entry : gossip->log) learn(entry, step);
+    return notify(step);
+  }
+  const auto* metrics = std::get_if<Metrics>(&message);
+  if (metrics == nullptr || !open_ || open_->at != metrics->round) return;
+  for (std::size_t i = 0; i < answered_.size(); ++i) {
+    if (config_.scraped[i].node != from || answered_[i]) continue;
+    answered_[i] = true;
+    for (const Sample& sample : metrics->samples) {
+      open_->scraped.push_back({sample.labels.with(config_.scraped[i].labels), sample.value});
+    }
+  }
+}
+
+// Rounds lie on multiples of the interval. A clock that was set back must first catch up, because
+// the times of a series only rise.
+void Monitor::scrape(Step<Monitor>& step) {
+  const Duration interval = config_.interval;
+  const Duration late{(step.now().ns % interval.ns + interval.ns) % interval.ns};
+  const Time at = step.now() - late;
+  step.set_timer(Timer::scrape, std::max(interval - late, interval / 100));
+  if (open_ || (evaluated_ && at <= *evaluated_)) return;
+  open_ = Round{at, {}};
+  answered_.assign(config_.scraped.size(), false);
+  for (const Config::Target& target : config_.scraped) step.send_ahead(target.node, Scrape{at});
+  step.set_timer(Timer::evaluate, std::min(config_.scrape_timeout, interval / 2));
+}
+
+void Monitor::end_round(Step<Monitor>& step) {
+  if (!open_) return;
+  Round round = std::move(*open_);
+  open_.reset();
+  for (std::size_t i = 0; i < answered_.size(); ++i) {
+    round.scraped.push_back(
+        {config_.scraped[i].labels.with(metric_label, "up"), answered_[i] ? 1.0 : 0.0});
+  }
+  store.replace(round.scraped, round.at);
+  const std::vector<Fact> stated = evaluate_rules(round);
+  step.persist(std::move(round));
+  for (const Fact& fact : stated) step.observe(fact);
+  share(step);
+  scrape(step);  // the next round is due already if this one began late
+}
+
+void Monitor::record_result(std::size_t rule, Samples result, Time at) {
+  const Rule& recording = config_.rules[rule];
+  if (recording.record.empty()) return;
+  for (Sample& s : result)
+    s.labels = s.labels.with(recording.labels).with(metric_label, recording.record);
+  store.replace(result, at, rule + 1);
+}
+
+bool Monitor::begins_firing(Alert& alert, const Rule& rule, Time at) {
+  return at - alert.since >= rule.pending_for;
+}
+
+bool Monitor::keeps_firing(const Alert& alert, Time at) {
+  return at - *alert.gone < alert.keep_firing_for;
+}
+
+std::vector<Fact> Monitor::evaluate_rules(Round& round) {
+  const Time at = round.at;
+  std::vector<Fact> stated;
+  for (auto& [labels, alert] : alerts_) alert.gone = alert.gone.value_or(at);
+  for (const Rule& rule : config_.rules) {
+    round.results.push_back(evaluate(rule.expr.root, at));
+    record_result(round.results.size() - 1, round.results.back(), at);
+    if (rule.alert.empty()) continue;
+    for (const Sample& sample : round.results.back()) {
+      const Labels labels = sample.labels.without().with(rule.labels).with("alertname", rule.alert);
+      const auto [entry, is_new] = alerts_.try_emplace(labels, Alert{labels, at, {}});
+      Alert& alert = entry->second;
+      ensure(is_new || alert.gone, "the results of alerting rules differ in their labels");
+      alert.gone.reset();
+      alert.keep_firing_for = rule.keep_firing_for;
+      append(stated, ConditionHeld{AlertId::of(labels), rule.pending_for, rule.keep_firing_for});
+      if (alert.firing || !begins_firing(alert, rule, at)) continue;
+      alert.firing = true;
+      append(stated, AlertChanged{AlertId::of(labels), true});
+    }
+  }
+  for (auto entry = alerts_.begin(); entry != alerts_.end();) {
+    const Alert& alert = entry->second;
+    if (!alert.gone || (alert.firing && keeps_firing(alert, at))) {
+      round.alerts.push_back(alert);
+      ++entry;
+      continue;
+    }
+    if (alert.firing) append(stated, AlertChanged{AlertId::of(alert.labels), false});
+    entry = alerts_.erase(entry);
+  }
+  evaluated_ = at;
+  append(stated, RulesEvaluated{at});
+  return stated;
+}
+
+}  // namespace ballast::monitoring

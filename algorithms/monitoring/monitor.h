@@ -1,0 +1,138 @@
+// A monitor is a Prometheus server (monitor.cc) and an Alertmanager (notifier.cc) on one node.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+
+#include "algorithms/monitoring/config.h"
+#include "algorithms/monitoring/messages.h"
+#include "sim/protocol/step.h"
+
+namespace ballast::monitoring {
+
+enum class MonitorTimer : std::uint8_t { scrape, evaluate, notify };
+constexpr auto enumerators(MonitorTimer) {
+  return std::array<std::string_view, 3>{"scrape", "evaluate", "notify"};
+}
+
+// A pending or firing alert.
+struct Alert {
+  Labels labels;
+  Time since;
+  Duration keep_firing_for;
+  bool firing = false;
+  std::optional<Time> gone = {};  // the first evaluation without its result
+  static constexpr std::string_view name = "Alert";
+  static constexpr auto fields =
+      Fields{field("labels", &Alert::labels), field("since", &Alert::since),
+             field("keep_firing_for", &Alert::keep_firing_for), field("firing", &Alert::firing),
+             field("gone", &Alert::gone)};
+};
+
+// A scrape of all targets, with the evaluation that followed.
+struct Round {
+  Time at;
+  Samples scraped;
+  std::vector<Samples> results = {};  // of each rule's expression
+  std::vector<Alert> alerts = {};
+  static constexpr std::string_view name = "Round";
+  static constexpr auto fields =
+      Fields{field("at", &Round::at), field("scraped", &Round::scraped),
+             field("results", &Round::results), field("alerts", &Round::alerts)};
+};
+
+class Monitor : public Engine {
+ public:
+  static constexpr std::string_view name = "monitor";
+  static constexpr std::string_view summary =
+      "Scrapes servers, evaluates rules and sends pages, like Prometheus with Alertmanager.";
+  static constexpr std::array<Operation, 0> operations{};
+  using Config = MonitorConfig;
+  using Message = monitoring::Message;
+  using Record = std::variant<Round, LogEntry>;
+  using Timer = MonitorTimer;
+  struct State {
+    std::uint64_t series = 0;
+    std::uint64_t alerts = 0;
+    std::uint64_t active = 0;
+    static constexpr std::string_view name = "State";
+    static constexpr auto fields =
+        Fields{field("series", &State::series), field("alerts", &State::alerts),
+               field("active", &State::active)};
+  };
+
+  explicit Monitor(const Config& config);
+  Monitor(const Monitor&);
+  Monitor& operator=(const Monitor&) = default;
+  ~Monitor() override;
+  static std::unique_ptr<Monitor> make(const Config& config);
+  virtual std::unique_ptr<Monitor> clone() const;
+
+  virtual void on_recover(const Record& record);
+  void on_start(Step<Monitor>& step);
+  void on_message(NodeId from, const Message& message, Step<Monitor>& step);
+  void on_timer(Timer timer, Step<Monitor>& step);
+  void on_request(const Request& request, Step<Monitor>& step);
+  State state() const { return {store.all().size(), alerts_.size(), active_.size()}; }
+
+  // Evaluates all rules over the store, fills in the round's results and alerts, and returns the
+  // facts to state.
+  std::vector<Fact> evaluate_rules(Round& round);
+
+ protected:
+  // The alerts that share a page. A flush begins with the wait for this monitor's turn, and ends
+  // when the log agrees with the alerts.
+  struct AlertGroup {
+    Time due;  // of the next flush, turn or retry
+    std::optional<Time> flush_began = {};
+    std::optional<Page> unacknowledged = {};
+  };
+
+  virtual bool begins_firing(Alert& alert, const Rule& rule, Time at);
+  virtual bool keeps_firing(const Alert& alert, Time at);
+  virtual void begin_flush(const Labels& key, AlertGroup& group, Time now);
+  virtual AlertSet alerts_to_send(const Labels& key) const;
+  virtual bool needs_page(const Labels& key, const Page& page, Time now) const;
+  virtual void learn(const LogEntry& entry, Step<Monitor>& step);
+
+  std::map<Labels, Alert> alerts_;
+  std::map<Labels, AlertGroup> groups_;
+
+ private:
+  // The firing alerts of one monitor.
+  struct View {
+    Time round = {std::numeric_limits<std::int64_t>::min()};
+    Time valid_until;
+    AlertSet firing;
+  };
+
+  void scrape(Step<Monitor>& step);
+  void end_round(Step<Monitor>& step);
+  void record_result(std::size_t rule, Samples result, Time at);
+
+  void share(Step<Monitor>& step);
+  void update_view(NodeId monitor, const Gossip& gossip, Time now);
+  void acknowledged(std::uint64_t id, Step<Monitor>& step);
+  void notify(Step<Monitor>& step);
+  void update_active(Step<Monitor>& step);
+  bool is_muted(const Labels& alert, Time now) const;
+  void take_turn(const Labels& key, AlertGroup& group, Step<Monitor>& step);
+  void end_flush(const Labels& key, AlertGroup& group) const;
+  bool is_watchdog(const Labels& labels) const;
+  Labels group_of(const Labels& alert) const;
+  const Route& route_of(const Labels& key) const;
+
+  Config config_;
+  std::optional<Time> evaluated_;  // the last round
+  std::optional<Round> open_;
+  std::vector<bool> answered_;  // by target, in the open round
+
+  Duration turn_;  // the wait for the monitors before this one
+  std::map<NodeId, View> views_;
+  AlertSet firing_;  // in any valid view
+  AlertSet active_;  // firing and not muted
+  std::map<Labels, LogEntry> log_;
+};
+
+}  // namespace ballast::monitoring

@@ -1,0 +1,90 @@
+// The pager receives pages on behalf of the operator, and holds the dead man's switch.
+
+#include <set>
+
+#include "algorithms/monitoring/config.h"
+#include "algorithms/monitoring/messages.h"
+#include "sim/protocol/register.h"
+
+namespace ballast::monitoring {
+
+namespace {
+
+enum class PagerTimer : std::uint8_t { watchdog };
+constexpr auto enumerators(PagerTimer) { return std::array<std::string_view, 1>{"watchdog"}; }
+
+class Pager {
+ public:
+  static constexpr std::string_view name = "pager";
+  static constexpr std::string_view summary =
+      "Receives the pages of monitors, and raises an alert of its own when they fall silent.";
+  static constexpr std::array<Operation, 0> operations{};
+  using Config = PagerConfig;
+  using Message = monitoring::Message;
+  using Record = std::variant<PageAck>;
+  using Timer = PagerTimer;
+  struct State {
+    bool monitors_silent = false;
+    static constexpr std::string_view name = "State";
+    static constexpr auto fields = Fields{field("monitors_silent", &State::monitors_silent)};
+  };
+
+  explicit Pager(const Config& config) : config_(config) {}
+
+  void on_recover(const Record& record) { seen_.insert(std::get<PageAck>(record).id); }
+  void on_start(Step<Pager>& step) {
+    for (const Expectation& e : config_.expect) {
+      step.observe_ahead(
+          AlertExpected{{AlertName::of(e.alert), e.node}, e.fault, e.once, e.within});
+    }
+    if (!config_.watchdog.empty()) step.set_timer(Timer::watchdog, config_.watchdog_timeout);
+  }
+  void on_message(NodeId from, const Message& message, Step<Pager>& step) {
+    const auto* page = std::get_if<Page>(&message);
+    if (page == nullptr) return;
+    const PageAck ack{page->id};
+    if (seen_.insert(ack.id).second) {
+      step.persist(ack);
+      tell(*page, step);
+    }
+    step.send_ahead(from, ack);
+  }
+  void on_timer(Timer, Step<Pager>& step) { set_switch(!config_.watchdog.empty(), step); }
+  void on_request(const Request& request, Step<Pager>& step) {
+    step.reply(request.id, {Outcome::failed, 0, {}});
+  }
+  State state() const { return state_; }
+
+ private:
+  void tell(const Page& page, Step<Pager>& step) {
+    bool first = true;
+    const auto tell_one = [&](const Labels& alert, News news) {
+      if (alert["alertname"] != config_.watchdog) {
+        step.observe_ahead(Paged{AlertId::of(alert), news, std::exchange(first, false)});
+      } else if (news != News::resolved) {
+        set_switch(false, step);
+        step.set_timer(Timer::watchdog, config_.watchdog_timeout);
+      }
+    };
+    for (const Labels& alert : page.firing) {
+      tell_one(alert, contains(page.repeated, alert) ? News::repeated : News::firing);
+    }
+    for (const Labels& alert : page.resolved) tell_one(alert, News::resolved);
+  }
+
+  void set_switch(bool silent, Step<Pager>& step) {
+    if (std::exchange(state_.monitors_silent, silent) == silent) return;
+    step.observe_ahead(
+        Paged{{AlertName::of(dead_mans_switch), {}}, silent ? News::firing : News::resolved, true});
+  }
+
+  Config config_;
+  State state_;
+  std::set<std::uint64_t> seen_;
+};
+
+const Register<Pager, Hook::connect> pager_algorithm;
+
+}  // namespace
+
+}  // namespace ballast::monitoring

@@ -1,0 +1,155 @@
+// Queries and alert states against known values of Prometheus 3 and 2.
+#include <doctest/doctest.h>
+
+#include <cstdio>
+#include <sstream>
+
+#include "algorithms/monitoring/monitor.h"
+
+namespace ballast::monitoring {
+namespace {
+
+Time minute(int n) { return Time{} + 60_s * n; }
+
+Query query(std::string_view text) {
+  Query parsed;
+  REQUIRE(parsed.parse(text) == "");
+  return parsed;
+}
+
+// Returns -1 for an empty result.
+Number value_of(const Engine& engine, std::string_view text, int at) {
+  const Samples result = engine.evaluate(query(text).root, minute(at));
+  return result.empty() ? -1 : result[0].value;
+}
+
+// Loads the series x, in promtool's notation: "a+bxn" is a and n more values, b apart.
+Engine loaded(Dialect dialect, const char* series, int step) {
+  Engine engine(dialect);
+  std::istringstream words(series);
+  int at = 0;
+  for (std::string word; words >> word;) {
+    int a = 0, b = 0, n = 0;
+    std::sscanf(word.c_str(), "%d+%dx%d", &a, &b, &n);
+    for (int i = 0; i <= n; ++i, at += step)
+      engine.store.append({Labels::metric("x"), Number(a + b * i)}, minute(at));
+  }
+  return engine;
+}
+
+// Takes one value of `up` for each minute, and marks the minutes in which the alert fires.
+std::string fires(std::string_view up, Duration keep = {}) {
+  MonitorConfig config;
+  config.rules.push_back({"Down", "", query("up == 0"), 300_s, keep, {}});
+  Monitor monitor(config);
+  std::string marks;
+  for (const char value : up) {
+    Round round{minute(static_cast<int>(marks.size())), {}};
+    if (value != '_') monitor.store.append({Labels::metric("up"), Number(value - '0')}, round.at);
+    monitor.evaluate_rules(round);
+    marks += !round.alerts.empty() && round.alerts[0].firing ? 'F' : '.';
+  }
+  return marks;
+}
+
+}  // namespace
+
+TEST_CASE("rate and increase handle resets and extrapolate in both dialects") {
+  const struct {
+    const char* series;
+    int step;
+    const char* text;
+    int at;
+    Number v3, v2;
+  } rows[] = {{"0+10x10", 5, "increase(x[50m])", 50, 100, 100},
+              {"0+18x5 0+18x5", 5, "increase(x[50m])", 50, 160, 162},
+              {"10+10x10", 5, "increase(x[100m])", 50, 105, 110},
+              {"0 1 2 3 2 3 4", 5, "increase(x[30m])", 30, 7, 7},
+              {"0+27x4 0+27x5", 5, "rate(x[50m])", 50, .08, .081},
+              {"0+10x9 0 10", 5, "rate(x[5m])", 50, -1, 0},
+              {"60+240x10", 4, "rate(x[20m])", 10, .55, .55},
+              {"180+240x10", 4, "rate(x[20m])", 10, .6, .65},
+              {"7", 1, "x", 4, 7, 7},
+              {"7", 1, "x", 5, -1, 7},
+              {"7", 1, "x", 6, -1, -1}};
+  for (const auto& row : rows) {
+    CHECK(value_of(loaded(Dialect::v3, row.series, row.step), row.text, row.at) ==
+          doctest::Approx(row.v3));
+    CHECK(value_of(loaded(Dialect::v2, row.series, row.step), row.text, row.at) ==
+          doctest::Approx(row.v2));
+  }
+}
+
+TEST_CASE("a series that is gone from a scrape is stale at once") {
+  Engine engine = loaded(Dialect::v3, "1 2", 1);
+  engine.store.replace({}, minute(2));
+  engine.store.append({Labels::metric("x"), 9}, minute(1));
+  CHECK(value_of(engine, "x", 1) == 2);
+  CHECK(value_of(engine, "x", 2) == -1);
+  CHECK(value_of(engine, "count_over_time(x[9m])", 2) == 2);
+}
+
+TEST_CASE("histogram_quantile interpolates within a bucket") {
+  Engine engine(Dialect::v3);
+  const auto bucket = [&](const char* metric, const char* le, Number count) {
+    engine.store.append({Labels::metric(metric).with("le", le), count}, {});
+  };
+  const auto quantile = [&](const std::string& of) {
+    return value_of(engine, "histogram_quantile(" + of + ")", 0);
+  };
+  bucket("x", ".1", 50);
+  bucket("x", ".2", 70);
+  bucket("x", "1", 110);
+  bucket("x", "+Inf", 120);
+  CHECK(quantile(".2, x") == doctest::Approx(.048));
+  CHECK(quantile(".5, x") == doctest::Approx(.15));
+  CHECK(quantile(".8, x") == doctest::Approx(.72));
+  CHECK(quantile("1, x") == 1);
+  CHECK(quantile("-1, x") == -infinity);
+  CHECK(quantile("2, x") == infinity);
+  CHECK(is_nan(quantile(".5, x * 0")));
+  bucket("falling", "-2", 10);
+  bucket("falling", "1", 5);
+  bucket("falling", "3", 20);
+  bucket("falling", "+Inf", 15);
+  CHECK(quantile(".25, falling") == -2);
+  CHECK(quantile(".75, falling") == 2);
+}
+
+TEST_CASE("an alert is pending before it fires, and may keep firing") {
+  CHECK(fires("11111110000000000000") == "............FFFFFFFF");
+  CHECK(fires("1111111000_000000000") == "............FFFFFFFF");
+  CHECK(fires("11111110001000000000") == "................FFFF");
+  CHECK(fires("11111110000000011111") == "............FFF.....");
+  CHECK(fires("11111110000000011111", 180_s) == "............FFFFFF..");
+}
+
+TEST_CASE("the index finds exactly the series that a scan finds") {
+  const char* values[] = {"", "x", "y", "xy", "x.*|y"};
+  Store store;
+  for (int i = 0; i < 64; ++i) {
+    store.append(
+        {Labels::metric(values[i / 16]).with("a", values[i % 4]).with("b", values[i / 4 % 4]), 1},
+        {});
+  }
+  for (int i = 0; i < 400; ++i) {
+    const Matcher both[] = {{"a", values[i / 16 % 5], (i & 1) != 0, (i & 2) != 0},
+                            {"b", values[i / 80], (i & 4) != 0, (i & 8) != 0}};
+    std::vector<const Series*> scanned;
+    for (const Series& series : store.all()) {
+      if (matches(both, series.labels)) scanned.push_back(&series);
+    }
+    CHECK((store.select(both) == scanned));
+  }
+}
+
+TEST_CASE("a query outside the subset is refused") {
+  for (const char* text :
+       {"", "x[5m]", "rate(x)", "1 > 0", "x and 1", "x{a=b}", "x{a='", "{}", "x > bool 1",
+        "x offset 1m", "x{a=~'(b)'}", "x{a=~'*'}", "sum by (", "x[0s]", "."}) {
+    CHECK_MESSAGE(Query().parse(text) != "", std::string(text));
+  }
+  CHECK(Query().parse(std::string(100'000, '(')) != "");
+}
+
+}  // namespace ballast::monitoring
