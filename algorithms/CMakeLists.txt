@@ -16,7 +16,7 @@ list(FILTER cold INCLUDE REGEX "/(mutants|config)[.]cc$")
 list(REMOVE_ITEM hot ${cold})
 
 # The services around consensus are optimised for size, which saves a quarter of their compile time.
-set(services "detection|replication|placement|locks|monitoring")
+set(services "detection|replication|placement|locks|monitoring|recovery")
 set(warm ${hot})
 list(FILTER warm INCLUDE REGEX "^(${services})/")
 list(REMOVE_ITEM hot ${warm})

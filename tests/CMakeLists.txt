@@ -121,6 +121,10 @@ set(maelstrom ${Python3_EXECUTABLE} tests/maelstrom/maelstrom_test.py $<TARGET_F
 ballast_script_test(maelstrom ${maelstrom} Runs)
 ballast_script_test(maelstrom_long ${maelstrom} Sweeps)
 set_tests_properties(maelstrom_long PROPERTIES LABELS "heavy;long")
+set(recovery ${Python3_EXECUTABLE} tests/recovery/recovery_test.py $<TARGET_FILE:ballast>)
+ballast_script_test(recovery ${recovery} Behaviour)
+ballast_script_test(recovery_long ${recovery} Series)
+set_tests_properties(recovery_long PROPERTIES LABELS "heavy;long")
 ballast_script_test(rafts ${Python3_EXECUTABLE} tests/foreign/rafts_test.py $<TARGET_FILE:ballast>)
 set_tests_properties(rafts PROPERTIES LABELS "heavy;long")
 # A browser checks the pages.

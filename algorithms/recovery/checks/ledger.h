@@ -1,0 +1,49 @@
+// Rebuilds the store's state from its facts, and knows which attempts really run.
+#pragma once
+
+#include <vector>
+
+#include "algorithms/recovery/facts.h"
+#include "sim/protocol/checker.h"
+
+namespace ballast::recovery {
+
+struct Ledger final : FactListener {
+  struct Run {
+    TaskId task;
+    Attempt attempt = 0;
+    NodeId worker;
+    EventId started;
+  };
+
+  void subscribe(Subscriptions& to) override { to.hear<Change, Policy, AttemptStatus>(this); }
+  void on(const Policy& stated, const HeardFact&) { policy = stated; }
+  void on(const Change& change, const HeardFact&) {
+    before = cluster.task(change.task);
+    cluster.apply(change);
+  }
+  void on(const AttemptStatus& now, const HeardFact& heard) {
+    std::erase_if(runs,
+                  [&](const Run& run) { return run.task == now.task && run.worker == heard.node; });
+    if (now.status == Status::running)
+      runs.push_back({now.task, now.attempt, heard.node, heard.event});
+  }
+  void crashed(NodeId node, Time) override {
+    std::erase_if(runs, [&](const Run& run) { return run.worker == node; });
+  }
+
+  bool is_running(const Task& task) const {
+    for (const Run& run : runs) {
+      if (run.task == task.id && run.attempt == task.attempt && run.worker == task.node)
+        return true;
+    }
+    return false;
+  }
+
+  Policy policy;
+  Cluster cluster;
+  Task before;  // the task of the latest change, before that change
+  std::vector<Run> runs;
+};
+
+}  // namespace ballast::recovery

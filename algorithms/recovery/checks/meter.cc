@@ -1,0 +1,120 @@
+// Measures how long recovery takes, and how much it does.
+#include "sim/protocol/meter.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "algorithms/recovery/checks/ledger.h"
+#include "sim/base/flat_map.h"
+
+namespace ballast::recovery {
+namespace {
+
+namespace figure {
+constexpr FigureInfo time_to_unknown{
+    "time_to_unknown", FigureUnit::duration,
+    "The mean time from a machine's crash until it is marked as unknown."};
+constexpr FigureInfo task_outage{
+    "task_outage", FigureUnit::duration,
+    "The mean time from a worker's crash until one of its tasks runs again."};
+constexpr FigureInfo rereplication_time{"rereplication_time", FigureUnit::duration,
+                                        "The total time in which some task was copying its data."};
+constexpr FigureInfo evictions{"evictions", FigureUnit::count, "Evictions of machines."};
+constexpr FigureInfo reassignments{"reassignments", FigureUnit::count,
+                                   "Attempts after the first of each task."};
+constexpr FigureInfo task_crashes{"task_crashes", FigureUnit::count,
+                                  "Crashes of tasks, each followed by a back-off."};
+constexpr FigureInfo fenced_effects{"fenced_effects", FigureUnit::count,
+                                    "Effects of replaced attempts that the store refused."};
+constexpr FigureInfo cluster_writes{"cluster_writes", FigureUnit::count,
+                                    "Changes that the store recorded."};
+constexpr FigureInfo missing_tasks{"missing_tasks", FigureUnit::count,
+                                   "Wanted tasks that neither run nor are complete at the end."};
+}  // namespace figure
+
+class RecoveryMeter final : public Meter, WorldWatcher {
+ public:
+  void subscribe(Subscriptions& to) override {
+    ledger_ = to.tracker<Ledger>();
+    to.hear<Change, AttemptStatus, EffectJudged>(this);
+    to.watch(this);
+  }
+
+  void booted(NodeId node, Time) override { detection_.began[node.value].reset(); }
+  void crashed(NodeId node, Time at) override {
+    detection_.begin(node.value, at);
+    for (const Task& task : ledger_->cluster.tasks) {
+      if (task.node == node) outage_.begin(task.id.value, at);
+    }
+  }
+  void on(const Change& change, const HeardFact& heard) {
+    if (change.action == Action::mark_unknown) detection_.end(change.node.value, heard.at);
+    if (change.action == Action::delete_volume) outage_.began[change.task.value].reset();
+    evictions_ += change.action == Action::evict;
+    reassignments_ += change.action == Action::assign && change.attempt > 1;
+    copying_.end(0, heard.at);
+    for (const Task& task : ledger_->cluster.tasks) {
+      if (task.status == Status::copying) copying_.begin(0, heard.at);
+    }
+  }
+  void on(const AttemptStatus& now, const HeardFact& heard) {
+    if (now.status == Status::running) outage_.end(now.task.value, heard.at);
+    crashes_ += now.status == Status::backing_off;
+  }
+  void on(const EffectJudged& effect, const HeardFact&) {
+    fenced_ += !effect.accepted && effect.attempt < ledger_->cluster.task(effect.task).attempt;
+  }
+
+  void report(Figures& out, Time ended) override {
+    copying_.end(0, ended);
+    std::uint64_t missing = 0;
+    for (const Task& task : ledger_->cluster.tasks) {
+      missing += task.wanted.identity != 0 && !task.complete && !ledger_->is_running(task);
+    }
+    out.set(figure::time_to_unknown, detection_.total, detection_.count);
+    out.set(figure::task_outage, outage_.total, outage_.count);
+    if (copying_.count > 0) out.set(figure::rereplication_time, copying_.total);
+    out.set(figure::evictions, evictions_);
+    out.set(figure::reassignments, reassignments_);
+    out.set(figure::task_crashes, crashes_);
+    out.set(figure::fenced_effects, fenced_);
+    out.set(figure::cluster_writes, ledger_->cluster.revision);
+    out.set(figure::missing_tasks, missing);
+  }
+
+ private:
+  // Adds up intervals, of which each key has at most one open.
+  struct Intervals {
+    FlatMap<std::uint32_t, std::optional<Time>> began;
+    Duration total;
+    std::uint64_t count = 0;
+
+    void begin(std::uint32_t key, Time at) {
+      if (!began[key]) began[key] = at;
+    }
+    void end(std::uint32_t key, Time at) {
+      std::optional<Time>& since = began[key];
+      if (!since) return;
+      total += at - *since;
+      ++count;
+      since.reset();
+    }
+  };
+
+  const Ledger* ledger_ = nullptr;
+  Intervals detection_;  // by node
+  Intervals outage_;     // by task
+  Intervals copying_;
+  std::uint64_t evictions_ = 0;
+  std::uint64_t reassignments_ = 0;
+  std::uint64_t crashes_ = 0;
+  std::uint64_t fenced_ = 0;
+};
+
+const RegisterMeter<RecoveryMeter> recovery_meter(
+    {"controller"}, {figure::time_to_unknown, figure::task_outage, figure::rereplication_time,
+                     figure::evictions, figure::reassignments, figure::task_crashes,
+                     figure::fenced_effects, figure::cluster_writes, figure::missing_tasks});
+
+}  // namespace
+}  // namespace ballast::recovery

@@ -1,0 +1,153 @@
+// Once the faults have ended, the cluster reaches its desired state in time and then stays still.
+// A machine that stays down does not count as a lasting fault: the controller must repair that.
+#include <algorithm>
+
+#include "algorithms/recovery/checks/ledger.h"
+
+namespace ballast::recovery {
+namespace {
+
+class Reconciled final : public Checker, WorldWatcher {
+ public:
+  explicit Reconciled(std::span<const Group> groups) {
+    for (const Group& group : groups) {
+      if (group.algorithm == "cluster_store") store_ = group.nodes.front();
+      if (group.algorithm == "controller") controllers_ = group.nodes;
+      has_detector_ |= !group.detector.empty();
+    }
+  }
+  void subscribe(Subscriptions& to) override {
+    ledger_ = to.tracker<Ledger>();
+    to.hear<Change, AttemptStatus>(this);
+    if (store_) to.watch(this);
+  }
+
+  void crashed(NodeId node, Time at) override {
+    if (!store_) return;
+    down_.push_back(node);
+    std::erase(paused_, node);
+    disturb(at);
+  }
+  void booted(NodeId node, Time at) override {
+    std::erase(down_, node);
+    disturb(at);
+  }
+  void paused(NodeId node, bool begins, Time at) override {
+    const auto found = std::find(paused_.begin(), paused_.end(), node);
+    if (!begins && found != paused_.end()) paused_.erase(found);
+    if (begins) paused_.push_back(node);
+    disturb(at);
+  }
+  void node_fault(NodeId, bool begins, Time at) override {
+    faults_ += begins ? 1 : -1;
+    disturb(at);
+  }
+  void link_fault(NodeId from, NodeId, bool begins, Time at) override {
+    node_fault(from, begins, at);
+  }
+  void sent(NodeId, NodeId, Time at, std::optional<Time> arrives) override {
+    if (!arrives || *arrives - at > ledger_->policy.monitor_period / 4)
+      disturb(arrives.value_or(at));
+  }
+
+  void on(const AttemptStatus& now, const HeardFact& heard) {
+    if (now.status == Status::backing_off) disturb(heard.at);
+  }
+  void on(const Change& change, const HeardFact& heard) {
+    // A failure detector has its own deadlines and checks.
+    const bool verdict =
+        change.action == Action::mark_unknown || change.action == Action::mark_ready;
+    if (change.by_owner() || (verdict && has_detector_)) disturb(heard.at);
+    if (!is_due(heard.at)) return;
+    raise(heard,
+          Sentence("the cluster still changes, although nothing has disturbed it since {}: {}",
+                   calm_since_, change));
+  }
+
+  void finish(Time at, EventId last) override {
+    if (!is_due(at)) return;
+    const Sentence wrong = first_difference();
+    if (wrong.empty()) return;
+    raise({nullptr, last, {}, at, store_, {}},
+          Sentence("nothing has disturbed the cluster since {}, but {}", calm_since_, wrong));
+  }
+
+ private:
+  void disturb(Time at) { calm_since_ = std::max(calm_since_, at); }
+  bool is_down(NodeId node) const { return std::count(down_.begin(), down_.end(), node) > 0; }
+  std::optional<Duration> budget(const Machine& machine) const {
+    return ledger_->policy.budget(ledger_->cluster, machine.zone);
+  }
+
+  bool is_due(Time now) const {
+    bool controlled = false;
+    for (const NodeId node : controllers_) controlled |= !is_down(node);
+    Duration bound = ledger_->policy.settles_within;
+    if (!controlled || is_down(store_) || faults_ != 0 || !paused_.empty() || bound.ns == 0)
+      return false;
+    for (const Machine& machine : ledger_->cluster.machines) {
+      if (machine.unknown())
+        bound += budget(machine).value_or(Duration{}) + ledger_->policy.monitor_period;
+    }
+    return now - calm_since_ > bound;
+  }
+
+  Sentence first_difference() const {
+    bool any_ready = false;
+    for (const Machine& machine : ledger_->cluster.machines) {
+      any_ready |= !machine.unknown();
+      if (machine.unknown() != is_down(machine.node)) {
+        if (has_detector_) return {};
+        return {"{} still counts as {}", machine.node, machine.unknown() ? "unknown" : "ready"};
+      }
+      if (machine.unknown() && !machine.evicted() && budget(machine))
+        return {"{} is down and not evicted", machine.node};
+    }
+    for (const Task& task : ledger_->cluster.tasks) {
+      Sentence wrong = difference(task, any_ready);
+      if (!wrong.empty()) return wrong;
+    }
+    return {};
+  }
+
+  Sentence difference(const Task& task, bool any_ready) const {
+    const Machine machine = ledger_->cluster.machine(task.node);
+    if (machine.unknown()) {
+      if (task.status == Status::unknown && (task.exclusive || !machine.evicted())) return {};
+      return {"task {} still counts as {} on {}, which is down", task.id, task.status, task.node};
+    }
+    if (task.volume.identity != task.wanted.identity) {
+      return {"task {} has volume {} instead of {}", task.id, task.volume.identity,
+              task.wanted.identity};
+    }
+    if (task.wanted.identity == 0 || task.complete) {
+      return task.node ? Sentence("task {} has not left {}", task.id, task.node) : Sentence();
+    }
+    if (!task.node) return any_ready ? Sentence("task {} has no worker", task.id) : Sentence();
+    if (task.mounted != task.wanted) {
+      return {"task {} runs with {} MB instead of {}", task.id, task.mounted.megabytes,
+              task.wanted.megabytes};
+    }
+    const bool data_lost = task.needs_copy() && ledger_->cluster.sources(task).empty();
+    if (data_lost || (task.status == Status::running && ledger_->is_running(task))) return {};
+    return {"task {} is not ready on {}, and counts as {}", task.id, task.node, task.status};
+  }
+
+  const Ledger* ledger_ = nullptr;
+  NodeId store_;
+  std::vector<NodeId> controllers_;
+  std::vector<NodeId> down_;
+  std::vector<NodeId> paused_;  // once for each pause
+  bool has_detector_ = false;
+  int faults_ = 0;
+  Time calm_since_;
+};
+const RegisterCheck<Reconciled> reconciled_check(
+    {.name = "reconciled",
+     .summary = "Within a bound after the last fault, the observed state of a cluster equals the "
+                "desired one, and nothing is written any more.",
+     .source = "Sun et al. 2024 (Anvil), eventually stable reconciliation",
+     .scope = CheckScope::all_groups});
+
+}  // namespace
+}  // namespace ballast::recovery

@@ -1,0 +1,169 @@
+// Recovery does no harm: it fences old attempts, keeps what is wanted, and evicts within a budget.
+#include <set>
+
+#include "algorithms/recovery/checks/ledger.h"
+#include "sim/base/flat_map.h"
+
+namespace ballast::recovery {
+namespace {
+
+class AttemptFencing final : public Checker {
+ public:
+  void subscribe(Subscriptions& to) override {
+    ledger_ = to.tracker<Ledger>();
+    to.hear<Change, EffectJudged>(this);
+  }
+  void on(const Change& change, const HeardFact& heard) {
+    const Task& before = ledger_->before;
+    if (change.action == Action::assign && change.attempt <= before.attempt) {
+      raise(heard, Sentence("{}, but the task has already had attempt {}", change, before.attempt));
+    }
+    if (change.action == Action::complete && before.complete) {
+      raise(heard, Sentence("{}, which was already complete", change));
+    }
+  }
+  void on(const EffectJudged& effect, const HeardFact& heard) {
+    const Task task = ledger_->cluster.task(effect.task);
+    if (!effect.accepted || effect.attempt >= task.attempt) return;
+    raise(
+        heard,
+        Sentence(
+            "{} accepted an effect of attempt {} of task {} from {} after attempt {} was assigned",
+            heard.node, effect.attempt, task.id, effect.worker, task.attempt));
+  }
+
+ private:
+  const Ledger* ledger_ = nullptr;
+};
+const RegisterCheck<AttemptFencing> attempt_fencing_check(
+    {.name = "attempt_fencing",
+     .summary = "The attempts of a task have growing numbers, a replaced attempt has no effect, "
+                "and a job completes once.",
+     .source = "Burrows 2006, 2.4",
+     .scope = CheckScope::all_groups});
+
+class ExclusiveTasks final : public Checker {
+ public:
+  void subscribe(Subscriptions& to) override {
+    ledger_ = to.tracker<Ledger>();
+    to.hear<AttemptStatus>(this);
+  }
+  void on(const AttemptStatus& now, const HeardFact& heard) {
+    if (now.status != Status::running || !ledger_->cluster.task(now.task).exclusive) return;
+    for (const Ledger::Run& run : ledger_->runs) {
+      if (run.task != now.task || run.worker == heard.node) continue;
+      return raise(heard,
+                   Sentence("the exclusive task {} runs on both {} and {}", now.task, run.worker,
+                            heard.node),
+                   {run.started});
+    }
+  }
+
+ private:
+  const Ledger* ledger_ = nullptr;
+};
+const RegisterCheck<ExclusiveTasks> exclusive_tasks_check(
+    {.name = "exclusive_tasks",
+     .summary = "A task of an exclusive service never runs on two workers at once.",
+     .source = "Kubernetes' manual, Force Delete StatefulSet Pods",
+     .scope = CheckScope::all_groups});
+
+class WantedKept final : public Checker {
+ public:
+  void subscribe(Subscriptions& to) override {
+    ledger_ = to.tracker<Ledger>();
+    to.hear<Change>(this);
+  }
+  void on(const Change& change, const HeardFact& heard) {
+    const Task& task = ledger_->before;
+    if (task.wanted.identity == 0) return;
+    if (change.action == Action::delete_volume && task.volume.identity == task.wanted.identity) {
+      raise(heard, Sentence("volume {} of task {} was deleted although its owner wants it",
+                            task.volume.identity, task.id));
+    }
+    if (change.action != Action::stop && change.action != Action::release) return;
+    if (!task.node || task.stopping || task.complete || task.mounted != task.wanted) return;
+    if (ledger_->cluster.machine(task.node).evicted()) return;
+    raise(heard,
+          Sentence("attempt {} of task {} was ended although it is wanted and {} is not evicted",
+                   task.attempt, task.id, task.node));
+  }
+
+ private:
+  const Ledger* ledger_ = nullptr;
+};
+const RegisterCheck<WantedKept> wanted_kept_check(
+    {.name = "wanted_kept",
+     .summary = "A wanted volume is never deleted, and a wanted attempt ends only by an eviction.",
+     .source = "Sun et al. 2022 (Sieve)",
+     .scope = CheckScope::all_groups});
+
+class EvictionBudget final : public Checker {
+ public:
+  explicit EvictionBudget(std::span<const Group> groups) {
+    for (const Group& group : groups) {
+      if (group.algorithm != "controller") continue;
+      for (const NodeId node : group.nodes) controllers_.insert(node.value);
+    }
+  }
+  void subscribe(Subscriptions& to) override {
+    ledger_ = to.tracker<Ledger>();
+    to.hear<Change>(this);
+  }
+  void clock_changed(NodeId node, const ClockChange& change) override {
+    const bool gains = change.jump > Duration{} || change.stopped || change.drift_ppb > 10'000'000;
+    fast_clock_ |= gains && controllers_.contains(node.value);
+  }
+  void on(const Change& change, const HeardFact& heard) {
+    if (change.action == Action::mark_unknown) marks_[change.node.value] = {heard.at, heard.event};
+    if (change.action != Action::evict) return;
+    const Machine machine = ledger_->cluster.machine(change.node);
+    const std::optional<Duration> interval = ledger_->policy.budget(ledger_->cluster, machine.zone);
+    const Moment mark = marks_[change.node.value];
+    Moment& last = evictions_[machine.zone];
+    if (!machine.unknown()) {
+      raise(heard, Sentence("{} although it is ready", change));
+    } else if (!interval) {
+      raise(heard,
+            Sentence(
+                "{} although so many machines are unknown that evictions in zone {} are suspended",
+                change, machine.zone),
+            {mark.event});
+    } else if (is_early(heard.at, mark, ledger_->policy.least_toleration)) {
+      raise(heard, Sentence("{} only {} after it became unknown", change, heard.at - mark.at),
+            {mark.event});
+    } else if (is_early(heard.at, last, *interval)) {
+      raise(heard,
+            Sentence("{} {} after the last eviction in zone {}, but the budget is one in {}",
+                     change, heard.at - last.at, machine.zone, *interval),
+            {last.event});
+    }
+    last = {heard.at, heard.event};
+  }
+
+ private:
+  struct Moment {
+    Time at;
+    EventId event;
+  };
+
+  // A controller's clock may be 1 % fast. After a worse error, times are no longer judged.
+  bool is_early(Time now, const Moment& since, Duration wait) const {
+    return !fast_clock_ && since.event && now - since.at < wait - wait / 100;
+  }
+
+  const Ledger* ledger_ = nullptr;
+  std::set<std::uint64_t> controllers_;
+  FlatMap<std::uint32_t, Moment> marks_;      // by node
+  FlatMap<std::uint32_t, Moment> evictions_;  // by zone
+  bool fast_clock_ = false;
+};
+const RegisterCheck<EvictionBudget> eviction_budget_check(
+    {.name = "eviction_budget",
+     .summary =
+         "No machine is evicted before its toleration has passed, or beyond its zone's budget.",
+     .source = "Kubernetes' manual, Nodes: rate limits on eviction",
+     .scope = CheckScope::all_groups});
+
+}  // namespace
+}  // namespace ballast::recovery

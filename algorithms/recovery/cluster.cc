@@ -1,0 +1,108 @@
+#include "algorithms/recovery/cluster.h"
+
+#include <algorithm>
+
+namespace ballast::recovery {
+namespace {
+
+void change_task(Task& task, const Change& change) {
+  switch (change.action) {
+    case Action::want:
+      task.id = change.task;
+      task.service = change.service;
+      task.exclusive = change.exclusive;
+      task.wanted = {change.identity, change.megabytes};
+      break;
+    case Action::mark_unready:
+      task.status = Status::unknown;
+      break;
+    case Action::create_volume:
+      task.volume = {change.identity, change.megabytes};
+      break;
+    case Action::resize_volume:
+      task.volume.megabytes = change.megabytes;
+      break;
+    case Action::delete_volume:
+      task.volume = {};
+      task.holder = {};
+      task.complete = false;
+      break;
+    case Action::assign:
+      task.node = change.node;
+      task.attempt = change.attempt;
+      task.mounted = task.volume;
+      break;
+    case Action::stop:
+      task.stopping = true;
+      break;
+    case Action::release:
+      task.node = {};
+      task.status = Status::pending;
+      task.stopping = false;
+      break;
+    case Action::report:
+      task.status = change.status;
+      if (task.status == Status::running) task.holder = task.node;
+      break;
+    case Action::complete:
+      task.complete = true;
+      break;
+    default:
+      break;
+  }
+}
+
+}  // namespace
+
+void Cluster::apply(const Change& change) {
+  ++revision;
+  if (change.task) {
+    if (change.task.value == tasks.size() + 1) tasks.emplace_back();
+    if (change.task.value <= tasks.size()) change_task(tasks[change.task.value - 1], change);
+    return;
+  }
+  if (change.action == Action::join) machines.push_back({change.node, change.zone});
+  for (Machine& each : machines) {
+    if (each.node != change.node) continue;
+    if (change.action == Action::mark_unknown) each.unknown_since = revision;
+    if (change.action == Action::mark_ready) each.unknown_since = 0;
+    if (change.action == Action::evict) each.last_eviction = revision;
+  }
+}
+
+Machine Cluster::machine(NodeId node) const {
+  const std::size_t index = machines.empty() ? 0 : node.value - machines.front().node.value;
+  return index < machines.size() ? machines[index] : Machine{};
+}
+
+Task Cluster::task(TaskId id) const {
+  return id && id.value <= tasks.size() ? tasks[id.value - 1] : Task{};
+}
+
+std::vector<NodeId> Cluster::sources(const Task& of) const {
+  std::vector<NodeId> found;
+  for (const Task& peer : tasks) {
+    if (peer.service != of.service || !peer.holder || machine(peer.holder).unknown()) continue;
+    if (std::count(found.begin(), found.end(), peer.holder) == 0) found.push_back(peer.holder);
+  }
+  return found;
+}
+
+// If many machines seem gone, the network is the likelier cause. A zone that is gone as a whole
+// is evicted at the normal rate, as long as another zone can take its tasks.
+std::optional<Duration> Policy::budget(const Cluster& cluster, std::uint32_t zone) const {
+  std::uint32_t size = 0;
+  std::uint32_t gone = 0;
+  bool any_ready = false;
+  for (const Machine& machine : cluster.machines) {
+    any_ready |= !machine.unknown();
+    size += machine.zone == zone;
+    gone += machine.zone == zone && machine.unknown();
+  }
+  if (!any_ready) return std::nullopt;
+  if (gone == size || gone < 3 || gone * 100 < size * unhealthy_percent) return eviction_interval;
+  if (size > large_zone) return slow_eviction_interval;
+  return std::nullopt;
+}
+
+}  // namespace ballast::recovery

@@ -1,0 +1,182 @@
+// The desired and the observed state of a cluster, and the changes that lead from one to the other.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "sim/base/describe.h"
+
+namespace ballast::recovery {
+
+inline constexpr std::uint32_t most_tasks = 1'000;
+
+// Counts the changes of the cluster.
+using Revision = std::uint64_t;
+// The name of a task, from 1. A task that is deleted and created again keeps its name.
+using TaskId = Id<struct TaskTag, std::uint32_t>;
+// Tells apart the tasks, and their volumes, that have had one name: the UID of Kubernetes.
+using Identity = std::uint32_t;
+// The fencing token of a task. Each assignment raises it, and nothing resets it.
+using Attempt = std::uint32_t;
+
+enum class Status : std::uint8_t {
+  pending,
+  copying,
+  running,
+  backing_off,
+  finished,
+  stopped,
+  unknown
+};
+constexpr auto enumerators(Status) {
+  return std::array<std::string_view, 7>{"pending",  "copying", "running", "backing_off",
+                                         "finished", "stopped", "unknown"};
+}
+
+enum class Action : std::uint8_t {
+  // The owner:
+  join,  // node, zone
+  want,  // task, identity (0 deletes the task), megabytes, service, exclusive
+  // The controller:
+  mark_unknown,   // node
+  mark_ready,     // node
+  evict,          // node
+  mark_unready,   // task
+  create_volume,  // task, identity, megabytes
+  resize_volume,  // task, megabytes
+  delete_volume,  // task, identity (0 for any)
+  assign,         // task, node, attempt
+  stop,           // task
+  release,        // task
+  // A worker:
+  report,   // task, attempt, status
+  complete  // task, attempt
+};
+constexpr auto enumerators(Action) {
+  return std::array<std::string_view, 14>{
+      "join",         "want",          "mark_unknown",  "mark_ready",    "evict",
+      "mark_unready", "create_volume", "resize_volume", "delete_volume", "assign",
+      "stop",         "release",       "report",        "complete"};
+}
+
+// A write to the cluster: the store's journal record, and the fact that it states.
+struct Change {
+  Action action = Action::join;
+  TaskId task = {};
+  NodeId node = {};
+  Attempt attempt = 0;
+  Identity identity = 0;
+  std::uint32_t megabytes = 0;
+  std::uint32_t service = 0;
+  std::uint32_t zone = 0;
+  Status status = Status::pending;
+  bool exclusive = false;
+
+  bool by_owner() const { return action <= Action::want; }
+  static constexpr std::string_view name = "cluster_changed";
+  static constexpr auto fields =
+      Fields{field("action", &Change::action),     field("task", &Change::task),
+             field("machine", &Change::node),      field("attempt", &Change::attempt),
+             field("identity", &Change::identity), field("megabytes", &Change::megabytes),
+             field("service", &Change::service),   field("zone", &Change::zone),
+             field("status", &Change::status),     field("exclusive", &Change::exclusive)};
+};
+
+struct Machine {
+  NodeId node;
+  std::uint32_t zone = 0;
+  Revision unknown_since = 0;  // 0 while the machine is ready
+  Revision last_eviction = 0;
+
+  bool unknown() const { return unknown_since != 0; }
+  bool evicted() const { return unknown() && last_eviction > unknown_since; }
+  static constexpr std::string_view name = "Machine";
+  static constexpr auto fields =
+      Fields{field("node", &Machine::node), field("zone", &Machine::zone),
+             field("unknown_since", &Machine::unknown_since),
+             field("last_eviction", &Machine::last_eviction)};
+};
+
+struct Volume {
+  Identity identity = 0;  // 0 for no volume
+  std::uint32_t megabytes = 0;
+  friend bool operator==(const Volume&, const Volume&) = default;
+  static constexpr std::string_view name = "Volume";
+  static constexpr auto fields =
+      Fields{field("identity", &Volume::identity), field("megabytes", &Volume::megabytes)};
+};
+
+struct Task {
+  TaskId id;
+  std::uint32_t service = 0;
+  bool exclusive = false;
+  Volume wanted;
+  Volume volume;
+  Volume mounted;  // the volume as the current attempt got it
+  NodeId holder;   // has the volume's data; none while the volume is new
+  NodeId node;     // has the current attempt
+  Attempt attempt = 0;
+  Status status = Status::pending;
+  bool stopping = false;
+  bool complete = false;
+
+  bool needs_copy() const { return volume.megabytes > 0 && holder && holder != node; }
+  static constexpr std::string_view name = "Task";
+  static constexpr auto fields = Fields{field("id", &Task::id),
+                                        field("service", &Task::service),
+                                        field("exclusive", &Task::exclusive),
+                                        field("wanted", &Task::wanted),
+                                        field("volume", &Task::volume),
+                                        field("mounted", &Task::mounted),
+                                        field("holder", &Task::holder),
+                                        field("node", &Task::node),
+                                        field("attempt", &Task::attempt),
+                                        field("status", &Task::status),
+                                        field("stopping", &Task::stopping),
+                                        field("complete", &Task::complete)};
+};
+
+struct Cluster {
+  Revision revision = 0;
+  std::vector<Machine> machines;  // consecutive nodes
+  std::vector<Task> tasks;        // by name
+
+  void apply(const Change& change);
+  // Both return a blank if the cluster has no such thing.
+  Machine machine(NodeId node) const;
+  Task task(TaskId id) const;
+  // The ready machines from which the task can copy its data.
+  std::vector<NodeId> sources(const Task& of) const;
+  static constexpr std::string_view name = "Cluster";
+  static constexpr auto fields =
+      Fields{field("revision", &Cluster::revision), field("machines", &Cluster::machines),
+             field("tasks", &Cluster::tasks)};
+};
+
+// The limits that a controller keeps. It states them at each start, for the checks.
+struct Policy {
+  Duration monitor_period;
+  Duration least_toleration;
+  Duration eviction_interval;
+  Duration slow_eviction_interval;
+  Duration settles_within;  // without the waits for the eviction budget
+  std::uint32_t unhealthy_percent = 0;
+  std::uint32_t large_zone = 0;
+
+  // The least time between two evictions in the zone; nothing if evictions are suspended.
+  std::optional<Duration> budget(const Cluster& cluster, std::uint32_t zone) const;
+  static constexpr std::string_view name = "controller_started";
+  static constexpr auto fields =
+      Fields{field("monitor_period", &Policy::monitor_period),
+             field("least_toleration", &Policy::least_toleration),
+             field("eviction_interval", &Policy::eviction_interval),
+             field("slow_eviction_interval", &Policy::slow_eviction_interval),
+             field("settles_within", &Policy::settles_within),
+             field("unhealthy_percent", &Policy::unhealthy_percent),
+             field("large_zone", &Policy::large_zone)};
+};
+
+}  // namespace ballast::recovery

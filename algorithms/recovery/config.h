@@ -1,0 +1,199 @@
+// The options of the store, the workers and the controller. The defaults are those of Kubernetes.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "algorithms/recovery/cluster.h"
+#include "sim/protocol/mutant.h"
+#include "sim/protocol/peers.h"
+
+namespace ballast::recovery {
+
+inline constexpr Duration second{1'000'000'000};
+inline constexpr std::int64_t shortest_ns = 1'000'000;
+inline constexpr std::int64_t longest_ns = (second * 86'400).ns;
+inline constexpr std::uint32_t most_megabytes = 1'000'000;
+
+struct Update {
+  Duration at;
+  std::optional<std::uint32_t> tasks;
+  std::optional<std::uint32_t> megabytes;
+  static constexpr std::string_view name = "update";
+  static constexpr auto fields = Fields{
+      field("at", &Update::at, "The time of the update, on the store's clock.")
+          .at_least(0)
+          .needed(),
+      field("tasks", &Update::tasks, "The new number of tasks. Removed tasks lose their volumes.")
+          .at_most(most_tasks),
+      field("megabytes", &Update::megabytes, "The new size of the volumes. The tasks restart.")
+          .at_most(most_megabytes)};
+};
+
+struct Service {
+  std::uint32_t tasks = 3;
+  std::uint32_t megabytes = 0;
+  bool exclusive = false;
+  std::optional<Duration> toleration;
+  std::optional<Duration> runs_for;
+  std::vector<Duration> crashes_after;
+  std::vector<Update> updates;
+  static constexpr std::string_view name = "service";
+  static constexpr auto fields = Fields{
+      field("tasks", &Service::tasks, "The number of tasks that the owner wants.")
+          .at_most(most_tasks),
+      field("megabytes", &Service::megabytes,
+            "The size of each task's volume. The volumes of a service are replicas: a task that "
+            "moves copies the data from the others.")
+          .at_most(most_megabytes),
+      field("exclusive", &Service::exclusive,
+            "Whether a task is replaced only after its worker has confirmed the stop, as in a "
+            "StatefulSet."),
+      field("toleration", &Service::toleration, "Replaces the controller's toleration.")
+          .at_least(0)
+          .at_most(longest_ns),
+      field("runs_for", &Service::runs_for,
+            "Makes the tasks jobs, which deliver a result after this time; null for never.")
+          .at_least(shortest_ns)
+          .at_most(longest_ns),
+      field(
+          "crashes_after", &Service::crashes_after,
+          "How long the first runs of each attempt last until they crash, as in [\"0s\", \"1m\"]."),
+      field("updates", &Service::updates, "The owner's later changes, in order of time.")};
+};
+
+// A change that the owner makes.
+struct Order {
+  Duration at;
+  Change change;
+};
+
+struct StoreConfig {
+  std::string machines = "worker";
+  std::vector<std::uint32_t> zones;
+  std::vector<Service> services;
+  MutantOption<struct StoreBugTag> bug = {};
+
+  // Set by connect().
+  std::vector<NodeId> controllers;
+  std::vector<Order> orders;
+
+  std::string connect(const Peers& peers);
+
+  static constexpr std::string_view name = "cluster_store";
+  static constexpr auto fields = Fields{
+      field("machines", &StoreConfig::machines,
+            "The group that the controller watches. A group that does not run worker takes no "
+            "tasks, and needs the scenario's failure_detector."),
+      field("zones", &StoreConfig::zones,
+            "The zone of each machine, in order. A short list repeats. Empty for a single zone."),
+      field("services", &StoreConfig::services,
+            "The desired state. Tasks are numbered from 1, service after service."),
+      field("bug", &StoreConfig::bug, "Runs a mutant with this bug.")};
+};
+
+struct WorkerConfig {
+  Duration lease = second * 40;
+  Duration backoff = second * 10;
+  Duration max_backoff = second * 300;
+  Duration backoff_reset = second * 600;
+  std::uint32_t megabytes_per_second = 100;
+
+  // Set by connect().
+  NodeId store;
+  std::vector<Service> services;
+
+  Duration renewal() const { return lease / 4; }
+  Duration upload_time(std::uint64_t bytes) const {
+    return {static_cast<std::int64_t>(bytes * 1'000 / megabytes_per_second)};
+  }
+  Duration inactivity_timeout() const { return renewal(); }
+  std::string connect(const Peers& peers);
+
+  static constexpr std::string_view name = "worker";
+  static constexpr auto fields = Fields{
+      field("lease", &WorkerConfig::lease,
+            "The node lease, which is renewed after a quarter of this time. The controller's grace "
+            "decides when a worker counts as gone.")
+          .at_least(shortest_ns)
+          .at_most(longest_ns),
+      field("backoff", &WorkerConfig::backoff,
+            "The delay of a task's first restart. Each further crash doubles it.")
+          .at_least(shortest_ns)
+          .at_most(longest_ns),
+      field("max_backoff", &WorkerConfig::max_backoff, "The longest delay of a restart.")
+          .at_least(shortest_ns)
+          .at_most(longest_ns),
+      field("backoff_reset", &WorkerConfig::backoff_reset, "A run of this length resets the delay.")
+          .at_least(shortest_ns)
+          .at_most(longest_ns),
+      field("megabytes_per_second", &WorkerConfig::megabytes_per_second,
+            "The bandwidth with which a worker uploads volumes. Copies queue for it.")
+          .at_least(1)};
+};
+
+struct ControllerConfig {
+  Duration monitor_period = second * 5;
+  Duration grace = second * 50;
+  Duration startup_grace = second * 60;
+  Duration toleration = second * 300;
+  Duration eviction_interval = second * 10;
+  Duration slow_eviction_interval = second * 100;
+  std::uint32_t unhealthy_percent = 55;
+  std::uint32_t large_zone = 50;
+  std::string directory;
+  MutantOption<struct ControllerBugTag> bug = {};
+
+  // Set by connect().
+  NodeId store;
+  bool has_leases = false;
+  std::vector<NodeId> directory_nodes;
+  std::vector<Duration> tolerations;  // by service
+  Policy policy;
+
+  Duration inactivity_timeout() const { return grace + toleration; }
+  std::string connect(const Peers& peers);
+
+  static constexpr std::string_view name = "controller";
+  static constexpr auto fields = Fields{
+      field("monitor_period", &ControllerConfig::monitor_period,
+            "How often the controller reads the leases and asks the failure_detector, if any. Must "
+            "exceed a round trip to the store.")
+          .at_least(shortest_ns)
+          .at_most(longest_ns),
+      field("grace", &ControllerConfig::grace,
+            "A machine is unknown if no renewal was seen for longer than this.")
+          .at_least(shortest_ns)
+          .at_most(longest_ns),
+      field("startup_grace", &ControllerConfig::startup_grace,
+            "The same for a machine that has not yet renewed its lease.")
+          .at_least(shortest_ns)
+          .at_most(longest_ns),
+      field("toleration", &ControllerConfig::toleration,
+            "How long a machine is unknown before it is evicted.")
+          .at_least(0)
+          .at_most(longest_ns),
+      field("eviction_interval", &ControllerConfig::eviction_interval,
+            "The least time between the evictions of two machines of one zone.")
+          .at_least(shortest_ns)
+          .at_most(longest_ns),
+      field("slow_eviction_interval", &ControllerConfig::slow_eviction_interval,
+            "The same in a large, unhealthy zone. A small, unhealthy zone has no evictions.")
+          .at_least(shortest_ns)
+          .at_most(longest_ns),
+      field("unhealthy_percent", &ControllerConfig::unhealthy_percent,
+            "A zone is unhealthy if this share of its machines is unknown: at least three, but not "
+            "all.")
+          .at_most(100),
+      field("large_zone", &ControllerConfig::large_zone,
+            "A zone with more machines than this is large."),
+      field("directory", &ControllerConfig::directory,
+            "A group that serves administer, such as a shard_directory. The controller removes "
+            "evicted machines from it, and adds them when they return. Empty for none."),
+      field("bug", &ControllerConfig::bug, "Runs a mutant with this bug.")};
+};
+
+}  // namespace ballast::recovery

@@ -1,0 +1,15 @@
+// Makes the store, the workers and the controller available to scenarios.
+#include "sim/protocol/register.h"
+
+#include "algorithms/recovery/controller.h"
+#include "algorithms/recovery/worker.h"
+
+namespace ballast::recovery {
+namespace {
+
+const Register<Store, Hook::goals, Hook::connect> registered_store;
+const Register<Worker, Hook::inactivity_timeout, Hook::connect> registered_worker;
+const Register<Controller, Hook::inactivity_timeout, Hook::connect> registered_controller;
+
+}  // namespace
+}  // namespace ballast::recovery

@@ -1,0 +1,77 @@
+// The store keeps the cluster's state, like the API server of Kubernetes with its etcd. The tasks'
+// effects go here too, so the store is the resource that checks their fencing tokens.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <memory>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "algorithms/recovery/config.h"
+#include "algorithms/recovery/messages.h"
+#include "sim/protocol/goal.h"
+#include "sim/protocol/step.h"
+
+namespace ballast::recovery {
+
+// The part of a node's state that traces show.
+struct KnownRevision {
+  Revision revision = 0;
+  static constexpr std::string_view name = "State";
+  static constexpr auto fields = Fields{field("revision", &KnownRevision::revision)};
+};
+
+enum class StoreTimer : std::uint8_t { order };
+constexpr auto enumerators(StoreTimer) { return std::array<std::string_view, 1>{"order"}; }
+
+class Store {
+ public:
+  static constexpr std::string_view name = "cluster_store";
+  static constexpr std::string_view summary =
+      "The desired and the observed state of a cluster; refuses stale writes and fenced attempts.";
+  static constexpr std::array<Operation, 0> operations{};
+  enum class Goal : std::uint8_t { stale_write_refused, machine_evicted, evicted_machine_returned };
+  static constexpr std::array goals = {
+      GoalInfo{"stale_write_refused", "A controller's write was decided on an old state."},
+      GoalInfo{"machine_evicted", "A machine was evicted."},
+      GoalInfo{"evicted_machine_returned", "An evicted machine became ready again."}};
+  using Config = StoreConfig;
+  using Message = recovery::Message;
+  using Record = std::variant<Change>;
+  using Timer = StoreTimer;
+  using State = KnownRevision;
+
+  explicit Store(const Config& config) : config_(config) {}
+  virtual ~Store() = default;
+  static std::unique_ptr<Store> make(const Config& config) {
+    return config.bug.make<Store>(config);
+  }
+  virtual std::unique_ptr<Store> clone() const { return std::make_unique<Store>(*this); }
+
+  void on_recover(const Record& record);
+  void on_start(Step<Store>& step);
+  void on_message(NodeId from, const Message& message, Step<Store>& step);
+  void on_timer(Timer timer, Step<Store>& step);
+  void on_request(const Request&, Step<Store>&) {}
+  State state() const { return {cluster_.revision}; }
+
+ protected:
+  // Mutants override this rule.
+  virtual bool accepts(const Effect& effect, NodeId from, const Task& task) const;
+
+ private:
+  void on_write(const Write& write, Step<Store>& step);
+  void on_renew(NodeId from, const Renew& renew, Step<Store>& step);
+  void commit(const Change& change, Step<Store>& step);
+  void announce(Step<Store>& step) const;
+  void await_order(Step<Store>& step) const;
+
+  Config config_;
+  Cluster cluster_;             // durable
+  std::size_t next_order_ = 0;  // durable
+  std::vector<std::uint64_t> renewals_;
+};
+
+}  // namespace ballast::recovery

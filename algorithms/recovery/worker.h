@@ -1,0 +1,83 @@
+// A worker runs the attempts that the store assigns to it, like a kubelet. It renews its lease,
+// restarts crashed tasks with back-off, and copies the data of tasks that have moved. A worker that
+// is cut off keeps its tasks running.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "algorithms/recovery/store.h"
+
+namespace ballast::recovery {
+
+enum class WorkerTimer : std::uint8_t { renew, supervise, upload };
+constexpr auto enumerators(WorkerTimer) {
+  return std::array<std::string_view, 3>{"renew", "supervise", "upload"};
+}
+
+class Worker {
+ public:
+  static constexpr std::string_view name = "worker";
+  static constexpr std::string_view summary =
+      "Runs a controller's tasks under a node lease, restarts them with back-off, and "
+      "re-replicates their data.";
+  static constexpr std::array<Operation, 0> operations{};
+  // The revision is durable, so that an old Snapshot cannot revive a stopped attempt.
+  struct Progress {
+    std::uint64_t life = 0;
+    Revision revision = 0;
+    static constexpr std::string_view name = "Progress";
+    static constexpr auto fields =
+        Fields{field("life", &Progress::life), field("revision", &Progress::revision)};
+  };
+  using Config = WorkerConfig;
+  using Message = recovery::Message;
+  using Record = std::variant<Progress>;
+  using Timer = WorkerTimer;
+  using State = Progress;
+
+  explicit Worker(const Config& config) : config_(config) {}
+
+  void on_recover(const Record& record) { progress_ = std::get<Progress>(record); }
+  void on_start(Step<Worker>& step);
+  void on_message(NodeId from, const Message& message, Step<Worker>& step);
+  void on_timer(Timer timer, Step<Worker>& step);
+  void on_request(const Request&, Step<Worker>&) {}
+  State state() const { return progress_; }
+
+ private:
+  struct Container : AttemptStatus {
+    Duration elapsed = {};  // in this status
+    Duration backoff = {};
+    std::size_t crashes = 0;
+    std::uint64_t asked = 0;   // one bit for each chunk
+    std::uint64_t copied = 0;  // the same
+    bool stalled = false;      // no chunk has come since the last renewal
+  };
+
+  void follow(const Cluster& cluster, Step<Worker>& step);
+  void on_chunk(NodeId from, const Chunk& chunk, Step<Worker>& step);
+  void resume_copy(Container& container, Step<Worker>& step);
+  void fetch(Container& container, NodeId source, Step<Worker>& step);
+  // Returns whether the container waits for time to pass.
+  bool supervise(Container& container, Step<Worker>& step);
+  void set_status(Container& container, Status status, Step<Worker>& step);
+  void send_effect(const Container& container, Step<Worker>& step) const;
+  void end_step(Step<Worker>& step);
+  // Run times and delays are counted in ticks, so a jump of the clock cannot change them.
+  Duration tick() const { return config_.renewal() / 10; }
+
+  Config config_;
+  Progress progress_;
+  Cluster view_;
+  std::vector<Container> containers_;
+  std::vector<Chunk> uploads_;  // a queue
+  std::uint64_t renewals_ = 0;
+  bool must_renew_ = false;
+  bool ticking_ = false;
+};
+
+}  // namespace ballast::recovery
