@@ -95,7 +95,7 @@ ballast_precompile(ballast_cold sim/protocol/precompiled.h <filesystem> <fstream
 target_compile_options(ballast_cold PUBLIC -O0)
 
 # ballast_compile(TARGET KIND [UNIT...]) compiles a target as ballast_hot (optimised for speed),
-# ballast_warm (for size, which is quicker) or ballast_cold (not optimised), with several files in
+# ballast_warm (for size: compiles faster) or ballast_cold (not optimised), with several files in
 # one translation unit. Each UNIT is a regular expression, and the first that matches a path counts.
 # Files with the same text in its first parentheses are compiled together; "()" joins all that
 # match. Other files are compiled alone.

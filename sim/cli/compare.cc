@@ -94,7 +94,7 @@ bool is_tie(const Difference& pair) {
   return pair.estimate.values > 1 && pair.estimate.mean == 0 && pair.estimate.half_width == 0;
 }
 
-// One line stands for the rows of all ties.
+// Sums up all tied pairs in a single line.
 std::string ties_as_text(const std::vector<Difference>& pairs) {
   if (std::none_of(pairs.begin(), pairs.end(), is_tie)) return {};
   const bool all = std::all_of(pairs.begin(), pairs.end(), is_tie);

@@ -28,7 +28,7 @@ struct Hello {
   bool tolerates_disruptive_servers = false;
 };
 
-// One event with its answer.
+// An event and the program's answer.
 struct Exchange {
   NodeId node;  // none for `hello`
   std::string_view event;
