@@ -1,6 +1,9 @@
 cmake_minimum_required(VERSION 3.22)
 project(ballast VERSION 0.1.0 LANGUAGES CXX)
 
+if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
+  set(CMAKE_BUILD_TYPE Release CACHE STRING "Release, Debug or RelWithDebInfo" FORCE)
+endif()
 option(BALLAST_WERROR "Treat warnings as errors" ${PROJECT_IS_TOP_LEVEL})
 option(BALLAST_SANITIZE "Build with AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
 set(BALLAST_NO_SANITIZE "" CACHE STRING "Checks of the sanitizers to leave out, with commas")
