@@ -68,7 +68,7 @@ RecordedEnd record_end(const Scenario& scenario, RecordingOptions options, bool 
                        const TraceSink& begun) {
   options.trace_skipped = begun.left_out();
   RecordedEnd end{Recording(options), {}};
-  end.outcome = run(scenario, {&end.recording, check, nullptr});
+  end.outcome = run(scenario, {&end.recording, check, nullptr, {}, options.progress});
   return end;
 }
 

@@ -16,6 +16,7 @@ struct RecordingOptions {
   TraceLevel trace = TraceLevel::messages;
   std::uint64_t trace_cap = 200'000;
   std::uint64_t trace_skipped = 0;  // records before the first one that is kept
+  RunProgress* progress = nullptr;  // also hears the repeats of the run
 };
 
 // The history goes to its stream as it comes, so that memory does not grow with it; without a

@@ -391,7 +391,7 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
   RecordedRun result;
   ProgramLog programs;
   result.outcome = run(with_history ? with_listener(scenario, programs) : scenario,
-                       {&recording, options.check, options.interrupted});
+                       {&recording, options.check, options.interrupted, {}, wanted.progress});
   recording.finish();
   std::optional<RecordedEnd> end;
   const bool interrupted = options.interrupted != nullptr && *options.interrupted != 0;
@@ -416,7 +416,7 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
   if (result.outcome.verdict != Verdict::violated) return result;
 
   StoryTeller teller(scenario);
-  const RunOutcome again = run(scenario, {&teller, options.check, nullptr});
+  const RunOutcome again = run(scenario, {&teller, options.check, nullptr, {}, wanted.progress});
   result.diverged |= again.fingerprint != result.outcome.fingerprint;
   if (!result.diverged) result.story = teller.tell(result.outcome);
   if (result.story) directory.write(prefix + "violation.md", violation_md(scenario, *result.story));

@@ -98,6 +98,7 @@ class Runner final : public RunExtension {
     const std::uint64_t events = world_.counters().events;
     reseed();
     prefixes_.look(world_);
+    if (options_.progress != nullptr) options_.progress->reached(world_.now(), events);
     if (!stopped_) stopped_ = over_budget(events);
     converged_ = converged_ || (observer_.metrics().steady() != nullptr &&
                                 observer_.metrics().steady()->enough());

@@ -123,6 +123,13 @@ struct Reseed {
   std::uint64_t seed = 0;
 };
 
+// Hears how far a run has come: after its first step, and then every 256 events.
+class RunProgress {
+ public:
+  virtual ~RunProgress() = default;
+  virtual void reached(Time now, std::uint64_t events) = 0;
+};
+
 // A run lasts until the end of the scenario, an exhausted budget, or the first violation.
 struct RunOptions {
   Recorder* recorder = nullptr;
@@ -130,6 +137,7 @@ struct RunOptions {
   // A signal handler sets this flag to end the run as inconclusive.
   const volatile int* interrupted = nullptr;
   std::optional<Reseed> reseed = {};
+  RunProgress* progress = nullptr;
 };
 RunOutcome run(const Scenario& scenario, const RunOptions& options = {});
 
