@@ -20,7 +20,7 @@ list(REMOVE_ITEM hot cli/main.cc)
 # Code that reads options or writes text is not optimised, unless it runs for every event or seed.
 set(cold ${hot})
 set(of_text "^(scenario|explore|report|cli|history/explanations)/"
-  "^base/(json_schema|type_info|problems|distribution_json)[.]" "^fault/fault_json[.]"
+  "^base/(json_schema|type_info|problems|distribution_json)[.]" "^(fault|load)/.*_json[.]"
   "^foreign/program[.]" "maelstrom")
 set(for_every_seed "^scenario/(scenario|json)[.]" "^explore/(random_faults|interval|compare)[.]"
   "^report/(trace|series|recording)[.]")
@@ -48,6 +48,6 @@ include(foreign/maelstrom/preload.cmake)
 add_library(ballast_sim_cold OBJECT ${cold} ${CMAKE_CURRENT_BINARY_DIR}/embedded.cc
   ${CMAKE_CURRENT_BINARY_DIR}/preload_image.cc)
 ballast_compile(ballast_sim_cold ballast_cold "(maelstrom)"
-  "^()(base|fault|foreign|scenario|history)/" "^()")
+  "^()(base|fault|load|foreign|scenario|history)/" "^()")
 target_link_libraries(ballast_sim_cold PRIVATE CLI11::CLI11)
 target_compile_definitions(ballast_sim_cold PRIVATE BALLAST_VERSION="${PROJECT_VERSION}")

@@ -12,6 +12,7 @@ Client::Client(ClientSettings settings)
       weights_(settings_.workload.operations.weights()),
       weight_total_(settings_.workload.operations.total()),
       preferred_(settings_.number % static_cast<std::uint32_t>(settings_.targets.size())) {
+  if (settings_.prompts) take_trace();
   set_pacer();
   reseed(settings_.seed);
   const Workload& workload = settings_.workload;
@@ -69,6 +70,17 @@ void Client::take_replay(Replay& replay) {
   replay.requests.clear();  // only this client's part is needed
 }
 
+// Takes every nth request of a trace of prompts, for n clients. The work of a request is its index.
+void Client::take_trace() {
+  const std::vector<TracedPrompt>& trace = settings_.prompts->settings.trace;
+  if (trace.empty()) return;
+  settings_.workload.inference.reset();  // all clients share one copy of the trace
+  settings_.workload.arrivals = Replay{};
+  for (std::size_t i = settings_.number; i < trace.size(); i += settings_.workload.clients) {
+    replayed_.push_back({{static_cast<std::int64_t>(trace[i].timestamp) * 1'000'000}, {}, i});
+  }
+}
+
 void Client::reseed(std::uint64_t seed) {
   if (pacer_) pacer_->reseed(seed);
   arrivals_ = Stream(seed, Purpose::arrival, settings_.number);
@@ -97,6 +109,13 @@ void Client::write_state(JsonWriter& w) const {
 }
 
 void Client::start(StepContext& context) {
+  if (settings_.prompts) {
+    const InferenceWorkload& inference = settings_.prompts->settings;
+    append(context.effects->facts,
+           ObjectiveSet{inference.objective.first_token, inference.objective.between_tokens,
+                        settings_.workload.timeout,
+                        saturating_add(Time{} + settings_.workload.start, inference.warmup)});
+  }
   if (settings_.workload.script) {
     // Skip the requests that were due while the client was down.
     next_scripted_ = 0;
@@ -178,6 +197,7 @@ void Client::crash(std::uint64_t) {
   const std::size_t kept = closed() != nullptr ? sessions_.size() : 0;
   sessions_.assign(kept, {});
   idle_.clear();
+  conversations_ = {};
   timeouts_.clear();
   retries_.clear();
   armed_ = Time::max();
@@ -225,11 +245,22 @@ void Client::play_script(StepContext& context) {
   set_timer(arrival_timer, script_[next_scripted_].at - context.local_now, context);
 }
 
-void Client::deliver(NodeId from, PayloadRef payload, StepContext& context) {
-  if (payload.type != Pools::answer_type) {  // a bug in the sender
+void Client::see_first_token(PayloadRef payload, StepContext& context) {
+  if ((*context.pools)[payload].message_type() != typeid(ReplyBegun)) {  // a bug in the sender
     context.effects->broken_rule = "clients are sent nothing but answers";
     return;
   }
+  const RequestId request = context.pools->typed<ReplyBegun>(payload.type)[payload.slot].request;
+  const std::uint32_t index = request.session - first_session_;
+  if (index >= sessions_.size()) return;
+  Session& session = sessions_[index];
+  if (!session.busy || session.streaming || session.sequence != request.sequence) return;
+  session.streaming = true;
+  append(context.effects->facts, FirstTokenSeen{request});
+}
+
+void Client::deliver(NodeId from, PayloadRef payload, StepContext& context) {
+  if (payload.type != Pools::answer_type) return see_first_token(payload, context);
   const Answer& answer = context.pools->answers()[payload.slot];
   const std::uint32_t index = answer.request.session - first_session_;
   if (index >= sessions_.size()) return;  // the request is from before a crash
@@ -348,6 +379,10 @@ void Client::begin(std::uint32_t index, const Command& asked, StepContext& conte
   session.busy = true;
   session.sequence += session.sequence == 0 ? 1 : settings_.workload.fan_out;
   session.command = asked;
+  if (settings_.prompts) {
+    session.command = conversations_.ask(*settings_.prompts, index, asked, context.local_now);
+    session.streaming = false;
+  }
   session.attempts = 1;
   session.open = parts(session);
   if (session.open > 1 || !session.answered.empty()) {
@@ -418,6 +453,11 @@ void Client::end(std::uint32_t index, Returning outcome, std::int64_t value, Ste
     if (command.operation == Operation::write) last_seen_[command.key] = command.value;
     if (command.operation == Operation::cas && value != 0) last_seen_[command.key] = command.value;
     if (command.operation == Operation::delete_) last_seen_[command.key] = 0;
+  }
+  if (settings_.prompts && outcome == Returning::ok) {
+    // The end of an answer may overtake its beginning.
+    if (!session.streaming) append(context.effects->facts, FirstTokenSeen{id(index, context)});
+    conversations_.answered(*settings_.prompts, index, context.local_now);
   }
   append(context.effects->facts, Returned{id(index, context), outcome, value});
   if (const Closed* closed_loop = closed()) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "sim/base/ring.h"
+#include "sim/load/conversations.h"
 #include "sim/load/pacer.h"
 #include "sim/load/workload.h"
 #include "sim/protocol/process.h"
@@ -22,7 +23,8 @@ struct ClientSettings {
   std::uint64_t seed = 0;
   std::uint32_t number = 0;  // of this client, from 0
   std::vector<NodeId> targets;
-  std::uint32_t servers = 0;  // nodes 1 to `servers` are servers
+  std::uint32_t servers = 0;                            // nodes 1 to `servers` are servers
+  std::shared_ptr<const WorkloadPrompts> prompts = {};  // null without workload.inference
 };
 
 // States Invoked when an operation begins and Returned when it is over, for the history. An
@@ -59,6 +61,7 @@ class Client final : public Process {
 
   struct Session {
     bool busy = false;
+    bool streaming = false;      // the first token has arrived
     std::uint64_t sequence = 0;  // of the first part; the other parts follow consecutively
     Command command;
     std::uint32_t attempts = 0;      // so far
@@ -121,6 +124,8 @@ class Client final : public Process {
   void await_arrival(StepContext& context);
   void play_replay(StepContext& context);
   void take_replay(Replay& replay);
+  void take_trace();
+  void see_first_token(PayloadRef payload, StepContext& context);
   void set_pacer();
   Duration since_start(StepContext& context) const {
     return context.local_now - (Time{} + settings_.workload.start);
@@ -159,6 +164,7 @@ class Client final : public Process {
   Ring<Due> retries_;
   Time armed_ = Time::max();
   std::uint32_t preferred_ = 0;  // index of the target to try first
+  Conversations conversations_;
 };
 
 }  // namespace ballast

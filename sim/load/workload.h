@@ -12,6 +12,7 @@
 #include "sim/base/distribution.h"
 #include "sim/base/rate.h"
 #include "sim/load/arrivals.h"
+#include "sim/load/inference.h"
 #include "sim/load/popularity.h"
 #include "sim/load/script.h"
 #include "sim/protocol/request.h"
@@ -117,6 +118,7 @@ struct Workload {
   std::optional<Ratio> retry_budget;
   Duration start;
   std::optional<Duration> stop;
+  std::optional<InferenceWorkload> inference;
   std::string problem() const {
     const auto* replay = std::get_if<Replay>(&arrivals);
     if (replay == nullptr) return {};
@@ -172,7 +174,9 @@ struct Workload {
             "no limit."),
       field("start", &Workload::start, "The time at which requests start."),
       field("stop", &Workload::stop,
-            "The time at which requests stop; null for the end of the run.")};
+            "The time at which requests stop; null for the end of the run."),
+      field("inference", &Workload::inference,
+            "Makes each job a prompt for a language model; null for plain jobs.")};
 };
 
 }  // namespace ballast

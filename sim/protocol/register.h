@@ -22,6 +22,9 @@
 
 namespace ballast {
 
+class PromptSource;
+using SharedPrompts = std::shared_ptr<const PromptSource>;
+
 // The optional members of an algorithm P and of its Config. Register lists those that P has. A hook
 // that is listed but misspelt or of another signature, or defined but not listed, does not compile.
 enum class Hook : std::uint8_t {
@@ -70,6 +73,9 @@ enum class Hook : std::uint8_t {
   // bool P::has_declared_failed(NodeId) const, for any node: makes P a failure detector that
   // scenarios can run beside other algorithms (sidecar.h). P must not write to its journal.
   has_declared_failed,
+  // bool Config::use_prompts(const SharedPrompts&): receives the content of the workload's prompts
+  // (prompt.h), or null for a workload without prompts. Returns whether P can serve that workload.
+  use_prompts,
 };
 
 // An algorithm as scenarios see it. The functions call the hooks of the same name, or their
@@ -98,6 +104,7 @@ struct AlgorithmInfo {
   bool forgets = false;                                                    // has Hook::remembers
   std::string (*connect)(std::any& config, const Peers& peers) = nullptr;  // null without the hook
   bool detects = false;  // has Hook::has_declared_failed
+  bool (*use_prompts)(std::any& config, const SharedPrompts&) = nullptr;  // null without the hook
 };
 
 // Something that an algorithm lets users choose by name, such as a policy: for `list` and
@@ -150,7 +157,8 @@ class Register {
             &open_goals,
             has<Hook::remembers>,
             has<Hook::connect> ? &connect : nullptr,
-            has<Hook::has_declared_failed>};
+            has<Hook::has_declared_failed>,
+            has<Hook::use_prompts> ? &use_prompts : nullptr};
   }
 
  private:
@@ -183,6 +191,7 @@ class Register {
     check_hook<Hook::remembers, requires(const P& node) { node.remembers(); }>();
     check_hook<Hook::connect, requires { &Config::connect; }>();
     check_hook<Hook::has_declared_failed, requires { &P::has_declared_failed; }>();
+    check_hook<Hook::use_prompts, requires { &Config::use_prompts; }>();
     // clang-format on
   }
 
@@ -234,6 +243,11 @@ class Register {
   static std::string connect(std::any& config, const Peers& peers) {
     if constexpr (has<Hook::connect>) return std::any_cast<Config>(&config)->connect(peers);
     return {};
+  }
+  static bool use_prompts(std::any& config, const SharedPrompts& prompts) {
+    if constexpr (has<Hook::use_prompts>)
+      return std::any_cast<Config>(&config)->use_prompts(prompts);
+    return false;
   }
   static std::string advice(Operation operation) {
     if constexpr (has<Hook::advice>) return Config::advice(operation);

@@ -31,6 +31,7 @@ struct StepContext {
   Time monotonic = {};  // the node's clock without jumps and freezes; timers follow it
 
   bool suspects(NodeId node) const;
+  void begin_reply(RequestId request);
 };
 
 template <class P>
@@ -151,6 +152,9 @@ class Step {
     send(request.client, Pools::answer_type, context_.pools->answers(), Answer{request, response},
          context_.effects->sends);
   }
+
+  // Sends a client of the workload the first token of the answer to its prompt (prompt.h).
+  void begin_reply(RequestId request) { context_.begin_reply(request); }
 
   // Answers at once, without waiting for a flush. The answer must rely only on other nodes' durable
   // records; see send_ahead().

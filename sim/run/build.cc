@@ -24,11 +24,15 @@ Clock draw_clock(const ClockSpec& spec, std::uint64_t seed, NodeId node) {
   return {spec.offset.min + Duration{offset}, drift};
 }
 
-std::unique_ptr<Process> make_server(const NodeGroup& group, NodeId node, const Peers& peers) {
-  if (group.algorithm->connect == nullptr) return group.algorithm->make(group.config_of(node));
+std::unique_ptr<Process> make_server(const NodeGroup& group, NodeId node, const Peers& peers,
+                                     const SharedPrompts& prompts) {
+  const AlgorithmInfo& algorithm = *group.algorithm;
+  if (algorithm.connect == nullptr && !prompts) return algorithm.make(group.config_of(node));
   std::any config = group.config_of(node);
-  group.algorithm->connect(config, peers);  // problems were reported when the scenario was read
-  return group.algorithm->make(config);
+  // Problems were reported when the scenario was read.
+  if (algorithm.connect != nullptr) algorithm.connect(config, peers);
+  if (algorithm.use_prompts != nullptr) algorithm.use_prompts(config, prompts);
+  return algorithm.make(config);
 }
 
 std::unique_ptr<Process> with_agents(std::unique_ptr<Process> server, NodeId node,
@@ -43,7 +47,7 @@ std::unique_ptr<Process> with_agents(std::unique_ptr<Process> server, NodeId nod
   return server;
 }
 
-void add_servers(const Scenario& s, World& world) {
+void add_servers(const Scenario& s, const SharedPrompts& prompts, World& world) {
   std::uint32_t number = 1;
   for (const NodeGroup& group : s.groups) {
     const Peers peers = group.algorithm->connect != nullptr ? s.peers_of(group) : Peers{};
@@ -52,7 +56,7 @@ void add_servers(const Scenario& s, World& world) {
       settings.name = to_text(NodeId{number});
       settings.clock = draw_clock(group.clock.value_or(s.clock), s.seed, {number});
       settings.flush = group.disk.value_or(s.disk).flush;
-      std::unique_ptr<Process> server = make_server(group, {number}, peers);
+      std::unique_ptr<Process> server = make_server(group, {number}, peers, prompts);
       if (maelstrom::options_of(group.config)) {
         server = maelstrom::without_repeated_requests(std::move(server), s.server_count());
       }
@@ -64,7 +68,8 @@ void add_servers(const Scenario& s, World& world) {
   }
 }
 
-void add_clients(const Scenario& s, const std::vector<Group>& groups, World& world) {
+void add_clients(const Scenario& s, const std::vector<Group>& groups,
+                 const std::shared_ptr<const WorkloadPrompts>& prompts, World& world) {
   if (!s.workload) return;
   const auto target = std::find_if(groups.begin(), groups.end(), [&](const Group& group) {
     return group.name == s.workload->target;
@@ -73,7 +78,7 @@ void add_clients(const Scenario& s, const std::vector<Group>& groups, World& wor
   for (std::uint32_t i = 0; i < s.workload->clients; ++i) {
     NodeSettings settings;
     settings.name = "c" + std::to_string(i + 1);
-    ClientSettings client{*s.workload, s.seed, i, target->nodes, s.server_count()};
+    ClientSettings client{*s.workload, s.seed, i, target->nodes, s.server_count(), prompts};
     world.add_node(std::move(settings), options ? maelstrom::make_client(*options, client)
                                                 : std::make_unique<Client>(std::move(client)));
   }
@@ -165,8 +170,11 @@ MessageFates fates_of(const NetworkSpec& spec) {
 World build_world(const Scenario& s) {
   World world(s.seed, s.ties);
   const std::vector<Group> groups = s.node_groups();
-  add_servers(s, world);
-  add_clients(s, groups, world);
+  std::shared_ptr<const WorkloadPrompts> prompts;
+  if (s.workload && s.workload->inference)
+    prompts.reset(new WorkloadPrompts(*s.workload->inference, s.seed));
+  add_servers(s, prompts, world);
+  add_clients(s, groups, prompts, world);
   set_members(s, groups, world);
   const NetworkSpec& spec = s.network;
   Network network(s.seed, world.node_count(), {spec.latency, spec.loss, spec.duplicate, spec.fifo});

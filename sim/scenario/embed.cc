@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdio>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -61,6 +62,22 @@ constexpr std::array<CsvColumn, 5> replay_columns{{{"at", "at", "", false},
                                                    {"service_ns", "service", "ns", false},
                                                    {"key", "key", "", true}}};
 
+// Milliseconds since a fixed day for "2023-11-16 18:15:46.6805900"; -1 for any other form.
+std::int64_t milliseconds_of(const std::string& stamp) {
+  int year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0;
+  char fraction[4] = {};
+  if (std::sscanf(stamp.c_str(), "%4d-%2d-%2d%*1[ T]%2d:%2d:%2d.%3[0-9]", &year, &month, &day,
+                  &hour, &minute, &second, fraction) < 6)
+    return -1;
+  // Years begin in March here, so that a leap day is the last day of its year.
+  if (month <= 2) --year;
+  const std::int64_t days =
+      year * 365 + year / 4 - year / 100 + year / 400 + (153 * ((month + 9) % 12) + 2) / 5 + day;
+  std::int64_t total = ((days * 24 + hour) * 60 + minute) * 60 + second;
+  for (int i = 0; i < 3; ++i) total = total * 10 + (fraction[i] == 0 ? 0 : fraction[i] - '0');
+  return total;
+}
+
 class Embedder {
  public:
   Embedder(const std::string& file, Problems& problems, const std::string& also)
@@ -99,7 +116,69 @@ class Embedder {
     }
   }
 
+  void trace(Value& v) {
+    const std::string text = load(v);
+    const std::string first_line = text.substr(0, text.find('\n'));
+    v = list_at(v);
+    if (first_line.find("\"input_length\"") != std::string::npos) {
+      mooncake_trace(text, v);
+    } else if (trimmed(first_line).ends_with(azure_header)) {
+      azure_trace(text, v);
+    } else if (!text.empty()) {
+      problems_.add({source_, 1, 1},
+                    "the file is not a trace; expected JSON Lines with timestamp, input_length and "
+                    "output_length, or CSV with the header " +
+                        std::string(azure_header));
+    }
+  }
+
  private:
+  static constexpr std::string_view azure_header = "TIMESTAMP,ContextTokens,GeneratedTokens";
+
+  // Parses the lines as one list, so that each keeps its line number.
+  void mooncake_trace(const std::string& text, Value& out) {
+    std::string list = "[";
+    bool has_content = false;
+    for (const char c : text.substr(0, text.find_last_not_of(" \t\r\n") + 1)) {
+      if (c == '\n' && std::exchange(has_content, false)) list += ',';
+      has_content = has_content || c == '}';
+      if (c != '\r') list += c;
+    }
+    std::optional<Value> parsed = parse_json(list + "]", path_, problems_);
+    if (parsed) out.children = std::move(parsed->children);
+  }
+
+  void azure_trace(const std::string& text, Value& out) {
+    // The embedded form has five values for each row, and must stay below json_max_values.
+    constexpr std::size_t most_rows = 150'000;
+    const std::vector<CsvRow> rows = rows_of(text);
+    if (rows.size() < 2 || rows.size() > most_rows + 1) {
+      return problems_.add({source_, 0, 0},
+                           "a trace must have 1 to " + std::to_string(most_rows) + " rows");
+    }
+    source_ = problems_.add_source(path_, text);
+    std::int64_t first = 0;
+    for (const CsvRow& row : std::span(rows).subspan(1)) {
+      if (!fits(row, 3)) continue;
+      Value stamp = cell(row, 0, {"", "timestamp", ""});
+      const std::int64_t at = milliseconds_of(stamp.text);
+      if (at < first) {
+        problems_.add(
+            stamp.at,
+            "expected a time such as 2023-11-16 18:15:46.680, not before that of the first row");
+        continue;
+      }
+      if (out.children.empty()) first = at;
+      stamp.kind = Value::Kind::number;
+      stamp.text = std::to_string(at - first);
+      Value request{Value::Kind::object};
+      request.at = stamp.at;
+      request.children = {stamp, cell(row, 1, {"", "input_length", "", true}),
+                          cell(row, 2, {"", "output_length", "", true})};
+      out.children.push_back(std::move(request));
+    }
+  }
+
   // Reads the file that `v` names. On failure, reports the error and returns an empty string.
   std::string load(const Value& v) {
     const std::string path = v.text.substr(0, 1) == "/" ? v.text : folder_ + v.text;
@@ -218,6 +297,8 @@ void embed_recordings(Value& scenario, const std::string& file, Problems& proble
   Embedder embedder(file, problems, also);
   Value* replay = member(member(member(&scenario, "workload"), "arrivals"), "replay");
   if (replay != nullptr && replay->is(Value::Kind::string)) embedder.replay(*replay);
+  Value* trace = member(member(member(&scenario, "workload"), "inference"), "trace");
+  if (trace != nullptr && trace->is(Value::Kind::string)) embedder.trace(*trace);
   embed_everywhere(scenario, embedder);
 }
 

@@ -1,0 +1,90 @@
+#include "sim/load/conversations.h"
+
+#include <algorithm>
+#include <functional>
+
+#include "sim/base/random.h"
+
+namespace ballast {
+namespace {
+
+enum class TurnDraw : std::uint8_t { turns, prompt, answer, think };
+
+std::uint64_t turn_word(const Prompt& prompt, std::uint64_t turn, TurnDraw purpose) {
+  return draw(prompt.session, turn * 4 + static_cast<std::uint64_t>(purpose));
+}
+
+}  // namespace
+
+std::uint32_t CountDistribution::at(std::uint64_t word, std::uint32_t least) const {
+  return static_cast<std::uint32_t>(
+      std::clamp<std::int64_t>(distribution.at(word).ns, least, most));
+}
+
+WorkloadPrompts::WorkloadPrompts(const InferenceWorkload& given, std::uint64_t run_seed)
+    : settings(given), seed(mix(run_seed)) {}
+
+TextSegment WorkloadPrompts::system_prompt(std::uint32_t key) const {
+  const std::uint64_t id = draw(seed, key);
+  return {id, settings.system_prompt.at(mix(id), 0)};
+}
+
+void WorkloadPrompts::read(const Prompt& prompt, PromptText& out) const {
+  out.clear();
+  TextSegment last{seed, 0};
+  if (settings.trace.empty()) {
+    last = system_prompt(prompt.system);
+    if (last.end > 0) out.push_back(last);
+  } else {
+    const TracedPrompt& traced = settings.trace[prompt.session % settings.trace.size()];
+    for (const std::uint64_t hash : traced.hash_ids) {
+      last.end = std::min(last.end + settings.trace_block, traced.input_length);
+      last.id = draw(last.id, hash);
+      out.push_back(last);
+    }
+  }
+  out.push_back({draw(~last.id, prompt.session), ~std::uint32_t{0}});
+}
+
+void Conversations::Turn::advance(const InferenceWorkload& settings) {
+  ++number;
+  prompt.tokens +=
+      prompt.answer + settings.prompt.at(turn_word(prompt, number, TurnDraw::prompt), 1);
+  prompt.answer = settings.answer.at(turn_word(prompt, number, TurnDraw::answer), 1);
+}
+
+Command Conversations::ask(const WorkloadPrompts& prompts, std::uint32_t slot, const Command& drawn,
+                           Time now) {
+  const std::vector<TracedPrompt>& trace = prompts.settings.trace;
+  Turn turn{now, {drawn.work, static_cast<std::uint32_t>(drawn.key)}};
+  if (!trace.empty()) {
+    const TracedPrompt& traced = trace[drawn.work % trace.size()];
+    turn.prompt.tokens = std::max(traced.input_length, 1u);
+    turn.prompt.answer = std::max(traced.output_length, 1u);
+  } else if (!thinking_.empty() && thinking_.front().ready <= now) {
+    std::pop_heap(thinking_.begin(), thinking_.end(), std::greater<>());
+    turn = thinking_.back();
+    thinking_.pop_back();
+  } else {
+    turn.prompt.tokens = prompts.system_prompt(turn.prompt.system).end;
+    turn.advance(prompts.settings);
+  }
+  while (slot >= asked_.size()) asked_.push_back(turn);
+  asked_[slot] = turn;
+  return turn.prompt.command();
+}
+
+void Conversations::answered(const WorkloadPrompts& prompts, std::uint32_t slot, Time now) {
+  const InferenceWorkload& settings = prompts.settings;
+  Turn& turn = asked_[slot];
+  if (!settings.trace.empty()) return;
+  if (turn.number >= settings.turns.at(turn_word(turn.prompt, 0, TurnDraw::turns), 1)) return;
+  turn.advance(settings);
+  if (turn.prompt.tokens + turn.prompt.answer > settings.context) return;
+  turn.ready =
+      saturating_add(now, settings.think.at(turn_word(turn.prompt, turn.number, TurnDraw::think)));
+  thinking_.push_back(turn);
+  std::push_heap(thinking_.begin(), thinking_.end(), std::greater<>());
+}
+
+}  // namespace ballast

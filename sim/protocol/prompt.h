@@ -1,0 +1,84 @@
+// Requests to a language model. The simulator has no text: a prompt is a list of named segments,
+// and two prompts share a prefix as far as their segments have the same names.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "sim/protocol/request.h"
+
+namespace ballast {
+
+// A client sends a prompt as a job (Operation::work). The comments name the fields of the Command.
+struct Prompt {
+  static constexpr std::uint32_t most_tokens = 4'000'000;
+
+  std::uint64_t session = 0;  // work: identifies the conversation
+  std::uint32_t system = 0;   // key: the number of the system prompt
+  std::uint32_t tokens = 0;   // value: the length, with the system prompt and all earlier turns
+  std::uint32_t answer = 0;   // expected: the number of tokens that the model will generate
+  bool prefilled = false;     // a negative value: the KV cache of the prompt comes with the request
+
+  static Prompt of(const Command& c) {
+    const auto value = static_cast<std::uint32_t>(c.value);
+    return {c.work, static_cast<std::uint32_t>(c.key), c.value < 0 ? 0 - value : value,
+            static_cast<std::uint32_t>(c.expected), c.value < 0};
+  }
+  Command command() const {
+    return {Operation::work, system, prefilled ? -std::int64_t{tokens} : tokens, answer, session};
+  }
+
+  friend constexpr auto operator<=>(const Prompt&, const Prompt&) = default;
+  static constexpr std::string_view name = "Prompt";
+  static constexpr auto fields =
+      Fields{field("session", &Prompt::session), field("system", &Prompt::system),
+             field("tokens", &Prompt::tokens), field("answer", &Prompt::answer),
+             field("prefilled", &Prompt::prefilled)};
+};
+
+// The tokens from the end of the previous segment up to `end`.
+struct TextSegment {
+  std::uint64_t id = 0;  // a hash of this segment and of all before it
+  std::uint32_t end = 0;
+};
+// A prompt and its continuation. The last segment belongs to the session, and has no end.
+using PromptText = std::vector<TextSegment>;
+
+// The content of a workload's prompts, constant during a run. See Hook::use_prompts.
+class PromptSource {
+ public:
+  virtual ~PromptSource() = default;
+  virtual void read(const Prompt& prompt, PromptText& out) const = 0;
+};
+
+// The message of Step::begin_reply().
+struct ReplyBegun {
+  RequestId request;
+  static constexpr std::string_view name = "ReplyBegun";
+  static constexpr auto fields = Fields{field("request", &ReplyBegun::request)};
+};
+
+// --- Facts of clients ----------------------------------------------------------------------------
+
+// The client has started, and judges answers by these limits.
+struct ObjectiveSet {
+  Duration first_token;
+  Duration between_tokens;
+  Duration timeout;
+  Time from;  // the end of the warm-up
+  static constexpr std::string_view name = "objective_set";
+  static constexpr auto fields =
+      Fields{field("first_token", &ObjectiveSet::first_token),
+             field("between_tokens", &ObjectiveSet::between_tokens),
+             field("timeout", &ObjectiveSet::timeout), field("from", &ObjectiveSet::from)};
+};
+
+// The client has received the first token of an answer. Returned marks the last token.
+struct FirstTokenSeen {
+  RequestId request;
+  static constexpr std::string_view name = "first_token_seen";
+  static constexpr auto fields = Fields{field("request", &FirstTokenSeen::request)};
+};
+
+}  // namespace ballast
