@@ -125,6 +125,10 @@ set(recovery ${Python3_EXECUTABLE} tests/recovery/recovery_test.py $<TARGET_FILE
 ballast_script_test(recovery ${recovery} Behaviour)
 ballast_script_test(recovery_long ${recovery} Series)
 set_tests_properties(recovery_long PROPERTIES LABELS "heavy;long")
+set(platform ${Python3_EXECUTABLE} tests/story/platform_test.py $<TARGET_FILE:ballast>)
+ballast_script_test(platform ${platform} Story)
+ballast_script_test(platform_long ${platform} AnotherSeed Variations)
+set_tests_properties(platform_long PROPERTIES LABELS "heavy;long")
 ballast_script_test(rafts ${Python3_EXECUTABLE} tests/foreign/rafts_test.py $<TARGET_FILE:ballast>)
 set_tests_properties(rafts PROPERTIES LABELS "heavy;long")
 # A browser checks the pages.

@@ -54,6 +54,9 @@ void LockClient::on_request(const Request& request, Step<LockClient>& step) {
   check_lease(step);
   Handle& handle = handles_[{request.command.key}];
   handle.key = {request.command.key};
+  // An acquire counts on arrival, or the owner would lose its lock while jeopardy blocks the call.
+  if (request.command.operation == Operation::acquire && handle.is_owner(request.id))
+    handle.owner_heard = step.now();
   std::vector<Request>& queue = handle.requests;
   if (request.command.operation == Operation::read && handle.cached) {
     step.reply(request.id, read(*handle.cached, config_.service.caching(), step));
@@ -229,8 +232,7 @@ bool LockClient::may_act(const Handle&) const { return session_.state == Session
 // Answers the oldest request, or starts its next phase.
 void LockClient::serve(Handle& handle, Step<LockClient>& step) {
   const Request& request = handle.requests.front();
-  const bool is_owner = handle.owner && handle.owner->client == request.id.client &&
-                        handle.owner->session == request.id.session;
+  const bool is_owner = handle.is_owner(request.id);
   switch (request.command.operation) {
     case Operation::read:
       if (!handle.cached) return call(handle, Method::read, step);

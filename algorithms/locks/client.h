@@ -97,6 +97,9 @@ class LockClient {
     Access access;
     std::optional<RequestId> owner;
     Time owner_heard;
+    bool is_owner(const RequestId& id) const {
+      return owner && owner->client == id.client && owner->session == id.session;
+    }
   };
 
   // --- The session ---

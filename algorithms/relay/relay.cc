@@ -1,7 +1,7 @@
 // A transport-layer balancer. The relay forwards each request to a member, which answers the client
-// directly (the "direct routing" of LVS). The relay knows neither load nor health, and serves every
-// operation. In front of a Raft group it spreads the requests that any node can answer; for the
-// others, the node redirects the client to the leader.
+// directly (the "direct routing" of LVS). The relay knows no load, and serves every operation. In
+// front of a Raft group it spreads the requests that any node can answer; for the others, the node
+// redirects the client to the leader. Health comes from the scenario's failure detector, if any.
 #include <algorithm>
 #include <array>
 #include <string_view>
@@ -75,6 +75,9 @@ class Relay {
       if (node != step.self()) others.push_back(node);
     }
     ensure(!others.empty(), "a relay has a member to forward requests to");
+    // If all members seem to have failed, the detector may be wrong, so all stay eligible.
+    const auto failed = [&](NodeId node) { return step.suspects(node); };
+    if (!std::all_of(others.begin(), others.end(), failed)) std::erase_if(others, failed);
     step.forward(others[pick(request, others.size(), step)], request);
     ++passed_on_;
   }

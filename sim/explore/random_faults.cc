@@ -66,9 +66,17 @@ Duration round_trip(const Scenario& s) {
   return (slowest_path(s) + flush) * 2;
 }
 
+// Variants get the same draws as their group, because its nodes may have to agree on an option,
+// such as the length of a lease.
 void vary_options(Scenario& s, Stream& random) {
   const Duration usual = round_trip(s);
-  for (NodeGroup& group : s.groups) group.algorithm->vary(group.config, random, usual);
+  for (NodeGroup& group : s.groups) {
+    for (NodeVariant& variant : group.variants) {
+      Stream same = random;
+      group.algorithm->vary(variant.config, same, usual);
+    }
+    group.algorithm->vary(group.config, random, usual);
+  }
 }
 
 // Whether some group calls another, so that all groups form one system.
