@@ -98,7 +98,7 @@ void Throttle::move_to(Time now) {
   }
   while (slice_ < at) {
     ++slice_;
-    Slice& oldest = slices_[static_cast<std::size_t>(slice_) % slices];
+    Slice& oldest = slices_[static_cast<std::uint64_t>(slice_) % slices];
     requests_ -= oldest.requests;
     accepts_ -= oldest.accepts;
     oldest = {};
@@ -112,14 +112,14 @@ std::uint64_t Throttle::rejections(std::uint64_t range, Time now) {
   const Wide excess = requests > accepted ? requests - accepted : 0;
   const Wide of = static_cast<Wide>(requests_ + 1) * options_.k.denominator;
   ++requests_;
-  ++slices_[static_cast<std::size_t>(slice_) % slices].requests;
+  ++slices_[static_cast<std::uint64_t>(slice_) % slices].requests;
   return static_cast<std::uint64_t>(excess * range / of);
 }
 
 void Throttle::accepted(Time now) {
   move_to(now);
   ++accepts_;
-  ++slices_[static_cast<std::size_t>(slice_) % slices].accepts;
+  ++slices_[static_cast<std::uint64_t>(slice_) % slices].accepts;
 }
 
 // --- Limits of concurrency ----------------------------------------------------------------------

@@ -53,7 +53,7 @@ void LoadMeter::move_to(Time now) {
 Duration LoadMeter::latency_at(std::uint64_t in_flight) const {
   std::array<Duration, 64> near{};
   std::size_t count = 0;
-  const std::size_t kept = std::min<std::size_t>(count_, samples_.size());
+  const std::size_t kept = std::min<std::uint64_t>(count_, samples_.size());
   const auto gather = [&](bool all) {
     for (std::size_t i = 0; i < kept; ++i) {
       const std::uint64_t then = samples_[i].in_flight;

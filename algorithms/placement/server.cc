@@ -319,8 +319,8 @@ void Server::transmit(const Transfer& transfer, Step<Server>& step) {
 void Server::on_copy(NodeId from, const Copy& copy, Step<Server>& step) {
   if (!is_current(copy.shard, copy.epoch)) return;
   for (const Row& row : copy.rows) store(row, step);
-  step.observe(
-      ShardCopied{copy.shard, copy.epoch, copy.rows.size() * config_.row_bytes, copy.last});
+  step.observe(ShardCopied{copy.shard, copy.epoch,
+                           copy.rows.size() * std::uint64_t{config_.row_bytes}, copy.last});
   step.send(from, Ack{copy.call});
 }
 

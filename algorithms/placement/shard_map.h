@@ -24,7 +24,8 @@ class Replicas {
  public:
   static constexpr std::uint32_t capacity = 5;
 
-  const NodeId* begin() const { return servers_.data(); }
+  const NodeId* data() const { return servers_.data(); }
+  const NodeId* begin() const { return data(); }
   const NodeId* end() const { return begin() + size_; }
   std::uint32_t size() const { return size_; }
   bool empty() const { return size_ == 0; }

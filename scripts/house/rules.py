@@ -38,6 +38,7 @@ BELOW["sim/run"] = [*BELOW["sim/scenario"], "sim/scenario"]
 BELOW["sim/explore"] = [*BELOW["sim/run"], "sim/run"]
 BELOW["sim/report"] = [*BELOW["sim/explore"], "sim/explore"]
 BELOW["sim/cli"] = [*BELOW["sim/report"], "sim/report"]
+BELOW["sim/playground"] = []
 BELOW["tests"] = [*BELOW["sim/cli"], "sim/cli", "algorithms"]
 
 # External headers: (header pattern, paths that may include it, message).
@@ -47,7 +48,7 @@ FOREIGN = [
      "nlohmann/json stays in sim/base/json_parser.cc"),
     (r"boost/", r"sim/kernel/topology\.cc$", "Boost.Graph stays in sim/kernel/topology.cc"),
     (r"doctest/", r"tests/", "doctest stays in tests"),
-    (r"(sys/.*|unistd\.h|fcntl\.h|signal\.h|spawn\.h|csignal)$",
+    (r"(sys/.*|unistd\.h|fcntl\.h|poll\.h|signal\.h|spawn\.h|csignal)$",
      r"(sim/cli|tests)/|sim/scenario/read_file\.cc$|sim/report/output\.cc$"
      r"|sim/foreign/(child|maelstrom/stepper)\.cc$",
      "only sim/cli, and the code for files and child processes, talks to the operating system"),

@@ -9,7 +9,7 @@ namespace {
 constexpr Table make_logarithms() {
   Table table{};
   for (std::size_t i = 1; i < table_steps; ++i) {
-    std::uint64_t x = (table_steps + i) << (63 - table_bits);  // Q63, in [1, 2)
+    std::uint64_t x = std::uint64_t{table_steps + i} << (63 - table_bits);  // Q63, in [1, 2)
     for (int bit = 62; bit >= 0; --bit) {
       const Wide square = static_cast<Wide>(x) * x;
       const bool doubled = square >> 127 != 0;
@@ -93,8 +93,9 @@ constexpr NormalTable make_normal_quantiles() {
   for (std::size_t n = 1; n < table.size(); ++n) {
     const std::size_t octave = (n + octave_steps - 1) / octave_steps;
     const std::size_t step = octave * octave_steps - n;
-    const std::uint64_t p = octave < 48 ? (octave_steps + step) << (47 - octave_bits) >> octave : 0;
-    const std::uint64_t bits = ((octave + 1) << 48) -  // -log2 p in Q48
+    const std::uint64_t p =
+        octave < 48 ? std::uint64_t{octave_steps + step} << (47 - octave_bits) >> octave : 0;
+    const std::uint64_t bits = (std::uint64_t{octave + 1} << 48) -  // -log2 p in Q48
                                (logarithms[step << (table_bits - octave_bits)] >> 15);
     const std::uint64_t minus_ln_p = multiply_high(bits, ln_2);
     table[n] = static_cast<std::uint32_t>(wichura(p, minus_ln_p) >> 20);

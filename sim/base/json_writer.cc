@@ -98,12 +98,14 @@ void JsonWriter::escape(char c) {
 
 JsonWriter& JsonWriter::integer(std::int64_t number) {
   char digits[24];
-  return raw({digits, std::to_chars(digits, digits + sizeof digits, number).ptr});
+  const char* end = std::to_chars(digits, digits + sizeof digits, number).ptr;
+  return raw({digits, static_cast<std::size_t>(end - digits)});
 }
 
 JsonWriter& JsonWriter::integer(std::uint64_t number) {
   char digits[24];
-  return raw({digits, std::to_chars(digits, digits + sizeof digits, number).ptr});
+  const char* end = std::to_chars(digits, digits + sizeof digits, number).ptr;
+  return raw({digits, static_cast<std::size_t>(end - digits)});
 }
 
 }  // namespace ballast

@@ -54,8 +54,9 @@ history::WantedConsistency consistency_of(const std::string& text, history::Mode
 constexpr std::size_t object_models = choices_of<history::Model>.size();
 constexpr auto model_words = [] {
   std::array<std::string_view, object_models + choices_of<history::TransactionModel>.size()> words;
-  std::ranges::copy(choices_of<history::Model>, words.begin());
-  std::ranges::copy(choices_of<history::TransactionModel>, words.begin() + object_models);
+  auto next = words.begin();
+  for (const std::string_view word : choices_of<history::Model>) *next++ = word;
+  for (const std::string_view word : choices_of<history::TransactionModel>) *next++ = word;
   return words;
 }();
 

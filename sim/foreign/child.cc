@@ -1,9 +1,9 @@
 #include "sim/foreign/child.h"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <spawn.h>
-#include <sys/poll.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>

@@ -213,6 +213,7 @@ void unlock(int lock) {
   if (lock >= 0) ::close(lock);
 }
 
+#ifdef __linux__
 bool exchange_names(const std::string& a, const std::string& b) {
   return renameat2(AT_FDCWD, a.c_str(), AT_FDCWD, b.c_str(), RENAME_EXCHANGE) == 0;
 }
@@ -223,6 +224,10 @@ bool can_be_renamed(const std::string& path) {
                               (status.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
   return !is_mount_point && access(fs::path(path).parent_path().c_str(), W_OK) == 0;
 }
+#else
+bool exchange_names(const std::string&, const std::string&) { return false; }
+bool can_be_renamed(const std::string&) { return true; }
+#endif
 
 std::vector<Leftover> leftovers_of(const std::string& place) {
   std::vector<Leftover> found;

@@ -261,7 +261,7 @@ struct State {
   // For a leader: its first undecided slot, and the acceptors that have voted in it.
   Slot undecided = {};
   std::vector<NodeId> accepted_by = {};
-  friend constexpr auto operator<=>(const State&, const State&) = default;
+  friend auto operator<=>(const State&, const State&) = default;
   static constexpr std::string_view name = "State";
   static constexpr auto fields = Fields{field("role", &State::role),
                                         field("promised", &State::promised),

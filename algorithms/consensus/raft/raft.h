@@ -147,7 +147,7 @@ struct State {
   std::vector<std::uint32_t> votes = {};
   std::vector<LogIndex> next_index = {};
   std::vector<LogIndex> match_index = {};
-  friend constexpr auto operator<=>(const State&, const State&) = default;
+  friend auto operator<=>(const State&, const State&) = default;
   static constexpr std::string_view name = "State";
   static constexpr auto fields = Fields{field("term", &State::term),
                                         field("voted_for", &State::voted_for),

@@ -61,8 +61,8 @@ Stepper::Stepper(const foreign::Launch& launch, std::uint64_t seed) {
   their_control_.reset(ends[1]);  // stays open, so that only Child notices the program's end
   foreign::Descriptor library;
   library.reset(memfd_create(library_name, MFD_CLOEXEC));
-  require(library.get() >= 0 &&
-          ::write(library.get(), preload_image, preload_size) == preload_size);
+  require(library.get() >= 0 && ::write(library.get(), preload_image, preload_size) ==
+                                    static_cast<ssize_t>(preload_size));
   library.reset(fcntl(library.get(), F_DUPFD_CLOEXEC, int{library_descriptor}));
   require(library.get() >= 0);
 
