@@ -1,10 +1,10 @@
-"""Reads what `ballast run` and `ballast sweep` wrote."""
+"""Reads what `ballast run`, `sweep` and `compare` wrote."""
 import csv
 import io
 import json
 import os
 import re
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 UNITS = {"ns": 1e-9, "us": 1e-6, "ms": 1e-3, "s": 1.0, "m": 60.0, "h": 3600.0}
 
@@ -61,8 +61,17 @@ def histogram(rows):
 
 
 @dataclass
+class Measure:
+    """A value over several seeds, with the half-width of its interval. Durations are seconds."""
+    value: float
+    half: float
+    unit: str              # count, duration, number or share
+    unclear: bool = False  # a comparison found no real difference from its first value
+
+
+@dataclass
 class Series:
-    """One line of a picture: a run, or a cell of a sweep."""
+    """One line of a picture: a run, a cell of a sweep, or a value of a comparison."""
     label: str
     latency: list
     elections: list
@@ -78,6 +87,15 @@ class Series:
     values: dict = field(default_factory=dict)     # of the grid
     failed: float = None                           # share of requests; None without any
     scenario: str = ""                             # the name of a cell's scenario
+    unfinished: float = 0                          # share of requests that were open at the end
+    measures: dict = field(default_factory=dict)   # Measure by name
+
+    def measure(self, key, unit, value, half=None, unclear=False):
+        """Adds a measure as the files give it, unless it has no value."""
+        if value not in (None, ""):
+            scale, name = (1e9, key.removesuffix("_ns")) if unit == "duration" else (1, key)
+            self.measures[as_label(name)] = Measure(float(value) / scale, float(half or 0) / scale,
+                                                    unit, unclear)
 
     def figure(self, name):
         """A column of grid.csv such as p99_ns: the only place from which a cell's figures come."""
@@ -97,6 +115,13 @@ class Results:
     series: list
     axes: list          # of the grid; "file" if there are several
     is_sweep: bool = False
+    varied: str = ""    # the setting of a comparison
+    confidence: str = "95 %"
+    doubt: str = ""     # why some runs cannot be trusted
+    heading: str = ""   # the user's title
+
+    def only(self, series):
+        return replace(self, series=series)
 
 
 def percent(share):
@@ -140,6 +165,41 @@ def read_run(path):
     return Results(path, as_label(summary["scenario"]), f"seed {summary['seed']}", [series], [])
 
 
+def read_comparison(path, summary):
+    varied = as_label(summary["path"])
+    tables = [(m["name"], "duration" if m["unit"] == "ns" else "number", m)
+              for m in summary["measures"]]
+    tables[:0] = [(key, table["unit"], table) for key, table in summary.get("figures", {}).items()]
+    rows = summary["failed"]["values"]
+    series = []
+    for i, row in enumerate(rows):
+        each = Series(label_of({varied: as_label(row["of"])}), [], [], failed=row["share"],
+                      unfinished=row["open"] / max(1, row["invoked"]))
+        for key, unit, table in [("failed", "share", summary["failed"]), *tables]:
+            real = any(d["real"] for d in table["differences"]
+                       if {d["of"], d["minus"]} == {rows[0]["of"], row["of"]})
+            own = table["values"][i]
+            each.measure(key, unit, own.get("value", own.get("share")), own.get("half_width"),
+                         unclear=i > 0 and not real)
+        series.append(each)
+    return Results(path, as_label(summary["scenario"]), "seeds " + summary["seeds"], series, [],
+                   varied=varied, confidence=f"{number(str(summary['confidence'])) * 100:g} %",
+                   doubt=as_label(summary["doubt"] or ""))
+
+
+def measure_cell(series, figures):
+    row = series.cell
+    invoked = sum(int(run[name]) for run in series.runs for name in ("ok", "fail", "info", "open"))
+    series.unfinished = sum(int(run["open"]) for run in series.runs) / max(1, invoked)
+    series.measure("failed", "share", series.failed)
+    for key, figure in figures.items():
+        series.measure(key, figure.get("unit", "number"), figure["value"], figure["half_width"])
+    for name in ("mean", "p50", "p99"):
+        series.measure(name, "duration", row[name + "_ns"], row.get(name + "_half_ns"))
+    if series.failed is not None:
+        series.measure("throughput", "number", row["ok_per_second"], row["ok_per_second_half"])
+
+
 def read_sweep(path):
     summary = read_json(os.path.join(path, "summary.json"))
     runs = rows_of(os.path.join(path, "runs.csv"))
@@ -166,14 +226,36 @@ def read_sweep(path):
             ok=sum(int(r["ok"]) for r in own), runs=own, cell=row, values=values,
             scenario=as_label(summary["cells"][int(row["cell"]) - 1]["scenario"]),
             failed=share(row["failed_share"])))
+        measure_cell(series[-1], summary["cells"][int(row["cell"]) - 1].get("figures", {}))
+    odd = sum(run["verdict"] != "held" for run in runs)
     names = list(dict.fromkeys(as_label(cell["scenario"]) for cell in summary["cells"]))
     title = names[0] if len(names) == 1 else f"{len(names)} scenarios"
-    return Results(path, title, "seeds " + summary["seeds"], series, axes, True)
+    return Results(path, title, "seeds " + summary["seeds"], series, axes, True,
+                   doubt=f"{odd} of {len(runs)} runs did not hold." if odd else "")
 
 
 def short(axis):
     """The last part of a dotted path: "policy"."""
     return axis.split(".")[-1]
+
+
+def in_words(value):
+    """A setting without the punctuation of JSON: "power_of_d_choices (choices 2)"."""
+    if isinstance(value, list):
+        return ", ".join(map(in_words, value))
+    if isinstance(value, dict):
+        return ", ".join(key if inner == {} else f"{key} ({in_words(inner)})"
+                         if isinstance(inner, (dict, list)) else f"{key} {in_words(inner)}"
+                         for key, inner in value.items()) or "defaults"
+    return value if isinstance(value, str) else json.dumps(value)
+
+
+def plain(text):
+    """A value of --grid or --vary in words, if it is JSON."""
+    try:
+        return as_label(in_words(json.loads(text))) if text.startswith(("{", "[", '"')) else text
+    except ValueError:
+        return text
 
 
 def label_of(values):
@@ -182,7 +264,9 @@ def label_of(values):
         if axis == "file":
             words.append(os.path.splitext(os.path.basename(value))[0])
         else:
-            words.append(value if number(value) is None else f"{short(axis)} {value}")
+            value = plain(value)
+            needs_name = re.match(r"-?\d|(true|false|null|defaults)$", value)
+            words.append(f"{short(axis)} {value}" if needs_name else value)
     return ", ".join(words)
 
 
@@ -193,13 +277,48 @@ def read(path):
         return read_sweep(path)
     if os.path.exists(os.path.join(path, "metrics.csv")):
         return read_run(path)
+    if os.path.exists(os.path.join(path, "summary.json")):
+        summary = read_json(os.path.join(path, "summary.json"))
+        if "same_jobs" in summary:
+            return read_comparison(path, summary)
     raise NoData(f"{path}: neither a run nor a sweep wrote this: no metrics.csv and no runs.csv")
+
+
+def differing(values, path=""):
+    """{path: its value in each scenario} for the settings in which the scenarios differ."""
+    first = values[0]
+    if all(value == first for value in values):
+        return {}
+    if all(isinstance(v, list) and len(v) == len(first) > 0 and isinstance(v[0], dict)
+           for v in values):
+        return differing([dict(enumerate(v)) for v in values], path)
+    if all(isinstance(v, dict) and v.keys() & first.keys() for v in values):
+        return {inner: found for key in dict.fromkeys(key for v in values for key in v)
+                for inner, found in differing([v.get(key) for v in values],
+                                              f"{path}.{key}").items()}
+    # The single key of an object names a choice, such as a policy; its options would be noise.
+    names = [next(iter(v)) if isinstance(v, dict) and len(v) == 1 else v for v in values]
+    return {path: names if all(names.count(name) == 1 for name in names) else values}
+
+
+def name_by_settings(all_results):
+    """Names runs of one scenario by the few settings in which they differ."""
+    files = [os.path.join(r.path, "scenario.resolved.json") for r in all_results]
+    if len({r.title for r in all_results}) > 1 or not all(map(os.path.exists, files)):
+        return
+    settings = differing([read_json(file) for file in files])
+    labels = [", ".join(f"{short(path)} {in_words(values[i])}" for path, values in settings.items())
+              for i in range(len(files))]
+    if all(0 < len(label) <= 60 for label in labels):
+        for result, label in zip(all_results, labels):
+            result.series[0].label = as_label(label)
 
 
 def together(all_results):
     """Several results as one, with the directory in labels where two would be the same."""
     if len(all_results) == 1:
         return all_results[0]
+    name_by_settings(all_results)
     labels = [s.label for r in all_results for s in r.series]
     for result in all_results:
         for series in result.series:

@@ -2,7 +2,7 @@
 import numpy as np
 
 import style
-from data import NoData, label_of, natural, number, short
+from data import NoData, label_of, natural, number, plain, short
 
 VALUES = {  # the values that a heat map can show: label, and function of a cell
     "failed": ("requests that failed", lambda cell: none_is_nan(cell.failed)),
@@ -183,8 +183,9 @@ def heat(results, wanted=None):
     for which, (ax, part, table) in enumerate(zip(plots.flat, rest, tables)):
         image = ax.imshow(table, cmap="viridis", norm=norm, aspect="auto", origin="lower")
         ax.grid(False)
-        ax.set_xticks(range(len(columns)), columns, rotation=45 if len(columns) > 5 else 0)
-        ax.set_yticks(range(len(lines)), lines)
+        ax.set_xticks(range(len(columns)), [plain(text) for text in columns],
+                      rotation=45 if len(columns) > 5 else 0)
+        ax.set_yticks(range(len(lines)), [plain(text) for text in lines])
         ax.set(xlabel=across, ylabel=down, title=part)
         if table.size <= 120:
             for (y, x), v in np.ndenumerate(table):

@@ -53,6 +53,7 @@ def named(series):
 
 def title(fig, what, results):
     """Sets the title: the subject, the failure rate, the scenario and the seeds."""
+    what = textwrap.fill(results.heading, int(fig.get_figwidth() * 12)) or what
     subject = textwrap.shorten(results.title, 70, placeholder=" ...")
     fig.suptitle(f"{what}\n{failures(results.series)}\n{subject}; {results.seeds}", x=0.01,
                  ha="left", fontsize=10)
@@ -61,9 +62,18 @@ def title(fig, what, results):
 def in_time(value, _=None):
     """1.5e-3 -> "1.5 ms" """
     for unit, size in (("s", 1.0), ("ms", 1e-3), ("µs", 1e-6), ("ns", 1e-9)):
-        if value >= size * 0.9999 or unit == "ns":
+        if value >= size * 0.9995 or unit == "ns":
             return f"{value / size:.3g} {unit}"
     return ""
+
+
+def amount(value, unit):
+    """A measure with three digits, and its unit."""
+    if unit == "duration":
+        return in_time(value)
+    if unit == "share":
+        return percent(value) if 0.999 < value < 1 else f"{value * 100:.3g} %"
+    return f"{value:,.0f}" if value >= 100 else f"{value:.3g}"
 
 
 def log_time(axis):

@@ -1,4 +1,7 @@
 """Latency and rate over time, with faults shaded."""
+import itertools
+import textwrap
+
 import style
 from data import NoData, seconds
 from tails import chosen
@@ -15,6 +18,8 @@ MOMENTARY = {"restart", "clock_jump", "wipe", "rollback", "bit_rot", "misdirecte
              "crash_loop"}
 COMMON = {"at", "for", "after_event", "id", "after", "delay", "when", "every", "optional",
           "bounded"}
+# The p99 of a short interval often equals its maximum, so the maximum is a pale band behind it.
+MAXIMUM = {"linewidth": 4.5, "alpha": 0.25, "zorder": 1.5}
 
 
 def kind_of(fault):
@@ -64,32 +69,84 @@ def column(rows, name, scale=1.0):
     return [int(row[name]) * scale if row[name] else None for row in rows]
 
 
+def middles(rows):
+    return [(int(row["from_ns"]) + int(row["to_ns"])) / 2e9 for row in rows]
+
+
+def per_second(rows, *names):
+    return [sum(int(row[name]) for name in names) * 1e9 / (int(row["to_ns"]) - int(row["from_ns"]))
+            for row in rows]
+
+
+def latency_line(ax, rows, name, **look):
+    ended = [row for row in rows if row["failed_share"]]
+    ax.plot(middles(ended), column(ended, name, 1e-9), **look)
+
+
+def latency_axis(ax):
+    if any(len(line.get_xdata()) for line in ax.lines):
+        style.log_time(ax.yaxis)
+    else:
+        ax.set_yticks([])
+    ax.set_ylabel(style.LATENCY_UPWARDS)
+
+
+def overlaid(results, series, which):
+    """Several runs over each other: a colour for each run, a kind of line for each quantity."""
+    fig, axes = style.figure(3, 1, sharex=True, figsize=(8.8, 6.8),
+                             gridspec_kw={"height_ratios": (3, 2, 2)})
+    latency, rate, backlog = axes
+    style.title(fig, "Latency and rate over time" + which, results)
+    dashed = {"linestyle": "--", "linewidth": 0.9}
+    quantiles = (("max", MAXIMUM), ("p99", {}), ("p50", dashed))
+    for each, colour, marker in zip(series, style.COLOURS, style.MARKERS):
+        rows = each.metrics
+        marked = {"marker": marker, "markevery": max(1, len(rows) // 10)}
+        for name, look in quantiles:
+            latency_line(latency, rows, name + "_ns", color=colour, **(look or marked))
+        rate.plot(middles(rows), per_second(rows, "ok"), color=colour, linewidth=1, **marked)
+        if any(per_second(rows, "fail", "info")):
+            rate.plot(middles(rows), per_second(rows, "fail", "info"), color=colour, **dashed)
+        growth = [int(r["invoked"]) - int(r["ok"]) - int(r["fail"]) - int(r["info"]) for r in rows]
+        backlog.plot(column(rows, "to_ns", 1e-9), list(itertools.accumulate(growth)), color=colour,
+                     **marked)
+        latency.plot([], [], color=colour, marker=marker,
+                     label="\n".join([textwrap.fill(each.label, 28), each.failures()]).strip())
+    latency_axis(latency)
+    for ax, kinds in ((latency, quantiles), (rate, (("ok", {}), ("failed", dashed)))):
+        for name, look in kinds:
+            ax.plot([], [], color="#555555", label=name, **look)
+    end = max(int(s.metrics[-1]["to_ns"]) for s in series) / 1e9
+    rate.set(ylabel="operations per second", ylim=(0, None))
+    backlog.set(xlabel="simulated time in s", ylabel="open requests", xlim=(0, end), ylim=(0, None))
+    # The faults of all runs are shaded, and those that they share only once.
+    faults = {(seconds(f["at"]), kind_of(f), end_of(f, s.faults, end)): f
+              for s in series for f in s.faults}
+    shade(axes, [faults[key] for key in sorted(faults)], end)
+    for ax in (latency, rate):
+        ax.legend(loc="upper left", bbox_to_anchor=(1.0, 1.0))
+    return fig
+
+
 def over_time(results):
-    series = [s for s in results.series if s.metrics]
+    series, which = chosen(results, lambda s: s.metrics)
     if not series:
         raise NoData("time: metrics.csv is missing; only single runs write it")
     if len(series) > 1:
-        raise NoData("time: one run at a time, please")
+        return overlaid(results, series, which)
     rows = series[0].metrics
     end = int(rows[-1]["to_ns"]) / 1e9
     fig, (upper, lower) = style.figure(2, 1, sharex=True, figsize=(7.6, 5.4))
     style.title(fig, "Latency and rate over time", results)
-    middle = [(int(row["from_ns"]) + int(row["to_ns"])) / 2e9 for row in rows]
-    ended = [i for i, row in enumerate(rows) if row["failed_share"]]
-    for i, (name, label) in enumerate((("p50_ns", "p50"), ("p99_ns", "p99"), ("max_ns", "max"))):
-        values = column(rows, name, 1e-9)
-        upper.plot([middle[k] for k in ended], [values[k] for k in ended],
-                   color=style.COLOURS[i], marker=style.MARKERS[i], markersize=2.5, linewidth=1,
-                   label=label)
-    if ended:
-        style.log_time(upper.yaxis)
-    else:
-        upper.set_yticks([])
-    upper.set_ylabel(style.LATENCY_UPWARDS)
-    span = [(int(row["to_ns"]) - int(row["from_ns"])) / 1e9 for row in rows]
+    middle = middles(rows)
+    for i, name in enumerate(("p50", "p99")):
+        latency_line(upper, rows, name + "_ns", color=style.COLOURS[i], marker=style.MARKERS[i],
+                     markersize=2.5, linewidth=1, label=name)
+    latency_line(upper, rows, "max_ns", color=style.COLOURS[2], label="max", **MAXIMUM)
+    latency_axis(upper)
     for i, (name, label) in enumerate((("invoked", "begun"), ("ok", "ok"), ("fail", "refused"),
                                        ("info", "unanswered"))):
-        rates = [count / s for count, s in zip(column(rows, name), span)]
+        rates = per_second(rows, name)
         if name in ("fail", "info") and not any(rates):
             continue
         lower.plot(middle, rates, color=("#7F7F7F", *style.COLOURS)[i], label=label,

@@ -6,8 +6,15 @@
 #include "sim/cli/commands.h"
 #include "sim/cli/interrupt.h"
 #include "sim/cli/load.h"
+#include "sim/cli/measure_names.h"
+#include "sim/cli/plot.h"
+#include "sim/cli/present.h"
+#include "sim/explore/invocation.h"
+#include "sim/explore/measures.h"
 #include "sim/explore/sweep/grid.h"
 #include "sim/measure/latency.h"
+#include "sim/report/manifest.h"
+#include "sim/report/results.h"
 #include "sim/report/statistics.h"
 #include "sim/run/figures.h"
 #include "sim/scenario/json.h"
@@ -46,13 +53,18 @@ std::string complete_path(const std::string& name, const Scenario& scenario) {
 class ComparisonPrinter {
  public:
   ComparisonPrinter(const GridAxis& axis, const SeedList& seeds, const PairedComparison& result,
-                    const std::vector<std::string>& warnings)
-      : axis_(axis), seeds_(seeds), result_(result), warnings_(warnings) {}
+                    const std::vector<std::string>& warnings,
+                    const std::vector<std::string>& measures)
+      : axis_(axis), seeds_(seeds), result_(result), warnings_(warnings), measures_(measures) {}
 
   std::string as_text() const;
-  std::string as_json() const;
+  std::string as_json(std::string_view scenario) const;
 
  private:
+  bool shows(std::string_view measure) const {
+    return measures_.empty() || std::count(measures_.begin(), measures_.end(), measure) > 0;
+  }
+  std::string open_as_text() const;
   void write_failures(JsonWriter& w, const std::vector<Difference>& shares) const;
   std::string failures_as_text(const std::vector<Difference>& shares) const;
   std::string figures_as_text() const;
@@ -71,6 +83,7 @@ class ComparisonPrinter {
   const SeedList& seeds_;
   const PairedComparison& result_;
   const std::vector<std::string>& warnings_;
+  const std::vector<std::string>& measures_;  // empty for all
 };
 
 std::string amount_text(Measure measure, const Estimate& e, bool sign) {
@@ -139,9 +152,22 @@ std::string ComparisonPrinter::failures_as_text(const std::vector<Difference>& s
   return text + ties_as_text(shares);
 }
 
+// Every run ends with a few open requests. More than 1 % may be a backlog, which latencies miss.
+std::string ComparisonPrinter::open_as_text() const {
+  std::string text = "\nrequests still open at the end\n";
+  bool many = false;
+  for (std::size_t i = 0; i < result_.variants.size(); ++i) {
+    const VariantTotals& each = result_.variants[i];
+    many |= each.open * 100 > each.invoked;
+    text += of_value(i) + (each.invoked == 0 ? "-" : share_text(each.open, each.invoked)) + "\n";
+  }
+  return many ? text : "";
+}
+
 std::string ComparisonPrinter::figures_as_text() const {
   std::string text;
   for (const auto& [info, values, pairs] : result_.figures) {
+    if (!shows(info.name)) continue;
     text += "\n" + wrap(std::string(info.name) + ": ", info.summary, 4);
     for (std::size_t i = 0; i < values.size(); ++i) {
       text += of_value(i) + figure_words(info.unit, values[i], result_.confidence) + "\n";
@@ -161,21 +187,24 @@ std::string ComparisonPrinter::figures_as_text() const {
 std::string ComparisonPrinter::as_text() const {
   std::string text = axis_.path + ", " + std::to_string(axis_.values.size()) + " values, seeds " +
                      seeds_.text() + ", " + percent_text(result_.confidence) + " intervals" +
-                     (result_.without_warmup ? ", without the warm-up" : "") + "\n" +
-                     figures_as_text();
+                     (result_.without_warmup ? ", without the warm-up" : "") + "\n";
   bool any_requests = false;
   for (const VariantTotals& each : result_.variants) any_requests |= each.requests() > 0;
-  if (any_requests || result_.figures.empty()) text += requests_as_text();
+  const bool with_requests = any_requests || result_.figures.empty();
+  if (with_requests) text += failures_as_text(result_.failed_shares);
+  text += open_as_text() + figures_as_text();
+  if (with_requests) text += requests_as_text();
   for (const std::string& warning : warnings_) text += wrap("WARNING  ", warning, 9);
   return text;
 }
 
 std::string ComparisonPrinter::requests_as_text() const {
   const std::vector<Difference>& shares = result_.failed_shares;
-  std::string text = failures_as_text(shares);
+  std::string text;
   bool any_differ = false;
   for (std::size_t k = 0; k < measure_count; ++k) {
     const auto what = static_cast<Measure>(k);
+    if (!shows(name_of(what))) continue;
     const MeasureComparison& compared = result_.measures[k];
     text += "\n" + std::string(name_of(what)) + "\n";
     for (std::size_t i = 0; i < compared.values.size(); ++i) {
@@ -231,6 +260,7 @@ void ComparisonPrinter::write_failures(JsonWriter& w, const std::vector<Differen
   for (std::size_t i = 0; i < result_.variants.size(); ++i) {
     const std::uint64_t requests = result_.variants[i].requests();
     w.begin_object().member("of", std::string_view(axis_.values[i]));
+    w.member("invoked", result_.variants[i].invoked).member("open", result_.variants[i].open);
     w.member("requests", requests)
         .member("failed", result_.variants[i].failed.count())
         .key("share");
@@ -254,7 +284,9 @@ void ComparisonPrinter::write_figures(JsonWriter& w) const {
   if (result_.figures.empty()) return;
   w.key("figures").begin_object();
   for (const auto& [info, values, pairs] : result_.figures) {
-    w.key(figure_key(info.name, info.unit)).begin_object().key("values").begin_array();
+    if (!shows(info.name)) continue;
+    w.key(figure_key(info.name, info.unit)).begin_object().member("unit", name_of(info.unit));
+    w.key("values").begin_array();
     for (std::size_t i = 0; i < values.size(); ++i) {
       w.begin_object().member("of", std::string_view(axis_.values[i]));
       write_figure(w, info.unit, values[i], result_.confidence);
@@ -273,10 +305,10 @@ void ComparisonPrinter::write_figures(JsonWriter& w) const {
   w.end_object();
 }
 
-std::string ComparisonPrinter::as_json() const {
+std::string ComparisonPrinter::as_json(std::string_view scenario) const {
   std::string text;
   JsonWriter w(text, JsonWriter::Style::indented);
-  w.begin_object().member("path", std::string_view(axis_.path));
+  w.begin_object().member("scenario", scenario).member("path", std::string_view(axis_.path));
   w.member("seeds", std::string_view(seeds_.text()));
   w.key("confidence");
   write_json(w, result_.confidence);
@@ -290,6 +322,7 @@ std::string ComparisonPrinter::as_json() const {
   w.key("measures").begin_array();
   for (std::size_t k = 0; k < measure_count; ++k) {
     const auto what = static_cast<Measure>(k);
+    if (!shows(name_of(what))) continue;
     const MeasureComparison& compared = result_.measures[k];
     w.begin_object().member("name", name_of(what));
     w.member("unit", what == Measure::throughput ? "1/s" : "ns").key("values").begin_array();
@@ -315,6 +348,36 @@ std::string ComparisonPrinter::as_json() const {
   return text + "\n";
 }
 
+std::vector<std::string> chosen_measures(const Arguments& arguments,
+                                         const std::vector<Scenario>& variants) {
+  std::vector<FigureInfo> known;
+  for (const Scenario& variant : variants) {
+    for (const FigureInfo& each : measures_for(variant)) known.push_back(each);
+  }
+  const std::string list = arguments.text("--measures");
+  std::vector<std::string> names;
+  std::string mistakes;
+  for (std::size_t at = 0; at < list.size(); at += names.back().size() + 1) {
+    names.push_back(list.substr(at, list.find(',', at) - at));
+    find_measure(names.back(), known, mistakes);
+  }
+  reject_measures("--measures", mistakes, known);
+  return names;
+}
+
+// Draws the saved comparison if `plot` is set, and says where the files are.
+ExitCode show_saved(const std::string& results, bool plot, Format format) {
+  const ExitCode code = plot ? draw_results(results) : ExitCode::held;
+  if (format == Format::json) return code;
+  std::string text = labelled("results", visible(results));
+  if (plot && code == ExitCode::held) {
+    text += labelled("picture", visible(results) + "/plots/compare.png, and .svg");
+  } else if (const std::string command = plot_command(results); !command.empty()) {
+    text += labelled("plot", command);
+  }
+  return print(text) ? code : ExitCode::io_error;
+}
+
 ExitCode execute_compare(const Arguments& arguments) {
   const Format format = format_of(arguments);
   const ScenarioOptions options = scenario_options(arguments, arguments.text("FILE"));
@@ -333,7 +396,17 @@ ExitCode execute_compare(const Arguments& arguments) {
   for (const std::string& value : axis.values) {
     variants.push_back(require_scenario(with_varied(options, axis.path, value)));
   }
+  const std::vector<std::string> measures = chosen_measures(arguments, variants);
+  const bool plot = arguments.has("--plot");
+  std::string out = arguments.text("--out");
+  if (plot && out.empty()) {
+    const std::string setting = axis.path.substr(axis.path.rfind('.') + 1);
+    out = "results/" + stem_of(options.file) + "/" + folder_name("compare-" + setting);
+  }
+  std::optional<ResultDirectory> directory;
+  if (!out.empty()) directory.emplace(out, std::vector<std::string>{options.file});
 
+  const std::uint64_t begun = wall_milliseconds();
   catch_interrupts();
   const Ratio confidence = base.statistics ? base.statistics->confidence : Ratio{95, 100};
   const PairedComparison result = compare_variants(variants, seeds, confidence, trials);
@@ -353,9 +426,14 @@ ExitCode execute_compare(const Arguments& arguments) {
       warned = true;
     }
   }
-  const ComparisonPrinter printer(axis, seeds, result, warnings);
-  return print(format == Format::json ? printer.as_json() : printer.as_text()) ? code
-                                                                               : ExitCode::io_error;
+  const ComparisonPrinter printer(axis, seeds, result, warnings, measures);
+  const std::string json = printer.as_json(base.name);
+  if (directory) {
+    directory->write("summary.json", json);
+    directory->commit(manifest_json(arguments.command_line(), wall_milliseconds() - begun));
+  }
+  if (!print(format == Format::json ? json : printer.as_text())) return ExitCode::io_error;
+  return directory ? worse(code, show_saved(directory->path(), plot, format)) : code;
 }
 
 }  // namespace
@@ -367,13 +445,18 @@ CommandSpec compare_spec() {
       "Examples:\n"
       "  ballast compare scenarios/quick/balancing_equal.json --vary "
       "policy=random,round_robin,least_loaded\n"
+      "  ballast compare FILE --vary policy=random,least_loaded --measures p99,throughput --plot\n"
       "  ballast compare FILE --vary nodes.endpoint.count=8:12:1 --seeds 1..50 --format json\n\n"
       "Every value runs with every seed. A seed produces the same requests under each value\n"
       "(common random numbers), so differences are taken seed by seed. Values are written as for\n"
-      "sweep --grid. The last part of a path is enough if it is unambiguous.",
+      "sweep --grid. The last part of a path is enough if it is unambiguous. More than five\n"
+      "values are each compared with the first, so put your present choice there.",
       {file_option,
        {"--vary", "PATH=A,B,C", "The setting to vary, and its values", Occurs::once},
        {"--seeds", "A..B", "Two or more seeds; default 1..10"},
+       {"--measures", "A,B,C", "Show only these measures, and the failed requests; default all"},
+       {"--plot", "", "Draw one picture of the measures with their intervals"},
+       {"--out", "DIR", "Save the comparison here; with --plot, default a folder in results/"},
        set_option,
        until_option,
        recordings_option,

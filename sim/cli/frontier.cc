@@ -5,14 +5,18 @@
 #include "sim/cli/commands.h"
 #include "sim/cli/interrupt.h"
 #include "sim/cli/load.h"
+#include "sim/cli/measure_names.h"
 #include "sim/explore/interval.h"
 #include "sim/explore/invocation.h"
+#include "sim/explore/measures.h"
+#include "sim/measure/latency.h"
+#include "sim/run/figures.h"
 
 namespace ballast {
 namespace {
 
-// Values are stored as integers: nanoseconds, hundredths of a percent, or plain numbers.
-enum class RangeUnit : std::uint8_t { duration, percent, number };
+// Values are stored as integers: nanoseconds, hundredths of a percent or of 1/s, or plain numbers.
+enum class RangeUnit : std::uint8_t { duration, percent, rate, number };
 
 struct Range {
   std::string path;
@@ -26,6 +30,8 @@ struct Range {
         return to_text(Duration{value});
       case RangeUnit::percent:
         return fixed_point(value, 2) + "%";
+      case RangeUnit::rate:
+        return fixed_point(value, 2) + "/s";
       case RangeUnit::number:
         break;
     }
@@ -55,9 +61,11 @@ std::optional<std::int64_t> in_unit(std::string_view text, RangeUnit unit) {
     if (!parsed.value) return std::nullopt;
     return parsed.value->ns;
   }
-  const Parsed<Ratio> parsed = parse_ratio(text);
-  if (!parsed.value || !text.ends_with('%')) return std::nullopt;
-  const Wide hundredths = Wide{parsed.value->numerator} * 10'000;
+  const std::string_view suffix = unit == RangeUnit::rate ? "/s" : "%";
+  if (!text.ends_with(suffix)) return std::nullopt;
+  const Parsed<Ratio> parsed = parse_ratio(text.substr(0, text.size() - suffix.size()));
+  if (!parsed.value || parsed.value->numerator >> 55 != 0) return std::nullopt;
+  const Wide hundredths = Wide{parsed.value->numerator} * 100;
   if (hundredths % parsed.value->denominator != 0) return std::nullopt;
   return static_cast<std::int64_t>(hundredths / parsed.value->denominator);
 }
@@ -69,13 +77,59 @@ std::optional<Range> parse_range(const std::string& text) {
   if (equals == std::string::npos || colon == std::string::npos || equals == 0) return std::nullopt;
   const std::string low = text.substr(equals + 1, colon - equals - 1);
   const std::string high = text.substr(colon + 1);
-  for (const RangeUnit unit : {RangeUnit::number, RangeUnit::percent, RangeUnit::duration}) {
+  for (const RangeUnit unit :
+       {RangeUnit::number, RangeUnit::percent, RangeUnit::rate, RangeUnit::duration}) {
     const std::optional<std::int64_t> from = in_unit(low, unit);
     const std::optional<std::int64_t> to = in_unit(high, unit);
     if (!from || !to || *from >= *to) continue;
     return Range{text.substr(0, equals), unit, *from, *to};
   }
   return std::nullopt;
+}
+
+// Returns the bound on the scale of Figure::value; nothing if the measure cannot have this value.
+std::optional<std::uint64_t> parse_bound(std::string_view text, FigureUnit unit) {
+  if (unit == FigureUnit::duration) {
+    const std::optional<std::int64_t> ns = in_unit(text, RangeUnit::duration);
+    if (!ns || *ns < 0) return std::nullopt;
+    return static_cast<std::uint64_t>(*ns);
+  }
+  if (unit == FigureUnit::number && text.ends_with("/s")) text.remove_suffix(2);
+  const std::optional<Ratio> ratio = parse_ratio(text).value;
+  if (!ratio || (unit != FigureUnit::share && text.ends_with('%'))) return std::nullopt;
+  const Wide scaled = Wide{ratio->numerator} * scale_of(unit);
+  const Wide most =
+      unit == FigureUnit::share && !text.ends_with('%') ? scale_of(unit) : Figure::most;
+  if (scaled % ratio->denominator != 0 || scaled / ratio->denominator > most) return std::nullopt;
+  return static_cast<std::uint64_t>(scaled / ratio->denominator);
+}
+
+// Parses texts such as "p99<=200ms".
+std::vector<Requirement> parse_requirements(const std::vector<std::string>& texts,
+                                            const Scenario& scenario) {
+  constexpr std::array<std::string_view, 4> forms{// by FigureUnit
+                                                  "a whole number", "a duration, such as 500ms",
+                                                  "a number, such as 39.5", "a share, such as 99%"};
+  const std::vector<FigureInfo> known = measures_for(scenario);
+  std::vector<Requirement> required;
+  std::string mistakes;
+  for (const std::string& written : texts) {
+    const std::string text = replaced(written, " ", "");
+    const std::size_t at = std::min(text.find("<="), text.find(">="));
+    if (at == std::string::npos) {
+      mistakes += "\n  got " + in_quotes(written) +
+                  "; expected a measure, <= or >=, and a bound, in quotes: 'p99<=200ms'";
+    } else if (const FigureInfo* measure = find_measure(text.substr(0, at), known, mistakes)) {
+      if (const auto bound = parse_bound(text.substr(at + 2), measure->unit)) {
+        required.push_back({*measure, text[at] == '>', *bound});
+      } else {
+        mistakes += "\n  " + in_quotes(written) + " has an invalid bound; expected " +
+                    std::string(forms[static_cast<std::size_t>(measure->unit)]);
+      }
+    }
+  }
+  reject_measures("--require", mistakes, known);
+  return required;
 }
 
 class VariedFile final : public FrontierAxis {
@@ -97,11 +151,24 @@ std::string probability_text(const FrontierProbe& probe) {
   return percent(interval.low, Bound::lower) + " to " + percent(interval.high, Bound::upper);
 }
 
+std::string measured_text(const FrontierProbe& probe, const std::vector<Requirement>& required) {
+  if (required.empty()) return {};
+  std::string text = probe.requests == 0
+                         ? "no requests"
+                         : share_text(probe.failed, probe.requests) + " of the requests failed";
+  for (std::size_t i = 0; i < required.size(); ++i) {
+    const FigureInfo& measure = required[i].measure;
+    text += "; " + std::string(measure.name) + " " + figure_words(measure.unit, probe.measured[i]);
+  }
+  return wrap("      ", text, 6);
+}
+
 std::string as_text(const Frontier& frontier, const Range& range, const SeedList& seeds,
-                    const ScenarioOptions& base) {
+                    const std::vector<Requirement>& required, const ScenarioOptions& base) {
   std::string text = range.path + " from " + range.text(range.low) + " to " +
-                     range.text(range.high) + ", seeds " + seeds.text() +
-                     ": how many runs violate a property (95 % interval)\n";
+                     range.text(range.high) + ", seeds " + seeds.text() + ": how many runs " +
+                     (required.empty() ? "violate a property" : "miss a requirement") +
+                     " (95 % interval)\n";
   for (const auto& [value, each] : frontier.probes) {
     text += "  " + range.text(value) + "  " + with_commas(each.violated) + " of " +
             with_commas(each.runs) + " (" + probability_text(each) + ")";
@@ -109,27 +176,29 @@ std::string as_text(const Frontier& frontier, const Range& range, const SeedList
       text += ", " + property + " " + with_commas(count);
     }
     if (each.inconclusive > 0) text += ", " + with_commas(each.inconclusive) + " inconclusive";
-    text += "\n";
+    text += "\n" + measured_text(each, required);
   }
   if (!frontier.bracket) {
     return text + (frontier.probes.at(range.low).violated > 0
-                       ? "no frontier: already " + range.text(range.low) + " breaks it\n"
+                       ? "no frontier: both " + range.text(range.low) + " and " +
+                             range.text(range.high) + " break it\n"
                        : "no frontier: " + range.text(range.high) + " does not break it either\n");
   }
-  const auto& [low, high] = *frontier.bracket;
-  text += "frontier: holds at " + range.text(low) + " (failure probability " +
-          probability_text(frontier.probes.at(low)) + "), breaks at " + range.text(high) + "\n";
+  const auto& [holds, breaks] = *frontier.bracket;
+  text += "frontier: holds at " + range.text(holds) + " (failure probability " +
+          probability_text(frontier.probes.at(holds)) + "), breaks at " + range.text(breaks) + "\n";
   for (const auto& [value, each] : frontier.probes) {
-    if (value <= high || each.violated > 0) continue;
-    text += "not monotone: holds again at " + range.text(value) +
-            ", so smaller values may break it too\n";
+    if ((value < breaks) == (holds < breaks) || each.violated > 0) continue;
+    text += "not monotone: holds again at " + range.text(value) + ", so " +
+            (holds < breaks ? "smaller" : "larger") + " values may break it too\n";
   }
-  const ScenarioOptions options = with_varied(base, range.path, range.text(high));
+  const ScenarioOptions options = with_varied(base, range.path, range.text(breaks));
   return text + "  replay  " + own_command("run") + shell_quoted(options.file) + " --seed " +
-         std::to_string(frontier.probes.at(high).first_seed) + scenario_arguments(options) + "\n";
+         std::to_string(frontier.probes.at(breaks).first_seed) + scenario_arguments(options) + "\n";
 }
 
-std::string as_json(const Frontier& frontier, const Range& range) {
+std::string as_json(const Frontier& frontier, const Range& range,
+                    const std::vector<Requirement>& required) {
   std::string text;
   JsonWriter w(text, JsonWriter::Style::indented);
   w.begin_object().member("path", std::string_view(range.path)).key("probes").begin_array();
@@ -138,7 +207,18 @@ std::string as_json(const Frontier& frontier, const Range& range) {
     w.member("runs", each.runs).member("inconclusive", each.inconclusive);
     w.member("violated", each.violated).key("properties").begin_object();
     for (const auto& [property, count] : each.properties) w.member(property, count);
-    w.end_object().end_object();
+    const Interval interval = failure_probability(each.violated, each.runs);
+    w.end_object().key("probability_low").raw(decimal(interval.low, Bound::lower));
+    w.key("probability_high").raw(decimal(interval.high, Bound::upper));
+    w.member("requests", each.requests).member("failed", each.failed);
+    w.key("required").begin_array();
+    for (std::size_t i = 0; i < required.size(); ++i) {
+      const FigureInfo& measure = required[i].measure;
+      w.begin_object().member("measure", std::string_view(figure_key(measure.name, measure.unit)));
+      write_figure(w, measure.unit, each.measured[i]);
+      w.end_object();
+    }
+    w.end_array().end_object();
   }
   w.end_array();
   if (frontier.bracket) {
@@ -155,39 +235,50 @@ ExitCode execute_frontier(const Arguments& arguments) {
   const SeedList seeds = seeds_of(arguments, "1..20");
   const std::optional<Range> range = parse_range(arguments.text("--vary"));
   if (!range) {
-    reject_value("--vary", arguments.text("--vary"),
-                 "PATH=LOW:HIGH with two durations, percentages or whole numbers, such as "
-                 "network.loss=0%:60%");
+    reject_value(
+        "--vary", arguments.text("--vary"),
+        "PATH=LOW:HIGH with two durations, percentages, rates per second or whole numbers, such as "
+        "network.loss=0%:60%");
   }
+  const VariedFile axis(options, *range);
+  const std::vector<Requirement> required =
+      parse_requirements(arguments.all("--require"), axis.scenario_at(range->high));
   catch_interrupts();
   Trials trials(jobs_of(arguments), 0, interrupted());
-  const Frontier frontier =
-      find_frontier(VariedFile(options, *range), range->low, range->high, seeds, trials);
+  const Frontier frontier = find_frontier(axis, range->low, range->high, required, seeds, trials);
   if (*interrupted() != 0) return ExitCode::interrupted;
-  const std::string text = format == Format::json ? as_json(frontier, *range)
-                                                  : as_text(frontier, *range, seeds, options);
+  const std::string text = format == Format::json
+                               ? as_json(frontier, *range, required)
+                               : as_text(frontier, *range, seeds, required, options);
   return print(text) ? ExitCode::held : ExitCode::io_error;
 }
 
 }  // namespace
 
 CommandSpec frontier_spec() {
-  return {"frontier",
-          "Find the smallest value of a setting that breaks a property",
-          "Examples:\n"
-          "  ballast frontier scenario.json --vary network.loss=0%:60% --seeds 1..50\n"
-          "  ballast frontier scenario.json --vary faults.0.for=0s:500ms\n\n"
-          "PATH is written as for --set. LOW and HIGH are durations, percentages or whole numbers.",
-          {file_option,
-           {"--vary", "PATH=LOW:HIGH", "The setting to vary, and its range", Occurs::once},
-           {"--seeds", "A..B", "Seeds to run at each value; default 1..20"},
-           set_option,
-           until_option,
-           recordings_option,
-           program_option,
-           jobs_option,
-           format_option},
-          execute_frontier};
+  return {
+      "frontier",
+      "Find the value of a setting at which a property or a requirement breaks",
+      "Examples:\n"
+      "  ballast frontier scenario.json --vary network.loss=0%:60% --seeds 1..50\n"
+      "  ballast frontier scenario.json --vary faults.0.for=0s:500ms\n"
+      "  ballast frontier scenario.json --vary nodes.endpoint.count=4:32 --require 'p99<=200ms'\n\n"
+      "PATH is written as for --set. LOW and HIGH are durations, percentages, rates such as\n"
+      "40/s, or whole numbers. Either end may be the one that breaks. A value holds if every\n"
+      "seed does. A measure is failed, mean, p50, p99, throughput, or a figure that `run` shows.",
+      {file_option,
+       {"--vary", "PATH=LOW:HIGH", "The setting to vary, and its range", Occurs::once},
+       {"--require", "BOUND",
+        "A bound for every run, as in 'p99<=200ms' or 'throughput>=40'; may be repeated",
+        Occurs::any_number},
+       {"--seeds", "A..B", "Seeds to run at each value; default 1..20"},
+       set_option,
+       until_option,
+       recordings_option,
+       program_option,
+       jobs_option,
+       format_option},
+      execute_frontier};
 }
 
 }  // namespace ballast

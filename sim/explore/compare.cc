@@ -49,6 +49,8 @@ struct Measured {
   RunVerdict end;
   Histogram answered;
   Histogram failed;  // see measure/latency.h
+  std::uint64_t invoked = 0;
+  std::uint64_t open = 0;
   MeasureValues figures{};
   std::optional<MeasureValues> settled;  // without the warm-up, if the scenario asks for statistics
   std::vector<std::uint64_t> jobs;
@@ -72,6 +74,8 @@ Measured measure_run(const Scenario& scenario, const volatile int* interrupted) 
   if (!outcome.reasons.empty()) m.end.why = outcome.reasons.front();
   m.answered = outcome.latencies;
   m.failed = outcome.failures;
+  m.invoked = outcome.invoked;
+  m.open = outcome.open;
   m.figures = figures_of(all_requests(m.answered, m.failed),
                          static_cast<std::int64_t>(throughput_milli(outcome)));
   if (outcome.statistics) {
@@ -209,6 +213,8 @@ PairedComparison compare_variants(const std::vector<Scenario>& variants, const S
     VariantTotals& totals = result.variants[i % count];
     totals.answered.add(m.answered);
     totals.failed.add(m.failed);
+    totals.invoked += m.invoked;
+    totals.open += m.open;
     totals.verdicts.push_back(m.end);
     if (!same_jobs(m.jobs, runs[i - i % count].jobs)) result.same_jobs = false;
     // The steady state is detected from answered requests only.

@@ -31,7 +31,9 @@ struct RunVerdict {
 
 struct VariantTotals {
   Histogram answered;
-  Histogram failed;                  // see sim/measure/latency.h
+  Histogram failed;  // see sim/measure/latency.h
+  std::uint64_t invoked = 0;
+  std::uint64_t open = 0;            // when the runs ended
   std::vector<RunVerdict> verdicts;  // by seed
 
   std::uint64_t requests() const { return answered.count() + failed.count(); }

@@ -1,4 +1,4 @@
-// Bisects one value of a scenario to find the smallest value at which a property breaks.
+// Bisects one value of a scenario to find where a property or a requirement begins to break.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +10,8 @@
 
 #include "sim/explore/seeds.h"
 #include "sim/explore/trials.h"
+#include "sim/measure/over_runs.h"
+#include "sim/protocol/meter.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast {
@@ -21,24 +23,36 @@ class FrontierAxis {
   virtual Scenario scenario_at(std::int64_t value) const = 0;
 };
 
+// A bound that a measure (sim/explore/measures.h) must keep in every run. A run that is
+// inconclusive, or has no value for the measure, misses the requirement.
+struct Requirement {
+  FigureInfo measure;
+  bool at_least = false;    // else at most
+  std::uint64_t bound = 0;  // on the scale of Figure::value
+};
+
 // The outcomes of all seeds at one value.
 struct FrontierProbe {
   std::uint64_t runs = 0;  // held or violated
   std::uint64_t inconclusive = 0;
-  std::uint64_t violated = 0;
-  std::map<std::string, std::uint64_t> properties;
+  std::uint64_t violated = 0;  // runs that broke a property or missed a requirement
+  std::map<std::string, std::uint64_t> properties;  // a requirement has the name of its measure
+  std::vector<OverRuns> measured;                   // by requirement
+  std::uint64_t requests = 0;                       // see sim/measure/latency.h
+  std::uint64_t failed = 0;
   std::uint64_t first_seed = 0;  // the first seed with a violation
 };
 
 struct Frontier {
   std::map<std::int64_t, FrontierProbe> probes;  // by value
-  // Neighbouring values at which the property holds and breaks. Absent if the lowest value already
-  // breaks it, or if the highest value does not.
+  // Neighbouring values: the first holds and the second breaks. Either may be the larger. Absent if
+  // both ends of the range hold, or both break.
   std::optional<std::pair<std::int64_t, std::int64_t>> bracket;
 };
 
 // Runs all seeds at each probed value. REQUIRES lowest < highest.
 Frontier find_frontier(const FrontierAxis& axis, std::int64_t lowest, std::int64_t highest,
-                       const SeedList& seeds, Trials& trials);
+                       const std::vector<Requirement>& required, const SeedList& seeds,
+                       Trials& trials);
 
 }  // namespace ballast

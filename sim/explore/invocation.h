@@ -13,6 +13,9 @@ void set_invocation(std::string_view program);
 // verb "replay".
 std::string own_command(std::string_view verb);
 
+// Returns the link to scripts/plot that the build and the installation put beside the program.
+std::string plot_link();
+
 // Returns the command that plots a results directory; empty if the program was copied away from the
 // plotting script.
 std::string plot_command(std::string_view results);

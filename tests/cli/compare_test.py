@@ -49,6 +49,17 @@ class Compare(Case):
         real = {(d["of"], d["minus"]): d["real"] for d in measures["mean"]["differences"]}
         self.assertTrue(real["random", "least_loaded"])
 
+    def test_chosen_measures_do_not_hide_a_backlog(self):
+        words = ("compare", "equal.json", "--until", "500ms", "--seeds", "1..2", "--vary",
+                 "nodes.endpoint.count=2,10", "--measures")
+        shown = self.ballast(*words, "p50", "--out", "saved").stdout
+        self.assertRegex(shown, r"still open at the end\n  2 +[678]\d\.\d %")
+        self.assertNotIn("p99", shown)
+        self.assertEqual((self.folder / "saved/summary.json").read_text(),
+                         self.ballast(*words, "p50", "--format", "json").stdout)
+        told = self.ballast(*words, "maen,thruput", code=64).stderr
+        self.assertRegex(told, '"maen"; did you mean.*mean.*\n.*"thruput"')
+
     def test_an_irrelevant_setting_makes_no_real_difference(self):
         told = json.loads(self.ballast(
             "compare", "equal.json", "--until", "2s", "--seeds", "1..4", "--format", "json",

@@ -132,6 +132,39 @@ class Frontier(Case):
         self.assertGreater(by_value[found["breaks_at"]]["violated"], 0)
         self.assertIn("leader_completeness", by_value[found["breaks_at"]]["properties"])
 
+    def capacity(self, vary, *required, code=0):
+        """Asks about endpoints that each serve exactly 100 requests/s, with 450/s offered."""
+        (self.folder / "pool.json").write_text(json.dumps({
+            "name": "pool", "duration": "1s", "network": {"latency": "100us"},
+            "nodes": {"balancer": {"algorithm": "balancer", "members": ["endpoint"],
+                                   "config": {"policy": "round_robin"}},
+                      "endpoint": {"count": 3, "algorithm": "endpoint",
+                                   "config": {"service": "10ms"}}},
+            "workload": {"clients": 1, "arrivals": {"periodic": "450/s"}}}))
+        done = self.ballast("frontier", "pool.json", "--vary", vary, "--seeds", "1..2", "--format",
+                            "json", *(f"--require={each}" for each in required), code=code)
+        return done.stderr if code else json.loads(done.stdout)
+
+    def test_the_fewest_servers_that_meet_a_requirement(self):
+        for bound, fewest in (("p99<=11ms", 5), ("throughput >= 250/s", 3)):
+            found = self.capacity("nodes.endpoint.count=1:9", "mean<=1h", bound)
+            self.assertEqual((found["holds_at"], found["breaks_at"]),
+                             (str(fewest), str(fewest - 1)))
+            self.assertAlmostEqual(found["probes"][-1]["probability_high"], 1 - 0.05 ** 0.5, 5)
+
+    def test_the_highest_load_that_meets_a_requirement(self):
+        found = self.capacity("workload.arrivals.periodic=100/s:700/s", "p99<=11ms")
+        self.assertEqual((found["holds_at"], found["breaks_at"]), ("300.00/s", "301.00/s"))
+
+    def test_a_run_without_the_measure_misses_the_requirement(self):
+        found = self.capacity("duration=1ns:2ns", "p99<=1s")
+        self.assertEqual([each["violated"] for each in found["probes"]], [2, 2])
+
+    def test_all_mistakes_in_requirements_are_told_at_once(self):
+        told = self.capacity("seed=1:2", "p99", "maen<=1s", "p99<=5", "failed<=99", code=64)
+        for words in ("in quotes", "did you mean", "expected a duration", "expected a share"):
+            self.assertIn(words, told)
+
     def test_invalid_ranges_and_unknown_paths(self):
         self.ballast("frontier", "good.json", "--vary", "network.loss=5", code=64)
         self.ballast("frontier", "good.json", "--vary", "network.loss=9%:3%", code=64)

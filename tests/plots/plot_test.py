@@ -10,6 +10,8 @@ import importlib.util
 import json
 import os
 import pathlib
+import pty
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -68,7 +70,7 @@ class Plots(unittest.TestCase):
     def test_a_sweep_of_a_failure_detector_gives_its_curve(self):
         self.ballast("sweep", ROOT / "scenarios/detection/heartbeat.json", "--seeds", "1..2",
                      "--grid", "nodes.member.config.detector.timeout=2s,4s", "--out", "detector")
-        self.assertIn("detection", self.drawn("detector"))
+        self.assertLessEqual({"detection", "figures"}, self.drawn("detector"))
 
     def test_each_result_gives_every_kind_that_it_has_data_for(self):
         self.assertEqual(self.drawn("raft"), {"cdf", "ccdf", "time", "elections", "messages"})
@@ -100,6 +102,74 @@ class Plots(unittest.TestCase):
         self.ballast("run", "balance.json", "--seed", "2", "--out", "other")
         shown = self.plot("run", "other", "cdf", "queue", "--out", "both").stdout
         self.assertEqual(len(shown.split()), 4)
+
+    def test_two_runs_lie_over_each_other_and_are_named_by_their_settings(self):
+        self.ballast("run", "balance.json", "--out", "busy", "--set",
+                     "workload.arrivals.poisson=600/s")
+        results = data.together([data.read(self.folder / name) for name in ("run", "busy")])
+        self.assertEqual([s.label for s in results.series], ["rate 100/s", "rate 600/s"])
+        backlog = timeline.over_time(results).axes[2]
+        for line, name in zip(backlog.lines, ("run", "busy"), strict=True):
+            summary = data.read_json(self.folder / name / "summary.json")
+            self.assertEqual(line.get_ydata()[-1], summary["operations"]["open"])
+
+    def test_the_maximum_does_not_cover_the_p99(self):
+        upper = timeline.over_time(data.read(self.folder / "run")).axes[0]
+        line = {each.get_label(): each for each in upper.lines}
+        self.assertGreater(line["p99"].get_zorder(), line["max"].get_zorder())
+        self.assertLess(line["p99"].get_linewidth(), line["max"].get_linewidth())
+
+    def test_a_title_keeps_the_failures_and_a_terminal_sees_progress(self):
+        screen, terminal = pty.openpty()
+        subprocess.run([ROOT / "scripts/plot", "run", "--title", "Ours", "cdf", "--out", "ours"],
+                       cwd=self.folder, stdout=terminal, stderr=terminal, check=True,
+                       env={**os.environ, "TERM": "xterm"})
+        self.assertIn(b"drawing cdf, 1 of 1", os.read(screen, 4096))
+        text = (self.folder / "ours/cdf.svg").read_text(encoding="utf-8")
+        self.assertRegex(text, "(?s)<!-- Ours -->.*of the requests failed")
+
+    def test_a_comparison_is_one_picture_with_its_intervals(self):
+        told = json.loads(self.ballast(
+            "compare", "balance.json", "--plot", "--measures", "mean", "--format", "json", "--vary",
+            'policy=random,{"power_of_d_choices":{"choices":2}},{"random":{}}'))
+        saved = self.folder / "results/balance/compare-policy"
+        self.assertEqual(sorted(os.listdir(saved / "plots")), ["compare.png", "compare.svg"])
+        (ax,) = measures.compare(data.read(saved)).axes
+        self.assertEqual([label.get_text() for label in ax.get_yticklabels()],
+                         ["random", "power_of_d_choices (choices 2)", "random"])
+        for (_, _, bars), each in zip(ax.containers, told["measures"][0]["values"], strict=True):
+            low, high = bars[0].get_segments()[0][:, 0] * 1e9
+            self.assertAlmostEqual(low, each["value"] - each["half_width"], delta=1)
+            self.assertAlmostEqual(high, each["value"] + each["half_width"], delta=1)
+        self.assertEqual([dot.get_markerfacecolor() == "white" for dot, _, _ in ax.containers],
+                         [False, False, True])
+
+    def test_no_choice_of_measures_hides_failed_requests(self):
+        self.ballast("compare", "balance.json", "--measures", "p50", "--vary", "queue_limit=1,99",
+                     "--out", "refusing")
+        fig = measures.compare(data.read(self.folder / "refusing"), ["p50"])
+        self.assertEqual([ax.get_title("left") for ax in fig.axes],
+                         ["requests that failed", "p50 latency"])
+
+    def test_measures_of_a_sweep_are_lines_along_its_number(self):
+        results = data.read(self.folder / "grid")
+        line = measures.figures(results, ["throughput"]).axes[-1].containers[0][0]
+        self.assertEqual(list(line.get_xdata()), [50, 150, 250])
+        for offered, answered in line.get_xydata():
+            self.assertAlmostEqual(answered / offered, 1, delta=0.2)
+        with self.assertRaisesRegex(data.NoData, "did you mean throughput"):
+            measures.figures(results, ["thruput"])
+
+    def test_a_first_plot_announces_the_installation(self):
+        scripts = self.folder / "first"
+        scripts.mkdir()
+        shutil.copy(ROOT / "scripts/plot", scripts)
+        (scripts / "sitecustomize.py").write_text("import sys; sys.modules['matplotlib'] = None")
+        (scripts / "setup").write_text("#!/bin/sh\necho installing >&2; exit 69\n")
+        (scripts / "setup").chmod(0o755)
+        told = subprocess.run([scripts / "plot", "run"], text=True, capture_output=True,
+                              env={**os.environ, "PYTHONPATH": str(scripts)})
+        self.assertRegex(told.stderr, "installs matplotlib.* minutes\ninstalling\n$")
 
     def test_names_are_no_formulas(self):
         name = "$\\frac$ 5 $ <b> & \x1b[31m\n::error::forged"
@@ -289,6 +359,7 @@ if __name__ == "__main__":
     sys.path.insert(0, str(ROOT / "scripts/plots"))
     import data
     import grids
+    import measures
     import style
     import tails
     import timeline

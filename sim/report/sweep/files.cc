@@ -54,8 +54,13 @@ std::string cells_md(const SweepResult& result) {
   const SweepPlan& plan = result.plan();
   std::string text =
       "| | runs | held | violated | inconclusive | failure probability (95 %) | failed requests | "
-      "ok/s | p99 |\n"
-      "|---|---:|---:|---:|---:|---:|---:|---:|---:|\n";
+      "ok/s | p99 |";
+  std::string rule = "\n|---|---:|---:|---:|---:|---:|---:|---:|---:|";
+  for (const SweepFigure& each : plan.figures) {
+    text += " " + markdown(each.name) + " |";
+    rule += "---:|";
+  }
+  text += rule + "\n";
   const std::size_t shown = std::min(plan.cells.size(), most_rows);
   for (std::size_t i = 0; i < shown; ++i) {
     const CellTotals& cell = result.totals().cells[i];
@@ -65,7 +70,11 @@ std::string cells_md(const SweepResult& result) {
             with_commas(cell.inconclusive) + " | " +
             rate_column(cell.violated, cell.held + cell.violated) + " | " + failed_share(latency) +
             " | " + ok_per_second(cell) + " | " +
-            (latency.requests == 0 ? "-" : rounded(latency.p99)) + " |\n";
+            (latency.requests == 0 ? "-" : rounded(latency.p99)) + " |";
+    for (std::size_t k = 0; k < plan.figures.size(); ++k) {
+      text += " " + figure_words(plan.figures[k].unit, cell.figure(k)) + " |";
+    }
+    text += "\n";
   }
   if (shown < plan.cells.size()) {
     text += "\nand " + with_commas(plan.cells.size() - shown) + " more in `grid.csv`\n";
@@ -135,7 +144,7 @@ void write_cell_figures(JsonWriter& w, const SweepPlan& plan, const CellTotals& 
   w.key("figures").begin_object();
   for (std::size_t i = 0; i < plan.figures.size(); ++i) {
     const auto& [name, unit] = plan.figures[i];
-    w.key(figure_key(name, unit)).begin_object();
+    w.key(figure_key(name, unit)).begin_object().member("unit", name_of(unit));
     write_figure(w, unit, cell.figure(i));
     w.end_object();
   }

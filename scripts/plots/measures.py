@@ -1,0 +1,150 @@
+"""Measures with their intervals, a panel for each: comparisons, and the figures of meters."""
+import difflib
+import math
+import textwrap
+
+import style
+from data import NoData, label_of, natural, number, percent
+from grids import first_rows, numeric_axes
+
+HEADINGS = {"failed": "requests that failed", "mean": "mean latency", "p50": "p50 latency",
+            "p99": "p99 latency", "throughput": "answers per second"}
+
+
+def chosen(results, wanted):
+    """The names of the panels. Failed requests always get the first panel, if there are any."""
+    known = list(dict.fromkeys(name for s in results.series for name in s.measures))
+    mistakes = [f'no measure "{name}"' + "".join(
+        f"; did you mean {close}?" for close in difflib.get_close_matches(name, known, 1))
+        for name in wanted or [] if name not in known]
+    if mistakes:
+        raise NoData("\n".join(mistakes) + "\nThese results have: " + " ".join(known))
+    failed = ["failed"] if any(s.failed for s in results.series) else []
+    names = failed + (wanted or [name for name in known if name != "failed"] or known)
+    if not names:
+        raise NoData("nothing was measured: the scenario has neither requests nor meters")
+    return list(dict.fromkeys(names))
+
+
+def panels(names, height, margin, **options):
+    """A figure with a titled panel for each name. `margin` is the room for labels, in inches."""
+    rows = math.ceil(len(names) / 3)
+    columns = math.ceil(len(names) / rows)
+    fig, grid = style.figure(rows, columns, squeeze=False, **options,
+                             figsize=(max(7.6, 2.9 * columns + margin), rows * height + 1.2))
+    for ax in grid.flat[len(names):]:
+        ax.remove()
+    for ax, name in zip(grid.flat, names):
+        ax.set_title(HEADINGS.get(name, name.replace("_", " ")))
+    return fig, list(grid.flat[:len(names)])
+
+
+def scale(axis, values):
+    """Starts the axis at zero, unless durations differ so much that only logarithms show all."""
+    limit = axis.axes.set_xlim if axis is axis.axes.xaxis else axis.axes.set_ylim
+    unit = values[0].unit
+    least, most = min(m.value for m in values), max(m.value + m.half for m in values)
+    if unit == "duration" and most > 30 * least > 0:
+        limit(least / 1.6, most * 1.6)
+        style.log_time(axis)
+        axis.set_major_locator(style.LogLocator(numticks=6))
+        return
+    limit(0, 1.06 * most or 1)
+    axis.set_major_locator(style.MaxNLocator(4, steps=(1, 2, 2.5, 5, 10)))
+    axis.set_major_formatter(lambda v, _: style.amount(v, unit) if v else "0")
+
+
+def footnote(fig, results, *more):
+    sentences = [f"Bars: {results.confidence} intervals over the seeds.", *more]
+    if any(s.failed for s in results.series):
+        sentences.append("A failed request counts as at least its timeout in the latency.")
+    unfinished = max(s.unfinished for s in results.series)
+    if unfinished:
+        sentences.append(f"Up to {percent(unfinished)} of the requests were open at the end; "
+                         "those older than the slowest answer count as failed.")
+    if results.doubt:
+        sentences.append("WARNING: " + results.doubt)
+    fig.supxlabel(textwrap.fill(" ".join(sentences), int(fig.get_figwidth() * 16)), x=0.01,
+                  ha="left", fontsize=8, color="#444444")
+
+
+def rows_of_values(results, wanted, what):
+    series, which = first_rows(results.series)
+    results = results.only(series)
+    names = chosen(results, wanted)
+    labels = [textwrap.fill(s.label, 36) for s in series]
+    lines = max(label.count("\n") + 1 for label in labels)
+    fig, axes = panels(names, 0.7 + (0.12 + 0.14 * lines) * len(series), 1.8, sharey=True)
+    fig.get_layout_engine().set(wspace=0.07, hspace=0.06)
+    style.title(fig, what + which, results)
+    for ax, name in zip(axes, names):
+        values = [s.measures.get(name) for s in series]
+        for row, m in enumerate(values):
+            ax.annotate(style.amount(m.value, m.unit) if m else "-", (1.02, row), va="center",
+                        xycoords=("axes fraction", "data"), fontsize=8)
+            if m:
+                colour = "#555555" if results.varied and row == 0 else style.COLOURS[0]
+                ax.errorbar(m.value, row, xerr=m.half, color=colour, marker="o", capsize=2.5,
+                            markersize=5.5, markerfacecolor="white" if m.unclear else colour
+                            )[0].set_clip_on(False)
+        if results.varied and values[0]:
+            ax.axvline(values[0].value, color="#999999", linewidth=0.8, linestyle=":")
+        ax.tick_params(axis="y", length=0)
+        scale(ax.xaxis, [m for m in values if m])
+    axes[0].set_yticks(range(len(series)), labels)
+    axes[0].set_ylim(len(series) - 0.5, -0.5)
+    return fig
+
+
+def compare(results, wanted=None):
+    if not results.varied:
+        raise NoData("compare: takes one directory of `ballast compare --out DIR`")
+    fig = rows_of_values(results, wanted, "Comparison by " + results.varied)
+    footnote(fig, results, "Filled blue: the difference from the first row is real, seed by seed.",
+             "Hollow: no difference is proven.")
+    return fig
+
+
+def along(results, wanted, axis):
+    lines = {}
+    for s in sorted(results.series, key=lambda s: number(s.values[axis])):
+        lines.setdefault(label_of({a: v for a, v in s.values.items() if a != axis}), []).append(s)
+    if len(lines) > style.MOST_LINES:
+        raise NoData(f"figures: {len(lines)} lines; a picture has 1 to {style.MOST_LINES}")
+    names = chosen(results, wanted)
+    fig, axes = panels(names, 2.7, 1.2)
+    style.title(fig, f"Measures against {axis}", results)
+    ticks = natural([s.values[axis] for s in results.series])
+    ticks = ticks[::math.ceil(sum(len(tick) + 2 for tick in ticks) / 36)]
+    for ax, name in zip(axes, names):
+        for i, (label, cells) in enumerate(lines.items()):
+            values = [s.measures.get(name) for s in cells]
+            ax.errorbar([number(s.values[axis]) for s in cells],
+                        [m.value if m else math.nan for m in values],
+                        [m.half if m else 0 for m in values], label=label, capsize=2,
+                        color=style.COLOURS[i], marker=style.MARKERS[i], elinewidth=0.8)
+        scale(ax.yaxis, [s.measures[name] for s in results.series if name in s.measures])
+        if number(ticks[-1]) >= 20 * number(ticks[0]) > 0:
+            ax.set_xscale("log")
+            ax.minorticks_off()
+        ax.set_xticks([number(tick) for tick in ticks], ticks)
+        ax.set_xlabel(axis)
+    if len(lines) > 1:
+        axes[0].legend()
+    return fig
+
+
+def figures(results, wanted=None):
+    metered = any(name not in HEADINGS for s in results.series for name in s.measures)
+    if not results.is_sweep or len(results.series) < 2 or not (metered or wanted):
+        raise NoData("figures: takes a sweep with a --grid, and figures of a meter or --measures")
+    # The cells of several sweeps form lines only if they make up one grid.
+    points = {tuple(s.values.values()) for s in results.series if list(s.values) == results.axes}
+    axes = numeric_axes(results) if len(points) == len(results.series) else []
+    if axes:
+        fig = along(results, wanted,
+                    max(axes, key=lambda a: len({s.values[a] for s in results.series})))
+    else:
+        fig = rows_of_values(results, wanted, "Measures for each cell of the grid")
+    footnote(fig, results)
+    return fig

@@ -1,0 +1,41 @@
+#include "sim/explore/measures.h"
+
+#include "sim/measure/latency.h"
+
+namespace ballast {
+namespace {
+
+constexpr FigureInfo failed_measure{"failed", FigureUnit::share, "Requests that failed."};
+constexpr FigureInfo mean_measure{"mean", FigureUnit::duration, "The mean latency."};
+constexpr FigureInfo p50_measure{"p50", FigureUnit::duration, "The median latency."};
+constexpr FigureInfo p99_measure{"p99", FigureUnit::duration, "The 99th percentile of latency."};
+constexpr FigureInfo throughput_measure{"throughput", FigureUnit::number, "Answers per second."};
+
+}  // namespace
+
+std::vector<FigureInfo> measures_for(const Scenario& scenario) {
+  std::vector<FigureInfo> all{failed_measure, mean_measure, p50_measure, p99_measure,
+                              throughput_measure};
+  for (const FigureInfo& figure : figures_for(scenario.node_groups())) all.push_back(figure);
+  return all;
+}
+
+Figures measures_of(const RunOutcome& outcome) {
+  Figures all = outcome.figures;
+  const LatencyFigures latency = latency_figures(outcome.latencies, outcome.failures);
+  if (latency.requests == 0) return all;
+  // A meter may use one of these names, and then keeps it.
+  const auto add = [&](const FigureInfo& measure, Wide total, Wide divisor = 1) {
+    if (all.find(measure.name) == nullptr) all.set(measure, total, divisor);
+  };
+  // The share rounds up, so that one failure among millions still breaks "failed<=0".
+  constexpr Wide one = scale_of(FigureUnit::share);
+  add(failed_measure, (latency.failed * one + latency.requests - 1) / latency.requests, one);
+  add(mean_measure, static_cast<Wide>(latency.mean.ns));
+  add(p50_measure, static_cast<Wide>(latency.p50.ns));
+  add(p99_measure, static_cast<Wide>(latency.p99.ns));
+  add(throughput_measure, throughput_milli(outcome), 1000);
+  return all;
+}
+
+}  // namespace ballast

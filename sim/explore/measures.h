@@ -1,0 +1,15 @@
+// The measures that a user can name on the command line: those of the requests, which every run
+// has, and the figures of the scenario's meters.
+#pragma once
+
+#include <vector>
+
+#include "sim/protocol/meter.h"
+#include "sim/run/run.h"
+
+namespace ballast {
+
+std::vector<FigureInfo> measures_for(const Scenario& scenario);
+Figures measures_of(const RunOutcome& outcome);
+
+}  // namespace ballast
