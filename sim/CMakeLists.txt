@@ -1,6 +1,6 @@
 # Text files that are built in; see base/embedded.h.
 file(GLOB_RECURSE embedded CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
-  cli/jobs/*
+  cli/jobs/* cli/shells/*
   fault/profiles/*.json
   foreign/starters/*.json
   foreign/starters/*.c foreign/starters/*.go foreign/starters/*.mjs

@@ -99,6 +99,13 @@ ballast_script_test(explain
 set(export_test ${Python3_EXECUTABLE} tests/cli/export_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(tracing ${export_test} Spans Paths)
 ballast_script_test(openmetrics ${export_test} Metrics)
+set(formats_test ${Python3_EXECUTABLE} tests/cli/formats_test.py $<TARGET_FILE:ballast>)
+set(terminal_test ${Python3_EXECUTABLE} tests/cli/terminal_test.py $<TARGET_FILE:ballast>)
+ballast_script_test(formats ${formats_test} Files)
+ballast_script_test(format_consumers ${formats_test} Consumers)
+ballast_script_test(terminal ${terminal_test} Texts)
+ballast_script_test(shells ${terminal_test} Shells)
+set_tests_properties(format_consumers shells PROPERTIES LABELS "heavy;long")
 ballast_script_test(two_phase_commit
   ${Python3_EXECUTABLE} tests/cli/two_phase_commit_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(compare
@@ -150,7 +157,7 @@ set_tests_properties(page plots scale_parallel scale_slurm paper_numbers
 # Runs the commands in the documents, and compares their output.
 ballast_script_test(documents ${Python3_EXECUTABLE} tests/docs/run_blocks.py
   $<TARGET_FILE:ballast> README.md sim/cli/README.md scenarios/README.md results/README.md
-  sim/report/tracing/README.md
+  sim/report/tracing/README.md sim/report/exports/README.md
   scenarios/curves/README.md algorithms/README.md sim/foreign/maelstrom/README.md)
 
 # The nodes of `ballast new node`, and their tutorial.

@@ -60,6 +60,24 @@ std::optional<Duration> Arguments::duration(std::string_view name, Duration leas
   reject_value(name, text(name), "a duration such as \"30s\" or \"1.5s\"");
 }
 
+std::string OptionSpec::shown_form() const {
+  std::string text(form);
+  for (const std::string_view word : choices) text += (text.empty() ? "" : "|") + std::string(word);
+  return text;
+}
+
+std::vector<std::string> parts_between(char separator, std::string_view text) {
+  std::vector<std::string> parts(1);
+  for (const char c : text) {
+    if (c == separator) {
+      parts.emplace_back();
+    } else {
+      parts.back() += c;
+    }
+  }
+  return parts;
+}
+
 std::string replaced(std::string text, std::string_view from, std::string_view to) {
   for (std::size_t i = 0; (i = text.find(from, i)) != std::string::npos; i += to.size()) {
     text.replace(i, from.size(), to);

@@ -68,13 +68,21 @@ enum class Occurs : std::uint8_t { at_most_once, once, any_number, at_least_once
 template <class Enum>
 inline constexpr auto choices_of = enumerators(Enum{});
 
-// An option that has neither a form nor choices is a flag.
+// An option that has neither a form nor choices is a flag. Shells complete paths for the forms
+// FILE, DIR, PATH and COMMAND, and for a positional argument without choices or suggestions.
 struct OptionSpec {
   std::string_view names;  // "--out", "-j,--jobs", or "FILE" for a positional argument
   std::string_view form;   // of the value, as --help shows it
   std::string_view help;
   Occurs occurs = Occurs::at_most_once;
   std::span<const std::string_view> choices = {};  // shown instead of a form
+  // Returns more words for completion. A second positional argument is given the first.
+  std::vector<std::string> (*suggest)(std::string_view first) = nullptr;
+
+  bool is_positional() const { return !names.starts_with('-'); }
+  bool is_required() const { return occurs == Occurs::once || occurs == Occurs::at_least_once; }
+  bool repeats() const { return occurs == Occurs::any_number || occurs == Occurs::at_least_once; }
+  std::string shown_form() const;  // the form, or "text|json"
 };
 
 template <class Enum>
@@ -90,6 +98,9 @@ struct CommandSpec {
   std::vector<OptionSpec> options;
   ExitCode (*execute)(const Arguments& arguments) = nullptr;
 };
+
+// Splits the text. Empty parts are kept.
+std::vector<std::string> parts_between(char separator, std::string_view text);
 
 // Replaces every occurrence of `from` with `to`.
 std::string replaced(std::string text, std::string_view from, std::string_view to);

@@ -6,6 +6,7 @@
 #include "sim/check/checks.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/load.h"
+#include "sim/explore/invocation.h"
 #include "sim/explore/random_faults.h"
 #include "sim/history/history.h"
 #include "sim/protocol/meter.h"
@@ -227,22 +228,12 @@ const Kind* find_kind(std::string_view word) {
   return nullptr;
 }
 
-ExitCode unknown(std::string_view command, std::string_view what, std::string_view word,
-                 const std::vector<std::string_view>& known) {
-  const std::string_view meant = closest(word, known);
-  std::string text = "ballast " + std::string(command) + ": there is no " + std::string(what) +
-                     " \"" + std::string(word) + "\"";
-  if (!meant.empty()) text += "; did you mean " + std::string(meant) + "?";
-  complain(text + "\n");
-  return ExitCode::usage;
-}
-
 ExitCode unknown_kind(std::string_view command, std::string_view word, bool many) {
   std::vector<std::string_view> words;
   for (const Kind& kind : kinds) words.push_back(many ? kind.many : kind.one);
-  const ExitCode code = unknown(command, "category", word, words);
-  complain("Expected " + one_of(words) + ".\n");
-  return code;
+  complain("ballast " + std::string(command) + ": there is no category " + in_quotes(word) +
+           did_you_mean(word, words) + "\nExpected " + one_of(words) + ".\n");
+  return ExitCode::usage;
 }
 
 // Whether a type has members that deserve a table of their own.
@@ -351,26 +342,134 @@ std::string program_in_words(const std::string& command) try {
   throw InputError{"ballast describe: " + error.text() + "\n", ExitCode::invalid_scenario};
 }
 
-ExitCode execute_describe(const Arguments& arguments) {
-  const std::string word = arguments.text("KIND");
-  const std::string name = arguments.text("NAME");
-  if (name.empty() && (word.empty() || word == "scenario")) {
-    return print(scenario_in_words()) ? ExitCode::held : ExitCode::io_error;
+// Collects the members that a path can name below a type, through lists, maps and alternatives.
+void collect_members(const TypeInfo& type, std::vector<const FieldInfo*>& members) {
+  for (const FieldInfo& field : type.fields) members.push_back(&field);
+  for (const TypeInfo& part : type.parts) collect_members(part, members);
+}
+
+// Describes a part of the format. The path is written as for --set, but may omit the names of
+// groups and the indices of lists.
+std::string setting_in_words(const std::string& path) {
+  const FieldInfo root = FieldInfo::required("a scenario", scenario_info(), "");
+  const FieldInfo* field = &root;
+  bool in_element = false;
+  for (const std::string& word : parts_between('.', path)) {
+    std::vector<const FieldInfo*> members;
+    collect_members(field->type, members);
+    std::vector<std::string_view> names;
+    const FieldInfo* found = nullptr;
+    for (const FieldInfo* member : members) {
+      if (member->name == word && found == nullptr) found = member;
+      names.push_back(member->name);
+    }
+    const bool is_element = field->type.kind == TypeInfo::Kind::map ||
+                            (field->type.kind == TypeInfo::Kind::list && parse_seed(word));
+    if (!field->chosen_by.empty()) {
+      throw UsageError{"the members of " + field->name + " depend on the " + field->chosen_by +
+                       "; see " + own_command("describe") + field->chosen_by};
+    }
+    const std::string meant = did_you_mean(word, names);
+    const bool is_typo = !meant.empty() && path.ends_with(word);
+    if (found == nullptr && (in_element || !is_element || is_typo)) {
+      throw UsageError{field->name + " has no member " + in_quotes(word) +
+                       (meant.empty() && !names.empty() ? "; expected " + one_of(names) : meant)};
+    }
+    in_element = found == nullptr;
+    if (found != nullptr) field = found;
   }
-  if (word == "program") return print(program_in_words(name)) ? ExitCode::held : ExitCode::io_error;
+  const TypeInfo& type = field->type.parts.size() == 1 ? field->type.parts[0] : field->type;
+  if (type.fields.empty()) return options_table(TypeInfo::object("", "", {*field}));
+  std::string text;
+  std::vector<std::string> done;
+  describe_members(path, type, type.doc.empty() ? field->doc : type.doc, done, text);
+  return text;
+}
+
+std::string entry_in_words(const Entry& entry) {
+  return wrap(entry.name + ": ", entry.summary, 2) + (entry.details.empty() ? "" : "\n") +
+         entry.details;
+}
+
+// The words that may follow `describe KIND`.
+std::vector<std::string> item_names(std::string_view word) {
+  std::vector<std::string> names;
   const Kind* kind = find_kind(word);
-  if (kind == nullptr) return unknown_kind("describe", word, false);
-  const std::vector<Entry> entries = kind->entries();
+  if (kind == nullptr) return names;
+  if (kind->one != "scenario") {
+    for (const Entry& entry : kind->entries()) names.push_back(entry.name);
+    return names;
+  }
+  for (const FieldInfo& field : scenario_info().fields) {
+    if (!field.name.starts_with('$')) names.push_back(field.name);
+  }
+  return names;
+}
+
+std::vector<std::string> list_words(std::string_view) {
+  std::vector<std::string> words;
+  for (const Kind& kind : kinds) words.emplace_back(kind.many);
+  return words;
+}
+
+std::vector<std::string> describe_words(std::string_view) {
+  std::vector<std::string> words = item_names("algorithm");
+  for (const Kind& kind : kinds) words.emplace_back(kind.one);
+  words.push_back("program");
+  return words;
+}
+
+// Describes the items of one kind that have this name, or all of them if the name is empty.
+std::string items_in_words(const Kind& kind, const std::string& name) {
+  if (kind.one == "scenario" && !name.empty() && !name.ends_with(".json"))
+    return setting_in_words(name);
+  const std::vector<Entry> entries = kind.entries();
   std::string text;
   std::vector<std::string_view> names;
   for (const Entry& entry : entries) {
     names.push_back(entry.name);
-    if (!name.empty() && entry.name != name) continue;
-    if (!text.empty()) text += "\n";
-    text += wrap(entry.name + ": ", entry.summary, 2);
-    if (!entry.details.empty()) text += "\n" + entry.details;
+    if (name.empty() || entry.name == name)
+      text += (text.empty() ? "" : "\n") + entry_in_words(entry);
   }
-  if (text.empty()) return unknown("describe", kind->one, name, names);
+  if (!text.empty()) return text;
+  throw UsageError{"there is no " + std::string(kind.one) + " " + in_quotes(name) +
+                   did_you_mean(name, names)};
+}
+
+// Describes the first item with this name, and points to its namesakes of other kinds.
+std::string any_item_in_words(const std::string& name) {
+  if (name.find('.') != std::string::npos) return items_in_words(*find_kind("scenario"), name);
+  std::string text;
+  std::vector<std::string> known = describe_words("");
+  for (const Kind& kind : kinds) {
+    for (const std::string& each : item_names(kind.one)) {
+      known.push_back(each);
+      if (each != name) continue;
+      text += text.empty() ? items_in_words(kind, name)
+                           : "\nSee also: " + own_command("describe") + std::string(kind.one) +
+                                 " " + shell_quoted(name) + "\n";
+    }
+  }
+  if (!text.empty()) return text;
+  throw UsageError{"nothing is called " + in_quotes(name) +
+                   did_you_mean(name, std::vector<std::string_view>(known.begin(), known.end()))};
+}
+
+ExitCode execute_describe(const Arguments& arguments) {
+  const std::string word = arguments.text("KIND");
+  const std::string name = arguments.text("NAME");
+  std::string text;
+  if (name.empty() && (word.empty() || word == "scenario")) {
+    text = scenario_in_words();
+  } else if (word == "program") {
+    text = program_in_words(name);
+  } else if (const Kind* kind = find_kind(word)) {
+    text = items_in_words(*kind, name);
+  } else if (name.empty()) {
+    text = any_item_in_words(word);
+  } else {
+    return unknown_kind("describe", word, false);
+  }
   return print(text) ? ExitCode::held : ExitCode::io_error;
 }
 
@@ -386,9 +485,13 @@ CommandSpec list_spec() {
       "list",
       "List algorithms, faults, profiles, checks, scenarios and more",
       "Example:\n  ballast list faults",
-      {{"KIND", "",
+      {{"KIND",
+        "",
         "algorithms, policies, faults, triggers, profiles, checks, facts, consistencies, models, "
-        "distributions or scenarios; default all"}},
+        "distributions or scenarios; default all",
+        Occurs::at_most_once,
+        {},
+        list_words}},
       execute_list};
 }
 
@@ -396,14 +499,23 @@ CommandSpec describe_spec() {
   return {"describe",
           "Show the options of a listed item, with defaults and units",
           "Examples:\n"
-          "  ballast describe algorithm raft\n"
+          "  ballast describe raft\n"
           "  ballast describe fault partition\n"
           "  ballast describe program 'python3 mynode.py'\n"
-          "  ballast describe scenario",
-          {{"KIND", "",
+          "  ballast describe scenario network",
+          {{"KIND",
+            "",
             "algorithm, policy, fault, trigger, profile, check, fact, consistency, model, "
-            "distribution, program or scenario (the default)"},
-           {"NAME", "", "The item to describe; default all of this kind"}},
+            "distribution, program or scenario (the default); or only the name of an item",
+            Occurs::at_most_once,
+            {},
+            describe_words},
+           {"NAME",
+            "",
+            "The item, or the part of a scenario; default all of this kind",
+            Occurs::at_most_once,
+            {},
+            item_names}},
           execute_describe};
 }
 

@@ -24,23 +24,16 @@ std::string_view long_name(const OptionSpec& option) {
   return comma == std::string_view::npos ? option.names : option.names.substr(comma + 1);
 }
 
-void declare_flag(CLI::App& app, const std::string& names, const std::string& help) {
-  app.add_flag(names, help)->disable_flag_override();
-}
-
 void declare_option(CLI::App& app, const OptionSpec& spec) {
   const std::string names(spec.names);
-  const bool positional = !names.starts_with('-');
-  std::string form(spec.form);
-  for (const std::string_view word : spec.choices)
-    form += (form.empty() ? "" : "|") + std::string(word);
-  if (!positional && form.empty()) return declare_flag(app, names, std::string(spec.help));
-  CLI::Option* option = app.add_option(names, CLI::callback_t(), std::string(spec.help));
-  option->type_name(form);
-  option->required(spec.occurs == Occurs::once || spec.occurs == Occurs::at_least_once);
-  if (spec.occurs == Occurs::any_number || spec.occurs == Occurs::at_least_once) {
-    option->expected(1, -1)->allow_extra_args(positional);
+  const std::string help(spec.help);
+  if (!spec.is_positional() && spec.shown_form().empty()) {
+    app.add_flag(names, help)->disable_flag_override();
+    return;
   }
+  CLI::Option* option = app.add_option(names, CLI::callback_t(), help);
+  option->type_name(spec.shown_form())->required(spec.is_required());
+  if (spec.repeats()) option->expected(1, -1)->allow_extra_args(spec.is_positional());
 }
 
 // Spells the examples as the user calls the program, so that they can be pasted.
@@ -65,17 +58,11 @@ ExitCode show_version(bool json) {
 class CommandLine {
  public:
   CommandLine() {
-    app_.description(
-        "Runs consensus and load-balancing algorithms in a simulated world with injected faults.\n"
-        "A run depends on its scenario and its seed, and on nothing else.");
-    app_.footer(
-        "Exit codes: 0 as expected (held, or what the scenario or --expect says), 1 violated,\n"
-        "2 inconclusive, 4 a repeat differs, 64 usage, 65 invalid scenario, 66 no such file,\n"
-        "70 internal error, 73/74 cannot write.\n\n"
-        "ballast COMMAND --help says more about a command.");
-    app_.set_help_flag("-h,--help", "Show this text");
-    declare_flag(app_, "--version", "Show the version");
-    declare_flag(app_, "--json", "With --version: print JSON");
+    const CommandSpec program = program_spec();
+    app_.description(std::string(program.summary));
+    app_.footer(std::string(program.examples));
+    app_.set_help_flag(std::string(help_option.names), std::string(help_option.help));
+    for (const OptionSpec& option : program.options) declare_option(app_, option);
     for (const auto make_spec : all_commands) {
       const CommandSpec& spec = commands_.emplace_back(make_spec());
       CLI::App* sub = app_.add_subcommand(std::string(spec.name), std::string(spec.summary));
@@ -160,6 +147,18 @@ class CommandLine {
   const CommandSpec* command_ = nullptr;
 };
 
+ExitCode execute_help(const Arguments& arguments) {
+  std::vector<std::string> words = arguments.all("COMMAND");
+  words.push_back("--help");
+  return CommandLine().execute(words);
+}
+
+std::vector<std::string> command_names(std::string_view) {
+  std::vector<std::string> names;
+  for (const auto make_spec : all_commands) names.emplace_back(make_spec().name);
+  return names;
+}
+
 ExitCode execute_and_report_errors(const std::vector<std::string>& words) {
   CommandLine line;
   try {
@@ -185,6 +184,31 @@ ExitCode execute_and_report_errors(const std::vector<std::string>& words) {
 }
 
 }  // namespace
+
+CommandSpec program_spec() {
+  return {
+      "ballast",
+      "Runs consensus and load-balancing algorithms in a simulated world with injected faults.\n"
+      "A run depends on its scenario and its seed, and on nothing else.",
+      "Exit codes: 0 as expected (held, or what the scenario or --expect says), 1 violated,\n"
+      "2 inconclusive, 4 a repeat differs, 64 usage, 65 invalid scenario, 66 no such file,\n"
+      "70 internal error, 73/74 cannot write.\n\n"
+      "ballast COMMAND --help says more about a command.",
+      {{"--version", "", "Show the version"}, {"--json", "", "With --version: print JSON"}}};
+}
+
+CommandSpec help_spec() {
+  return {"help",
+          "Show the options and examples of a command",
+          "Example:\n  ballast help run",
+          {{"COMMAND",
+            "",
+            "The command; default a list of all",
+            Occurs::at_most_once,
+            {},
+            command_names}},
+          execute_help};
+}
 
 int run_command_line(int argc, const char* const* argv) {
   if (argc > 0) set_invocation(argv[0]);

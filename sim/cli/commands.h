@@ -8,8 +8,12 @@
 
 namespace ballast {
 
+// The texts and options of the program itself.
+CommandSpec program_spec();
+
 CommandSpec run_spec();
 CommandSpec replay_spec();
+CommandSpec show_spec();
 CommandSpec sweep_spec();
 CommandSpec shrink_spec();
 CommandSpec fork_spec();
@@ -28,12 +32,15 @@ CommandSpec fingerprints_spec();
 CommandSpec list_spec();
 CommandSpec describe_spec();
 CommandSpec schema_spec();
+CommandSpec help_spec();
+CommandSpec man_spec();
+CommandSpec completion_spec();
 
-// `ballast --help` lists the commands in this order.
+// The help, the manual page and the completions list the commands in this order.
 inline constexpr std::array all_commands{
-    run_spec,      replay_spec,       sweep_spec,         shrink_spec,   fork_spec,
-    diff_spec,     frontier_spec,     critical_path_spec, export_spec,   check_spec,
-    compare_spec,  bugs_spec,         merge_spec,         new_spec,      node_spec,
-    validate_spec, fingerprints_spec, list_spec,          describe_spec, schema_spec};
+    run_spec,  replay_spec,   show_spec,          sweep_spec,  shrink_spec,   fork_spec,
+    diff_spec, frontier_spec, critical_path_spec, export_spec, check_spec,    compare_spec,
+    bugs_spec, merge_spec,    new_spec,           node_spec,   validate_spec, fingerprints_spec,
+    list_spec, describe_spec, schema_spec,        help_spec,   man_spec,      completion_spec};
 
 }  // namespace ballast

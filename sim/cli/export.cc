@@ -1,11 +1,15 @@
 // `ballast export`: writes a run in the format of another tool. A format is a row of `exporters`.
+#include <algorithm>
+#include <sstream>
 #include <utility>
 
 #include "sim/cli/commands.h"
 #include "sim/cli/rerun.h"
+#include "sim/report/exports/formats.h"
 #include "sim/report/openmetrics.h"
 #include "sim/report/output.h"
 #include "sim/report/quantities.h"
+#include "sim/report/recording.h"
 #include "sim/report/tracing/formats.h"
 
 namespace ballast {
@@ -14,6 +18,7 @@ namespace {
 struct Exported {
   std::string text;
   std::uint64_t count = 0;
+  std::uint64_t left_out = 0;  // because of --limit
 };
 
 template <std::string (&format)(const tracing::SpanExport&)>
@@ -36,13 +41,29 @@ Exported export_spans(Rerun& rerun, const Arguments& arguments) {
   return {format(chosen), chosen.selected.size()};
 }
 
-Exported export_metrics(Rerun& rerun, const Arguments& arguments) {
-  for (const std::string option : {"--request", "--slower-than", "--correct-clocks"}) {
-    if (arguments.has(option)) throw UsageError{option + " needs spans: --to zipkin or --to otlp"};
-  }
+Exported export_metrics(Rerun& rerun, const Arguments&) {
   OpenMetrics metrics(rerun.from(), rerun.until());
   rerun.record(metrics);
   return {metrics.text(), metrics.samples()};
+}
+
+template <std::string (&format)(const Excerpt&), std::uint64_t limit>
+Exported export_records(Rerun& rerun, const Arguments& arguments) {
+  const Excerpt excerpt = rerun.excerpt(arguments, {.limit = limit});
+  if (excerpt.records.empty()) return {};
+  return {format(excerpt), excerpt.records.size(), excerpt.beyond_limit};
+}
+
+Exported export_history(Rerun& rerun, const Arguments& arguments) {
+  if (arguments.has("--from")) {
+    throw UsageError{"--to edn takes no --from: a history cannot be checked without its beginning"};
+  }
+  std::ostringstream history;
+  Recording recording({TraceLevel::none}, &history);
+  rerun.record(recording);
+  recording.finish();
+  const std::string text = to_edn(history.str(), rerun.until());
+  return {text, static_cast<std::uint64_t>(std::count(text.begin(), text.end(), '\n'))};
 }
 
 struct Exporter {
@@ -52,6 +73,7 @@ struct Exporter {
   std::string_view unit;    // of Exported::count
   std::string_view load;    // followed by the path, a command that hands the file to its consumer
   Exported (*make)(Rerun&, const Arguments&);
+  std::string_view viewer = {};  // where to open the file, if no command loads it
 };
 
 constexpr std::array exporters{
@@ -60,7 +82,15 @@ constexpr std::array exporters{
     Exporter{"otlp", "otlp.json", tracing::otlp_prefix, "span",
              "curl localhost:4318/v1/traces --json @", export_spans<tracing::to_otlp>},
     Exporter{"openmetrics", "metrics.om", OpenMetrics::prefix, "sample",
-             "promtool tsdb create-blocks-from openmetrics ", export_metrics}};
+             "promtool tsdb create-blocks-from openmetrics ", export_metrics},
+    Exporter{"perfetto", "trace.pftrace", perfetto_prefix, "record", "",
+             export_records<to_perfetto, 200'000>, "https://ui.perfetto.dev"},
+    Exporter{"shiviz", "shiviz.log", shiviz_prefix, "record", "", export_records<to_shiviz, 4'000>,
+             "https://bestchai.bitbucket.io/shiviz/"},
+    Exporter{"csv", "trace.csv", trace_csv_prefix, "record", "", export_records<to_csv, 200'000>,
+             "in SQLite, DuckDB, pandas or a spreadsheet"},
+    Exporter{"edn", "history.edn", edn_prefix, "line", "", export_history,
+             "with ballast check, Knossos or Elle"}};
 
 constexpr auto exporter_names = [] {
   std::array<std::string_view, exporters.size()> names;
@@ -71,6 +101,12 @@ constexpr auto exporter_names = [] {
 ExitCode execute_export(const Arguments& arguments) {
   const Format format = format_of(arguments);
   const Exporter& to = exporters[parse_choice("--to", arguments.text("--to"), exporter_names)];
+  for (const std::string option : {"--request", "--slower-than", "--correct-clocks"}) {
+    if (to.unit != "span" && arguments.has(option))
+      throw UsageError{option + " needs spans: --to zipkin or --to otlp"};
+  }
+  if (to.unit != "record" && arguments.has("--limit"))
+    throw UsageError{"--limit needs records: --to perfetto, --to shiviz or --to csv"};
   Rerun rerun(arguments);
   const std::string path =
       arguments.has("--out") ? arguments.text("--out") : "results/export/" + std::string(to.file);
@@ -84,15 +120,23 @@ ExitCode execute_export(const Arguments& arguments) {
   }
   files[0].text = std::move(exported.text);
   write_files(files, arguments.all("RUN"));
-  const std::string load = std::string(to.load) + shell_quoted(path);
+  const bool loads = to.viewer.empty();
+  const std::string next =
+      loads ? std::string(to.load) + shell_quoted(path) : std::string(to.viewer);
   std::string text;
   if (format == Format::json) {
     JsonWriter w(text, JsonWriter::Style::indented);
     w.begin_object().member("to", to.name).member("file", path);
-    w.member(std::string(to.unit) + "s", exported.count).member("load", load).end_object();
+    w.member(std::string(to.unit) + "s", exported.count);
+    if (exported.left_out > 0) w.member("left_out", exported.left_out);
+    w.member(loads ? "load" : "open", next).end_object();
   } else {
-    text = "wrote " + counted(exported.count, to.unit) + " to " + visible(path) +
-           "; the run starts at 2020-01-01 00:00 UTC\n  load  " + load;
+    text = "wrote " + counted(exported.count, to.unit) + " to " + visible(path);
+    if (exported.left_out > 0) {
+      text += "; left out " + with_commas(exported.left_out) +
+              (arguments.has("--from") ? " later" : " earlier") + " ones (see --limit)";
+    }
+    text += (loads ? "; the run starts at 2020-01-01 00:00 UTC\n  load  " : "\n  open  ") + next;
   }
   return print(text + "\n") ? ExitCode::held : ExitCode::io_error;
 }
@@ -100,26 +144,31 @@ ExitCode execute_export(const Arguments& arguments) {
 }  // namespace
 
 CommandSpec export_spec() {
-  return {"export",
-          "Write the spans or metrics of a run for Zipkin, Jaeger or Prometheus",
-          "Examples:\n"
-          "  ballast export --to otlp results/latest --slower-than 100ms --correct-clocks\n"
-          "  ballast export --to zipkin scenario.json@7 --request 42\n"
-          "  ballast export --to openmetrics results/latest --out run.om\n\n"
-          "Zipkin's page uploads one trace at a time (--request), and corrects clocks by itself.\n"
-          "Exit code 2 if there is nothing to write.",
-          {rerun_option,
-           {"--to", "", "The format of the file", Occurs::once, exporter_names},
-           {"--out", "FILE", "The file to write; default a file in results/export/"},
-           window_from_option,
-           window_until_option,
-           {"--request", "N", "Keep only the trace of this request, counted from 0"},
-           {"--slower-than", "TIME", "Keep only the traces of slower requests, as in 100ms"},
-           {"--correct-clocks", "", "Adjust the spans for clock skew, as Jaeger does"},
-           recordings_option,
-           program_option,
-           format_option},
-          execute_export};
+  return {
+      "export",
+      "Write a run for Perfetto, ShiViz, Zipkin, Jaeger, Prometheus or Jepsen, or as CSV",
+      "Examples:\n"
+      "  ballast export --to perfetto results/latest\n"
+      "  ballast export --to shiviz results/latest --from 3s --limit 500\n"
+      "  ballast export --to otlp results/latest --slower-than 100ms --correct-clocks\n"
+      "  ballast export --to zipkin scenario.json@7 --request 42\n"
+      "  ballast export --to openmetrics results/latest --out run.om\n\n"
+      "Zipkin's page uploads one trace at a time (--request), and corrects clocks by itself.\n"
+      "Exit code 2 if there is nothing to write.",
+      {rerun_option,
+       {"--to", "", "The format of the file", Occurs::once, exporter_names},
+       {"--out", "FILE", "The file to write; default a file in results/export/"},
+       window_from_option,
+       window_until_option,
+       {"--limit", "N",
+        "Keep N records: the first with --from, else the last; default 200000, for shiviz 4000"},
+       {"--request", "N", "Keep only the trace of this request, counted from 0"},
+       {"--slower-than", "TIME", "Keep only the traces of slower requests, as in 100ms"},
+       {"--correct-clocks", "", "Adjust the spans for clock skew, as Jaeger does"},
+       recordings_option,
+       program_option,
+       format_option},
+      execute_export};
 }
 
 }  // namespace ballast

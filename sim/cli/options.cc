@@ -2,7 +2,15 @@
 
 #include <utility>
 
+#include "sim/explore/random_faults.h"
+
 namespace ballast {
+
+std::vector<std::string> profile_names(std::string_view) {
+  std::vector<std::string> names;
+  for (const NamedProfile& each : built_in_profiles()) names.emplace_back(each.name);
+  return names;
+}
 
 ScenarioOptions scenario_options(const Arguments& arguments, std::string file) {
   ScenarioOptions options{std::move(file), arguments.all("--set"),

@@ -32,6 +32,9 @@ struct ScenarioOptions {
   std::string program = {};     // the value of --program
 };
 
+std::vector<std::string> profile_names(std::string_view);
+
+inline constexpr OptionSpec help_option{"-h,--help", "", "Show the help"};
 inline constexpr OptionSpec file_option{"FILE", "", "Scenario file", Occurs::once};
 inline constexpr OptionSpec files_option{"FILES", "", "Scenario files", Occurs::at_least_once};
 inline constexpr OptionSpec failure_option{
@@ -42,8 +45,12 @@ inline constexpr OptionSpec set_option{
 inline constexpr OptionSpec until_option{
     "--until", "TIME", "End each run at this simulated time at the latest, as in 5s"};
 inline constexpr OptionSpec profile_option{
-    "--profile", "NAME|FILE|none",
-    "Add random faults from this profile; a sweep of a scenario without faults uses \"default\""};
+    "--profile",
+    "NAME|FILE|none",
+    "Add random faults from this profile; a sweep of a scenario without faults uses \"default\"",
+    Occurs::at_most_once,
+    {},
+    profile_names};
 inline constexpr OptionSpec recordings_option{
     "--recordings", "DIR", "Also let scenarios read recordings below this directory"};
 inline constexpr OptionSpec program_option{

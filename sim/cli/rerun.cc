@@ -20,14 +20,25 @@ Rerun::Rerun(const Arguments& arguments)
   }
 }
 
-void Rerun::record(Recorder& recorder) {
-  const RunOutcome outcome = run(scenario(), {&recorder});
+RunOutcome Rerun::record(Recorder& recorder) {
+  RunOutcome outcome = run(scenario(), {&recorder});
   if (named_.repro && !compare(*named_.repro, outcome).same_fingerprint) {
     throw InputError{"ballast: the run no longer repeats as it was recorded; " +
                          own_command("replay") + "shows where it diverges\n",
                      ExitCode::diverged};
   }
   id_ = outcome.fingerprint + static_cast<std::uint64_t>(from_.ns);
+  return outcome;
+}
+
+Excerpt Rerun::excerpt(const Arguments& arguments, ExcerptOptions options) {
+  options.from = from_;
+  options.until = until_;
+  options.limit = arguments.number("--limit", 1, 1'000'000'000).value_or(options.limit);
+  options.keeps_first = arguments.has("--from");
+  ExcerptRecorder recorder(scenario(), options);
+  record(recorder);
+  return recorder.take(record(recorder));
 }
 
 tracing::TracedRun Rerun::trace() {

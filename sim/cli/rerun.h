@@ -5,6 +5,7 @@
 #include <string>
 
 #include "sim/cli/sources.h"
+#include "sim/report/exports/excerpt.h"
 #include "sim/report/tracing/tracer.h"
 
 namespace ballast {
@@ -29,8 +30,10 @@ class Rerun {
   const std::string& words() const { return words_; }
 
   // Runs the scenario, and refuses a result that differs from the recorded one.
-  void record(Recorder& recorder);
+  RunOutcome record(Recorder& recorder);
   tracing::TracedRun trace();
+  // Completes the options with the window and --limit.
+  Excerpt excerpt(const Arguments& arguments, ExcerptOptions options);
   // Identifies the run and the window. REQUIRES record() or trace().
   std::uint64_t id() const { return id_; }
 

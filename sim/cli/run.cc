@@ -1,5 +1,6 @@
 // `ballast run`: runs one scenario and writes its result directory.
 #include "sim/base/assert.h"
+#include "sim/base/wide.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/interrupt.h"
 #include "sim/cli/load.h"
@@ -13,6 +14,46 @@
 
 namespace ballast {
 namespace {
+
+// A run is repeated to record the end of a long trace, and to tell the story of a violation.
+class RunProgressLine final : public RunProgress {
+ public:
+  explicit RunProgressLine(Duration duration) : end_{duration.ns} {}
+  void erase() { line_.erase(); }
+
+  void reached(Time now, std::uint64_t events) override {
+    const std::uint64_t wall = wall_milliseconds();
+    if (events < events_) {
+      ++pass_;
+      pass_begun_ = wall;
+      end_ = now_;
+    }
+    events_ = events;
+    now_ = now;
+    if (wall == pass_begun_ || !line_.is_due(wall - begun_)) return;
+    const std::uint64_t spent = wall - pass_begun_;
+    std::string text = pass_ == 1 ? "" : "pass " + std::to_string(pass_) + ": ";
+    // The check of liveness may run beyond the scenario's duration.
+    text += fixed_point(now.ns / 1'000'000, 3) + " of " +
+            fixed_point(std::max(now, end_).ns / 1'000'000, 3) + " s simulated, " +
+            with_commas(events * 1000 / spent) + " events/s";
+    if (now > Time{} && now < end_) {
+      const Wide left = Wide{spent} * static_cast<std::uint64_t>(end_.ns - now.ns) /
+                        static_cast<std::uint64_t>(now.ns);
+      text += ", " + with_commas(static_cast<std::uint64_t>(left / 1000)) + " s left";
+    }
+    line_.show(text);
+  }
+
+ private:
+  ProgressLine line_;
+  const std::uint64_t begun_ = wall_milliseconds();
+  std::uint64_t pass_begun_ = begun_;
+  int pass_ = 1;
+  std::uint64_t events_ = 0;
+  Time now_;
+  Time end_;
+};
 
 ExitCode verdict_code(bool expect_violation, const Scenario& scenario,
                       const RecordedRun& recorded) {
@@ -30,7 +71,7 @@ ExitCode execute_run(const Arguments& arguments) {
   const Painter paint = painter_of(arguments);
   ScenarioOptions options = scenario_options(arguments, arguments.text("FILE"));
   options.profile = arguments.text("--profile");
-  const RecordOptions recording{
+  RecordOptions recording{
       {trace_of(arguments), trace_cap_of(arguments)}, !arguments.has("--no-check"), interrupted()};
   const bool expect_violation = expects_violation(arguments);
   const std::string out = arguments.text("--out");
@@ -63,7 +104,10 @@ ExitCode execute_run(const Arguments& arguments) {
                             std::to_string(scenario.seed) + scenario_arguments(options);
   set_replay_command(again.c_str());
   catch_interrupts();
+  RunProgressLine progress(scenario.duration);
+  if (!arguments.has("--quiet")) recording.recording.progress = &progress;
   const RecordedRun recorded = record_run(scenario, recording, directory);
+  progress.erase();
   set_replay_command(nullptr);
   directory.commit(manifest_json(arguments.command_line(), wall_milliseconds() - begun));
   if (in_results) point_at("results/latest", stem + "/" + name);

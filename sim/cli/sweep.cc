@@ -12,16 +12,10 @@
 namespace ballast {
 namespace {
 
-// Shows progress on stderr: one line that is rewritten on a terminal, else a line every 10 s.
-class ProgressLine final : public ProgressDisplay {
+class SweepProgressLine final : public ProgressDisplay {
  public:
-  ~ProgressLine() override {
-    if (shown_ && rewrites_) complain("\r\033[K");
-  }
-
   void update(const SweepProgress& p) override {
-    if (p.milliseconds < next_at_) return;
-    next_at_ += interval_;
+    if (!line_.is_due(p.milliseconds)) return;
     std::string text = with_commas(p.runs) + " of " + with_commas(p.total) + " runs, " +
                        with_commas(p.new_runs * 1000 / p.milliseconds) + "/s, " +
                        with_commas(p.events * 1000 / p.milliseconds) + " events/s, " +
@@ -30,15 +24,11 @@ class ProgressLine final : public ProgressDisplay {
       text +=
           ", " + with_commas((p.total - p.runs) * p.milliseconds / p.new_runs / 1000) + " s left";
     }
-    complain(rewrites_ ? "\r\033[K" + text : text + "\n");
-    shown_ = true;
+    line_.show(text);
   }
 
  private:
-  const bool rewrites_ = stderr_is_terminal();
-  const std::uint64_t interval_ = rewrites_ ? 100 : 10'000;  // milliseconds
-  std::uint64_t next_at_ = interval_;
-  bool shown_ = false;
+  ProgressLine line_;
 };
 
 // Returns the result directory to use without --out.
@@ -84,7 +74,7 @@ std::vector<std::string> inputs_of(const SweepCommand& command, const SweepPlan&
 SweepPart record_with_progress(const SweepCommand& command, const LoadedPlan& loaded,
                                const Corpus& corpus, const std::string& command_line,
                                ResultDirectory& directory) {
-  ProgressLine progress;
+  SweepProgressLine progress;
   EngineOptions engine{command.jobs, std::nullopt, interrupted(),
                        command.quiet ? nullptr : &progress};
   if (command.time) engine.time_over = wall_milliseconds() + whole_milliseconds(*command.time);

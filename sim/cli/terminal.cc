@@ -1,5 +1,6 @@
 #include "sim/cli/terminal.h"
 
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -88,6 +89,12 @@ bool write(std::FILE* file, std::string_view text) {
   return std::fwrite(text.data(), 1, text.size(), file) == text.size() && std::fflush(file) == 0;
 }
 
+std::size_t width_of(int descriptor) {
+  winsize size{};
+  const bool known = ioctl(descriptor, TIOCGWINSZ, &size) == 0 && size.ws_col > 0;
+  return known ? size.ws_col : std::string::npos;
+}
+
 }  // namespace
 
 Painter::Painter(ColorChoice choice) : on_(wants_color(choice)) {}
@@ -107,10 +114,30 @@ bool print_commands(std::string_view commands) {
 
 void complain(std::string_view text) { write(stderr, harmless(text)); }
 
-bool stderr_is_terminal() { return isatty(STDERR_FILENO) != 0 && !is_set("CI"); }
+ProgressLine::ProgressLine() : rewrites_(isatty(STDERR_FILENO) != 0 && !is_set("CI")) {}
 
-std::string wrap(std::string_view first, std::string_view quoted, std::size_t indent) {
-  constexpr std::size_t width = 100;
+bool ProgressLine::is_due(std::uint64_t milliseconds) {
+  if (milliseconds < last_at_ + (rewrites_ ? 100 : 10'000)) return false;
+  last_at_ = milliseconds;
+  return true;
+}
+
+void ProgressLine::show(const std::string& text) {
+  if (!rewrites_) return complain(text + "\n");
+  // A line that wraps cannot be erased.
+  complain(std::string(rewrite_code) + text.substr(0, width_of(STDERR_FILENO) - 1));
+  shown_ = true;
+}
+
+void ProgressLine::erase() {
+  if (shown_) complain(rewrite_code);
+  shown_ = false;
+}
+
+std::size_t stdout_width() { return width_of(STDOUT_FILENO); }
+
+std::string wrap(std::string_view first, std::string_view quoted, std::size_t indent,
+                 std::size_t width) {
   // Escape newlines, so that a quoted name cannot start a line.
   std::string paragraph(quoted);
   for (std::size_t i = 0; (i = paragraph.find('\n', i)) != std::string::npos;) {

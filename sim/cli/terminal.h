@@ -37,10 +37,30 @@ void complain(std::string_view text);
 // Writes GitHub workflow commands to stdout, unescaped.
 bool print_commands(std::string_view commands);
 
-// Whether stderr is an interactive terminal, on which a progress line can be rewritten.
-bool stderr_is_terminal();
+// Shows progress on stderr: one line that is rewritten on a terminal, else a line every 10 s.
+class ProgressLine {
+ public:
+  ProgressLine();
+  ProgressLine(const ProgressLine&) = delete;
+  ProgressLine& operator=(const ProgressLine&) = delete;
+  ~ProgressLine() { erase(); }
 
-// Wraps `first` and the text at 100 columns, indents the continuation lines, and adds a newline.
-std::string wrap(std::string_view first, std::string_view text, std::size_t indent);
+  // Whether to show the next text, this long after the work began.
+  bool is_due(std::uint64_t milliseconds);
+  void show(const std::string& text);
+  void erase();
+
+ private:
+  bool rewrites_;
+  std::uint64_t last_at_ = 0;
+  bool shown_ = false;
+};
+
+// The columns of the terminal on stdout. A file or a pipe has no limit.
+std::size_t stdout_width();
+
+// Wraps `first` and the text, indents the continuation lines, and adds a newline.
+std::string wrap(std::string_view first, std::string_view text, std::size_t indent,
+                 std::size_t width = 100);
 
 }  // namespace ballast

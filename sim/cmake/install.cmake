@@ -35,3 +35,19 @@ install(FILES ${staged}/ballast-config.cmake ${staged}/ballast-config-version.cm
 file(RELATIVE_PATH data ${CMAKE_INSTALL_FULL_BINDIR} ${CMAKE_INSTALL_FULL_DATADIR})
 file(CREATE_LINK ${data}/ballast/scripts/plot ${staged}/ballast-plot SYMBOLIC)
 install(FILES ${staged}/ballast-plot TYPE BIN)
+
+# The program prints its own manual page and completions, so it must be able to run here.
+function(ballast_install_output name destination arguments)
+  install(CODE "
+    file(REMOVE \"${staged}/${name}\")  # an earlier installation may have run as root
+    execute_process(COMMAND \"$<TARGET_FILE:ballast>\" ${arguments}
+      OUTPUT_FILE \"${staged}/${name}\" COMMAND_ERROR_IS_FATAL ANY)")
+  install(FILES ${staged}/${name} DESTINATION ${destination})
+endfunction()
+if(NOT CMAKE_CROSSCOMPILING)
+  set(share ${CMAKE_INSTALL_DATADIR})
+  ballast_install_output(ballast.1 ${CMAKE_INSTALL_MANDIR}/man1 man)
+  ballast_install_output(ballast ${share}/bash-completion/completions "completion bash")
+  ballast_install_output(_ballast ${share}/zsh/site-functions "completion zsh")
+  ballast_install_output(ballast.fish ${share}/fish/vendor_completions.d "completion fish")
+endif()

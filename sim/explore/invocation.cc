@@ -17,6 +17,11 @@ std::string own_command(std::string_view verb) {
   return shell_quoted(invoked_as) + " " + std::string(verb) + " ";
 }
 
+std::string own_name() {
+  const std::string name(invoked_as.substr(invoked_as.rfind('/') + 1));
+  return shell_quoted(name) == name ? name : "ballast";
+}
+
 std::string own_path() {
   std::error_code error;
   return std::filesystem::read_symlink("/proc/self/exe", error).string();

@@ -20,6 +20,10 @@ std::string plot_link();
 // plotting script.
 std::string plot_command(std::string_view results);
 
+// Returns the file name by which this program was called, or "ballast" if a shell would need
+// quotes.
+std::string own_name();
+
 // Returns the absolute path of this program; empty if the system does not tell.
 std::string own_path();
 

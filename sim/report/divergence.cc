@@ -18,8 +18,9 @@ std::string message(const Occurrence& seen, const World& world, const Names& nam
   return message_in_words(pool.message_name(seen.payload.slot), json, names);
 }
 
-// Describes the parts of an occurrence that enter the fingerprint.
-std::string what(const Occurrence& seen, const World& world, const Names& names) {
+}  // namespace
+
+std::string occurrence_in_words(const Occurrence& seen, const World& world, const Names& names) {
   const std::string name(name_of(seen.what));
   switch (seen.what) {
     case Sight::received:
@@ -65,8 +66,6 @@ std::string what(const Occurrence& seen, const World& world, const Names& names)
   return name;
 }
 
-}  // namespace
-
 std::string in_words(const Happening& happening) {
   return to_brief_text(happening.at) + "  event " + with_commas(happening.event.value) + "  " +
          happening.node + "  " + happening.what;
@@ -77,7 +76,8 @@ Happenings::Happenings(const Scenario& scenario, std::uint64_t first, std::uint6
 
 void Happenings::see(const Occurrence& seen, const World& world) {
   if (seen.event.value < first_ || seen.event.value > last_) return;
-  all_.push_back({seen.event, seen.at, names_.of(seen.node), what(seen, world, names_)});
+  all_.push_back(
+      {seen.event, seen.at, names_.of(seen.node), occurrence_in_words(seen, world, names_)});
 }
 
 std::vector<Happening> happenings_of(const Scenario& scenario, std::uint64_t event) {

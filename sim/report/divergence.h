@@ -11,6 +11,9 @@
 
 namespace ballast {
 
+// Describes the parts of an occurrence that enter the fingerprint.
+std::string occurrence_in_words(const Occurrence& seen, const World& world, const Names& names);
+
 // An occurrence as one line: its time, its node and a description.
 struct Happening {
   EventId event;

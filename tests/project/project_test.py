@@ -101,6 +101,16 @@ class Project(unittest.TestCase):
             script = self.folder / shlex.split(re.search(r"\n  plot +(.*)", shown)[1])[0]
             self.assertTrue(os.access(script, os.X_OK) and (script.parent / "plots").is_dir())
 
+    def test_the_manual_page_and_the_completions_are_installed(self):
+        for command, file in [("man", "man/man1/ballast.1"),
+                              ("completion bash", "bash-completion/completions/ballast"),
+                              ("completion zsh", "zsh/site-functions/_ballast"),
+                              ("completion fish", "fish/vendor_completions.d/ballast.fish")]:
+            self.shell(f"bin/ballast {command} | cmp - share/{file}",
+                       cwd=self.ours / "build/ballast")
+        self.assertIn("complete -F _gossip_sim gossip_sim",
+                      self.shell("build/gossip_sim completion bash", cwd=self.ours))
+
     def test_nothing_is_overwritten(self):
         self.assertIn("CMakeLists.txt", self.shell(self.new.replace("gossip", "other"), 73))
         self.assertFalse((self.ours / "other.cc").exists())

@@ -98,6 +98,8 @@ void OperationReader::fill(ParsedLine& line, const Datum& map) {
     line.sum = sum->integer;
     if (!line.has_sum) line.wrong = "the \"sum\" of an add is a whole number of less than 2^61";
   }
+  // `ballast export --to edn` writes a refusal as a failure, although it observed the object.
+  if (line.type == "fail" && map.find("ballast/refused") != nullptr) line.type = "ok";
   if (const Datum* applied = map.find("applied");
       applied != nullptr && applied->kind != Datum::Kind::null) {
     line.has_applied = applied->kind == Datum::Kind::boolean;

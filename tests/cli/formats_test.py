@@ -1,0 +1,221 @@
+#!/usr/bin/env python3
+"""Opens the exports of events and histories with their consumers, and compares with trace.jsonl.
+
+  formats_test.py BALLAST [unittest options]
+
+Exit code 77 if a tool is missing. No package holds ShiViz: $SHIVIZ names a checkout of it.
+"""
+import collections
+import csv
+import json
+import os
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+import unittest
+
+import command_line_test
+from command_line_test import ROOT, SMALL
+
+MS = 10**6
+CLOJURE = "/usr/share/java/clojure.jar"
+STORM = {**SMALL, "duration": "700ms",
+         "network": {"latency": {"uniform": ["1ms", "9ms"]}, "loss": "5%", "duplicate": "10%"},
+         "workload": {**SMALL["workload"], "keys": 2,
+                      "operations": {"read": 1, "write": 1, "cas": 2}},
+         "faults": [{"at": "400ms", "crash": 1, "for": "100ms"},
+                    {"at": "550ms", "partition": [[1], [2, 3]], "for": "50ms"},
+                    {"at": "580ms", "partition": [[1], [2, 3]], "for": "50ms"}]}
+
+
+class Case(command_line_test.Case):
+    def setUp(self):
+        super().setUp()
+        self.write("storm.json", json.dumps(STORM))
+
+    def tool(self, *words, **more):
+        if not shutil.which(words[0]):
+            self.skipTest(f"no {words[0]}")
+        done = subprocess.run(words, cwd=self.folder, text=True, capture_output=True, timeout=120,
+                              check=False, **more)
+        self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
+        return done.stdout
+
+    def trace(self, scenario="storm.json"):
+        self.ballast("run", scenario, "--trace", "full", "--out", "run")
+        return list(map(json.loads, (self.folder / "run/trace.jsonl").read_text().splitlines()))[1:]
+
+    def export(self, to, *words):
+        shown = self.ballast("export", "--to", to, *words, "--format", "json").stdout
+        return self.folder / json.loads(shown)["file"]
+
+
+def deliveries(trace):
+    """The records of sending and of arrival, for each copy of a message."""
+    sent = {r["message"]: r for r in trace if r["what"] == "sent"}
+    return [(sent[r["message"]], r) for r in trace
+            if r["what"] == "received" and r["message"] in sent]
+
+
+def vector_clocks(trace):
+    """Counts, for each event and node, the events of the node that happened before it."""
+    senders = {arrival["event"]: sending["event"] for sending, arrival in deliveries(trace)}
+    past, latest = {None: set()}, {}
+    for event, node in dict.fromkeys((r["event"], r["node"]) for r in trace):
+        past[event] = {(event, node)} | past[latest.get(node)] | past[senders.get(event)]
+        latest[node] = event
+    return {event: dict(collections.Counter(node for _, node in before))
+            for event, before in past.items() if event}
+
+
+class Files(Case):
+    def test_csv_holds_the_trace_and_the_limit_takes_either_end(self):
+        trace = self.trace()
+        for words, wanted in [
+                ([], trace), (["--limit", 7], trace[-7:]),
+                (["--from", "400ms", "--limit", 7],
+                 [r for r in trace if r["time"] >= 400 * MS][:7]),
+                (["--until", "400ms"], [r for r in trace if r["time"] <= 400 * MS])]:
+            rows = list(csv.DictReader(self.export("csv", "run", *words).read_text().splitlines()))
+            self.assertEqual(len(rows), len(wanted))
+            for row, record in zip(rows, wanted):
+                self.assertEqual(int(row["time_ns"]), record["time"])
+                for key in ("event", "cause", "node", "what", "peer", "message"):
+                    self.assertEqual(row[key], str(record.get(key, "")))
+                if "fields" in record:
+                    self.assertEqual(json.loads(row["fields"]), record["fields"])
+
+    def test_vector_clocks_are_happened_before_within_the_excerpt(self):
+        trace = self.trace()[-300:]
+        pattern, _, *lines = self.export("shiviz", "run", "--limit", 300).read_text().splitlines()
+        events = [re.fullmatch(pattern.replace("(?<", "(?P<"), line) for line in lines]
+        self.assertEqual({int(e["number"]): json.loads(e["clock"]) for e in events},
+                         vector_clocks(trace))
+
+    def test_edn_is_judged_like_the_history_of_the_run(self):
+        self.trace()
+        file = self.export("edn", "run")
+        check = "check", "--model", "cas-register"
+        self.assertEqual(self.ballast(*check, file).stdout.splitlines()[0],
+                         self.ballast(*check, "run").stdout.splitlines()[0])
+        text = file.read_text()
+        self.assertNotRegex(text, ":type :ok.*:applied false")
+        file.write_text(text.replace(":applied false", ":applied true"))
+        self.ballast(*check, file, code=1)
+
+    def test_mistakes(self):
+        self.write("theirs", "{:index 0, :type :invoke}")
+        for to, words, code, said in [("edn", ["--from", "1ms"], 64, "beginning"),
+                                      ("edn", ["--out", "theirs"], 73, "did not write"),
+                                      ("zipkin", ["--limit", 5], 64, "needs records"),
+                                      ("csv", ["--request", 5], 64, "needs spans"),
+                                      ("perfetto", ["--from", "9s"], 2, "no records")]:
+            done = self.ballast("export", "bug.json", "--to", to, *words, code=code)
+            self.assertIn(said, done.stderr)
+
+
+class Consumers(Case):
+    def perfetto(self, *words):
+        """Returns the events of each track as (time, type, name or value), and the flows."""
+        with self.export("perfetto", *words).open("rb") as file:
+            text = self.tool("protoc", f"-I{ROOT}/tests/cli", "--decode=Trace",
+                             "perfetto_subset.proto", stdin=file)
+        self.assertIsNone(re.search(r"\n *\d+(:| {)", text), "a field is not in the schema")
+        names, tracks, begun, flows = {}, collections.defaultdict(list), {}, []
+        for packet in text.split("packet {")[1:]:
+            pairs = re.findall(r'^ {2,4}(\w+): "?(.*?)"?$', packet, re.M)
+            p = dict(pairs)
+            if "uuid" in p:
+                names[p["uuid"]] = p["name"]
+                continue
+            track, time = names[p["track_uuid"]], int(p["timestamp"])
+            tracks[track].append((time, p["type"], p.get("name", p.get("counter_value"))))
+            begun.update({value: (track, time) for key, value in pairs if key == "flow_ids"})
+            if "terminating_flow_ids" in p:
+                flows.append((*begun.pop(p["terminating_flow_ids"]), track, time))
+        return tracks, flows
+
+    def test_protoc_reads_messages_and_faults(self):
+        trace = [r for r in self.trace() if r["time"] >= 420 * MS]
+        tracks, flows = self.perfetto("run", "--from", "420ms")
+        self.assertEqual(flows, [(a["node"], a["time"], b["node"], b["time"])
+                                 for a, b in deliveries(trace)])
+        for name, begin, end in [("down", trace[0]["time"], 500), ("cut to n2", 550 * MS, 630)]:
+            self.assertEqual(tracks["n1 " + name],
+                             [(begin, "SLICE_BEGIN", name), (end * MS, "SLICE_END", None)])
+
+    def test_protoc_reads_states_and_the_violation(self):
+        trace = self.trace("bug.json")
+        tracks, _ = self.perfetto("run")
+        self.assertEqual(tracks["violation"],
+                         [(trace[-1]["time"], "INSTANT", "vote_once_per_term")])
+        stood = next(r["time"] for r in trace if (r["node"], r["what"]) == ("n1", "fired"))
+        self.assertEqual(tracks["n1 term"], [(0, "COUNTER", "0"), (stood, "COUNTER", "1")])
+        self.assertIn((stood, "SLICE_BEGIN", "candidate"), tracks["n1 role"])
+        self.assertIn((187 * MS, "SLICE_END", None), tracks["n3 role"])
+
+    def test_sqlite_joins_sending_and_arrival(self):
+        total = sum(b["time"] - a["time"] for a, b in deliveries(self.trace())
+                    if "term" in a["fields"])
+        self.assertEqual(int(self.tool(
+            "sqlite3", ":memory:", f".import --csv {self.export('csv', 'run')} t",
+            "SELECT sum(b.time_ns - a.time_ns) FROM t a JOIN t b USING (message) WHERE a.what = "
+            "'sent' AND b.what = 'received' AND nullif(a.fields, '') ->> 'term' >= 0")), total)
+
+    def test_transactions_keep_their_anomaly(self):
+        node = shlex.join([sys.executable, "-S", f"{ROOT}/tests/maelstrom/node.py",
+                           "txn-list-append", "memory"])
+        self.write("txn.json", json.dumps({**SMALL, "nodes": {"server": {
+            "count": 2, "program": node, "speaks": "maelstrom",
+            "config": {"workload": "txn-list-append"}}}}))
+        file = self.export("edn", "txn.json")
+        self.assertRegex(file.read_text(), r":f :txn, :value \[\[:append \d")
+        self.ballast("check", file, "--model", "list-append", code=1)
+
+
+class Clojure(Case):
+    @unittest.skipUnless(os.path.exists(CLOJURE), "no libclojure-java")
+    def test_the_reader_that_jepsen_uses(self):
+        self.trace()
+        lines = map(json.loads, (self.folder / "run/history.jsonl").read_text().splitlines())
+        shown = self.tool("java", "-cp", CLOJURE, "clojure.main", "-e", """
+            (doseq [op (map clojure.edn/read-string (line-seq (java.io.BufferedReader. *in*)))]
+              (prn (:process op) (:f op) (:time op)))
+            """, input=self.export("edn", "run").read_text())
+        self.assertEqual(shown.splitlines(), ["{process} :{f} {time}".format(**op) for op in lines])
+
+
+class ShiViz(Case):
+    @unittest.skipUnless(os.environ.get("SHIVIZ"), "no $SHIVIZ")
+    def test_its_own_parser_and_graph(self):
+        trace = self.trace()[-300:]
+        shown = self.tool("node", "-e", r"""
+            for (const name of `util/exception util/regexp util/util graph/graphEvent
+                graph/abstractGraph graph/abstractNode graph/graphTraversal graph/dfsGraphTraversal
+                model/logEvent model/vectorTimestamp model/modelNode model/modelGraph
+                model/parser`.split(/\s+/)) {
+              vm.runInThisContext(fs.readFileSync(`${process.env.SHIVIZ}/js/${name}.js`, "utf8"));
+            }
+            const [pattern, , ...lines] = fs.readFileSync(process.argv[1], "utf8").split("\n");
+            const log = new LogParser(lines.join("\n"), null, new NamedRegExp(`^${pattern}$`, "m"));
+            const number = node => +node.getFirstLogEvent().fields.number;
+            console.log(JSON.stringify(new ModelGraph(log.getLogEvents("")).getNodes().flatMap(
+              node => node.getParents().map(parent => [number(parent), number(node)]))));
+            """, self.export("shiviz", "run", "--limit", 300))
+        # ShiViz draws no line for a message whose sending the receiver has already heard of.
+        drawn = set(map(tuple, json.loads(shown)))
+        messages = {(a["event"], b["event"]) for a, b in deliveries(trace)}
+        self.assertLessEqual(drawn, messages)
+        self.assertGreater(len(drawn), len(messages) / 2)
+
+
+def main():
+    command_line_test.BALLAST = os.path.abspath(sys.argv.pop(1))
+    result = unittest.main(exit=False).result
+    sys.exit(1 if not result.wasSuccessful() else 77 if result.skipped else 0)
+
+
+if __name__ == "__main__":
+    main()

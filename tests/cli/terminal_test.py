@@ -1,0 +1,170 @@
+#!/usr/bin/env python3
+"""The diagram in characters, progress, help, the manual page, and completion in real shells.
+
+  terminal_test.py BALLAST [unittest options]
+
+Exit code 77 if a tool is missing.
+"""
+import contextlib
+import fcntl
+import json
+import os
+import re
+import select
+import shlex
+import shutil
+import signal
+import struct
+import subprocess
+import termios
+
+import command_line_test
+import formats_test
+from formats_test import MS
+
+
+class Case(formats_test.Case):
+    def on_terminal(self, words, answer=lambda text, keyboard, process: None, **env):
+        """Returns what a command writes to a terminal of 80 columns."""
+        ours, theirs = os.openpty()
+        self.addCleanup(os.close, ours)
+        fcntl.ioctl(ours, termios.TIOCSWINSZ, struct.pack("4H", 24, 80, 0, 0))
+        text = ""
+        with subprocess.Popen(words, stdin=theirs, stdout=theirs, stderr=theirs, cwd=self.folder,
+                              env={**os.environ, "CI": "", "NO_COLOR": "1", **env},
+                              start_new_session=True) as process:
+            os.close(theirs)
+            with contextlib.suppress(OSError):  # the other side has closed
+                while select.select([ours], [], [], 60)[0]:
+                    text += os.read(ours, 65536).decode(errors="replace")
+                    if answer and answer(text, ours, process):
+                        answer = None
+            process.kill()
+        return text.replace("\r\n", "\n")
+
+    def options(self):
+        """The long options of each command, according to --help."""
+        listed = self.ballast("--help").stdout.split("Subcommands:")[1].split("\n\n")[0]
+        return {name: re.findall(r"^  (?:-\w,)?(--[\w-]+)", self.ballast("help", name).stdout, re.M)
+                for name in re.findall(r"^  (\S+)", listed, re.M)}
+
+
+class Texts(Case):
+    def test_arrows_and_lanes_agree_with_the_trace(self):
+        trace = [r for r in self.trace() if r["time"] >= 420 * MS][:300]
+        shown = self.ballast("show", "run", "--from", "420ms", "--trace", "full", "--limit", 300)
+        header, *rows = shown.stdout.split("\n| up")[0].splitlines()
+        rows = [row for row in rows if row != header]
+        self.assertEqual(len(rows), len(trace))
+        for row, r in zip(rows, trace):
+            if r["what"] == "received":
+                a, b = header.index(r["peer"]), header.index(r["node"])
+                self.assertRegex(row[min(a, b):max(a, b) + 1],
+                                 "^[|#.]-+>o$" if a < b else "^o<-+[|#.]$")
+            if r["node"] != "n1":
+                self.assertEqual(row[header.index("n1")] == ".", r["time"] < 500 * MS)
+
+    def test_the_diagram_ends_on_the_violation_and_fits_the_terminal(self):
+        shown = self.on_terminal([command_line_test.BALLAST, "show", "bug.json", "--node", "3"])
+        diagram = shown.split("\n| up")[0]
+        self.assertEqual(re.findall(r"!.* n3: voted for (n\d)", diagram), ["n1", "n2"])
+        self.assertNotIn("n1: ", diagram)
+        self.assertLessEqual(max(map(len, diagram.splitlines())), 80)
+        self.assertIn("n1 to n3", self.ballast("show", "bug.json", "--node", "n4", code=64).stderr)
+
+    def test_paging_reaches_every_record(self):
+        def page(*words):
+            return json.loads(self.ballast(*words, "--format", "json").stdout)
+        everything = set(map(str, page("show", "bug.json")["records"]))
+        for way, start in [("earlier", ""), ("later", "--from 0s")]:
+            seen, shown = set(), {way: "ballast show bug.json --limit 4 " + start}
+            for _ in everything:
+                if way in shown:
+                    shown = page(*shlex.split(shown[way])[1:])
+                    seen.update(map(str, shown["records"]))
+            self.assertEqual(seen, everything)
+
+    def test_a_long_run_shows_its_progress_and_erases_it(self):
+        shown = self.on_terminal(
+            [command_line_test.BALLAST, "run", self.small, "--set", "duration=50000s",
+             "--trace", "none"],
+            lambda text, _, process: "s left" in text and not process.send_signal(signal.SIGINT))
+        self.assertRegex(shown, r" of 50000.000 s simulated, .* s left\r\033\[Ksmall ")
+
+    def test_short_forms(self):
+        for short, long in [("help run", "run --help"), ("help", "--help"),
+                            ("describe raft", "describe algorithm raft"),
+                            ("describe nodes.count", "describe scenario nodes.server.count")]:
+            self.assertEqual(self.ballast(*short.split()).stdout,
+                             self.ballast(*long.split()).stdout)
+        network = self.ballast("describe", "scenario", "network").stdout
+        self.assertTrue(network.startswith("network: "))
+        self.assertIn(network, self.ballast("describe", "scenario").stdout)
+        for typo, meant in [("help rnu", "run"), ("describe ratf", "raft"),
+                            ("describe scenario network.los", "loss"),
+                            ("describe nodes.cuont", "count")]:
+            self.assertIn(f"did you mean {meant}?", self.ballast(*typo.split(), code=64).stderr)
+
+
+# A tab at the bar must insert the rest.
+TYPED = ["swe|ep", "--vers|ion", "help crit|ical-path", "run sma|ll.json", "run -q sma|ll.json",
+         "run --trace fu|ll", "run --trace=fu|ll", "run --set a=b sma|ll.json",
+         "run --profile de|fault", "run --out s|ub", "run --out=s|ub", "run --seed sma|",
+         "sweep -j 2 bug.json sma|ll.json", "diff bug.json@7 sma|ll.json", "export --to p|erfetto",
+         "list fau|lts", "describe raf|t", "describe fault isol|ate", "describe scenario ne|twork"]
+
+
+class Shells(Case):
+    def setUp(self):
+        super().setUp()
+        (self.folder / "sub").mkdir()
+        self.typed = [line.split("|")[0] for line in TYPED]
+        self.wanted = [line.replace("|", "") for line in TYPED]
+
+    def type_into(self, shell, load):
+        if not shutil.which(shell[0]):
+            self.skipTest(f"no {shell[0]}")
+        self.write("_ballast", self.ballast("completion", shell[0]).stdout)
+        self.write("typed", "")
+        keys = [load, 'ballast() { echo "$*" >>typed; }',
+                *(f"ballast {t}\t" for t in self.typed), "exit\n"]
+        shown = self.on_terminal(
+            shell, lambda _, keyboard, __: os.write(keyboard, "\n".join(keys).encode()),
+            HOME=str(self.folder), TERM="xterm")
+        typed = (self.folder / "typed").read_text()
+        self.assertEqual(typed.replace("/", "").splitlines(), self.wanted, shown)
+
+    def test_bash(self):
+        self.type_into(["bash", "--norc", "-i"], "source ./_ballast")
+
+    def test_zsh_from_its_path(self):
+        self.type_into(["zsh", "-fi"], "fpath=($PWD $fpath); autoload compinit; compinit -u -D")
+
+    def test_zsh_sourced(self):
+        self.type_into(["zsh", "-fi"], "autoload compinit; compinit -u -D; source ./_ballast")
+
+    def test_fish_and_every_option(self):
+        self.write("c.fish", self.ballast("completion", "fish").stdout)
+        options = self.options()
+        script = 'source c.fish; for t in $argv; complete -C "ballast $t"; echo @@; end'
+        shown = self.tool("fish", "-c", script,
+                          "--", *self.typed, *(name + " --" for name in options),
+                          env={**os.environ, "HOME": str(self.folder)})
+        offers = (re.findall(r"^[^\s/]+", each, re.M) for each in shown.split("@@"))
+        for typed, wanted, offered in zip(self.typed, self.wanted, offers):
+            self.assertEqual([word for word in offered if word.startswith(typed.split()[-1])],
+                             [] if typed == wanted else wanted.split()[-1:], typed)
+        for names, offered in zip(options.values(), offers):
+            self.assertCountEqual(offered, names)
+
+    def test_the_manual_page_has_every_option(self):
+        page = self.ballast("man").stdout.replace('1 ""', "1 2020-01-01", 1)
+        shown = re.sub(".\b", "", self.tool("mandoc", "-Wwarning", "-Tutf8", input=page))
+        for name, options in self.options().items():
+            section = re.search(rf"\n   {name}\n((?: {{7}}.*\n|\n)*)", shown)[1]
+            for option in set(options) - {"--help"}:
+                self.assertRegex(section, rf"\n {{7}}(-\w, )?{option}\s")
+
+
+if __name__ == "__main__":
+    formats_test.main()
