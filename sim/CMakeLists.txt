@@ -2,6 +2,7 @@
 file(GLOB_RECURSE embedded CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
   cli/jobs/* cli/shells/*
   fault/profiles/*.json
+  report/page/*.css report/page/*.html report/page/*.js
   foreign/starters/*.json
   foreign/starters/*.c foreign/starters/*.go foreign/starters/*.mjs
   foreign/starters/*.py foreign/starters/*.rs)
@@ -23,7 +24,7 @@ set(of_text "^(scenario|explore|report|cli|history/explanations)/"
   "^base/(json_schema|type_info|problems|distribution_json)[.]" "^(fault|load)/.*_json[.]"
   "^foreign/program[.]" "maelstrom")
 set(for_every_seed "^scenario/(scenario|json)[.]" "^explore/(random_faults|interval|compare)[.]"
-  "^report/(trace|series|recording)[.]")
+  "^report/(trace|series|recording|page/packed_trace)[.]")
 list(JOIN of_text "|" of_text)
 list(JOIN for_every_seed "|" for_every_seed)
 list(FILTER cold INCLUDE REGEX ${of_text})

@@ -2,7 +2,9 @@
 #include "sim/cli/commands.h"
 #include "sim/cli/load.h"
 #include "sim/cli/sources.h"
+#include "sim/explore/invocation.h"
 #include "sim/report/divergence.h"
+#include "sim/report/output.h"
 
 namespace ballast {
 namespace {
@@ -38,6 +40,16 @@ std::string as_json(const Divergence& parting) {
   return text + "\n";
 }
 
+// The page of equal runs shows one of them.
+std::string diff_page(const Arguments& arguments, const NamedRun& a, const NamedRun& b,
+                      const Divergence& parted) {
+  const EventId event{std::max<std::uint64_t>(parted.event, 1)};
+  const PageRun of_a = page_run_of(a, arguments.text("A"), parted.same ? EventId{} : event);
+  if (parted.same) return run_page({&of_a}, own_name());
+  const PageRun of_b = page_run_of(b, arguments.text("B"), event);
+  return run_page({&of_a, &of_b}, own_name(), event.value);
+}
+
 ExitCode execute_diff(const Arguments& arguments) {
   const Format format = format_of(arguments);
   const std::uint64_t context = arguments.number("--context", 0, 1000).value_or(3);
@@ -48,7 +60,14 @@ ExitCode execute_diff(const Arguments& arguments) {
     complain(each->errors);
     return each->code;
   }
+  OutputFile page{arguments.text("--html"), {}, std::string(report_begins)};
+  const std::vector<std::string> inputs{arguments.text("A"), arguments.text("B")};
+  if (!page.path.empty()) check_output(page, inputs);
   const Divergence parted = parting(*a.scenario, *b.scenario, context);
+  if (!page.path.empty()) {
+    page.text = diff_page(arguments, a, b, parted);
+    write_files({page}, inputs);
+  }
   std::string text;
   if (format == Format::json) {
     text = as_json(parted);
@@ -71,11 +90,12 @@ CommandSpec diff_spec() {
           "Find the first event at which two runs diverge",
           "Examples:\n"
           "  ballast diff results/a/seed-1 results/b/seed-1\n"
-          "  ballast diff scenario.json@7 scenario.json@8\n\n"
+          "  ballast diff scenario.json@7 scenario.json@8 --html diff.html\n\n"
           "Exit code 0 if the runs are the same, 1 if they diverge.",
           {{"A", "", "A scenario, FILE@SEED, a repro.json or the directory of a run", Occurs::once},
            {"B", "", "The second run, in any of these forms", Occurs::once},
            {"--context", "N", "Lines to show before and after; default 3"},
+           {"--html", "FILE", "Write a page with both runs in one diagram"},
            recordings_option,
            program_option,
            format_option},

@@ -208,6 +208,7 @@ std::string present(const Scenario& scenario, const RunOutcome& outcome, const S
   }
   text += labelled("fingerprint", to_hex(outcome.fingerprint));
   if (!about.results.empty()) text += labelled("results", visible(about.results));
+  if (!about.results.empty()) text += labelled("page", visible(about.results) + "/report.html");
   if (!about.replay.empty()) text += labelled("replay", about.replay);
   const std::string plot = about.results.empty() ? "" : plot_command(about.results);
   if (!plot.empty() && outcome.ok > 0) text += labelled("plot", plot);

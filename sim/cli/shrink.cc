@@ -33,7 +33,7 @@ std::string place_of(const std::string& input, const fs::path& out, bool is_scen
 
 // Lists the output files, each with the prefix that marks an existing file as safe to replace.
 std::vector<OutputFile> output_files(const std::string& place, const std::string& property,
-                                     const ShrunkFiles& files) {
+                                     const ShrunkFiles& files, const std::string& page) {
   const std::string repro = place + ".repro.json";
   std::error_code ignored;
   // A story beside an earlier repro.json may be about any property.
@@ -41,7 +41,8 @@ std::vector<OutputFile> output_files(const std::string& place, const std::string
       fs::exists(repro, ignored) ? "# " : "# " + markdown(property) + " is violated\n";
   return {{repro, files.repro, "{\n  \"format\": 1,\n  \"tool\": \"ballast "},
           {place + ".json", files.scenario, "// Violates "},
-          {place + ".md", files.story, story}};
+          {place + ".md", files.story, story},
+          {place + ".html", page, std::string(report_begins)}};
 }
 
 std::string as_text(const Shrunk& shrunk, const ShrunkFiles& files, const std::string& place,
@@ -57,8 +58,8 @@ std::string as_text(const Shrunk& shrunk, const ShrunkFiles& files, const std::s
           " failed with another cause; " +
           (shrunk.complete ? "nothing more can be removed" : "time ran out") + "\n";
   text += "  failure id   " + files.id + "\n  scenario     " + place + ".json\n  story        " +
-          place + ".md\n  replay       " + own_command("replay") +
-          shell_quoted(place + ".repro.json") + "\n";
+          place + ".md\n  page         " + place + ".html\n  replay       " +
+          own_command("replay") + shell_quoted(place + ".repro.json") + "\n";
   return text;
 }
 
@@ -112,7 +113,7 @@ ExitCode execute_shrink(const Arguments& arguments) {
   }
   const std::string place = place_of(path, arguments.text("--out"), !given.repro);
   const std::string& property = outcome.violations.front().property;
-  for (const OutputFile& file : output_files(place, property, {})) {
+  for (const OutputFile& file : output_files(place, property, {}, {})) {
     check_output(file, {path});
   }
   catch_interrupts();
@@ -125,8 +126,10 @@ ExitCode execute_shrink(const Arguments& arguments) {
     return ExitCode::diverged;
   }
   const ShrunkFiles files = shrunk_files(shrunk, place);
+  const PageRun full = page_run_of(given, path);
+  const std::string page = run_page({&full, &files.page}, own_name());
   try {
-    write_files(output_files(place, property, files), {path});
+    write_files(output_files(place, property, files, page), {path});
   } catch (const OutputError&) {
     print(files.scenario);  // do not lose the result of a long search
     throw;
@@ -141,23 +144,23 @@ ExitCode execute_shrink(const Arguments& arguments) {
 }  // namespace
 
 CommandSpec shrink_spec() {
-  return {
-      "shrink",
-      "Reduce a failure to the smallest scenario with the same cause",
-      "Examples:\n"
-      "  ballast shrink results/raft_vote_not_persisted/seed-5\n"
-      "  ballast shrink repro.json --for 60s --out smallest.json\n\n"
-      "Writes shrunk.json (the scenario), shrunk.repro.json (for ballast replay) and shrunk.md\n"
-      "(the story). Unless time runs out, the result is the same for any number of jobs.",
-      {failure_option,
-       {"--for", "TIME", "Time limit of the search; default 30s"},
-       {"--out", "PATH", "A directory or a .json file; default beside the input"},
-       recordings_option,
-       program_option,
-       jobs_option,
-       format_option,
-       color_option},
-      execute_shrink};
+  return {"shrink",
+          "Reduce a failure to the smallest scenario with the same cause",
+          "Examples:\n"
+          "  ballast shrink results/raft_vote_not_persisted/seed-5\n"
+          "  ballast shrink repro.json --for 60s --out smallest.json\n\n"
+          "Writes shrunk.json (the scenario), shrunk.repro.json (for ballast replay), shrunk.md\n"
+          "(the story) and shrunk.html (both runs side by side). Unless time runs out,\n"
+          "the result is the same for any number of jobs.",
+          {failure_option,
+           {"--for", "TIME", "Time limit of the search; default 30s"},
+           {"--out", "PATH", "A directory or a .json file; default beside the input"},
+           recordings_option,
+           program_option,
+           jobs_option,
+           format_option,
+           color_option},
+          execute_shrink};
 }
 
 }  // namespace ballast

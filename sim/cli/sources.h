@@ -7,6 +7,7 @@
 
 #include "sim/cli/arguments.h"
 #include "sim/cli/exit_code.h"
+#include "sim/report/page/page.h"
 #include "sim/report/repro.h"
 
 namespace ballast {
@@ -33,5 +34,8 @@ struct NamedRun {
 };
 // Reads --recordings and --program.
 NamedRun find_run(const std::string& path, const Arguments& arguments);
+
+// Repeats the run that `path` names, for a page; see page_run_around().
+PageRun page_run_of(const NamedRun& given, const std::string& path, EventId event = {});
 
 }  // namespace ballast

@@ -230,6 +230,7 @@ std::string sweep_text(const SweepResult& result, const std::string& results, bo
                     sum.first_inconclusive->sentence);
   }
   text += labelled("results", visible(results));
+  text += labelled("page", visible(results) + "/report.html");
   const std::string plot = plot_command(results);
   if (!plot.empty() && sum.ok > 0) text += labelled("plot", plot);
   return text;

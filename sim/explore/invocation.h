@@ -9,6 +9,9 @@ namespace ballast {
 // Remembers how the user called this program: argv[0]. Call it before any thread starts.
 void set_invocation(std::string_view program);
 
+// Returns that name.
+std::string own_name();
+
 // Returns a command of this program: "scripts/ballast replay " or "build/mysim replay " for the
 // verb "replay".
 std::string own_command(std::string_view verb);

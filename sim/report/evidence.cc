@@ -40,6 +40,7 @@ bool hides_program(const Value& scenario, const std::string& repro_file) {
 // Reads the recording options from the header of a trace, falling back to the defaults.
 RecordingOptions recording_of(const std::string& trace) {
   RecordingOptions options;
+  options.page = false;
   std::error_code ignored;
   if (!fs::is_regular_file(trace, ignored)) return options;
   std::ifstream in(trace, std::ios::binary);

@@ -18,10 +18,15 @@ Recording::Recording(const RecordingOptions& options, std::ostream* history)
       history_(history),
       metrics_(
           "from_ns,to_ns,invoked,ok,fail,info,failed_share,p50_ns,p99_ns,max_ns,sent,received,"
-          "dropped,elections,nodes_up,routed,most_routed,moved\n") {}
+          "dropped,elections,nodes_up,routed,most_routed,moved\n") {
+  if (!options.page) return;
+  packed_sights_ =
+      trace_.wants() | (options.trace >= TraceLevel::messages ? PackedTrace::links : 0);
+}
 
 void Recording::begin(const Scenario& scenario, const World& world) {
   trace_.begin(scenario, world);
+  packed_.begin(world);
   spread_.begin(scenario);
   world_ = &world;
 }

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/report/page/packed_trace.h"
 #include "sim/report/series.h"
 #include "sim/report/trace.h"
 #include "sim/run/run.h"
@@ -16,6 +17,7 @@ struct RecordingOptions {
   TraceLevel trace = TraceLevel::messages;
   std::uint64_t trace_cap = 200'000;
   std::uint64_t trace_skipped = 0;  // records before the first one that is kept
+  bool page = true;                 // whether to pack the same records for report.html
   RunProgress* progress = nullptr;  // also hears the repeats of the run
 };
 
@@ -25,10 +27,11 @@ class Recording final : public Recorder {
  public:
   explicit Recording(const RecordingOptions& options, std::ostream* history = nullptr);
 
-  SightMask wants() const override { return trace_.wants() | Spread::wants(); }
+  SightMask wants() const override { return trace_.wants() | Spread::wants() | packed_sights_; }
   bool wants_states() const override { return trace_.wants_states(); }
   bool wants_next_state() const override { return trace_.wants_next_state(); }
   void see(const Occurrence& seen, const World& world) override {
+    if ((packed_sights_ & sight(seen.what)) != 0) packed_.see(seen, world, trace_.keeps_next());
     if ((trace_.wants() & sight(seen.what)) != 0) trace_.see(seen, world);
     if ((Spread::wants() & sight(seen.what)) != 0) spread_.see(seen);
   }
@@ -37,6 +40,7 @@ class Recording final : public Recorder {
   void sample(const Sample& sample) override;
 
   const TraceSink& trace() const { return trace_; }
+  const PackedTrace& packed() const { return packed_; }
   // A header line, and one line for each sample.
   const std::string& metrics_csv() const { return metrics_; }
   const Spread& spread() const { return spread_; }
@@ -45,6 +49,8 @@ class Recording final : public Recorder {
 
  private:
   TraceSink trace_;
+  PackedTrace packed_;
+  SightMask packed_sights_ = 0;
   std::ostream* history_;
   const World* world_ = nullptr;  // during the run
   std::string lines_;

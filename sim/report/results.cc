@@ -7,6 +7,7 @@
 #include <fstream>
 #include <system_error>
 
+#include "sim/explore/invocation.h"
 #include "sim/report/program_log.h"
 #include "sim/report/repro.h"
 #include "sim/report/series.h"
@@ -20,7 +21,7 @@ namespace {
 namespace fs = std::filesystem;
 
 // The names that a run or a sweep writes. A directory with any other name belongs to the user.
-constexpr std::array<std::string_view, 23> known_files{"elections.csv",
+constexpr std::array<std::string_view, 25> known_files{"elections.csv",
                                                        "endpoints.csv",
                                                        "failures",
                                                        "grid.csv",
@@ -33,9 +34,11 @@ constexpr std::array<std::string_view, 23> known_files{"elections.csv",
                                                        "plots",
                                                        "program.log",
                                                        "queue.csv",
+                                                       "report.html",
                                                        "repro.json",
                                                        "runs.csv",
                                                        "scenario.resolved.json",
+                                                       "shrunk.html",
                                                        "shrunk.json",
                                                        "shrunk.md",
                                                        "shrunk.repro.json",
@@ -399,7 +402,8 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
     end = record_end(scenario, wanted, options.check, recording.trace());
     result.diverged = end->outcome.fingerprint != result.outcome.fingerprint;
   }
-  const TraceSink& kept = end ? end->recording.trace() : recording.trace();
+  const Recording& last = end ? end->recording : recording;
+  const TraceSink& kept = last.trace();
   if (with_history) {
     close_or_throw(history, directory.shown(prefix + "history.jsonl"));
     std::ofstream trace = directory.open(prefix + "trace.jsonl");
@@ -413,14 +417,25 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
   directory.write(prefix + "scenario.resolved.json", resolved_json(scenario));
   result.summary = summary_json(scenario, result.outcome, with_history ? &kept : nullptr);
   directory.write(prefix + "summary.json", result.summary);
-  if (result.outcome.verdict != Verdict::violated) return result;
+  if (result.outcome.verdict == Verdict::violated) {
+    StoryTeller teller(scenario);
+    const RunOutcome again = run(scenario, {&teller, options.check, nullptr, {}, wanted.progress});
+    result.diverged |= again.fingerprint != result.outcome.fingerprint;
+    if (!result.diverged) result.story = teller.tell(result.outcome);
+    if (result.story)
+      directory.write(prefix + "violation.md", violation_md(scenario, *result.story));
+    directory.write(prefix + "repro.json", repro_json(scenario, result.outcome));
+  }
+  if (!wanted.page) return result;
 
-  StoryTeller teller(scenario);
-  const RunOutcome again = run(scenario, {&teller, options.check, nullptr, {}, wanted.progress});
-  result.diverged |= again.fingerprint != result.outcome.fingerprint;
-  if (!result.diverged) result.story = teller.tell(result.outcome);
-  if (result.story) directory.write(prefix + "violation.md", violation_md(scenario, *result.story));
-  directory.write(prefix + "repro.json", repro_json(scenario, result.outcome));
+  // A history is judged after the run, so its violation may lie before the last records.
+  const Story* story = result.story ? &*result.story : nullptr;
+  result.page = end && story != nullptr && story->at < result.outcome.ended
+                    ? page_run_around(scenario, story, {}, wanted)
+                    : page_run(scenario, result.outcome, story, last);
+  // The files of a sweep must not depend on how each shard called the program.
+  const std::string program = prefix.empty() ? own_name() : own_path();
+  directory.write(prefix + "report.html", run_page({&result.page}, program));
   return result;
 }
 

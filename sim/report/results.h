@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "sim/report/output.h"
+#include "sim/report/page/page.h"
 #include "sim/report/recording.h"
 #include "sim/report/story.h"
 #include "sim/run/run.h"
@@ -85,6 +86,7 @@ struct RecordedRun {
   std::optional<Story> story;
   bool diverged = false;
   std::string summary;  // as written to summary.json
+  PageRun page;         // as written to report.html
 };
 
 // Runs the scenario and writes all files of a run but manifest.json below `prefix` (empty, or a

@@ -91,19 +91,20 @@ ShrunkFiles shrunk_files(const Shrunk& shrunk, const std::string& place) {
   files.scenario = minimal_json(shrunk.scenario, remarks(shrunk));
   files.repro = repro_json(shrunk.scenario, shrunk.outcome);
   files.id = failure_id(cause_of(shrunk.scenario, shrunk.outcome));
-  StoryTeller teller(shrunk.scenario);
-  const RunOutcome again = run(shrunk.scenario, {&teller, true, nullptr, {}});
-  if (again.violations.empty()) return files;
-  files.story = violation_md(shrunk.scenario, teller.tell(again), smallest(shrunk, place));
+  const std::optional<Story> story = story_of(shrunk.scenario);
+  if (story) files.story = violation_md(shrunk.scenario, *story, smallest(shrunk, place));
+  files.page = page_run_around(shrunk.scenario, story ? &*story : nullptr);
+  files.page.path = place.substr(place.rfind('/') + 1) + ".repro.json";
   return files;
 }
 
-void record_shrunk(const Shrunk& shrunk, const ResultDirectory& directory,
+void record_shrunk(const Shrunk& shrunk, const PageRun& full, const ResultDirectory& directory,
                    const std::string& prefix, const std::string& path) {
   const ShrunkFiles files = shrunk_files(shrunk, path + "/shrunk");
   directory.write(prefix + "shrunk.json", files.scenario);
   directory.write(prefix + "shrunk.repro.json", files.repro);
   directory.write(prefix + "violation.md", files.story);
+  directory.write(prefix + "report.html", run_page({&full, &files.page}, own_path()));
 }
 
 }  // namespace ballast

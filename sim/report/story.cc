@@ -43,11 +43,16 @@ Property property_of(const Scenario& scenario, std::string_view name) {
   return {"The algorithm's own assertions hold.", "ensure() in its code"};
 }
 
+StoryLine line_at(const LoggedEvent& moment, std::string text) {
+  return {std::move(text), moment.at, moment.event};
+}
+
 // Selects the logged events that belong to the story of one violation.
 class Telling {
  public:
   Telling(const Scenario& scenario, const EventLog& moments, const RunOutcome& outcome)
-      : names_(scenario),
+      : scenario_(scenario),
+        names_(scenario),
         moments_(moments),
         outcome_(outcome),
         violation_(outcome.violations.front()),
@@ -64,15 +69,20 @@ class Telling {
     subjects_.add(violation_.sentence.subjects());
     if (violation_.node) subjects_.nodes.insert(violation_.node);
     find_witnesses();
+    if (!subjects_.entries.empty()) story.entry = *subjects_.entries.begin();
     for (const Violation& objection : moments_.objections()) {
       if (objection.property == violation_.property || objection.event > violation_.event) continue;
       if (story.before.size() == most_before) break;
-      story.before.push_back(objection.property + " at " + to_brief_text(objection.at) + ": " +
-                             names_.brief(objection.sentence));
+      story.before.push_back({objection.property + " at " + to_brief_text(objection.at) + ": " +
+                                  names_.brief(objection.sentence),
+                              objection.at, objection.event, objection.property,
+                              std::string(property_of(scenario_, objection.property).summary)});
       subjects_.add(objection.sentence.subjects());
       for (const EventId event : objection.witnesses) involve(event);
     }
-    for (const LoggedEvent* witness : witnesses_) story.causes.push_back(cause_of(*witness));
+    for (const LoggedEvent* witness : witnesses_) {
+      story.causes.push_back(line_at(*witness, cause_of(*witness)));
+    }
     if (outcome_.stall) {
       add_stall(story);
     } else {
@@ -121,7 +131,9 @@ class Telling {
   // A stall has no clashing facts, and involves every server.
   void add_stall(Story& story) {
     const StallStory stall = tell_stall(*outcome_.stall, violation_.at, moments_, names_);
-    story.causes = stall.sentences;
+    for (const std::string& text : stall.sentences) {
+      story.causes.push_back({text, violation_.at, {}});
+    }
     if (violation_.at == outcome_.ended) story.event = violation_.event;
     for (const StallStory::Row& row : stall.rows) {
       keep(row.event, row.weight);
@@ -174,23 +186,25 @@ class Telling {
     const LoggedEvent* answer = moments_.sending(arrival->message);
     if (answer == nullptr) return;
     const RequestId request = end->fact->get<Returned>().request;
-    story.causes.push_back(names_.of(answer->node) + " answered " +
-                           names_.of(Sentence("{}", request)) + " at " + to_brief_text(answer->at) +
-                           shown(answer->state) + ".");
+    story.causes.push_back(line_at(
+        *answer, names_.of(answer->node) + " answered " + names_.of(Sentence("{}", request)) +
+                     " at " + to_brief_text(answer->at) + shown(answer->state) + "."));
     const LoggedEvent* elected = moments_.leader_at(*answer);
     if (elected == nullptr) return;
     const std::string term = std::to_string(elected->fact->get<Elected>().term.value);
     if (elected->node == answer->node) {
-      story.causes.push_back(names_.of(answer->node) + " was the leader then, elected in term " +
-                             term + " at " + to_brief_text(elected->at) + ".");
+      story.causes.push_back(line_at(*elected, names_.of(answer->node) +
+                                                   " was the leader then, elected in term " + term +
+                                                   " at " + to_brief_text(elected->at) + "."));
       return;
     }
     keep(elected, 90);
     subjects_.nodes.insert(elected->node);
     const LoggedEvent* known = moments_.shown_before(*answer, elected->node);
-    story.causes.push_back("The leader then was " + names_.of(elected->node) +
-                           ", elected in term " + term + " at " + to_brief_text(elected->at) +
-                           (known == nullptr ? std::string() : shown(known->state)) + ".");
+    story.causes.push_back(
+        line_at(*elected, "The leader then was " + names_.of(elected->node) + ", elected in term " +
+                              term + " at " + to_brief_text(elected->at) +
+                              (known == nullptr ? std::string() : shown(known->state)) + "."));
   }
   std::string shown(const std::string& state) const {
     const std::string words = state_in_words(state, names_, longest_state);
@@ -286,12 +300,12 @@ class Telling {
       if (!is_fault && !reboot) continue;
       keep(&moment, 80);
       if (story.losses.size() >= most_losses) continue;
-      if (moment.what == Sight::crashed) story.losses.push_back(loss(moment));
+      if (moment.what == Sight::crashed) story.losses.push_back(line_at(moment, loss(moment)));
       if (reboot) {
         const std::string state = state_in_words(moment.json, names_, longest_state);
-        story.losses.push_back(names_.of(moment.node) + " started again at " +
-                               to_brief_text(moment.at) + (state.empty() ? "" : " with ") + state +
-                               ".");
+        story.losses.push_back(line_at(moment, names_.of(moment.node) + " started again at " +
+                                                   to_brief_text(moment.at) +
+                                                   (state.empty() ? "" : " with ") + state + "."));
       }
     }
   }
@@ -389,7 +403,9 @@ class Telling {
         story.rows.push_back(std::move(*fault));
       }
       story.rows.push_back({moment.at, names_.of(moment.node), what(moment), moment.event,
-                            moment.cause, weights_[number] == clash});
+                            moment.cause, weights_[number] == clash,
+                            std::string(moment.fact ? moment.fact->name() : name_of(moment.what)),
+                            moment.fact && is_named_operation(moment)});
       if (repeats_.contains(number)) {
         story.rows.back().what += " (and " + with_commas(repeats_[number]) + " more like it)";
       }
@@ -416,6 +432,7 @@ class Telling {
     return rows;
   }
 
+  const Scenario& scenario_;
   Names names_;
   const EventLog& moments_;
   const RunOutcome& outcome_;
@@ -433,6 +450,13 @@ class Telling {
 
 Story StoryTeller::tell(const RunOutcome& outcome) const {
   return Telling(scenario_, moments_, outcome).tell();
+}
+
+std::optional<Story> story_of(const Scenario& scenario) {
+  StoryTeller teller(scenario);
+  const RunOutcome outcome = run(scenario, {&teller});
+  if (outcome.violations.empty()) return std::nullopt;
+  return teller.tell(outcome);
 }
 
 }  // namespace ballast

@@ -2,6 +2,7 @@
 // there. A reader who knows the algorithm should be able to find the bug from the story alone.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,8 +16,19 @@ struct StoryRow {
   std::string node;
   std::string what;
   EventId event;
-  EventId cause;         // the step or the sending from which it follows; 0 for none
-  bool clashes = false;  // the row is a witness
+  EventId cause;               // the step or the sending from which it follows; 0 for none
+  bool clashes = false;        // the row is a witness
+  std::string kind = "fault";  // the name of the fact, or else of the Sight
+  bool named = false;          // the row begins or ends an operation that the violation names
+};
+
+// A sentence with its place in the run.
+struct StoryLine {
+  std::string text;
+  Time at;
+  EventId event;              // none if only the time is known
+  std::string property = {};  // of an earlier violation
+  std::string summary = {};   // that property as a sentence
 };
 
 struct Story {
@@ -26,12 +38,13 @@ struct Story {
   std::string sentence;  // the clash
   Time at;
   EventId event;                    // none if it was found in the history of the whole run
-  std::vector<std::string> before;  // earlier violations of other properties
-  std::vector<std::string> causes;  // how each of the clashing facts came about
-  std::vector<std::string> losses;  // crashes of the nodes involved, and what they lost
+  std::vector<StoryLine> before;    // earlier violations of other properties
+  std::vector<StoryLine> causes;    // how each of the clashing facts came about
+  std::vector<StoryLine> losses;    // crashes of the nodes involved, and what they lost
   std::vector<std::string> states;  // of the nodes involved, in the end
   std::vector<StoryRow> rows;       // in the order of time
   std::uint64_t left_out = 0;       // rows that seemed to matter less
+  std::uint64_t entry = 0;          // the first log index or slot in dispute; 0 for none
 };
 
 // Listens to a run that ends in a violation and then tells its story.
@@ -56,6 +69,9 @@ class StoryTeller final : public Recorder {
   const Scenario& scenario_;
   EventLog moments_;
 };
+
+// Runs the scenario and tells the story of its violation, if it has one.
+std::optional<Story> story_of(const Scenario& scenario);
 
 // violation.md. `more` is put below the sentence that says what is violated.
 std::string violation_md(const Scenario& scenario, const Story& story, std::string_view more = {});

@@ -11,6 +11,11 @@ std::string list(std::string_view heading, const std::vector<std::string>& items
   return text;
 }
 
+void append_texts(std::vector<std::string>& texts, const std::vector<StoryLine>& lines,
+                  const std::string& opening = {}) {
+  for (const StoryLine& line : lines) texts.push_back(opening + line.text);
+}
+
 std::string table(const Story& story) {
   if (story.rows.empty()) return {};
   std::string text =
@@ -43,10 +48,13 @@ std::string violation_md(const Scenario& scenario, const Story& story, std::stri
                        : std::string("found when the run was over")) +
           ".\n";
   text += more;
-  std::vector<std::string> causes = story.causes;
-  causes.insert(causes.end(), story.losses.begin(), story.losses.end());
+  std::vector<std::string> causes;
+  append_texts(causes, story.causes);
+  append_texts(causes, story.losses);
+  std::vector<std::string> before;
+  append_texts(before, story.before);
   text += list("How it came about", causes);
-  text += list("Earlier violations of other properties", story.before);
+  text += list("Earlier violations of other properties", before);
   text += table(story);
   text += list("Final state of the nodes involved", story.states);
   return text;
@@ -54,9 +62,9 @@ std::string violation_md(const Scenario& scenario, const Story& story, std::stri
 
 std::vector<std::string> in_short(const Story& story, std::size_t most) {
   std::vector<std::string> lines{story.sentence + "."};
-  for (const std::string& objection : story.before) lines.push_back("before: " + objection);
-  for (const std::string& cause : story.causes) lines.push_back(cause);
-  for (const std::string& loss : story.losses) lines.push_back(loss);
+  append_texts(lines, story.before, "before: ");
+  append_texts(lines, story.causes);
+  append_texts(lines, story.losses);
   if (lines.size() > most) lines.resize(most);
   return lines;
 }

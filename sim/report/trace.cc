@@ -69,7 +69,9 @@ void append_condition(std::string& out, const Occurrence& seen, const World& wor
   std::visit([&](const auto& held) { write_json(w, held); }, *seen.condition);
 }
 
-void append_details(std::string& out, const Occurrence& seen, const World& world) {
+}  // namespace
+
+void append_trace_details(std::string& out, const Occurrence& seen, const World& world) {
   switch (seen.what) {
     case Sight::sent:
     case Sight::received:
@@ -135,8 +137,6 @@ void append_details(std::string& out, const Occurrence& seen, const World& world
   }
 }
 
-}  // namespace
-
 SightMask TraceSink::wants() const {
   switch (level_) {
     case TraceLevel::none:
@@ -164,8 +164,9 @@ void TraceSink::begin(const Scenario& scenario, const World& world) {
 }
 
 void TraceSink::see(const Occurrence& seen, const World& world) {
+  const bool keeps = keeps_next();
   ++seen_;
-  if (seen_ <= skipped_ || kept_ >= cap_) return;
+  if (!keeps) return;
   ++kept_;
   if (chunks_.empty() || chunks_.back().size() >= chunk_bytes) chunks_.emplace_back();
   std::string& out = chunks_.back();
@@ -176,7 +177,7 @@ void TraceSink::see(const Occurrence& seen, const World& world) {
   append(out, ",\"node\":\"", world.name(seen.node));
   append(out, ",\"life\":", seen.life.value);
   append(out, ",\"what\":\"", name_of(seen.what));
-  append_details(out, seen, world);
+  append_trace_details(out, seen, world);
   if (!seen.state.empty()) {
     out += ",\"state\":";
     out += seen.state;

@@ -14,6 +14,9 @@
 
 namespace ballast {
 
+// Appends the JSON members that depend on the kind of a record, each after a comma.
+void append_trace_details(std::string& out, const Occurrence& seen, const World& world);
+
 // Keeps at most `cap` records in memory, as text, after skipping the first `skipped`. Later records
 // are only counted. To get the last records of a long run, the run is repeated.
 class TraceSink {
@@ -26,6 +29,7 @@ class TraceSink {
   // a trace that includes messages.
   bool wants_states() const { return level_ >= TraceLevel::messages; }
   bool wants_next_state() const { return seen_ + one_step >= skipped_ && kept_ < cap_; }
+  bool keeps_next() const { return seen_ >= skipped_ && kept_ < cap_; }
 
   void begin(const Scenario& scenario, const World& world);
   void see(const Occurrence& seen, const World& world);

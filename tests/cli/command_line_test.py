@@ -168,7 +168,7 @@ class Files(Case):
         place = self.folder / "results/small/seed-7"
         self.assertEqual(sorted(path.name for path in place.iterdir()),
                          ["elections.csv", "history.jsonl", "latency.csv", "manifest.json",
-                          "metrics.csv", "scenario.resolved.json", "summary.json",
+                          "metrics.csv", "report.html", "scenario.resolved.json", "summary.json",
                           "trace.jsonl"])
         self.assertEqual((self.folder / "results/latest").resolve(), place.resolve())
         summary = self.read(place, "summary.json")
@@ -185,7 +185,7 @@ class Files(Case):
         self.ballast("run", self.small, "--trace", "none", "--out", "out")
         self.assertEqual(sorted(os.listdir(self.folder / "out")),
                          ["elections.csv", "latency.csv", "manifest.json", "metrics.csv",
-                          "scenario.resolved.json", "summary.json"])
+                          "report.html", "scenario.resolved.json", "summary.json"])
 
     def test_names_tell_changed_scenarios_apart(self):
         for more in [["--seed", "8"], ["--set", "network.loss=1%"], ["--until", "500ms"],

@@ -95,7 +95,7 @@ TEST_CASE("a shrunk failure is written beside it: scenario, repro and story") {
 
   const auto folder = std::filesystem::temp_directory_path() / "ballast-shrunk-test";
   ResultDirectory directory(folder.string());
-  record_shrunk(shrunk, directory, "failures/x/", "here/failures/x");
+  record_shrunk(shrunk, files.page, directory, "failures/x/", "here/failures/x");
   CHECK(std::filesystem::exists(directory.place("failures/x/shrunk.json")));
   CHECK(std::filesystem::exists(directory.place("failures/x/shrunk.repro.json")));
   CHECK(std::filesystem::exists(directory.place("failures/x/violation.md")));

@@ -74,8 +74,8 @@ TEST_CASE("a stale read: which node answered, at which index, and what the leade
   const Told told = tell(shipped("bugs/raft_read_without_quorum.json"));
   REQUIRE(told.story.property == "linearizable");
   REQUIRE(told.story.causes.size() == 2);
-  const std::string& answer = told.story.causes.front();
-  const std::string& leader = told.story.causes.back();
+  const std::string& answer = told.story.causes.front().text;
+  const std::string& leader = told.story.causes.back().text;
   CHECK(answer.find(" answered request ") != std::string::npos);
   CHECK(answer.find(", role leader, ") != std::string::npos);
   CHECK(answer.find(", applied_index ") != std::string::npos);
@@ -101,8 +101,8 @@ TEST_CASE("a story shows violations of checks that the scenario did not name") {
   const Told told = tell(scenario);
   CHECK(told.story.property == "agreement");
   const auto& before = told.story.before;
-  CHECK(std::any_of(before.begin(), before.end(), [](const std::string& sentence) {
-    return sentence.starts_with("one_value_per_ballot at ");
+  CHECK(std::any_of(before.begin(), before.end(), [](const StoryLine& line) {
+    return line.text.starts_with("one_value_per_ballot at ");
   }));
 }
 

@@ -283,9 +283,12 @@ std::string sweep_md(const SweepResult& result) {
 
 void write_sweep(const SweepResult& result, const std::string& resolved,
                  const ResultDirectory& directory) {
-  directory.write("summary.json", sweep_json(result));
+  const std::string summary = sweep_json(result);
+  const std::string grid = grid_csv(result);
+  directory.write("summary.json", summary);
   directory.write("summary.md", sweep_md(result));
-  directory.write("grid.csv", grid_csv(result));
+  directory.write("grid.csv", grid);
+  directory.write("report.html", sweep_page(summary, grid, result.sum().recoveries));
   directory.write("junit.xml", junit_xml(result));
   const auto latencies = [](const CellTotals& cell, const std::string& before) {
     return latency_rows(cell.latencies, cell.failures, before);

@@ -11,15 +11,15 @@ namespace ballast {
 namespace {
 
 // Shrinks a failure and writes the result into its folder.
-void shrink_failure(FailureKind& kind, const Scenario& failing, const RunOutcome& outcome,
+void shrink_failure(FailureKind& kind, const Scenario& failing, const RecordedRun& recorded,
                     const SweepRecordOptions& options, const ResultDirectory& directory) {
   const Shrunk shrunk =
-      shrink(failing, outcome,
+      shrink(failing, recorded.outcome,
              {options.engine.jobs, options.shrink_milliseconds, options.engine.interrupted});
   if (!shrunk.reproduced) return;
   const std::string folder = failure_folder(kind) + "/";
   // A relative path keeps the files identical across directories and shards.
-  record_shrunk(shrunk, directory, folder, ".");
+  record_shrunk(shrunk, recorded.page, directory, folder, ".");
   kind.shrunk = schedule_in_words(shrunk.scenario);
 }
 
@@ -39,7 +39,7 @@ void write_failures(const LoadedPlan& loaded, SweepPart& part, const SweepRecord
                       failure_id(cause_of(failing, recorded.outcome)) == kind.id;
     if (!same) totals.note_divergence(kind.first);
     if (same && options.shrink_milliseconds > 0 && *options.engine.interrupted == 0) {
-      shrink_failure(kind, failing, recorded.outcome, options, directory);
+      shrink_failure(kind, failing, recorded, options, directory);
     }
   }
 }

@@ -1,0 +1,118 @@
+// Connects keys, buttons, filters and the pointer to a view.
+import { shifted, zoomed } from "./axis.js";
+import { button, element, fill } from "./dom.js";
+import { tipPanel } from "./panels.js";
+
+// An action has a key and perhaps a button. Shift reverses its direction.
+const ACTIONS = [
+  { key: "p", label: "Back", act: (view) => view.nextEvent(-1) },
+  { key: "n", label: "Next event", act: (view, way) => view.nextEvent(way) },
+  { key: "m", label: "Message of this node", act: (view, way) => view.nextMessage(way) },
+  { key: "f", label: "Fault", act: (view, way) => view.nextFault(way) },
+  { key: "v", label: "Violation", act: (view, way) => view.nextViolation(way),
+    needs: (view) => view.run.story },
+  { key: "c", label: "Cause", act: (view) => view.pick(view.run.trace.causeOf(view.focus)) },
+  { key: "s", label: "Slowest request", act: (view) => view.showRequest(view.run.slowest),
+    needs: (view) => view.run.slowest },
+  { key: "o", label: "Other run", act: (view) => view.switchSide(), needs: (view) => view.parting },
+  { key: "+", label: "In", act: (view) => view.zoom(0.5) },
+  { key: "=", act: (view) => view.zoom(0.5) },
+  { key: "-", label: "Out", act: (view) => view.zoom(2) },
+  { key: "0", label: "Whole run", act: (view) => view.setRange(view.limits) },
+  { key: "r", label: "Reset", act: (view) => view.restore({}) },
+  { key: "arrowleft", act: (view) => view.pan(-0.2) },
+  { key: "arrowright", act: (view) => view.pan(0.2) },
+];
+const actionsOf = (view) => ACTIONS.filter(({ needs }) => !needs || needs(view));
+
+export function pressKey(view, event) {
+  if (event.key === "Escape") closeMenus();
+  const action = actionsOf(view).find(({ key }) => key === event.key.toLowerCase());
+  if (!action || event.ctrlKey || event.metaKey || event.altKey) return;
+  event.preventDefault();
+  action.act(view, event.shiftKey ? -1 : 1);
+}
+
+export function closeMenus(except = null) {
+  for (const menu of document.querySelectorAll(".menu")) menu.open &&= menu.contains(except);
+}
+
+// A menu can have thousands of boxes, so they are made when it opens.
+function filterMenu(view, key, title, all, usual = all) {
+  if (all.length === 0) return null;
+  const [summary, list] = [element("summary"), element("div")];
+  const chosen = () => view.filters[key] ?? usual;
+  const count = () =>
+    fill(summary, title, chosen().length < all.length && `: ${chosen().length} of ${all.length}`);
+  const makeBoxes = () => {
+    const shown = new Set(chosen());
+    const boxes = all.map((value) =>
+      Object.assign(element("input"), { type: "checkbox", value, checked: shown.has(value) }));
+    list.onchange = () => {
+      const values = boxes.filter((box) => box.checked).map((box) => box.value);
+      const isUsual = values.length === all.length && usual.length === all.length;
+      view.setFilters({ ...view.filters, [key]: isUsual ? undefined : values });
+      count();
+    };
+    const setAll = (checked) => () => {
+      for (const box of boxes) box.checked = checked;
+      list.onchange();
+    };
+    fill(list, button("", setAll(true), "All"), " ", button("", setAll(false), "None"),
+      element("div", boxes.map((box) => element("label", box, box.value))));
+  };
+  count();
+  summary.onclick = makeBoxes;
+  return element(`details.menu.${key}`, summary, list);
+}
+
+export function toolbar(view) {
+  const union = (list) => [...new Set(view.runs.flatMap(list))];
+  const names = (lanes) => lanes.map((lane) => lane.name);
+  return [
+    filterMenu(view, "nodes", "Nodes", names(view.allLanes), names(view.usualLanes)),
+    filterMenu(view, "kinds", "Kinds", union((run) => run.trace.kinds.map((k) => k.label)).sort()),
+    filterMenu(view, "terms", "Terms", union((run) => run.terms.map(String))),
+    actionsOf(view).filter(({ label }) => label).map(({ key, label, act }) =>
+      button("", (event) => act(view, event.shiftKey ? -1 : 1), label, " ", element("kbd", key)))];
+}
+
+export function followPointer(view, canvas, tip) {
+  let drag = null;
+  const thingAt = (event) => view.diagram?.thingAt(event.offsetX, event.offsetY);
+  const perPixel = () => (view.range.to - view.range.from) / view.diagram.pen.width;
+  tip.hidden = true;
+  canvas.onpointerdown = (event) => {
+    if (event.button !== 0) return;
+    drag = { x: event.clientX, range: view.range, moved: false };
+    canvas.setPointerCapture(event.pointerId);
+  };
+  canvas.onpointermove = (event) => {
+    if (drag && (drag.moved ||= Math.abs(event.clientX - drag.x) > 3)) {
+      view.setRange(shifted(drag.range, (drag.x - event.clientX) * perPixel()));
+    }
+    const thing = !drag && thingAt(event);
+    tip.hidden = !(thing?.run || thing?.text);
+    if (tip.hidden) return;
+    fill(tip, tipPanel(thing));
+    tip.style.left = `${Math.min(event.clientX + 14, innerWidth - tip.offsetWidth - 20)}px`;
+    tip.style.top = `${Math.min(event.clientY + 14, innerHeight - tip.offsetHeight - 4)}px`;
+  };
+  canvas.onpointerup = (event) => {
+    if (drag && !drag.moved) view.click(thingAt(event), view.diagram.pen.time(event.offsetX));
+    drag = null;
+  };
+  canvas.onpointerleave = canvas.onpointercancel = () => {
+    tip.hidden = true;
+    drag = null;
+  };
+  // The wheel scrolls the page until the diagram has the focus.
+  canvas.addEventListener("wheel", (event) => {
+    if (document.activeElement !== canvas && !event.ctrlKey) return;
+    event.preventDefault();
+    tip.hidden = true;
+    const fixed = view.diagram.pen.time(event.offsetX);
+    const range = zoomed(view.range, 2 ** (event.deltaY / 200), fixed);
+    view.setRange(shifted(range, event.deltaX * perPixel()));
+  }, { passive: false });
+}

@@ -1,0 +1,294 @@
+// One frame of the space-time diagram: time runs to the right, and each node has a lane.
+import { countUpTo, histogram, ticks } from "./axis.js";
+import { SIDE_STYLES } from "./charts.js";
+import { Pen } from "./pen.js";
+import { TRACKS } from "./run.js";
+import { duration, firstClause, seconds, shortened } from "./text.js";
+
+const AXIS_HEIGHT = 20;
+const ROLE_HEIGHTS = { follower: 3, candidate: 8, leader: 16 };
+const OUTCOME_COLOURS = { ok: "accent", fail: "bad", info: "term1", open: "plain" };
+
+export class Diagram {
+  minorLabels = []; // they get the room that the marks leave
+
+  constructor(canvas, view) {
+    this.view = view;
+    let y = AXIS_HEIGHT;
+    this.strips = view.strips.map((each) => ({ ...each, top: (y += each.height) - each.height }));
+    this.top = y += 8;
+    const servers = view.lanes.filter((lane) => !lane.isClient).length;
+    const tall = 2 * Math.round(Math.min(Math.max(130 / servers, 13), 42));
+    this.lanes = view.lanes.map((lane) => {
+      const height = lane.isClient ? 26 : tall;
+      return { ...lane, height, y: (y += height) - height / 2 };
+    });
+    this.pen = new Pen(canvas, y + 8, view.range);
+    this.drawAxis();
+    for (const strip of this.strips) strip.draw(this.pen, strip.top);
+    const most = (0.6 * this.pen.width) / view.layers.length;
+    this.sendings = view.layers.map((layer) => layer.messages.within(view.range, most));
+    this.dense = this.sendings.includes(null);
+    if (this.dense) view.layers.forEach((layer, side) => this.drawTraffic(layer, side));
+    view.layers.forEach((layer, side) => this.drawLanes(layer, side));
+    if (!this.dense) this.drawMessages();
+    this.drawMarks();
+    for (const label of this.minorLabels) this.pen.label(...label);
+    this.drawCaptions();
+  }
+
+  drawAxis() {
+    const { pen, view: { run } } = this;
+    const { times, digits } = ticks(pen.range, pen.width / 110);
+    for (const time of times) {
+      const x = Math.round(pen.x(time));
+      pen.box(x, AXIS_HEIGHT - 4, 1, pen.height, "line", 0.5);
+      if (x > pen.left + 4 * digits + 10) pen.label(seconds(time, digits), x, 8, "muted");
+    }
+    const { from, to } = run.recorded;
+    for (const gap of [{ from: 0, to: from }, { from: to, to: run.end }]) {
+      const [x, width] = pen.extent(gap);
+      if (width <= 1) continue;
+      pen.box(x, this.top - 8, width, pen.height, "panel");
+      pen.textWithin(["messages left out"], x, this.top, width, "muted");
+    }
+  }
+
+  drawCaptions() {
+    const { pen } = this;
+    pen.box(0, 0, pen.left, pen.height, "paper");
+    for (const [text, y, colour] of this.strips.flatMap((strip) => strip.captions(strip.top))) {
+      pen.text(text, 0, y, colour ?? "muted");
+    }
+    for (const { name, algorithm, y } of this.lanes) {
+      pen.text(name, 0, y - 5, "ink");
+      pen.text(shortened(algorithm, 10), 0, y + 6, "muted");
+    }
+  }
+
+  // Two runs share a lane: A has its upper half, and B its lower half.
+  drawLanes(layer, side) {
+    const { pen } = this;
+    const split = this.view.layers.length > 1;
+    layer.lanes.forEach(({ node, facts }, i) => {
+      if (!node) return;
+      const lane = this.lanes[i];
+      const height = split ? Math.min(lane.height / 2, 15) : Math.min(lane.height - 4, 28);
+      const y = lane.y + (split ? (side - 0.5) * height : 0);
+      if (side === 0) pen.box(pen.left, lane.y, pen.width, 1, "line");
+      if (!lane.isClient && !split) {
+        const counts = histogram(facts, pen.range, Math.ceil(pen.width / 2));
+        pen.shade(counts, y - 5, 11, "muted", () => 0.3);
+      }
+      this.drawRoles(layer.run, node, y, height);
+      this.drawOperations(layer.run, node, y, height);
+      this.drawBands(layer.run, node, y, height);
+    });
+  }
+
+  // Calls `draw` for the visible spans, but only for one of those that fit into the same pixel.
+  eachSpan(intervals, draw) {
+    let covered = -Infinity;
+    for (const span of intervals.within(this.pen.range)) {
+      const [x, width] = this.pen.extent(span);
+      if (width <= 1 && x < covered) continue;
+      covered = x + 1;
+      draw(span, x, width);
+    }
+  }
+
+  drawRoles(run, node, y, room) {
+    this.eachSpan(run.roles[node], ({ role, term }, x, width) => {
+      const height = Math.min(ROLE_HEIGHTS[role], room - 1);
+      const top = Math.round(y - height / 2);
+      this.pen.box(x, top, width, height, run.termColour(term));
+      if (role === "candidate" && width > 4) this.pen.box(x + 2, top + 2, width - 4, 4, "paper");
+      if (role !== "leader") return;
+      const texts = [`leader of ${run.termName} ${term}`, `${run.termName} ${term}`, `${term}`];
+      this.pen.textWithin(texts, x + width / 8, y, 0.75 * width, "on-term");
+    });
+  }
+
+  drawBands(run, node, y, height) {
+    const { pen } = this;
+    this.eachSpan(run.bands[node], ({ name, label, stops, track, record, from, to }, x, width) => {
+      const top = y - height / 2;
+      const edge = stops ? top + height - 3 : top + height - 2 - 3 * track;
+      if (name === "down") pen.box(x, top, width, height, "panel");
+      if (stops && width > 3) pen.hatch(x, top, width, height, name === "down" ? "muted" : "bad");
+      if (stops) pen.box(x, top, 2, height, name === "down" ? "ink" : "bad");
+      else pen.box(x, edge, width, 2, "bad", 0.45);
+      if (name === "down") pen.textWithin(["crashed", "down"], x, y, width, "ink", "panel");
+      else if (width > 7 * label.length) {
+        this.minorLabels.push([label, x + width / 2, edge + 4, stops ? "bad" : "muted"]);
+      }
+      const text = `${label} for ${duration(to - from)}`;
+      pen.hits.push({ ends: [[x, edge], [x + width, edge]], run, record, text });
+    });
+  }
+
+  drawOperations(run, node, y, height) {
+    const { pen } = this;
+    const operations = run.operations[node].within(pen.range, pen.width / 4);
+    if (!operations) {
+      const counts = (times) => histogram(times, pen.range, Math.ceil(pen.width / 4));
+      const begun = counts(run.operations[node].starts);
+      const most = Math.max(...begun);
+      pen.shade(begun, y - 6, 8, "accent", (count) => count / most);
+      pen.shade(counts(run.failureTimes[node]), y + 3, 4, "bad", () => 1);
+      return;
+    }
+    const tracks = Math.min(TRACKS, 1 + Math.max(0, ...operations.map((each) => each.track)));
+    const step = Math.min(Math.floor(height / tracks), 14);
+    const faint = step > 10 || this.view.strong.length > 0;
+    for (const operation of operations) {
+      const { record, outcome, track } = operation;
+      const [x, width] = pen.extent(operation);
+      const middle = y + (track - (tracks - 1) / 2) * step;
+      const alpha = faint || outcome === "open" ? 0.35 : 0.8;
+      pen.box(x, Math.round(middle - step / 2), width, step - 1, OUTCOME_COLOURS[outcome], alpha);
+      if (outcome === "fail" || outcome === "info") {
+        pen.text(outcome === "fail" ? "×" : "?", x + width, middle, "ink");
+      }
+      pen.hits.push({ ends: [[x, middle], [x + width, middle]], run, record, operation });
+      if (step > 10 && width > 36) pen.textWithin([run.nameOf(operation)], x, middle, width, "ink");
+    }
+  }
+
+  // Of two runs, only the messages that differ get a colour.
+  drawMessages() {
+    const { view, sendings } = this;
+    const marks = view.parting && view.layers.map(({ run: { trace } }, side) =>
+      new Map(sendings[side].map((sending) => [trace.signature(sending), sending])));
+    view.layers.forEach((layer, side) => {
+      const own = marks ? [...marks[side]].filter(([mark]) => !marks[1 - side].has(mark)) : [];
+      this.drawArrows(layer, sendings[side], new Set(own.map(([, sending]) => sending)), side);
+    });
+  }
+
+  drawArrows(layer, sendings, differing, side) {
+    const { pen, view } = this;
+    const crowded = sendings.length > pen.width / 6;
+    const alpha = (view.strong.length > 0 || view.parting ? 0.25 : 0.8) * (crowded ? 0.5 : 1);
+    const plain = { colour: "muted", alpha, head: crowded ? 0 : 6 };
+    const { trace } = layer.run;
+    for (const sending of sendings) {
+      const fates = trace.fates(sending);
+      const style = differing.has(sending) ? { ...plain, alpha: 0.9, ...SIDE_STYLES[side] } : plain;
+      for (const fate of fates.length > 0 ? fates : [-1]) {
+        const ends = this.drawMessage(layer, sending, fate, style);
+        if (sendings.length <= 24 && view.strong.length === 0) {
+          this.nameArrow(ends, trace.kindOf(sending).name, style.colour);
+        }
+      }
+    }
+  }
+
+  // A message that never got under way, or is still under way at the end, is a short stub.
+  drawMessage({ run, laneOf }, sending, fate, style) {
+    const { trace } = run;
+    const x = this.pen.x(trace.time[sending]);
+    const [from, to] = [trace.node, trace.peer].map((end) => this.lanes[laneOf[end[sending]]].y);
+    const lost = fate >= 0 && trace.kindOf(fate).what === "dropped";
+    const stub = fate < 0 || (lost && trace.event[fate] === trace.event[sending]);
+    const end = stub ? [x + 8, from + 18 * Math.sign(to - from)]
+      : [this.pen.x(trace.time[fate]), to];
+    const about = { run, record: fate < 0 ? sending : fate };
+    return this.pen.arrow(x, from === to ? from - 12 : from, ...end, style, lost, about);
+  }
+
+  nameArrow(ends, name, colour) {
+    if (!ends) return;
+    const [[x0, y0], [x1, y1]] = ends;
+    if (Math.hypot(x1 - x0, y1 - y0) < 24) return;
+    const share = Math.min(0.5, this.lanes[0].height / 2 / Math.abs(y1 - y0));
+    this.pen.label(name, x0 + (x1 - x0) * share, y0 + (y1 - y0) * share, colour);
+  }
+
+  // Shades the gap between two lanes by the number of messages that cross it.
+  drawTraffic(layer, side) {
+    const { pen, view } = this;
+    const columns = Math.ceil(pen.width / 4);
+    let crossing = new Float64Array(columns);
+    const gaps = layer.lanes.slice(0, -1).map((lane) => {
+      const [upper, lower] = [lane.upper, lane.lower].map((t) => histogram(t, pen.range, columns));
+      return (crossing = crossing.map((count, i) => count + upper[i] - lower[i]));
+    });
+    const most = Math.max(...gaps.map((counts) => Math.max(...counts)));
+    const colour = view.parting ? SIDE_STYLES[side].colour : "muted";
+    gaps.forEach((counts, i) => {
+      const height = (this.lanes[i + 1].y - this.lanes[i].y) / view.layers.length;
+      pen.shade(counts, this.lanes[i].y + side * height, height, colour, (n) => (0.33 * n) / most);
+    });
+  }
+
+  // Draws the cursor, the chain of causes and the scenes over everything else.
+  drawMarks() {
+    const { pen, view } = this;
+    const { run, layer } = view;
+    const { trace } = run;
+    const yOf = (record) => this.lanes[layer.laneOf[trace.node[record]]]?.y;
+    const rule = (time, style) =>
+      pen.line([[pen.x(time), AXIS_HEIGHT - 4], [pen.x(time), pen.height]], style);
+    const flag = (time, text, colour) => {
+      if (time < pen.range.from || time > pen.range.to) return;
+      rule(time, { colour, width: 3, dash: [4, 4] });
+      pen.label(text, pen.x(time), this.top, "paper", colour);
+    };
+    rule(view.time, { colour: "accent", width: 1.5 });
+    if (view.parting) flag(view.partingTime, "the runs part", "ink");
+    if (run.story) flag(run.story.time, `${run.story.property} violated`, "bad");
+    const arrows = [];
+    for (const record of view.strong.slice(0, 600).filter((each) => layer.shows(each))) {
+      const sending = trace.sending[record];
+      const style = { colour: "ink", width: 1.6, head: 9 };
+      if (sending >= 0) {
+        arrows.push([this.drawMessage(layer, sending, record, style), trace.kindOf(record).name]);
+      } else {
+        pen.disc(pen.x(trace.time[record]), yOf(record), 2.5, "ink");
+      }
+    }
+    pen.disc(pen.x(view.time), yOf(view.focus), 5, "accent");
+    this.drawScenes();
+    for (const [ends, name] of arrows) this.nameArrow(ends, name, "ink");
+  }
+
+  // A scene is a numbered pin, in the nearest free place above or below its lane.
+  drawScenes() {
+    const { pen, view: { run, opening } } = this;
+    const scenes = [...opening.scenes].sort((a, b) => a.clashes - b.clashes);
+    for (const { node, time, number, clashes, record, text } of scenes) {
+      const x = pen.x(time);
+      const y = node ? this.lanes.find((lane) => lane.name === node)?.y : this.top + 20;
+      if (y === undefined || x < pen.left || x > pen.right) continue;
+      const colour = clashes ? "bad" : "ink";
+      const title = clashes ? `${number}  ${shortened(firstClause(text), 48)}` : number;
+      const offset = [-20, 20, -36, 36, -52]
+        .find((by) => y + by < pen.height - 7 && pen.label(title, x, y + by, "paper", colour)) ?? 0;
+      pen.line([[x, y], [x, y + offset - 7 * Math.sign(offset)]], { colour, width: 2 });
+      if (clashes) pen.box(x - 4, y - 4, 8, 8, colour);
+      if (record >= 0) pen.hits.push({ ends: [[x, y], [x, y + offset]], bonus: 4, run, record });
+    }
+  }
+
+  // Returns the thing at a point, as {run, record, operation, text} with some parts absent.
+  thingAt(x, y) {
+    const { pen, view: { run, layer } } = this;
+    if (x < pen.left) return null;
+    const strip = this.strips.find(({ top, height }) => top <= y && y < top + height);
+    if (strip) return { text: strip.describe(pen.time(x), y - strip.top) };
+    const hit = pen.hit(x, y);
+    const node = layer.lanes[this.lanes.findIndex((lane) => Math.abs(lane.y - y) <= 8)]?.node;
+    if (!node || hit?.bonus || hit?.operation) return hit;
+    const { records } = run.trace.nodes[node];
+    const [first, end] = [x - 3, x + 3]
+      .map((edge) => countUpTo(records, run.trace.lastAtTime(pen.time(edge))));
+    const near = records.slice(first, end).filter((each) => layer.shows(each));
+    const record = near.find((each) => run.trace.kindOf(each).what === "stated") ?? near[0];
+    if (record !== undefined) return { run, record };
+    const cursor = run.trace.lastAtTime(pen.time(x));
+    const role = run.roleAt(node, cursor);
+    const status = run.statusAt(node, cursor) || role?.role;
+    return hit ?? { text: role ? `${status} in ${run.termName} ${role.term}` : status };
+  }
+}

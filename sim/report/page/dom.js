@@ -1,0 +1,40 @@
+// Builds elements. Strings always become text nodes, and the policy in page.html makes the browser
+// refuse to parse any string as markup.
+
+const present = (children) => children.flat(Infinity).filter((child) => child || child === 0);
+
+// `name` is a tag with classes, as in "p.note". Children that are false or absent are skipped.
+export function element(name, ...children) {
+  const [tag, ...classes] = name.split(".");
+  const made = document.createElement(tag);
+  made.classList.add(...classes.filter(Boolean));
+  for (const child of present(children)) made.append(child);
+  return made;
+}
+
+export const fill = (parent, ...children) => parent.replaceChildren(...present(children));
+
+export const button = (classes, onclick, ...children) =>
+  Object.assign(element(`button.${classes}`, children), { onclick });
+
+export const table = (classes, heads, rows) => element("div.scrolls", element(`table.${classes}`,
+  element("tr", heads.map((head) => element("th", head))),
+  rows.map((row) => element("tr", row.map((cell) => element("td", cell))))));
+
+export function bar(share, classes = "", full = 90) {
+  const made = element(`span.bar.${classes}`);
+  made.style.width = `${Math.ceil(full * share) || 0}px`;
+  return made;
+}
+
+export const badge = (verdict) => element(`span.badge.${verdict}`, verdict.toUpperCase());
+
+// A sandboxed frame has no clipboard, so the button also selects the text.
+export function command(label, text) {
+  const code = element("code", text);
+  const copy = () => {
+    getSelection().selectAllChildren(code);
+    navigator.clipboard?.writeText(text).catch(() => document.execCommand("copy"));
+  };
+  return element("p", button("", copy, `Copy: ${label}`), " ", code);
+}

@@ -1,0 +1,56 @@
+// Builds the page from the data in it, and keeps the address at the moment that it shows.
+import { closeMenus, pressKey } from "./controls.js";
+import { element } from "./dom.js";
+import { readMoment, writeMoments } from "./moment.js";
+import { Run } from "./run.js";
+import { sweepPanel } from "./sweep.js";
+import { parseJson } from "./text.js";
+import { View } from "./view.js";
+
+// A page in a frame tells its parent, which owns the address.
+function publishMoment(views) {
+  const moment = writeMoments(views.map((view) => view.moment));
+  if (parent === window) history.replaceState(null, "", `#${moment}`);
+  else parent.postMessage({ ballast: "moment", moment }, "*");
+}
+
+function showRuns({ runs: packed, program, parting }) {
+  const records = document.querySelectorAll("script.records");
+  const runs = packed.map((run, i) => new Run(run, records[i].textContent));
+  let timer;
+  const onMove = () => {
+    clearTimeout(timer); // browsers limit how often the address may change
+    timer = setTimeout(() => publishMoment(views), 150);
+  };
+  const options = { program, parting, onMove };
+  const views = parting || runs.length === 1 ? [new View(runs, options)]
+    : runs.map((run, i) => new View([run], { ...options, title: ["Full run", "Shrunk"][i] }));
+  document.title = `${runs[0].summary.verdict}: ${runs[0].summary.scenario}`;
+  document.body.append(element(views.length > 1 ? "main.pair" : "main", views.map((v) => v.root)));
+
+  const restore = (text) => views.forEach((view, i) => view.restore(readMoment(text, i)));
+  restore(location.hash.slice(1));
+  addEventListener("hashchange", () => restore(location.hash.slice(1)));
+  addEventListener("message", ({ source, data }) => {
+    if (source === parent && data?.ballast === "moment") restore(String(data.moment));
+  });
+  let active = views.at(-1);
+  addEventListener("keydown", (event) => pressKey(active, event));
+  addEventListener("pointerdown", (event) => closeMenus(event.target));
+  for (const view of views) {
+    for (const type of ["focusin", "pointerenter"]) {
+      view.root.addEventListener(type, () => (active = view));
+    }
+    matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => view.redraw());
+    new ResizeObserver(() => view.redraw()).observe(view.parts.diagram);
+    view.draw();
+  }
+  window.views = views; // for the console, and for tests
+}
+
+export function showPage() {
+  const data = parseJson(document.getElementById("data").textContent);
+  if (!data.sweep) return showRuns(data);
+  document.title = `${data.sweep.verdict}: ${data.sweep.claim}`;
+  document.body.append(element("main", sweepPanel(data)));
+}

@@ -1,0 +1,235 @@
+// The text around the diagram. Each function returns elements for a view as it is now.
+import { badge, bar, button, command, element, table } from "./dom.js";
+import { cursorOf, entryRemark, violationsOf } from "./story.js";
+import { commas, counted, duration, firstClause, inWords, seconds, shellQuoted, shortened }
+  from "./text.js";
+
+const rowSentence = ({ node, text }) => `${node} ${text}`.trim();
+
+function omissions(view) {
+  const { summary, contents, recorded, nodes } = view.run;
+  const { level, records, left_out } = summary.trace;
+  return [
+    ["none", "facts"].includes(level) &&
+      `The trace level is "${level}". Run with --trace messages to see messages and states.`,
+    left_out > 0 && `This page has all records from ${seconds(recorded.from, 3)} to ` +
+      `${seconds(recorded.to, 3)}, and elsewhere only ` +
+      `${contents.outline_complete ? "" : "the first 100,000 changes of "}faults and leaders. ` +
+      `For everything, use ballast run with --trace-cap ${records + left_out}.`,
+    nodes.length > view.usualLanes.length && `The diagram starts with ${view.usualLanes.length} ` +
+      `of ${counted(nodes.length, "node")}. The menu "Nodes" has the others.`,
+  ].filter(Boolean);
+}
+
+export function headPanel(view) {
+  const { summary, story } = view.run;
+  const about = ({ summary: s, nodes, end }, title) => element("p",
+    title && element("b", `${title} `), badge(s.verdict), element("b", s.scenario),
+    element("span.muted", ` · seed ${s.seed} · ${counted(nodes.length, "node")} · ` +
+      `${counted(s.faults.filter((fault) => fault.fired).length, "fault")} · ` +
+      `${counted(s.events, "event")} in ${duration(end)} · fingerprint ${s.fingerprint}`));
+  const reasons = summary.verdict === "inconclusive" ? summary.reasons : [];
+  const notes = [...reasons, ...summary.notes, ...omissions(view)]
+    .map((note) => element("p.note", note));
+  if (view.parting) {
+    const texts = view.runs.map(({ trace }) => trace.ofEvent(view.parting)
+      .map((record) => `${seconds(trace.time[record], 9)}: ${trace.describe(record)}`));
+    return [element("h1", `The runs part at event ${commas(view.parting)}.`),
+      view.runs.map((run, i) => {
+        const first = texts[i].find((_, at) => texts[0][at] !== texts[1][at]);
+        return [about(run, `${["A (solid, above)", "B (dashed, below)"][i]} ${run.target.path}`),
+          element("p.muted", first ?? "The event has no further effect in this run.")];
+      }), notes];
+  }
+  const { operations, latency_ns: latency } = summary;
+  const figures = `${commas(operations.ok)} of ${counted(operations.invoked, "operation")} ok` +
+    (latency?.count > 0 ? `; p50 ${duration(latency.p50)}, p99 ${duration(latency.p99)}` : "");
+  const sentence = story?.sentence ?? summary.violations[0]?.sentence ??
+    (operations.invoked > 0 ? figures : `${counted(summary.messages.sent, "message")} sent`);
+  return [about(view.run, view.title), element("h1", shortened(`${sentence}.`, 400)),
+    story && element("p", "The rule ", element("b", story.property), `: ${story.summary} `,
+      story.source && element("span.muted", `(${story.source})`)),
+    notes];
+}
+
+// Shows the logs from index `low` on. Each box is an entry, with the term that created it.
+function logsTable(view, cursor, low, length) {
+  const { run } = view;
+  const indexes = Array.from({ length }, (_, i) => Math.max(low, 1) + i);
+  const mark = (index) => (index === run.story?.entry ? "disputed" : "");
+  const row = ({ id, name }) => {
+    const log = run.logAt(id, cursor, indexes[0]);
+    const status = run.statusAt(id, cursor);
+    return element("tr", element("th", name), indexes.map((index) => {
+      const term = log.terms.get(index) ?? (index <= log.length ? "…" : null);
+      const cell = element(`td.${mark(index)}`, term, term && index <= log.committed && "✓");
+      if (term !== null) cell.style.background = `var(--${run.termColour(term)})`;
+      return cell;
+    }), element(status.startsWith("leader") ? "th.leader" : "th", status.split(", ").at(-1)));
+  };
+  return element("table.logs",
+    element("tr", element("th", "entry"), indexes.map((i) => element(`th.${mark(i)}`, i))),
+    view.shownNodes.filter(({ id }) => run.logs[id].length > 0).slice(0, 12).map(row));
+}
+
+export function scenesPanel(view) {
+  const { story, trace, hasLogs } = view.run;
+  if (view.opening.scenes.length === 0 || view.parting) return [];
+  const withLogs = hasLogs && story.entry > 0;
+  const sentence = (text) => element("span", element("b", firstClause(text)),
+    element("span.muted", shortened(text.slice(firstClause(text).length), 120)));
+  const remark = (said) => said && element(said.bad ? "b.bad" : "span", said.text);
+  const card = (scene) => button(scene.clashes ? "scene.clashes" : "scene", () => view.visit(scene),
+    element("span", element("b.number", scene.number), seconds(scene.time, 3),
+      scene.clashes && element("b.bad", " · clashing fact")),
+    withLogs && scene.time >= view.run.recorded.from &&
+      logsTable(view, cursorOf(trace, scene), story.entry - 2, 4),
+    scene.main.map((row) =>
+      sentence(row.disputed && !row.clashes ? firstClause(rowSentence(row)) : rowSentence(row))),
+    withLogs && remark(entryRemark(view.run, scene)),
+    story.before.filter((line) => line.event === scene.event)
+      .map((line) => element("span.bad", element("b", "Breaks a rule: "), line.summary)),
+    scene.then.map((row) => element("span.muted", `Then ${shortened(rowSentence(row), 90)}.`)));
+  return [withLogs && element("p.muted", "Each row is a node's copy of the log. A term is one " +
+    "leader's time in office; a box shows the term that wrote the entry. ✓ means committed: the " +
+    "entry must never change."), element("div.scenes", view.opening.scenes.map(card))];
+}
+
+// A small object within a state gets a row for each member.
+const rowsOf = (state) => new Map(Object.entries(state ?? {}).flatMap(([key, value]) => {
+  const members = value?.constructor === Object ? Object.entries(value) : [];
+  return members.length < 2 || members.length > 8 ? [[key, value]]
+    : members.map(([name, member]) => [`${key}.${name}`, member]);
+}));
+
+// A table for each algorithm, with a column for each node.
+function stateTables({ run, cursor, shownNodes, focus }) {
+  const { trace } = run;
+  const words = (value) => (value === undefined ? "" : inWords(value, trace.nodes));
+  const cell = ({ step, old, fresh }, key) => {
+    const [before, after] = [old.get(key), fresh.get(key)].map(words);
+    const now = trace.event[step?.start] === (trace.kindOf(focus).startsStep
+      ? trace.event : trace.cause)[focus];
+    const changed = now && before !== after;
+    const made = element(changed ? "td.changed" : "td", element("div", shortened(after, 2000)));
+    if (changed) made.title = `before this step: ${before}`;
+    return made;
+  };
+  return [...new Set(shownNodes.map((node) => node.algorithm))].map((algorithm) => {
+    const nodes = shownNodes.filter((node) => node.algorithm === algorithm)
+      .map((node) => ({ ...node, step: trace.lastStep(node.id, cursor) }))
+      .map((n) => ({ ...n, old: rowsOf(n.step?.before), fresh: rowsOf(n.step?.after) }));
+    const keys = [...new Set(nodes.flatMap(({ fresh }) => [...fresh.keys()]))];
+    return element("div.scrolls", element("table.state",
+      element("tr", element("th", element("b", algorithm)), nodes.map(({ id, name, step }) =>
+        element("td", element("b", name), !step && ` ${run.statusAt(id, cursor)}`))),
+      keys.map((key) => element("tr", element("th", key), nodes.map((n) => cell(n, key))))));
+  });
+}
+
+function checkList({ run, cursor }) {
+  const violations = violationsOf(run);
+  const { checks } = run.summary;
+  const names = new Set([...violations.map((each) => each.property),
+    ...Object.keys(checks).filter((name) => checks[name] > 0)]);
+  const idle = Object.keys(checks).filter((name) => !names.has(name));
+  return element("div.checks", [...names].map((name) => {
+    const violation = violations.find((each) => each.property === name);
+    if (violation && cursorOf(run.trace, violation) <= cursor) {
+      return element("div.bad", `✗ ${name}: violated at ${seconds(violation.time, 3)}`);
+    }
+    return element("div", `✓ ${name}: no violation so far`);
+  }), idle.length > 0 && element("details.muted",
+    element("summary", `${counted(idle.length, "check")} judged nothing`), idle.join(", ")));
+}
+
+export function eventPanel(view) {
+  const { run: { trace }, cursor, focus } = view;
+  if (cursor < 0) return element("h2", "No records");
+  const cause = trace.causeOf(focus);
+  const others = trace.ofEvent(trace.event[cursor]).filter((record) => record !== focus);
+  return [
+    element("h2", view.parting > 0 && `${"AB"[view.side]}: `,
+      `Event ${commas(trace.event[cursor])} at ${seconds(view.time, 9)}`),
+    element("div.records", element("p", element("b", trace.describe(focus))),
+      cause >= 0 && element("p", "because ",
+        button("link", () => view.pick(cause), trace.describe(cause, false))),
+      others.slice(0, 50).map((record) => element("p.muted", trace.describe(record))),
+      others.length > 50 && `and ${others.length - 50} more`)];
+}
+
+export function statePanel(view) {
+  const { run, cursor } = view;
+  const longest = () =>
+    Math.max(0, ...view.shownNodes.map(({ id }) => run.logAt(id, cursor, Infinity).length ?? 0));
+  return [cursor >= 0 && [
+    element("h2", "State, and ", element("span.changed", "what this step changed")),
+    stateTables(view)],
+  element("h2", "Checks"), checkList(view),
+  run.hasLogs && [element("h2", "Ends of the logs"), logsTable(view, cursor, longest() - 6, 7)]];
+}
+
+export function storyPanel(view) {
+  const { story, description } = view.run;
+  const link = (place) => button("link", () => view.visit(place), seconds(place.time));
+  const section = (title, heads, rows) =>
+    rows.length > 0 && [element("h2", title), table("rows", heads, rows)];
+  const lines = (list) => list.map((line) => [link(line), line.text]);
+  return [description && [element("h2", "The scenario"), element("p", description)], story && [
+    section("How it came about", [],
+      lines([...story.causes, ...story.losses, { ...story, text: `${story.sentence}.` }])),
+    section("Earlier violations of other properties", [], lines(story.before)),
+    section("Timeline", ["time", "node", "what"], story.rows.map((row) =>
+      [link(row), row.node, row.clashes ? element("b.bad", row.text) : row.text])),
+    story.left_out > 0 && element("p.muted", `Left out: ${counted(story.left_out, "event")}.`)]];
+}
+
+export function requestPanel(view) {
+  const { request, path, run: { trace, slowest } } = view;
+  if (!request) return [];
+  const total = request.to - request.from;
+  const title = request === slowest ? "The slowest request" : "The request";
+  return [element("h2", `${title}: ${duration(total)}, ${request.outcome} `,
+    button("", () => view.showRequest(request), "Zoom to it")),
+  table("rows.grid", ["time", "step", "since the step before"], path.slice(0, 200).map((at, i) => {
+    const wait = trace.time[at] - trace.time[path[i - 1] ?? at];
+    return [button("link", () => view.moveTo(at), seconds(trace.time[at])),
+      trace.describe(at, false), wait > 0 && [bar(Math.min(wait / total, 1)), duration(wait)]];
+  })), path.length > 200 && element("p.muted", `Left out: ${counted(path.length - 200, "step")}.`)];
+}
+
+// The page holds no path of its own, so that a result can move.
+function pageFolder() {
+  try {
+    if (location.protocol === "file:") return decodeURIComponent(new URL(".", location).pathname);
+  } catch {
+    // The path is not UTF-8.
+  }
+  return "./";
+}
+
+export function commandsPanel({ run, program, time }) {
+  const { path, beside, replayable } = run.target;
+  const line = (verb, more = "") =>
+    `${shellQuoted(program || "ballast")} ${verb} ` +
+    `${shellQuoted(beside ? pageFolder() + path : path)}${more}`;
+  const violated = run.summary.verdict === "violated";
+  return (replayable || violated) && [element("h2", "Commands"),
+    beside && pageFolder() === "./" && element("p.muted", "In the folder of the results:"),
+    replayable && command("replay", line("replay")),
+    violated && [command("shrink", line("shrink")),
+      command("fork here", line("fork", ` --at ${time}ns`))]];
+}
+
+export function tipPanel({ run, record, operation, text }) {
+  if (!run) return element("p", text);
+  const { trace } = run;
+  const sending = trace.sending[record];
+  const cause = trace.causeOf(sending < 0 ? record : sending);
+  return [text && element("p", text), element("p", element("b", trace.describe(record))),
+    element("p.muted", `event ${commas(trace.event[record])} at ${seconds(trace.time[record], 9)}`,
+      sending >= 0 && `, sent ${duration(trace.time[record] - trace.time[sending])} earlier`),
+    operation && element("p", operation.end < 0 ? "still open at the end"
+      : `after ${duration(operation.to - operation.from)}: ${trace.describe(operation.end)}`),
+    cause >= 0 && element("p", `because ${shortened(trace.describe(cause), 300)}`)];
+}

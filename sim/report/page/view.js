@@ -1,0 +1,259 @@
+// A diagram with its panels, and the moment that they show. A view has one run, or two runs that
+// part at an event; the cursor then follows one side.
+import { confined, padded, shifted, zoomed } from "./axis.js";
+import { stripsOf } from "./charts.js";
+import { followPointer, toolbar } from "./controls.js";
+import { Diagram } from "./diagram.js";
+import { element, fill } from "./dom.js";
+import { Layer } from "./layer.js";
+import { commandsPanel, eventPanel, headPanel, requestPanel, scenesPanel, statePanel, storyPanel }
+  from "./panels.js";
+import { cursorOf, opening, violationsOf } from "./story.js";
+
+const USUAL_LANES = { servers: 32, clients: 8 };
+
+export class View {
+  constructor(runs, { title, program, parting, onMove }) {
+    Object.assign(this, { runs, title, program, parting, onMove });
+    this.limits = padded(0, Math.max(...runs.map((run) => run.end)));
+    this.partingTime = Math.min(...runs.map(({ trace, end }) =>
+      trace.time[trace.lastOfEvent(parting - 1) + 1] ?? end));
+    this.findLanes();
+    const part = (name, tag = "div") => (this.parts[name] = element(`${tag}.${name}`));
+    this.parts = {};
+    this.root = element("section.view", part("head", "header"), part("board"), part("tools", "nav"),
+      element("div.stage", element("div", part("diagram", "canvas"), part("legend", "p")),
+        element("aside", part("event"), part("states")), part("tip")),
+      element("div.below", element("div", part("request"), part("story")), part("commands")));
+    const { diagram, event, tip } = this.parts;
+    Object.assign(diagram, { tabIndex: 0, role: "img",
+      ariaLabel: "Space-time diagram. The keys n and p read out its events." });
+    event.ariaLive = "polite";
+    followPointer(this, diagram, tip);
+  }
+
+  // A large run starts with its first nodes, and those of the story or the slowest request.
+  findLanes() {
+    const lanes = new Map(this.runs.flatMap((run) => run.nodes.map(({ id, name, algorithm }) =>
+      [name, { name, algorithm, isClient: id > run.servers }])));
+    this.allLanes = [...lanes.values()].sort((a, b) => a.isClient - b.isClient);
+    const named = new Set(this.runs.flatMap((run) => {
+      if (run.story) return run.story.rows.map((row) => row.node);
+      const path = run.slowest && run.queues.length > 0 ? run.pathOf(run.slowest) : [];
+      return path.map((record) => run.trace.nodes[run.trace.node[record]].name);
+    }));
+    const room = { ...USUAL_LANES };
+    this.usualLanes = this.allLanes.filter(({ name, isClient }) =>
+      room[isClient ? "clients" : "servers"]-- > 0 || named.has(name));
+  }
+
+  get run() { return this.runs[this.side]; }
+  get layer() { return this.layers[this.side]; }
+  get time() { return this.run.trace.time[this.cursor] ?? this.run.end; }
+  get shownNodes() { return this.run.nodes.filter(({ id }) => this.layer.laneOf[id] >= 0); }
+
+  // See moment.js.
+  get moment() {
+    return { event: this.run.trace.event[this.cursor], ...this.range, ...this.filters,
+      picked: this.picked, request: this.request?.record, side: this.side || undefined };
+  }
+
+  // The opening supplies the parts that the moment lacks.
+  restore({ event, from, to, picked, request, side, ...filters }) {
+    this.side = this.runs[side] ? side : 0;
+    const { run, run: { trace }, parts } = this;
+    this.opening = { ...opening(run), ...(this.parting && this.openingAtParting()) };
+    this.strips = stripsOf(this.runs, run);
+    this.setFilters(filters);
+    const slow = !run.story && !this.parting && run.queues.length > 0 ? run.slowest : undefined;
+    const operations = run.operations[trace.node[request]]?.items;
+    this.setRequest(operations?.find((each) => each.record === request) ?? slow);
+    this.setRange(this.opening.range);
+    this.cursor = this.focus = -1;
+    this.picked = undefined;
+    this.moveToEvent(event === undefined ? this.opening.cursor : trace.lastOfEvent(event));
+    if (picked >= 0 && trace.event[picked] === event) this.pick(picked);
+    if (from < to) this.setRange({ from, to });
+    fill(parts.head, headPanel(this));
+    fill(parts.board, scenesPanel(this));
+    fill(parts.tools, toolbar(this));
+    fill(parts.story, storyPanel(this));
+  }
+
+  openingAtParting() {
+    const timesAt = (offset) => this.runs.map(({ trace, end }) =>
+      trace.time[Math.max(trace.lastOfEvent(this.parting) + offset, trace.first)] ?? end);
+    const to = Math.max(...timesAt(60));
+    const from = Math.max(Math.min(...timesAt(-20)), 1.3 * this.partingTime - 0.3 * to);
+    const cursor = this.run.trace.lastOfEvent(this.parting);
+    return { scenes: [], strong: [], cursor, range: padded(Math.min(from, this.partingTime), to) };
+  }
+
+  // Returns the records to draw strongly.
+  get strong() {
+    if (this.picked !== undefined) return this.run.trace.chain(this.picked, 12);
+    return this.request ? this.path : this.opening.strong;
+  }
+
+  setFilters(filters) {
+    this.filters = filters;
+    this.lanes = filters.nodes ? this.allLanes.filter((lane) => filters.nodes.includes(lane.name))
+      : this.usualLanes;
+    const names = this.lanes.map((lane) => lane.name);
+    this.layers = this.runs.map((run) => new Layer(run, names, filters));
+    this.redraw(true);
+  }
+
+  setRange(range) {
+    this.range = confined(range, this.limits);
+    this.redraw();
+  }
+
+  // The cursor keeps its place if it is in sight.
+  zoom(factor) {
+    const { time, range: { from, to } } = this;
+    this.setRange(zoomed(this.range, factor, from <= time && time <= to ? time : (from + to) / 2));
+  }
+
+  pan(share) {
+    this.setRange(shifted(this.range, share * (this.range.to - this.range.from)));
+  }
+
+  reveal(time) {
+    const { from, to } = this.range;
+    if (time < from || time > to) this.setRange(shifted(this.range, time - (from + to) / 2));
+  }
+
+  // The record gets the focus, and the cursor stands after its event.
+  moveTo(record) {
+    const { trace } = this.run;
+    if (!(record >= 0 && record < trace.count)) return;
+    this.focus = record;
+    this.picked = undefined;
+    this.cursor = trace.lastOfEvent(trace.event[record]);
+    this.reveal(this.time);
+    this.redraw(true);
+  }
+
+  // The focus goes to the scene of the record's event, or else to the event's first record.
+  moveToEvent(record) {
+    const { trace } = this.run;
+    const event = trace.event[Math.max(record, 0)] ?? 0;
+    const scene = this.opening.scenes.find((each) => each.event === event && each.record >= 0);
+    this.moveTo(scene?.record ?? trace.ofEvent(event)[0]);
+  }
+
+  pick(record) {
+    if (record < 0) return;
+    this.moveTo(record);
+    this.picked = record;
+  }
+
+  // Goes to a place of the story. A fault bears the number of the event before it.
+  visit({ event, time, kind }) {
+    this.moveToEvent(cursorOf(this.run.trace, { event: kind !== "fault" && event, time }));
+    this.reveal(time);
+    this.parts.diagram.scrollIntoView({ block: "nearest" });
+  }
+
+  // Each further click on the same thing goes back by one cause.
+  click(thing, time) {
+    if (!thing?.run) return this.moveToEvent(this.run.trace.lastAtTime(time));
+    if (thing.run !== this.run) this.switchSide();
+    if (thing.operation) {
+      this.setRequest(thing.operation);
+      return this.moveTo(thing.record);
+    }
+    const again = this.clicked === thing.record && this.picked !== undefined;
+    this.clicked = thing.record;
+    this.pick(again ? this.run.trace.causeOf(this.picked) : thing.record);
+  }
+
+  setRequest(operation) {
+    this.request = operation;
+    this.path = operation && this.run.pathOf(operation);
+    fill(this.parts.request, requestPanel(this));
+  }
+
+  showRequest(operation) {
+    this.setRequest(operation);
+    this.moveTo(operation.record);
+    this.setRange(padded(operation.from, operation.to));
+    this.parts.diagram.scrollIntoView({ block: "nearest" });
+  }
+
+  switchSide() {
+    const { trace } = this.runs[1 - this.side];
+    const event = trace.event[trace.lastAtTime(this.time)];
+    this.restore({ ...this.range, ...this.filters, event, side: 1 - this.side });
+  }
+
+  nextEvent(direction) {
+    const { trace } = this.run;
+    const record = this.layer.next(this.cursor, direction);
+    if (record < 0) return;
+    this.moveTo(trace.ofEvent(trace.event[record]).find((i) => this.layer.shows(i)));
+  }
+
+  nextMessage(direction) {
+    const { trace } = this.run;
+    this.pick(this.layer.next(this.cursor, direction, (i) =>
+      trace.node[i] === trace.node[this.focus] &&
+      ["sent", "received"].includes(trace.kindOf(i).what)));
+  }
+
+  // A partition cuts many links at one time, which count as one fault.
+  nextFault(direction) {
+    const { trace, faults } = this.run;
+    const real = faults.filter((i) => trace.kindOf(i).isFault || trace.time[i] > 0);
+    this.moveTo(this.following(
+      real.filter((i, at) => trace.time[i] !== trace.time[real[at + 1]]), direction));
+  }
+
+  nextViolation(direction) {
+    const places = violationsOf(this.run).map((each) => cursorOf(this.run.trace, each));
+    this.moveToEvent(this.following(places.sort((a, b) => a - b), direction));
+  }
+
+  // Returns the next of the sorted records; after the last comes the first.
+  following(records, direction) {
+    const { event } = this.run.trace;
+    const ordered = direction > 0 ? records : [...records].reverse();
+    return ordered.find((i) => (event[i] - event[this.cursor]) * direction > 0) ?? ordered[0];
+  }
+
+  // Draws at most once for each frame of the browser.
+  redraw(withPanels = false) {
+    this.stalePanels ||= withPanels;
+    this.frame ??= requestAnimationFrame(() => this.draw());
+  }
+
+  draw() {
+    const { parts, run } = this;
+    cancelAnimationFrame(this.frame);
+    this.frame = undefined;
+    if (this.stalePanels) {
+      fill(parts.event, eventPanel(this));
+      fill(parts.states, statePanel(this));
+      fill(parts.commands, commandsPanel(this));
+      parts.board.querySelectorAll(".scene").forEach((card, i) => {
+        card.ariaCurrent = String(this.opening.scenes[i].event === run.trace.event[this.cursor]);
+      });
+      this.stalePanels = false;
+    }
+    this.diagram = new Diagram(parts.diagram, this);
+    const legend = [
+      this.diagram.dense ? "Shades are messages; zoom in for arrows." : "Arrows are messages.",
+      this.parting && "Faint arrows are the same in both runs.",
+      this.strong.length > 0 &&
+        `Strong arrows are ${this.strong === this.path ? "one request" : "the causes"}.`,
+      run.terms.length > 0 && `A colour is a ${run.termName}: thick for its leader, hollow for ` +
+        "a candidate, grey if nobody won.",
+      run.summary.operations.invoked > 0 && "Bars of clients are operations, grey if unanswered.",
+      "Drag or ← → to move, Ctrl and wheel to zoom, click again and again for causes. " +
+        "Shift reverses a key.",
+    ].filter(Boolean).join(" ");
+    if (legend !== parts.legend.textContent) fill(parts.legend, legend);
+    this.onMove();
+  }
+}
