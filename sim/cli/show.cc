@@ -88,7 +88,8 @@ class TextDiagram {
     }
     return out +
            paint(Color::dim,
-                 "| up  # leader  : paused  . down  o step  --> arrival  --x loss  * fact  ~ fault "
+                 "# leader  % slow disk  : paused  . down  o step  -> arrival  -x loss  * fact  ~ "
+                 "fault "
                  " ! witness") +
            "\n";
   }
@@ -110,7 +111,7 @@ class TextDiagram {
   }
 
   std::string lanes(std::size_t record) const {
-    constexpr std::string_view symbols = "|#:.";  // by Period::Kind
+    constexpr std::string_view symbols = "|#%:.";  // by Period::Kind
     std::string row = idle_;
     for (const Excerpt::Period& period : excerpt_.periods) {
       if (record < period.first || record >= period.last || columns_[period.node.value] == 0)

@@ -26,6 +26,7 @@ STORM = {**SMALL, "duration": "700ms",
          "workload": {**SMALL["workload"], "keys": 2,
                       "operations": {"read": 1, "write": 1, "cas": 2}},
          "faults": [{"at": "400ms", "crash": 1, "for": "100ms"},
+                    {"at": "670ms", "slow_disk": {"nodes": "server"}, "for": "20ms"},
                     {"at": "550ms", "partition": [[1], [2, 3]], "for": "50ms"},
                     {"at": "580ms", "partition": [[1], [2, 3]], "for": "50ms"}]}
 
@@ -142,7 +143,8 @@ class Consumers(Case):
         tracks, flows = self.perfetto("run", "--from", "420ms")
         self.assertEqual(flows, [(a["node"], a["time"], b["node"], b["time"])
                                  for a, b in deliveries(trace)])
-        for name, begin, end in [("down", trace[0]["time"], 500), ("cut to n2", 550 * MS, 630)]:
+        for name, begin, end in [("down", trace[0]["time"], 500), ("cut to n2", 550 * MS, 630),
+                                 ("slow_disk", 670 * MS, 690)]:
             self.assertEqual(tracks["n1 " + name],
                              [(begin, "SLICE_BEGIN", name), (end * MS, "SLICE_END", None)])
 

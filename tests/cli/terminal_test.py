@@ -53,20 +53,20 @@ class Texts(Case):
     def test_arrows_and_lanes_agree_with_the_trace(self):
         trace = [r for r in self.trace() if r["time"] >= 420 * MS][:300]
         shown = self.ballast("show", "run", "--from", "420ms", "--trace", "full", "--limit", 300)
-        header, *rows = shown.stdout.split("\n| up")[0].splitlines()
+        header, *rows = shown.stdout.split("\n# leader")[0].splitlines()
         rows = [row for row in rows if row != header]
         self.assertEqual(len(rows), len(trace))
         for row, r in zip(rows, trace):
             if r["what"] == "received":
                 a, b = header.index(r["peer"]), header.index(r["node"])
                 self.assertRegex(row[min(a, b):max(a, b) + 1],
-                                 "^[|#.]-+>o$" if a < b else "^o<-+[|#.]$")
+                                 "^[|#%.]-+>o$" if a < b else "^o<-+[|#%.]$")
             if r["node"] != "n1":
                 self.assertEqual(row[header.index("n1")] == ".", r["time"] < 500 * MS)
 
     def test_the_diagram_ends_on_the_violation_and_fits_the_terminal(self):
         shown = self.on_terminal([command_line_test.BALLAST, "show", "bug.json", "--node", "3"])
-        diagram = shown.split("\n| up")[0]
+        diagram = shown.split("\n# leader")[0]
         self.assertEqual(re.findall(r"!.* n3: voted for (n\d)", diagram), ["n1", "n2"])
         self.assertNotIn("n1: ", diagram)
         self.assertLessEqual(max(map(len, diagram.splitlines())), 80)

@@ -154,7 +154,27 @@ void ExcerptRecorder::note_periods(const Occurrence& seen) {
   set_depth(period(seen, down, "down"), !world_->is_up(seen.node), seen.at);
 }
 
+// A slow disk leaves no record, so its periods come from the fault.
+void ExcerptRecorder::add_slow_disk(const Fault& fault) {
+  const SlowDisk* slow = fault.action.get_if<SlowDisk>();
+  if (slow == nullptr) return;
+  const Time end = saturating_add(fault.at, fault.lasts.value_or(Duration::max()));
+  Excerpt::Period slowed{Excerpt::Period::Kind::slow_disk, {}, "slow_disk", 0, 0, fault.at, end};
+  for (const Excerpt::Record& record : excerpt_.records) {
+    slowed.first += record.at.ns < fault.at.ns;
+    slowed.last += record.at.ns < end.ns;
+  }
+  if (slowed.last > 0) slowed.to = std::min(end, excerpt_.records.back().at);
+  for (const Selector::Part& part : slow->nodes.parts) {
+    slowed.node = part.node;
+    excerpt_.periods.push_back(slowed);
+  }
+}
+
 Excerpt ExcerptRecorder::take(RunOutcome outcome) {
+  for (const FiredFault& each : outcome.faults) {
+    if (each.fired) add_slow_disk(each.fault);
+  }
   std::vector<Excerpt::Period> all;
   all.swap(excerpt_.periods);
   if (excerpt_.records.empty()) all.clear();

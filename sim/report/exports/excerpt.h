@@ -32,7 +32,8 @@ struct Excerpt {
 
   // A time during which a node led, or a fault held a node or a link.
   struct Period {
-    enum class Kind : std::uint8_t { condition, leader, paused, down };  // by rising prominence
+    // By rising prominence.
+    enum class Kind : std::uint8_t { condition, leader, slow_disk, paused, down };
     Kind kind = Kind::condition;
     NodeId node;
     std::string name;  // "leader", "cut to n2"
@@ -86,6 +87,7 @@ class ExcerptRecorder final : public Recorder {
   bool matches(const Occurrence& seen) const;
   void keep(const Occurrence& seen);
   void note_state();
+  void add_slow_disk(const Fault& fault);
   void note_periods(const Occurrence& seen);
   Excerpt::Period& period(const Occurrence& seen, Excerpt::Period::Kind kind, std::string name);
   void set_depth(Excerpt::Period& open, std::uint32_t depth, Time at);
