@@ -76,8 +76,10 @@ class LivenessCheck final : public RunCheck {
     if (op.invoked < healed_) return;
     if (line.invocation) {
       ++begun_;
-    } else if (op.outcome == Returning::ok && answered_++ == 0) {
-      first_answer_ = op.returned;
+      unanswered_ = op.invoked;
+    } else if (op.outcome == Returning::ok) {
+      if (answered_++ == 0) first_answer_ = op.returned;
+      if (unanswered_ == op.invoked) unanswered_.reset();
     }
   }
 
@@ -180,6 +182,7 @@ class LivenessCheck final : public RunCheck {
     if (deadline.too_few(begun_)) {
       return cannot_judge("too few operations were begun to rule out message loss");
     }
+    if (!unanswered_ && !waiting) return;  // the clients have been silent, not the servers
     if (!has_quorums(core_, world, run_.observer.voters())) {
       return cannot_judge("the voters changed, and too few of them can start");
     }
@@ -209,10 +212,11 @@ class LivenessCheck final : public RunCheck {
   std::uint64_t slowdown_ = first_slowdown;
   std::uint64_t contests_before_ = 0;  // at the last sign of progress
   Time healed_;
-  // These three refer to the operations that began after the healing.
+  // These four refer to the operations that began after the healing.
   std::uint64_t begun_ = 0;
   std::uint64_t answered_ = 0;
   Time first_answer_;
+  std::optional<Time> unanswered_;  // the start of the latest one, until it is answered
 };
 
 }  // namespace

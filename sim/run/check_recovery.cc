@@ -41,6 +41,35 @@ std::uint64_t answered_without_faults(const Scenario& scenario, Time from, Time 
   return answers.count();
 }
 
+// No fault is left to repair, so each experiment replays the run without one kind of fault. A
+// replay that still fails diagnoses its own, smaller set of faults in the same way.
+Diagnosis diagnose_lasting_harm(const RunContext& context, Time healed) {
+  Scenario replay = context.scenario;
+  replay.check = {};
+  replay.check.recovery = context.scenario.check.recovery;
+  replay.statistics.reset();
+  replay.duration = healed - Time{};
+  Diagnosis diagnosis;
+  for (std::size_t kind = AnyFault::names.size(); kind-- > 0;) {
+    bool omitted = false;
+    replay.faults.clear();
+    for (const FiredFault& each : context.injector.fired()) {
+      if (!each.fired) continue;
+      if (each.fault.action.index() == kind) {
+        omitted = true;
+      } else {
+        // Event numbers shift with every omission.
+        replay.faults.emplace_back(each.fault).after_event.reset();
+      }
+    }
+    if (!omitted) continue;
+    if (const RunOutcome outcome = run(replay); outcome.stall) return outcome.stall->diagnosis;
+    diagnosis.kind = Diagnosis::Kind::aftermath;
+    diagnosis.ended_faults.push_back(AnyFault::names[kind]);
+  }
+  return diagnosis;
+}
+
 class RecoveryCheck final : public RunCheck {
  public:
   explicit RecoveryCheck(const RunContext& run) : RunCheck(Recovery::name, run) {}
@@ -70,10 +99,12 @@ class RecoveryCheck final : public RunCheck {
     // two Poisson counts.
     const std::uint64_t wanted = scenario.check.recovery->share.of(baseline);
     if (answered >= wanted || (wanted - answered) * (wanted - answered) <= 32 * baseline) return;
+    StallEvidence evidence = observe_stall(run_.world, from);
+    evidence.diagnosis = diagnose_lasting_harm(run_, healed);
     raise(Sentence("everything was healed at {}, but {} operations were answered from {} to {}, "
                    "where a run without the faults answers {}",
                    healed, with_commas(answered), from, to, with_commas(baseline)),
-          to, observe_stall(run_.world, from));
+          to, std::move(evidence));
   }
 
  private:

@@ -46,6 +46,14 @@ TEST_CASE("a cluster with permanent faults recovers once a quorum is healed") {
   }
 }
 
+TEST_CASE("servers that have answered the last request are not blamed for idle clients") {
+  const RunOutcome outcome = run(scenario_from(R"({ "name": "rare requests", "duration": "19s",
+    "nodes": { "server": { "count": 3, "algorithm": "raft" } },
+    "workload": { "clients": 1, "arrivals": { "periodic": "1/10s" } },
+    "check": [ { "liveness": { "patience": 20 } } ] })"));
+  CHECK(outcome.verdict == Verdict::held);
+}
+
 TEST_CASE("the core is a quorum of any size, and the other nodes stay broken") {
   std::set<std::size_t> sizes;
   for (std::uint64_t seed = 1; seed <= 60; ++seed) {

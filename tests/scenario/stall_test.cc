@@ -106,6 +106,22 @@ TEST_CASE("stall: slow progress after a crash does not shrink into another fault
   check_story_has(stall_story_of(s), {"The cause is the earlier fault \"crash\""});
 }
 
+TEST_CASE("stall: a retry storm after a pause does not shrink into one after slow links") {
+  Scenario s = scenario_from(R"({ "name": "storm", "duration": "4s",
+    "nodes": { "balancer": { "algorithm": "balancer", "members": ["endpoint"],
+                 "config": { "policy": "random", "timeout": "750ms", "probe_failures": 1000 } },
+               "endpoint": { "algorithm": "endpoint", "config": { "service": "10ms" } } },
+    "workload": { "clients": 1, "arrivals": { "periodic": "60/s" }, "timeout": "750ms",
+                  "retry_after": "250ms", "attempts": 3 },
+    "check": [ { "recovery": { "patience": 4, "share": "90%" } } ],
+    "faults": [ { "at": "1s", "pause": 2, "for": "2s" },
+                { "at": "1s", "latency": "600ms", "for": "2s" } ] })");
+  check_keeps_first_fault(s);
+  check_story_has(stall_story_of(s), {"The cause is the earlier fault \"pause\""});
+  s.workload->attempts = 1;
+  CHECK(run(s).verdict == Verdict::held);
+}
+
 TEST_CASE("stall: leaders that slow disks unseat do not shrink into lossy links") {
   const Scenario s = scenario_from(R"({ "name": "unstable", "duration": "6s",
     "nodes": { "server": { "count": 3, "algorithm": "raft" } },
