@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "sim/base/read.h"
+
 namespace ballast::recovery {
 namespace {
 
@@ -53,7 +55,16 @@ std::string StoreConfig::connect(const Peers& peers) {
   if (control == nullptr) return "cluster_store needs exactly one group that runs controller";
   controllers = control->nodes;
   const PeerGroup* group = peers.find(machines);
-  if (group == nullptr) return "machines must name a group, but none is called \"" + machines + '"';
+  if (group == nullptr) {
+    std::vector<std::string_view> names;
+    for (const PeerGroup& each : peers.groups) names.push_back(each.name);
+    return "machines names " + in_quotes(machines) + "; expected " + one_of(names);
+  }
+  for (const PeerGroup& other : peers.groups) {
+    if (&other != group && other.options<WorkerConfig>() != nullptr)
+      return "machines must name the only group of workers, but " + in_quotes(other.name) +
+             " would get no tasks";
+  }
   if (!services.empty() && group->options<WorkerConfig>() == nullptr) {
     return "machines must name a group that runs worker, or services must be empty";
   }

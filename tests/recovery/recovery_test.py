@@ -137,6 +137,8 @@ class Behaviour(unittest.TestCase):
 
     def test_bad_options_are_explained(self):
         for settings, words in [({"nodes.store.count": 2}, "exactly one node"),
+                                ({"nodes.store.config.machines": "wroker"}, 'one of "worker"'),
+                                ({"nodes.spare": {"algorithm": "worker"}}, "would get no tasks"),
                                 ({"controller": {"grace": "5s"}}, "monitor_period: 15s"),
                                 ({"controller": {"directory": "worker"}}, "serves administer"),
                                 ({"services": [{"tasks": 600}] * 2}, "at most 1000 tasks")]:
