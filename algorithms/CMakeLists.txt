@@ -12,7 +12,7 @@ configure_file(bugs.cc.in bugs.cc @ONLY)
 
 # Files with these names take no part in the events of a correct algorithm, and are not optimised.
 set(cold ${hot})
-list(FILTER cold INCLUDE REGEX "/(mutants|config)[.]cc$")
+list(FILTER cold INCLUDE REGEX "/(mutants|config|monitoring/parser)[.]cc$")
 list(REMOVE_ITEM hot ${cold})
 
 # The services around consensus are optimised for size, which saves a quarter of their compile time.

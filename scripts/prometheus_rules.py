@@ -70,11 +70,13 @@ def expectations(rules, evaluation):
     """Yields each query with the samples that the monitor got."""
     rounded = {"sum", "avg"}
     for rule, result in zip(rules, evaluation["results"]):
-        expr = rule["expr"]
+        expr = rule["expr"] + "\n"  # ends a comment
         samples = [(labels, float(value)) for labels, value in result]
-        adds = rounded & set(re.findall(r"[\w:]+", expr))
+        if samples and not any(labels for labels, _ in samples):
+            expr = f"({expr}) * vector(1)"  # the result may be a scalar
+        adds = rounded & set(re.findall(r"[\w:]+", expr.lower()))
         if adds:
-            rounded.add(rule["record"])
+            rounded.add(rule["record"].lower())
         if not all(math.isfinite(value) for _, value in samples):
             yield f"count({expr})", [({}, len(samples))]
             expr = f"({expr}) > -Inf < +Inf"  # promtool cannot compare NaN
@@ -98,6 +100,9 @@ def export(run, out, wanted):
     node, config = find_monitor(run, wanted)
     interval = milliseconds(config["interval"])
     rounds = read_rounds(run, node, interval)
+    if start := milliseconds(rounds[0]["at"]):  # promtool's clock starts at 0
+        for rule in config["rules"]:
+            rule["expr"] = re.sub(r"\btime\s*\(\s*\)", f"(time() + {start / 1000})", rule["expr"])
     cases = [{"expr": expr, "eval_time": f"{i * interval}ms",
               "exp_samples": [{"labels": selector(labels), "value": value}
                               for labels, value in samples]}

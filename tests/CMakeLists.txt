@@ -121,6 +121,7 @@ ballast_script_test(program_schema
 set(monitoring ${Python3_EXECUTABLE} tests/monitoring/runs_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(monitoring_runs ${monitoring} Runs)
 ballast_script_test(monitoring_promtool ${monitoring} Promtool)
+set_tests_properties(monitoring_promtool PROPERTIES LABELS "heavy;long")
 ballast_script_test(cases
   ${Python3_EXECUTABLE} tests/cases/cases_test.py $<TARGET_FILE:ballast>)
 set(maelstrom ${Python3_EXECUTABLE} tests/maelstrom/maelstrom_test.py $<TARGET_FILE:ballast>

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "algorithms/monitoring/exporter.h"
 #include "sim/base/text.h"
 
 namespace ballast::monitoring {
@@ -10,11 +11,50 @@ namespace {
 
 using Words = std::vector<std::string_view>;
 
+bool among(const Words& words, std::string_view word) {
+  return std::count(words.begin(), words.end(), word) > 0;
+}
+
 // Returns an empty string if the word is known.
-std::string unless_known(const char* option, std::string_view word, const Words& known) {
-  if (std::count(known.begin(), known.end(), word) > 0) return {};
+std::string unless_known(const std::string& option, std::string_view word, const Words& known) {
+  if (among(known, word)) return {};
   return option + (" names " + in_quotes(word)) +
-         (known.empty() ? ", but the scenario has none" : "; expected " + one_of(known));
+         (known.empty() ? ", but the scenario has none" : suggestion(word, known));
+}
+
+std::string unless_labels(const std::string& option, const Names& names) {
+  for (const std::string& name : names) {
+    if (!is_label_name(name))
+      return option + " holds " + in_quotes(name) + "; expected one label name, such as \"job\"";
+  }
+  return {};
+}
+
+// A rule on a misspelt metric would never fire, and nothing would tell why.
+void find_unknown_metrics(const Expression& e, const Words& known, Words& unknown) {
+  for (const Expression& operand : e.operands) find_unknown_metrics(operand, known, unknown);
+  for (const Matcher& m : e.matchers) {
+    const std::string_view name = m.value;
+    if (m.label != metric_label || m.negated || m.is_pattern || name.starts_with(state_prefix))
+      continue;
+    if (!among(known, name) && !among(unknown, name)) unknown.push_back(name);
+  }
+}
+
+std::string check_metrics(const std::vector<Rule>& rules) {
+  const Names exported = exported_metrics();
+  Words known, unknown;
+  for (const std::string& name : exported) known.push_back(name);
+  for (const Rule& rule : rules) {
+    if (!rule.record.empty() && !among(known, rule.record)) known.push_back(rule.record);
+  }
+  for (const Rule& rule : rules) find_unknown_metrics(rule.expr.root, known, unknown);
+  if (unknown.empty()) return {};
+  std::string names;
+  for (const std::string_view name : unknown) names += in_quotes(name) + ", ";
+  known.push_back("state_FIELD");
+  return "the rules read " + names + "which no target exports and no rule records" +
+         suggestion(unknown.size() == 1 ? unknown[0] : "", known);
 }
 
 bool selects_alerts(const Query& query) {
@@ -43,7 +83,7 @@ std::string find_targets(MonitorConfig& config, const Peers& peers) {
                                        [&](const auto& each) { return each.node == node; });
       if (target == config.scraped.end())
         return "target_labels names " + to_text(node) + ", which is not a target";
-      target->labels = extra.labels.without().with(target->labels);
+      target->labels = extra.labels.with(target->labels);
     }
   }
   return {};
@@ -51,12 +91,37 @@ std::string find_targets(MonitorConfig& config, const Peers& peers) {
 
 }  // namespace
 
+void write_json(JsonWriter& w, const Period& length) { write_json(w, Duration(length)); }
+
+bool read(const Value& v, Period& out, Reader& r, const Limits& limits) {
+  Value plain{.kind = v.kind, .truth = v.truth, .text = v.text, .at = v.at};
+  if (const std::optional<Duration> length = parse_period(v.text)) plain.text = to_text(*length);
+  return read(plain, static_cast<Duration&>(out), r, limits);
+}
+
+TypeInfo make_type_info(Type<Period>, const Limits&) { return TypeInfo::of(TypeInfo::Kind::text); }
+
 std::string Rule::problem() const {
   if (alert.empty() == record.empty()) return "a rule needs either \"alert\" or \"record\"";
   if (!is_name(alert + record)) return "the name of a rule consists of letters, digits, _ and :";
-  if (alert.empty() && pending_for + keep_firing_for > 0_s)
-    return "only an alert can have \"for\" or \"keep_firing_for\"";
+  if (alert.empty() && (pending_for + keep_firing_for > 0_s || annotations != Labels()))
+    return "only an alert can have \"for\", \"keep_firing_for\" or \"annotations\"";
+  for (const Labels::Label& label : labels.all()) {
+    if (label.name == metric_label) return "a rule cannot set the label __name__";
+    if (label.value.find("{{") != std::string_view::npos)
+      return "the label " + in_quotes(label.name) + " holds a template; move it to \"annotations\"";
+  }
   return {};
+}
+
+std::string Route::problem() const {
+  return group_by.size() == 1 && group_by[0] == all_labels ? ""
+                                                           : unless_labels("group_by", group_by);
+}
+
+std::string TargetLabels::problem() const {
+  if (labels.without({"job", "instance"}) == labels) return {};
+  return "the monitor sets job, instance and __name__ itself; choose another label";
 }
 
 std::string Silence::problem() const {
@@ -65,7 +130,7 @@ std::string Silence::problem() const {
 }
 
 std::string Inhibition::problem() const {
-  if (selects_alerts(source) && selects_alerts(target)) return {};
+  if (selects_alerts(source) && selects_alerts(target)) return unless_labels("equal", equal);
   return "source and target must look like \"{alertname='Down'}\"";
 }
 
@@ -78,11 +143,11 @@ std::string MonitorConfig::problem() const {
                "; give them different labels";
       }
       if (a.alert != b.alert && AlertName::of(a.alert).letters == AlertName::of(b.alert).letters) {
-        return a.alert + " and " + b.alert + " must differ in their first 24 characters";
+        return a.alert + " and " + b.alert + " have the same abbreviation; rename one of them";
       }
     }
   }
-  return {};
+  return check_metrics(rules);
 }
 
 std::string MonitorConfig::connect(const Peers& peers) {

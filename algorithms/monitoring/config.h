@@ -15,9 +15,17 @@ namespace ballast::monitoring {
 
 using namespace literals;
 
+// A duration that a scenario may also write as Prometheus does: "1m30s", "7d".
+struct Period : Duration {
+  constexpr Period(Duration length = {}) : Duration(length) {}
+};
+void write_json(JsonWriter& w, const Period& length);
+bool read(const Value& v, Period& out, Reader& r, const Limits& limits);
+TypeInfo make_type_info(Type<Period>, const Limits&);
+
 // Describes a duration with bounds that keep sums of times from overflowing.
-template <class S>
-constexpr auto period(std::string_view name, Duration S::*member, std::string_view doc,
+template <class S, class D>
+constexpr auto period(std::string_view name, D S::*member, std::string_view doc,
                       Duration least = 1_ms) {
   return field(name, member, doc).at_least(least.ns).at_most((3'600'000_s).ns);
 }
@@ -26,19 +34,22 @@ struct Rule {
   std::string alert;
   std::string record;
   Query expr;
-  Duration pending_for;
-  Duration keep_firing_for;
+  Period pending_for;
+  Period keep_firing_for;
   Labels labels;
+  Labels annotations = {};
   std::string problem() const;
   static constexpr std::string_view name = "rule";
   static constexpr auto fields = Fields{
       field("alert", &Rule::alert, "The name of the alert."),
       field("record", &Rule::record, "Stores the result as this metric, instead of alerting."),
       field("expr", &Rule::expr, "A PromQL query, such as \"up == 0\".").needed(),
-      period("for", &Rule::pending_for, "How long a result is pending before it fires.", 0_s),
+      period("for", &Rule::pending_for,
+             "How long a result is pending before it fires, as in 1m30s.", 0_s),
       period("keep_firing_for", &Rule::keep_firing_for,
-             "How long an alert fires after its result is gone.", 0_s),
-      field("labels", &Rule::labels, "Labels to add to each result.")};
+             "How long an alert fires after its result is gone, as in 5m.", 0_s),
+      field("labels", &Rule::labels, "Labels to add to each result."),
+      field("annotations", &Rule::annotations, "Texts for people. A run does not use them.")};
 };
 
 struct Silence {
@@ -68,22 +79,31 @@ struct Inhibition {
              field("equal", &Inhibition::equal, "The labels in which both must agree.")};
 };
 
+// Stands for all labels in group_by.
+constexpr std::string_view all_labels = "...";
+
 struct Route {
   Names group_by = Names(1, "alertname");
-  Duration group_wait = 30_s;
-  Duration group_interval = 300_s;
-  Duration repeat_interval = 14'400_s;
+  Period group_wait = 30_s;
+  Period group_interval = 300_s;
+  Period repeat_interval = 14'400_s;
+  std::string problem() const;
   static constexpr std::string_view name = "route";
-  static constexpr auto fields = Fields{
-      field("group_by", &Route::group_by, "Alerts that agree in these labels share a page."),
-      period("group_wait", &Route::group_wait, "The wait before a group's first page.", 0_s),
-      period("group_interval", &Route::group_interval, "The wait before a page about changes."),
-      period("repeat_interval", &Route::repeat_interval, "The wait before an unchanged page.")};
+  static constexpr auto fields =
+      Fields{field("group_by", &Route::group_by,
+                   "Alerts that agree in these labels share a page; [\"...\"] means all labels."),
+             period("group_wait", &Route::group_wait,
+                    "The wait before a group's first page, as in 30s.", 0_s),
+             period("group_interval", &Route::group_interval,
+                    "The wait before a page about changes, as in 5m."),
+             period("repeat_interval", &Route::repeat_interval,
+                    "The wait before an unchanged page, as in 1d.")};
 };
 
 struct TargetLabels {
   std::vector<NodeId> nodes;
   Labels labels;
+  std::string problem() const;
   static constexpr std::string_view name = "target_labels";
   static constexpr auto fields =
       Fields{field("nodes", &TargetLabels::nodes, "The numbers of some targets.").needed(),

@@ -1,6 +1,8 @@
 // The exporter runs around any algorithm, counts what it does, and answers scrapes. The counters
 // are volatile, so a crash resets them. README.md lists the metrics.
 
+#include "algorithms/monitoring/exporter.h"
+
 #include <map>
 #include <utility>
 
@@ -23,7 +25,7 @@ class StateGauges final : public JsonHandler {
   bool other_number(const std::string&) override { return true; }
   bool string(std::string& text) override { return !is_name(text) || add(text, 1); }
   bool key(std::string& name) override {
-    metric_ = "state_" + name;
+    metric_ = std::string(state_prefix) + name;
     return true;
   }
   bool start_object() override { return ++depth_ > 0; }
@@ -86,6 +88,7 @@ class Exporter final : public ProcessWrapper {
     main_->crash(durable);
     counts_ = Counts();
   }
+  static Samples initial_samples() { return samples_of(Counts()); }
 
  private:
   struct Bound {
@@ -141,26 +144,31 @@ class Exporter final : public ProcessWrapper {
     }
   }
 
-  Samples collect() const {
+  static Samples samples_of(const Counts& counts) {
     Samples out;
     const auto add = [&](const char* metric, Number value, const char* label = "",
                          std::string_view word = "") {
       out.push_back({Labels::metric(metric).with(label, word), value});
     };
-    add("process_start_time_seconds", seconds(counts_.started - Time{}));
-    add("messages_received_total", counts_.received);
-    add("messages_sent_total", counts_.sent);
-    add("journal_records_total", counts_.records);
-    add("requests_total", counts_.requests);
+    add("process_start_time_seconds", seconds(counts.started - Time{}));
+    add("messages_received_total", counts.received);
+    add("messages_sent_total", counts.sent);
+    add("journal_records_total", counts.records);
+    add("requests_total", counts.requests);
     for (std::size_t i = 0; i < outcomes.size(); ++i) {
-      add("responses_total", counts_.responses[i], "outcome", outcomes[i]);
+      add("responses_total", counts.responses[i], "outcome", outcomes[i]);
     }
     for (std::size_t i = 0; i < std::size(bounds); ++i) {
-      add("request_duration_seconds_bucket", counts_.buckets[i], "le", bounds[i].label);
+      add("request_duration_seconds_bucket", counts.buckets[i], "le", bounds[i].label);
     }
-    add("request_duration_seconds_count", counts_.buckets.back());
-    add("request_duration_seconds_sum", counts_.waited);
-    for (const auto& [fact, count] : counts_.facts) add("facts_total", count, "fact", fact);
+    add("request_duration_seconds_count", counts.buckets.back());
+    add("request_duration_seconds_sum", counts.waited);
+    for (const auto& [fact, count] : counts.facts) add("facts_total", count, "fact", fact);
+    return out;
+  }
+
+  Samples collect() const {
+    Samples out = samples_of(counts_);
     std::string state;
     JsonWriter w(state);
     main_->write_state(w.begin_object());
@@ -185,5 +193,14 @@ std::unique_ptr<Process> install_exporter(std::unique_ptr<Process> server, NodeI
 const RegisterAgent exporter_agent(MonitorConfig::name, install_exporter);
 
 }  // namespace
+
+Names exported_metrics() {
+  Names names{"up", "facts_total"};
+  for (const Sample& sample : Exporter::initial_samples()) {
+    std::string name(sample.labels[metric_label]);
+    if (name != names.back()) names.push_back(std::move(name));
+  }
+  return names;
+}
 
 }  // namespace ballast::monitoring

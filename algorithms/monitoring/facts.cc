@@ -2,6 +2,7 @@
 
 #include <charconv>
 
+#include "sim/base/text.h"
 #include "sim/protocol/register_fact.h"
 
 namespace ballast::monitoring {
@@ -9,6 +10,10 @@ namespace ballast::monitoring {
 AlertName AlertName::of(std::string_view name) {
   AlertName result;
   name.copy(result.letters.data(), result.letters.size());
+  if (name.size() > result.letters.size()) {
+    const std::string mark = "~" + to_hex(digest(name)).substr(0, 4);
+    mark.copy(&result.letters[result.letters.size() - mark.size()], mark.size());
+  }
   return result;
 }
 

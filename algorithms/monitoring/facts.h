@@ -9,7 +9,8 @@
 
 namespace ballast::monitoring {
 
-// The first characters of an alert's name, because a fact holds no strings.
+// An alert's name within a fact, which holds no strings. A longer name is abbreviated to its start
+// and a digest.
 struct AlertName {
   std::array<char, 24> letters = {};
   static AlertName of(std::string_view name);

@@ -1,6 +1,7 @@
 #include "algorithms/monitoring/monitor.h"
 
 #include <algorithm>
+#include <stdexcept>
 #include <utility>
 
 #include "sim/protocol/register.h"
@@ -8,9 +9,20 @@
 namespace ballast::monitoring {
 namespace {
 const Register<Monitor, Hook::connect> monitor_algorithm;
-}
 
-Monitor::Monitor(const Config& config) : Engine(config.dialect), config_(config) {}
+// Prometheus skips a rule that fails. A simulation ends instead, so that the mistake is seen.
+[[noreturn]] void fail(const Rule& rule, const QueryError& error) {
+  std::string labels;
+  JsonWriter w(labels);
+  write_json(w, error.labels);
+  throw std::runtime_error("in the rule " + rule.alert + rule.record + ", " +
+                           std::string(error.problem) + " " + labels);
+}
+}  // namespace
+
+Monitor::Monitor(const Config& config) : Engine(config.dialect), config_(config) {
+  for (const Rule& rule : config.rules) retention_ = std::max(retention_, rule.expr.root.reach());
+}
 Monitor::Monitor(const Monitor&) = default;
 Monitor::~Monitor() = default;
 std::unique_ptr<Monitor> Monitor::make(const Config& config) {
@@ -23,13 +35,22 @@ void Monitor::on_recover(const Record& record) {
     log_[entry->group] = *entry;
     return;
   }
+  if (const auto* checkpoint = std::get_if<Checkpoint>(&record)) {
+    store = Store(checkpoint->series, checkpoint->at - retention_);
+    for (const LogEntry& entry : checkpoint->log) log_[entry.group] = entry;
+    return restore(checkpoint->at, checkpoint->alerts);
+  }
   const Round& round = std::get<Round>(record);
-  evaluated_ = round.at;
   store.replace(round.scraped, round.at);
   for (std::size_t i = 0; i < round.results.size(); ++i)
     record_result(i, round.results[i], round.at);
+  restore(round.at, round.alerts);
+}
+
+void Monitor::restore(Time evaluated, const std::vector<Alert>& alerts) {
+  evaluated_ = evaluated;
   alerts_.clear();
-  for (const Alert& alert : round.alerts) alerts_[alert.labels] = alert;
+  for (const Alert& alert : alerts) alerts_[alert.labels] = alert;
 }
 
 void Monitor::on_start(Step<Monitor>& step) {
@@ -91,15 +112,40 @@ void Monitor::end_round(Step<Monitor>& step) {
   const std::vector<Fact> stated = evaluate_rules(round);
   step.persist(std::move(round));
   for (const Fact& fact : stated) step.observe(fact);
+  delete_old_samples(step);
   share(step);
   scrape(step);  // the next round is due already if this one began late
+}
+
+// Waits until half of the stored period is out of reach, so that each sample is copied about once.
+void Monitor::delete_old_samples(Step<Monitor>& step) {
+  const Time at = *evaluated_;
+  Time oldest = at;
+  for (const Series& series : store.all()) oldest = std::min(oldest, series.points.front().at);
+  if (at - oldest <= 2 * retention_) return;
+  store = Store(store.all(), at - retention_);
+  Checkpoint checkpoint{at, store.all()};
+  for (const auto& [labels, alert] : alerts_) checkpoint.alerts.push_back(alert);
+  for (const auto& [key, entry] : log_) checkpoint.log.push_back(entry);
+  step.replace_journal(std::move(checkpoint));
+}
+
+Samples Monitor::result_of(const Rule& rule, Time at) const {
+  try {
+    return evaluate(rule.expr.root, at);
+  } catch (const QueryError& error) {
+    fail(rule, error);
+  }
 }
 
 void Monitor::record_result(std::size_t rule, Samples result, Time at) {
   const Rule& recording = config_.rules[rule];
   if (recording.record.empty()) return;
-  for (Sample& s : result)
+  std::map<Labels, std::size_t> seen;
+  for (Sample& s : result) {
     s.labels = s.labels.with(recording.labels).with(metric_label, recording.record);
+    if (++seen[s.labels] > 1) fail(recording, {"several results have the labels", s.labels});
+  }
   store.replace(result, at, rule + 1);
 }
 
@@ -116,14 +162,14 @@ std::vector<Fact> Monitor::evaluate_rules(Round& round) {
   std::vector<Fact> stated;
   for (auto& [labels, alert] : alerts_) alert.gone = alert.gone.value_or(at);
   for (const Rule& rule : config_.rules) {
-    round.results.push_back(evaluate(rule.expr.root, at));
+    round.results.push_back(result_of(rule, at));
     record_result(round.results.size() - 1, round.results.back(), at);
     if (rule.alert.empty()) continue;
     for (const Sample& sample : round.results.back()) {
       const Labels labels = sample.labels.without().with(rule.labels).with("alertname", rule.alert);
       const auto [entry, is_new] = alerts_.try_emplace(labels, Alert{labels, at, {}});
       Alert& alert = entry->second;
-      ensure(is_new || alert.gone, "the results of alerting rules differ in their labels");
+      if (!is_new && !alert.gone) fail(rule, {"several alerts have the labels", labels});
       alert.gone.reset();
       alert.keep_firing_for = rule.keep_firing_for;
       append(stated, ConditionHeld{AlertId::of(labels), rule.pending_for, rule.keep_firing_for});

@@ -42,6 +42,18 @@ struct Round {
              field("results", &Round::results), field("alerts", &Round::alerts)};
 };
 
+// Replaces the journal when old samples are deleted.
+struct Checkpoint {
+  Time at;  // of the last round
+  std::vector<Series> series;
+  std::vector<Alert> alerts = {};
+  std::vector<LogEntry> log = {};
+  static constexpr std::string_view name = "Checkpoint";
+  static constexpr auto fields =
+      Fields{field("at", &Checkpoint::at), field("series", &Checkpoint::series),
+             field("alerts", &Checkpoint::alerts), field("log", &Checkpoint::log)};
+};
+
 class Monitor : public Engine {
  public:
   static constexpr std::string_view name = "monitor";
@@ -50,7 +62,7 @@ class Monitor : public Engine {
   static constexpr std::array<Operation, 0> operations{};
   using Config = MonitorConfig;
   using Message = monitoring::Message;
-  using Record = std::variant<Round, LogEntry>;
+  using Record = std::variant<Round, LogEntry, Checkpoint>;
   using Timer = MonitorTimer;
   struct State {
     std::uint64_t series = 0;
@@ -109,6 +121,9 @@ class Monitor : public Engine {
 
   void scrape(Step<Monitor>& step);
   void end_round(Step<Monitor>& step);
+  void delete_old_samples(Step<Monitor>& step);
+  void restore(Time evaluated, const std::vector<Alert>& alerts);
+  Samples result_of(const Rule& rule, Time at) const;
   void record_result(std::size_t rule, Samples result, Time at);
 
   void share(Step<Monitor>& step);
@@ -124,7 +139,8 @@ class Monitor : public Engine {
   const Route& route_of(const Labels& key) const;
 
   Config config_;
-  std::optional<Time> evaluated_;  // the last round
+  Duration retention_ = Expression().reach();  // no rule reads older samples
+  std::optional<Time> evaluated_;              // the last round
   std::optional<Round> open_;
   std::vector<bool> answered_;  // by target, in the open round
 

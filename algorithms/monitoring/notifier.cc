@@ -19,7 +19,8 @@ bool Monitor::is_watchdog(const Labels& labels) const {
 }
 
 Labels Monitor::group_of(const Labels& alert) const {
-  return is_watchdog(alert) ? alert : alert.only(config_.route.group_by);
+  const Names& by = config_.route.group_by;
+  return is_watchdog(alert) || (!by.empty() && by[0] == all_labels) ? alert : alert.only(by);
 }
 
 const Route& Monitor::route_of(const Labels& key) const {

@@ -1,8 +1,10 @@
 // Parses queries by precedence climbing.
 
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
+#include "algorithms/monitoring/pattern.h"
 #include "algorithms/monitoring/query.h"
 #include "sim/base/parse.h"
 
@@ -28,18 +30,59 @@ class Parser {
   using Kind = Expression::Kind;
   using Yields = Expression::Yields;
   static constexpr int most_operands = 100;  // bounds the recursion
-  static constexpr std::string_view functions[] = {
-      "rate",           "increase",           "changes",       "avg_over_time",
-      "min_over_time",  "max_over_time",      "sum_over_time", "count_over_time",
-      "last_over_time", "histogram_quantile", "absent",        "vector"};
+  struct Function {
+    std::string_view name;
+    std::string_view takes;  // a letter for each argument: scalar, vector or range
+  };
+  static constexpr Function functions[] = {{"rate", "r"},
+                                           {"irate", "r"},
+                                           {"increase", "r"},
+                                           {"delta", "r"},
+                                           {"idelta", "r"},
+                                           {"deriv", "r"},
+                                           {"predict_linear", "rs"},
+                                           {"changes", "r"},
+                                           {"resets", "r"},
+                                           {"avg_over_time", "r"},
+                                           {"min_over_time", "r"},
+                                           {"max_over_time", "r"},
+                                           {"sum_over_time", "r"},
+                                           {"count_over_time", "r"},
+                                           {"last_over_time", "r"},
+                                           {"present_over_time", "r"},
+                                           {"absent_over_time", "r"},
+                                           {"histogram_quantile", "sv"},
+                                           {"absent", "v"},
+                                           {"abs", "v"},
+                                           {"ceil", "v"},
+                                           {"floor", "v"},
+                                           {"round", "vs"},
+                                           {"clamp", "vss"},
+                                           {"clamp_min", "vs"},
+                                           {"clamp_max", "vs"},
+                                           {"vector", "s"},
+                                           {"scalar", "v"},
+                                           {"time", ""}};
+  static constexpr std::string_view aggregations[] = {"sum", "avg", "min", "max", "count", "group"};
 
+  std::string place() const { return " at character " + std::to_string(end_ - token_.size() + 1); }
   [[noreturn]] void fail(std::string_view expected) const {
-    throw Error{"expected " + std::string(expected) + " at character " +
-                std::to_string(end_ - token_.size() + 1)};
+    if (sees({"%", "^", "@", "atan2"}))
+      throw Error{in_quotes(token_) + place() + " is not supported"};
+    throw Error{"expected " + std::string(expected) + place()};
   }
 
+  // Skips spaces and comments.
+  std::size_t next_start() const {
+    for (std::size_t i = end_;; i = text_.find('\n', i)) {
+      i = std::min(text_.find_first_not_of(" \t\r\n", i), text_.size());
+      if (i == text_.size() || text_[i] != '#') return i;
+    }
+  }
+  static bool is_quote(char c) { return c == '"' || c == '\'' || c == '`'; }
+
   void advance() {
-    const std::size_t start = std::min(text_.find_first_not_of(" \t\n", end_), text_.size());
+    const std::size_t start = next_start();
     const auto at = [&](std::size_t i) { return i < text_.size() ? text_[i] : '\0'; };
     const auto is_digit = [&](std::size_t i) {
       return at(i) == '.' || (at(i) >= '0' && at(i) <= '9');
@@ -47,26 +90,37 @@ class Parser {
     const auto in_word = [&](std::size_t i) { return is_digit(i) || is_name(text_.substr(i, 1)); };
     const char first = at(start);
     end_ = start + 1;
-    if (first == '"' || first == '\'') {
-      end_ = std::min(text_.find(first, end_), text_.size()) + 1;
+    if (is_quote(first)) {
+      while (end_ < text_.size() && at(end_) != first)
+        end_ += at(end_) == '\\' && first != '`' ? 2U : 1U;
+      ++end_;
     } else if (in_word(start)) {
-      while (in_word(end_) || (is_digit(start) && at(end_ - 1) == 'e' && at(end_) == '-')) ++end_;
+      const auto signs_exponent = [&](std::size_t i) {
+        return (at(i - 1) == 'e' || at(i - 1) == 'E') && (at(i) == '-' || at(i) == '+');
+      };
+      while (in_word(end_) || (is_digit(start) && signs_exponent(end_))) ++end_;
     } else if (first == '=' || first == '!' || first == '<' || first == '>') {
       if (at(end_) == '=' || at(end_) == '~') ++end_;
     }
     end_ = std::min(end_, text_.size());
     token_ = text_.substr(start, end_ - start);
+    keyword_ = token_;
+    for (char& c : keyword_) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
   }
   bool sees(std::initializer_list<std::string_view> words) const {
-    return std::count(words.begin(), words.end(), token_) > 0;
+    return std::count(words.begin(), words.end(), std::string_view(keyword_)) > 0;
   }
   std::string take() {
     std::string word(token_);
     advance();
     return word;
   }
+  std::string take_keyword() {
+    token_ = keyword_;
+    return take();
+  }
   bool accept(std::string_view word) {
-    if (token_ != word) return false;
+    if (keyword_ != word) return false;
     advance();
     return true;
   }
@@ -74,7 +128,7 @@ class Parser {
     if (!accept(word)) fail(in_quotes(word));
   }
   std::string label() {
-    if (!is_name(token_)) fail("the name of a label");
+    if (!is_label_name(token_)) fail("the name of a label");
     return take();
   }
 
@@ -90,9 +144,11 @@ class Parser {
     Expression left = operand();
     for (int level = precedence(); level >= least; level = precedence()) {
       Expression e{level > 3 ? Kind::arithmetic : level == 3 ? Kind::comparison : Kind::set};
-      e.word = take();
+      e.word = take_keyword();
+      e.as_bool = e.kind == Kind::comparison && accept("bool");
       e.excludes = true;
       const bool joins = grouping(e, "on", "ignoring") || e.kind == Kind::set;
+      if (joins && e.kind != Kind::set) cardinality(e);
       e.operands.push_back(std::move(left));
       e.operands.push_back(binary(level + 1));
       for (const Expression& side : e.operands) {
@@ -100,72 +156,137 @@ class Parser {
         if (side.yields == Yields::vector) e.yields = Yields::vector;
         if (joins && side.yields != Yields::vector) fail("two vectors in the operation that ends");
       }
-      if (level == 3 && e.yields == Yields::scalar) fail("a vector in the comparison that ends");
+      if (e.kind == Kind::comparison && e.yields == Yields::scalar && !e.as_bool)
+        fail("\"bool\" or a vector in the comparison that ends");
       left = std::move(e);
     }
     return left;
   }
 
-  bool grouping(Expression& e, std::string_view including, std::string_view excluding) {
-    if (!sees({including, excluding})) return false;
-    e.excludes = take() == excluding;
+  Names labels() {
+    Names names;
     expect("(");
     while (!accept(")")) {
-      e.grouping.push_back(label());
+      names.push_back(label());
       if (token_ != ")") expect(",");
     }
+    return names;
+  }
+
+  bool grouping(Expression& e, std::string_view including, std::string_view excluding) {
+    if (!sees({including, excluding})) return false;
+    e.excludes = take_keyword() == excluding;
+    e.grouping = labels();
     return true;
   }
 
-  void argument(Expression& e, Yields yields, std::string_view closing) {
-    static constexpr std::string_view words[] = {"a number as the argument that ends",
-                                                 "an instant vector as the argument that ends",
-                                                 "a range such as [5m]"};
-    e.operands.push_back(binary(1));
-    if (e.operands.back().yields != yields) fail(words[static_cast<std::size_t>(yields)]);
-    expect(closing);
+  void cardinality(Expression& e) {
+    if (!sees({"group_left", "group_right"})) return;
+    e.many = take_keyword() == "group_left" ? Expression::Many::left : Expression::Many::right;
+    if (token_ == "(") e.included = labels();
+    for (const std::string& name : e.included) {
+      if (!e.excludes && std::count(e.grouping.begin(), e.grouping.end(), name) > 0)
+        fail("no label of \"on\" in the list that ends");
+    }
+  }
+
+  void arguments(Expression& e, std::string_view takes) {
+    expect("(");
+    for (const char letter : takes) {
+      if (!e.operands.empty()) {
+        if (e.word == "round" && token_ == ")") break;  // to whole numbers
+        expect(",");
+      }
+      e.operands.push_back(binary(1));
+      const Yields given = e.operands.back().yields;
+      if (letter == 's' && given != Yields::scalar) fail("a number as the argument that ends");
+      if (letter == 'v' && given != Yields::vector)
+        fail("an instant vector as the argument that ends");
+      if (letter == 'r' && given != Yields::range) fail("a range such as [5m]");
+    }
+    expect(")");
   }
 
   Expression operand() {
     if (++operands_ > most_operands) fail("at most 100 operands");
+    Expression e = sees({"-", "+"}) ? signed_operand() : primary();
+    if (token_ == "[") refuse_subquery();
+    return e;
+  }
+
+  [[noreturn]] void refuse_subquery() const {
+    throw Error{"the subquery" + place() + " is not supported; take the range of a recording rule"};
+  }
+
+  Expression signed_operand() {
+    const bool negative = take() == "-";
+    Expression inner = operand();
+    if (inner.yields == Yields::range) fail("a function around the range that ends");
+    if (!negative) return inner;
+    Expression product{Kind::arithmetic, inner.yields, "*"};
+    product.operands.push_back(std::move(inner));
+    product.operands.push_back({Kind::number, Yields::scalar, "", -1});
+    return product;
+  }
+
+  std::optional<Number> number() const {
+    if (sees({"inf", "nan"})) return sees({"inf"}) ? infinity : not_a_number;
+    // Prometheus would read an octal number.
+    if (token_.starts_with('0') && token_.find_first_of("0123456789", 1) == 1)
+      fail("a number without a leading zero");
+    return parse_number(token_);
+  }
+
+  Expression primary() {
     if (accept("(")) {
       Expression inner = binary(1);
       expect(")");
       return inner;
     }
-    const Number sign = accept("-") ? -1 : 1;
-    if (const std::optional<Number> number = parse_number(token_)) {
-      return {Kind::number, Yields::scalar, take(), sign * *number};
-    }
-    if (sign < 0) fail("a number");
-    if (sees({"sum", "avg", "min", "max", "count"})) {
-      Expression e{Kind::aggregation, Yields::vector, take()};
+    if (const std::optional<Number> value = number())
+      return {Kind::number, Yields::scalar, take(), *value};
+    if (std::count(std::begin(aggregations), std::end(aggregations), std::string_view(keyword_)) >
+        0) {
+      Expression e{Kind::aggregation, Yields::vector, take_keyword()};
       const bool grouped = grouping(e, "by", "without");
-      expect("(");
-      argument(e, Yields::vector, ")");
+      arguments(e, "v");
       if (!grouped) grouping(e, "by", "without");
       return e;
     }
     if (token_ == "{") return selector("");
-    if (!is_name(token_) || sees({"bool", "group_left", "group_right", "Inf", "NaN"}))
+    if (!is_name(token_) || sees({"bool", "on", "ignoring", "group_left", "group_right"}))
       fail("a metric, a function or a number");
     const std::string word = take();
-    return token_ == "(" ? function(word) : selector(word);
+    return sees({"(", "by", "without"}) ? function(word) : selector(word);
   }
 
   Expression function(const std::string& word) {
-    if (std::count(std::begin(functions), std::end(functions), word) == 0) {
-      const std::string_view meant = closest(word, functions);
-      throw Error{"there is no function " + in_quotes(word) +
-                  (meant.empty() ? "; expected " + one_of(functions)
-                                 : "; did you mean " + in_quotes(meant) + "?")};
+    std::vector<std::string_view> known;
+    for (const Function& each : functions) {
+      known.push_back(each.name);
+      if (each.name != word) continue;
+      const bool is_scalar = word == "time" || word == "scalar";
+      Expression e{Kind::function, is_scalar ? Yields::scalar : Yields::vector, word};
+      arguments(e, each.takes);
+      return e;
     }
-    Expression e{Kind::function, Yields::vector, word};
-    expect("(");
-    if (word == "histogram_quantile") argument(e, Yields::scalar, ",");
-    const bool instant = word == "histogram_quantile" || word == "absent";
-    argument(e, word == "vector" ? Yields::scalar : instant ? Yields::vector : Yields::range, ")");
-    return e;
+    for (const std::string_view each : aggregations) known.push_back(each);
+    throw Error{in_quotes(word) + " is not a supported function" + suggestion(word, known)};
+  }
+
+  // Returns the text in the current token, without taking the token.
+  std::string unquoted() const {
+    if (token_.empty() || !is_quote(token_[0])) fail("a value in quotes");
+    std::string text;
+    for (std::size_t i = 1; i < token_.size(); ++i) {
+      if (token_[i] == token_[0]) return text;
+      if (token_[i] == '\\' && token_[0] != '`') {
+        if (++i == token_.size() || (token_[i] != '\\' && token_[i] != token_[0]))
+          fail("a quote or a second backslash after each backslash in the value");
+      }
+      text += token_[i];
+    }
+    fail("a closing quote for the value");
   }
 
   Matcher matcher() {
@@ -173,20 +294,19 @@ class Parser {
     if (!sees({"=", "!=", "=~", "!~"})) fail("=, !=, =~ or !~");
     m.negated = token_.front() == '!';
     m.is_pattern = take().back() == '~';
-    if (token_.size() < 2 || (token_[0] != '"' && token_[0] != '\'') || token_.back() != token_[0])
-      fail("a value in quotes");
-    m.value = token_.substr(1, token_.size() - 2);
-    if (m.value.find('\\') != std::string::npos) fail("a value without escapes");
-    bool after_atom = false;
-    for (const char c : m.value) {
-      const bool repeats = c == '*' || c == '+' || c == '?';
-      const bool unknown = std::string_view("()[]{}^$").find(c) != std::string_view::npos;
-      if (m.is_pattern && (unknown || (repeats && !after_atom)))
-        fail("a pattern of literals and . * + ? |, such as 'n1|n2.*',");
-      after_atom = !repeats && c != '|';
-    }
+    m.value = unquoted();
+    if (m.is_pattern && !is_pattern(m.value))
+      fail("a regular expression without flags or named classes, such as 'n[1-3]|c.*',");
     advance();
     return m;
+  }
+
+  Duration duration() {
+    if (token_.find(':') != std::string_view::npos) refuse_subquery();
+    const Duration length = parse_period(token_).value_or(Duration{});
+    if (length.ns <= 0) fail("a duration in whole units up to 10y, such as 5m or 1m30s,");
+    advance();
+    return length;
   }
 
   Expression selector(const std::string& metric) {
@@ -194,23 +314,24 @@ class Parser {
     if (!metric.empty()) e.matchers.push_back({std::string(metric_label), metric});
     if (accept("{")) {
       while (!accept("}")) {
+        if (!metric.empty() && token_ == metric_label) fail("no second name of the metric");
         e.matchers.push_back(matcher());
         if (token_ != "}" && !accept(",")) fail("a comma or }");
       }
     }
     if (matches(e.matchers, {})) fail("a metric or a label that is not empty");
-    if (!accept("[")) return e;
-    e.yields = Yields::range;
-    e.range = parse_duration(token_).value.value_or(Duration{});
-    if (e.range.ns <= 0 || seconds(e.range) > 3'600'000)
-      fail("a duration up to 1000h, such as 5m,");
-    advance();
-    expect("]");
+    if (accept("[")) {
+      e.yields = Yields::range;
+      e.range = duration();
+      expect("]");
+    }
+    if (accept("offset")) e.offset = duration();
     return e;
   }
 
   std::string_view text_;
   std::string_view token_;
+  std::string keyword_;  // the token in lower case
   std::size_t end_ = 0;
   int operands_ = 0;
 };
@@ -223,6 +344,32 @@ std::optional<Number> parse_number(std::string_view text) {
       parse_ratio(std::string(text.starts_with('.') ? "0" : "").append(text)).value;
   if (!exact) return std::nullopt;
   return static_cast<Number>(exact->numerator) / static_cast<Number>(exact->denominator);
+}
+
+std::optional<Duration> parse_period(std::string_view text) {
+  constexpr std::int64_t day = 86'400'000;
+  constexpr std::pair<std::string_view, std::int64_t> units[] = {
+      {"y", 365 * day}, {"w", 7 * day}, {"d", day}, {"h", 3'600'000},
+      {"m", 60'000},    {"s", 1000},    {"ms", 1}};
+  if (text.empty()) return std::nullopt;
+  std::int64_t total = 0;
+  for (const auto& [unit, milliseconds] : units) {
+    std::uint32_t count = 0;
+    const auto read = std::from_chars(text.data(), text.data() + text.size(), count);
+    const std::string_view rest = text.substr(static_cast<std::size_t>(read.ptr - text.data()));
+    if (read.ec != std::errc{} || rest.substr(0, rest.find_first_of("0123456789")) != unit)
+      continue;
+    if (count > (3650 * day - total) / milliseconds) return std::nullopt;
+    total += count * milliseconds;
+    text = rest.substr(unit.size());
+  }
+  if (!text.empty()) return std::nullopt;
+  return Duration{total * 1'000'000};
+}
+
+std::string suggestion(std::string_view word, std::span<const std::string_view> known) {
+  const std::string_view meant = closest(word, known);
+  return meant.empty() ? "; expected " + one_of(known) : "; did you mean " + in_quotes(meant) + "?";
 }
 
 std::string Query::parse(std::string_view source) {

@@ -12,6 +12,8 @@ namespace {
 using Kind = Expression::Kind;
 constexpr Duration lookback{300'000'000'000};
 
+bool is_finite(Number n) { return -infinity < n && n < infinity; }
+
 // Neumaier's compensated sum.
 struct Sum {
   Number rounded = 0;
@@ -19,15 +21,45 @@ struct Sum {
   void add(Number n) {
     const Number next = rounded + n;
     const bool smaller = std::max(n, -n) <= std::max(rounded, -rounded);
-    if (std::max(next, -next) < infinity)
-      error += smaller ? (rounded - next) + n : (n - next) + rounded;
+    if (is_finite(next)) error += smaller ? (rounded - next) + n : (n - next) + rounded;
     rounded = next;
   }
+  Number total() const { return rounded + error; }
 };
+
+// Numbers from 2^52 on are whole.
+Number floor_of(Number n) {
+  if (n == 0 || !(std::max(n, -n) < 0x1p52)) return n;
+  const auto whole = static_cast<Number>(static_cast<std::int64_t>(n));
+  return whole > n ? whole - 1 : whole;
+}
+
+// Applies a function of single values. `a` and `b` are its further arguments.
+Number transform(std::string_view word, Number n, Number a, Number b) {
+  if (word == "abs") return n <= 0 ? 0 - n : n;
+  if (word == "floor") return floor_of(n);
+  if (word == "ceil") return -floor_of(-n);
+  if (word == "round") return floor_of(n * (1 / a) + 0.5) / (1 / a);
+  if (is_nan(a) || is_nan(b)) return not_a_number;
+  if (word == "clamp_max") return std::min(n, a);
+  return std::max(word == "clamp" ? std::min(n, b) : n, a);
+}
+
+// Cannot overflow, unlike a sum, but rounds at each point.
+Number running_mean(std::span<const Point> points) {
+  Sum mean;
+  Number count = 0;
+  for (const Point& p : points) {
+    ++count;
+    mean.add(is_finite(mean.rounded) ? p.value / count - mean.rounded / count : p.value);
+  }
+  return mean.total();
+}
 
 // Serves both an aggregation and its function over time. REQUIRES a point.
 Number reduce(std::string_view word, std::span<const Point> points) {
   if (word.starts_with("count")) return static_cast<Number>(points.size());
+  if (word == "group" || word == "present_over_time" || word == "absent_over_time") return 1;
   if (word.starts_with("last")) return points.back().value;
   Number held = points[0].value;
   if (word.starts_with("min") || word.starts_with("max")) {
@@ -37,21 +69,75 @@ Number reduce(std::string_view word, std::span<const Point> points) {
     }
     return held;
   }
-  Number count = 0;
-  if (word == "changes") {
+  if (word == "changes" || word == "resets") {
+    Number count = 0;
     for (const Point& p : points) {
-      if (p.value != held && !(is_nan(p.value) && is_nan(held))) ++count;
+      const bool changed = p.value != held && !(is_nan(p.value) && is_nan(held));
+      if (word == "changes" ? changed : p.value < held) ++count;
       held = p.value;
     }
     return count;
   }
   Sum sum;
+  for (const Point& p : points) sum.add(p.value);
+  if (word.starts_with("sum")) return sum.total();
+  return is_finite(sum.total()) ? sum.total() / static_cast<Number>(points.size())
+                                : running_mean(points);
+}
+
+// irate and idelta look only at the last two points.
+Number last_change(std::string_view word, const Point& before, const Point& last) {
+  const Number change = last.value - before.value;
+  if (word == "idelta") return change;
+  return (change < 0 ? last.value : change) / seconds(last.at - before.at);
+}
+
+struct Line {
+  Number slope;  // per second
+  Number at_origin;
+};
+
+// Fits a line by least squares.
+Line regression(std::span<const Point> points, Time origin) {
+  const Number first = points[0].value;
+  if (reduce("changes", points) == 0 && is_finite(first)) return {0, first};
+  Sum x, y, xy, xx;
   for (const Point& p : points) {
-    ++count;
-    const bool averages = word.starts_with("avg") && std::max(sum.rounded, -sum.rounded) < infinity;
-    sum.add(averages ? p.value / count - sum.rounded / count : p.value);
+    const Number t = seconds(p.at - origin);
+    x.add(t);
+    y.add(p.value);
+    xy.add(t * p.value);
+    xx.add(t * t);
   }
-  return sum.rounded + sum.error;
+  const auto n = static_cast<Number>(points.size());
+  const Number slope =
+      (xy.total() - x.total() * y.total() / n) / (xx.total() - x.total() * x.total() / n);
+  return {slope, y.total() / n - slope * x.total() / n};
+}
+
+// The result takes the labels that the selector fixes by a single equality.
+Samples absent(const Expression& operand, const Samples& found) {
+  if (!found.empty()) return {};
+  Labels labels, fixed;
+  for (const Matcher& m : operand.matchers) {
+    const bool fixes = !m.negated && !m.is_pattern && fixed[m.label].empty();
+    labels = labels.with(m.label, fixes ? m.value : "");
+    if (fixes) fixed = fixed.with(m.label, "yes");
+  }
+  return {Sample{labels.without(), 1}};
+}
+
+using Index = std::map<Labels, std::size_t>;
+
+void add_once(Index& index, const Labels& key, std::string_view problem) {
+  if (!index.try_emplace(key, index.size()).second) throw QueryError{problem, key};
+}
+
+// Series that differ only in their names clash when an operation drops the name.
+Samples distinct(Samples samples) {
+  Index seen;
+  for (const Sample& s : samples) add_once(seen, s.labels, "several results have the labels");
+  return samples;
 }
 
 Labels key_of(const Expression& e, const Labels& labels) {
@@ -94,12 +180,12 @@ Samples histogram_quantile(Number q, const Samples& input) {
     const std::string_view text = s.labels["le"];
     const bool negative = text.starts_with('-');
     if (const std::optional<Number> bound = parse_number(text.substr(negative ? 1 : 0))) {
-      histograms[s.labels.without({"le"})][negative ? -*bound : *bound] += s.value;
+      histograms[s.labels.with("le", "")][negative ? -*bound : *bound] += s.value;
     }
   }
   Samples result;
   for (const auto& [labels, buckets] : histograms)
-    result.push_back({labels, quantile_of(q, buckets)});
+    result.push_back({labels.without(), quantile_of(q, buckets)});
   return result;
 }
 
@@ -112,15 +198,10 @@ bool compare(std::string_view op, Number a, Number b) {
   return (op.back() == '=' && a == b) || (op[0] == '<' && a < b) || (op[0] == '>' && a > b);
 }
 
-std::map<Labels, std::size_t> by_key(const Expression& e, const Samples& samples) {
-  std::map<Labels, std::size_t> index;
-  for (std::size_t i = 0; i < samples.size(); ++i) index[key_of(e, samples[i].labels)] = i;
-  return index;
-}
-
 Samples combine_sets(const Expression& e, const Samples& left, const Samples& right) {
   const bool unites = e.word == "or";
-  const auto others = by_key(e, unites ? left : right);
+  Index others;
+  for (const Sample& s : unites ? left : right) others[key_of(e, s.labels)] = 0;
   Samples result = unites ? left : Samples();
   for (const Sample& s : unites ? right : left) {
     if (others.contains(key_of(e, s.labels)) == (e.word == "and")) result.push_back(s);
@@ -128,35 +209,65 @@ Samples combine_sets(const Expression& e, const Samples& left, const Samples& ri
   return result;
 }
 
+// Appends the result of an operator for one pair of values. A comparison may leave it out.
+bool operate(const Expression& e, const Sample& s, Number a, Number b, Samples& result) {
+  if (e.kind == Kind::arithmetic) {
+    result.push_back({s.labels.without(), calculate(e.word[0], a, b)});
+  } else if (e.as_bool) {
+    result.push_back({s.labels.without(), compare(e.word, a, b) ? 1.0 : 0.0});
+  } else if (compare(e.word, a, b)) {
+    result.push_back(s);
+  } else {
+    return false;
+  }
+  return true;
+}
+
+Samples join(const Expression& e, const Samples& left, const Samples& right) {
+  if (left.empty() || right.empty()) return {};
+  const bool swapped = e.many == Expression::Many::right;
+  const bool one_to_one = e.many == Expression::Many::neither;
+  const Samples& ones = swapped ? left : right;
+  Index partners, matched;
+  for (const Sample& s : ones)
+    add_once(partners, key_of(e, s.labels), "an operator finds several partners for");
+  Samples result;
+  for (const Sample& s : swapped ? right : left) {
+    const Labels key = key_of(e, s.labels);
+    const auto found = partners.find(key);
+    if (found == partners.end()) continue;
+    const Sample& partner = ones[found->second];
+    Labels labels = one_to_one && !e.excludes ? key : s.labels;
+    if (one_to_one && e.excludes) {
+      for (const std::string& name : e.grouping) labels = labels.with(name, "");
+    }
+    for (const std::string& name : e.included) labels = labels.with(name, partner.labels[name]);
+    const Number a = swapped ? partner.value : s.value;
+    if (operate(e, {labels, a}, a, swapped ? s.value : partner.value, result) && one_to_one)
+      add_once(matched, key, "an operator needs group_left, because several series match");
+  }
+  return result;
+}
+
 Samples combine(const Expression& e, const Samples& left, const Samples& right) {
   Samples result;
-  const auto emit = [&](const Sample& s, Number a, Number b) {
-    if (e.kind == Kind::arithmetic) {
-      result.push_back({s.labels.without(), calculate(e.word[0], a, b)});
-    } else if (compare(e.word, a, b)) {
-      result.push_back(s);
-    }
-  };
   if (e.operands[1].yields == Expression::Yields::scalar) {
-    for (const Sample& s : left) emit(s, s.value, right[0].value);
+    for (const Sample& s : left) operate(e, s, s.value, right[0].value, result);
   } else if (e.operands[0].yields == Expression::Yields::scalar) {
-    for (const Sample& s : right) emit(s, left[0].value, s.value);
-  } else if (!left.empty()) {
-    const auto partners = by_key(e, right);
-    for (const Sample& s : left) {
-      Labels key = key_of(e, s.labels);
-      const auto partner = partners.find(key);
-      if (partner == partners.end()) continue;
-      if (e.excludes) key = key.with(metric_label, s.labels[metric_label]);
-      emit({key, s.value}, s.value, right[partner->second].value);
-    }
-    ensure(partners.size() == right.size() && by_key(e, result).size() == result.size(),
-           "an operator in a query matches series one to one");
+    for (const Sample& s : right) operate(e, s, left[0].value, s.value, result);
+  } else {
+    result = join(e, left, right);
   }
   return result;
 }
 
 }  // namespace
+
+Duration Expression::reach() const {
+  Duration longest = offset + std::max(range, lookback);
+  for (const Expression& operand : operands) longest = std::max(longest, operand.reach());
+  return longest;
+}
 
 std::span<const Point> Engine::window(const Series& series, Time at, Duration range) const {
   const auto after = [&](Time t) {
@@ -170,13 +281,15 @@ std::span<const Point> Engine::window(const Series& series, Time at, Duration ra
 }
 
 // The order of the operations decides the last bit, which promtool compares.
-Number Engine::extrapolate(std::span<const Point> points, Time at, Duration range,
-                           Number per) const {
+Number Engine::extrapolate(const Expression& call, std::span<const Point> points, Time end) const {
+  const Duration range = call.operands[0].range;
+  const bool is_counter = call.word != "delta";
+  const Number per = call.word == "rate" ? seconds(range) : 1;
   const Point& first = points.front();
   const Point& last = points.back();
   Number increase = last.value - first.value;
   bool was_reset = false;
-  for (std::size_t i = 1; i < points.size(); ++i) {
+  for (std::size_t i = 1; is_counter && i < points.size(); ++i) {
     if (!(points[i].value < points[i - 1].value)) continue;
     increase += lost_in_reset(points[i - 1].value, points[i].value);
     was_reset = true;
@@ -189,55 +302,67 @@ Number Engine::extrapolate(std::span<const Point> points, Time at, Duration rang
   const Number covered = seconds(last.at - first.at);
   const Number distance = covered / static_cast<Number>(points.size() - 1);
   const auto bridged = [&](Number gap) { return gap < distance * 1.1 ? gap : distance / 2; };
-  const Number to_zero =
-      increase > 0 && first.value >= 0 ? covered * (first.value / increase) : infinity;
-  const Number to_start = seconds(first.at - (at - range));
+  const Number to_zero = is_counter && increase > 0 && first.value >= 0
+                             ? covered * (first.value / increase)
+                             : infinity;
+  const Number to_start = seconds(first.at - (end - range));
   const Number before = dialect_ == Dialect::v2 ? bridged(std::min(to_start, to_zero))
                                                 : std::min(bridged(to_start), to_zero);
-  return increase * ((covered + before + bridged(seconds(at - last.at))) / covered / per);
+  return increase * ((covered + before + bridged(seconds(end - last.at))) / covered / per);
 }
 
 Samples Engine::over_range(const Expression& call, Time at) const {
-  const Duration range = call.operands[0].range;
-  const bool of_counter = call.word == "rate" || call.word == "increase";
-  const Number per = call.word == "rate" ? seconds(range) : 1;
+  const Expression& selector = call.operands[0];
+  const std::string_view word = call.word;
+  const Time end = at - selector.offset;
+  const bool reduces = word.ends_with("_over_time") || word == "changes" || word == "resets";
+  const auto value_of = [&](std::span<const Point> points) {
+    if (word == "avg_over_time" && dialect_ == Dialect::v2) return running_mean(points);
+    if (reduces) return reduce(word, points);
+    if (word == "irate" || word == "idelta")
+      return last_change(word, points[points.size() - 2], points.back());
+    if (word == "deriv") return regression(points, points[0].at).slope;
+    if (word != "predict_linear") return extrapolate(call, points, end);
+    const Line line = regression(points, at);
+    return line.slope * evaluate(call.operands[1], at)[0].value + line.at_origin;
+  };
   Samples result;
   std::vector<Point> points;
-  for (const Series* series : store.select(call.operands[0].matchers)) {
+  for (const Series* series : store.select(selector.matchers)) {
     points.clear();
-    for (const Point& point : window(*series, at, range)) {
+    for (const Point& point : window(*series, end, selector.range)) {
       if (!point.stale) points.push_back(point);
     }
-    if (points.size() < (of_counter ? 2U : 1U)) continue;
-    const Number value =
-        of_counter ? extrapolate(points, at, range, per) : reduce(call.word, points);
+    if (points.size() < (reduces ? 1U : 2U)) continue;
     result.push_back(
-        {call.word == "last_over_time" ? series->labels : series->labels.without(), value});
+        {word == "last_over_time" ? series->labels : series->labels.without(), value_of(points)});
   }
-  return result;
+  return word == "absent_over_time" ? absent(selector, result) : result;
 }
 
 Samples Engine::call(const Expression& e, Time at) const {
+  if (e.word == "time") return {Sample{{}, seconds(at - Time{})}};
   if (e.operands[0].yields == Expression::Yields::range) return over_range(e, at);
   Samples first = evaluate(e.operands[0], at);
   if (e.word == "vector") return first;
+  if (e.word == "scalar") return {Sample{{}, first.size() == 1 ? first[0].value : not_a_number}};
+  if (e.word == "absent") return absent(e.operands[0], first);
   if (e.word == "histogram_quantile")
     return histogram_quantile(first[0].value, evaluate(e.operands[1], at));
-  if (!first.empty()) return {};
-  Labels absent;
-  for (const Matcher& m : e.operands[0].matchers) {
-    if (!m.negated && !m.is_pattern) absent = absent.with(m.label, m.value);
-  }
-  return {Sample{absent.without(), 1}};
+  const Number a = e.operands.size() > 1 ? evaluate(e.operands[1], at)[0].value : 1;
+  const Number b = e.operands.size() > 2 ? evaluate(e.operands[2], at)[0].value : infinity;
+  if (b < a) return {};  // the bounds of clamp leave no value
+  for (Sample& s : first) s = {s.labels.without(), transform(e.word, s.value, a, b)};
+  return first;
 }
 
 Samples Engine::evaluate(const Expression& e, Time at) const {
   if (e.kind == Kind::number) return {Sample{{}, e.number}};
-  if (e.kind == Kind::function) return call(e, at);
+  if (e.kind == Kind::function) return distinct(call(e, at));
   if (e.kind == Kind::selector) {
     Samples result;
     for (const Series* series : store.select(e.matchers)) {
-      const std::span<const Point> recent = window(*series, at, lookback);
+      const std::span<const Point> recent = window(*series, at - e.offset, lookback);
       if (!recent.empty() && !recent.back().stale)
         result.push_back({series->labels, recent.back().value});
     }
@@ -246,7 +371,7 @@ Samples Engine::evaluate(const Expression& e, Time at) const {
   const Samples left = evaluate(e.operands[0], at);
   if (e.kind == Kind::aggregation) return aggregate(e, left);
   const Samples right = evaluate(e.operands[1], at);
-  return e.kind == Kind::set ? combine_sets(e, left, right) : combine(e, left, right);
+  return e.kind == Kind::set ? combine_sets(e, left, right) : distinct(combine(e, left, right));
 }
 
 }  // namespace ballast::monitoring

@@ -10,8 +10,8 @@
 
 namespace ballast::monitoring {
 
-// Prometheus 3 leaves out a sample at the very start of a range, and limits the extrapolation of a
-// counter in another order than Prometheus 2.
+// Prometheus 3 leaves out a sample at the very start of a range, limits the extrapolation of a
+// counter in another order than Prometheus 2, and averages more exactly.
 enum class Dialect : std::uint8_t { v3, v2 };
 constexpr auto enumerators(Dialect) { return std::array<std::string_view, 2>{"3.x", "2.x"}; }
 
@@ -26,15 +26,24 @@ struct Expression {
     set
   };
   enum class Yields : std::uint8_t { scalar, vector, range };
+  // The side of an operator on which several series may share a partner.
+  enum class Many : std::uint8_t { neither, left, right };
   Kind kind = Kind::number;
   Yields yields = Yields::scalar;
   std::string word = {};  // the function or operator
   Number number = 0;
   std::vector<Matcher> matchers = {};
   Duration range = {};
+  Duration offset = {};
   Names grouping = {};
   bool excludes = false;  // `grouping` follows "without" or "ignoring"
+  bool as_bool = false;   // a comparison yields 0 or 1 instead of filtering
+  Many many = Many::neither;
+  Names included = {};  // the labels that follow group_left or group_right
   std::vector<Expression> operands = {};
+
+  // The age of the oldest sample that an evaluation may read.
+  Duration reach() const;
 };
 
 // An expression with the text that a scenario gives for it.
@@ -43,7 +52,9 @@ struct Query {
   Expression root;
   // Returns the first error with its place, or an empty string.
   std::string parse(std::string_view source);
-  bool is_selector() const { return root.kind == Expression::Kind::selector; }
+  bool is_selector() const {
+    return root.kind == Expression::Kind::selector && root.offset.ns == 0;
+  }
   // REQUIRES is_selector().
   bool selects(const Labels& labels) const { return matches(root.matchers, labels); }
 };
@@ -54,13 +65,25 @@ TypeInfo make_type_info(Type<Query>, const Limits&);
 // Parses a decimal without a sign, or "+Inf".
 std::optional<Number> parse_number(std::string_view text);
 
+// Parses a duration as Prometheus writes it: whole numbers with falling units, as in "1d12h".
+std::optional<Duration> parse_period(std::string_view text);
+
+// Ends a sentence about an unknown word with the word that was probably meant, or with all words.
+std::string suggestion(std::string_view word, std::span<const std::string_view> known);
+
+// An evaluation that Prometheus refuses too, because its result would be ambiguous.
+struct QueryError {
+  std::string_view problem;
+  Labels labels;
+};
+
 // Evaluates expressions over its store.
 class Engine {
  public:
   explicit Engine(Dialect dialect) : dialect_(dialect) {}
   virtual ~Engine() = default;
 
-  // A scalar is returned as one sample without labels.
+  // A scalar is returned as one sample without labels. Throws QueryError.
   Samples evaluate(const Expression& e, Time at) const;
 
   Store store;
@@ -71,7 +94,7 @@ class Engine {
 
  private:
   std::span<const Point> window(const Series& series, Time at, Duration range) const;
-  Number extrapolate(std::span<const Point> points, Time at, Duration range, Number per) const;
+  Number extrapolate(const Expression& call, std::span<const Point> points, Time end) const;
   Samples over_range(const Expression& call, Time at) const;
   Samples call(const Expression& e, Time at) const;
 

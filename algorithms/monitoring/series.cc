@@ -4,6 +4,8 @@
 #include <bit>
 #include <charconv>
 
+#include "algorithms/monitoring/pattern.h"
+
 namespace ballast::monitoring {
 
 namespace {
@@ -15,21 +17,8 @@ Labels::Label take_label(std::string_view& rest) {
   return {name, value};
 }
 
-// Matches a pattern without alternatives against the whole text, without backtracking.
-bool matches_branch(std::string_view pattern, std::string_view text) {
-  std::string reached(text.size() + 1, false);  // by the length of the matched prefix
-  reached[0] = true;
-  for (std::size_t p = 0; p < pattern.size(); ++p) {
-    const char atom = pattern[p];
-    const char count = pattern.find_first_of("*+?", p + 1) == p + 1 ? pattern[++p] : '1';
-    const std::string before = reached;
-    for (std::size_t i = 0; i <= text.size(); ++i) {
-      const bool fits = i > 0 && (atom == '.' || atom == text[i - 1]);
-      reached[i] = ((count == '*' || count == '?') && before[i]) || (fits && before[i - 1]) ||
-                   (fits && (count == '*' || count == '+') && reached[i - 1]);
-    }
-  }
-  return reached.back() != 0;
+std::uint64_t bits_of(Number n) {
+  return is_nan(n) ? ~std::uint64_t{0} : std::bit_cast<std::uint64_t>(n);
 }
 
 }  // namespace
@@ -40,6 +29,10 @@ bool is_name(std::string_view text) {
     if (!letter && c != '_' && !(c >= '0' && c <= '9') && c != ':') return false;
   }
   return !text.empty() && text[0] > '9';
+}
+
+bool is_label_name(std::string_view text) {
+  return is_name(text) && text.find(':') == std::string_view::npos;
 }
 
 std::string_view Labels::operator[](std::string_view name) const {
@@ -99,11 +92,11 @@ bool read(const Value& v, Labels& out, Reader& r, const Limits&) {
   bool good = true;
   out = {};
   const auto read_label = [&](std::string_view name, const Value& value) {
-    if (!is_name(name)) {
+    if (!is_label_name(name)) {
       good = r.error(value.key_at,
-                     in_quotes(name) + " is no label name; expected letters, digits and _");
-    } else if (!value.is(Value::Kind::string) || value.text.find("{{") != std::string::npos) {
-      good = r.wrong(value, "a text without templates");
+                     in_quotes(name) + " is not a label name; expected letters, digits and _");
+    } else if (!value.is(Value::Kind::string)) {
+      good = r.wrong(value, "a text in quotes");
     } else {
       out = out.with(name, value.text);
     }
@@ -117,7 +110,21 @@ TypeInfo make_type_info(Type<Labels>, const Limits&) {
 
 void fold(Fingerprint& f, const Sample& sample) {
   fold(f, sample.labels);
-  f.fold(is_nan(sample.value) ? ~std::uint64_t{0} : std::bit_cast<std::uint64_t>(sample.value));
+  f.fold(bits_of(sample.value));
+}
+
+void fold(Fingerprint& f, const Series& series) {
+  fold(f, series.labels);
+  for (const Point& point : series.points) {
+    fold(f, point.at);
+    f.fold(point.stale ? 1 : bits_of(point.value));
+  }
+}
+
+// A trace holds the points already, in the rounds that scraped them.
+void write_json(JsonWriter& w, const Series& series) {
+  write_json(w.begin_object().key("labels"), series.labels);
+  w.member("points", std::uint64_t{series.points.size()}).end_object();
 }
 
 void write_json(JsonWriter& w, const Sample& sample) {
@@ -128,13 +135,7 @@ void write_json(JsonWriter& w, const Sample& sample) {
 }
 
 bool Matcher::accepts(std::string_view text) const {
-  if (!is_pattern) return (text == value) != negated;
-  for (std::size_t from = 0; from <= value.size();) {
-    const std::size_t to = std::min(value.find('|', from), value.size());
-    if (matches_branch(value.substr(from, to - from), text)) return !negated;
-    from = to + 1;
-  }
-  return negated;
+  return (is_pattern ? matches_pattern(value, text) : text == value) != negated;
 }
 
 bool matches(std::span<const Matcher> matchers, const Labels& labels) {
@@ -144,25 +145,38 @@ bool matches(std::span<const Matcher> matchers, const Labels& labels) {
   return true;
 }
 
-void Store::append(const Sample& sample, Time at, std::size_t source) {
-  const auto [entry, is_new] = ids_.try_emplace(sample.labels, series_.size());
+Store::Store(const std::vector<Series>& series, Time from) {
+  for (const Series& each : series) {
+    if (each.points.back().at < from) continue;
+    std::vector<Point>& kept = find_or_add(each.labels, each.source).points;
+    for (const Point& point : each.points) {
+      if (point.at >= from) kept.push_back(point);
+    }
+  }
+}
+
+Series& Store::find_or_add(const Labels& labels, std::size_t source) {
+  const auto [entry, is_new] = ids_.try_emplace(labels, series_.size());
   if (is_new) {
-    series_.push_back({sample.labels, {}});
-    sources_.push_back(source);
-    for (const Labels::Label& label : sample.labels.all()) {
+    series_.push_back({labels, {}, source});
+    for (const Labels::Label& label : labels.all()) {
       postings_[Labels().with(label.name, label.value)].push_back(entry->second);
     }
   }
-  std::vector<Point>& points = series_[entry->second].points;
+  return series_[entry->second];
+}
+
+void Store::append(const Sample& sample, Time at, std::size_t source) {
+  std::vector<Point>& points = find_or_add(sample.labels, source).points;
   if (points.empty() || points.back().at < at) points.push_back({at, sample.value});
 }
 
 void Store::replace(const Samples& samples, Time at, std::size_t source) {
   for (const Sample& sample : samples) append(sample, at, source);
-  for (std::size_t id = 0; id < series_.size(); ++id) {
-    const Point last = series_[id].points.back();
-    if (sources_[id] == source && last.at < at && !last.stale)
-      series_[id].points.push_back({at, 0, true});
+  for (Series& series : series_) {
+    const Point last = series.points.back();
+    if (series.source == source && last.at < at && !last.stale)
+      series.points.push_back({at, 0, true});
   }
 }
 

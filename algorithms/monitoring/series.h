@@ -22,8 +22,9 @@ constexpr Number seconds(Duration d) { return static_cast<Number>(d.ns) / 1e9; }
 using Names = std::vector<std::string>;
 constexpr std::string_view metric_label = "__name__";
 
-// Whether the text can name a label or a metric.
+// Whether the text can name a metric. The name of a label has no colon.
 bool is_name(std::string_view text);
+bool is_label_name(std::string_view text);
 
 // A set of labels. An empty value is the same as an absent label.
 class Labels {
@@ -62,7 +63,7 @@ using Samples = std::vector<Sample>;
 void fold(Fingerprint& f, const Sample& sample);
 void write_json(JsonWriter& w, const Sample& sample);
 
-// A condition on one label: =, !=, =~ or !~. A pattern consists of literals and . * + ? |.
+// A condition on one label: =, !=, =~ or !~. pattern.h describes the patterns.
 struct Matcher {
   std::string label;
   std::string value;
@@ -81,10 +82,17 @@ struct Point {
 struct Series {
   Labels labels;
   std::vector<Point> points;  // in rising order of time
+  std::size_t source = 0;     // see Store::replace()
 };
+void fold(Fingerprint& f, const Series& series);
+void write_json(JsonWriter& w, const Series& series);
 
 class Store {
  public:
+  Store() = default;
+  // Takes over the points from a time on, and the series that have any.
+  Store(const std::vector<Series>& series, Time from);
+
   // Ignores a sample that is not newer than the last one of its series.
   void append(const Sample& sample, Time at, std::size_t source = 0);
   // Appends all samples of one source, and marks the source's other series as stale.
@@ -94,10 +102,11 @@ class Store {
   const std::vector<Series>& all() const { return series_; }
 
  private:
+  Series& find_or_add(const Labels& labels, std::size_t source);
+
   std::vector<Series> series_;
-  std::vector<std::size_t> sources_;  // of each series
   std::map<Labels, std::size_t> ids_;
-  std::map<Labels, std::vector<std::size_t>> postings_;  // the series that have a single label
+  std::map<Labels, std::vector<std::size_t>> postings_;  // for each label, the series that have it
 };
 
 }  // namespace ballast::monitoring

@@ -5,6 +5,7 @@
 """
 import collections
 import json
+import os
 import pathlib
 import re
 import shutil
@@ -242,6 +243,7 @@ class Metrics(Case):
 
 if __name__ == "__main__":
     BALLAST = str(pathlib.Path(sys.argv.pop(1)).resolve())
+    os.environ["PATH"] += os.pathsep + str(ROOT / "build/tools")
     if sys.argv[1:] == ["Metrics"] and not shutil.which("promtool"):
         sys.exit(77)
     unittest.main()

@@ -1,10 +1,12 @@
 // Queries and alert states against known values of Prometheus 3 and 2.
 #include <doctest/doctest.h>
 
+#include <bit>
 #include <cstdio>
 #include <sstream>
 
 #include "algorithms/monitoring/monitor.h"
+#include "algorithms/monitoring/pattern.h"
 
 namespace ballast::monitoring {
 namespace {
@@ -80,6 +82,15 @@ TEST_CASE("rate and increase handle resets and extrapolate in both dialects") {
   }
 }
 
+TEST_CASE("an average does not cross a threshold by rounding") {
+  for (unsigned ups = 0; ups < 1024; ++ups) {
+    Engine engine(Dialect::v3);
+    for (int i = 0; i < 10; ++i)
+      engine.store.append({Labels::metric("x"), Number(ups >> i & 1)}, minute(i));
+    REQUIRE(value_of(engine, "avg_over_time(x[10m])", 9) == std::popcount(ups) / 10.0);
+  }
+}
+
 TEST_CASE("a series that is gone from a scrape is stale at once") {
   Engine engine = loaded(Dialect::v3, "1 2", 1);
   engine.store.replace({}, minute(2));
@@ -143,10 +154,44 @@ TEST_CASE("the index finds exactly the series that a scan finds") {
   }
 }
 
+TEST_CASE("a pattern matches the whole text") {
+  for (const char* pattern : {"5..", "^(?:4|5)[0-9]{2}$", "\\d+", "(5*)*0+?[^a-z]", "(.?){1000}"})
+    CHECK_MESSAGE((is_pattern(pattern) && matches_pattern(pattern, "503")), std::string(pattern));
+  for (const char* pattern : {"", "5.", "5\\.3", ".{4,}", ".{1,2}", "5^03", "[]-]+"})
+    CHECK_MESSAGE((is_pattern(pattern) && !matches_pattern(pattern, "503")), std::string(pattern));
+  for (const char* pattern : {"(", ")", "[a", "[z-a]", "a**", "a{2,1}", "a{", "\\", "\\b", "(?i)a"})
+    CHECK_MESSAGE(!is_pattern(pattern), std::string(pattern));
+  CHECK(!is_pattern(std::string(100'000, '(')));
+}
+
 TEST_CASE("a query outside the subset is refused") {
-  for (const char* text :
-       {"", "x[5m]", "rate(x)", "1 > 0", "x and 1", "x{a=b}", "x{a='", "{}", "x > bool 1",
-        "x offset 1m", "x{a=~'(b)'}", "x{a=~'*'}", "sum by (", "x[0s]", "."}) {
+  for (const char* text : {"",
+                           "x[5m]",
+                           "rate(x)",
+                           "1 > 0",
+                           "x and 1",
+                           "x{a=b}",
+                           "x{a='",
+                           "{}",
+                           "x + bool 1",
+                           "x offset",
+                           "x[1.5m]",
+                           "x[5us]",
+                           "x[1s1m]",
+                           "x[4000000000y]",
+                           "x{a:b='c'}",
+                           "x{__name__='y'}",
+                           "010",
+                           "x * group_left y",
+                           "x * on (a) group_left (a) y",
+                           "clamp(x, 1)",
+                           "time(x)",
+                           "x{a='\\",
+                           "x{a=~'(b'}",
+                           "x{a=~'*'}",
+                           "sum by (",
+                           "x[0s]",
+                           "."}) {
     CHECK_MESSAGE(Query().parse(text) != "", std::string(text));
   }
   CHECK(Query().parse(std::string(100'000, '(')) != "");

@@ -1,5 +1,7 @@
 """Runs the monitoring scenarios. Usage: runs_test.py BALLAST Runs|Promtool"""
 import json
+import os
+import random
 import shutil
 import subprocess
 import sys
@@ -22,9 +24,10 @@ class Case(unittest.TestCase):
         self.out = self.folder / "run"
         self.addCleanup(shutil.rmtree, self.folder)
 
-    def simulate(self, name, faults=None, pager=None, trace="facts", error=None, **options):
+    def simulate(self, name, faults=None, pager=None, trace="facts", error=None, more=(),
+                 **options):
         settings = {f"nodes.monitor.config.{key}": value for key, value in options.items()}
-        settings.update({"faults": faults, "nodes.pager.config": pager})
+        settings.update({"faults": faults, "nodes.pager.config": pager, **dict(more)})
         done = execute(BALLAST, "run", SCENARIOS / f"{name}.json", "--out", self.out,
                        "--trace", trace, *(f"--set={key}={json.dumps(value)}"
                                            for key, value in settings.items() if value is not None))
@@ -102,8 +105,83 @@ class Runs(Case):
         self.simulate("crash", rules=[{"alert": "A", "expr": "rtae(up[1m])"}], error='mean "rate"')
         self.simulate("crash", rules=[{"alert": "A", "expr": "up"}], error='names "InstanceDown"')
         self.simulate("crash", targets=["stor"], error='names "stor"')
-        self.simulate("crash", pager={}, rules=[{"alert": "A", "expr": "up / on (job) up"}],
-                      error="one to one")
+        self.simulate("crash", route={"group_by": ["job, zone"]}, error="expected one label name")
+        self.simulate("crash", target_labels=[{"nodes": [1], "labels": {"job": "x"}}],
+                      error="choose another label")
+        for rule, error in [
+                ({"expr": "request_total > 0"}, 'did you mean "requests_total"'),
+                ({"expr": "errors / calls"}, 'read "errors", "calls", which no target exports'),
+                ({"expr": "up % 2"}, '"%" at character 4 is not supported'),
+                ({"expr": "max_over_time(up[5m:1m])"}, "subquery"),
+                ({"labels": {"a": "{{ $value }}"}}, "holds a template"),
+                ({"expr": "up / on (job) up"}, 'rule A, an operator finds several partners'),
+                ({"expr": "up / on () sum(up)"}, "needs group_left"),
+                ({"expr": "sum(abs({__name__=~'messages.*'}))"}, "several results"),
+                ({"labels": {"instance": "x"}}, "several alerts"),
+                ({"alert": "", "record": "a", "labels": {"instance": "x"}}, "several results")]:
+            self.simulate("crash", pager={}, rules=[{"alert": "A", "expr": "up", **rule}],
+                          error=error)
+
+    def test_rules_as_people_write_them(self):
+        names = ["PrometheusTargetIsMissingBriefly", "PrometheusTargetIsMissingForLong"]
+        rules = [{"alert": name, "expr": "MIN BY (instance) (up{job=~'^(store|db)$'}) == 0",
+                  "for": wait, "annotations": {"summary": "{{ $labels.instance }} is down"}}
+                 for name, wait in zip(names, ["1m15s", "1d"])]
+        for name, error in zip(names, [None, "not paged"]):
+            pager = {"expect": [{"fault": "crash", "alert": name, "within": "3m"}]}
+            self.simulate("crash", [{"at": "50s", "crash": [1, 2]}], pager, error=error,
+                          rules=rules, route={"repeat_interval": "1w"})
+            self.assertEqual([at for at, _, _ in self.pages()], [172, 172])
+
+    def test_three_dots_group_by_all_labels(self):
+        figures = self.simulate("crash", [{"at": "50s", "crash": [1, 2]}],
+                                route={"group_by": ["..."]})
+        self.assertEqual(figures["pages"], 2)
+
+    def test_a_checkpoint_keeps_only_what_the_rules_and_a_restart_need(self):
+        rules = [{"alert": "InstanceDown", "expr": "up == 0"},
+                 {"alert": "Complete", "expr": "count_over_time(up[6m] offset 2m) == 6",
+                  "for": "20m"}]
+        faults = [{"at": "50s", "crash": 2}, {"at": "1040s", "crash": "monitor", "for": "5s"}]
+        self.simulate("crash", faults, trace="full", interval="1m", rules=rules,
+                      more={"duration": "28m", "workload.stop": "20s"})
+        self.assertEqual(self.announced(), ["InstanceDown"] + ["Complete"] * 3)
+        lines = (self.out / "trace.jsonl").read_text().splitlines()
+        kept = [json.loads(line)["records"][-1]["Checkpoint"]
+                for line in lines if '"Checkpoint"' in line]
+        self.assertEqual({each["at"] for each in kept}, {"1020s", "1560s"})
+        self.assertEqual({series["points"] for each in kept for series in each["series"]}, {9})
+
+
+def random_pattern(pick, depth=2):
+    atoms = [".", ".", "[a-m]", "[^e]", r"\w", "[k-o_-]", "e", "ed", r"\d", r"\.", "(^)", "($)"]
+    if depth:
+        atoms += [f"({random_pattern(pick, depth - 1)}|{random_pattern(pick, depth - 1)})"] * 4
+    return "".join(pick(atoms) + pick(["", "*", "*", "+", "?", "*?", "{2}", "{0,3}", "{2,}"])
+                   for _ in range(pick([1, 2, 3])))
+
+
+def random_query(pick, depth=3):
+    """Returns a query with at most one series for each instance, so that every match is valid."""
+    number = pick(["0", "1", "-2.5", "1E+2", "time()", "scalar(max(up))", "(1 < bool 2)"])
+    if depth == 0:
+        metric = pick(["up", "requests_total", "state_term", "request_duration_seconds_sum"])
+        offset = pick(["", "", " offset 40s"])
+        span = f"{metric}[{pick(['30s', '1m10s', '1d'])}]{offset}"
+        words = "rate irate increase delta idelta deriv changes resets present_over_time".split()
+        return pick([metric + offset, f"predict_linear({span}, {number})",
+                     *(f"{word}({span})" for word in words)])
+    a, b = random_query(pick, depth - 1), random_query(pick, pick(range(depth)))
+    operator = pick(["+", "-", "*", "/", ">", "<=", "!=", "== bool", ">= BOOL"])
+    match = pick(["", "ON (instance)", "ignoring (job)", "on (instance) group_left (job)",
+                  "ignoring (job) group_right ()"])
+    return pick([f"({a}) {operator} {match} ({b})", f"{number} {operator} ({a})", f"-({a})",
+                 f"({a}) {operator} on () group_left max({b})",
+                 f"min({a}) {operator} on () group_right () ({b})",
+                 f"({a}) {pick(['and', 'OR', 'unless'])} on (instance) ({b})",
+                 f"{pick(['abs', 'ceil', 'floor', 'round'])}({a})", f"round({a}, 0.3)",
+                 f"{pick(['clamp_min', 'clamp_max'])}({a}, {number})", f"clamp({a}, {number}, 9)",
+                 f"{pick(['MAX', 'count', 'group'])} without (job) ({a})"])
 
 
 class Promtool(Case):
@@ -115,6 +193,8 @@ class Promtool(Case):
         "1 - 2 * up / 3 - -1e-3", "5 < requests_total <= messages_sent_total",
         "requests_total > on (instance) up", "state_role >= ignoring (value) up",
         "up unless state_term or state_term and on (instance) state_role{value!='leader'}",
+        "absent(up{job='a', job='b', zone='c'})", "absent_over_time(state_x{a='\\''}[1m])",
+        "scalar(up)", "scalar(SUM(up)) # all", "up < inf", "-up + +2",
         *(f"{word}_over_time(request_duration_seconds_sum[2m])"
           for word in ("avg", "min", "max", "sum", "count", "last")),
         *(f"{word}(responses_total) without (outcome)" for word in ("avg", "min", "max", "count"))]
@@ -126,10 +206,21 @@ class Promtool(Case):
         done = execute("promtool", "test", "rules", self.folder / "rules_test.yml")
         return done.stdout[:3000] if done.returncode else None
 
+    def dialects(self):
+        old = "version 2." in execute("promtool", "--version").stdout
+        return ("2.x", "3.x") if old else ("3.x", "2.x")
+
+    def test_promtool_agrees_on_random_queries(self):
+        pick = random.Random(os.environ.get("BALLAST_FUZZ", "1")).choice
+        queries = [random_query(pick, i % 4) for i in range(160)]
+        queries += [f"count(facts_total{{fact=~`{random_pattern(pick)}`}})" for _ in range(60)]
+        rules = [{"record": f"query{i}", "expr": expr} for i, expr in enumerate(queries)]
+        self.assertIsNone(self.disagreement(
+            "latency", dialect=self.dialects()[0], pager={}, rules=rules, interval="30s",
+            more={"clock.offset": "1h"}))
+
     def test_promtool_agrees_in_its_dialect_only(self):
-        own, other = "3.x", "2.x"
-        if "version 2." in execute("promtool", "--version").stdout:
-            own, other = other, own
+        own, other = self.dialects()
         for scenario in SCENARIOS.glob("*.json"):
             self.assertIsNone(self.disagreement(scenario.stem, dialect=own), scenario)
         rules = [{"record": f"query{i}", "expr": expr} for i, expr in enumerate(self.QUERIES)]
@@ -138,6 +229,7 @@ class Promtool(Case):
 
 
 if __name__ == "__main__":
+    os.environ["PATH"] += os.pathsep + os.path.abspath("build/tools")
     if "Promtool" in sys.argv and not shutil.which("promtool"):
         print("skipped: scripts/setup --promtool installs promtool")
         sys.exit(77)
