@@ -106,6 +106,8 @@ ballast_script_test(format_consumers ${formats_test} Consumers)
 ballast_script_test(terminal ${terminal_test} Texts)
 ballast_script_test(shells ${terminal_test} Shells)
 set_tests_properties(format_consumers shells PROPERTIES LABELS "heavy;long")
+ballast_script_test(diagnosis
+  ${Python3_EXECUTABLE} tests/cli/diagnose_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(two_phase_commit
   ${Python3_EXECUTABLE} tests/cli/two_phase_commit_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(compare
@@ -158,7 +160,7 @@ set_tests_properties(page plots scale_parallel scale_slurm paper_numbers
 # Runs the commands in the documents, and compares their output.
 ballast_script_test(documents ${Python3_EXECUTABLE} tests/docs/run_blocks.py
   $<TARGET_FILE:ballast> README.md sim/cli/README.md scenarios/README.md results/README.md
-  sim/report/tracing/README.md sim/report/exports/README.md
+  sim/report/tracing/README.md sim/report/diagnosis/README.md sim/report/exports/README.md
   scenarios/curves/README.md algorithms/README.md sim/foreign/maelstrom/README.md)
 
 # The nodes of `ballast new node`, and their tutorial.

@@ -19,6 +19,7 @@ CommandSpec shrink_spec();
 CommandSpec fork_spec();
 CommandSpec diff_spec();
 CommandSpec frontier_spec();
+CommandSpec diagnose_spec();
 CommandSpec critical_path_spec();
 CommandSpec export_spec();
 CommandSpec check_spec();
@@ -38,9 +39,10 @@ CommandSpec completion_spec();
 
 // The help, the manual page and the completions list the commands in this order.
 inline constexpr std::array all_commands{
-    run_spec,  replay_spec,   show_spec,          sweep_spec,  shrink_spec,   fork_spec,
-    diff_spec, frontier_spec, critical_path_spec, export_spec, check_spec,    compare_spec,
-    bugs_spec, merge_spec,    new_spec,           node_spec,   validate_spec, fingerprints_spec,
-    list_spec, describe_spec, schema_spec,        help_spec,   man_spec,      completion_spec};
+    run_spec,      replay_spec, show_spec,     sweep_spec,        shrink_spec,
+    fork_spec,     diff_spec,   frontier_spec, diagnose_spec,     critical_path_spec,
+    export_spec,   check_spec,  compare_spec,  bugs_spec,         merge_spec,
+    new_spec,      node_spec,   validate_spec, fingerprints_spec, list_spec,
+    describe_spec, schema_spec, help_spec,     man_spec,          completion_spec};
 
 }  // namespace ballast

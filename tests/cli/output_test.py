@@ -326,6 +326,7 @@ class Names(OutputCase):
             self.ballast("diff", self.odd + "@1", self.odd + "@2", code=1),
             self.ballast("compare", self.odd, "--vary", "network.loss=0,1%", "--seeds", "1..2"),
             self.ballast("frontier", self.odd, "--vary", "network.loss=0%:1%", "--seeds", "1..2"),
+            self.ballast("diagnose", self.odd, "--latency", "1h"),
             self.ballast("shrink", self.broken, "--for", "1s", "--out", "least"),
             self.ballast("run", "no " + self.odd, code=66),
             self.ballast("check", "no " + self.odd, "--model", "register", code=66),

@@ -1,0 +1,357 @@
+// `ballast diagnose`: ranks the likely causes of an incident, and confirms them with reruns.
+#include <algorithm>
+
+#include "sim/base/parse.h"
+#include "sim/cli/commands.h"
+#include "sim/cli/interrupt.h"
+#include "sim/cli/rerun.h"
+#include "sim/explore/interval.h"
+#include "sim/explore/invocation.h"
+#include "sim/report/diagnosis/collector.h"
+#include "sim/report/diagnosis/reruns.h"
+#include "sim/report/quantities.h"
+
+namespace ballast::diagnosis {
+namespace {
+
+std::string hundredths(std::uint64_t part, std::uint64_t whole) {
+  return fixed_point(static_cast<std::int64_t>((part * 100 + whole / 2) / whole), 2);
+}
+
+std::string row(std::string label, const std::string& text) {
+  label.resize(11, ' ');
+  return wrap("  " + label, text, 15);
+}
+
+void write_metrics(JsonWriter& w, const Telemetry& telemetry) {
+  w.key("metrics").begin_array();
+  for (const Metric& metric : telemetry.metrics) {
+    w.begin_object().member("signal", name_of(metric.signal));
+    w.member("place", telemetry.name(telemetry.place_of(metric.node)));
+    if (metric.peer) w.member("peer", telemetry.name(telemetry.place_of(metric.peer)));
+    std::string line;
+    JsonWriter points(line);
+    points.begin_array();
+    for (const Point& point : metric.points) {
+      points.begin_array().value(point.interval).value(point.count).value(point.sum).end_array();
+    }
+    points.end_array();
+    w.key("points").raw(line).end_object();
+  }
+  w.end_array();
+}
+
+struct Report {
+  const Telemetry& telemetry;
+  Objective objective;
+  std::vector<Incident> incidents = {};
+  const Incident* incident = nullptr;
+  Ranking ranking = {};
+  std::optional<Confirmation> reruns = {};
+
+  std::size_t candidates() const { return telemetry.network() + 1; }
+
+  bool has_tests() const { return reruns && !reruns->tests.empty(); }
+
+  // The places that the diagnosis commits to.
+  std::vector<Place> named() const {
+    std::vector<Place> places;
+    if (!has_tests()) {
+      for (std::size_t i = 0; i < ranking.likely; ++i) places.push_back(ranking.suspects[i].place);
+      return places;
+    }
+    for (const FaultTest& test : reruns->tests) {
+      for (const Place place : test.places) {
+        if (test.confirmed && !std::count(places.begin(), places.end(), place))
+          places.push_back(place);
+      }
+    }
+    return places;
+  }
+
+  std::string verdict() const {
+    if (incident == nullptr) return "no incident";
+    return named().empty() ? "unknown" : has_tests() ? "confirmed" : "likely";
+  }
+
+  std::string symptom() const {
+    return incident->alert.empty() ? "breach the objective" : "page " + visible(incident->alert);
+  }
+
+  std::string sentence() const {
+    if (incident == nullptr) {
+      if (telemetry.requests.empty()) return "no client began a request, and no alert was paged";
+      return "the objective held, and no alert was paged; --latency sets a stricter limit";
+    }
+    if (!has_tests()) {
+      if (ranking.suspects.empty()) return "no metric is unusual at that time";
+      if (ranking.likely == 0) return "the evidence is weak, or fits several suspects";
+      return "the evidence points to " + places_text(named(), telemetry);
+    }
+    std::string text;
+    for (const FaultTest& test : reruns->tests) {
+      if (!test.confirmed) continue;
+      text += (text.empty() ? "" : ". Also, ") + test.text +
+              (test.alone ? "; with it alone " + with_commas(test.with)
+                          : "; without it " + with_commas(test.without)) +
+              " of " + counted(test.pairs, "run") + " " + symptom();
+    }
+    if (!text.empty()) return text;
+    for (const FaultTest& test : reruns->tests) {
+      if (test.with > 2 * test.without)
+        return "the incident recurs too rarely to confirm a fault; raise --runs";
+    }
+    return "the reruns confirm no fault; the load, the configuration or chance may be the cause";
+  }
+
+  std::string incident_text() const {
+    std::string share = fixed_point(static_cast<std::int64_t>(objective.share.of(100'000'000)), 6);
+    share.erase(share.find_last_not_of('0') + 1);
+    if (share.ends_with('.')) share.pop_back();
+    std::string out;
+    if (!telemetry.requests.empty()) {
+      out += row("objective", share + " % of the requests of every " + rounded(telemetry.interval) +
+                                  " succeed within " + rounded(objective.latency));
+    }
+    if (incident == nullptr) return out;
+    if (incident->alert.empty()) {
+      out += row("incident", counted(incident->bad, "request") + " failed or came late, from " +
+                                 to_brief_text(incident->from) + " to " +
+                                 to_brief_text(incident->until));
+    }
+    for (const Alert& alert : telemetry.alerts) {
+      if (alert.at < incident->from || alert.at > incident->until) continue;
+      out += row("page", visible(alert.name) +
+                             (alert.instance ? " of " + to_text(alert.instance) : "") + " at " +
+                             to_brief_text(alert.at));
+    }
+    return out;
+  }
+
+  std::string suspects_text() const {
+    std::string out =
+        ranking.suspects.empty() ? "" : "suspects and their scores, from telemetry alone\n";
+    const std::size_t shown =
+        std::min(ranking.suspects.size(), std::max<std::size_t>(5, ranking.likely));
+    for (std::size_t i = 0; i < shown; ++i) {
+      const Suspect& suspect = ranking.suspects[i];
+      std::string head = "  " + std::to_string(i + 1) + ". " + telemetry.name(suspect.place);
+      head.resize(13, ' ');
+      head += hundredths(static_cast<std::uint64_t>(suspect.score), 1000) + "  ";
+      for (const Evidence& each : suspect.evidence) {
+        out += wrap(head, "from " + to_brief_text(each.from) + ": " + each.text, 21);
+        head.assign(head.size(), ' ');
+      }
+    }
+    return out;
+  }
+
+  std::string reruns_text() const {
+    if (!has_tests()) return reruns ? "no reruns: no fault preceded the incident\n" : "";
+    std::string out = "reruns that " + symptom() + " by " + to_brief_text(reruns->until) +
+                      ", in pairs with the same random choices\n";
+    for (const FaultTest& test : reruns->tests) {
+      const std::string of = " of " + with_commas(test.pairs);
+      const Interval interval = failure_probability(test.without, test.pairs);
+      out += row(test.confirmed ? "cause" : "no proof", test.text);
+      out +=
+          row("", with_commas(test.with) + of + (test.alone ? " with it alone, " : " with it, ") +
+                      with_commas(test.without) + of +
+                      " without (95 % interval: " + percent(interval.low, Bound::lower) + " to " +
+                      percent(interval.high, Bound::upper) + ")");
+    }
+    if (reruns->untested > 0) out += row("untested", counted(reruns->untested, "more fault"));
+    if (reruns->later > 0) out += row("left out", counted(reruns->later, "later fault"));
+    return out;
+  }
+
+  // Scores the ranking against the confirmed places, with Avg@5 as results/diagnosis.md defines it.
+  std::string score_text() const {
+    const std::vector<Place> causes = has_tests() ? named() : std::vector<Place>{};
+    const std::size_t count = std::max<std::size_t>(causes.size(), 1);
+    std::size_t hits = 0;
+    std::size_t own = 0;  // in sixtieths, which 1 to 5 divide
+    std::size_t chance = 0;
+    for (std::size_t k = 1; k <= 5; ++k) {
+      hits += k <= ranking.suspects.size() &&
+              std::count(causes.begin(), causes.end(), ranking.suspects[k - 1].place) > 0;
+      own += 60 * hits / std::min(k, count);
+      chance += 60 * std::min(k, candidates()) * count / std::min(k, count);
+    }
+    const std::string guess = hundredths(chance, 300 * candidates()) + " for chance among " +
+                              counted(candidates(), "place");
+    return row("Avg@5",
+               causes.empty() ? guess : hundredths(own, 300) + " for this ranking, " + guess);
+  }
+
+  std::string text() const {
+    std::string word = verdict();
+    for (char& c : word) c = c == ' ' ? c : static_cast<char>(c - 'a' + 'A');
+    return incident_text() + suspects_text() + reruns_text() + wrap(word + "  ", sentence(), 2) +
+           (incident == nullptr ? "" : score_text());
+  }
+
+  void write_places(JsonWriter& w, std::string_view key, const std::vector<Place>& places) const {
+    w.key(key).begin_array();
+    for (const Place place : places) w.value(telemetry.name(place));
+    w.end_array();
+  }
+
+  void write(JsonWriter& w) const {
+    w.member("verdict", verdict()).member("sentence", sentence());
+    write_places(w, "named", named());
+    w.member("candidates", candidates()).member("interval_ns", telemetry.interval.ns);
+    w.key("objective").begin_object().member("share", to_text(objective.share));
+    w.member("latency_ns", objective.latency.ns).end_object().key("incidents").begin_array();
+    for (const Incident& each : incidents) {
+      w.begin_object().member("from_ns", each.from.ns).member("until_ns", each.until.ns);
+      w.member("bad_requests", each.bad).member("alert", each.alert);
+      w.member("diagnosed", &each == incident).end_object();
+    }
+    w.end_array().key("suspects").begin_array();
+    for (const Suspect& suspect : ranking.suspects) {
+      w.begin_object().member("place", telemetry.name(suspect.place));
+      w.key("score").raw(fixed_point(suspect.score, 3)).key("evidence").begin_array();
+      for (const Evidence& each : suspect.evidence) {
+        w.begin_object().member("signal", name_of(each.signal)).member("from_ns", each.from.ns);
+        w.key("weight").raw(fixed_point(each.weight, 3)).member("text", each.text).end_object();
+      }
+      w.end_array().end_object();
+    }
+    w.end_array();
+    if (!reruns) return;
+    w.member("untested_faults", reruns->untested).member("later_faults", reruns->later);
+    w.member("reruns_until_ns", reruns->until.ns).key("reruns").begin_array();
+    for (const FaultTest& test : reruns->tests) {
+      w.begin_object().member("fault", test.kind).member("text", test.text);
+      write_places(w, "places", test.places);
+      w.member("alone", test.alone).member("pairs", test.pairs).member("with", test.with);
+      w.member("without", test.without).member("confirmed", test.confirmed).end_object();
+    }
+    w.end_array();
+  }
+};
+
+Ratio objective_share(const Arguments& arguments) {
+  if (!arguments.has("--share")) return Objective{}.share;
+  const std::optional<Ratio> share = parse_ratio(arguments.text("--share")).value;
+  if (!share || share->is_zero() || Ratio{1, 1} < *share) {
+    reject_value("--share", arguments.text("--share"), "a share above 0 and up to 100%, as in 95%");
+  }
+  return *share;
+}
+
+// Returns a command for the same run, with those of the options that the user gave.
+std::string command_for(std::string_view verb, const Arguments& arguments,
+                        std::vector<std::string> options) {
+  std::string command = own_command(verb) + shell_quoted(arguments.text("RUN"));
+  options.push_back("--recordings");
+  options.push_back("--program");
+  for (const std::string& option : options) {
+    if (arguments.has(option)) command += " " + option + " " + shell_quoted(arguments.text(option));
+  }
+  return command;
+}
+
+std::string next_steps(const Report& report, const RunOutcome& outcome,
+                       const Arguments& arguments) {
+  const bool observed = arguments.has("--observed");
+  const std::string again =
+      command_for("diagnose", arguments, {"--latency", "--share", "--runs", "--until"});
+  std::string out;
+  if (report.incident != nullptr && report.incident != &report.incidents.back()) {
+    const Time next = report.incident[1].from;
+    out += row("later", "another incident begins at " + to_brief_text(next));
+    out += "  diagnose   " + again + (observed ? " --observed" : "") + " --from " +
+           to_text(Duration{next.ns / 1000 * 1000}) + "\n";
+  }
+  if (!observed && !outcome.violations.empty()) {
+    out += row("violated", outcome.violations.front().property + " ended the run at " +
+                               to_brief_text(outcome.ended));
+    out += "  shrink     " + command_for("shrink", arguments, {}) + "\n";
+  }
+  return out;
+}
+
+ExitCode execute_diagnose(const Arguments& arguments) {
+  const Format format = format_of(arguments);
+  const Ratio share = objective_share(arguments);
+  const std::optional<Duration> latency = arguments.duration("--latency", {1});
+  const std::uint64_t pairs = arguments.number("--runs", 10, 100'000).value_or(40);
+  const std::uint32_t jobs = jobs_of(arguments);
+  if (arguments.has("--metrics") && format != Format::json)
+    throw UsageError{"--metrics needs --format json"};
+  Rerun rerun(arguments);
+  Collector collector;
+  const RunOutcome outcome = rerun.record(collector);
+  collector.finish();
+  const Telemetry& telemetry = collector.telemetry();
+  if (rerun.from() > telemetry.end) {
+    reject_value("--from", arguments.text("--from"),
+                 "a time before the run's end at " + to_text(telemetry.end - Time{}));
+  }
+
+  Report report{telemetry, Objective::usual(telemetry)};
+  report.objective.share = share;
+  report.objective.from = std::max(report.objective.from, rerun.from());
+  if (latency) report.objective.latency = *latency;
+  report.incidents = find_incidents(telemetry, report.objective, rerun.from());
+  while (!report.incidents.empty() && report.incidents.back().from > rerun.until())
+    report.incidents.pop_back();
+  report.incident = main_incident(report.incidents);
+  if (report.incident != nullptr) {
+    report.ranking = rank_suspects(telemetry, report.objective, *report.incident);
+  }
+  if (report.incident != nullptr && !arguments.has("--observed")) {
+    catch_interrupts();
+    Trials trials(jobs, 0, interrupted());
+    const Question question{telemetry, report.objective, *report.incident, report.ranking};
+    report.reruns = confirm(rerun.scenario(), outcome, question, pairs, trials);
+    if (*interrupted() != 0) return ExitCode::interrupted;
+  }
+
+  std::string out;
+  if (format == Format::json) {
+    JsonWriter w(out, JsonWriter::Style::indented);
+    report.write(w.begin_object());
+    if (arguments.has("--metrics")) write_metrics(w, telemetry);
+    w.end_object();
+    out += "\n";
+  } else {
+    out = visible(rerun.scenario().name) + ", seed " + std::to_string(rerun.scenario().seed) +
+          "\n" + report.text() + next_steps(report, outcome, arguments);
+  }
+  if (!print(out)) return ExitCode::io_error;
+  return report.verdict() == "unknown" ? ExitCode::inconclusive : ExitCode::held;
+}
+
+}  // namespace
+}  // namespace ballast::diagnosis
+
+namespace ballast {
+
+CommandSpec diagnose_spec() {
+  return {
+      "diagnose",
+      "Find the cause of slow requests, failed requests or a page",
+      "Examples:\n"
+      "  ballast diagnose results/latest\n"
+      "  ballast diagnose scenario.json@7 --observed --latency 200ms --share 95%\n\n"
+      "Ranks suspects from the telemetry that operators have. Then takes each fault away and\n"
+      "runs again with the same random choices. Exit code 2 if the cause stays unknown.",
+      {rerun_option,
+       {"--observed", "", "Use only telemetry: no knowledge of the faults, and no reruns"},
+       {"--latency", "TIME", "The objective's limit, as in 200ms; default derived from the run"},
+       {"--share", "SHARE", "The requests that must succeed within the limit; default 99%"},
+       {"--runs", "N", "Reruns with each fault, and as many without it; default 40"},
+       {"--from", "TIME", "Ignore symptoms before this simulated time, as in 4s"},
+       {"--until", "TIME", "Ignore incidents that begin after this simulated time, as in 5s"},
+       {"--metrics", "", "Add the collected metrics to the JSON output"},
+       recordings_option,
+       program_option,
+       jobs_option,
+       format_option},
+      diagnosis::execute_diagnose};
+}
+
+}  // namespace ballast

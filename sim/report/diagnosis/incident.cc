@@ -1,0 +1,88 @@
+#include "sim/report/diagnosis/incident.h"
+
+#include <algorithm>
+
+namespace ballast::diagnosis {
+
+Objective Objective::usual(const Telemetry& telemetry) {
+  Objective objective;
+  Time first_success = Time::max();
+  std::vector<std::int64_t> slowest(10);
+  const std::vector<LoggedRequest>& requests = telemetry.requests;
+  for (std::size_t i = 0; i < requests.size(); ++i) {
+    if (requests[i].failed || requests[i].ended == Time::max()) continue;
+    first_success = std::min(first_success, requests[i].ended);
+    std::int64_t& of_tenth = slowest[i * 10 / requests.size()];
+    of_tenth = std::max(of_tenth, (requests[i].ended - requests[i].begun).ns);
+  }
+  if (first_success.ns < telemetry.end.ns / 5) objective.from = first_success;
+  std::erase(slowest, 0);
+  std::sort(slowest.begin(), slowest.end());
+  const std::int64_t exact =
+      slowest.empty() ? telemetry.interval.ns : 3 * slowest[slowest.size() / 4];
+  std::int64_t unit = 1;  // two digits are enough
+  while (exact / unit >= 100) unit *= 10;
+  objective.latency = {(exact + unit - 1) / unit * unit};
+  return objective;
+}
+
+bool Objective::is_missed(const LoggedRequest& request, Time end) const {
+  if (request.begun < from) return false;
+  return request.failed || std::min(request.ended, end) - request.begun > latency;
+}
+
+std::vector<Incident> find_incidents(const Telemetry& telemetry, const Objective& objective,
+                                     Time from) {
+  std::vector<Incident> found;
+  const std::vector<LoggedRequest>& requests = telemetry.requests;
+  for (std::size_t i = 0; i < requests.size();) {
+    const Time next = telemetry.start_of(telemetry.interval_of(requests[i].begun) + 1);
+    Incident breach;
+    std::uint64_t all = 0;
+    for (; i < requests.size() && requests[i].begun < next; ++i, ++all) {
+      const LoggedRequest& request = requests[i];
+      if (request.begun < from || !objective.is_missed(request, telemetry.end)) continue;
+      if (breach.bad++ == 0) breach.from = request.begun;
+      const Time ended = std::min(request.ended, telemetry.end);
+      const Time overdue = saturating_add(request.begun, objective.latency);
+      breach.evident = std::max(breach.evident, std::min(ended, overdue));
+      breach.until = std::max(breach.until, ended);
+    }
+    if (!(Ratio{all - breach.bad, all} < objective.share)) continue;
+    if (found.empty() || breach.from - found.back().until > telemetry.interval * 3) {
+      found.push_back(breach);
+    } else {
+      found.back().bad += breach.bad;
+      found.back().until = std::max(found.back().until, breach.until);
+    }
+  }
+  if (!found.empty()) return found;
+  for (const Alert& alert : telemetry.alerts) {
+    if (alert.at < from || (!found.empty() && found.back().from == alert.at)) continue;
+    found.push_back({alert.at, alert.at, alert.at, 0, alert.name});
+  }
+  return found;
+}
+
+const Incident* main_incident(const std::vector<Incident>& incidents) {
+  std::uint64_t worst = 0;
+  for (const Incident& each : incidents) worst = std::max(worst, each.bad);
+  for (const Incident& each : incidents) {
+    if (each.bad * 10 >= worst) return &each;
+  }
+  return nullptr;
+}
+
+bool recurs(const Incident& incident, const Telemetry& other, const Objective& objective) {
+  if (!incident.alert.empty()) {
+    for (const Alert& alert : other.alerts) {
+      if (alert.name == incident.alert && incident.from - alert.at < other.interval * 10)
+        return true;
+    }
+    return false;
+  }
+  const auto found = find_incidents(other, objective, incident.from - other.interval);
+  return !found.empty() && found.front().bad > 0;
+}
+
+}  // namespace ballast::diagnosis

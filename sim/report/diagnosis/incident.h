@@ -1,0 +1,40 @@
+// Finds the symptoms that call for a diagnosis.
+#pragma once
+
+#include "sim/base/ratio.h"
+#include "sim/report/diagnosis/telemetry.h"
+
+namespace ballast::diagnosis {
+
+// Of the requests that begin in each scrape interval, `share` must succeed within `latency`. The
+// requests before the first success do not count, if that comes in the first fifth of the run.
+struct Objective {
+  Ratio share{99, 100};
+  Duration latency;
+  Time from;
+
+  // Derives the latency from the run: three times the slowest success of a calm tenth.
+  static Objective usual(const Telemetry& telemetry);
+  bool is_missed(const LoggedRequest& request, Time end) const;
+};
+
+// A series of intervals that breach the objective, or an alert.
+struct Incident {
+  Time from;     // the first bad request began
+  Time evident;  // the first interval had breached the objective, so the cause is no later
+  Time until;
+  std::uint64_t bad = 0;   // requests
+  std::string alert = {};  // empty for a breach
+};
+
+// Returns the incidents from this time on, in order: the breaches, or without any the alerts.
+std::vector<Incident> find_incidents(const Telemetry& telemetry, const Objective& objective,
+                                     Time from);
+
+// Returns the first incident that is at least a tenth as bad as the worst, or null.
+const Incident* main_incident(const std::vector<Incident>& incidents);
+
+// Whether another run shows the same symptom, at about the incident's start or later.
+bool recurs(const Incident& incident, const Telemetry& other, const Objective& objective);
+
+}  // namespace ballast::diagnosis

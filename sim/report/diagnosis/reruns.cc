@@ -1,0 +1,186 @@
+#include "sim/report/diagnosis/reruns.h"
+
+#include <algorithm>
+
+#include "sim/base/text.h"
+#include "sim/explore/interval.h"
+#include "sim/report/diagnosis/collector.h"
+#include "sim/report/quantities.h"
+
+namespace ballast::diagnosis {
+namespace {
+
+std::vector<Place> places_of(const Selector& selector, const Telemetry& telemetry) {
+  std::vector<Place> places;
+  for (const NodeId node : nodes_of(selector)) {
+    const Place place = telemetry.place_of(node);
+    if (places.empty() || places.back() != place) places.push_back(place);
+  }
+  return places;
+}
+
+// A fault lies at the smallest set of nodes that it names, such as the minority of a partition.
+std::vector<Place> places_of(FaultAction action, const Telemetry& telemetry) {
+  if (action.is<RateChange>() || action.is<DoubleSubmit>()) return {telemetry.clients()};
+  const Selector* fewest = nullptr;
+  for_each_selector(action, [&](const Selector& selector) {
+    if (selector.parts.empty()) return;
+    if (fewest == nullptr || selector.parts.size() < fewest->parts.size()) fewest = &selector;
+  });
+  if (fewest == nullptr || action.is<LinksOnly>()) return {telemetry.network()};
+  return places_of(*fewest, telemetry);
+}
+
+// Sets the places and the text of a test.
+void locate(const Fault& fault, const Telemetry& telemetry, FaultTest& test) {
+  // The kind, and the words before and after the places.
+  static constexpr std::string_view phrases[][3] = {
+      {"crash", "", " crashed"},
+      {"pause", "", " paused"},
+      {"slow_node", "", " ran slowly"},
+      {"disk_stall", "", "'s disk stalled"},
+      {"slow_disk", "", "'s disk was slow"},
+      {"disk_full", "", "'s disk was full"},
+      {"clock_jump", "", "'s clock jumped"},
+      {"clock_drift", "", "'s clock drifted"},
+      {"partition", "a partition cut off ", ""},
+      {"isolate", "a partition isolated ", ""},
+      {"links_only", "a partial partition split ", ""},
+      {"cut", "links of ", " were cut one way"},
+      {"flap", "links of ", " flapped"},
+      {"latency", "links of ", " were slow"},
+      {"loss", "links of ", " lost messages"},
+      {"rate", "", " changed their request rate"}};
+  test.places = places_of(fault.action, telemetry);
+  const std::string places = places_text(test.places, telemetry);
+  std::string& text = test.text;
+  text = "the fault \"" + std::string(test.kind) + "\" hit " + places;
+  for (const auto& phrase : phrases) {
+    if (phrase[0] == test.kind) text = std::string(phrase[1]) + places + std::string(phrase[2]);
+  }
+  // A partition that leaves other servers alone lies at both of its sides.
+  if (const auto* split = fault.action.get_if<Partition>(); split && split->groups.size() == 2) {
+    const std::vector<Place> left = places_of(split->groups[0], telemetry);
+    const std::vector<Place> right = places_of(split->groups[1], telemetry);
+    if (left.size() + right.size() < telemetry.servers) {
+      text = "a partition separated " + places_text(left, telemetry) + " from " +
+             places_text(right, telemetry);
+      test.places = left;
+      for (const Place place : right) test.places.push_back(place);
+    }
+  }
+  if (fault.lasts) text += " for " + rounded(*fault.lasts);
+  text += " at " + to_brief_text(fault.at);
+}
+
+std::size_t rank_of(const FaultTest& test, const Ranking& ranking) {
+  std::size_t rank = 0;
+  for (const Suspect& suspect : ranking.suspects) {
+    if (std::count(test.places.begin(), test.places.end(), suspect.place) > 0) break;
+    ++rank;
+  }
+  return rank;
+}
+
+Scenario variant_of(const Scenario& happened, const FaultTest& test, bool with) {
+  Scenario variant = happened;
+  variant.faults.clear();
+  for (std::size_t i = 0; i < happened.faults.size(); ++i) {
+    if (i == test.fault ? !with : test.alone) continue;
+    Fault fault = happened.faults[i];
+    // Event numbers mean nothing once the run differs. A nanosecond keeps the fault behind the
+    // event that triggered it.
+    if (i > test.fault || test.alone) {
+      fault.after_event.reset();
+      fault.at += Duration{1};
+    }
+    variant.faults.push_back(fault);
+  }
+  return variant;
+}
+
+void run_pairs(FaultTest& test, const Scenario& happened, const Question& question,
+               std::uint64_t pairs, Trials& trials) {
+  const Scenario with = variant_of(happened, test, true);
+  const Scenario without = variant_of(happened, test, false);
+  const std::uint64_t fork = *happened.faults[test.alone ? 0 : test.fault].after_event;
+  std::uint64_t both = 0;
+  test.pairs = test.with = test.without = 0;
+  // A fault that makes no difference in the first ten pairs gets no more.
+  for (const std::uint64_t goal : {std::min<std::uint64_t>(pairs, 10), pairs}) {
+    std::vector<int> shows(static_cast<std::size_t>(2 * (goal - test.pairs)));
+    trials.all(shows.size(), [&](std::size_t i) {
+      SymptomCollector collector(question.telemetry.interval);
+      RunOptions options{&collector, false, trials.interrupted()};
+      const std::uint64_t pair = test.pairs + i / 2;
+      if (pair > 0) options.reseed = Reseed{fork, mix(happened.seed) + pair};
+      run(i % 2 == 0 ? with : without, options);
+      shows[i] = recurs(question.incident, collector.telemetry(), question.objective);
+    });
+    for (std::size_t i = 0; i < shows.size(); i += 2) {
+      test.with += shows[i] != 0;
+      test.without += shows[i + 1] != 0;
+      both += shows[i] != 0 && shows[i + 1] != 0;
+    }
+    test.pairs = goal;
+    if (test.with == both) break;
+  }
+  test.confirmed =
+      test.without * 2 <= test.with && shares_differ(test.with - both, 1, test.without - both, 1);
+}
+
+}  // namespace
+
+std::string places_text(const std::vector<Place>& places, const Telemetry& telemetry) {
+  std::string text;
+  for (std::size_t i = 0; i < places.size(); ++i) {
+    if (i > 0) text += i + 1 == places.size() ? " and " : ", ";
+    text += (places[i] < telemetry.servers ? "" : "the ") + telemetry.name(places[i]);
+  }
+  return text;
+}
+
+Confirmation confirm(const Scenario& scenario, const RunOutcome& outcome, const Question& question,
+                     std::uint64_t pairs, Trials& trials) {
+  const Telemetry& telemetry = question.telemetry;
+  Confirmation result;
+  std::vector<FaultTest>& tests = result.tests;
+  Scenario happened = scenario;
+  happened.faults.clear();
+  happened.statistics.reset();  // would end a run when its figures are precise
+  happened.end_at(telemetry.start_of(telemetry.interval_of(question.incident.evident) + 11) -
+                  Time{});
+  result.until = Time{} + happened.duration;
+  for (const FiredFault& each : outcome.faults) {
+    if (!each.fired) continue;
+    if (each.fault.at > question.incident.evident) {
+      ++result.later;
+      continue;
+    }
+    FaultTest test{happened.faults.size(), name_of(each.fault.action)};
+    locate(each.fault, telemetry, test);
+    happened.faults.push_back(each.fault);
+    // Of two faults at the same place, the later one is tested first.
+    auto at = tests.begin();
+    const std::size_t rank = rank_of(test, question.ranking);
+    while (at != tests.end() && rank_of(*at, question.ranking) < rank) ++at;
+    tests.insert(at, test);
+    if (tests.size() > Confirmation::most_tested) tests.pop_back();
+  }
+  result.untested = happened.faults.size() - tests.size();
+  const auto confirms_any = [&](std::vector<FaultTest>& these, bool alone) {
+    bool any = false;
+    for (FaultTest& test : these) {
+      test.alone = alone;
+      run_pairs(test, happened, question, pairs, trials);
+      any = any || test.confirmed;
+    }
+    return any;
+  };
+  if (confirms_any(tests, false) || tests.size() < 2) return result;
+  std::vector<FaultTest> singly = tests;
+  if (confirms_any(singly, true)) tests.swap(singly);
+  return result;
+}
+
+}  // namespace ballast::diagnosis

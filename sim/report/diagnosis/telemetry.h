@@ -1,0 +1,90 @@
+// All that operators know about a run. The symptom and the ranking are functions of these values:
+// their code includes nothing that leads to a scenario, a fault or the world.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "sim/base/ids.h"
+#include "sim/base/time.h"
+
+namespace ballast::diagnosis {
+
+// README.md defines each signal and names its counterpart in production.
+enum class Signal : std::uint8_t {
+  down,
+  restarts,
+  campaigns,
+  load,
+  clock_step,
+  flush_time,
+  upstream_time,
+  upstream_errors,
+  transit_time,
+  lost,
+  duplicated
+};
+constexpr auto enumerators(Signal) {
+  return std::array<std::string_view, 11>{
+      "down",          "restarts",        "campaigns",    "load", "clock_step", "flush_time",
+      "upstream_time", "upstream_errors", "transit_time", "lost", "duplicated"};
+}
+
+// The observations of one scrape interval. Durations are nanoseconds.
+struct Point {
+  std::int64_t interval = 0;
+  std::int64_t count = 0;
+  std::int64_t sum = 0;
+  std::int64_t mean() const { return sum / count; }
+};
+
+struct Metric {
+  Signal signal = Signal::down;
+  NodeId node;
+  NodeId peer;                // the receiving end of a link
+  std::vector<Point> points;  // in order; an interval without observations has none
+};
+
+// A line of the clients' access log.
+struct LoggedRequest {
+  Time begun;
+  Time ended = Time::max();
+  bool failed = false;
+  NodeId server = {};    // the first that the client asked
+  NodeId endpoint = {};  // the first that a balancer chose
+};
+
+// An alert that reached a pager.
+struct Alert {
+  Time at;
+  std::string name;
+  NodeId instance;  // none if the alert has no such label
+};
+
+// The places that a diagnosis can name: the servers from 0, then the clients, then the network.
+using Place = std::size_t;
+
+struct Telemetry {
+  std::uint32_t servers = 0;
+  std::vector<std::string> jobs;  // the group of each node, clients included
+  Duration interval;              // between scrapes
+  Time end;
+  std::vector<Metric> metrics;
+  std::vector<LoggedRequest> requests;  // in the order of their beginning
+  std::vector<Alert> alerts;
+
+  std::int64_t interval_of(Time at) const { return at.ns / interval.ns; }
+  Time start_of(std::int64_t index) const { return Time{} + interval * index; }
+  Place place_of(NodeId node) const { return node.value > servers ? servers : node.value - 1; }
+  Place clients() const { return servers; }
+  Place network() const { return servers + 1; }
+  std::string name(Place place) const {
+    if (place < servers) return "n" + std::to_string(place + 1);
+    return place == clients() ? "clients" : "network";
+  }
+};
+
+}  // namespace ballast::diagnosis
