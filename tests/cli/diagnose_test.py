@@ -159,9 +159,11 @@ class Reruns(Case):
         self.assertIn("CONFIRMED  n2 crashed", subprocess.check_output(command, text=True))
 
     def test_from_selects_the_later_part_of_an_incident(self):
-        faults = [fault(latency={"from": 3, "add": "100ms"}), fault("1500ms", pause=4)]
-        self.assertEqual(self.rerun(faults, **balanced())["named"], ["n3"])
-        self.assertEqual(self.rerun(faults, "--from=1500ms", **balanced())["named"], ["n4"])
+        faults = [fault(latency={"to": 1, "from": "c1", "add": "200ms"}),
+                  fault("1500ms", pause=4)]
+        self.assertEqual(self.rerun(faults, **balanced())["named"], ["clients"])
+        later = self.rerun(faults, "--from=1500ms", "--latency=150ms", **balanced())
+        self.assertEqual(self.counts(later), {"n4": (10, 0, True), "clients": (10, 10, False)})
 
     def test_a_page_is_a_symptom(self):
         watched = json.loads((ROOT / "scenarios/monitoring/crash.json").read_text())
