@@ -89,8 +89,10 @@ struct Report {
       return "the evidence points to " + places_text(named(), telemetry);
     }
     std::string text;
+    int told = 0;
     for (const FaultTest& test : reruns->tests) {
       if (!test.confirmed) continue;
+      if (++told > 2) return text + ". The reruns confirm further faults";
       text += (text.empty() ? "" : ". Also, ") + test.text +
               (test.alone ? "; with it alone " + with_commas(test.with)
                           : "; without it " + with_commas(test.without)) +

@@ -160,10 +160,10 @@ class Reruns(Case):
 
     def test_from_selects_the_later_part_of_an_incident(self):
         faults = [fault(latency={"to": 1, "from": "c1", "add": "200ms"}),
-                  fault("1500ms", pause=4)]
+                  fault("1500ms", pause=1)]
         self.assertEqual(self.rerun(faults, **balanced())["named"], ["clients"])
         later = self.rerun(faults, "--from=1500ms", "--latency=150ms", **balanced())
-        self.assertEqual(self.counts(later), {"n4": (10, 0, True), "clients": (10, 10, False)})
+        self.assertEqual(self.counts(later), {"n1": (10, 0, True), "clients": (10, 10, False)})
 
     def test_a_page_is_a_symptom(self):
         watched = json.loads((ROOT / "scenarios/monitoring/crash.json").read_text())
