@@ -28,7 +28,7 @@ def balanced(**config):
                       "endpoint": {"count": 3, "algorithm": "endpoint",
                                    "config": {"service": "10ms"},
                                    "variants": [{"nodes": [3], "config": config}]}},
-            "workload": {"arrivals": {"poisson": "100/s"}}}
+            "workload": {"arrivals": {"periodic": "100/s"}}}
 
 
 def fault(at="1s", lasts="500ms", **action):
