@@ -67,6 +67,8 @@ void Recording::sample(const Sample& s) {
     metrics_ += ',' + std::to_string(count);
   }
   metrics_ += '\n';
+  if (!request_times_.empty()) request_times_ += ',';
+  request_times_ += spread_.request_times_json(s.to);
 }
 
 RecordedEnd record_end(const Scenario& scenario, RecordingOptions options, bool check,

@@ -44,6 +44,8 @@ class Recording final : public Recorder {
   // A header line, and one line for each sample.
   const std::string& metrics_csv() const { return metrics_; }
   const Spread& spread() const { return spread_; }
+  // Spread::request_times_json() at the end of each sample, as a JSON array.
+  std::string request_times_json() const { return "[" + request_times_ + "]"; }
   // Flushes the rest of the history.
   void finish();
 
@@ -56,6 +58,7 @@ class Recording final : public Recorder {
   std::string lines_;
   std::uint64_t next_line_ = 0;
   std::string metrics_;
+  std::string request_times_;
   Spread spread_;
 };
 

@@ -428,11 +428,14 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
   }
   if (!wanted.page) return result;
 
-  // A history is judged after the run, so its violation may lie before the last records.
+  // A history is judged after the run, so its violation may lie before the last records, or too
+  // early among them to show its causes.
   const Story* story = result.story ? &*result.story : nullptr;
-  result.page = end && story != nullptr && story->at < result.outcome.ended
-                    ? page_run_around(scenario, story, {}, wanted)
-                    : page_run(scenario, result.outcome, story, last);
+  const bool too_early =
+      end && story != nullptr &&
+      story->at - last.packed().window_start() < result.outcome.ended - story->at;
+  result.page = too_early ? page_run_around(scenario, story, {}, wanted)
+                          : page_run(scenario, result.outcome, story, last);
   // The files of a sweep must not depend on how each shard called the program.
   const std::string program = prefix.empty() ? own_name() : own_path();
   directory.write(prefix + "report.html", run_page({&result.page}, program));

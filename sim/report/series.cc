@@ -150,13 +150,24 @@ std::string Spread::endpoints_csv(Time end) const {
   std::string text = "node,routed,mean_under_way_milli,most_under_way\n";
   for (const std::size_t node : those_routed_to()) {
     const Endpoint& endpoint = endpoints_[node];
-    const auto rest = static_cast<std::uint64_t>((end - endpoint.since).ns);
-    const Wide time = endpoint.request_time + static_cast<Wide>(endpoint.under_way) * rest;
+    const Wide time = endpoint.request_time_at(end);
     const auto whole = std::max<std::uint64_t>(1, static_cast<std::uint64_t>(end.ns));
     text += names_[node] + "," + std::to_string(endpoint.routed) + "," +
             std::to_string(static_cast<std::uint64_t>(time * 1000 / whole)) + "," +
             std::to_string(endpoint.most_under_way) + "\n";
   }
+  return text;
+}
+
+std::string Spread::request_times_json(Time now) const {
+  std::string text;
+  JsonWriter w(text);
+  w.begin_object();
+  for (const std::size_t node : those_routed_to()) {
+    w.member(std::to_string(node),
+             static_cast<std::uint64_t>(endpoints_[node].request_time_at(now) / 1000));
+  }
+  w.end_object();
   return text;
 }
 

@@ -48,6 +48,9 @@ class Spread {
   // A header line and, for each number of requests in flight, the time that endpoints spent at that
   // number in total.
   std::string queue_csv(Time end) const;
+  // A JSON object with the time that requests have been in flight so far, in microseconds, by the
+  // number of the endpoint.
+  std::string request_times_json(Time now) const;
 
  private:
   // Longer queues than this count as this long.
@@ -60,6 +63,10 @@ class Spread {
     std::uint64_t most_under_way = 0;
     Wide request_time = 0;  // under_way times nanoseconds, up to `since`
     Time since;             // when under_way last changed
+    Wide request_time_at(Time now) const {
+      return request_time +
+             static_cast<Wide>(under_way) * static_cast<std::uint64_t>((now - since).ns);
+    }
   };
   std::vector<std::size_t> those_routed_to() const;
   void change(NodeId endpoint, bool up, Time at);

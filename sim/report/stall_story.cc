@@ -61,7 +61,11 @@ class StallTeller {
   static constexpr std::size_t most_servers = 3;
   static constexpr std::size_t most_steps = 12;
 
-  void say(const Sentence& sentence) { story_.sentences.push_back(names_.brief(sentence) + "."); }
+  // A sentence that is about no single event has its place at the start of the stall.
+  void say(const Sentence& sentence, const LoggedEvent* about = nullptr) {
+    story_.sentences.push_back({names_.brief(sentence) + ".", about ? about->at : stall_.since,
+                                about ? about->event : EventId{}});
+  }
   void show(const LoggedEvent* event, int weight) { story_.rows.push_back({event, weight}); }
 
   void tell_diagnosis(bool any_outage) {
@@ -148,7 +152,8 @@ class StallTeller {
     }
     show(&invoked, 95);
     say({"The oldest unanswered request is {}, begun at {} and sent {}", request, invoked.at,
-         counted(attempts, "time")});
+         counted(attempts, "time")},
+        &invoked);
     // The servers that hold the request matter most, so they come first.
     std::size_t told = 0;
     for (const bool holders : {true, false}) {
@@ -163,16 +168,19 @@ class StallTeller {
     if (exchange.held != nullptr) {
       show(exchange.held, 95);
       say({"{} received it at {} and has not replied: {}", server, exchange.held->at,
-           waits_for(*exchange.held)});
+           waits_for(*exchange.held)},
+          exchange.held);
     } else if (exchange.reply != nullptr && fate_of(*exchange.attempt).dropped == nullptr) {
       const LoggedEvent& reply = *exchange.reply;
       say({"{} last replied at {} with {}{}", server, reply.at, response_phrase(reply.response),
-           fate_of(reply).dropped != nullptr ? ", which was dropped" : ""});
+           fate_of(reply).dropped != nullptr ? ", which was dropped" : ""},
+          &reply);
     } else if (fate_of(*exchange.attempt).arrival != nullptr) {
-      say({"{} received it and then crashed", server});
+      say({"{} received it and then crashed", server}, fate_of(*exchange.attempt).arrival);
     } else {
       say({"The last attempt to reach {}, at {}, {}", server, exchange.attempt->at,
-           undelivered(*exchange.attempt)});
+           undelivered(*exchange.attempt)},
+          exchange.attempt);
     }
   }
 
@@ -253,7 +261,8 @@ class StallTeller {
     }
     if (worst == nullptr) return;
     say({"During the stall, {} from {} to {} was dropped {}", worst->name, worst->node, worst->peer,
-         counted(most, "time")});
+         counted(most, "time")},
+        worst);
   }
 
   // Shows the last answer, the last election, and each server's last fact before the stall.

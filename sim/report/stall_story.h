@@ -8,6 +8,7 @@
 
 #include "sim/report/event_log.h"
 #include "sim/report/names.h"
+#include "sim/report/story.h"
 
 namespace ballast {
 
@@ -18,7 +19,7 @@ struct StallStory {
     int weight = 0;
     std::uint64_t repeats = 0;  // later events of the same kind at the same node
   };
-  std::vector<std::string> sentences;
+  std::vector<StoryLine> sentences;
   std::vector<Row> rows;
 };
 

@@ -131,9 +131,7 @@ class Telling {
   // A stall has no clashing facts, and involves every server.
   void add_stall(Story& story) {
     const StallStory stall = tell_stall(*outcome_.stall, violation_.at, moments_, names_);
-    for (const std::string& text : stall.sentences) {
-      story.causes.push_back({text, violation_.at, {}});
-    }
+    story.causes = stall.sentences;
     if (violation_.at == outcome_.ended) story.event = violation_.event;
     for (const StallStory::Row& row : stall.rows) {
       keep(row.event, row.weight);

@@ -8,22 +8,17 @@ Exit code 77, skipped, where there is no Chromium.
 import json
 import pathlib
 import random
-import re
-import shutil
-import subprocess
 import sys
 import unittest
 
 import command_line_test
 from command_line_test import Case
 
-BROWSER = next(filter(None, map(shutil.which, ("chromium", "chromium-browser", "google-chrome"))),
-               None)
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+from browser import Browser, skip_without_browser  # noqa: E402
 
-# Runs within the page, and leaves what it saw as JSON in the last element.
-PROBE = """<script>
-const errors=[];window.onerror=m=>errors.push(String(m));
-addEventListener('load',()=>{
+# Runs within the page, and returns what it saw.
+PROBE = """(()=>{
  const charts=[...document.querySelectorAll('.chart')].map(c=>{
   const svg=c.querySelector('svg:not(.names)'),box=svg.getBoundingClientRect();
   const inside=e=>{const r=e.getBoundingClientRect();
@@ -55,12 +50,9 @@ addEventListener('load',()=>{
  let after_choice=null;
  if(choice){choice.value=choice.options[1].value;choice.onchange();
   after_choice=[...document.querySelectorAll('section')].filter(s=>!s.hidden).length}
- const out=document.createElement('pre');out.id='probe';
- out.textContent=JSON.stringify({charts,errors,after_choice,
+ return {charts,after_choice,
   loaded:performance.getEntriesByType('resource').length,
-  wide:document.documentElement.scrollWidth>innerWidth});
- document.body.append(out)});
-</script>"""
+  wide:document.documentElement.scrollWidth>innerWidth}})()"""
 
 
 def history(clients, count, keys=1, seed=1):
@@ -129,18 +121,17 @@ def transactions(clients, count, keys=4, seed=3):
 
 
 class Page(Case):
+    @classmethod
+    def setUpClass(cls):
+        cls.browser = Browser()
+        cls.addClassCleanup(cls.browser.close)
+
     def see(self, page):
-        """Renders a page; returns the findings of the probe, and a picture."""
-        text = (self.folder / page).read_text(encoding="utf-8")
-        probed = self.folder / "probed.html"
-        probed.write_text(text.replace("</body>", PROBE + "</body>"), encoding="utf-8")
-        flags = ["--headless", "--no-sandbox", "--disable-gpu", "--window-size=1300,900",
-                 f"--user-data-dir={self.folder / 'browser'}"]
-        shown = subprocess.run([BROWSER, *flags, "--dump-dom", probed.as_uri()], check=True,
-                               capture_output=True, text=True, timeout=120).stdout
-        seen = json.loads(re.search(r'<pre id="probe">(.*?)</pre>', shown)[1]
-                          .replace("&amp;", "&").replace("&lt;", "<").replace("&gt;", ">"))
-        self.assertEqual(seen["errors"], [])
+        """Renders a page, and returns the findings of the probe."""
+        self.browser.open(self.folder / page, size=(1300, 900))
+        self.assertGreater(len(self.browser.screenshot()), 10_000)
+        seen = self.browser.evaluate(PROBE)
+        self.assertEqual(self.browser.errors, [])
         self.assertEqual(seen["loaded"], 0)
         self.assertFalse(seen["wide"], "only charts may be wider than the window")
         for chart in seen["charts"]:
@@ -148,10 +139,6 @@ class Page(Case):
                 self.assertEqual(chart[wrong], 0, wrong)
             self.assertGreater(chart["ticks"], 1)
             self.assertTrue(chart["failure_in_sight"])
-        picture = self.folder / "page.png"
-        subprocess.run([BROWSER, *flags, f"--screenshot={picture}", (self.folder / page).as_uri()],
-                       check=True, capture_output=True, timeout=120)
-        self.assertGreater(picture.stat().st_size, 10_000)
         return seen
 
     def check(self, text, code=1):
@@ -205,7 +192,5 @@ class Page(Case):
 
 if __name__ == "__main__":
     command_line_test.BALLAST = command_line_test.os.path.abspath(sys.argv.pop(1))
-    if BROWSER is None:
-        print("skipped: no Chromium; scripts/setup --browser installs it")
-        sys.exit(77)
+    skip_without_browser()
     unittest.main()

@@ -4,7 +4,7 @@ import { commas, duration } from "./text.js";
 
 export const SIDE_STYLES = [{ colour: "accent" }, { colour: "bad", dash: [5, 3] }];
 
-const rounded = (value) => (value < 100 ? Number(value.toPrecision(2)) : commas(Math.round(value)));
+const rounded = (value) => (value < 100 ? Number(value.toFixed(2)) : commas(Math.round(value)));
 const perSecond = (count, row) => (count * 1e9) / (row.to_ns - row.from_ns);
 const CHARTS = [
   { name: "latency", format: duration,
@@ -51,7 +51,8 @@ function chartStrip({ name, format, series }, runs, height) {
 }
 
 // With more endpoints than rows, a row shows the longest of several queues.
-function queueStrip({ queues, recorded }) {
+function queueStrip(run) {
+  const { queues } = run;
   const share = Math.ceil(queues.length / 60);
   const rows = Array.from({ length: Math.ceil(queues.length / share) },
     (_, i) => queues.slice(i * share, (i + 1) * share));
@@ -64,9 +65,8 @@ function queueStrip({ queues, recorded }) {
     draw(pen, top) {
       const length = Math.ceil(pen.width / 6);
       const edge = (column) => pen.time(pen.left + (column * pen.width) / length);
-      const means = rows.map((row) => Float64Array.from({ length }, (_, c) =>
-        edge(c) > recorded.to ? 0
-          : row.reduce((most, { queue }) => Math.max(most, queue.mean(edge(c), edge(c + 1))), 0)));
+      const means = rows.map((row) => Float64Array.from({ length }, (_, c) => row.reduce(
+        (most, queue) => Math.max(most, run.queueLength(queue, edge(c), edge(c + 1))), 0)));
       const most = Math.ceil(Math.max(1, ...means.map((row) => Math.max(...row))));
       means.forEach((row, i) =>
         pen.shade(row, top + 18 + i * step, step - 1, "accent", (mean) => mean / most));
@@ -74,7 +74,8 @@ function queueStrip({ queues, recorded }) {
       pen.text(`0 to ${most} requests in flight at each endpoint`, pen.left + 70, top + 9, "muted");
     },
     describe: (time, y) => (rows[Math.floor((y - 18) / step)] ?? [])
-      .map(({ name, queue }) => `${name}: ${queue.mean(time, time)} in flight`).join(", "),
+      .map((queue) => `${queue.name}: ${rounded(run.queueLength(queue, time, time))} in flight`)
+      .join(", "),
   };
 }
 

@@ -79,6 +79,7 @@ export function toolbar(view) {
 
 export function followPointer(view, canvas, tip) {
   let drag = null;
+  let clicked = {};
   const thingAt = (event) => view.diagram?.thingAt(event.offsetX, event.offsetY);
   const perPixel = () => (view.range.to - view.range.from) / view.diagram.pen.width;
   tip.hidden = true;
@@ -99,7 +100,11 @@ export function followPointer(view, canvas, tip) {
     tip.style.top = `${Math.min(event.clientY + 14, innerHeight - tip.offsetHeight - 4)}px`;
   };
   canvas.onpointerup = (event) => {
-    if (drag && !drag.moved) view.click(thingAt(event), view.diagram.pen.time(event.offsetX));
+    if (drag && !drag.moved) {
+      const again = Math.hypot(event.x - clicked.x, event.y - clicked.y) < 3;
+      view.click(thingAt(event), view.diagram.pen.time(event.offsetX), again);
+      clicked = event;
+    }
     drag = null;
   };
   canvas.onpointerleave = canvas.onpointercancel = () => {

@@ -10,6 +10,7 @@ const ROLE_HEIGHTS = { follower: 3, candidate: 8, leader: 16 };
 const OUTCOME_COLOURS = { ok: "accent", fail: "bad", info: "term1", open: "plain" };
 
 export class Diagram {
+  leaderTexts = []; // they lie above the arrows
   minorLabels = []; // they get the room that the marks leave
 
   constructor(canvas, view) {
@@ -105,7 +106,8 @@ export class Diagram {
       if (role === "candidate" && width > 4) this.pen.box(x + 2, top + 2, width - 4, 4, "paper");
       if (role !== "leader") return;
       const texts = [`leader of ${run.termName} ${term}`, `${run.termName} ${term}`, `${term}`];
-      this.pen.textWithin(texts, x + width / 8, y, 0.75 * width, "on-term");
+      const colours = ["on-term", run.termColour(term)];
+      this.leaderTexts.push([texts, x + width / 8, y, 0.75 * width, ...colours]);
     });
   }
 
@@ -117,19 +119,19 @@ export class Diagram {
       if (name === "down") pen.box(x, top, width, height, "panel");
       if (stops && width > 3) pen.hatch(x, top, width, height, name === "down" ? "muted" : "bad");
       if (stops) pen.box(x, top, 2, height, name === "down" ? "ink" : "bad");
-      else pen.box(x, edge, width, 2, "bad", 0.45);
+      else pen.box(x, edge, width, 3, "bad", 0.45);
       if (name === "down") pen.textWithin(["crashed", "down"], x, y, width, "ink", "panel");
       else if (width > 7 * label.length) {
         this.minorLabels.push([label, x + width / 2, edge + 4, stops ? "bad" : "muted"]);
       }
       const text = `${label} for ${duration(to - from)}`;
-      pen.hits.push({ ends: [[x, edge], [x + width, edge]], run, record, text });
+      pen.hits.push({ ends: [[x, edge], [x + width, edge]], run: record && run, record, text });
     });
   }
 
   drawOperations(run, node, y, height) {
     const { pen } = this;
-    const operations = run.operations[node].within(pen.range, pen.width / 4);
+    const operations = run.operations[node].within(pen.range, pen.extent(run.recorded)[1] / 6);
     if (!operations) {
       const counts = (times) => histogram(times, pen.range, Math.ceil(pen.width / 4));
       const begun = counts(run.operations[node].starts);
@@ -250,6 +252,7 @@ export class Diagram {
     }
     pen.disc(pen.x(view.time), yOf(view.focus), 5, "accent");
     this.drawScenes();
+    for (const text of this.leaderTexts) pen.textWithin(...text);
     for (const [ends, name] of arrows) this.nameArrow(ends, name, "ink");
   }
 

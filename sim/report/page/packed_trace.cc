@@ -87,7 +87,10 @@ void PackedTrace::begin(const World& world) {
 void PackedTrace::see(const Occurrence& seen, const World& world, bool in_window) {
   if (seen.what == Sight::flushed) return;
   if (in_window) {
-    if (in_window_++ == 0) before_window_ = count_;
+    if (in_window_++ == 0) {
+      before_window_ = count_;
+      window_start_ = seen.at;
+    }
     add(seen, world);
   } else if (is_outline(seen)) {
     outline_complete_ = count_ - in_window_ < longest_outline;

@@ -41,6 +41,7 @@ class PackedTrace {
 
   void begin(const World& world);
   void see(const Occurrence& seen, const World& world, bool in_window);
+  Time window_start() const { return window_start_; }
 
   // Writes the table of contents as a JSON object, and returns the data.
   std::string write(JsonWriter& w) const;
@@ -64,6 +65,7 @@ class PackedTrace {
   std::vector<PackedTexts> fields_;  // by kind
   std::vector<PackedTexts> states_;  // by node
   std::string text_;
+  Time window_start_;
   Time time_;
   EventId event_;
   std::uint64_t first_message_ = UINT64_MAX;  // that was sent in the window

@@ -36,6 +36,22 @@ void write_story(JsonWriter& w, const Story& story) {
   w.end_array().end_object();
 }
 
+// A slow disk leaves no record in the trace.
+void write_slow_disks(JsonWriter& w, const Scenario& scenario, const RunOutcome& outcome) {
+  const Time end = std::min(outcome.ended, Time{} + scenario.duration);
+  w.begin_array();
+  for (const FiredFault& each : outcome.faults) {
+    const Fault& fault = each.fault;
+    if (!each.fired || !fault.action.is<SlowDisk>()) continue;
+    const Time to = fault.lasts ? std::min(end, saturating_add(fault.at, *fault.lasts)) : end;
+    for (const auto& part : fault.action.get<SlowDisk>().nodes.parts) {
+      w.begin_object().member("node", part.node.value).member("from", fault.at.ns);
+      w.member("to", to.ns).end_object();
+    }
+  }
+  w.end_array();
+}
+
 // Counts the records of a trace, and those up to an event or, without an event, up to a time.
 class RecordCounter final : public Recorder {
  public:
@@ -101,8 +117,11 @@ PageRun page_run(const Scenario& scenario, const RunOutcome& outcome, const Stor
   PageRun page;
   JsonWriter w(page.json);
   w.begin_object().key("summary").raw(summary_json(scenario, outcome, &recording.trace()));
-  w.member("description", scenario.description).member("servers", scenario.server_count());
+  w.member("description", scenario.description).key("groups").begin_array();
+  for (const auto& group : scenario.groups) w.value(group.count);
+  write_slow_disks(w.end_array().key("slow_disks"), scenario, outcome);
   w.member("metrics", recording.metrics_csv());
+  w.key("request_times").raw(recording.request_times_json());
   if (story != nullptr) write_story(w.key("story"), *story);
   page.records = recording.packed().write(w.key("trace"));
   w.end_object();

@@ -53,15 +53,14 @@ export function headPanel(view) {
 }
 
 // Shows the logs from index `low` on. Each box is an entry, with the term that created it.
-function logsTable(view, cursor, low, length) {
-  const { run } = view;
+function logsTable({ run, layer }, replicas, cursor, low, length) {
   const indexes = Array.from({ length }, (_, i) => Math.max(low, 1) + i);
   const mark = (index) => (index === run.story?.entry ? "disputed" : "");
   const row = ({ id, name }) => {
     const log = run.logAt(id, cursor, indexes[0]);
     const status = run.statusAt(id, cursor);
     return element("tr", element("th", name), indexes.map((index) => {
-      const term = log.terms.get(index) ?? (index <= log.length ? "…" : null);
+      const term = log.entries.get(index)?.term ?? (index > log.length ? null : "…");
       const cell = element(`td.${mark(index)}`, term, term && index <= log.committed && "✓");
       if (term !== null) cell.style.background = `var(--${run.termColour(term)})`;
       return cell;
@@ -69,13 +68,14 @@ function logsTable(view, cursor, low, length) {
   };
   return element("table.logs",
     element("tr", element("th", "entry"), indexes.map((i) => element(`th.${mark(i)}`, i))),
-    view.shownNodes.filter(({ id }) => run.logs[id].length > 0).slice(0, 12).map(row));
+    replicas.filter(({ id }) => layer.laneOf[id] >= 0).map(row));
 }
 
 export function scenesPanel(view) {
   const { story, trace, hasLogs } = view.run;
   if (view.opening.scenes.length === 0 || view.parting) return [];
   const withLogs = hasLogs && story.entry > 0;
+  const replicas = view.run.replicasWith(trace.node[view.opening.scenes.at(-1).record]);
   const sentence = (text) => element("span", element("b", firstClause(text)),
     element("span.muted", shortened(text.slice(firstClause(text).length), 120)));
   const remark = (said) => said && element(said.bad ? "b.bad" : "span", said.text);
@@ -83,7 +83,7 @@ export function scenesPanel(view) {
     element("span", element("b.number", scene.number), seconds(scene.time, 3),
       scene.clashes && element("b.bad", " · clashing fact")),
     withLogs && scene.time >= view.run.recorded.from &&
-      logsTable(view, cursorOf(trace, scene), story.entry - 2, 4),
+      logsTable(view, replicas, cursorOf(trace, scene), story.entry - 2, 4),
     scene.main.map((row) =>
       sentence(row.disputed && !row.clashes ? firstClause(rowSentence(row)) : rowSentence(row))),
     withLogs && remark(entryRemark(view.run, scene)),
@@ -151,7 +151,7 @@ export function eventPanel(view) {
   return [
     element("h2", view.parting > 0 && `${"AB"[view.side]}: `,
       `Event ${commas(trace.event[cursor])} at ${seconds(view.time, 9)}`),
-    element("div.records", element("p", element("b", trace.describe(focus))),
+    element("div.effects", element("p", element("b", trace.describe(focus))),
       cause >= 0 && element("p", "because ",
         button("link", () => view.pick(cause), trace.describe(cause, false))),
       others.slice(0, 50).map((record) => element("p.muted", trace.describe(record))),
@@ -160,13 +160,15 @@ export function eventPanel(view) {
 
 export function statePanel(view) {
   const { run, cursor } = view;
+  const replicas = run.replicasWith(run.trace.node[view.focus]);
   const longest = () =>
-    Math.max(0, ...view.shownNodes.map(({ id }) => run.logAt(id, cursor, Infinity).length ?? 0));
+    Math.max(0, ...replicas.map(({ id }) => run.logAt(id, cursor, Infinity).length ?? 0));
   return [cursor >= 0 && [
     element("h2", "State, and ", element("span.changed", "what this step changed")),
     stateTables(view)],
   element("h2", "Checks"), checkList(view),
-  run.hasLogs && [element("h2", "Ends of the logs"), logsTable(view, cursor, longest() - 6, 7)]];
+  run.hasLogs && [element("h2", "Ends of the logs"),
+    logsTable(view, replicas, cursor, longest() - 6, 7)]];
 }
 
 export function storyPanel(view) {
@@ -188,7 +190,7 @@ export function requestPanel(view) {
   const { request, path, run: { trace, slowest } } = view;
   if (!request) return [];
   const total = request.to - request.from;
-  const title = request === slowest ? "The slowest request" : "The request";
+  const title = request === slowest ? "The slowest request on this page" : "The request";
   return [element("h2", `${title}: ${duration(total)}, ${request.outcome} `,
     button("", () => view.showRequest(request), "Zoom to it")),
   table("rows.grid", ["time", "step", "since the step before"], path.slice(0, 200).map((at, i) => {

@@ -39,7 +39,9 @@ export class Run {
     this.summary = run.summary;
     this.description = run.description;
     this.story = run.story;
-    this.servers = run.servers;
+    this.groupOf = [-1].concat(run.groups.flatMap((count, group) => Array(count).fill(group)));
+    this.servers = this.groupOf.length - 1;
+    this.slowDisks = run.slow_disks;
     this.contents = run.trace;
     this.metrics = parseCsv(run.metrics);
     this.end = Number(run.summary.time);
@@ -51,7 +53,7 @@ export class Run {
     this.findRoles();
     this.findBands();
     this.findOperations();
-    this.findQueues();
+    this.findQueues(run.request_times);
     this.findLogs();
   }
 
@@ -137,6 +139,8 @@ export class Run {
       .filter((band) => band.isolated).map(({ from, to }) => `${node} ${from} ${to}`)));
     const isMirror = ({ name, isolated, peers, from, to }) => name === "cut" && !isolated &&
       [...peers.keys()].every((peer) => isolations.has(`${peer} ${from} ${to}`));
+    for (const { node, ...span } of this.slowDisks) all[node].push({ ...span, label: "slow disk" });
+    for (const list of all) list.sort((a, b) => a.from - b.from);
     this.bands = all.map((list) => Intervals.of(inTracks(list.filter((band) => !isMirror(band)))));
   }
 
@@ -206,14 +210,20 @@ export class Run {
     return path.sort((a, b) => a - b);
   }
 
-  // Counts as Spread does, in sim/report/series.h.
-  findQueues() {
+  // Counts as Spread does, in sim/report/series.h. Where records are left out, `sampled` has the
+  // mean length in each interval of the metrics.
+  findQueues(requestTimes) {
     const { trace } = this;
     const queues = [];
+    this.exactFrom = this.recorded.from;
     const open = this.byNode(() => new Map());
     for (const record of this.factsAndCrashes(["routed", "ended"])) {
       const tickets = open[trace.node[record]];
       const { label } = trace.kindOf(record);
+      // The count lacks the requests from before the first record, until they have ended.
+      const isOld = label === "ended" && this.recorded.from > 0 &&
+        !tickets.has(trace.key[record]) && trace.fields(record).ending !== "rejected";
+      if (isOld) this.exactFrom = trace.time[record];
       for (const ticket of label === "crashed" ? [...tickets.keys()] : [trace.key[record]]) {
         tickets.get(ticket)?.change(trace.time[record], -1);
         tickets.delete(ticket);
@@ -223,7 +233,20 @@ export class Run {
       queue.change(trace.time[record], 1);
       tickets.set(trace.key[record], queue);
     }
-    this.queues = queues.flatMap((queue, node) => ({ name: trace.nodes[node].name, queue }));
+    this.queues = Object.keys(requestTimes.at(-1) ?? {}).map((node) => {
+      const sampled = new Queue();
+      this.metrics.forEach(({ from_ns, to_ns }, i) => {
+        const time = 1000 * ((requestTimes[i][node] ?? 0) - (requestTimes[i - 1]?.[node] ?? 0));
+        sampled.change(Number(from_ns), time / (to_ns - from_ns || 1) - sampled.lengths.at(-1));
+      });
+      return { name: trace.nodes[node].name, exact: queues[node] ?? new Queue(), sampled };
+    });
+  }
+
+  queueLength({ exact, sampled }, from, to) {
+    if (from > this.end) return 0;
+    const isExact = this.trace.count > 0 && from >= this.exactFrom && from <= this.recorded.to;
+    return (isExact ? exact : sampled).mean(from, to);
   }
 
   findLogs() {
@@ -235,25 +258,34 @@ export class Run {
     this.hasLogs = trace.kinds.some(({ what, name }) => what === "stated" && name === "appended");
   }
 
-  // Reads a node's log backwards from the cursor, down to the index `low`. Returns its length, the
-  // terms of its entries by index, and the last index that the node has committed.
+  // Returns the nodes that keep copies of the same log as this node, or else of the first log.
+  replicasWith(node) {
+    const keeper = this.logs[node]?.length > 0 ? node : this.logs.findIndex((log) => log.length);
+    return this.nodes.filter(({ id }) => this.groupOf[id] === this.groupOf[keeper]);
+  }
+
+  // Reads a node's log backwards from the cursor, down to the index `low`. Returns its length, its
+  // entries {term, value} by index, and the last index that the node has committed. Whatever the
+  // records do not tell is absent.
   logAt(node, cursor, low) {
     const records = this.logs[node];
-    const log = { terms: new Map() };
+    const log = { entries: new Map() };
+    if (cursor > this.trace.last) return log;
     let unknown = Infinity; // the highest index that later records do not settle
     for (let at = countUpTo(records, cursor) - 1; at >= 0; --at) {
       const { name } = this.trace.kindOf(records[at]);
       if (name === "committed") {
         log.committed ??= this.trace.fields(records[at]).index;
       } else if (unknown >= low) {
-        const { index, term, last_kept } = this.trace.fields(records[at]);
+        const { index, term, value, last_kept } = this.trace.fields(records[at]);
         log.length ??= index ?? last_kept;
-        if (index <= unknown) log.terms.set(index, term);
+        if (index <= unknown) log.entries.set(index, { term, value });
         unknown = name === "snapshot_installed" ? 0 : Math.min(unknown, last_kept ?? index - 1);
       } else if (log.committed !== undefined) {
         break;
       }
     }
+    if (this.recorded.from === 0) log.length ??= 0;
     return log;
   }
 }

@@ -65,8 +65,9 @@ export function opening(run) {
   const causes = (row) => trace.chain(row.record, row.clashes ? 7 : 3);
   const end = Number(story.time);
   const clashing = rows.filter((row) => row.clashes);
-  const start = Math.min(end, ...(clashing.length > 0 ? clashing : rows)
-    .map((row) => trace.time[causes(row).at(-1)] ?? row.time));
+  const start = Math.min(end, ...(clashing.length > 0
+    ? clashing.map((row) => trace.time[causes(row).at(-1)] ?? row.time)
+    : [...rows, ...story.causes].map((place) => place.time)));
   // A scene far back would squeeze the clash into a corner.
   const near = scenes.filter((scene) => scene.node).map((scene) => scene.time)
     .filter((time) => start === end || end - time <= 16 * (end - start));
@@ -84,19 +85,20 @@ export function opening(run) {
 // {text, bad}, or null if there is nothing to say.
 export function entryRemark(run, scene) {
   const { entry } = run.story;
-  const logs = run.nodes.filter(({ id }) => run.logs[id].length > 0).map(({ id, name }) => {
+  const logs = run.replicasWith(run.trace.node[scene.record]).map(({ id, name }) => {
     const log = run.logAt(id, cursorOf(run.trace, scene), entry);
-    return { ...log, name, term: log.terms.get(entry) };
+    return { ...log, name, ...log.entries.get(entry) };
   });
   const own = logs.find((log) => log.name === scene.node);
-  const unknown = logs.some((log) => log.term === undefined && log.length >= entry);
+  const unknown = logs.some((log) => log.value === undefined && !(log.length < entry));
   if (own?.term === undefined || unknown) return null;
   const names = (wanted) => logs.filter(wanted).map((log) => log.name).join(", ");
-  const differs = (log) => log.term !== undefined && log.term !== own.term;
+  const same = (log) => log.term === own.term && log.value === own.value;
+  const differs = (log) => log.term !== undefined && !same(log);
   const final = names((log) => differs(log) && log.committed >= entry);
   if (final) return { text: `Its entry ${entry} is not the one committed on ${final}.`, bad: true };
-  const others = names(differs) && `; another is on ${names(differs)}`;
-  const copies = logs.filter((log) => log.term === own.term).length;
+  const others = names(differs) && `; a different one is on ${names(differs)}`;
+  const copies = logs.filter(same).length;
   return { text: `Its entry ${entry} is in ${copies} of ${logs.length} logs${others}.` };
 }
 

@@ -202,6 +202,7 @@ export class Trace {
 
   // The cause of an arrival is the sending. Any other cause is the start of a step.
   causeOf(record) {
+    if (record < 0) return -1;
     if (this.kindOf(record).isFate) return this.sending[record];
     const starts = (i) => i < record && this.kindOf(i).startsStep;
     return this.ofEvent(this.cause[record]).find(starts) ?? -1;

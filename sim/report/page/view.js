@@ -156,17 +156,16 @@ export class View {
     this.parts.diagram.scrollIntoView({ block: "nearest" });
   }
 
-  // Each further click on the same thing goes back by one cause.
-  click(thing, time) {
+  // Each further click at the same place goes back by one cause.
+  click(thing, time, again) {
+    if (again && this.picked !== undefined) return this.pick(this.run.trace.causeOf(this.picked));
     if (!thing?.run) return this.moveToEvent(this.run.trace.lastAtTime(time));
     if (thing.run !== this.run) this.switchSide();
     if (thing.operation) {
       this.setRequest(thing.operation);
       return this.moveTo(thing.record);
     }
-    const again = this.clicked === thing.record && this.picked !== undefined;
-    this.clicked = thing.record;
-    this.pick(again ? this.run.trace.causeOf(this.picked) : thing.record);
+    this.pick(thing.record);
   }
 
   setRequest(operation) {
@@ -202,23 +201,25 @@ export class View {
       ["sent", "received"].includes(trace.kindOf(i).what)));
   }
 
-  // A partition cuts many links at one time, which count as one fault.
+  // A partition cuts many links at one time, which count as one fault. A slow disk has no record,
+  // so the first record after its start stands for it.
   nextFault(direction) {
-    const { trace, faults } = this.run;
+    const { trace, faults, slowDisks } = this.run;
     const real = faults.filter((i) => trace.kindOf(i).isFault || trace.time[i] > 0);
-    this.moveTo(this.following(
-      real.filter((i, at) => trace.time[i] !== trace.time[real[at + 1]]), direction));
+    const places = [...real.filter((i, at) => trace.time[i] !== trace.time[real[at + 1]]),
+      ...slowDisks.map(({ from }) => trace.lastAtTime(from - 1) + 1)];
+    this.moveTo(this.following(places, direction));
   }
 
   nextViolation(direction) {
     const places = violationsOf(this.run).map((each) => cursorOf(this.run.trace, each));
-    this.moveToEvent(this.following(places.sort((a, b) => a - b), direction));
+    this.moveToEvent(this.following(places, direction));
   }
 
-  // Returns the next of the sorted records; after the last comes the first.
+  // Returns the next of the records; after the last comes the first.
   following(records, direction) {
     const { event } = this.run.trace;
-    const ordered = direction > 0 ? records : [...records].reverse();
+    const ordered = records.sort((a, b) => (a - b) * direction);
     return ordered.find((i) => (event[i] - event[this.cursor]) * direction > 0) ?? ordered[0];
   }
 
