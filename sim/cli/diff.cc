@@ -45,9 +45,9 @@ std::string diff_page(const Arguments& arguments, const NamedRun& a, const Named
                       const Divergence& parted) {
   const EventId event{std::max<std::uint64_t>(parted.event, 1)};
   const PageRun of_a = page_run_of(a, arguments.text("A"), parted.same ? EventId{} : event);
-  if (parted.same) return run_page({&of_a}, own_name());
+  if (parted.same) return run_page({&of_a}, invocation());
   const PageRun of_b = page_run_of(b, arguments.text("B"), event);
-  return run_page({&of_a, &of_b}, own_name(), event.value);
+  return run_page({&of_a, &of_b}, invocation(), event.value);
 }
 
 ExitCode execute_diff(const Arguments& arguments) {

@@ -127,7 +127,7 @@ ExitCode execute_shrink(const Arguments& arguments) {
   }
   const ShrunkFiles files = shrunk_files(shrunk, place);
   const PageRun full = page_run_of(given, path);
-  const std::string page = run_page({&full, &files.page}, own_name());
+  const std::string page = run_page({&full, &files.page}, invocation());
   try {
     write_files(output_files(place, property, files, page), {path});
   } catch (const OutputError&) {

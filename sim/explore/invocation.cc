@@ -13,7 +13,7 @@ std::string_view invoked_as = "ballast";
 
 void set_invocation(std::string_view program) { invoked_as = program; }
 
-std::string own_name() { return std::string(invoked_as); }
+std::string invocation() { return std::string(invoked_as); }
 
 std::string own_command(std::string_view verb) {
   return shell_quoted(invoked_as) + " " + std::string(verb) + " ";

@@ -10,7 +10,7 @@ namespace ballast {
 void set_invocation(std::string_view program);
 
 // Returns that name.
-std::string own_name();
+std::string invocation();
 
 // Returns a command of this program: "scripts/ballast replay " or "build/mysim replay " for the
 // verb "replay".

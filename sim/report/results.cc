@@ -437,7 +437,7 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
   result.page = too_early ? page_run_around(scenario, story, {}, wanted)
                           : page_run(scenario, result.outcome, story, last);
   // The files of a sweep must not depend on how each shard called the program.
-  const std::string program = prefix.empty() ? own_name() : own_path();
+  const std::string program = prefix.empty() ? invocation() : own_path();
   directory.write(prefix + "report.html", run_page({&result.page}, program));
   return result;
 }
