@@ -144,6 +144,9 @@ set_tests_properties(rafts PROPERTIES LABELS "heavy;long")
 # A browser checks the pages.
 ballast_script_test(page
   ${Python3_EXECUTABLE} tests/cli/page_test.py $<TARGET_FILE:ballast>)
+ballast_script_test(page_of_run
+  ${Python3_EXECUTABLE} tests/page/browser_test.py $<TARGET_FILE:ballast> Pages)
+ballast_script_test(page_modules tests/page/modules_test.sh $<TARGET_FILE:ballast>)
 
 ballast_script_test(plots
   ${Python3_EXECUTABLE} tests/plots/plot_test.py $<TARGET_FILE:ballast>)
@@ -154,7 +157,7 @@ ballast_script_test(paper_numbers
 
 # These tests start many processes and wait: the lane with sanitizers leaves them out.
 set_tests_properties(outputs sweeps PROPERTIES LABELS heavy)
-set_tests_properties(page plots scale_parallel scale_slurm paper_numbers
+set_tests_properties(page page_of_run plots scale_parallel scale_slurm paper_numbers
   PROPERTIES LABELS "heavy;long")
 
 # Runs the commands in the documents, and compares their output.

@@ -71,7 +71,8 @@ class Tree:
         for path in self.files:
             name = path.split("/")[-1]
             text = "." not in name or name.endswith(
-                (".h", ".cc", ".py", ".sh", ".cmake", ".md", ".txt", ".json", ".yml", ".js", ".css"))
+                (".h", ".cc", ".py", ".sh", ".cmake", ".md", ".txt", ".json", ".yml", ".js",
+                 ".css"))
             if text and not re.match(r"tests/(.*/)?(bad|golden)/|results/", path):
                 yield path
 
