@@ -55,7 +55,9 @@ test("the page holds the same records as trace.jsonl", () => {
 test("roles and logs from facts agree with the states of Raft", () => {
   const run = record("quick/raft_leader_crash", "--until", "2s", "--set", "disk.flush=0s",
     "--set", 'faults=[{"at":"600ms","cut":{"from":"leader","to":"server"},"for":"600ms"}]');
-  assert.ok(run.trace.facts("truncated").length > 0);
+  const [cut] = run.trace.facts("truncated");
+  const [kept, log] = [run.trace.fields(cut).last_kept, run.logAt(run.trace.node[cut], cut, 1)];
+  assert.deepEqual([log.length, log.entries.size], [kept, kept]);
   for (const fact of run.trace.facts("appended", "truncated", "committed", "term_started")) {
     const [node, cursor] = [run.trace.node[fact], run.trace.lastOfEvent(run.trace.event[fact])];
     const { after } = run.trace.lastStep(node, cursor);

@@ -104,7 +104,10 @@ export class Diagram {
       const top = Math.round(y - height / 2);
       this.pen.box(x, top, width, height, run.termColour(term));
       if (role === "candidate" && width > 4) this.pen.box(x + 2, top + 2, width - 4, 4, "paper");
-      if (role !== "leader") return;
+      if (role !== "leader") {
+        const text = width > 90 ? `${run.termName} ${term}` : `${term}`;
+        return this.pen.textWithin([text], x, y, width > 30 ? width : 0, "muted", "paper");
+      }
       const texts = [`leader of ${run.termName} ${term}`, `${run.termName} ${term}`, `${term}`];
       const colours = ["on-term", run.termColour(term)];
       this.leaderTexts.push([texts, x + width / 8, y, 0.75 * width, ...colours]);
