@@ -139,6 +139,12 @@ set(platform ${Python3_EXECUTABLE} tests/story/platform_test.py $<TARGET_FILE:ba
 ballast_script_test(platform ${platform} Story)
 ballast_script_test(platform_long ${platform} AnotherSeed Variations)
 set_tests_properties(platform_long PROPERTIES LABELS "heavy;long")
+set(inference ${Python3_EXECUTABLE} -B tests/inference/inference_test.py $<TARGET_FILE:ballast>)
+ballast_script_test(inference ${inference} Behaviour)
+ballast_script_test(inference_oracles ${inference} Oracles)
+set_tests_properties(inference_oracles PROPERTIES LABELS repetitive)
+ballast_script_test(inference_long ${inference} Series)
+set_tests_properties(inference_long PROPERTIES LABELS "heavy;long")
 ballast_script_test(rafts ${Python3_EXECUTABLE} tests/foreign/rafts_test.py $<TARGET_FILE:ballast>)
 set_tests_properties(rafts PROPERTIES LABELS "heavy;long")
 # A browser checks the pages.

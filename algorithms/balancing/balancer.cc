@@ -62,6 +62,10 @@ void Balancer::on_message(NodeId from, const Message& message, Step<Balancer>& s
     answered(from, draining->round, true, step);
   } else if (const auto* report = std::get_if<LoadReport>(&message)) {
     reported(from, *report, step);
+  } else if (const auto* first = std::get_if<balancing::FirstToken>(&message)) {
+    stream(from, *first, step);
+  } else if (const auto* metrics = std::get_if<balancing::EngineReport>(&message)) {
+    inference_.engines[index_of(from)] = {*metrics};
   } else {
     ensure(false, "a balancer is only sent answers of endpoints");
   }
@@ -101,6 +105,8 @@ void Balancer::on_request(const Request& request, Step<Balancer>& step) {
   pending.request = request.id;
   pending.key = request.command.key;
   pending.work = request.command.work;
+  pending.value = static_cast<std::int32_t>(request.command.value);
+  pending.expected = static_cast<std::int32_t>(request.command.expected);
   pending.due = saturating_add(deadline_now, config_.timeout);
   pending.begun = now_;
   ++in_flight_;
@@ -139,6 +145,14 @@ void Balancer::done(NodeId from, const Done& message, Step<Balancer>& step) {
   cancel_attempts(message.ticket, *pending, /*superseded=*/true, step);
   end(message.ticket, *pending, Ending::completed, step);
   drop_ended();
+}
+
+void Balancer::stream(NodeId from, const balancing::FirstToken& message, Step<Balancer>& step) {
+  PendingRequest* pending = find(message.ticket, message.request);
+  Attempt* attempt = pending == nullptr ? nullptr : attempt_at(*pending, from);
+  if (attempt == nullptr || attempt->streaming) return;
+  attempt->streaming = true;
+  step.begin_reply(message.request);
 }
 
 template <class Answer>
@@ -203,6 +217,12 @@ void Balancer::route(Ticket ticket, PendingRequest& pending, Step<Balancer>& ste
   const bool redrawn = config_.independent_attempts && pending.attempts > 0;
   pick.work = redrawn ? mix(pending.work + pending.attempts) : pending.work;
   pick.attempt = pending.attempts;
+  if (config_.prompts) {
+    inference_.prompt =
+        Prompt::of({Operation::work, pending.key, pending.value, pending.expected, pending.work});
+    config_.prompts->read(inference_.prompt, inference_.text);
+    pick.inference = &inference_;
+  }
   std::uint32_t picked = pick_endpoint(pick);
   for (std::uint32_t i = 0; i < config_.reselections && was_sent_to(pending, picked); ++i) {
     picked = pick_endpoint(pick);
@@ -222,7 +242,11 @@ void Balancer::route(Ticket ticket, PendingRequest& pending, Step<Balancer>& ste
   attempt->sent = now_;
   const NodeId node = members_[picked].node;
   step.observe(Routed{ticket, pending.request, node});
-  if (config_.priority_levels > 1) {
+  if (config_.prompts) {
+    attempt->streaming = false;
+    ++inference_.engines[picked].sent_since;
+    step.send(node, balancing::Generate{ticket, pending.request, inference_.prompt});
+  } else if (config_.priority_levels > 1) {
     const std::uint64_t priority = pending.key % config_.priority_levels;
     step.send(node, ForwardUrgent{ticket, pending.request, pick.work, priority});
   } else {
@@ -388,6 +412,8 @@ void Balancer::fire_alarms(Step<Balancer>& step) {
     const bool ended = place >= pending_.size() || pending_[place].ended;
     if (alarm.due == Due::started) {
       use(in_use_, step);
+    } else if (alarm.due == Due::poll) {
+      poll(step);
     } else if (!ended) {
       act(alarm, pending_[place], step);
     }
@@ -419,6 +445,7 @@ void Balancer::act(const Alarm& alarm, PendingRequest& pending, Step<Balancer>& 
       }
       return;
     case Due::started:
+    case Due::poll:
       return;
   }
 }

@@ -95,7 +95,12 @@ struct BalancerConfig {
   Ratio panic_threshold;
   std::optional<AutoscaleOptions> autoscale;
   std::uint32_t priority_levels = 1;
+  std::shared_ptr<const PromptSource> prompts = {};
 
+  bool use_prompts(const std::shared_ptr<const PromptSource>& given) {
+    prompts = given;
+    return true;
+  }
   Duration inactivity_timeout() const { return timeout; }
   std::string misfit_with(std::size_t endpoints) const;
   bool opens(std::size_t goal) const {
@@ -256,6 +261,7 @@ class Balancer {
     std::uint32_t next = 0;      // the next attempt's slot in later_attempts_, plus 1; 0: none
     std::uint32_t number = 0;    // the first one of a request is 1
     bool out = false;            // sent, and its answer is awaited
+    bool streaming = false;      // the first token has arrived
     Time sent;
   };
   // A request in flight. An ended request stays in the ring until all older ones have ended.
@@ -263,6 +269,8 @@ class Balancer {
     RequestId request;
     std::uint64_t key = 0;
     std::uint64_t work = 0;
+    std::int32_t value = 0;  // of the Command: the lengths of a prompt and its answer
+    std::int32_t expected = 0;
     Time due;                    // by deadline_clock_
     Time begun;                  // by clock_
     Attempt attempt;             // the head of a list: see find_attempt()
@@ -272,12 +280,12 @@ class Balancer {
     bool shed = false;  // rejected on arrival
   };
   // The purpose of an alarm. Alarms are not cancelled; obsolete ones are ignored when they fire.
-  enum class Due : std::uint8_t { per_try, retry, hedge, started };
+  enum class Due : std::uint8_t { per_try, retry, hedge, started, poll };
   struct Alarm {
     Time at;
     std::uint64_t order = 0;
     Ticket ticket;
-    std::uint32_t attempt = 0;  // the attempt's number; unused for `started`
+    std::uint32_t attempt = 0;  // the attempt's number; unused for `started` and `poll`
     Due due = Due::per_try;
     // Heaps have their greatest element on top.
     friend bool operator<(const Alarm& a, const Alarm& b) {
@@ -294,6 +302,8 @@ class Balancer {
   void failed(NodeId from, const Answer& message, Step<Balancer>& step);
   void answered(NodeId from, std::uint64_t round, bool draining, Step<Balancer>& step);
   void reported(NodeId from, const balancing::LoadReport& report, Step<Balancer>& step);
+  void stream(NodeId from, const balancing::FirstToken& message, Step<Balancer>& step);
+  void poll(Step<Balancer>& step);
   void probe(Step<Balancer>& step);
   void expire(Step<Balancer>& step);
   void fire_alarms(Step<Balancer>& step);
@@ -387,6 +397,9 @@ class Balancer {
   Wide busy_ = 0;               // the integral of in_flight_ over time
   Time measured_;
   Time scaled_;
+
+  balancing::InferenceView inference_;
+  Duration poll_interval_;  // 0: the policy reads no EngineReport
 };
 
 }  // namespace ballast

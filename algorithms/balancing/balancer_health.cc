@@ -55,6 +55,9 @@ void Balancer::on_start(Step<Balancer>& step) {
   }
   renew_candidates(step);
   probe(step);
+  if (!config_.prompts) return;
+  inference_.engines.resize(members_.size());
+  if (poll_interval_.ns > 0) poll(step);
 }
 
 std::uint32_t Balancer::index_of(NodeId node) const {
@@ -106,6 +109,11 @@ void Balancer::answered(NodeId from, std::uint64_t round, bool draining, Step<Ba
 
 void Balancer::reported(NodeId from, const LoadReport& report, Step<Balancer>&) {
   policy_->reported(index_of(from), report, now_);
+}
+
+void Balancer::poll(Step<Balancer>& step) {
+  step.broadcast(balancing::AskEngine{});
+  set_alarm(saturating_add(now_, poll_interval_), {}, 0, Due::poll, step);
 }
 
 // Ends the attempts at endpoints that are down.
@@ -181,6 +189,7 @@ void Balancer::renew_candidates(Step<Balancer>& step) {
   balancing::Change change(hosts_, candidates_, step.self(), step);
   change.now = now_;
   change.scale = config_.slow_start ? slow_start_scale : 1;
+  change.poll_interval = &poll_interval_;
   policy_->changed(change);
 }
 

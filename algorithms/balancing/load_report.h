@@ -1,4 +1,4 @@
-// An endpoint's report on its load: the only message that policies see.
+// An endpoint's reports on its load: the only messages that policies see.
 #pragma once
 
 #include <compare>
@@ -22,6 +22,19 @@ struct LoadReport {
       Fields{field("in_flight", &LoadReport::in_flight), field("latency", &LoadReport::latency),
              field("utilization", &LoadReport::utilization), field("rate", &LoadReport::rate),
              field("errors", &LoadReport::errors)};
+};
+
+// The metrics of an inference server.
+struct EngineReport {
+  std::uint32_t waiting = 0;  // requests
+  std::uint32_t running = 0;
+  std::uint32_t used = 0;      // tokens of KV cache that requests hold
+  std::uint32_t capacity = 0;  // tokens of KV cache
+  friend constexpr auto operator<=>(const EngineReport&, const EngineReport&) = default;
+  static constexpr std::string_view name = "EngineReport";
+  static constexpr auto fields =
+      Fields{field("waiting", &EngineReport::waiting), field("running", &EngineReport::running),
+             field("used", &EngineReport::used), field("capacity", &EngineReport::capacity)};
 };
 
 }  // namespace ballast::balancing

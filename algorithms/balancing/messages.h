@@ -9,6 +9,8 @@
 //                     |<-- ProbeReply or Draining
 //                     |--- AskLoad ----------->|
 //                     |<-- LoadReport ---------|  also unasked, with the option `reports`
+//
+// With an inference server, Generate replaces Forward, and FirstToken precedes Done.
 #pragma once
 
 #include <compare>
@@ -18,6 +20,7 @@
 
 #include "algorithms/balancing/facts.h"
 #include "algorithms/balancing/load_report.h"
+#include "sim/protocol/prompt.h"
 
 namespace ballast::balancing {
 
@@ -110,9 +113,39 @@ struct AskLoad {
   static constexpr auto fields = Fields{};
 };
 
+// A Forward with a prompt.
+struct Generate {
+  Ticket ticket;
+  RequestId request;
+  Prompt prompt;
+  friend constexpr auto operator<=>(const Generate&, const Generate&) = default;
+  static constexpr std::string_view name = "Generate";
+  static constexpr auto fields =
+      Fields{field("ticket", &Generate::ticket), field("request", &Generate::request),
+             field("prompt", &Generate::prompt)};
+};
+
+// The answer to a Generate has begun.
+struct FirstToken {
+  Ticket ticket;
+  RequestId request;
+  friend constexpr auto operator<=>(const FirstToken&, const FirstToken&) = default;
+  static constexpr std::string_view name = "FirstToken";
+  static constexpr auto fields =
+      Fields{field("ticket", &FirstToken::ticket), field("request", &FirstToken::request)};
+};
+
+// Asks an inference server for an EngineReport.
+struct AskEngine {
+  friend constexpr auto operator<=>(const AskEngine&, const AskEngine&) = default;
+  static constexpr std::string_view name = "AskEngine";
+  static constexpr auto fields = Fields{};
+};
+
 // Balancers and endpoints share one message type, as nodes that talk to each other must.
-using Message = std::variant<Forward, Done, Refused, Probe, ProbeReply, ForwardUrgent, Failed,
-                             Cancel, Draining, AskLoad, LoadReport>;
+using Message =
+    std::variant<Forward, Done, Refused, Probe, ProbeReply, ForwardUrgent, Failed, Cancel, Draining,
+                 AskLoad, LoadReport, Generate, FirstToken, AskEngine, EngineReport>;
 
 // Balancers and endpoints persist nothing.
 struct NothingDurable {

@@ -29,14 +29,19 @@ struct NeverCountsCompletions final : Mutant<NeverCountsCompletions, Balancer> {
 };
 const RegisterMutant<NeverCountsCompletions> never_counts_completions("never_counts_completions");
 
-// A request counts as load only while its answer is streamed. Answers are single messages here, so
-// every endpoint looks idle.
+// A request counts as load only while its answer is streamed. A server that is stuck in prompts
+// looks idle, and so does every endpoint that answers with a single message.
 struct LoadCountedOnAnswer final : Mutant<LoadCountedOnAnswer, Balancer> {
   using Mutant::Mutant;
   std::uint32_t pick_endpoint(const Pick& pick) override {
-    std::vector<Candidate> idle = candidates_;
-    for (Candidate& candidate : idle) candidate.active = 0;
-    return Balancer::pick_endpoint(Pick(pick, Candidates(idle)));
+    std::vector<Candidate> seen = candidates_;
+    for (Candidate& candidate : seen) candidate.active = 0;
+    for (std::size_t i = 0; i < pending_.size(); ++i) {
+      const Attempt& attempt = pending_[i].attempt;
+      const Member& member = members_[attempt.endpoint];
+      if (attempt.out && attempt.streaming && member.up) ++seen[member.place].active;
+    }
+    return Balancer::pick_endpoint(Pick(pick, Candidates(seen)));
   }
 };
 const RegisterMutant<LoadCountedOnAnswer> load_counted_on_answer("load_counted_on_answer");

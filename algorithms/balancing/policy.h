@@ -35,6 +35,7 @@
 #include "sim/base/read.h"
 #include "sim/base/type_info.h"
 #include "sim/protocol/fact.h"
+#include "sim/protocol/prompt.h"
 
 namespace ballast::balancing {
 
@@ -53,6 +54,17 @@ class Chance {
   std::uint64_t (*choose_)(void* step, std::uint64_t n);
 };
 
+// The further input of a pick if the workload sends prompts.
+struct InferenceView {
+  struct Engine {
+    EngineReport report;           // the latest; see Change::poll()
+    std::uint32_t sent_since = 0;  // requests that the balancer has sent since the report arrived
+  };
+  Prompt prompt;
+  PromptText text;
+  std::vector<Engine> engines;  // by endpoint
+};
+
 // The input of one pick.
 struct Pick : Chance {
   // REQUIRES a candidate; `step`, and what `offered` views, outlive the pick.
@@ -68,6 +80,13 @@ struct Pick : Chance {
   std::uint64_t work = 0;     // the request's size: see Command::work
   std::uint32_t attempt = 0;  // how often this request was sent before
   std::vector<std::uint32_t>* probes = nullptr;
+  const InferenceView* inference = nullptr;  // null for a plain job
+
+  // Both are all zeros for a plain job.
+  Prompt prompt() const { return inference ? inference->prompt : Prompt{}; }
+  InferenceView::Engine engine(const Candidate& of) const {
+    return inference ? inference->engines[of.endpoint] : InferenceView::Engine{};
+  }
 
   // Asks this endpoint for a LoadReport, which arrives later through reported().
   void probe(std::uint32_t endpoint) const {
@@ -100,6 +119,12 @@ struct Change : Chance {
   Time now;
   // A candidate's weight is the configured weight times this, or less during slow start.
   std::uint64_t scale = 1;
+  Duration* poll_interval = nullptr;
+
+  // Makes the balancer ask all inference servers for an EngineReport this often.
+  void poll(Duration interval) const {
+    if (poll_interval != nullptr) *poll_interval = interval;
+  }
 };
 
 // The end of an attempt at an endpoint.

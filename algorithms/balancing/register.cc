@@ -11,7 +11,8 @@
 namespace ballast {
 namespace {
 
-const Register<Balancer, Hook::inactivity_timeout, Hook::misfit_with, Hook::goals, Hook::opens>
+const Register<Balancer, Hook::inactivity_timeout, Hook::misfit_with, Hook::goals, Hook::opens,
+               Hook::use_prompts>
     registered_balancer;
 const Register<Endpoint, Hook::capacity> registered_endpoint;
 

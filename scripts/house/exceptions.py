@@ -3,6 +3,8 @@
 # (rule, path): the reason.
 ALLOWED = {
     ("file size", "algorithms/consensus/raft/mutants.cc"): "a list of small, independent classes",
+    ("layers", "algorithms/balancing/inference/checks/meter.cc"):
+        "quantiles from sim/measure/histogram.h, which itself needs only sim/base",
     ("thread_local", "sim/base/assert.cc"):
         "the replay command of a failed SIM_ASSERT, which the simulation never reads",
     ("floating point", "sim/base/json_parser.cc"):

@@ -206,6 +206,7 @@ void Client::crash(std::uint64_t) {
 void Client::fire(std::uint32_t timer, StepContext& context) {
   if (timer == deadline_timer) {
     expire(context);
+    if (is_partly_open()) continue_conversations(context);
     return;
   }
   if (settings_.workload.script) {
@@ -223,7 +224,20 @@ void Client::fire(std::uint32_t timer, StepContext& context) {
     return;
   }
   await_arrival(context);
-  begin(free_session(), next_command(), context);
+  const Command command = next_command();
+  if (settings_.prompts) {
+    if (!settings_.prompts->opens_session(command.work)) return;
+    continue_conversations(context);  // so that no turn of this instant takes the arrival
+  }
+  begin(free_session(), command, context);
+}
+
+// Sends the turns whose think time is over. The deadline timer also serves for the next one.
+void Client::continue_conversations(StepContext& context) {
+  const std::optional<Duration>& stop = settings_.workload.stop;
+  if (stop && context.local_now >= Time{} + *stop) return;
+  while (conversations_.next_ready() <= context.local_now) begin(free_session(), {}, context);
+  arm(conversations_.next_ready(), context);
 }
 
 std::uint32_t Client::free_session() {
@@ -458,6 +472,7 @@ void Client::end(std::uint32_t index, Returning outcome, std::int64_t value, Ste
     // The end of an answer may overtake its beginning.
     if (!session.streaming) append(context.effects->facts, FirstTokenSeen{id(index, context)});
     conversations_.answered(*settings_.prompts, index, context.local_now);
+    if (is_partly_open()) arm(std::max(conversations_.next_ready(), context.local_now), context);
   }
   append(context.effects->facts, Returned{id(index, context), outcome, value});
   if (const Closed* closed_loop = closed()) {

@@ -96,6 +96,12 @@ class Client final : public Process {
     return !settings_.workload.script &&
            std::holds_alternative<Replay>(settings_.workload.arrivals);
   }
+  // A partly open loop (Schroeder, Wierman and Harchol-Balter, NSDI 2006): sessions arrive whatever
+  // the latency, and each later turn follows an answer.
+  bool is_partly_open() const {
+    return settings_.prompts && !settings_.workload.script && closed() == nullptr && !replays();
+  }
+  void continue_conversations(StepContext& context);
   void play_script(StepContext& context);
   std::uint32_t free_session();
   bool retries(const Session& session) const;

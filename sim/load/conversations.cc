@@ -22,7 +22,14 @@ std::uint32_t CountDistribution::at(std::uint64_t word, std::uint32_t least) con
 }
 
 WorkloadPrompts::WorkloadPrompts(const InferenceWorkload& given, std::uint64_t run_seed)
-    : settings(given), seed(mix(run_seed)) {}
+    : settings(given), seed(mix(run_seed)), first_turns{4'096, 0} {
+  for (std::uint64_t i = 0; i < 4'096; ++i)
+    first_turns.denominator += settings.turns.at((2 * i + 1) << 51, 1);
+}
+
+bool WorkloadPrompts::opens_session(std::uint64_t work) const {
+  return first_turns.happens(mix(work));
+}
 
 TextSegment WorkloadPrompts::system_prompt(std::uint32_t key) const {
   const std::uint64_t id = draw(seed, key);

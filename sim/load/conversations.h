@@ -14,9 +14,12 @@ struct WorkloadPrompts final : PromptSource {
   WorkloadPrompts(const InferenceWorkload& given, std::uint64_t run_seed);
   void read(const Prompt& prompt, PromptText& out) const override;
   TextSegment system_prompt(std::uint32_t key) const;
+  // Whether an arrival of an open loop opens a session, which one in "mean turns" does.
+  bool opens_session(std::uint64_t work) const;
 
   InferenceWorkload settings;
   std::uint64_t seed;
+  Ratio first_turns;  // among all requests
 };
 
 // The lengths and think times of a session follow from the random word that names it. `slot`
@@ -27,6 +30,7 @@ class Conversations {
   // the work of `drawn` open a new session.
   Command ask(const WorkloadPrompts& prompts, std::uint32_t slot, const Command& drawn, Time now);
   void answered(const WorkloadPrompts& prompts, std::uint32_t slot, Time now);
+  Time next_ready() const { return thinking_.empty() ? Time::max() : thinking_.front().ready; }
 
  private:
   struct Turn {

@@ -72,8 +72,8 @@ struct InferenceWorkload {
   std::string problem() const;
   static constexpr std::string_view name = "inference";
   static constexpr std::string_view doc =
-      "Each arrival is one request to a language model. The request continues a session whose "
-      "think time is over, or else opens a new session.";
+      "Sessions with a language model. An arrival rate counts requests: sessions begin at that "
+      "rate divided by their mean turns, and each later turn follows an answer.";
   static constexpr auto fields = Fields{
       field("system_prompt", &InferenceWorkload::system_prompt,
             "The tokens of a system prompt. Each of the workload's keys has one, and a session "
@@ -87,7 +87,7 @@ struct InferenceWorkload {
             "The requests of a session. A failed request ends its session.")
           .at_least(1),
       field("think", &InferenceWorkload::think,
-            "The least time from an answer to the next turn of its session."),
+            "The time from an answer to the next turn of its session."),
       field("context", &InferenceWorkload::context,
             "A session ends if its next turn and answer would exceed this many tokens.")
           .at_least(1)

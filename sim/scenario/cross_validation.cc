@@ -6,6 +6,7 @@
 
 #include "sim/check/linearizable.h"
 #include "sim/scenario/programs.h"
+#include "sim/scenario/prompt_problems.h"
 
 namespace ballast {
 namespace {
@@ -155,7 +156,8 @@ class CrossValidator {
     }
     check_operations(workload, *target);
     check_script(workload, *target);
-    check_prompts(workload, *target);
+    for (const Problem& each : prompt_problems(scenario_, places_.workload))
+      wrong(each.at, each.sentence);
     const auto rate_is_zero = [](const auto& arrivals) {
       if constexpr (requires { arrivals.rate; }) return arrivals.rate.is_zero();
       return false;
@@ -163,36 +165,6 @@ class CrossValidator {
     if (std::visit(rate_is_zero, workload.arrivals)) {
       wrong(places_.workload, "workload.arrivals has a rate of 0; leave the workload out instead");
     }
-  }
-
-  void check_prompts(const Workload& workload, const NodeGroup& target) {
-    if (workload.inference && workload.fan_out > 1) {
-      wrong(places_.workload, "workload.inference needs a fan_out of 1");
-    }
-    for (const NodeGroup& group : scenario_.groups) {
-      const std::string runs =
-          "nodes." + group.name + " runs " + std::string(group.algorithm->name);
-      if (group.algorithm->use_prompts != nullptr) {
-        std::any config = group.config;
-        if (workload.inference || group.algorithm->use_prompts(config, nullptr)) continue;
-        wrong(group.at, runs +
-                            ", which needs prompts; give the workload \"inference\": {\"prompt\": "
-                            "500, \"answer\": 200}");
-      } else if (workload.inference && (&group == &target || is_sent_prompts(group))) {
-        wrong(group.at, runs +
-                            ", which cannot serve the prompts of workload.inference; see \"ballast "
-                            "list algorithms\"");
-      }
-    }
-  }
-
-  bool is_sent_prompts(const NodeGroup& group) const {
-    for (const NodeGroup& sender : scenario_.groups) {
-      for (const std::string& member : sender.members) {
-        if (member == group.name && sender.algorithm->use_prompts != nullptr) return true;
-      }
-    }
-    return false;
   }
 
   void check_script(const Workload& workload, const NodeGroup& target) {

@@ -145,7 +145,7 @@ KnownMeans known_means(const Scenario& scenario) {
   KnownMeans known;
   if (!scenario.workload || scenario.workload->script) return known;
   const Workload& workload = *scenario.workload;
-  if (workload.inference && !workload.inference->trace.empty()) return known;
+  if (workload.inference) return known;
   known.work = workload.operations.work > 0 && !std::holds_alternative<Replay>(workload.arrivals);
   const auto* poisson = std::get_if<Poisson>(&workload.arrivals);
   if (poisson == nullptr || !scenario.faults.empty()) return known;

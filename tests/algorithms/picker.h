@@ -49,6 +49,7 @@ class Picker {
         attempt(other.attempt),
         probes(other.probes),
         draws(other.draws),
+        inference(other.inference),
         policy_(other.policy_->clone()),
         all_(other.all_),
         hosts_(other.hosts_),
@@ -63,6 +64,7 @@ class Picker {
   std::uint32_t attempt = 0;
   std::vector<std::uint32_t> probes;  // what the last pick asked for
   int draws = 0;
+  const InferenceView* inference = nullptr;
 
   // The endpoints that the next picks are from; all of them unless said otherwise.
   void up(std::string_view names) {
@@ -102,6 +104,7 @@ class Picker {
     p.key = key;
     p.work = work;
     p.attempt = attempt;
+    p.inference = inference;
     return policy_->pick(p).endpoint;
   }
   char pick() { return static_cast<char>('a' + pick_endpoint()); }

@@ -3,6 +3,8 @@
 #include <string>
 #include <utility>
 
+#include "sim/base/random.h"
+
 namespace ballast::balancing {
 
 std::vector<RingHost> ring_hosts(std::span<const Host> all, Which which, std::uint64_t salt) {
@@ -15,6 +17,15 @@ std::vector<RingHost> ring_hosts(std::span<const Host> all, Which which, std::ui
     hosts.push_back({std::move(name), i, host.weight});
   }
   return hosts;
+}
+
+HashRing even_ring(const Change& change, std::uint32_t points) {
+  std::vector<RingPoint> all;
+  for (const Candidate& each : change.candidates) {
+    const std::uint64_t key = mix(change.hosts[each.endpoint].node.value);
+    for (std::uint32_t i = 0; i < points; ++i) all.push_back({draw(key, i), each.endpoint});
+  }
+  return HashRing(std::move(all));
 }
 
 }  // namespace ballast::balancing

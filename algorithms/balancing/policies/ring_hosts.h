@@ -17,4 +17,7 @@ inline std::vector<RingHost> ring_hosts(const Change& change, Which which, std::
   return ring_hosts(change.hosts, which, salt);
 }
 
+// A ring with this many points for each candidate, whatever its weight.
+HashRing even_ring(const Change& change, std::uint32_t points);
+
 }  // namespace ballast::balancing

@@ -1,0 +1,179 @@
+// Measures inference as its clients see it, and the state of the servers.
+//
+// A failed request misses the objective, and counts as at least the client's timeout. A request
+// that is open at the end counts, with its times so far, if it can no longer meet the objective.
+#include "sim/protocol/meter.h"
+
+#include "algorithms/balancing/inference/facts.h"
+#include "sim/measure/histogram.h"
+#include "sim/protocol/prompt.h"
+#include "sim/protocol/tracking/per_node.h"
+
+namespace ballast::balancing::inference_meter {
+namespace {
+
+constexpr FigureUnit duration = FigureUnit::duration;
+constexpr FigureInfo first_token[] = {
+    {"first_token_mean", duration, "The mean time to the first token (TTFT)."},
+    {"first_token_p50", duration, "The median time to the first token."},
+    {"first_token_p99", duration, "The 99th percentile of the time to the first token."}};
+constexpr FigureInfo between_tokens[] = {
+    {"between_tokens_mean", duration,
+     "The mean time between the tokens of an answer (TPOT), averaged over the answers."},
+    {"between_tokens_p50", duration, "The median TPOT of the answers."},
+    {"between_tokens_p99", duration, "The 99th percentile of the TPOT of the answers."}};
+constexpr FigureInfo whole_request[] = {
+    {"request_mean", duration, "The mean time to the last token."},
+    {"request_p50", duration, "The median time to the last token."},
+    {"request_p99", duration, "The 99th percentile of the time to the last token."}};
+constexpr FigureInfo within_objective{
+    "within_objective", FigureUnit::share,
+    "Requests that met the objective. Failed and overdue requests miss it."};
+constexpr FigureInfo goodput{"goodput", FigureUnit::number,
+                             "Requests per second that ended within the objective."};
+constexpr FigureInfo tokens_per_second{"tokens_per_second", FigureUnit::count,
+                                       "Tokens per second in complete answers."};
+constexpr FigureInfo cache_hit_rate{"cache_hit_rate", FigureUnit::share,
+                                    "Prompt tokens that were found in the cache."};
+constexpr FigureInfo busy_share{"busy_share", FigureUnit::share,
+                                "The time in which a server runs a step, however small its batch."};
+constexpr FigureInfo busiest_server{
+    "busiest_server", FigureUnit::share,
+    "The largest share of the prompts that one server has computed."};
+constexpr FigureInfo preemptions{"preemptions", FigureUnit::count,
+                                 "Running requests that lost their blocks."};
+
+class InferenceMeter final : public Meter {
+ public:
+  explicit InferenceMeter(std::span<const Group> groups) {
+    for (const Group& group : groups) {
+      if (group.algorithm == "inference_server") servers_ += group.nodes.size();
+      node_count_ += static_cast<std::uint32_t>(group.nodes.size());
+    }
+  }
+
+  void subscribe(Subscriptions& to) override {
+    to.hear<ObjectiveSet, Invoked, FirstTokenSeen, Returned, Prefilled, Preempted, BusySet>(this);
+  }
+
+  void on(const ObjectiveSet& objective, const HeardFact& heard) {
+    objective_ = objective;
+    nodes_[heard.node].is_client = true;
+  }
+  void on(const Invoked& f, const HeardFact& heard) {
+    Node& node = nodes_[heard.node];
+    if (!node.is_client) return;
+    while (node.open.size() <= f.request.session) node.open.emplace_back();
+    node.open[f.request.session] = {heard.at, Time::max(), f.expected};
+  }
+  void on(const FirstTokenSeen& f, const HeardFact& heard) {
+    if (Open* open = find(f.request)) open->first = heard.at;
+  }
+  void on(const Returned& f, const HeardFact& heard) {
+    Open* found = find(f.request);
+    if (found == nullptr) return;
+    const Open open = std::exchange(*found, {});
+    if (heard.at < objective_.from) return;
+    if (f.outcome != Returning::ok)
+      return record(open, std::max(heard.at, saturating_add(open.sent, objective_.timeout)));
+    record(open, heard.at);
+    tokens_ += static_cast<std::uint64_t>(open.answer);
+    good_ += meets_objective(open, heard.at);
+  }
+  void on(const Prefilled& f, const HeardFact& heard) {
+    if (heard.at < objective_.from) return;
+    prompt_tokens_ += f.prompt;
+    cached_tokens_ += f.cached;
+    ++prompts_;
+    most_prompts_ = std::max(most_prompts_, ++nodes_[heard.node].prompts);
+  }
+  void on(const Preempted&, const HeardFact& heard) { preemptions_ += heard.at >= objective_.from; }
+  void on(const BusySet& f, const HeardFact& heard) {
+    rest(nodes_[heard.node], heard.at);
+    if (f.busy) nodes_[heard.node].busy_since = heard.at;
+  }
+  void crashed(NodeId node, Time at) override { close(nodes_[node], at); }
+
+  void report(Figures& out, Time ended) override {
+    if (ended <= objective_.from) return;
+    for (std::uint32_t node = 1; node <= node_count_; ++node) close(nodes_[NodeId{node}], ended);
+    const auto span = static_cast<Wide>((ended - objective_.from).ns);
+    out.set(within_objective, good_, whole_.count());
+    out.set(goodput, Wide{good_} * 1'000'000'000, span);
+    summarise(first_, first_token, out);
+    summarise(between_, between_tokens, out);
+    summarise(whole_, whole_request, out);
+    out.set(tokens_per_second, Wide{tokens_} * 1'000'000'000, span);
+    out.set(cache_hit_rate, cached_tokens_, prompt_tokens_);
+    out.set(busy_share, busy_, span * servers_);
+    out.set(busiest_server, most_prompts_, prompts_);
+    out.set(preemptions, preemptions_);
+  }
+
+ private:
+  struct Open {
+    Time sent;
+    Time first;               // Time::max() until the first token
+    std::int64_t answer = 0;  // tokens; 0: the session has no open request
+  };
+  struct Node {
+    bool is_client = false;
+    std::vector<Open> open;  // by session
+    Time busy_since = Time::max();
+    std::uint64_t prompts = 0;
+  };
+
+  Open* find(RequestId request) {
+    std::vector<Open>& open = nodes_[request.client].open;
+    return request.session < open.size() ? &open[request.session] : nullptr;
+  }
+  static bool has_gaps(const Open& open) { return open.first != Time::max() && open.answer > 1; }
+  static Duration gap(const Open& open, Time last) {
+    return (last - open.first) / (open.answer - 1);
+  }
+
+  bool meets_objective(const Open& open, Time last) const {
+    return std::min(open.first, last) - open.sent <= objective_.first_token &&
+           (!has_gaps(open) || gap(open, last) <= objective_.between_tokens);
+  }
+  void record(const Open& open, Time last) {
+    first_.record(std::min(open.first, last) - open.sent);
+    if (has_gaps(open)) between_.record(gap(open, last));
+    whole_.record(last - open.sent);
+  }
+  void rest(Node& node, Time at) {
+    const Time since = std::max(std::exchange(node.busy_since, Time::max()), objective_.from);
+    if (since < at) busy_ += static_cast<Wide>((at - since).ns);
+  }
+  void close(Node& node, Time at) {
+    rest(node, at);
+    for (const Open& open : node.open) {
+      if (open.answer > 0 && at >= objective_.from && !meets_objective(open, at)) record(open, at);
+    }
+    node.open.clear();
+  }
+  static void summarise(const Histogram& times, const FigureInfo (&figures)[3], Figures& out) {
+    if (times.count() == 0) return;
+    out.set(figures[0], times.mean());
+    out.set(figures[1], times.quantile({1, 2}));
+    out.set(figures[2], times.quantile({99, 100}));
+  }
+
+  ObjectiveSet objective_;
+  PerNode<Node> nodes_;
+  std::uint32_t node_count_ = 0;
+  std::uint64_t servers_ = 0;
+  Histogram first_, between_, whole_;
+  std::uint64_t good_ = 0, tokens_ = 0, prompt_tokens_ = 0, cached_tokens_ = 0;
+  std::uint64_t prompts_ = 0, most_prompts_ = 0, preemptions_ = 0;
+  Wide busy_ = 0;
+};
+
+const RegisterMeter<InferenceMeter> registered(
+    {"inference_server"},
+    {within_objective, goodput, first_token[0], first_token[1], first_token[2], between_tokens[0],
+     between_tokens[1], between_tokens[2], whole_request[0], whole_request[1], whole_request[2],
+     tokens_per_second, cache_hit_rate, busy_share, busiest_server, preemptions});
+
+}  // namespace
+}  // namespace ballast::balancing::inference_meter

@@ -1,0 +1,24 @@
+// Makes inference servers and their facts available to scenarios.
+#include "algorithms/balancing/inference/facts.h"
+#include "algorithms/balancing/inference/server.h"
+#include "sim/protocol/register_fact.h"
+
+namespace ballast::balancing {
+namespace {
+
+const Register<InferenceServer, Hook::connect, Hook::use_prompts> registered_inference_server;
+
+const RegisterFact<BusySet> busy_set_fact(
+    {.summary = "The server has begun to run steps, or has become idle."});
+const RegisterFact<Prefilled> prefilled_fact(
+    {.summary = "The server has computed a prompt, and with it the first token."});
+const RegisterFact<Preempted> preempted_fact(
+    {.summary =
+         "The server has run out of blocks, and has put a running request back into its queue."});
+const RegisterFact<Generated> generated_fact(
+    {.summary = "The server has generated its last token for a request."});
+const RegisterFact<EngineAudited> engine_audited_fact(
+    {.summary = "The server has counted its blocks and tokens, request by request."});
+
+}  // namespace
+}  // namespace ballast::balancing

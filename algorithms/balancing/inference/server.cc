@@ -1,0 +1,206 @@
+#include "algorithms/balancing/inference/server.h"
+
+#include <algorithm>
+
+#include "algorithms/balancing/inference/facts.h"
+
+namespace ballast::balancing {
+
+InferenceServer::InferenceServer(const Config& config)
+    : config_(config),
+      hardware_(config.hardware()),
+      cache_(hardware_.blocks, config.block_size),
+      phases_(config.block_size),
+      meter_(config.reports.value_or(ReportOptions{}).window, config.max_batch) {}
+
+void InferenceServer::on_start(Io& io) {
+  call_session_ = static_cast<std::uint32_t>(io.choose(std::uint64_t{1} << 32));
+  if (config_.reports && config_.reports->when == ReportWhen::periodic)
+    io.set_timer(Timer::report, config_.reports->interval);
+}
+
+void InferenceServer::on_message(NodeId from, const Message& message, Io& io) {
+  advance(clock_.read(io.now()), io);
+  if (const auto* call = std::get_if<Generate>(&message)) {
+    take(from, *call, io);
+  } else if (const auto* probe = std::get_if<Probe>(&message)) {
+    if (std::count(balancers_.begin(), balancers_.end(), from) == 0) balancers_.push_back(from);
+    io.send(from, ProbeReply{probe->round});
+  } else if (const auto* unwanted = std::get_if<Cancel>(&message)) {
+    cancel(from, *unwanted);
+  } else if (std::holds_alternative<AskEngine>(message)) {
+    io.send(from, state());
+  } else {
+    ensure(std::holds_alternative<AskLoad>(message),
+           "an inference server is only sent prompts and probes");
+    report_to(from, io);
+  }
+  proceed(io);
+}
+
+void InferenceServer::on_request(const Request& request, Io& io) {
+  advance(clock_.read(io.now()), io);
+  take({}, {{}, request.id, Prompt::of(request.command)}, io);
+  proceed(io);
+}
+
+void InferenceServer::on_answer(NodeId, const Answer& answer, Io& io) {
+  advance(clock_.read(io.now()), io);
+  for (auto at = handed_over_.begin(); at != handed_over_.end(); ++at) {
+    if (answer.request != RequestId{io.self(), call_session_, jobs_[*at].tokens.admission})
+      continue;
+    respond(*at, answer.response.outcome == Outcome::ok, io);
+    handed_over_.erase(at);
+    break;
+  }
+  proceed(io);
+}
+
+void InferenceServer::on_timer(Timer timer, Io& io) {
+  if (timer == Timer::step) {
+    advance(clock_.reach(std::exchange(timer_set_for_, Time::max()), io.now()), io);
+  } else {
+    advance(clock_.read(io.now()), io);
+    for (const NodeId balancer : balancers_) report_to(balancer, io);
+    io.set_timer(Timer::report, config_.reports->interval);
+  }
+  proceed(io);
+}
+
+// vLLM's scheduler sees a new request only after the current step. A request that is merely waiting
+// for that moment is therefore not reported as waiting.
+InferenceServer::State InferenceServer::state() const {
+  auto seen = static_cast<std::uint32_t>(waiting_.size());
+  while (busy_ && seen > 0 && jobs_[waiting_[seen - 1]].arrived > step_end_ - step_length_) --seen;
+  return {seen, running(), (cache_.capacity() - cache_.available()) * config_.block_size,
+          cache_.capacity() * config_.block_size};
+}
+
+// Every handler first runs the steps and transfers that have ended, in the order of time.
+void InferenceServer::advance(Time now, Io& io) {
+  now_ = now;
+  while (!transferring_.empty() && jobs_[transferring_.front()].transferred <= now) {
+    const Time at = jobs_[transferring_.front()].transferred;
+    run_until(at, io);
+    end_transfer(io);
+    if (!busy_) begin_step(at, io);
+  }
+  run_until(now, io);
+}
+
+// Every handler ends by setting the timer for the next change.
+void InferenceServer::proceed(Io& io) {
+  if (!busy_ && !waiting_.empty()) begin_step(now_, io);
+  meter_.busy(running(), now_);
+  Time next = Time::max();
+  if (busy_)
+    next = saturating_add(step_end_, step_length_ * static_cast<std::int64_t>(quiet_steps()));
+  if (!transferring_.empty()) next = std::min(next, jobs_[transferring_.front()].transferred);
+  if (next >= timer_set_for_) return;
+  timer_set_for_ = next;
+  io.set_timer(Timer::step, std::max(next - now_, Duration{}));
+}
+
+void InferenceServer::take(NodeId balancer, const Generate& call, Io& io) {
+  const Prompt& prompt = call.prompt;
+  const std::uint32_t generated = prompt.prefilled ? 1 : 0;
+  const bool is_valid = config_.prompts && prompt.tokens > 0 && prompt.answer > generated &&
+                        std::max(prompt.tokens, prompt.answer) <= Prompt::most_tokens;
+  if (!is_valid || cache_.blocks_for(prompt.tokens + prompt.answer - 1) > cache_.capacity() ||
+      waiting_.size() >= config_.queue_limit) {
+    if (!balancer) return io.reply(call.request, {Outcome::failed, 0, {}});
+    return io.send(balancer, Refused{call.ticket, call.request});
+  }
+  const JobId id = jobs_.acquire();
+  Job& job = jobs_[id];
+  job.balancer = balancer;
+  job.call = call;
+  job.arrived = now_;
+  job.in_flight = static_cast<std::uint32_t>(jobs_.in_use());
+  job.tokens = {.generated = generated};
+  config_.prompts->read(prompt, job.text);
+  waiting_.push_back(id);
+}
+
+// A transfer, and the work of the decode pool, cannot be cancelled.
+void InferenceServer::cancel(NodeId balancer, const Cancel& message) {
+  const auto meant = [&](JobId id) {
+    const Job& job = jobs_[id];
+    return job.balancer == balancer && job.call.ticket == message.ticket &&
+           job.call.request == message.request;
+  };
+  for (std::vector<JobId>* idle : {&waiting_, &handed_over_}) {
+    for (auto at = idle->begin(); at != idle->end(); ++at) {
+      if (!meant(*at)) continue;
+      jobs_.release(*at);
+      idle->erase(at);
+      return;
+    }
+  }
+  for (const JobId id : prefilling_) {
+    if (meant(id)) cancelled_.push_back(id);
+  }
+  for (const Decoder& decoder : decoding_) {
+    if (meant(decoder.job)) cancelled_.push_back(decoder.job);
+  }
+}
+
+bool InferenceServer::hands_over(const Job& job) const {
+  return !config_.decode_nodes.empty() && !job.call.prompt.prefilled && job.call.prompt.answer > 1;
+}
+
+void InferenceServer::first_token(const Job& job, Io& io) {
+  io.observe(Prefilled{job.call.request, job.call.prompt.tokens, job.tokens.hit});
+  if (!job.balancer) return io.begin_reply(job.call.request);
+  io.send(job.balancer, FirstToken{job.call.ticket, job.call.request});
+}
+
+void InferenceServer::last_token(JobId id, Io& io) {
+  Job& job = jobs_[id];
+  const Progress& tokens = job.tokens;
+  io.observe(Generated{job.call.request, job.call.prompt.tokens, wanted(job), tokens.generated,
+                       tokens.reused, tokens.computed, tokens.discarded});
+  if (!hands_over(job)) {
+    free_blocks(job);
+    return respond(id, true, io);
+  }
+  const Time link_free =
+      transferring_.empty() ? step_end_ : jobs_[transferring_.back()].transferred;
+  job.transferred = saturating_add(std::max(link_free, step_end_),
+                                   hardware_.transfer_token * std::int64_t{job.call.prompt.tokens});
+  transferring_.push_back(id);
+}
+
+void InferenceServer::end_transfer(Io& io) {
+  const JobId id = transferring_.front();
+  transferring_.erase(transferring_.begin());
+  handed_over_.push_back(id);
+  Job& job = jobs_[id];
+  free_blocks(job);
+  Prompt prompt = job.call.prompt;
+  prompt.prefilled = true;
+  const NodeId to = config_.decode_nodes[io.choose(config_.decode_nodes.size())];
+  io.call(to, {{io.self(), call_session_, job.tokens.admission}, prompt.command()});
+}
+
+void InferenceServer::respond(JobId id, bool good, Io& io) {
+  const Job& job = jobs_[id];
+  jobs_.release(id);  // the job keeps its value
+  meter_.ended(good, now_ - job.arrived, job.in_flight, now_);
+  if (!job.balancer)
+    return io.reply(job.call.request, {good ? Outcome::ok : Outcome::failed, 0, {}});
+  if (config_.reports) {
+    const ReportWhen when = config_.reports->when;
+    if (when == ReportWhen::with_answers) report_to(job.balancer, io);
+    if (when == ReportWhen::idle && jobs_.in_use() == 0 && !balancers_.empty())
+      report_to(balancers_[io.choose(balancers_.size())], io);
+  }
+  if (!good) return io.send(job.balancer, Failed{job.call.ticket, job.call.request});
+  io.send(job.balancer, Done{job.call.ticket, job.call.request});
+}
+
+void InferenceServer::report_to(NodeId balancer, Io& io) {
+  io.send(balancer, meter_.report(jobs_.in_use(), now_));
+}
+
+}  // namespace ballast::balancing
