@@ -128,6 +128,13 @@ class Story(unittest.TestCase):
         self.assertEqual([on for _, on in self.story.placement(HEALED).values()], [{2, 3, 5}] * 8)
         self.assertEqual(self.story.placement(HEALED + 29), before)
 
+    def test_8_telemetry_alone_names_the_paused_machine_first(self):
+        printed = subprocess.check_output(
+            [BALLAST, "diagnose", f"{SCENARIO}@{self.seed}", "--observed", "--format=json"])
+        first = json.loads(printed)["suspects"][:len(MACHINE)]
+        self.assertEqual({s["place"] for s in first}, {f"n{node}" for node in MACHINE})
+        self.assertAlmostEqual(first[0]["evidence"][0]["from_ns"] / 1e9, PAUSED, delta=2)
+
     def test_the_balancers_skip_the_zone_while_it_is_cut_off(self):
         forwarded = self.story.records("Request", "sent", on=18)
         for start, servers in (PAUSED - 15, 5), (HEALED - 15, 3), (HEALED + 14, 5):
@@ -176,7 +183,8 @@ class Variations(unittest.TestCase):
             json.dump({"name": "options", "knobs": 1, "network": 0, "liveness": 0}, profile)
             profile.flush()
             run = Run("--profile", profile.name, duration="80s", faults=faults)
-        self.assertGreater(len({c["session"] for c in run.records("cell_changed", kind="grant")}), 1)
+        holders = {c["session"] for c in run.records("cell_changed", kind="grant")}
+        self.assertGreater(len(holders), 1)
 
 
 if __name__ == "__main__":
