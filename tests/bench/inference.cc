@@ -9,7 +9,7 @@ int main() {
   for (const int answer : {20, 200, 1'000, 4'000}) {
     for (const char* jump : {"true", "false"}) {
       char text[800];
-      std::snprintf(text, sizeof text, R"({ "duration": "%ds", "nodes": {
+      std::snprintf(text, sizeof text, R"({ "name": "bench", "duration": "%ds", "nodes": {
         "router": { "algorithm": "balancer", "members": ["gpu"],
           "config": { "timeout": "1h", "probe_interval": "10s" } },
         "gpu": { "algorithm": "inference_server",

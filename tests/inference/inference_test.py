@@ -215,6 +215,9 @@ class Series(unittest.TestCase):
                     requests = 1_000_000 if load > 0.8 else 100_000
                     self.assertLess(formula_error(load, requests, gpus), 0.001)
 
+    def test_with_a_queue_the_formula_holds_for_exponential_lengths(self):
+        self.assertLess(formula_error(0.95, 4_000_000, answer={"exponential": 200}), 0.001)
+
     def test_only_the_mean_length_matters(self):
         self.assertLess(formula_error(0.7, 400_000, answer={"recorded": [100] * 9 + [1100]}), 0.001)
 
