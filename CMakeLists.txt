@@ -50,6 +50,8 @@ target_compile_options(ballast_flags INTERFACE
   # __FILE__ names a place in the source tree, so that a compiler cache serves every clone.
   -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=
   $<$<BOOL:${BALLAST_WERROR}>:-Werror>
+  # A 64-bit number may index a vector, whose size has 32 bits in WebAssembly.
+  "$<$<PLATFORM_ID:Emscripten>:-Wno-shorten-64-to-32;-Wno-sign-conversion>"
   # GCC 12 sees uninitialised values in moves of std::variant that are not there.
   $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 if(BALLAST_SANITIZE)
@@ -99,7 +101,8 @@ ballast_precompile(ballast_hot sim/protocol/precompiled.h)
 ballast_precompile(ballast_warm sim/protocol/precompiled.h)
 target_compile_options(ballast_warm PUBLIC $<$<CONFIG:Release,>:-Os>)
 ballast_precompile(ballast_cold sim/protocol/precompiled.h <filesystem> <fstream> <chrono>)
-target_compile_options(ballast_cold PUBLIC -O0)
+# A browser must download the code, so there its size matters more than the time to compile it.
+target_compile_options(ballast_cold PUBLIC $<IF:$<PLATFORM_ID:Emscripten>,-Os,-O0>)
 
 # ballast_compile(TARGET KIND [UNIT...]) compiles a target as ballast_hot (optimised for speed),
 # ballast_warm (for size: compiles faster) or ballast_cold (not optimised), with several files in

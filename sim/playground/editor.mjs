@@ -27,6 +27,12 @@ export class Editor {
       extraKeys: { Tab: false, "Shift-Tab": false }, // these keys move the focus
     });
     this.#view.on("change", (_, { origin }) => origin !== "setValue" && onEdit());
+    // A wrapped line continues to the right of its own indentation.
+    this.#view.on("renderLine", (_, { text }, { style }) => {
+      const indent = Math.min(text.match(/^ */)[0].length, 12) + 2;
+      style.textIndent = `-${indent}ch`;
+      style.paddingLeft = `calc(${indent}ch + 4px)`;
+    });
   }
 
   get text() {

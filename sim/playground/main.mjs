@@ -105,16 +105,15 @@ async function run(signal, { fromLink, fingerprint, moment, note } = {}) {
     history.pushState(null, "", link);
   }
 
-  const begun = performance.now();
-  const { summary, text } = await simulator.judge(input, signal);
+  const { summary, text, milliseconds } = await simulator.judge(input, signal);
   if (editor.text === input.text) editor.showErrors(summary ? "" : text, { scroll: true });
   if (!summary) return result.showErrors(text);
-  result.showVerdict(summary, performance.now() - begun);
+  result.showVerdict(summary, milliseconds);
   result.showTerminal(input, text);
   offerNextSteps(summary.verdict);
   if (note) result.addNote(note);
   if (fingerprint && fingerprint !== summary.fingerprint) {
-    result.addNote(`The link's sender saw another run (${fingerprint}), perhaps of another version.`);
+    result.addNote(`The sender saw another run (${fingerprint}), perhaps in another version.`);
   }
   shown.fingerprint = summary.fingerprint;
   updateAddressSoon();

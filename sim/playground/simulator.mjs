@@ -27,8 +27,11 @@ export class Simulator {
   async judge(scenario, signal) {
     const read = { summary: "results/latest/summary.json" };
     const options = ["--trace", "none", "--color", "never"];
+    await this.#module;
+    const begun = performance.now();
     const { stdout, stderr, files } = await this.#execute("run", scenario, options, read, signal);
-    return { summary: files.summary && JSON.parse(files.summary), text: stdout + stderr };
+    const summary = files.summary && JSON.parse(files.summary);
+    return { summary, text: stdout + stderr, milliseconds: performance.now() - begun };
   }
 
   // Returns the text of report.html.

@@ -9,7 +9,7 @@ list(APPEND CMAKE_CXX_IMPLICIT_INCLUDE_DIRECTORIES /usr/include)
 add_compile_options(-idirafter/usr/include -fwasm-exceptions -mbulk-memory -msign-ext
   "SHELL:-Xclang -include -Xclang ${CMAKE_CURRENT_LIST_DIR}/libcxx13.h")
 
-# A higher level would run wasm-opt.
+# The objects are optimised already; a higher level would also run wasm-opt over the whole program.
 add_link_options(-O1 -fwasm-exceptions -Wl,--strip-all -sWASM_BIGINT -sASSERTIONS=0
   -sMODULARIZE -sEXPORT_NAME=createBallast -sENVIRONMENT=worker -sDYNAMIC_EXECUTION=0
   -sINVOKE_RUN=0 -sEXPORTED_RUNTIME_METHODS=FS,callMain
