@@ -27,6 +27,7 @@ export class Editor {
       extraKeys: { Tab: false, "Shift-Tab": false }, // these keys move the focus
     });
     this.#view.on("change", (_, { origin }) => origin !== "setValue" && onEdit());
+    new ResizeObserver(() => this.#view.refresh()).observe(parent);
     // A wrapped line continues to the right of its own indentation.
     this.#view.on("renderLine", (_, { text }, { style }) => {
       const indent = Math.min(text.match(/^ */)[0].length, 12) + 2;

@@ -194,6 +194,9 @@ byId("run").onclick = runEdited;
 byId("stop").onclick = () => job.abort();
 byId("copy").onclick = copyLink;
 byId("download").onclick = download;
+byId("widen").onclick = ({ target }) => {
+  target.ariaExpanded = !document.querySelector("main").classList.toggle("wide");
+};
 window.onkeydown = (event) => {
   if (event.key !== "Enter" || !(event.ctrlKey || event.metaKey)) return;
   event.preventDefault();

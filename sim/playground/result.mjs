@@ -15,15 +15,15 @@ export function showStatus(kind, headline, sentence = "") {
 export function showVerdict(summary, milliseconds) {
   const { verdict, violations, reasons } = summary;
   if (verdict === "violated") {
-    showStatus(verdict, `Violated: ${violations[0].property}`, `${violations[0].sentence}.`);
+    showStatus(verdict, `Violated: ${violations[0].property}`);
   } else if (verdict === "held") {
-    showStatus(verdict, "Held", "No check objected to this run.");
+    showStatus(verdict, "Held");
   } else {
     showStatus(verdict, "Inconclusive", reasons.join("; "));
   }
   const title = "A hash of the whole run. The command line prints the same one.";
   byId("figures").append(
-    `${count(summary.events, "event")} in ${Math.round(milliseconds)} ms · fingerprint `,
+    `computed in ${Math.round(milliseconds)} ms · fingerprint `,
     element("code", { id: "fingerprint", title }, summary.fingerprint),
   );
 }
