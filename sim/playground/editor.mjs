@@ -79,7 +79,8 @@ export class Editor {
     if (suggestion) {
       const isString = /^".*"$/.test(view.getRange(at(0), at(marks.length)));
       const question = `Did you mean "${suggestion}"?`;
-      note.append(". ", isString ? element("button", { onclick }, question) : question);
+      const hint = isString ? element("button", { onclick }, question) : question;
+      note.prepend(element("p", {}, hint)); // the sentence may list dozens of choices
     }
     this.#marks.push(underline, view.addLineWidget(line, note));
     return at(0);

@@ -2,7 +2,7 @@
 // AbortSignal, which ends its worker at once.
 import { unpack } from "./packing.mjs";
 
-const traceCap = 20000;
+const traceCap = 200000;
 const shrinkFor = "20s";
 
 export class Simulator {
