@@ -145,6 +145,8 @@ set(inference ${Python3_EXECUTABLE} -B tests/inference/inference_test.py $<TARGE
 ballast_script_test(inference ${inference} Behaviour)
 ballast_script_test(inference_oracles ${inference} Oracles)
 set_tests_properties(inference_oracles PROPERTIES LABELS repetitive)
+ballast_script_test(inference_fit
+  ${Python3_EXECUTABLE} tests/inference/fit_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(inference_long ${inference} Series)
 set_tests_properties(inference_long PROPERTIES LABELS "heavy;long")
 ballast_script_test(rafts ${Python3_EXECUTABLE} tests/foreign/rafts_test.py $<TARGET_FILE:ballast>)

@@ -6,6 +6,7 @@ import sys
 import data
 import detection
 import grids
+import inference
 import measures
 import style
 import tails
@@ -20,6 +21,8 @@ KINDS = {
     "cdf": ("latency: the cumulative distribution", tails.cdf),
     "ccdf": ("latency: the tail, on logarithmic axes", tails.ccdf),
     "time": ("latency and rate over time, faults shaded; runs", timeline.over_time),
+    "inference": ("first tokens, loads and cache hits over time; runs with --trace facts",
+                  inference.over_time),
     "heat": ("a heat map of a sweep with two axes", grids.heat),
     "queue": ("requests under way at an endpoint: the tail; runs", tails.queue),
     "balance": ("how evenly requests were spread; runs", tails.balance),

@@ -87,6 +87,7 @@ class Series:
     values: dict = field(default_factory=dict)     # of the grid
     failed: float = None                           # share of requests; None without any
     scenario: str = ""                             # the name of a cell's scenario
+    folder: str = ""                               # of a run
     unfinished: float = 0                          # share of requests that were open at the end
     measures: dict = field(default_factory=dict)   # Measure by name
 
@@ -161,7 +162,8 @@ def read_run(path):
         queue=[(int(row["under_way"]), int(row["time_ns"]) / total) for row in table["queue"]],
         endpoints=[int(row["routed"]) for row in table["endpoints"]],
         metrics=table["metrics"], faults=[f["fault"] for f in summary["faults"] if f["fired"]],
-        failed=summary["operations"]["failed_share"])
+        failed=summary["operations"]["failed_share"], folder=path,
+        unfinished=summary["operations"]["open"] / max(1, summary["operations"]["invoked"]))
     return Results(path, as_label(summary["scenario"]), f"seed {summary['seed']}", [series], [])
 
 
@@ -181,6 +183,7 @@ def read_comparison(path, summary):
             own = table["values"][i]
             each.measure(key, unit, own.get("value", own.get("share")), own.get("half_width"),
                          unclear=i > 0 and not real)
+        each.measure("open", "share", each.unfinished if row["invoked"] else None)
         series.append(each)
     return Results(path, as_label(summary["scenario"]), "seeds " + summary["seeds"], series, [],
                    varied=varied, confidence=f"{number(str(summary['confidence'])) * 100:g} %",
@@ -192,6 +195,7 @@ def measure_cell(series, figures):
     invoked = sum(int(run[name]) for run in series.runs for name in ("ok", "fail", "info", "open"))
     series.unfinished = sum(int(run["open"]) for run in series.runs) / max(1, invoked)
     series.measure("failed", "share", series.failed)
+    series.measure("open", "share", series.unfinished if invoked else None)
     for key, figure in figures.items():
         series.measure(key, figure.get("unit", "number"), figure["value"], figure["half_width"])
     for name in ("mean", "p50", "p99"):

@@ -7,20 +7,23 @@ import style
 from data import NoData, label_of, natural, number, percent
 from grids import first_rows, numeric_axes
 
-HEADINGS = {"failed": "requests that failed", "mean": "mean latency", "p50": "p50 latency",
-            "p99": "p99 latency", "throughput": "answers per second"}
+HEADINGS = {"failed": "requests that failed", "open": "requests still open at the end",
+            "mean": "mean latency", "p50": "p50 latency", "p99": "p99 latency",
+            "throughput": "answers per second"}
 
 
 def chosen(results, wanted):
-    """The names of the panels. Failed requests always get the first panel, if there are any."""
+    """The names of the panels. Failed requests, and more than 1 % of open ones, always lead."""
     known = list(dict.fromkeys(name for s in results.series for name in s.measures))
     mistakes = [f'no measure "{name}"' + "".join(
         f"; did you mean {close}?" for close in difflib.get_close_matches(name, known, 1))
         for name in wanted or [] if name not in known]
     if mistakes:
         raise NoData("\n".join(mistakes) + "\nThese results have: " + " ".join(known))
-    failed = ["failed"] if any(s.failed for s in results.series) else []
-    names = failed + (wanted or [name for name in known if name != "failed"] or known)
+    lost = {"failed": any(s.failed for s in results.series),
+            "open": any(s.unfinished > style.FEW_OPEN for s in results.series)}
+    names = [name for name in lost if lost[name]]
+    names += wanted or [name for name in known if name not in lost] or known
     if not names:
         raise NoData("nothing was measured: the scenario has neither requests nor meters")
     return list(dict.fromkeys(names))
@@ -49,6 +52,8 @@ def scale(axis, values):
         style.log_time(axis)
         axis.set_major_locator(style.LogLocator(numticks=6))
         return
+    if unit == "share" and all(m.value <= 1 for m in values):
+        most = min(most, 1)
     limit(0, 1.06 * most or 1)
     axis.set_major_locator(style.MaxNLocator(4, steps=(1, 2, 2.5, 5, 10)))
     axis.set_major_formatter(lambda v, _: style.amount(v, unit) if v else "0")
@@ -59,6 +64,8 @@ def footnote(fig, results, *more):
     if any(s.failed for s in results.series):
         sentences.append("A failed request counts as at least its timeout in the latency.")
     unfinished = max(s.unfinished for s in results.series)
+    if any(s.failed for s in results.series) or unfinished > style.FEW_OPEN:
+        sentences.append("The shares of failed and open requests are totals, without bars.")
     if unfinished:
         sentences.append(f"Up to {percent(unfinished)} of the requests were open at the end; "
                          "those older than the slowest answer count as failed.")
@@ -83,7 +90,8 @@ def rows_of_values(results, wanted, what):
             ax.annotate(style.amount(m.value, m.unit) if m else "-", (1.02, row), va="center",
                         xycoords=("axes fraction", "data"), fontsize=8)
             if m:
-                colour = "#555555" if results.varied and row == 0 else style.COLOURS[0]
+                untested = results.varied and (row == 0 or name == "open")
+                colour = "#555555" if untested else style.COLOURS[0]
                 ax.errorbar(m.value, row, xerr=m.half, color=colour, marker="o", capsize=2.5,
                             markersize=5.5, markerfacecolor="white" if m.unclear else colour
                             )[0].set_clip_on(False)
@@ -112,7 +120,7 @@ def along(results, wanted, axis):
     if len(lines) > style.MOST_LINES:
         raise NoData(f"figures: {len(lines)} lines; a picture has 1 to {style.MOST_LINES}")
     names = chosen(results, wanted)
-    fig, axes = panels(names, 2.7, 1.2)
+    fig, axes = panels(names, 2.7, 3.6 if len(lines) > 1 else 1.2)
     style.title(fig, f"Measures against {axis}", results)
     ticks = natural([s.values[axis] for s in results.series])
     ticks = ticks[::math.ceil(sum(len(tick) + 2 for tick in ticks) / 36)]
@@ -130,7 +138,8 @@ def along(results, wanted, axis):
         ax.set_xticks([number(tick) for tick in ticks], ticks)
         ax.set_xlabel(axis)
     if len(lines) > 1:
-        axes[0].legend()
+        corner = axes[axes[0].get_gridspec().ncols - 1]
+        corner.legend(loc="upper left", bbox_to_anchor=(1, 1))
     return fig
 
 

@@ -17,6 +17,7 @@ MARKERS = ["o", "s", "^", "D", "v", "P", "X", "*"]
 MOST_LINES = len(COLOURS)
 LATENCY = "latency; failed requests count as their timeout"
 LATENCY_UPWARDS = LATENCY.replace(" count", "\ncount")  # beside an axis there is less room
+FEW_OPEN = 0.01  # every run ends with some open requests; a larger share may be a backlog
 DRAWN_BY = "ballast scripts/plot"
 
 
@@ -42,8 +43,9 @@ def failures(series):
     if not shares:
         return "no requests"
     low, high = percent(min(shares)), percent(max(shares))
-    return f"{low} of the requests failed" if low == high else (
-        f"{low} to {high} of the requests failed")
+    unfinished = max(s.unfinished for s in series)
+    return (low if low == high else f"{low} to {high}") + " of the requests failed" + (
+        f"; up to {percent(unfinished)} open at the end" if unfinished > FEW_OPEN else "")
 
 
 def named(series):

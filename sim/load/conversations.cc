@@ -28,7 +28,8 @@ WorkloadPrompts::WorkloadPrompts(const InferenceWorkload& given, std::uint64_t r
 }
 
 bool WorkloadPrompts::opens_session(std::uint64_t work) const {
-  return first_turns.happens(mix(work));
+  // The word becomes the id of the session, so this draw must differ from any hash that routes it.
+  return first_turns.happens(draw(~work, 0));
 }
 
 TextSegment WorkloadPrompts::system_prompt(std::uint32_t key) const {

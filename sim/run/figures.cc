@@ -31,7 +31,12 @@ std::string figure_decimal(FigureUnit unit, WideSigned total, std::uint64_t divi
 
 std::string figure_words(FigureUnit unit, WideSigned total, std::uint64_t divisor) {
   WideSigned one = WideSigned{divisor} * scale_of(unit);
-  if (unit == FigureUnit::share) return quotient_text(total * 100, one, 100) + " %";
+  if (unit == FigureUnit::share) {
+    // Rounding up to 100 % would hide the few that are missing.
+    const bool almost_all = total < one && total * 10'000 >= one * 9'995;
+    if (almost_all) return fixed_point(static_cast<std::int64_t>(total * 100'000 / one), 3) + " %";
+    return quotient_text(total * 100, one, 100) + " %";
+  }
   if (unit != FigureUnit::duration) return quotient_text(total, one, 100);
   for (const char* name : {" ns", " us", " ms"}) {
     if (std::max(total, -total) < one * 1000) return quotient_text(total, one, 100) + name;

@@ -122,6 +122,10 @@ class Behaviour(unittest.TestCase):
         second_turn = fast.column("invoked")[fast.column("invoked", "value").index(27)]
         self.assertEqual(second_turn, fast.column("returned")[0] + 300_000_000)
 
+    def test_the_sessions_of_a_workload_cover_the_whole_ring(self):
+        run = Run("eight_gpus", policy="session_affinity", rate="40/s", warmup="0s")
+        self.assertLess(run["busiest_server"], 0.18)
+
     def test_slow_refused_and_overdue_requests_miss_the_objective(self):
         good, slow, refused = line(0, 9, 9), line(1000, 30_000, 9), line(3000, 900_000, 9)
         overdue, undecided = line(9000, 90_000, 9), line(9900, 9, 9)

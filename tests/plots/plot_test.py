@@ -146,10 +146,23 @@ class Plots(unittest.TestCase):
 
     def test_no_choice_of_measures_hides_failed_requests(self):
         self.ballast("compare", "balance.json", "--measures", "p50", "--vary", "queue_limit=1,99",
-                     "--out", "refusing")
+                     "--set=workload.arrivals.poisson=450/s", "--out", "refusing")
         fig = measures.compare(data.read(self.folder / "refusing"), ["p50"])
         self.assertEqual([ax.get_title("left") for ax in fig.axes],
-                         ["requests that failed", "p50 latency"])
+                         ["requests that failed", "requests still open at the end", "p50 latency"])
+
+    def test_an_inference_run_shows_every_request_or_refuses(self):
+        words = ("run", ROOT / "scenarios/inference/load_counted_late.json", "--out", "gpus",
+                 "--until=30s", "--set=nodes.router.config.timeout=8s", "--trace=facts")
+        counts = json.loads(self.ballast(*words, "--format=json"))["operations"]
+        tokens, loads = inference.over_time(data.read(self.folder / "gpus")).axes
+        served, failed, waiting, _ = (len(line.get_xdata()) for line in tokens.lines)
+        self.assertEqual(served + failed + waiting, counts["invoked"])
+        self.assertEqual(failed, counts["fail"] + counts["info"])
+        self.assertEqual(sum(line.get_ydata()[-1] for line in loads.lines), counts["open"])
+        self.ballast(*words, "--trace-cap=100")
+        with self.assertRaisesRegex(data.NoData, "--trace-cap"):
+            inference.over_time(data.read(self.folder / "gpus"))
 
     def test_measures_of_a_sweep_are_lines_along_its_number(self):
         results = data.read(self.folder / "grid")
@@ -359,6 +372,7 @@ if __name__ == "__main__":
     sys.path.insert(0, str(ROOT / "scripts/plots"))
     import data
     import grids
+    import inference
     import measures
     import style
     import tails

@@ -94,6 +94,7 @@ TEST_CASE("meters: small values keep their digits") {
   CHECK(figure_words(FigureUnit::count, 1, 5000) == "0.0002");
   CHECK(figure_words(FigureUnit::count, 123'456) == "123456");
   CHECK(figure_words(FigureUnit::share, 7'812) == "0.781 %");
+  CHECK(figure_words(FigureUnit::share, 999'999) == "99.999 %");
   CHECK(figure_decimal(FigureUnit::share, 7'812) == "0.007812");
   CHECK(figure_decimal(FigureUnit::duration, 5, 3) == "2");
 }
