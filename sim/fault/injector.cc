@@ -172,8 +172,8 @@ std::optional<Time> FaultInjector::healed_at() const {
 }
 
 void FaultInjector::count_ends(Time now) {
-  std::size_t unended = 0;
-  for (const AppliedFault& applied : applied_) unended += !applied.ended;
+  std::erase_if(active_, [&](std::size_t index) { return applied_[index].ended; });
+  std::size_t unended = active_.size();
   for (std::size_t i = 0; i < schedule_.size(); ++i) unended += !is_over(i);
   if (unended < unended_) last_end_ = now;
   unended_ = unended;
@@ -222,6 +222,7 @@ bool FaultInjector::try_begin(const Firing& firing, World& world) {
   const std::size_t self = applied_.size();
   AppliedFault& applied = applied_.emplace_back();
   origins_.push_back(firing);
+  active_.push_back(self);
   applied.action = fault.action;
   applied.since = world.now();
   applied.ends = fault.lasts.has_value();

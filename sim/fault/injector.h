@@ -120,8 +120,9 @@ class FaultInjector {
   SightMask sights_ = 0;
   FactSet facts_ = RoleTracker::leadership();
   std::vector<AppliedFault> applied_;
-  std::vector<Firing> origins_;  // by index into applied_
-  std::size_t unended_ = 0;      // active and future faults
+  std::vector<Firing> origins_;      // by index into applied_
+  std::vector<std::size_t> active_;  // indices into applied_
+  std::size_t unended_ = 0;          // active and future faults
   Time last_end_;
   std::vector<FiredFault> history_;
   bool has_left_model_ = false;
