@@ -105,6 +105,7 @@ class Pages(PageCase):
         self.open("my run/report.html", address[1:])
         self.assertEqual(self.js(state), before)
         self.open("my run/report.html", "event=99999&picked=-3&request=5&side=7&from=9&to=1&nodes=")
+        self.open("my run/report.html", "picked=999999")
 
     def test_both_schemes_have_contrast(self):
         def light(colour):

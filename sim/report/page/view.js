@@ -144,7 +144,7 @@ export class View {
   }
 
   pick(record) {
-    if (record < 0) return;
+    if (record < 0 || record >= this.run.trace.count) return;
     this.moveTo(record);
     this.picked = record;
   }
