@@ -365,6 +365,11 @@ std::vector<std::string> chosen_measures(const Arguments& arguments,
   return names;
 }
 
+bool ends_in_warmup(const Scenario& scenario) {
+  return scenario.workload && scenario.workload->inference &&
+         scenario.duration - scenario.workload->start <= scenario.workload->inference->warmup;
+}
+
 // Draws the saved comparison if `plot` is set, and says where the files are.
 ExitCode show_saved(const std::string& results, bool plot, Format format) {
   const ExitCode code = plot ? draw_results(results) : ExitCode::held;
@@ -416,6 +421,11 @@ ExitCode execute_compare(const Arguments& arguments) {
   ExitCode code = ExitCode::held;
   std::vector<std::string> warnings;
   for (std::size_t v = 0; v < variants.size(); ++v) {
+    if (ends_in_warmup(variants[v])) {
+      warnings.push_back(axis.values[v] +
+                         ": the run ends within workload.inference.warmup, so it has no figures of "
+                         "inference; lengthen the duration");
+    }
     bool warned = false;
     for (std::size_t s = 0; s < seeds.size(); ++s) {
       const RunVerdict& end = result.variants[v].verdicts[s];

@@ -158,7 +158,10 @@ std::string measured_text(const FrontierProbe& probe, const std::vector<Requirem
                          : share_text(probe.failed, probe.requests) + " of the requests failed";
   for (std::size_t i = 0; i < required.size(); ++i) {
     const FigureInfo& measure = required[i].measure;
-    text += "; " + std::string(measure.name) + " " + figure_words(measure.unit, probe.measured[i]);
+    text += "; " + std::string(measure.name) + " " +
+            (probe.measured[i].runs() == 0
+                 ? "has no value in any run (check the duration and the warmup)"
+                 : figure_words(measure.unit, probe.measured[i]));
   }
   return wrap("      ", text, 6);
 }

@@ -69,6 +69,9 @@ std::int64_t milliseconds_of(const std::string& stamp) {
   if (std::sscanf(stamp.c_str(), "%4d-%2d-%2d%*1[ T]%2d:%2d:%2d.%3[0-9]", &year, &month, &day,
                   &hour, &minute, &second, fraction) < 6)
     return -1;
+  if (month < 1 || month > 12 || day < 1 || day > 31 || std::min({hour, minute, second}) < 0 ||
+      hour > 23 || minute > 59 || second > 60)
+    return -1;
   // Years begin in March here, so that a leap day is the last day of its year.
   if (month <= 2) --year;
   const std::int64_t days =
@@ -134,9 +137,14 @@ class Embedder {
 
  private:
   static constexpr std::string_view azure_header = "TIMESTAMP,ContextTokens,GeneratedTokens";
+  // A replay reads the trace from the resolved scenario, which must stay below json_max_bytes.
+  static constexpr std::size_t most_trace_bytes = 16'000'000;
+  static constexpr std::size_t request_bytes = 160;
+  static constexpr std::size_t hash_bytes = 14;  // without the digits
 
   // Parses the lines as one list, so that each keeps its line number.
-  void mooncake_trace(const std::string& text, Value& out) {
+  void mooncake_trace(std::string_view text, Value& out) {
+    if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
     std::string list = "[";
     bool has_content = false;
     for (const char c : text.substr(0, text.find_last_not_of(" \t\r\n") + 1)) {
@@ -145,12 +153,24 @@ class Embedder {
       if (c != '\r') list += c;
     }
     std::optional<Value> parsed = parse_json(list + "]", path_, problems_);
-    if (parsed) out.children = std::move(parsed->children);
+    if (!parsed) return;
+    std::size_t bytes = 0;
+    for (Value& request : parsed->children) {
+      bytes += request_bytes;
+      for (const Value& each : request.children) {
+        for (const Value& hash : each.children) bytes += hash_bytes + hash.text.size();
+      }
+      if (bytes > most_trace_bytes) {
+        return problems_.add({source_, 0, 0}, "the trace is too long; keep its first " +
+                                                  std::to_string(out.children.size()) +
+                                                  " requests");
+      }
+      out.children.push_back(std::move(request));
+    }
   }
 
   void azure_trace(const std::string& text, Value& out) {
-    // The embedded form has five values for each row, and must stay below json_max_values.
-    constexpr std::size_t most_rows = 150'000;
+    constexpr std::size_t most_rows = most_trace_bytes / request_bytes;
     const std::vector<CsvRow> rows = rows_of(text);
     if (rows.size() < 2 || rows.size() > most_rows + 1) {
       return problems_.add({source_, 0, 0},
@@ -249,7 +269,8 @@ class Embedder {
     for (std::size_t i = 0; i < place; ++i) {
       at += static_cast<std::uint32_t>(row.cells[i].size()) + 1;
     }
-    const bool digits = row.cells[place].find_first_not_of("0123456789") == std::string_view::npos;
+    const bool digits = !row.cells[place].empty() &&
+                        row.cells[place].find_first_not_of("0123456789") == std::string_view::npos;
     Value v{column.is_number && digits ? Value::Kind::number : Value::Kind::string};
     v.text = std::string(row.cells[place]) + std::string(column.unit);
     v.at = v.key_at = {source_, row.line, at};

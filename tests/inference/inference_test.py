@@ -152,6 +152,28 @@ class Behaviour(unittest.TestCase):
                             "--recordings", folder)
                 self.assertIn("trace:3:", done.stderr)
 
+    def test_unusable_trace_files_are_explained(self):
+        header, row = "TIMESTAMP,ContextTokens,GeneratedTokens\n", "2023-11-16 18:17:03,9,9\n"
+        long = json.dumps(line(0, 600_000, 9, [10**18] * 1000)) + "\n"
+        with tempfile.TemporaryDirectory() as folder:
+            file = pathlib.Path(folder, "trace")
+            for text, words in [(header + row.replace("-11-", "-13-"), "expected a time"),
+                                (header + row.replace(",9,", ",,"), '""'),
+                                (header + row * 100_001, "1 to 100000 rows"),
+                                ("\ufeff" + long * 483, "keep its first 482 requests")]:
+                file.write_text(text, encoding="utf-8")
+                done = call("run", "formula", {"inference": {"trace": str(file)}},
+                            "--recordings", folder)
+                self.assertIn(words, done.stderr)
+
+    def test_a_run_that_ends_in_its_warmup_is_explained(self):
+        with tempfile.TemporaryDirectory() as out:
+            for command, *more in [
+                    ("compare", "--vary=policy=llm_d,random", "--out", out),
+                    ("frontier", "--vary=nodes.gpu.count=2:3", "--require=goodput>=1")]:
+                done = call(command, "eight_gpus", {"duration": "3s"}, "--seeds=1..2", *more)
+                self.assertIn("warmup", done.stdout)
+
     def test_mistakes_are_explained(self):
         for settings, words in [
                 ({"inference": None}, "needs prompts"),
