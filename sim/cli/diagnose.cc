@@ -48,6 +48,7 @@ struct Report {
   const Incident* incident = nullptr;
   Ranking ranking = {};
   std::optional<Confirmation> reruns = {};
+  bool has_window = false;  // --from or --until
 
   std::size_t candidates() const { return telemetry.network() + 1; }
 
@@ -80,6 +81,7 @@ struct Report {
 
   std::string sentence() const {
     if (incident == nullptr) {
+      if (has_window) return "no breach and no page began in the selected time";
       if (telemetry.requests.empty()) return "no client began a request, and no alert was paged";
       return "the objective held, and no alert was paged; --latency sets a stricter limit";
     }
@@ -275,6 +277,18 @@ std::string next_steps(const Report& report, const RunOutcome& outcome,
   return out;
 }
 
+// A breach after `until` must not hide a page before it.
+std::vector<Incident> incidents_between(const Telemetry& telemetry, Objective objective, Time from,
+                                        Time until) {
+  std::vector<Incident> found = find_incidents(telemetry, objective, from);
+  if (!found.empty() && found.front().from > until) {
+    objective.from = Time::max();  // no request counts, so only the pages remain
+    found = find_incidents(telemetry, objective, from);
+  }
+  while (!found.empty() && found.back().from > until) found.pop_back();
+  return found;
+}
+
 ExitCode execute_diagnose(const Arguments& arguments) {
   const Format format = format_of(arguments);
   const Ratio share = objective_share(arguments);
@@ -297,9 +311,8 @@ ExitCode execute_diagnose(const Arguments& arguments) {
   report.objective.share = share;
   report.objective.from = std::max(report.objective.from, rerun.from());
   if (latency) report.objective.latency = *latency;
-  report.incidents = find_incidents(telemetry, report.objective, rerun.from());
-  while (!report.incidents.empty() && report.incidents.back().from > rerun.until())
-    report.incidents.pop_back();
+  report.has_window = arguments.has("--from") || arguments.has("--until");
+  report.incidents = incidents_between(telemetry, report.objective, rerun.from(), rerun.until());
   report.incident = main_incident(report.incidents);
   if (report.incident != nullptr) {
     report.ranking = rank_suspects(telemetry, report.objective, *report.incident);

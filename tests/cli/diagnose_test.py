@@ -93,6 +93,16 @@ class Observed(Case):
         report = self.observe([fault(latency={"add": "50ms"})], code=2, **balanced())
         self.assertEqual([each["place"] for each in report["suspects"][:2]], ["n1", "network"])
 
+    def test_a_breach_after_the_selected_time_hides_no_page(self):
+        watched = json.loads((ROOT / "scenarios/monitoring/crash.json").read_text())
+        del watched["faults"], watched["nodes"]["pager"]["config"]
+        faults = [fault("20s", "2m", crash=3), fault("200s", "20s", crash=[1, 2])]
+        report = self.observe(faults, "--latency=5s", "--until=190s", **{"clock": None, **watched})
+        self.assertEqual(report["incidents"][0]["alert"], "InstanceDown")
+
+    def test_no_incident_speaks_only_of_the_selected_time(self):
+        self.assertIn("in the selected time", self.call([fault(pause=2)], "--until=500ms"))
+
     def test_bad_options(self):
         for option in "--share=101%", "--latency=3", "--runs=2", "--from=1h", "--metrics":
             self.assertIn(option.split("=")[0], self.call([], option, code=64))
@@ -181,6 +191,10 @@ class Scores(unittest.TestCase):
         self.assertAlmostEqual(sum(accuracy({}, "c", places)) / 5, 3 / 12)
         self.assertEqual(accuracy({"a": 3, "b": 2, "c": 1}, "c", places), [0, 0, 1, 1, 1])
         self.assertEqual(accuracy({"a": 3, "b": 2, "c": 1}, "ac", places), [1, 0.5, 1, 1, 1])
+
+    def test_too_few_cases_give_a_message(self):
+        with self.assertRaisesRegex(SystemExit, "too few"):
+            self.script["publish"]([], {})
 
     def test_plain_methods(self):
         points = list(enumerate([1, 2, 3, 4, 5, 13, 99]))
