@@ -182,7 +182,10 @@ class LivenessCheck final : public RunCheck {
     if (deadline.too_few(begun_)) {
       return cannot_judge("too few operations were begun to rule out message loss");
     }
-    if (!unanswered_ && !waiting) return;  // the clients have been silent, not the servers
+    if (!unanswered_ && !waiting) {
+      return cannot_judge("the latest operation was answered, but the clients began no other for " +
+                          to_text(deadline.silence()) + "; raise \"patience\" or the request rate");
+    }
     if (!has_quorums(core_, world, run_.observer.voters())) {
       return cannot_judge("the voters changed, and too few of them can start");
     }

@@ -51,7 +51,7 @@ TEST_CASE("servers that have answered the last request are not blamed for idle c
     "nodes": { "server": { "count": 3, "algorithm": "raft" } },
     "workload": { "clients": 1, "arrivals": { "periodic": "1/10s" } },
     "check": [ { "liveness": { "patience": 20 } } ] })"));
-  CHECK(outcome.verdict == Verdict::held);
+  CHECK(outcome.verdict == Verdict::inconclusive);
 }
 
 TEST_CASE("the core is a quorum of any size, and the other nodes stay broken") {
