@@ -126,6 +126,10 @@ class Behaviour(unittest.TestCase):
         run = Run("eight_gpus", policy="session_affinity", rate="40/s", warmup="0s")
         self.assertLess(run["busiest_server"], 0.18)
 
+    def test_an_unfinished_answer_does_not_shorten_the_time_between_tokens(self):
+        run = replay([line(0, 9, 9), line(9000, 30_000, 5000)], duration="10s")
+        self.assertEqual((run["within_objective"], run["between_tokens_mean_ns"]), (0.5, ALONE))
+
     def test_slow_refused_and_overdue_requests_miss_the_objective(self):
         good, slow, refused = line(0, 9, 9), line(1000, 30_000, 9), line(3000, 900_000, 9)
         overdue, undecided = line(9000, 90_000, 9), line(9900, 9, 9)

@@ -147,8 +147,12 @@ class InferenceMeter final : public Meter {
   }
   void close(Node& node, Time at) {
     rest(node, at);
-    for (const Open& open : node.open) {
-      if (open.answer > 0 && at >= objective_.from && !meets_objective(open, at)) record(open, at);
+    for (Open& open : node.open) {
+      if (open.answer == 0 || at < objective_.from || meets_objective(open, at)) continue;
+      // The gap of an unfinished answer is a lower bound, and counts only if it is too long
+      // already.
+      if (has_gaps(open) && gap(open, at) <= objective_.between_tokens) open.answer = 1;
+      record(open, at);
     }
     node.open.clear();
   }
