@@ -61,7 +61,11 @@ ExitCode execute_diff(const Arguments& arguments) {
     return each->code;
   }
   OutputFile page{arguments.text("--html"), {}, std::string(report_begins)};
-  const std::vector<std::string> inputs{arguments.text("A"), arguments.text("B")};
+  std::vector<std::string> inputs;
+  for (const char* name : {"A", "B"}) {
+    inputs.push_back(arguments.text(name));
+    inputs.push_back(arguments.text(name) + "/report.html");
+  }
   if (!page.path.empty()) check_output(page, inputs);
   const Divergence parted = parting(*a.scenario, *b.scenario, context);
   if (!page.path.empty()) {

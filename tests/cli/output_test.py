@@ -129,6 +129,7 @@ class FilesOfOthers(OutputCase):
         self.refuses(*self.check, "--html", self.small)
         self.refuses(*self.check, "--html", ".")
         self.ballast("run", self.small, "--out", "out")
+        self.refuses("diff", "out", self.small, "--html", "out/report.html")
         self.refuses("run", "out/scenario.resolved.json", "--out", "out")
         self.refuses("sweep", "out/scenario.resolved.json", "--seeds", "1..2", "--out", "out")
         self.refuses("run", self.small, "--out", ".")

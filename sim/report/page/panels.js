@@ -179,7 +179,8 @@ export function storyPanel(view) {
   const lines = (list) => list.map((line) => [link(line), line.text]);
   return [description && [element("h2", "The scenario"), element("p", description)], story && [
     section("How it came about", [],
-      lines([...story.causes, ...story.losses, { ...story, text: `${story.sentence}.` }])),
+      lines([...story.causes, ...story.losses, { ...story, text: `${story.sentence}.` }]
+        .sort((a, b) => a.time - b.time))),
     section("Earlier violations of other properties", [], lines(story.before)),
     section("Timeline", ["time", "node", "what"], story.rows.map((row) =>
       [link(row), row.node, row.clashes ? element("b.bad", row.text) : row.text])),
