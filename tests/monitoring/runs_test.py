@@ -219,6 +219,9 @@ class Promtool(Case):
             "latency", dialect=self.dialects()[0], pager={}, rules=rules, interval="30s",
             more={"clock.offset": "1h"}))
 
+    def test_promtool_agrees_on_the_platform(self):
+        self.assertIsNone(self.disagreement("../platform/platform", dialect=self.dialects()[0]))
+
     def test_promtool_agrees_in_its_dialect_only(self):
         own, other = self.dialects()
         for scenario in SCENARIOS.glob("*.json"):
