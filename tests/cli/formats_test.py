@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Opens the exports of events and histories with their consumers, and compares with trace.jsonl.
+"""Opens the exports of events, histories and spans with their consumers, and compares with the run.
 
   formats_test.py BALLAST [unittest options]
 
@@ -7,20 +7,24 @@ Exit code 77 if a tool is missing. No package holds ShiViz: $SHIVIZ names a chec
 """
 import collections
 import csv
+import http.client
 import json
 import os
 import re
 import shlex
 import shutil
+import socket
 import subprocess
 import sys
 import unittest
+from time import sleep
 
 import command_line_test
 from command_line_test import ROOT, SMALL
 
 MS = 10**6
 CLOJURE = "/usr/share/java/clojure.jar"
+OTEL_TUI = shutil.which("otel-tui") or shutil.which(f"{ROOT}/build/tools/otel/bin/otel-tui")
 STORM = {**SMALL, "duration": "700ms",
          "network": {"latency": {"uniform": ["1ms", "9ms"]}, "loss": "5%", "duplicate": "10%"},
          "workload": {**SMALL["workload"], "keys": 2,
@@ -211,6 +215,69 @@ class ShiViz(Case):
         messages = {(a["event"], b["event"]) for a, b in deliveries(trace)}
         self.assertLessEqual(drawn, messages)
         self.assertGreater(len(drawn), len(messages) / 2)
+
+
+def listens(port):
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
+
+
+def ask(port, path, body=None):
+    """Returns the status and the text that answer a GET, or a POST of `body`."""
+    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=60)
+    try:
+        connection.request("POST" if body else "GET", path, body,
+                           {"Content-Type": "application/json"})
+        answer = connection.getresponse()
+        return answer.status, answer.read().decode()
+    finally:
+        connection.close()
+
+
+@unittest.skipUnless(OTEL_TUI, "no otel-tui; scripts/setup --collector installs it")
+class Collector(Case):
+    """The OpenTelemetry Collector inside otel-tui, on its standard ports."""
+    ZIPKIN, OTLP, METRICS = PORTS = 9411, 4318, 8888
+
+    def setUp(self):
+        super().setUp()
+        if any(map(listens, self.PORTS)):
+            self.skipTest(f"one of the ports {self.PORTS} is in use")
+        log = self.folder / "collector.txt"
+        with log.open("w") as file:
+            # In a new session, the viewer cannot take over the user's terminal.
+            collector = subprocess.Popen(
+                [OTEL_TUI, "--enable-zipkin", "--host", "127.0.0.1", "--grpc", "0"], env={},
+                stdin=subprocess.DEVNULL, stdout=file, stderr=file, start_new_session=True)
+        self.addCleanup(collector.wait)
+        self.addCleanup(collector.kill)
+        for _ in range(600):
+            self.assertIsNone(collector.poll(), log.read_text())
+            if all(map(listens, self.PORTS)):
+                return
+            sleep(0.1)
+        self.fail(f"the collector does not listen after 60 s: {log.read_text()}")
+
+    def accepts_every_span(self, to, port, path):
+        shown = self.ballast("export", "--to", to, "storm.json", "--out", "spans.json").stdout
+        self.assertIn(f"curl localhost:{port}{path} ", shown)
+        ours = int(re.match(r"wrote ([\d,]+) spans", shown)[1].replace(",", ""))
+        self.assertGreater(ours, 100)
+        body = (self.folder / "spans.json").read_bytes()
+        # The broken file is still JSON, but one id is not hexadecimal.
+        broken = re.sub(rb'("traceId": ?").', rb"\1x", body, count=1)
+        self.assertEqual(ask(port, path, broken)[0], 400)
+        status, text = ask(port, path, body)
+        self.assertIn(status, (200, 202), text)
+        theirs = re.findall(r"^otelcol_receiver_accepted_spans\S* (\d+)$",
+                            ask(self.METRICS, "/metrics")[1], re.M)
+        self.assertEqual(sum(map(int, theirs)), ours)
+
+    def test_zipkin(self):
+        self.accepts_every_span("zipkin", self.ZIPKIN, "/api/v2/spans")
+
+    def test_otlp(self):
+        self.accepts_every_span("otlp", self.OTLP, "/v1/traces")
 
 
 def main():
