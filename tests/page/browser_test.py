@@ -76,7 +76,9 @@ class Pages(PageCase):
             self.key(key)
             self.assertIn(focus, self.focus(), key)
             self.assertEqual(len(self.texts(".checks .bad")), violated, key)
-        self.js("document.querySelector('.story .link').focus()")
+        self.assertIn("n2 crashed", self.texts(".story tr:has(.link)")[0])  # the earliest sentence
+        self.js("[...document.querySelectorAll('.story .link')]"
+                ".find(link => link.closest('tr').textContent.includes('n2 committed')).focus()")
         self.key("Enter")
         self.assertIn("n2 committed", self.focus())
         self.key(*"+" * 30)
