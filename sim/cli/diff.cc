@@ -26,15 +26,15 @@ void write(JsonWriter& w, std::string_view key, const std::vector<Happening>& ha
   w.end_array();
 }
 
-std::string as_json(const Divergence& parting) {
+std::string as_json(const Divergence& divergence) {
   std::string text;
   JsonWriter w(text, JsonWriter::Style::indented);
-  w.begin_object().member("same", parting.same);
-  if (!parting.same) {
-    w.member("event", parting.event);
-    write(w, "before", parting.before);
-    write(w, "a", parting.a);
-    write(w, "b", parting.b);
+  w.begin_object().member("same", divergence.same);
+  if (!divergence.same) {
+    w.member("event", divergence.event);
+    write(w, "before", divergence.before);
+    write(w, "a", divergence.a);
+    write(w, "b", divergence.b);
   }
   w.end_object();
   return text + "\n";
@@ -67,7 +67,7 @@ ExitCode execute_diff(const Arguments& arguments) {
     inputs.push_back(arguments.text(name) + "/report.html");
   }
   if (!page.path.empty()) check_output(page, inputs);
-  const Divergence parted = parting(*a.scenario, *b.scenario, context);
+  const Divergence parted = first_divergence(*a.scenario, *b.scenario, context);
   if (!page.path.empty()) {
     page.text = diff_page(arguments, a, b, parted);
     write_files({page}, inputs);

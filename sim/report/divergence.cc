@@ -86,7 +86,7 @@ std::vector<Happening> happenings_of(const Scenario& scenario, std::uint64_t eve
   return kept.all();
 }
 
-Divergence parting(const Scenario& a, const Scenario& b, std::size_t context) {
+Divergence first_divergence(const Scenario& a, const Scenario& b, std::size_t context) {
   const RunOutcome of_a = run(a);
   const RunOutcome of_b = run(b);
   Divergence result;

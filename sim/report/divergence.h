@@ -56,6 +56,6 @@ struct Divergence {
   std::vector<Happening> b;
 };
 // Locates the divergence roughly by the prefix hashes, then compares event by event.
-Divergence parting(const Scenario& a, const Scenario& b, std::size_t context);
+Divergence first_divergence(const Scenario& a, const Scenario& b, std::size_t context);
 
 }  // namespace ballast

@@ -18,12 +18,12 @@ const std::string lost_vote = "bugs/raft_vote_not_persisted.json";
 
 TEST_CASE("equal runs do not diverge; others diverge at the first event that differs") {
   const Scenario a = scenario_of(small_raft);
-  CHECK(parting(a, a, 3).same);
+  CHECK(first_divergence(a, a, 3).same);
   Scenario b = a;
   b.faults.push_back(a.faults.front());
   b.faults.back().at = Time{} + 1600_ms;
   b.faults.back().action = Pause{Selector::of({NodeId{2}})};
-  const Divergence late = parting(a, b, 3);
+  const Divergence late = first_divergence(a, b, 3);
   CHECK_FALSE(late.same);
   CHECK(late.before.size() == 3);
   REQUIRE_FALSE(late.b.empty());
@@ -35,7 +35,7 @@ TEST_CASE("equal runs do not diverge; others diverge at the first event that dif
   // The longer of two runs that are otherwise the same goes on where the other is over.
   Scenario shorter = a;
   shorter.end_at(1500_ms);
-  const Divergence end = parting(shorter, a, 2);
+  const Divergence end = first_divergence(shorter, a, 2);
   CHECK(end.a.empty());
   CHECK(end.b.size() == 3);
 }

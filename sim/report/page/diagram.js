@@ -163,7 +163,7 @@ export class Diagram {
   // Of two runs, only the messages that differ get a colour.
   drawMessages() {
     const { view, sendings } = this;
-    const marks = view.parting && view.layers.map(({ run: { trace } }, side) =>
+    const marks = view.divergence && view.layers.map(({ run: { trace } }, side) =>
       new Map(sendings[side].map((sending) => [trace.signature(sending), sending])));
     view.layers.forEach((layer, side) => {
       const own = marks ? [...marks[side]].filter(([mark]) => !marks[1 - side].has(mark)) : [];
@@ -174,7 +174,7 @@ export class Diagram {
   drawArrows(layer, sendings, differing, side) {
     const { pen, view } = this;
     const crowded = sendings.length > pen.width / 6;
-    const alpha = (view.strong.length > 0 || view.parting ? 0.25 : 0.8) * (crowded ? 0.5 : 1);
+    const alpha = (view.strong.length > 0 || view.divergence ? 0.25 : 0.8) * (crowded ? 0.5 : 1);
     const plain = { colour: "muted", alpha, head: crowded ? 0 : 6 };
     const { trace } = layer.run;
     for (const sending of sendings) {
@@ -220,7 +220,7 @@ export class Diagram {
       return (crossing = crossing.map((count, i) => count + upper[i] - lower[i]));
     });
     const most = Math.max(...gaps.map((counts) => Math.max(...counts)));
-    const colour = view.parting ? SIDE_STYLES[side].colour : "muted";
+    const colour = view.divergence ? SIDE_STYLES[side].colour : "muted";
     gaps.forEach((counts, i) => {
       const height = (this.lanes[i + 1].y - this.lanes[i].y) / view.layers.length;
       pen.shade(counts, this.lanes[i].y + side * height, height, colour, (n) => (0.33 * n) / most);
@@ -241,7 +241,7 @@ export class Diagram {
       pen.label(text, pen.x(time), this.top, "paper", colour);
     };
     rule(view.time, { colour: "accent", width: 1.5 });
-    if (view.parting) flag(view.partingTime, "the runs part", "ink");
+    if (view.divergence) flag(view.divergenceTime, "the runs part", "ink");
     if (run.story) flag(run.story.time, `${run.story.property} violated`, "bad");
     const arrows = [];
     for (const record of view.strong.slice(0, 600).filter((each) => layer.shows(each))) {

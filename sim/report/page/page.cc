@@ -139,10 +139,10 @@ PageRun page_run_around(const Scenario& scenario, const Story* story, EventId ev
 }
 
 std::string run_page(std::initializer_list<const PageRun*> runs, const std::string& program,
-                     std::uint64_t parting) {
+                     std::uint64_t divergence) {
   std::string json;
   JsonWriter w(json);
-  w.begin_object().member("program", utf8(program)).member("parting", parting);
+  w.begin_object().member("program", utf8(program)).member("divergence", divergence);
   w.key("runs").begin_array();
   for (const PageRun* each : runs) {
     w.begin_object().member("path", utf8(each->path)).member("beside", each->beside);

@@ -32,10 +32,10 @@ PageRun page_run(const Scenario& scenario, const RunOutcome& outcome, const Stor
 PageRun page_run_around(const Scenario& scenario, const Story* story, EventId event = {},
                         RecordingOptions options = {});
 
-// The page of one run, or of a failure beside its shrunk form. With `parting`, one diagram shows
+// The page of one run, or of a failure beside its shrunk form. With `divergence`, one diagram shows
 // both runs, which diverge at that event. `program` starts the commands to copy.
 std::string run_page(std::initializer_list<const PageRun*> runs, const std::string& program,
-                     std::uint64_t parting = 0);
+                     std::uint64_t divergence = 0);
 
 // The page of a sweep, from the texts of summary.json and grid.csv, and a histogram.
 std::string sweep_page(std::string_view summary, std::string_view grid,

@@ -14,7 +14,7 @@ function publishMoment(views) {
   else parent.postMessage({ ballast: "moment", moment }, "*");
 }
 
-function showRuns({ runs: packed, program, parting }) {
+function showRuns({ runs: packed, program, divergence }) {
   const records = document.querySelectorAll("script.records");
   const runs = packed.map((run, i) => new Run(run, records[i].textContent));
   let timer;
@@ -22,8 +22,8 @@ function showRuns({ runs: packed, program, parting }) {
     clearTimeout(timer); // browsers limit how often the address may change
     timer = setTimeout(() => publishMoment(views), 150);
   };
-  const options = { program, parting, onMove };
-  const views = parting || runs.length === 1 ? [new View(runs, options)]
+  const options = { program, divergence, onMove };
+  const views = divergence || runs.length === 1 ? [new View(runs, options)]
     : runs.map((run, i) => new View([run], { ...options, title: ["Full run", "Shrunk"][i] }));
   document.title = `${runs[0].summary.verdict}: ${runs[0].summary.scenario}`;
   document.body.append(element(views.length > 1 ? "main.pair" : "main", views.map((v) => v.root)));

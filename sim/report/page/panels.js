@@ -31,10 +31,10 @@ export function headPanel(view) {
   const reasons = summary.verdict === "inconclusive" ? summary.reasons : [];
   const notes = [...reasons, ...summary.notes, ...omissions(view)]
     .map((note) => element("p.note", note));
-  if (view.parting) {
-    const texts = view.runs.map(({ trace }) => trace.ofEvent(view.parting)
+  if (view.divergence) {
+    const texts = view.runs.map(({ trace }) => trace.ofEvent(view.divergence)
       .map((record) => `${seconds(trace.time[record], 9)}: ${trace.describe(record)}`));
-    return [element("h1", `The runs part at event ${commas(view.parting)}.`),
+    return [element("h1", `The runs part at event ${commas(view.divergence)}.`),
       view.runs.map((run, i) => {
         const first = texts[i].find((_, at) => texts[0][at] !== texts[1][at]);
         return [about(run, `${["A (solid, above)", "B (dashed, below)"][i]} ${run.target.path}`),
@@ -73,7 +73,7 @@ function logsTable({ run, layer }, replicas, cursor, low, length) {
 
 export function scenesPanel(view) {
   const { story, trace, hasLogs } = view.run;
-  if (view.opening.scenes.length === 0 || view.parting) return [];
+  if (view.opening.scenes.length === 0 || view.divergence) return [];
   const withLogs = hasLogs && story.entry > 0;
   const replicas = view.run.replicasWith(trace.node[view.opening.scenes.at(-1).record]);
   const sentence = (text) => element("span", element("b", firstClause(text)),
@@ -149,7 +149,7 @@ export function eventPanel(view) {
   const cause = trace.causeOf(focus);
   const others = trace.ofEvent(trace.event[cursor]).filter((record) => record !== focus);
   return [
-    element("h2", view.parting > 0 && `${"AB"[view.side]}: `,
+    element("h2", view.divergence > 0 && `${"AB"[view.side]}: `,
       `Event ${commas(trace.event[cursor])} at ${seconds(view.time, 9)}`),
     element("div.effects", element("p", element("b", trace.describe(focus))),
       cause >= 0 && element("p", "because ",

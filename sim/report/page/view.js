@@ -13,11 +13,11 @@ import { cursorOf, opening, violationsOf } from "./story.js";
 const USUAL_LANES = { servers: 32, clients: 8 };
 
 export class View {
-  constructor(runs, { title, program, parting, onMove }) {
-    Object.assign(this, { runs, title, program, parting, onMove });
+  constructor(runs, { title, program, divergence, onMove }) {
+    Object.assign(this, { runs, title, program, divergence, onMove });
     this.limits = padded(0, Math.max(...runs.map((run) => run.end)));
-    this.partingTime = Math.min(...runs.map(({ trace, end }) =>
-      trace.time[trace.lastOfEvent(parting - 1) + 1] ?? end));
+    this.divergenceTime = Math.min(...runs.map(({ trace, end }) =>
+      trace.time[trace.lastOfEvent(divergence - 1) + 1] ?? end));
     this.findLanes();
     const part = (name, tag = "div") => (this.parts[name] = element(`${tag}.${name}`));
     this.parts = {};
@@ -62,10 +62,10 @@ export class View {
   restore({ event, from, to, picked, request, side, ...filters }) {
     this.side = this.runs[side] ? side : 0;
     const { run, run: { trace }, parts } = this;
-    this.opening = { ...opening(run), ...(this.parting && this.openingAtParting()) };
+    this.opening = { ...opening(run), ...(this.divergence && this.openingAtDivergence()) };
     this.strips = stripsOf(this.runs, run);
     this.setFilters(filters);
-    const slow = !run.story && !this.parting && run.queues.length > 0 ? run.slowest : undefined;
+    const slow = !run.story && !this.divergence && run.queues.length > 0 ? run.slowest : undefined;
     const operations = run.operations[trace.node[request]]?.items;
     this.setRequest(operations?.find((each) => each.record === request) ?? slow);
     this.setRange(this.opening.range);
@@ -80,13 +80,14 @@ export class View {
     fill(parts.story, storyPanel(this));
   }
 
-  openingAtParting() {
+  openingAtDivergence() {
     const timesAt = (offset) => this.runs.map(({ trace, end }) =>
-      trace.time[Math.max(trace.lastOfEvent(this.parting) + offset, trace.first)] ?? end);
+      trace.time[Math.max(trace.lastOfEvent(this.divergence) + offset, trace.first)] ?? end);
     const to = Math.max(...timesAt(60));
-    const from = Math.max(Math.min(...timesAt(-20)), 1.3 * this.partingTime - 0.3 * to);
-    const cursor = this.run.trace.lastOfEvent(this.parting);
-    return { scenes: [], strong: [], cursor, range: padded(Math.min(from, this.partingTime), to) };
+    const from = Math.max(Math.min(...timesAt(-20)), 1.3 * this.divergenceTime - 0.3 * to);
+    const cursor = this.run.trace.lastOfEvent(this.divergence);
+    const range = padded(Math.min(from, this.divergenceTime), to);
+    return { scenes: [], strong: [], cursor, range };
   }
 
   // Returns the records to draw strongly.
@@ -245,7 +246,7 @@ export class View {
     this.diagram = new Diagram(parts.diagram, this);
     const legend = [
       this.diagram.dense ? "Shades are messages; zoom in for arrows." : "Arrows are messages.",
-      this.parting && "Faint arrows are the same in both runs.",
+      this.divergence && "Faint arrows are the same in both runs.",
       this.strong.length > 0 &&
         `Strong arrows are ${this.strong === this.path ? "one request" : "the causes"}.`,
       run.terms.length > 0 && `A colour is a ${run.termName}: thick for its leader, hollow for ` +
