@@ -66,17 +66,17 @@ if(BALLAST_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Debug")
   target_compile_definitions(ballast_flags INTERFACE _GLIBCXX_ASSERTIONS)
 endif()
 
-# These passes of GCC's -O2 take a quarter of its time and gain most of this code little. A target
-# with the property BALLAST_ALL_PASSES keeps them.
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 12)
-  target_compile_options(ballast_flags INTERFACE -ffold-simple-inlines)
-  foreach(pass schedule-insns2 tree-vrp thread-jumps tree-pre code-hoisting gcse
-      rerun-cse-after-loop ipa-icf ipa-modref tree-pta)
-    target_compile_options(ballast_flags INTERFACE
-      $<$<NOT:$<BOOL:$<TARGET_PROPERTY:BALLAST_ALL_PASSES>>>:-fno-${pass}>)
-  endforeach()
-  # Collect garbage only above 500 MB.
-  target_compile_options(ballast_flags INTERFACE --param=ggc-min-heapsize=500000)
+include(sim/cmake/gcc_build_time.cmake)
+
+# The largest translation unit needs 1.6 GB, so Ninja must not start more than the memory holds.
+if(PROJECT_IS_TOP_LEVEL AND CMAKE_UNITY_BUILD)
+  cmake_host_system_information(RESULT megabytes QUERY TOTAL_PHYSICAL_MEMORY)
+  math(EXPR compilers "${megabytes} / 1600")
+  if(compilers LESS 1)
+    set(compilers 1)
+  endif()
+  set_property(GLOBAL APPEND PROPERTY JOB_POOLS ballast_compilers=${compilers})
+  set(CMAKE_JOB_POOL_COMPILE ballast_compilers)
 endif()
 
 # Both linkers are several times as fast as the default one.
@@ -101,14 +101,17 @@ ballast_precompile(ballast_hot sim/protocol/precompiled.h)
 ballast_precompile(ballast_warm sim/protocol/precompiled.h)
 target_compile_options(ballast_warm PUBLIC $<$<CONFIG:Release,>:-Os>)
 ballast_precompile(ballast_cold sim/protocol/precompiled.h <filesystem> <fstream> <chrono>)
+# GCC compiles -Og faster than -O0, because far fewer functions reach its back end.
+set(barely_optimised $<IF:$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Debug>>>,-Og,-O0>)
 # A browser must download the code, so there its size matters more than the time to compile it.
-target_compile_options(ballast_cold PUBLIC $<IF:$<PLATFORM_ID:Emscripten>,-Os,-O0>)
+target_compile_options(ballast_cold PUBLIC $<IF:$<PLATFORM_ID:Emscripten>,-Os,${barely_optimised}>)
+target_compile_options(ballast_cold PUBLIC ${useless_when_cold})
 
 # ballast_compile(TARGET KIND [UNIT...]) compiles a target as ballast_hot (optimised for speed),
-# ballast_warm (for size: compiles faster) or ballast_cold (not optimised), with several files in
-# one translation unit. Each UNIT is a regular expression, and the first that matches a path counts.
-# Files with the same text in its first parentheses are compiled together; "()" joins all that
-# match. Other files are compiled alone.
+# ballast_warm (for size: compiles faster) or ballast_cold (barely: compiles fastest), with several
+# files in one translation unit. Each UNIT is a regular expression, and the first that matches a
+# path counts. Files with the same text in its first parentheses are compiled together; "()" joins
+# all that match. Other files are compiled alone.
 # See sim/decisions/0012-build-time.md.
 function(ballast_compile target kind)
   target_link_libraries(${target} PRIVATE ${kind})
@@ -129,12 +132,25 @@ function(ballast_compile target kind)
   endforeach()
 endfunction()
 
+# ballast_take(FROM TO PATTERN...) moves the paths that match a pattern from one list to another.
+function(ballast_take from to)
+  list(JOIN ARGN "|" pattern)
+  set(taken ${${from}})
+  list(FILTER taken INCLUDE REGEX ${pattern})
+  list(FILTER ${from} EXCLUDE REGEX ${pattern})
+  set(${from} ${${from}} PARENT_SCOPE)
+  set(${to} ${taken} PARENT_SCOPE)
+endfunction()
+
 add_subdirectory(sim)
 add_subdirectory(algorithms)
 
+if(CMAKE_SYSTEM_NAME STREQUAL "Linux")
+  set(CMAKE_CXX_ARCHIVE_FINISH "")  # ar has written the index; ranlib would copy the archive again
+endif()
 # The fastest objects come first, because the linker keeps the first copy of an inline function.
 add_library(ballast_archive STATIC)
-foreach(part kernel sim algorithms algorithms_warm algorithms_cold sim_cold)
+foreach(part kernel sim algorithms sim_warm algorithms_warm algorithms_cold sim_cold)
   target_sources(ballast_archive PRIVATE $<TARGET_OBJECTS:ballast_${part}>)
 endforeach()
 

@@ -18,37 +18,35 @@ configure_file(base/embedded.cc.in embedded.cc @ONLY)
 file(GLOB_RECURSE hot CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.cc)
 list(REMOVE_ITEM hot cli/main.cc)
 
-# Code that reads options or writes text is not optimised, unless it runs for every event or seed.
-set(cold ${hot})
-set(of_text "^(scenario|explore|report|cli|history/explanations)/"
+# Code that reads options, writes text or waits, unless it works for every event or seed.
+ballast_take(hot for_every_event "^report/(trace|series|recording|page/packed_trace)[.]")
+ballast_take(hot for_every_seed "^scenario/json[.]" "^explore/random_faults[.]")
+ballast_take(hot cold "^(scenario|explore|report|cli|history/explanations)/" "maelstrom"
   "^base/(json_schema|type_info|problems|distribution_json)[.]" "^(fault|load)/.*_json[.]"
-  "^foreign/program[.]" "maelstrom")
-set(for_every_seed "^scenario/(scenario|json)[.]" "^explore/(random_faults|interval|compare)[.]"
-  "^report/(trace|series|recording|page/packed_trace)[.]")
-list(JOIN of_text "|" of_text)
-list(JOIN for_every_seed "|" for_every_seed)
-list(FILTER cold INCLUDE REGEX ${of_text})
-list(FILTER cold EXCLUDE REGEX ${for_every_seed})
-list(REMOVE_ITEM hot ${cold})
+  "^foreign/(program|child)[.]" "^load/script[.]"
+  "^protocol/(register|checker|mutant|sentence)[.]")
 
-# The event loop, the histograms and the checks of histories gain from every pass of the optimiser.
-set(kernel ${hot})
-list(FILTER kernel INCLUDE REGEX "^(kernel|measure|load|run|history)/")
-list(REMOVE_ITEM hot ${kernel})
-add_library(ballast_kernel OBJECT ${kernel})
-ballast_compile(ballast_kernel ballast_hot "^([a-z]+)/")
-target_link_libraries(ballast_kernel PRIVATE Boost::headers)
-set_target_properties(ballast_kernel PROPERTIES BALLAST_ALL_PASSES ON)
+# Code that does most of its work a few times in each run, or only after a violation.
+ballast_take(hot warm "^fault/" "^kernel/(topology|world_building)[.]"
+  "^run/(build|core|figures|outcome|stall|check_.*)[.]" "^base/(read|parse|json_parser)[.]"
+  "^history/.*reasons?[.]")
+
+# The event loop, the histograms and the checks of histories get most passes of the optimiser.
+ballast_take(hot kernel "^(kernel|measure|load|run|history)/")
+add_library(ballast_kernel OBJECT ${kernel} ${for_every_event})
+ballast_compile(ballast_kernel ballast_hot "^(history)/" "^()")
+set_target_properties(ballast_kernel PROPERTIES BALLAST_TIGHT_LOOPS ON)
 
 add_library(ballast_sim OBJECT ${hot})
-ballast_compile(ballast_sim ballast_hot
-  "^()(scenario|explore|report)/" "^()(protocol|check)/" "^([a-z]+)/")
-target_link_libraries(ballast_sim PRIVATE nlohmann_json::nlohmann_json)
+ballast_compile(ballast_sim ballast_hot "^()")
+
+add_library(ballast_sim_warm OBJECT ${warm} ${for_every_seed})
+ballast_compile(ballast_sim_warm ballast_warm "^()")
+target_link_libraries(ballast_sim_warm PRIVATE Boost::headers nlohmann_json::nlohmann_json)
 
 include(foreign/maelstrom/preload.cmake)
 add_library(ballast_sim_cold OBJECT ${cold} ${CMAKE_CURRENT_BINARY_DIR}/embedded.cc
   ${CMAKE_CURRENT_BINARY_DIR}/preload_image.cc)
-ballast_compile(ballast_sim_cold ballast_cold "(maelstrom)"
-  "^()(base|fault|load|foreign|scenario|history)/" "^()")
+ballast_compile(ballast_sim_cold ballast_cold "^()(cli|report|explore)/" "^()")
 target_link_libraries(ballast_sim_cold PRIVATE CLI11::CLI11)
 target_compile_definitions(ballast_sim_cold PRIVATE BALLAST_VERSION="${PROJECT_VERSION}")

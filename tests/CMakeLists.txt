@@ -1,11 +1,10 @@
 # One doctest executable for each folder that holds .cc files: tests/kernel becomes test_kernel, and
 # `ctest -R kernel` runs it. A new file or folder needs no line here.
 find_package(doctest 2.4 REQUIRED)
-# The optimiser would take most of the time of a build, and the simulator is optimised anyway.
-add_compile_options(-O0)
 
 add_library(ballast_test_main OBJECT support/main.cc)
 target_link_libraries(ballast_test_main PUBLIC ballast_flags doctest::doctest)
+target_compile_options(ballast_test_main PRIVATE -O0)
 target_compile_definitions(ballast_test_main PUBLIC DOCTEST_CONFIG_SUPER_FAST_ASSERTS
   BALLAST_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
   BALLAST_EXECUTABLE="$<TARGET_FILE:ballast>")

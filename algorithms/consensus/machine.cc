@@ -73,6 +73,15 @@ Machine::Machine(MachineKind kind) : kind_(kind) {
   }
 }
 
+Machine::Machine(const Machine&) = default;
+Machine::Machine(Machine&&) noexcept = default;
+Machine& Machine::operator=(const Machine& other) { return *this = Machine(other); }
+Machine& Machine::operator=(Machine&&) noexcept = default;
+Machine::~Machine() = default;
+bool Machine::operator==(const Machine&) const = default;
+void fold(Fingerprint& f, const Machine& machine) { fold<Machine>(f, machine); }
+void write_json(JsonWriter& w, const Machine& machine) { write_json<Machine>(w, machine); }
+
 std::int64_t Machine::look(std::uint64_t key) const {
   const std::int64_t* held = nullptr;
   if (const auto* registers = std::get_if<Registers>(&content_)) {

@@ -61,13 +61,19 @@ class Machine {
   struct Session {
     std::uint64_t sequence = 0;
     Response response;
-    friend auto operator<=>(const Session&, const Session&) = default;
+    friend bool operator==(const Session&, const Session&) = default;
     static constexpr std::string_view name = "Session";
     static constexpr auto fields =
         Fields{field("sequence", &Session::sequence), field("response", &Session::response)};
   };
 
   explicit Machine(MachineKind kind = MachineKind::register_);
+  // Defined out of line, so that they are compiled once.
+  Machine(const Machine&);
+  Machine(Machine&&) noexcept;
+  Machine& operator=(const Machine&);
+  Machine& operator=(Machine&&) noexcept;
+  ~Machine();
 
   // The session to which a request belongs; null if none of its requests was executed yet.
   const Session* session(const RequestId& id) const { return sessions_.find(session_of(id)); }
@@ -93,33 +99,33 @@ class Machine {
  private:
   struct Registers {
     FlatMap<std::uint64_t, std::int64_t> values;  // 0: never written, or deleted
-    friend auto operator<=>(const Registers&, const Registers&) = default;
+    friend bool operator==(const Registers&, const Registers&) = default;
     static constexpr std::string_view name = "registers";
     static constexpr auto fields = Fields{field("values", &Registers::values)};
   };
   struct Counters {
     FlatMap<std::uint64_t, std::int64_t> sums;
-    friend auto operator<=>(const Counters&, const Counters&) = default;
+    friend bool operator==(const Counters&, const Counters&) = default;
     static constexpr std::string_view name = "counters";
     static constexpr auto fields = Fields{field("sums", &Counters::sums)};
   };
   struct Queues {
     FlatMap<std::uint64_t, std::vector<std::int64_t>> items;  // oldest first
-    friend auto operator<=>(const Queues&, const Queues&) = default;
+    friend bool operator==(const Queues&, const Queues&) = default;
     static constexpr std::string_view name = "queues";
     static constexpr auto fields = Fields{field("items", &Queues::items)};
   };
   struct Lock {
     std::optional<SessionKey> holder;
     std::int64_t token = 0;  // the latest fencing token; each grant increments it
-    friend auto operator<=>(const Lock&, const Lock&) = default;
+    friend bool operator==(const Lock&, const Lock&) = default;
     static constexpr std::string_view name = "Lock";
     static constexpr auto fields =
         Fields{field("holder", &Lock::holder), field("token", &Lock::token)};
   };
   struct Locks {
     FlatMap<std::uint64_t, Lock> locks;
-    friend auto operator<=>(const Locks&, const Locks&) = default;
+    friend bool operator==(const Locks&, const Locks&) = default;
     static constexpr std::string_view name = "locks";
     static constexpr auto fields = Fields{field("locks", &Locks::locks)};
   };
@@ -136,7 +142,9 @@ class Machine {
   FlatMap<SessionKey, Session> sessions_;
 
  public:
-  friend auto operator<=>(const Machine&, const Machine&) = default;
+  bool operator==(const Machine& other) const;
+  friend void fold(Fingerprint& f, const Machine& machine);
+  friend void write_json(JsonWriter& w, const Machine& machine);
   static constexpr std::string_view name = "Machine";
   static constexpr auto fields =
       Fields{field("kind", &Machine::kind_), field("content", &Machine::content_),

@@ -172,10 +172,11 @@ std::vector<Fact> Monitor::evaluate_rules(Round& round) {
       if (!is_new && !alert.gone) fail(rule, {"several alerts have the labels", labels});
       alert.gone.reset();
       alert.keep_firing_for = rule.keep_firing_for;
-      append(stated, ConditionHeld{AlertId::of(labels), rule.pending_for, rule.keep_firing_for});
+      stated.emplace_back(
+          ConditionHeld{AlertId::of(labels), rule.pending_for, rule.keep_firing_for});
       if (alert.firing || !begins_firing(alert, rule, at)) continue;
       alert.firing = true;
-      append(stated, AlertChanged{AlertId::of(labels), true});
+      stated.emplace_back(AlertChanged{AlertId::of(labels), true});
     }
   }
   for (auto entry = alerts_.begin(); entry != alerts_.end();) {
@@ -185,11 +186,11 @@ std::vector<Fact> Monitor::evaluate_rules(Round& round) {
       ++entry;
       continue;
     }
-    if (alert.firing) append(stated, AlertChanged{AlertId::of(alert.labels), false});
+    if (alert.firing) stated.emplace_back(AlertChanged{AlertId::of(alert.labels), false});
     entry = alerts_.erase(entry);
   }
   evaluated_ = at;
-  append(stated, RulesEvaluated{at});
+  stated.emplace_back(RulesEvaluated{at});
   return stated;
 }
 

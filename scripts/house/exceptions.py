@@ -10,6 +10,9 @@ ALLOWED = {
     ("floating point", "sim/base/json_parser.cc"):
         "names the parser's number type; the values are read from their text",
     ("width", "sim/base/json_parser.cc"): "the parser's number type, as above",
+    ("width", "sim/protocol/precompiled.h"): "instantiates the literals of <string>",
+    ("closure", "sim/base/sort.h"): "a comparison, which no world holds",
+    ("closure", "sim/base/sort.cc"): "a comparison, as above",
     ("thread", "sim/explore/trials.cc"): "runs independent trials in parallel",
     ("file", "sim/explore/invocation.cc"): "finds the program and the plotting script",
     ("global", "sim/explore/invocation.cc"): "the name of the program, which no run reads",
@@ -37,7 +40,7 @@ ALLOWED = {
     ("dead header", "sim/playground/libcxx13.h"): "a compiler option includes it",
     ("thread", "sim/playground/libcxx13.h"): "supplies std::jthread",
     ("floating point", "sim/playground/libcxx13.h"): "supplies std::to_chars",
-    ("thread", "sim/cli/workers.cc"): "judges several objects of a history at a time",
+    ("thread", "sim/explore/workers.cc"): "judges several objects of a history at a time",
     ("clock", "sim/cli/check.cc"): "how long to search, after which a verdict stays unknown",
     ("clock", "sim/explore/sweep/engine.cc"): "paces progress reports and checkpoints",
     ("environment", "sim/cli/sweep_options.cc"): "the index of this shard",

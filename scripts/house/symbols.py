@@ -4,9 +4,8 @@ import pathlib
 import re
 import subprocess
 
-# The parts that can influence an event; report and cli only observe.
-PARTS = (r"ballast_sim\.dir/(Unity/unity_)?(base|protocol|kernel|fault|load|check|measure|_2)[/_]"
-         r"|ballast_kernel\.dir/(?!(Unity/unity_)?history)|ballast_algorithms(_warm|_cold)?\.dir/")
+# The targets that can influence an event. The code in ballast_sim_cold reads options and reports.
+TARGETS = ["kernel", "sim", "sim_warm", "algorithms", "algorithms_warm", "algorithms_cold"]
 
 LIBM = ("log log2 log10 log1p exp exp2 expm1 pow sin cos sincos tan asin acos atan atan2 sinh cosh "
         "tanh asinh acosh atanh cbrt hypot lgamma tgamma erf erfc fma")
@@ -24,8 +23,13 @@ FORBIDDEN = [
 
 
 def objects(build):
-    found = sorted(str(path) for path in pathlib.Path(build).rglob("*.o"))
-    return [path for path in found if re.search(PARTS, path)]
+    """The objects of TARGETS; none if a target has none, so that a renamed target is noticed."""
+    build = pathlib.Path(build)
+    rules = build / "build.ninja"  # tells the current objects from those of earlier builds
+    current = rules.read_text() if rules.exists() else None
+    found = [[str(path) for path in sorted(build.glob(f"*/CMakeFiles/ballast_{name}.dir/**/*.o"))
+              if current is None or str(path.relative_to(build)) in current] for name in TARGETS]
+    return sum(found, []) if all(found) else []
 
 
 def findings(paths):

@@ -1,10 +1,10 @@
 #include "sim/base/distribution.h"
 
-#include <algorithm>
 #include <memory>
 #include <utility>
 
 #include "sim/base/assert.h"
+#include "sim/base/sort.h"
 #include "sim/base/text.h"
 
 namespace ballast {
@@ -170,7 +170,7 @@ quantile::Function function_of(const law::Hyperexponential& p) {
 quantile::Function function_of(const law::Recorded& p) {
   std::vector<std::int64_t> values;
   for (const Duration value : p.values) values.push_back(value.ns);
-  std::sort(values.begin(), values.end());
+  sort_ascending(values);
   return quantile::Recorded{std::make_shared<const std::vector<std::int64_t>>(std::move(values))};
 }
 
@@ -219,7 +219,9 @@ Distribution Distribution::recorded(std::vector<Duration> values) {
 Distribution::Distribution() = default;
 Distribution::Distribution(const Distribution&) = default;
 Distribution::Distribution(Distribution&&) noexcept = default;
-Distribution& Distribution::operator=(const Distribution&) = default;
+Distribution& Distribution::operator=(const Distribution& other) {
+  return *this = Distribution(other);
+}
 Distribution& Distribution::operator=(Distribution&&) noexcept = default;
 Distribution::~Distribution() = default;
 

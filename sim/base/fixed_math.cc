@@ -10,12 +10,14 @@ constexpr Table make_logarithms() {
   Table table{};
   for (std::size_t i = 1; i < table_steps; ++i) {
     std::uint64_t x = std::uint64_t{table_steps + i} << (63 - table_bits);  // Q63, in [1, 2)
+    std::uint64_t logarithm = 0;
     for (int bit = 62; bit >= 0; --bit) {
       const Wide square = static_cast<Wide>(x) * x;
       const bool doubled = square >> 127 != 0;
-      table[i] |= std::uint64_t{doubled} << bit;
+      logarithm |= std::uint64_t{doubled} << bit;
       x = static_cast<std::uint64_t>(square >> (doubled ? 64 : 63));
     }
+    table[i] = logarithm;
   }
   table[table_steps] = std::uint64_t{1} << 63;
   return table;

@@ -6,44 +6,72 @@
 #include <compare>
 #include <cstddef>
 #include <utility>
-#include <vector>
 
 #include "sim/base/describe.h"
+#include "sim/base/thin_vector.h"
 
 namespace ballast {
 
 template <class Key, class Value>
 class FlatMap {
  public:
-  using Element = std::pair<Key, Value>;
+  struct Element {
+    Key first;
+    Value second;
+  };
 
   // The value of a key, or null. Valid until the map next grows.
   const Value* find(const Key& key) const {
-    const auto at = position(elements_, key);
-    return at != elements_.end() && at->first == key ? &at->second : nullptr;
+    const Element* at = lower_bound(key);
+    return at != end() && at->first == key ? &at->second : nullptr;
   }
   // The value of a key; inserts a default value if the key is missing. Valid until the map grows.
   Value& operator[](const Key& key) {
-    const auto at = position(elements_, key);
-    if (at != elements_.end() && at->first == key) return at->second;
-    return elements_.insert(at, Element{key, Value{}})->second;
+    Element* at = const_cast<Element*>(lower_bound(key));
+    return at != end() && at->first == key ? at->second : insert(at - begin(), key);
   }
 
   std::size_t size() const { return elements_.size(); }
-  auto begin() const { return elements_.begin(); }
-  auto begin() { return elements_.begin(); }
-  auto end() { return elements_.end(); }
-  auto end() const { return elements_.end(); }
-  friend auto operator<=>(const FlatMap&, const FlatMap&) = default;
-
- private:
-  template <class Elements>
-  static auto position(Elements& elements, const Key& key) {
-    return std::lower_bound(elements.begin(), elements.end(), key,
-                            [](const Element& e, const Key& k) { return e.first < k; });
+  const Element* begin() const { return elements_.begin(); }
+  const Element* end() const { return elements_.end(); }
+  Element* begin() { return elements_.begin(); }
+  Element* end() { return elements_.end(); }
+  bool operator==(const FlatMap& other) const {
+    return std::equal(begin(), end(), other.begin(), other.end(),
+                      [](const Element& a, const Element& b) {
+                        return a.first == b.first && a.second == b.second;
+                      });
+  }
+  auto operator<=>(const FlatMap& other) const {
+    using Order = std::common_comparison_category_t<decltype(begin()->first <=> begin()->first),
+                                                    decltype(begin()->second <=> begin()->second)>;
+    for (const Element *a = begin(), *b = other.begin(); a != end() && b != other.end(); ++a, ++b) {
+      if (a->first != b->first) return Order(a->first <=> b->first);
+      if (a->second != b->second) return Order(a->second <=> b->second);
+    }
+    return Order(size() <=> other.size());
   }
 
-  std::vector<Element> elements_;
+ private:
+  const Element* lower_bound(const Key& key) const {
+    const Element* first = begin();
+    for (std::size_t count = size(); count > 0; count /= 2) {
+      if (!(first[count / 2].first < key)) continue;
+      first += count / 2 + 1;
+      --count;
+    }
+    return first;
+  }
+  [[gnu::noinline]] Value& insert(std::ptrdiff_t index, const Key& key) {
+    Element added{key, Value{}};
+    Element* at = &elements_.emplace_back(Element{key, Value{}});
+    for (Element* const place = begin() + index; at != place; --at)
+      reconstruct(*at, std::move(at[-1]));
+    reconstruct(*at, std::move(added));
+    return at->second;
+  }
+
+  ThinVector<Element> elements_;
 };
 
 template <class Key, class Value>

@@ -17,7 +17,7 @@ constexpr std::string_view ratio_limit = "with numerator and denominator below 2
 constexpr std::string_view rate_limit = "with a count below 2^64 in whole nanoseconds";
 
 constexpr std::uint64_t largest = std::numeric_limits<std::uint64_t>::max();
-constexpr std::uint64_t longest = std::numeric_limits<std::int64_t>::max();
+constexpr std::uint64_t max_ns = std::numeric_limits<std::int64_t>::max();
 
 struct Unit {
   std::string_view name;
@@ -170,7 +170,7 @@ Parsed<Duration> parse_duration(std::string_view text) {
   const std::uint64_t unit = unit_ns(text);
   if (taken == Taken::no_number || unit == 0) return {};
   if (taken == Taken::too_long) return {{}, duration_limit};
-  const std::optional<Fraction> ns = fraction(number, unit, 1, longest, 1);
+  const std::optional<Fraction> ns = fraction(number, unit, 1, max_ns, 1);
   if (!ns) return {{}, duration_limit};
   const auto length = static_cast<std::int64_t>(ns->over);
   return {Duration{negative ? -length : length}, {}};
@@ -207,7 +207,7 @@ Parsed<Rate> parse_rate(std::string_view text) {
   }
   if (taken == Taken::too_long) return {{}, rate_limit};
   if (number.digits == 0) return {Rate{}, {}};
-  const std::optional<Fraction> exact = fraction(number, 1, per, largest, longest);
+  const std::optional<Fraction> exact = fraction(number, 1, per, largest, max_ns);
   if (!exact) return {{}, rate_limit};
   return {Rate{exact->over, {static_cast<std::int64_t>(exact->under)}}, {}};
 }

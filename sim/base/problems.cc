@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sim/base/escape.h"
+#include "sim/base/sort.h"
 #include "sim/base/text.h"
 
 namespace ballast {
@@ -114,7 +115,7 @@ void Problems::add(Position at, std::string sentence, std::string suggestion) {
 
 std::vector<Problem> Problems::sorted() const {
   std::vector<Problem> all = problems_;
-  std::sort(all.begin(), all.end());
+  sort_with(all);
   return all;
 }
 

@@ -3,9 +3,8 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <memory>
-#include <utility>
-#include <vector>
+
+#include "sim/base/thin_vector.h"
 
 namespace ballast {
 
@@ -14,19 +13,6 @@ namespace ballast {
 template <class T>
 class Slab {
  public:
-  Slab() = default;
-  Slab(Slab&&) noexcept = default;
-  Slab& operator=(Slab&&) noexcept = default;
-  Slab(const Slab& other) : free_(other.free_), free_count_(other.free_count_), size_(other.size_) {
-    chunks_.reserve(other.chunks_.size());
-    for (const auto& chunk : other.chunks_) chunks_.push_back(std::make_unique<Chunk>(*chunk));
-  }
-  Slab& operator=(const Slab& other) {
-    if (this != &other) *this = Slab(other);
-    return *this;
-  }
-  ~Slab() = default;
-
   // Returns the index of a free element, which still has the value that it had when released.
   std::uint32_t acquire() {
     if (free_count_ > 0) return free_[--free_count_];
@@ -35,26 +21,21 @@ class Slab {
   }
   void release(std::uint32_t slot) { free_[free_count_++] = slot; }
 
-  T& operator[](std::uint32_t slot) {
-    return chunks_[slot / chunk_size]->elements[slot % chunk_size];
-  }
+  T& operator[](std::uint32_t slot) { return chunks_[slot / chunk_size][slot % chunk_size]; }
   const T& operator[](std::uint32_t slot) const {
-    return chunks_[slot / chunk_size]->elements[slot % chunk_size];
+    return chunks_[slot / chunk_size][slot % chunk_size];
   }
   std::size_t in_use() const { return size_ - free_count_; }
 
  private:
   static constexpr std::size_t chunk_size = 64;
-  struct Chunk {
-    T elements[chunk_size];  // std::make_unique value-initialises them
-  };
-  void grow() {
-    chunks_.push_back(std::make_unique<Chunk>());
-    free_.resize(chunks_.size() * chunk_size);
+  [[gnu::noinline]] void grow() {
+    chunks_.emplace_back(chunk_size);
+    free_.extend_to(chunks_.size() * chunk_size);
   }
 
-  std::vector<std::unique_ptr<Chunk>> chunks_;
-  std::vector<std::uint32_t> free_;  // a stack of free_count_ indexes, with room for all elements
+  ThinVector<ThinVector<T>> chunks_;
+  ThinVector<std::uint32_t> free_;  // a stack of free_count_ indexes, with room for all elements
   std::uint32_t free_count_ = 0;
   std::uint32_t size_ = 0;
 };

@@ -33,7 +33,7 @@ std::string decimal(WideSigned number) {
 TypeInfo::TypeInfo() = default;
 TypeInfo::TypeInfo(const TypeInfo&) = default;
 TypeInfo::TypeInfo(TypeInfo&&) noexcept = default;
-TypeInfo& TypeInfo::operator=(const TypeInfo&) = default;
+TypeInfo& TypeInfo::operator=(const TypeInfo& other) { return *this = TypeInfo(other); }
 TypeInfo& TypeInfo::operator=(TypeInfo&&) noexcept = default;
 TypeInfo::~TypeInfo() = default;
 

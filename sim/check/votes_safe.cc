@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "sim/base/sort.h"
 #include "sim/check/ballot_quorums.h"
 #include "sim/protocol/checker.h"
 #include "sim/protocol/tracking/per_node.h"
@@ -134,7 +135,7 @@ class VotesSafe final : public Checker {
   void report(const Sentence& sentence, std::vector<EventId> witnesses,
               const HeardFact& heard) const {
     std::erase(witnesses, heard.event);
-    std::sort(witnesses.begin(), witnesses.end());
+    sort_with(witnesses);
     raise(heard, sentence, std::move(witnesses));
   }
 
@@ -162,7 +163,7 @@ class VotesSafe final : public Checker {
         voters.push_back(vote.acceptor);
         found.witnesses.push_back(vote.event);
       }
-      std::sort(voters.begin(), voters.end());
+      sort_ascending(voters);
       const bool is_chosen = quorums_->choose(slot, ballot, voters);
       std::vector<NodeId> possible = voters;
       possible.insert(possible.end(), free.begin(), free.end());

@@ -3,6 +3,7 @@
 #include <filesystem>
 
 #include "sim/base/problems.h"
+#include "sim/base/sort.h"
 #include "sim/check/checks.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/load.h"
@@ -202,8 +203,7 @@ std::vector<Entry> scenario_entries() {
     };
     entries.push_back({visible(file), text("name"), text("description") + "\n"});
   }
-  std::stable_sort(entries.begin(), entries.end(),
-                   [](const Entry& a, const Entry& b) { return a.name < b.name; });
+  sort_with(entries, [](const Entry& a, const Entry& b) { return a.name < b.name; });
   return entries;
 }
 

@@ -8,7 +8,7 @@
 #include <set>
 
 #include "sim/cli/terminal.h"
-#include "sim/cli/workers.h"
+#include "sim/explore/workers.h"
 #include "sim/history/history.h"
 #include "sim/report/bands.h"
 #include "sim/report/output.h"

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "sim/base/sort.h"
 #include "sim/fault/act.h"
 
 namespace ballast {
@@ -32,7 +33,7 @@ std::vector<Link> links_of(const OnLinks& on, const World& world) {
   } else {
     add_links(links, on.from ? nodes_of(*on.from) : all, on.to ? nodes_of(*on.to) : all);
   }
-  std::sort(links.begin(), links.end());
+  sort_with(links);
   links.erase(std::unique(links.begin(), links.end()), links.end());
   return links;
 }

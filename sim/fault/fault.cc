@@ -30,7 +30,7 @@ FaultAction::~FaultAction() {
 Fault::Fault() = default;
 Fault::Fault(const Fault&) = default;
 Fault::Fault(Fault&&) noexcept = default;
-Fault& Fault::operator=(const Fault&) = default;
+Fault& Fault::operator=(const Fault& other) { return *this = Fault(other); }
 Fault& Fault::operator=(Fault&&) noexcept = default;
 Fault::~Fault() = default;
 

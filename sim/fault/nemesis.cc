@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/base/sort.h"
+
 namespace ballast {
 namespace {
 
@@ -472,7 +474,7 @@ std::vector<Family> swarm(const Profile& profile, std::uint64_t seed) {
   }
   if (has_triggered && profile.triggered.happens(random.next()))
     families.push_back(Family::triggered);
-  std::sort(families.begin(), families.end());
+  sort_with(families);
   return families;
 }
 
@@ -486,8 +488,7 @@ std::vector<Fault> nemesis(const Profile& profile, const NemesisContext& context
     all.insert(all.end(), std::make_move_iterator(faults.begin()),
                std::make_move_iterator(faults.end()));
   }
-  std::stable_sort(all.begin(), all.end(),
-                   [](const Fault& a, const Fault& b) { return a.at < b.at; });
+  sort_by(all, [](const Fault& each) { return each.at.ns; });
   return all;
 }
 

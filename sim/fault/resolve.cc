@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/base/sort.h"
 #include "sim/fault/act.h"
 
 namespace ballast {
@@ -111,7 +112,7 @@ bool resolve(FaultAction& action, const SelectorContext& context, Stream& random
     for (const Selector::Part& part : selector.parts) {
       if (good) good = resolve_part(part, up, context, drawn, nodes);
     }
-    std::sort(nodes.begin(), nodes.end());
+    sort_ascending(nodes);
     nodes.erase(std::unique(nodes.begin(), nodes.end()), nodes.end());
     selector = Selector::of(std::move(nodes));
   });

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/base/sort.h"
 #include "sim/fault/act.h"
 
 namespace ballast {
@@ -32,14 +33,13 @@ class Kept {
  public:
   explicit Kept(const Selector& among) { links_.among = among; }
   void together(Nodes nodes) {
-    std::sort(nodes.begin(), nodes.end());
+    sort_ascending(nodes);
     links_.keep.push_back(Selector::of(std::move(nodes)));
   }
   void pair(NodeId a, NodeId b) { together({a, b}); }
   FaultAction take() {
-    std::stable_sort(
-        links_.keep.begin(), links_.keep.end(),
-        [](const Selector& a, const Selector& b) { return nodes_of(a) < nodes_of(b); });
+    sort_with(links_.keep,
+              [](const Selector& a, const Selector& b) { return nodes_of(a) < nodes_of(b); });
     return std::move(links_);
   }
 
@@ -125,7 +125,7 @@ std::optional<FaultAction> explicit_fault(const Split& split, const SelectorCont
   }
   Partition partition;
   for (Nodes& part : *parts) {
-    std::sort(part.begin(), part.end());
+    sort_ascending(part);
     if (!part.empty()) partition.groups.push_back(Selector::of(std::move(part)));
   }
   if (partition.groups.size() < 2) return std::nullopt;

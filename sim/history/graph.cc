@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "sim/base/assert.h"
-#include "sim/history/sort.h"
+#include "sim/base/sort.h"
 
 namespace ballast::history {
 namespace {

@@ -6,7 +6,7 @@ namespace ballast {
 namespace {
 
 // A run of this length or more is worth the fixed cost of taking it out and sorting it.
-constexpr std::size_t enough = 128;
+constexpr std::size_t run_length = 128;
 
 // Below this length an insertion sort beats two passes over 256 counters.
 constexpr std::size_t short_run = 24;
@@ -140,7 +140,7 @@ Pending Wheel::take(std::vector<Pending>& run, std::size_t most) {
   // The buckets that follow at this level extend the run. Those above it do not: the bound could
   // then pass the lower levels, where entries between it and the base belong.
   unsigned sorted_level = level > 0 ? level - 1 : 0;
-  while (run.size() < enough && (used_levels_ >> level & 1) != 0) {
+  while (run.size() < run_length && (used_levels_ >> level & 1) != 0) {
     const unsigned next = first_digit(level);
     if (run.size() + bucket(level, next).size > most) break;
     drain(level, next, append);

@@ -67,7 +67,7 @@ void World::set_network(Network network) { network_ = std::move(network); }
 
 World::World(const World&) = default;
 World::World(World&&) noexcept = default;
-World& World::operator=(const World&) = default;
+World& World::operator=(const World& other) { return *this = World(other); }
 World& World::operator=(World&&) noexcept = default;
 World::~World() = default;
 

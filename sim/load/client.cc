@@ -4,6 +4,8 @@
 #include <type_traits>
 #include <utility>
 
+#include "sim/base/sort.h"
+
 namespace ballast {
 
 Client::Client(ClientSettings settings)
@@ -20,8 +22,7 @@ Client::Client(ClientSettings settings)
     for (const ScriptedOperation& each : *workload.script) {
       if (each.client == settings_.number + 1) script_.push_back(each);
     }
-    std::stable_sort(script_.begin(), script_.end(),
-                     [](const auto& a, const auto& b) { return a.at < b.at; });
+    sort_by(script_, [](const auto& each) { return each.at.ns; });
     settings_.workload.script->clear();  // only this client's part is needed
     return;
   }
@@ -57,7 +58,7 @@ void Client::take_replay(Replay& replay) {
   for (const ReplayedRequest& each : all) {
     if (each.service) times.push_back(*each.service);
   }
-  std::sort(times.begin(), times.end());
+  sort_by(times, [](const auto& each) { return each.ns; });
   for (std::size_t i = settings_.number; i < all.size(); i += settings_.workload.clients) {
     Replayed mine{all[i].at, all[i].key, std::nullopt};
     if (all[i].service) {
@@ -107,6 +108,8 @@ void Client::write_state(JsonWriter& w) const {
   for (const Session& session : sessions_) outstanding += session.busy;
   w.member("outstanding", outstanding);
 }
+
+std::unique_ptr<Process> Client::clone() const { return std::make_unique<Client>(*this); }
 
 void Client::start(StepContext& context) {
   if (settings_.prompts) {
@@ -531,7 +534,7 @@ void Client::arm(Time at, StepContext& context) {
 }
 
 void Client::set_timer(std::uint32_t timer, Duration after, StepContext& context) {
-  context.effects->timers.push_back({timer, false, after, after});
+  context.effects->timers.emplace_back(TimerChange{timer, false, after, after});
 }
 
 }  // namespace ballast

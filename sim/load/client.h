@@ -33,7 +33,7 @@ class Client final : public Process {
  public:
   explicit Client(ClientSettings settings);
 
-  std::unique_ptr<Process> clone() const override { return std::make_unique<Client>(*this); }
+  std::unique_ptr<Process> clone() const override;
   void attach(Pools&) override {}
   void start(StepContext& context) override;
   void deliver(NodeId from, PayloadRef payload, StepContext& context) override;

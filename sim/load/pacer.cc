@@ -9,7 +9,7 @@
 namespace ballast {
 namespace {
 
-constexpr std::uint64_t greatest = std::numeric_limits<std::uint64_t>::max();
+constexpr std::uint64_t max_word = std::numeric_limits<std::uint64_t>::max();
 constexpr Duration shortest_stay{1'000};
 
 // The stream id of draws that all clients share; far above any client's number.
@@ -18,7 +18,7 @@ constexpr std::uint64_t of_all_clients = std::uint64_t{1} << 32;
 // One client's share of a rate, per nanosecond in Q64.
 std::uint64_t share_of(const Rate& rate, std::uint32_t clients) {
   const Wide per = static_cast<Wide>(static_cast<std::uint64_t>(rate.per.ns)) * clients;
-  if (rate.count >= per) return greatest;
+  if (rate.count >= per) return max_word;
   return static_cast<std::uint64_t>((static_cast<Wide>(rate.count) << 64) / per);
 }
 
@@ -113,7 +113,7 @@ Pacer::Pacer(const Diurnal& law, std::uint32_t clients) {
     const auto swing =
         static_cast<std::uint64_t>(static_cast<Wide>(law.swing.of(middle)) * size >> 20);
     return height < 0 ? middle - std::min(swing, middle)
-                      : middle + std::min(swing, greatest - middle);
+                      : middle + std::min(swing, max_word - middle);
   };
   const auto place = [&](std::size_t n) {
     return Duration{static_cast<std::int64_t>(static_cast<Wide>(period) * n / points)};

@@ -111,7 +111,7 @@ struct ListenerFactory {
 
 namespace detail {
 template <class L>
-FactListener* create_listener([[maybe_unused]] std::span<const Group> scope) {
+[[gnu::cold]] FactListener* create_listener([[maybe_unused]] std::span<const Group> scope) {
   if constexpr (std::is_constructible_v<L, std::span<const Group>>) {
     return new L(scope);
   } else if constexpr (std::is_constructible_v<L, const Group&>) {
@@ -121,7 +121,7 @@ FactListener* create_listener([[maybe_unused]] std::span<const Group> scope) {
   }
 }
 template <class L>
-FactListener* copy_listener(const FactListener& original) {
+[[gnu::cold]] FactListener* copy_listener(const FactListener& original) {
   return new L(static_cast<const L&>(original));
 }
 }  // namespace detail

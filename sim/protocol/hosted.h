@@ -4,7 +4,6 @@
 #include <memory>
 #include <optional>
 #include <utility>
-#include <vector>
 
 #include "sim/base/corrupt.h"
 #include "sim/protocol/mutant.h"
@@ -17,7 +16,7 @@ class Hosted final : public Process {
  public:
   explicit Hosted(typename P::Config config) : config_(std::move(config)), node_(config_) {}
 
-  std::unique_ptr<Process> clone() const override {
+  [[gnu::cold]] std::unique_ptr<Process> clone() const override {
     return std::unique_ptr<Process>(new Hosted(*this));
   }
   void attach(Pools& pools) override { message_type_ = pools.index_of<typename P::Message>(); }
@@ -69,7 +68,7 @@ class Hosted final : public Process {
   }
   std::uint64_t journal_size() const override { return dropped_ + journal_.size(); }
   void drop_before(std::uint64_t record) override {
-    journal_.erase(journal_.begin(), place(record));
+    journal_.erase_front(record - dropped_);
     dropped_ = record;
   }
   std::uint64_t first_record() const override { return dropped_; }
@@ -78,11 +77,11 @@ class Hosted final : public Process {
     for (const typename P::Record& record : journal_) fold(content, record);
     return content.words() * 8;
   }
-  bool mutate_record(std::uint64_t index, Stream& draws) override {
+  [[gnu::cold]] bool mutate_record(std::uint64_t index, Stream& draws) override {
     return corrupt_record(*place(index), draws);
   }
-  void overwrite_record(std::uint64_t onto, std::uint64_t from) override {
-    *place(onto) = *place(from);
+  [[gnu::cold]] void overwrite_record(std::uint64_t onto, std::uint64_t from) override {
+    reconstruct(*place(onto), typename P::Record(*place(from)));
   }
 
   bool remembers() const override {
@@ -118,8 +117,10 @@ class Hosted final : public Process {
     return name_of(static_cast<typename P::Timer>(timer));
   }
   std::uint64_t state_digest() const override { return digest(node_->state()); }
-  void write_state(JsonWriter& w) const override { write_members(w, node_->state()); }
-  void add_state_to(NormalisedState& shape) const override { shape.add(node_->state()); }
+  [[gnu::cold]] void write_state(JsonWriter& w) const override { write_members(w, node_->state()); }
+  [[gnu::cold]] void add_state_to(NormalisedState& shape) const override {
+    shape.add(node_->state());
+  }
   std::string_view record_name(std::uint64_t index) const override {
     return name_of(journal_[index - dropped_]);
   }
@@ -137,21 +138,18 @@ class Hosted final : public Process {
     Step<P> step(context, message_type_, journal_);
     try {
       handler(step);
-    } catch (const BrokenRule& broken) {
-      context.effects->broken_rule = broken.sentence;
     } catch (...) {
-      context.effects->broken_rule = throws_nothing;
-      context.effects->detail = ", but threw " + exception_in_words();
+      context.record_exception(throws_nothing);
     }
   }
 
-  auto place(std::uint64_t record) {
+  typename P::Record* place(std::uint64_t record) {
     return journal_.begin() + static_cast<std::ptrdiff_t>(record - dropped_);
   }
 
   typename P::Config config_;
   NodeOf<P> node_;
-  std::vector<typename P::Record> journal_;  // from record number dropped_ on
+  ThinVector<typename P::Record> journal_;  // from record number dropped_ on
   std::uint64_t dropped_ = 0;
   std::uint32_t message_type_ = 0;
 };

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "sim/base/sort.h"
+
 namespace ballast {
 
 void NormalisedState::add_word(std::uint64_t word) { words_.push_back(word); }
@@ -14,7 +16,7 @@ void NormalisedState::add_term(std::uint64_t term) {
 std::uint64_t NormalisedState::digest() {
   std::vector<std::uint64_t> terms;
   for (const auto& [place, term] : ranked_) terms.push_back(term);
-  std::sort(terms.begin(), terms.end());
+  sort_ascending(terms);
   terms.erase(std::unique(terms.begin(), terms.end()), terms.end());
   Fingerprint whole;
   for (const auto& [place, term] : ranked_) {

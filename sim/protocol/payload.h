@@ -8,7 +8,6 @@
 #include <string_view>
 #include <typeindex>
 #include <utility>
-#include <vector>
 
 #include "sim/base/assert.h"
 #include "sim/base/clone_ptr.h"
@@ -74,20 +73,17 @@ class Pool final : public AnyPool {
     Fingerprint content;
     if constexpr (!std::is_same_v<M, Message>) content.fold(index_in<M, Message>);
     fold(content, message);
-    cell.digest = content.value();
-    cell.bytes = content.words() * 8;
-    if constexpr (!std::is_same_v<M, Message> && std::is_trivially_copyable_v<M>) {
-      cell.message.template emplace<M>(message);
+    if constexpr (std::is_same_v<M, Message>) {
+      store(cell, std::move(message));
     } else {
-      cell.message = std::move(message);
+      store(cell, std::in_place_index<index_in<M, Message>>, std::move(message));
     }
-    cell.references = references;
-    bytes_ += cell.bytes;
+    account_for(cell, content, references);
     return slot;
   }
   const Message& operator[](std::uint32_t slot) const { return cells_[slot].message; }
 
-  std::unique_ptr<AnyPool> clone() const override {
+  [[gnu::cold]] std::unique_ptr<AnyPool> clone() const override {
     return std::unique_ptr<AnyPool>(new Pool(*this));
   }
   std::type_index message_type() const override { return typeid(Message); }
@@ -99,10 +95,19 @@ class Pool final : public AnyPool {
     bytes_ -= cell.bytes;
     cells_.release(slot);
   }
-  std::optional<std::uint32_t> put_damaged(std::uint32_t slot, std::uint64_t word) override {
-    Message copy = cells_[slot].message;
-    if (!corrupt_message(copy, word)) return std::nullopt;
-    return put(std::move(copy));
+  [[gnu::cold]] std::optional<std::uint32_t> put_damaged(std::uint32_t slot,
+                                                         std::uint64_t word) override {
+    const std::uint32_t copy = cells_.acquire();
+    Cell& cell = cells_[copy];
+    store(cell, (*this)[slot]);
+    if (!corrupt_message(cell.message, word)) {
+      cells_.release(copy);
+      return std::nullopt;
+    }
+    Fingerprint content;
+    fold(content, cell.message);
+    account_for(cell, content, 0);
+    return copy;
   }
   std::uint64_t digest(std::uint32_t slot) const override { return cells_[slot].digest; }
   std::uint64_t bytes_of(std::uint32_t slot) const override { return cells_[slot].bytes; }
@@ -122,6 +127,25 @@ class Pool final : public AnyPool {
     std::uint64_t bytes = 0;
     std::uint32_t references = 0;
   };
+  // Like reconstruct(), but the constructor of a user's message may throw.
+  template <class... Arguments>
+  [[gnu::always_inline]] static void store(Cell& cell, Arguments&&... arguments) {
+    cell.message.~Message();
+    try {
+      ::new (&cell.message) Message(std::forward<Arguments>(arguments)...);
+    } catch (...) {
+      ::new (&cell.message) Message();
+      throw;
+    }
+  }
+  [[gnu::always_inline]] void account_for(Cell& cell, const Fingerprint& content,
+                                          std::uint32_t references) {
+    cell.digest = content.value();
+    cell.bytes = content.words() * 8;
+    cell.references = references;
+    bytes_ += cell.bytes;
+  }
+
   Slab<Cell> cells_;
   std::uint64_t bytes_ = 0;
 };
@@ -164,7 +188,7 @@ class Pools {
  private:
   std::uint32_t index_of(std::type_index type, std::unique_ptr<AnyPool> (*make)());
 
-  std::vector<ClonePtr<AnyPool>> pools_;
+  ThinVector<ClonePtr<AnyPool>> pools_;
 };
 
 }  // namespace ballast

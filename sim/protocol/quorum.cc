@@ -194,4 +194,28 @@ std::string why_phase1_disjoint(const QuorumSystem& system, std::size_t members)
   return std::visit(WhyPhase1Disjoint{members}, system);
 }
 
+QuorumSystem::QuorumSystem(quorum::Majority system) : Variant(system) {}
+QuorumSystem::QuorumSystem(quorum::Sizes system) : Variant(system) {}
+QuorumSystem::QuorumSystem(quorum::Grid system) : Variant(system) {}
+QuorumSystem::QuorumSystem(quorum::Weights system) : Variant(std::move(system)) {}
+QuorumSystem::QuorumSystem() = default;
+QuorumSystem::QuorumSystem(const QuorumSystem&) = default;
+QuorumSystem::QuorumSystem(QuorumSystem&&) noexcept = default;
+QuorumSystem& QuorumSystem::operator=(const QuorumSystem& other) {
+  return *this = QuorumSystem(other);
+}
+QuorumSystem& QuorumSystem::operator=(QuorumSystem&&) noexcept = default;
+QuorumSystem::~QuorumSystem() = default;
+bool QuorumSystem::operator==(const QuorumSystem&) const = default;
+
+void write_json(JsonWriter& w, const QuorumSystem& system) {
+  write_json(w, static_cast<const QuorumSystem::Variant&>(system));
+}
+bool read(const Value& v, QuorumSystem& out, Reader& r, const Limits& limits) {
+  return read(v, static_cast<QuorumSystem::Variant&>(out), r, limits);
+}
+TypeInfo make_type_info(Type<QuorumSystem>, const Limits& limits) {
+  return type_info<QuorumSystem::Variant>(limits);
+}
+
 }  // namespace ballast

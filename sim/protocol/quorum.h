@@ -14,7 +14,7 @@
 #include <variant>
 #include <vector>
 
-#include "sim/base/describe.h"
+#include "sim/base/type_info.h"
 
 namespace ballast {
 
@@ -86,7 +86,27 @@ struct Weights {
 
 }  // namespace quorum
 
-using QuorumSystem = std::variant<quorum::Majority, quorum::Sizes, quorum::Grid, quorum::Weights>;
+// A quorum system of any of the four kinds; majorities by default.
+struct QuorumSystem : std::variant<quorum::Majority, quorum::Sizes, quorum::Grid, quorum::Weights> {
+  using Variant = variant;
+
+  QuorumSystem(quorum::Majority system);
+  QuorumSystem(quorum::Sizes system);
+  QuorumSystem(quorum::Grid system);
+  QuorumSystem(quorum::Weights system);
+  // Defined out of line, so that they are compiled once.
+  QuorumSystem();
+  QuorumSystem(const QuorumSystem&);
+  QuorumSystem(QuorumSystem&&) noexcept;
+  QuorumSystem& operator=(const QuorumSystem&);
+  QuorumSystem& operator=(QuorumSystem&&) noexcept;
+  ~QuorumSystem();
+  bool operator==(const QuorumSystem& other) const;
+};
+
+void write_json(JsonWriter& w, const QuorumSystem& system);
+bool read(const Value& v, QuorumSystem& out, Reader& r, const Limits& limits = {});
+TypeInfo make_type_info(Type<QuorumSystem>, const Limits&);
 
 // Phase 1 elects a leader, or prepares a ballot; phase 2 accepts, or commits.
 enum class Phase : std::uint8_t { one, two };

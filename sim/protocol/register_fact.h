@@ -65,7 +65,7 @@ Topics default_topics(const Sentence& fields);
 template <Described F>
 class RegisterFact final : FactKind {
  public:
-  explicit RegisterFact(const FactOptions<F>& options) : options_(options) {
+  [[gnu::cold]] explicit RegisterFact(const FactOptions<F>& options) : options_(options) {
     name = F::name;
     summary = options.summary;
     code = options.code ? *options.code : digest(name);
@@ -114,7 +114,7 @@ class RegisterFact final : FactKind {
     return options_.executed(fact.unchecked<F>());
   }
 
-  Sentence list_fields(const Fact& fact) const {
+  [[gnu::cold, gnu::noinline]] Sentence list_fields(const Fact& fact) const {
     return F::fields.all([&](const auto&... f) {
       return detail::default_words(*this, {fact.unchecked<F>().*(f.member)...});
     });

@@ -21,7 +21,7 @@ SentenceArgument::SentenceArgument(const char* text)
 Sentence::Sentence() = default;
 Sentence::Sentence(const Sentence&) = default;
 Sentence::Sentence(Sentence&&) noexcept = default;
-Sentence& Sentence::operator=(const Sentence&) = default;
+Sentence& Sentence::operator=(const Sentence& other) { return *this = Sentence(other); }
 Sentence& Sentence::operator=(Sentence&&) noexcept = default;
 Sentence::~Sentence() = default;
 

@@ -8,7 +8,6 @@
 #include <span>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "sim/base/random.h"
 #include "sim/protocol/account.h"
@@ -32,6 +31,9 @@ struct StepContext {
 
   bool suspects(NodeId node) const;
   void begin_reply(RequestId request);
+  // Records the current exception as a broken rule: that of a failed ensure(), or else `rule`.
+  // Call only in a catch clause.
+  void record_exception(std::string_view rule);
 };
 
 template <class P>
@@ -41,7 +43,7 @@ class Step {
   using Record = typename P::Record;
   using Timer = typename P::Timer;
 
-  Step(StepContext& context, std::uint32_t message_type, std::vector<Record>& journal)
+  Step(StepContext& context, std::uint32_t message_type, ThinVector<Record>& journal)
       : context_(context), message_type_(message_type), journal_(journal) {}
   Step(const Step&) = delete;
   Step& operator=(const Step&) = delete;
@@ -71,8 +73,8 @@ class Step {
     effects.records_digest = mix(effects.records_digest ^ content.value());
     effects.record_bytes += content.words() * 8;
     ++effects.records;
-    effects.facts_before.push_back(static_cast<std::uint32_t>(effects.facts.size()));
-    journal_.push_back(std::move(record));
+    effects.facts_before.emplace_back(static_cast<std::uint32_t>(effects.facts.size()));
+    journal_.emplace_back(std::move(record));
   }
 
   // Writes a record that replaces the whole journal before it, such as a snapshot. The earlier
@@ -137,12 +139,14 @@ class Step {
   // Sets a timer to fire once, after a random duration from min to max on this node's clock.
   // Setting it again replaces the deadline. Timers do not survive a crash.
   void set_timer(Timer timer, Duration min, Duration max) {
-    context_.effects->timers.push_back({static_cast<std::uint32_t>(timer), false, min, max});
+    context_.effects->timers.emplace_back(
+        TimerChange{static_cast<std::uint32_t>(timer), false, min, max});
   }
   void set_timer(Timer timer, Duration after) { set_timer(timer, after, after); }
   void set_timer(Timer timer, DurationRange range) { set_timer(timer, range.min, range.max); }
   void cancel_timer(Timer timer) {
-    context_.effects->timers.push_back({static_cast<std::uint32_t>(timer), true, {}, {}});
+    context_.effects->timers.emplace_back(
+        TimerChange{static_cast<std::uint32_t>(timer), true, {}, {}});
   }
 
   // Answers a client. Answering is optional; without an answer the outcome is unknown. Replies to
@@ -185,7 +189,7 @@ class Step {
   Pool<Message>& pool() { return context_.pools->template typed<Message>(message_type_); }
   template <class Sent, class M>
   [[gnu::always_inline]] void send(NodeId to, std::uint32_t type, Pool<Sent>& of_type, M&& message,
-                                   std::vector<Outgoing>& way) {
+                                   ThinVector<Outgoing>& way) {
     ensure(to && to.value <= context_.node_count, "a message is sent to a node that exists");
     const PayloadRef payload{type, of_type.put(std::forward<M>(message), 1)};
     append(way, to, payload);
@@ -193,7 +197,7 @@ class Step {
 
   StepContext& context_;
   std::uint32_t message_type_;
-  std::vector<Record>& journal_;
+  ThinVector<Record>& journal_;
 };
 
 // An algorithm is a copyable value with five handlers. The same state and the same input always

@@ -1,6 +1,6 @@
 #include "sim/report/outages.h"
 
-#include <algorithm>
+#include "sim/base/sort.h"
 
 namespace ballast {
 namespace {
@@ -65,8 +65,8 @@ Sentence OutageLog::take_links(std::vector<const Outage*>& links) {
     if (link->peer == node) from.push_back(link->node);
   }
   std::erase_if(links, [&](const Outage* link) { return touches(link, node); });
-  std::sort(to.begin(), to.end());
-  std::sort(from.begin(), from.end());
+  sort_with(to);
+  sort_with(from);
   const bool cut = first.what == Sight::cut;
   if (cut && to == from) return {"{} has been cut off from {} since {}", node, to, first.from};
   const Sentence which = to == from     ? Sentence("of {} with {}", node, to)

@@ -16,6 +16,8 @@
 #include <system_error>
 #include <utility>
 
+#include "sim/base/sort.h"
+
 namespace ballast {
 namespace {
 
@@ -249,8 +251,7 @@ std::vector<Leftover> leftovers_of(const std::string& place) {
     }
     found.push_back(std::move(leftover));
   }
-  std::stable_sort(found.begin(), found.end(),
-                   [](const Leftover& a, const Leftover& b) { return a.path < b.path; });
+  sort_with(found, [](const Leftover& a, const Leftover& b) { return a.path < b.path; });
   return found;
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/base/sort.h"
 #include "sim/base/text.h"
 
 namespace ballast {
@@ -60,7 +61,7 @@ Core choose_core(const Scenario& scenario, const World& world,
     core.reserves.emplace_back(chosen, able.end());
   }
   for (; next <= world.node_count(); ++next) core.nodes.push_back({next});
-  std::stable_sort(core.nodes.begin(), core.nodes.end());
+  sort_ascending(core.nodes);
   // With grids, weights or non-voters, size alone does not make a quorum.
   widen(core, world, voters);
   return core;
@@ -75,14 +76,14 @@ bool widen(Core& core, const World& world, const std::vector<Electorate>& voters
       reserve.erase(reserve.begin());
     }
   }
-  std::stable_sort(core.nodes.begin(), core.nodes.end());
+  sort_ascending(core.nodes);
   return core.nodes.size() > before;
 }
 
 std::vector<NodeId> with_reserves(const Core& core) {
   std::vector<NodeId> all = core.nodes;
   for (const auto& reserve : core.reserves) all.insert(all.end(), reserve.begin(), reserve.end());
-  std::stable_sort(all.begin(), all.end());
+  sort_ascending(all);
   return all;
 }
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "sim/history/sort.h"
+#include "sim/base/sort.h"
 #include "sim/history/table.h"
 
 namespace ballast {
@@ -42,7 +42,7 @@ void clear_superseded_slots(std::deque<ClientOperation>& operations) {
   for (ClientOperation& op : operations) {
     if (op.slot > 0 && session_of(op) != history::PairTable::none) logged.push_back(&op);
   }
-  history::sort_by(logged, [](const ClientOperation* op) { return op->slot; });
+  sort_by(logged, [](const ClientOperation* op) { return op->slot; });
   std::vector<Time> last_invoked(count);  // by session
   for (ClientOperation* op : logged) {
     Time& latest = last_invoked[session_of(*op)];

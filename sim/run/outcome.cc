@@ -74,7 +74,7 @@ Scenario as_it_happened(const Scenario& scenario, const RunOutcome& outcome) {
 RunOutcome::RunOutcome() = default;
 RunOutcome::RunOutcome(const RunOutcome&) = default;
 RunOutcome::RunOutcome(RunOutcome&&) noexcept = default;
-RunOutcome& RunOutcome::operator=(const RunOutcome&) = default;
+RunOutcome& RunOutcome::operator=(const RunOutcome& other) { return *this = RunOutcome(other); }
 RunOutcome& RunOutcome::operator=(RunOutcome&&) noexcept = default;
 RunOutcome::~RunOutcome() = default;
 

@@ -2,12 +2,14 @@
 
 #include <algorithm>
 
+#include "sim/base/sort.h"
+
 namespace ballast {
 
 Scenario::Scenario() = default;
 Scenario::Scenario(const Scenario&) = default;
 Scenario::Scenario(Scenario&&) noexcept = default;
-Scenario& Scenario::operator=(const Scenario&) = default;
+Scenario& Scenario::operator=(const Scenario& other) { return *this = Scenario(other); }
 Scenario& Scenario::operator=(Scenario&&) noexcept = default;
 Scenario::~Scenario() = default;
 
@@ -84,7 +86,7 @@ std::vector<Group> Scenario::named_groups() const {
         nodes.insert(nodes.end(), group.nodes.begin(), group.nodes.end());
       }
     }
-    std::sort(nodes.begin(), nodes.end());
+    sort_ascending(nodes);
     all.push_back({zone.zone, std::move(nodes)});
   }
   return all;

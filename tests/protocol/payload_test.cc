@@ -3,6 +3,7 @@
 
 #include <doctest/doctest.h>
 
+#include <stdexcept>
 #include <variant>
 #include <vector>
 
@@ -26,6 +27,21 @@ struct Stop {
   static constexpr auto fields = Fields{};
 };
 using Message = std::variant<Ask, Tell, Stop>;
+
+struct Fragile {
+  static inline int alive = 0;
+
+  explicit Fragile(bool given = false) : throws(given) { ++alive; }
+  Fragile(const Fragile& other) : throws(other.throws) {
+    if (throws) throw std::runtime_error("no copy");
+    ++alive;
+  }
+  ~Fragile() { --alive; }
+
+  bool throws;
+  static constexpr std::string_view name = "Fragile";
+  static constexpr auto fields = Fields{field("throws", &Fragile::throws)};
+};
 
 }  // namespace
 
@@ -55,4 +71,13 @@ TEST_CASE("storing an alternative is equivalent to storing the whole variant") {
     CHECK(one.in_use() == 0);
     CHECK(one.bytes() == 0);
   }
+}
+
+TEST_CASE("an exception from a message's constructor reaches the handler") {
+  {
+    Pool<std::variant<Fragile>> pool;
+    CHECK_THROWS_AS(pool.put(Fragile(true)), std::runtime_error);
+    CHECK_NOTHROW(pool.put(Fragile(false)));
+  }
+  CHECK(Fragile::alive == 0);
 }

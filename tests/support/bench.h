@@ -15,6 +15,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <stdexcept>
 #include <string_view>
 #include <utility>
@@ -183,9 +184,7 @@ class Bench {
 
   // Crashes and reboots the node. Only the first `durable` records survive.
   Result crash_and_recover(std::size_t durable) {
-    if (durable < journal_.size()) {
-      journal_.erase(journal_.begin() + static_cast<std::ptrdiff_t>(durable), journal_.end());
-    }
+    while (journal_.size() > durable) journal_.pop_back();
     node_ = NodeOf<P>(config_);
     return start();
   }
@@ -204,24 +203,25 @@ class Bench {
     std::uint64_t digest = 0;  // of the effects and of the state after them
   };
 
-  template <class Handler>
-  Result run(Handler handler) {
+  using Handler = std::function<void(P&, Step<P>&)>;
+
+  Result run(const Handler& handler) {
     NodeOf<P> twin = node_;
     Stream twin_choices = choices_;
     const Performed copy = perform(*twin, twin_choices, handler);
     Performed done = perform(*node_, choices_, handler);
     if (done.digest != copy.digest) throw ImpureStep();
-    journal_.insert(journal_.end(), done.result.persist.begin(), done.result.persist.end());
+    for (const Record& record : done.result.persist) journal_.push_back(record);
     return std::move(done.result);
   }
 
-  template <class Handler>
-  Performed perform(P& node, Stream& choices, Handler handler) {
+  Performed perform(P& node, Stream& choices, const Handler& handler) {
     Performed done;
     Result& result = done.result;
     Effects effects;
     StepContext context{self_, members_, now_, &choices, &pools_, &effects};
-    Step<P> step(context, message_type_, result.persist);
+    ThinVector<Record> written;
+    Step<P> step(context, message_type_, written);
     try {
       handler(node, step);
     } catch (const BrokenRule& rule) {
@@ -229,31 +229,32 @@ class Bench {
     }
     Fingerprint all;
     fold(all, effects.records_digest);
-    fold(all, effects.facts);
+    for (const Fact& fact : effects.facts) fold(all, fact);
     fold(all, result.broken);
     fold(all, digest(node.state()));
     for (const TimerChange& change : effects.timers) {
+      result.timers.push_back(change);
       fold(all, change.timer);
       fold(all, change.cancel);
       fold(all, DurationRange{change.min, change.max});
     }
-    result.facts_before = std::move(effects.facts_before);
+    for (const Record& record : written) result.persist.push_back(record);
+    for (const std::uint32_t facts : effects.facts_before) result.facts_before.push_back(facts);
     for (const Outgoing& outgoing : effects.ahead) {
       ++(outgoing.payload.type == Pools::answer_type ? result.replied_ahead : result.sent_ahead);
     }
-    effects.sends.insert(effects.sends.begin(), effects.ahead.begin(), effects.ahead.end());
     result.stated_ahead = effects.facts_ahead.size();
-    effects.facts.insert(effects.facts.begin(), effects.facts_ahead.begin(),
-                         effects.facts_ahead.end());
+    for (const Fact& fact : effects.facts_ahead) result.facts.push_back(fact);
+    for (const Fact& fact : effects.facts) result.facts.push_back(fact);
     fold(all, result.sent_ahead);
     fold(all, result.replied_ahead);
-    for (const Outgoing& outgoing : effects.sends) {
-      fold(all, outgoing.to);
-      fold(all, pools_[outgoing.payload].digest(outgoing.payload.slot));
-      take(outgoing, result);
+    for (const auto* sent : {&effects.ahead, &effects.sends}) {
+      for (const Outgoing& outgoing : *sent) {
+        fold(all, outgoing.to);
+        fold(all, pools_[outgoing.payload].digest(outgoing.payload.slot));
+        take(outgoing, result);
+      }
     }
-    result.timers = std::move(effects.timers);
-    result.facts = std::move(effects.facts);
     done.digest = all.value();
     return done;
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "algorithms/balancing/hashing.h"
+#include "sim/base/sort.h"
 #include "sim/base/wide.h"
 
 namespace ballast::balancing {
@@ -10,8 +11,7 @@ namespace ballast::balancing {
 namespace {
 
 void sort_by_hash(std::vector<RingPoint>& points) {
-  std::stable_sort(points.begin(), points.end(),
-                   [](const RingPoint& a, const RingPoint& b) { return a.hash < b.hash; });
+  sort_by(points, [](const RingPoint& each) { return each.hash; });
 }
 
 }  // namespace

@@ -73,7 +73,7 @@ struct Promise {
   Ballot ballot;
   Slot checkpoint;  // the slots up to here are decided, and their votes are discarded
   std::vector<Vote> votes;
-  friend auto operator<=>(const Promise&, const Promise&) = default;
+  friend bool operator==(const Promise&, const Promise&) = default;
   static constexpr std::string_view name = "Promise";
   static constexpr auto fields =
       Fields{field("ballot", &Promise::ballot), field("checkpoint", &Promise::checkpoint),
@@ -154,7 +154,7 @@ struct CatchUp {
 struct Decisions {
   Slot first;
   std::vector<SlotValue> values;
-  friend auto operator<=>(const Decisions&, const Decisions&) = default;
+  friend bool operator==(const Decisions&, const Decisions&) = default;
   static constexpr std::string_view name = "Decisions";
   static constexpr auto fields =
       Fields{field("first", &Decisions::first), field("values", &Decisions::values)};
@@ -165,7 +165,7 @@ struct Checkpoint {
   Slot slot;
   Machine machine;
   std::vector<Configuration> configurations = {};  // for later slots, as far as known
-  friend auto operator<=>(const Checkpoint&, const Checkpoint&) = default;
+  friend bool operator==(const Checkpoint&, const Checkpoint&) = default;
   static constexpr std::string_view name = "Checkpoint";
   static constexpr auto fields =
       Fields{field("slot", &Checkpoint::slot), field("machine", &Checkpoint::machine),
@@ -192,7 +192,7 @@ struct CheckpointKept {
   Machine machine;
   std::vector<Vote> votes;                         // in later slots
   std::vector<Configuration> configurations = {};  // of later slots
-  friend auto operator<=>(const CheckpointKept&, const CheckpointKept&) = default;
+  friend bool operator==(const CheckpointKept&, const CheckpointKept&) = default;
   static constexpr std::string_view name = "CheckpointKept";
   static constexpr auto fields =
       Fields{field("promised", &CheckpointKept::promised), field("slot", &CheckpointKept::slot),
@@ -261,7 +261,7 @@ struct State {
   // For a leader: its first undecided slot, and the acceptors that have voted in it.
   Slot undecided = {};
   std::vector<NodeId> accepted_by = {};
-  friend auto operator<=>(const State&, const State&) = default;
+  friend bool operator==(const State&, const State&) = default;
   static constexpr std::string_view name = "State";
   static constexpr auto fields = Fields{field("role", &State::role),
                                         field("promised", &State::promised),

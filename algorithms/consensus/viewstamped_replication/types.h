@@ -25,7 +25,7 @@ using OpNumber = Slot;
 struct Log {
   OpNumber base;  // the last op-number that the checkpoint covers
   std::vector<Request> entries;
-  friend auto operator<=>(const Log&, const Log&) = default;
+  friend bool operator==(const Log&, const Log&) = default;
   static constexpr std::string_view name = "Log";
   static constexpr auto fields = Fields{field("base", &Log::base), field("entries", &Log::entries)};
 
@@ -60,7 +60,7 @@ struct Transfer {
   Log log;
   std::optional<Machine> checkpoint;  // at log.base
   OpNumber commit;
-  friend auto operator<=>(const Transfer&, const Transfer&) = default;
+  friend bool operator==(const Transfer&, const Transfer&) = default;
   static constexpr std::string_view name = "Transfer";
   static constexpr auto fields =
       Fields{field("log", &Transfer::log), field("checkpoint", &Transfer::checkpoint),
@@ -78,7 +78,7 @@ struct Prepare {  // from the primary: log these requests, the first of which is
   OpNumber op;
   std::vector<Request> requests;  // one, unless there is batching (6.2)
   OpNumber commit;
-  friend auto operator<=>(const Prepare&, const Prepare&) = default;
+  friend bool operator==(const Prepare&, const Prepare&) = default;
   static constexpr std::string_view name = "Prepare";
   static constexpr auto fields =
       Fields{field("view", &Prepare::view), field("op", &Prepare::op),
@@ -125,7 +125,7 @@ struct DoViewChange {  // to the primary of the new view: this is my log
   View last_normal;  // the latest view in which the sender's status was normal
   Transfer state;
   Lives lives;
-  friend auto operator<=>(const DoViewChange&, const DoViewChange&) = default;
+  friend bool operator==(const DoViewChange&, const DoViewChange&) = default;
   static constexpr std::string_view name = "DoViewChange";
   static constexpr auto fields =
       Fields{field("view", &DoViewChange::view), field("last_normal", &DoViewChange::last_normal),
@@ -135,7 +135,7 @@ struct DoViewChange {  // to the primary of the new view: this is my log
 struct StartView {  // from the primary of the new view: this is its log
   View view;
   Transfer state;
-  friend auto operator<=>(const StartView&, const StartView&) = default;
+  friend bool operator==(const StartView&, const StartView&) = default;
   static constexpr std::string_view name = "StartView";
   static constexpr auto fields =
       Fields{field("view", &StartView::view), field("state", &StartView::state)};
@@ -153,7 +153,7 @@ struct RecoveryResponse {  // to the recovering replica
   std::uint64_t nonce = 0;
   std::optional<Transfer> state;  // from the primary of this view only
   Lives lives;
-  friend auto operator<=>(const RecoveryResponse&, const RecoveryResponse&) = default;
+  friend bool operator==(const RecoveryResponse&, const RecoveryResponse&) = default;
   static constexpr std::string_view name = "RecoveryResponse";
   static constexpr auto fields =
       Fields{field("view", &RecoveryResponse::view), field("nonce", &RecoveryResponse::nonce),
@@ -171,7 +171,7 @@ struct GetState {  // to a replica in this view: send me the requests after `op`
 struct NewState {  // the answer to GetState
   View view;
   Transfer state;
-  friend auto operator<=>(const NewState&, const NewState&) = default;
+  friend bool operator==(const NewState&, const NewState&) = default;
   static constexpr std::string_view name = "NewState";
   static constexpr auto fields =
       Fields{field("view", &NewState::view), field("state", &NewState::state)};

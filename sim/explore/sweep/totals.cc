@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "sim/base/read.h"
+#include "sim/base/sort.h"
 #include "sim/base/text.h"
 #include "sim/explore/cause.h"
 #include "sim/run/figures.h"
@@ -244,9 +245,7 @@ void SweepTotals::add(const SweepTotals& other) {
     if (kind.first.run < known->first.run) *known = kind;
     known->runs = runs;
   }
-  std::stable_sort(kinds.begin(), kinds.end(), [](const FailureKind& a, const FailureKind& b) {
-    return a.first.run < b.first.run;
-  });
+  sort_by(kinds, [](const FailureKind& each) { return each.first.run; });
   places_.clear();
 }
 

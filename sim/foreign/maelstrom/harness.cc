@@ -168,7 +168,7 @@ class MaelstromClient final : public Wrapper {
         workload_ == WorkloadKind::kafka ? Operation::dequeue : Operation::read;
     const Request request{{context.self, sessions_, 1}, {operation, order.key}};
     append(context.effects->facts, Invoked{request.id, operation, order.key});
-    context.effects->sends.push_back(
+    context.effects->sends.emplace_back(
         begin(request, {static_cast<std::uint32_t>(order.work)}, order.value, context));
   }
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "sim/base/describe.h"
+#include "sim/base/sort.h"
 #include "sim/base/text.h"
-#include "sim/history/sort.h"
 
 namespace ballast::history {
 namespace {

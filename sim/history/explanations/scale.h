@@ -6,8 +6,8 @@
 #include <cstdint>
 #include <vector>
 
+#include "sim/base/sort.h"
 #include "sim/history/operation.h"
-#include "sim/history/sort.h"
 
 namespace ballast::history {
 

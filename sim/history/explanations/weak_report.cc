@@ -2,9 +2,9 @@
 #include <set>
 
 #include "sim/base/describe.h"
+#include "sim/base/sort.h"
 #include "sim/base/text.h"
 #include "sim/history/explanations/report.h"
-#include "sim/history/sort.h"
 
 namespace ballast::history {
 namespace {

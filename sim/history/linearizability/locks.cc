@@ -3,9 +3,9 @@
 #include <limits>
 #include <optional>
 
+#include "sim/base/sort.h"
 #include "sim/history/linearizability/direct.h"
 #include "sim/history/sequential_object.h"
-#include "sim/history/sort.h"
 
 namespace ballast::history {
 namespace {

@@ -10,8 +10,8 @@
 #include <initializer_list>
 #include <limits>
 
+#include "sim/base/sort.h"
 #include "sim/history/linearizability/direct.h"
-#include "sim/history/sort.h"
 
 namespace ballast::history {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <numeric>
 
-#include "sim/history/sort.h"
+#include "sim/base/sort.h"
 
 namespace ballast::history {
 

@@ -2,7 +2,7 @@
 
 #include <span>
 
-#include "sim/history/sort.h"
+#include "sim/base/sort.h"
 
 namespace ballast::history {
 

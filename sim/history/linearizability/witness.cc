@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "sim/base/sort.h"
 #include "sim/history/sequential_object.h"
-#include "sim/history/sort.h"
 
 namespace ballast::history {
 namespace {

@@ -1,7 +1,7 @@
 #include <algorithm>
 
+#include "sim/base/sort.h"
 #include "sim/history/linearizability/direct.h"
-#include "sim/history/sort.h"
 #include "sim/history/table.h"
 
 namespace ballast::history {

@@ -4,8 +4,8 @@
 #include <set>
 
 #include "sim/base/json_writer.h"
+#include "sim/base/sort.h"
 #include "sim/history/reading/initial.h"
-#include "sim/history/sort.h"
 
 namespace ballast::history {
 namespace {

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "sim/base/describe.h"
+#include "sim/base/sort.h"
 #include "sim/history/reading/initial.h"
 #include "sim/history/reading/vocabulary.h"
-#include "sim/history/sort.h"
 
 namespace ballast::history {
 namespace {

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "sim/base/describe.h"
-#include "sim/history/sort.h"
+#include "sim/base/sort.h"
 
 namespace ballast::history {
 namespace {

@@ -1,7 +1,7 @@
 // Lists to which transactions append: each read tells the order of all the writes before it.
 #include <algorithm>
 
-#include "sim/history/sort.h"
+#include "sim/base/sort.h"
 #include "sim/history/transactions/dependencies.h"
 
 namespace ballast::history {

@@ -3,7 +3,7 @@
 // opposite would be a G1c cycle. Sessions and real time also order writes if the level requires it.
 #include <algorithm>
 
-#include "sim/history/sort.h"
+#include "sim/base/sort.h"
 #include "sim/history/transactions/dependencies.h"
 
 namespace ballast::history {

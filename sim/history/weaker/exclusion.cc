@@ -3,8 +3,8 @@
 // the lock at any time, so the check assumes nothing about how long it held it.
 #include <algorithm>
 
+#include "sim/base/sort.h"
 #include "sim/history/sequential_object.h"
-#include "sim/history/sort.h"
 #include "sim/history/table.h"
 #include "sim/history/weaker/reads_from.h"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "sim/history/sort.h"
+#include "sim/base/sort.h"
 #include "sim/history/weaker/reads_from.h"
 
 namespace ballast::history {

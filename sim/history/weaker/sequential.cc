@@ -4,8 +4,8 @@
 #include <span>
 
 #include "sim/base/assert.h"
+#include "sim/base/sort.h"
 #include "sim/history/linearizability/check.h"
-#include "sim/history/sort.h"
 
 namespace ballast::history {
 namespace {

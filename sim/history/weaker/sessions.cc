@@ -5,8 +5,8 @@
 // all others in its set, so a guarantee holds exactly if these constraints have no cycle.
 #include <algorithm>
 
+#include "sim/base/sort.h"
 #include "sim/history/graph.h"
-#include "sim/history/sort.h"
 #include "sim/history/table.h"
 #include "sim/history/weaker/order_reasons.h"
 #include "sim/history/weaker/reads_from.h"

@@ -4,11 +4,11 @@
 // of the history in which each read began by that much earlier.
 #include <algorithm>
 
+#include "sim/base/sort.h"
 #include "sim/base/text.h"
 #include "sim/history/linearizability/check.h"
 #include "sim/history/linearizability/counterexample.h"
 #include "sim/history/linearizability/rule_search.h"
-#include "sim/history/sort.h"
 #include "sim/history/weaker/reads_from.h"
 #include "sim/history/weaker/stale_rules.h"
 

@@ -4,8 +4,8 @@
 #include <map>
 #include <set>
 
+#include "sim/base/sort.h"
 #include "sim/base/text.h"
-#include "sim/history/sort.h"
 #include "sim/history/weaker/reads_from.h"
 
 namespace ballast::history {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "sim/base/sort.h"
+
 namespace ballast::diagnosis {
 
 Objective Objective::usual(const Telemetry& telemetry) {
@@ -17,7 +19,7 @@ Objective Objective::usual(const Telemetry& telemetry) {
   }
   if (first_success.ns < telemetry.end.ns / 5) objective.from = first_success;
   std::erase(slowest, 0);
-  std::sort(slowest.begin(), slowest.end());
+  sort_with(slowest);
   const std::int64_t exact =
       slowest.empty() ? telemetry.interval.ns : 3 * slowest[slowest.size() / 4];
   std::int64_t unit = 1;  // two digits are enough

@@ -1,10 +1,10 @@
 #include "sim/report/sweep/corpus.h"
 
-#include <algorithm>
 #include <filesystem>
 
 #include "sim/base/assert.h"
 #include "sim/base/escape.h"
+#include "sim/base/sort.h"
 #include "sim/explore/invocation.h"
 #include "sim/report/names.h"
 #include "sim/scenario/json.h"
@@ -62,7 +62,7 @@ Corpus load_corpus(const std::string& directory) {
     corpus.unreadable = true;
     return corpus;
   }
-  std::sort(files.begin(), files.end());
+  sort_with(files);
   for (const std::string& file : files) {
     FileText text = read_file(file);
     if (text.status != FileStatus::complete) {

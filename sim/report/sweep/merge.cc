@@ -6,6 +6,7 @@
 #include <fstream>
 #include <map>
 
+#include "sim/base/sort.h"
 #include "sim/base/text.h"
 #include "sim/report/sweep/files.h"
 #include "sim/report/sweep/phrases.h"
@@ -32,7 +33,7 @@ std::vector<std::string> part_folders(const std::vector<std::string>& named) {
       }
     }
     if (inner.empty()) inner.push_back(each);
-    std::sort(inner.begin(), inner.end());
+    sort_with(inner);
     folders.insert(folders.end(), inner.begin(), inner.end());
   }
   return folders;
@@ -61,9 +62,7 @@ class PartCollector {
   // Checks that the parts share one plan and hold every shard exactly once.
   void check() {
     if (parts_.empty()) return;
-    std::stable_sort(parts_.begin(), parts_.end(), [](const FoundPart& a, const FoundPart& b) {
-      return a.part.shard.index < b.part.shard.index;
-    });
+    sort_by(parts_, [](const FoundPart& each) { return each.part.shard.index; });
     const FoundPart& first = parts_.front();
     for (const FoundPart& each : parts_) compare(first, each);
     const std::uint64_t count = first.part.shard.count;

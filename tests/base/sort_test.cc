@@ -1,5 +1,5 @@
 // Compares the shared sort with std::stable_sort.
-#include "sim/history/sort.h"
+#include "sim/base/sort.h"
 
 #include <doctest/doctest.h>
 
@@ -7,15 +7,17 @@
 
 #include "sim/base/random.h"
 
-namespace ballast::history {
+namespace ballast {
 
 TEST_CASE("sort_by is stable and orders negative keys first") {
   using Item = std::pair<std::int32_t, std::size_t>;
   Stream dice(1, Purpose::choice, 0);
   for (std::size_t size = 0; size < 100; ++size) {
+    const std::int32_t step = 1 << size % 27;  // varies the bytes in which keys differ
     std::vector<Item> items;
     for (std::size_t i = 0; i < size; ++i) {
-      items.emplace_back(static_cast<std::int32_t>(dice.below(9)) - 4, i);
+      items.emplace_back(static_cast<std::int32_t>(dice.below(9)) * step - (size % 2 == 0 ? 4 : 0),
+                         i);
     }
     std::vector<Item> expected = items;
     std::stable_sort(expected.begin(), expected.end());
@@ -24,4 +26,4 @@ TEST_CASE("sort_by is stable and orders negative keys first") {
   }
 }
 
-}  // namespace ballast::history
+}  // namespace ballast

@@ -1,4 +1,4 @@
-#include "sim/cli/workers.h"
+#include "sim/explore/workers.h"
 
 #include <algorithm>
 #include <atomic>

@@ -1,0 +1,55 @@
+#include "sim/base/sort.h"
+
+#include <algorithm>
+
+namespace ballast {
+namespace {
+
+// Least significant byte first. Skips the bytes in which all keys agree.
+void radix_sort(std::vector<SortEntry>& entries) {
+  std::uint64_t differing = 0;
+  for (const SortEntry& entry : entries) differing |= entry.at ^ entries[0].at;
+  std::vector<SortEntry> sorted(entries.size());
+  for (int shift = 0; shift < 64; shift += 8) {
+    if ((differing >> shift & 255) == 0) continue;
+    std::size_t starts[256] = {};
+    for (const SortEntry& entry : entries) ++starts[entry.at >> shift & 255];
+    std::size_t total = 0;
+    for (std::size_t& start : starts) total += std::exchange(start, total);
+    for (const SortEntry& entry : entries) sorted[starts[entry.at >> shift & 255]++] = entry;
+    entries.swap(sorted);
+  }
+}
+
+}  // namespace
+
+void sort_ascending(std::vector<SortEntry>& entries) {
+  const auto earlier = [](const SortEntry& a, const SortEntry& b) { return a.at < b.at; };
+  if (std::is_sorted(entries.begin(), entries.end(), earlier)) return;
+  if (entries.size() > 48) return radix_sort(entries);
+  for (std::size_t i = 1; i < entries.size(); ++i) {  // insertion sort
+    const SortEntry entry = entries[i];
+    std::size_t to = i;
+    for (; to > 0 && earlier(entry, entries[to - 1]); --to) entries[to] = entries[to - 1];
+    entries[to] = entry;
+  }
+}
+
+void sort_ascending(std::vector<std::uint32_t>& values) { std::sort(values.begin(), values.end()); }
+
+void sort_ascending(std::vector<std::int64_t>& values) { std::sort(values.begin(), values.end()); }
+
+void sort_ascending(std::vector<std::uint64_t>& values) { std::sort(values.begin(), values.end()); }
+
+void sort_ascending(std::vector<NodeId>& nodes) { std::sort(nodes.begin(), nodes.end()); }
+
+std::vector<SortEntry> detail::sorted_indexes(
+    std::size_t size, const std::function<bool(std::uint32_t, std::uint32_t)>& less) {
+  std::vector<SortEntry> order(size);
+  for (std::uint32_t i = 0; i < size; ++i) order[i].index = i;
+  std::stable_sort(order.begin(), order.end(),
+                   [&](const SortEntry& a, const SortEntry& b) { return less(a.index, b.index); });
+  return order;
+}
+
+}  // namespace ballast
