@@ -36,6 +36,10 @@ ballast_take(hot kernel "^(kernel|measure|load|run|history)/")
 add_library(ballast_kernel OBJECT ${kernel} ${for_every_event})
 ballast_compile(ballast_kernel ballast_hot "^(history)/" "^()")
 set_target_properties(ballast_kernel PROPERTIES BALLAST_TIGHT_LOOPS ON)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
+  # Newer versions reject a header that was precompiled with other passes.
+  set_target_properties(ballast_kernel PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
+endif()
 
 add_library(ballast_sim OBJECT ${hot})
 ballast_compile(ballast_sim ballast_hot "^()")
