@@ -54,6 +54,10 @@ target_compile_options(ballast_flags INTERFACE
   "$<$<PLATFORM_ID:Emscripten>:-Wno-shorten-64-to-32;-Wno-sign-conversion>"
   # GCC 12 sees uninitialised values in moves of std::variant that are not there.
   $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
+  # This warning accuses functions that take a temporary and return a reference to something else.
+  target_compile_options(ballast_flags INTERFACE -Wno-dangling-reference)
+endif()
 if(BALLAST_SANITIZE)
   target_compile_options(ballast_flags INTERFACE -fsanitize=address,undefined
     -fno-sanitize-recover=all -fno-omit-frame-pointer)
