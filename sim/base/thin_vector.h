@@ -64,6 +64,11 @@ class ThinVector {
   T& back() { return *element(size() - 1); }
   T& operator[](std::size_t index) { return *element(index); }
   const T& operator[](std::size_t index) const { return *element(index); }
+  // Checks the index in every build, with SIM_ASSERT.
+  const T& at(std::size_t index) const {
+    SIM_ASSERT(index < size(), "an index lies within its vector");
+    return begin_[index];
+  }
 
   // REQUIRES that no argument refers to an element.
   template <class... Arguments>
@@ -80,7 +85,10 @@ class ThinVector {
     if (wanted > static_cast<std::size_t>(limit_ - begin_)) grow(wanted);
     for (; end_ < begin_ + wanted; ++end_) ::new (end_) T();
   }
-  void pop_back() { (--end_)->~T(); }
+  void pop_back() {
+    back().~T();
+    --end_;
+  }
   // Removes the first elements. REQUIRES count <= size().
   void erase_front(std::size_t count) {
     if (count == 0) return;
@@ -123,7 +131,7 @@ class ThinVector {
   }
   T* element(std::size_t index) const {
 #ifdef _GLIBCXX_ASSERTIONS
-    SIM_ASSERT(index < size(), "an index lies within its vector");
+    at(index);
 #endif
     return begin_ + index;
   }

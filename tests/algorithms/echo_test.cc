@@ -48,7 +48,7 @@ class EchoGroup {
   }
   // Carries one message there and its echo back; returns what the asker does then.
   const Effects& echo(NodeId asker, Outgoing asked) {
-    const Outgoing echoed = deliver(asked.to, asker, asked.payload).sends[0];
+    const Outgoing echoed = deliver(asked.to, asker, asked.payload).sends.at(0);
     CHECK(name_of(echoed) == "Echo");
     CHECK(echoed.to == asker);
     return deliver(asker, asked.to, echoed.payload);
@@ -112,12 +112,12 @@ TEST_CASE("echo: the timer resends a lost message") {
   REQUIRE(again.sends.size() == 1);
   CHECK(again.timers.size() == 1);
   CHECK(again.records == 0);
-  CHECK(group.echo(n1, again.sends[0]).sends[0].to == client);
+  CHECK(group.echo(n1, again.sends[0]).sends.at(0).to == client);
 }
 
 TEST_CASE("echo: duplicate requests and echoes are ignored") {
   EchoGroup group;
-  const Outgoing asked = group.ask(n1, work(1, 42)).sends[0];
+  const Outgoing asked = group.ask(n1, work(1, 42)).sends.at(0);
   CHECK(group.ask(n1, work(1, 42)).sends.empty());
   CHECK(group.echo(n1, asked).sends.size() == 1);
   const Effects second = group.echo(n1, asked);
@@ -127,23 +127,23 @@ TEST_CASE("echo: duplicate requests and echoes are ignored") {
 
 TEST_CASE("echo: the timer runs for as long as anything is open") {
   EchoGroup group;
-  const Outgoing first = group.ask(n1, work(1, 42)).sends[0];
+  const Outgoing first = group.ask(n1, work(1, 42)).sends.at(0);
   group.ask(n1, work(2, 43));
   CHECK(group.echo(n1, first).timers.empty());
   const Effects rest = group.fire(n1);
   REQUIRE(rest.sends.size() == 1);
-  CHECK(group.answer(group.echo(n1, rest.sends[0]).sends[0]).response.value == 43);
+  CHECK(group.answer(group.echo(n1, rest.sends[0]).sends.at(0)).response.value == 43);
 }
 
 TEST_CASE("echo: a crash loses neither what was taken nor what was answered") {
   EchoGroup group;
-  const Outgoing first = group.ask(n1, work(1, 42)).sends[0];
+  const Outgoing first = group.ask(n1, work(1, 42)).sends.at(0);
   group.ask(n1, work(2, 43));
   group.echo(n1, first);
   SUBCASE("what was open is asked for again") {
     const Effects boot = group.crash(n1, 3);
     REQUIRE(boot.sends.size() == 1);
-    CHECK(group.answer(group.echo(n1, boot.sends[0]).sends[0]).response.value == 43);
+    CHECK(group.answer(group.echo(n1, boot.sends[0]).sends.at(0)).response.value == 43);
   }
   SUBCASE("an answer that was not durable was not sent, and is given again") {
     CHECK(group.crash(n1, 2).sends.size() == 2);
