@@ -24,24 +24,19 @@ class SlotTable {
 
   T& dense(Slot slot) { return chunks_[slot.value / chunk_size][slot.value % chunk_size]; }
   [[gnu::noinline]] T& beyond(Slot slot) {
-    if (slot.value / chunk_size > chunks_.size()) {
-      const auto [at, is_new] = sparse_.try_emplace(slot, waiting_.size());
-      if (is_new) waiting_.emplace_back(std::size_t{1});
-      return waiting_[at->second][0];
-    }
+    if (slot.value / chunk_size > chunks_.size()) return sparse_[slot];
     dense_size_ += chunk_size;
     chunks_.emplace_back(chunk_size);
     while (!sparse_.empty() && sparse_.begin()->first.value / chunk_size < chunks_.size()) {
-      dense(sparse_.begin()->first) = std::move(waiting_[sparse_.begin()->second][0]);
+      dense(sparse_.begin()->first) = std::move(sparse_.begin()->second);
       sparse_.erase(sparse_.begin());
     }
     return dense(slot);
   }
 
   std::uint64_t dense_size_ = 0;
-  ThinVector<ThinVector<T>> chunks_;    // of chunk_size elements, by slot; slot 0 is there, too
-  std::map<Slot, std::size_t> sparse_;  // slots beyond the chunks, as indexes into waiting_
-  ThinVector<ThinVector<T>> waiting_;   // of one element, which therefore never moves
+  ThinVector<ThinVector<T>> chunks_;  // of chunk_size elements, by slot; slot 0 is there, too
+  std::map<Slot, T> sparse_;          // slots beyond
 };
 
 }  // namespace ballast
