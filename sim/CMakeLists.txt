@@ -23,13 +23,13 @@ ballast_take(hot for_every_event "^report/(trace|series|recording|page/packed_tr
 ballast_take(hot for_every_seed "^scenario/json[.]" "^explore/random_faults[.]")
 ballast_take(hot cold "^(scenario|explore|report|cli|history/explanations)/" "maelstrom"
   "^base/(json_schema|type_info|problems|distribution_json)[.]" "^(fault|load)/.*_json[.]"
-  "^foreign/(program|child)[.]" "^load/script[.]"
-  "^protocol/(register|checker|mutant|sentence)[.]")
+  "^foreign/(program|child)[.]")
 
 # Code that does most of its work a few times in each run, or only after a violation.
 ballast_take(hot warm "^fault/" "^kernel/(topology|world_building)[.]"
   "^run/(build|core|figures|outcome|stall|check_.*)[.]" "^base/(read|parse|json_parser)[.]"
-  "^history/.*reasons?[.]")
+  "^history/.*reasons?[.]" "^load/script[.]"
+  "^protocol/(register|checker|mutant|sentence)[.]")
 
 # The event loop, the histograms and the checks of histories get most passes of the optimiser.
 ballast_take(hot kernel "^(kernel|measure|load|run|history)/")
