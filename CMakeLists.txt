@@ -105,7 +105,7 @@ ballast_precompile(ballast_hot sim/protocol/precompiled.h)
 ballast_precompile(ballast_warm sim/protocol/precompiled.h)
 target_compile_options(ballast_warm PUBLIC $<$<CONFIG:Release,>:-Os>)
 ballast_precompile(ballast_cold sim/protocol/precompiled.h <filesystem> <fstream> <chrono>)
-# GCC compiles -Og faster than -O0, because far fewer functions reach its back end.
+# GCC compiles -Og about as fast as -O0, and the code runs much faster.
 set(barely_optimised $<IF:$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Debug>>>,-Og,-O0>)
 # A browser must download the code, so there its size matters more than the time to compile it.
 target_compile_options(ballast_cold PUBLIC $<IF:$<PLATFORM_ID:Emscripten>,-Os,${barely_optimised}>)

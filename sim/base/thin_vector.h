@@ -2,7 +2,7 @@
 // std::vector.
 //
 // These templates are instantiated for hundreds of element types. For each type std::vector
-// instantiates about a hundred functions, and this class about ten; see
+// instantiates many layers of helper functions, which this class avoids; see
 // sim/decisions/0012-build-time.md.
 #pragma once
 
