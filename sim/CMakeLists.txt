@@ -31,8 +31,8 @@ ballast_take(hot warm "^fault/" "^kernel/(topology|world_building)[.]"
   "^history/.*reasons?[.]" "^load/script[.]"
   "^protocol/(register|checker|mutant|sentence)[.]")
 
-# The event loop, the histograms and the checks of histories get most passes of the optimiser.
-ballast_take(hot kernel "^(kernel|measure|load|run|history)/")
+# The event loop, the histograms and the checks get most passes of the optimiser.
+ballast_take(hot kernel "^(kernel|measure|load|run|history|check|protocol/tracking)/")
 add_library(ballast_kernel OBJECT ${kernel} ${for_every_event})
 ballast_compile(ballast_kernel ballast_hot "^(history)/" "^()")
 set_target_properties(ballast_kernel PROPERTIES BALLAST_TIGHT_LOOPS ON)

@@ -21,18 +21,26 @@ void radix_sort(std::vector<SortEntry>& entries) {
   }
 }
 
+// Takes linear time on nearly sorted input, such as the returns of a history. Gives up on other
+// input after some moves for each entry, and returns false.
+bool insertion_sort(std::vector<SortEntry>& entries) {
+  std::size_t moves = 0;
+  for (std::size_t i = 1; i < entries.size(); ++i) {
+    if (entries[i - 1].at <= entries[i].at) continue;
+    const SortEntry entry = entries[i];
+    std::size_t to = i;
+    for (; to > 0 && entry.at < entries[to - 1].at; --to) entries[to] = entries[to - 1];
+    entries[to] = entry;
+    moves += i - to;
+    if (moves > 1024 + 8 * i) return false;
+  }
+  return true;
+}
+
 }  // namespace
 
 void sort_ascending(std::vector<SortEntry>& entries) {
-  const auto earlier = [](const SortEntry& a, const SortEntry& b) { return a.at < b.at; };
-  if (std::is_sorted(entries.begin(), entries.end(), earlier)) return;
-  if (entries.size() > 48) return radix_sort(entries);
-  for (std::size_t i = 1; i < entries.size(); ++i) {  // insertion sort
-    const SortEntry entry = entries[i];
-    std::size_t to = i;
-    for (; to > 0 && earlier(entry, entries[to - 1]); --to) entries[to] = entries[to - 1];
-    entries[to] = entry;
-  }
+  if (!insertion_sort(entries)) radix_sort(entries);
 }
 
 void sort_ascending(std::vector<std::uint32_t>& values) { std::sort(values.begin(), values.end()); }

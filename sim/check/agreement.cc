@@ -13,8 +13,14 @@ class Agreement final : public Checker {
   }
 
   void on(const Decided& decided, const HeardFact& heard) {
-    if (!decisions_->conflicts()) return;
-    const Decision& first = decisions_->of(decided.slot);
+    if (decisions_->conflicts()) report(decided, heard);
+  }
+
+ private:
+  using Decision = FirstDecisions::Decision;
+
+  [[gnu::cold]] void report(const Decided& decided, const HeardFact& heard) const {
+    const Decision& first = decisions_->current();
     const Decision second{decided.value, heard.event, heard.at, heard.node, heard.life};
     const bool same_node = first.node == second.node;
     raise(heard,
@@ -22,9 +28,6 @@ class Agreement final : public Checker {
                    claim(first, same_node), claim(second, same_node)),
           {first.event});
   }
-
- private:
-  using Decision = FirstDecisions::Decision;
 
   static Sentence claim(const Decision& decision, bool with_life) {
     Sentence words("{} decided {} at {}", decision.node, decision.value, decision.at);

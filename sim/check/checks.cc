@@ -3,6 +3,13 @@
 #include <utility>
 
 namespace ballast {
+namespace {
+
+// The lists of a route, in the order in which they are stored.
+enum class List : std::uint8_t { trackers, otherwise, if_notable };
+constexpr std::size_t lists = 3;
+
+}  // namespace
 
 // Enters the subscriptions of one listener into the routes.
 class Checks::Wiring final : public Subscriptions {
@@ -12,30 +19,25 @@ class Checks::Wiring final : public Subscriptions {
   Wiring(Checks& checks, const Checks* original, Range scope, Checker* checker, FactSet& facts)
       : checks_(checks), original_(original), scope_(scope), checker_(checker), facts_(facts) {}
 
-  void compare_accounts() override {
-    SIM_ASSERT(checker_ != nullptr, "only checkers compare accounts");
-    for (std::size_t g = scope_.first; g < scope_.end; ++g)
-      checks_.comparers_[g].push_back(checker_);
-  }
   void watch(WorldWatcher* watcher) override { checks_.watchers_.push_back(watcher); }
 
  private:
   void add(const FactKind& kind, Handler handler, Notable only) override {
     facts_.insert(kind);
     for (std::size_t g = scope_.first; g < scope_.end; ++g) {
-      Route& route = checks_.routes_[g * checks_.kinds_ + kind.index];
+      const std::size_t route = g * checks_.kinds_ + kind.index;
       if (checker_ == nullptr) {
-        append(route.trackers, handler);
+        append(route, List::trackers, handler);
         continue;
       }
-      append(route.if_notable, handler);
-      if (only == Notable::no) append(route.otherwise, handler);
+      append(route, List::if_notable, handler);
+      if (only == Notable::no) append(route, List::otherwise, handler);
     }
   }
-  // Sweeps set up thousands of runs a second, so each list is allocated once.
-  static void append(std::vector<Handler>& handlers, Handler handler) {
-    handlers.reserve(8);
-    handlers.push_back(handler);
+  void append(std::size_t route, List list, Handler handler) {
+    const auto index = static_cast<std::uint32_t>(checks_.handlers_.size());
+    checks_.unsorted_.push_back({route * lists + static_cast<std::size_t>(list), index});
+    checks_.handlers_.push_back(handler);
   }
 
   FactListener* find_tracker(const ListenerFactory& factory) override {
@@ -75,6 +77,7 @@ Checks::Checks(std::vector<Group> groups, std::size_t server_groups,
   for (const MeterInfo& meter : offered) {
     if (meter.measures(groups_)) add_meter(*meter.factory, nullptr);
   }
+  lay_out_routes();
 }
 
 Checks::Checks(const Checks& other)
@@ -85,6 +88,7 @@ Checks::Checks(const Checks& other)
       objections_(std::make_unique<Objections>(*other.objections_)) {
   add_checks(&other);
   for (const Member& meter : other.meters_) add_meter(*meter.factory, &other);
+  lay_out_routes();
   for (std::size_t i = 0; i < routes_.size(); ++i) routes_[i].stated = other.routes_[i].stated;
 }
 
@@ -94,7 +98,7 @@ Checks::~Checks() = default;
 
 void Checks::add_checks(const Checks* original) {
   routes_.resize(groups_.size() * kinds_);
-  comparers_.resize(groups_.size());
+  accounts_.resize(groups_.size());
   for (std::size_t check = 0; check < active_.size(); ++check) {
     if (active_[check].info.scope == CheckScope::all_groups) {
       add_check(check, {0, groups_.size()}, original);
@@ -113,6 +117,9 @@ void Checks::add_check(std::size_t check, Range scope, const Checks* original) {
     checker.objections_ = objections_.get();
     Wiring wiring(*this, original, scope, &checker, active.facts);
     checker.subscribe(wiring);
+    if (&factory == &factory_of<StateMatchesFacts>) {
+      accounts_[scope.first] = static_cast<StateMatchesFacts*>(&checker);
+    }
   };
   add(*active.info.factory);
   for (const CheckExtension& extension : check_extensions()) {
@@ -125,6 +132,24 @@ void Checks::add_meter(const ListenerFactory& factory, const Checks* original) {
   Member& meter = meters_.back();
   Wiring wiring(*this, original, meter.scope, nullptr, meter.facts);
   meter.listener->subscribe(wiring);
+}
+
+// The sort is stable, so each list keeps the order of subscription.
+void Checks::lay_out_routes() {
+  sort_ascending(unsorted_);
+  std::vector<Handler> sorted;
+  sorted.reserve(handlers_.size());
+  for (const SortEntry& entry : unsorted_) {
+    Route& route = routes_[entry.at / lists];
+    const Handler* at = &sorted.emplace_back(handlers_[entry.index]);
+    if (route.trackers == nullptr) route = {0, at, at, at, at};
+    const auto list = static_cast<List>(entry.at % lists);
+    route.otherwise += list == List::trackers;
+    route.if_notable += list != List::if_notable;
+    ++route.end;
+  }
+  handlers_ = std::move(sorted);
+  unsorted_ = {};
 }
 
 // Creates a listener, or copies its counterpart in `original`.
@@ -182,8 +207,8 @@ void Checks::finish(Time at, EventId last) {
 }
 
 void Checks::release() {
-  for (Route& route : routes_) route = {route.stated, {}, {}, {}};
-  for (std::vector<Checker*>& of_group : comparers_) of_group.clear();
+  for (Route& route : routes_) route = {route.stated};
+  accounts_.assign(groups_.size(), nullptr);
   watchers_.clear();
   meters_.clear();
   checkers_.clear();

@@ -9,6 +9,8 @@
 #include <string_view>
 #include <vector>
 
+#include "sim/base/sort.h"
+#include "sim/check/state_matches_facts.h"
 #include "sim/protocol/checker.h"
 #include "sim/protocol/meter.h"
 
@@ -30,24 +32,25 @@ class Checks {
   [[gnu::always_inline]] void hear(std::size_t group, const HeardFact& heard) {
     Route& route = routes_[group * kinds_ + heard.fact->kind().index];
     ++route.stated;
+    const Handler* each = route.trackers;
+    if (each == nullptr) return;
     bool notable = false;
-    for (const Handler& each : route.trackers) {
-      notable |= each.call(each.listener, heard) == Notable::yes;
+    for (; each != route.otherwise; ++each) {
+      notable |= each->call(each->listener, heard) == Notable::yes;
     }
-    for (const Handler& each : notable ? route.if_notable : route.otherwise) {
-      each.call(each.listener, heard);
+    if (notable) each = route.if_notable;
+    for (const Handler* end = notable ? route.end : route.if_notable; each != end; ++each) {
+      each->call(each->listener, heard);
     }
   }
   void crashed(std::size_t group, NodeId node, Time at);
   void clock_changed(std::size_t group, NodeId node, const ClockChange& change);
   void impaired(std::size_t group, NodeId node, bool begins, Time at);
 
-  bool compares(std::size_t group) const { return !comparers_[group].empty(); }
-  void compare(std::size_t group, const Account& held, const HeardFact& heard) {
-    for (Checker* checker : comparers_[group]) checker->compare(held, heard);
-  }
+  // The checker that compares the state of a group's nodes with their facts; null if there is none.
+  StateMatchesFacts* accounts(std::size_t group) const { return accounts_[group]; }
   // For a group whose algorithm has no account().
-  void stop_comparing(std::size_t group) { comparers_[group].clear(); }
+  void stop_comparing(std::size_t group) { accounts_[group] = nullptr; }
 
   const std::vector<WorldWatcher*>& watchers() const { return watchers_; }
   // Collects the reports of the meters. Call this once, before release().
@@ -75,12 +78,14 @@ class Checks {
   using Handler = Subscriptions::Handler;
   class Wiring;
 
-  // The handlers for one kind of fact in one group, in the order in which they are called.
+  // The handlers for one kind of fact in one group: three lists in handlers_, each of which ends
+  // where the next begins.
   struct Route {
     std::uint64_t stated = 0;
-    std::vector<Handler> trackers;
-    std::vector<Handler> if_notable;
-    std::vector<Handler> otherwise;
+    const Handler* trackers = nullptr;    // and meters; null if nobody listens
+    const Handler* otherwise = nullptr;   // the checkers of a fact that is not notable
+    const Handler* if_notable = nullptr;  // the checkers of a notable fact
+    const Handler* end = nullptr;
   };
   // The groups from `first` to before `end`.
   struct Range {
@@ -100,6 +105,7 @@ class Checks {
   void add_check(std::size_t check, Range scope, const Checks* original);
   void add_checks(const Checks* original);
   void add_meter(const ListenerFactory& factory, const Checks* original);
+  void lay_out_routes();
   Member make(const ListenerFactory& factory, Range scope, const Checks* original) const;
   std::uint64_t count(const FactSet& kinds, std::size_t groups) const;
 
@@ -112,8 +118,10 @@ class Checks {
   std::vector<Member> checkers_;
   std::vector<Member> meters_;
   std::vector<WorldWatcher*> watchers_;
-  std::vector<Route> routes_;                     // by group, then by kind
-  std::vector<std::vector<Checker*>> comparers_;  // by group
+  std::vector<Route> routes_;                 // by group, then by kind
+  std::vector<Handler> handlers_;             // one block, so that a fact touches little memory
+  std::vector<SortEntry> unsorted_;           // during wiring: the list of each handler
+  std::vector<StateMatchesFacts*> accounts_;  // by group
 };
 
 // The facts that a check depends on, when it runs on these groups.

@@ -1,35 +1,31 @@
 #include "sim/protocol/checker.h"
-#include "sim/protocol/tracking/per_node.h"
+#include "sim/protocol/tracking/committed_log.h"
 
 namespace ballast {
 namespace {
 
-// The commit index "increases monotonically" (Raft, Figure 2).
+// The commit index "increases monotonically" (Raft, Figure 2), but is volatile.
 class CommitMonotonic final : public Checker {
  public:
-  void subscribe(Subscriptions& to) override { to.hear<Committed>(this); }
-
-  void on(const Committed& committed, const HeardFact& heard) {
-    Latest& latest = latest_[heard.node];
-    if (committed.index < latest.index) {
-      raise(heard,
-            Sentence("the commit index of {} fell from {} (at {}) to {} (at {})", heard.node,
-                     latest.index, latest.at, committed.index, heard.at),
-            {latest.event});
-    }
-    latest = {committed.index, heard.event, heard.at};
+  void subscribe(Subscriptions& to) override {
+    commitments_ = to.tracker<Commitments>();
+    to.hear_notable<Committed>(this);
   }
 
-  // The commit index is volatile: a node learns it again after a restart.
-  void crashed(NodeId node, Time /*at*/) override { latest_[node] = {}; }
+  void on(const Committed& committed, const HeardFact& heard) {
+    if (const auto* before = commitments_->fell_from()) report(*before, committed, heard);
+  }
 
  private:
-  struct Latest {
-    LogIndex index;
-    EventId event;
-    Time at;
-  };
-  PerNode<Latest> latest_;
+  [[gnu::cold]] void report(const Commitments::Latest& before, const Committed& committed,
+                            const HeardFact& heard) const {
+    raise(heard,
+          Sentence("the commit index of {} fell from {} (at {}) to {} (at {})", heard.node,
+                   before.index, before.at, committed.index, heard.at),
+          {before.event});
+  }
+
+  Commitments* commitments_ = nullptr;
 };
 
 const RegisterCheck<CommitMonotonic> commit_monotonic_check({

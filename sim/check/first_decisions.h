@@ -21,6 +21,7 @@ class FirstDecisions final : public FactListener {
   // A decision is notable unless it repeats the first one for its slot.
   Notable on(const Decided& decided, const HeardFact& heard) {
     Decision& first = first_[decided.slot];
+    current_ = &first;
     conflicts_ = first.event && first.value != decided.value;
     if (first.event) return Notable{conflicts_};
     first = {decided.value, heard.event, heard.at, heard.node, heard.life};
@@ -28,11 +29,14 @@ class FirstDecisions final : public FactListener {
   }
 
   const Decision& of(Slot slot) { return first_[slot]; }
+  // The first decision for the slot of the Decided that is being heard.
+  const Decision& current() const { return *current_; }
   // Whether the decision that is being heard differs from the first one for its slot.
   bool conflicts() const { return conflicts_; }
 
  private:
   SlotTable<Decision> first_;
+  const Decision* current_ = nullptr;
   bool conflicts_ = false;
 };
 

@@ -15,10 +15,9 @@ class Integrity final : public Checker {
   }
 
   void on(const Decided& decided, const HeardFact& heard) {
-    const Decision& first = decisions_->of(decided.slot);
     Packed& last = packed_[heard.node][decided.slot];
     if (last != none) compare_with(last, decided, heard);
-    last = decided.value == first.value ? pack(heard, first) : in_full;
+    last = decisions_->conflicts() ? in_full : pack(heard, decisions_->current());
     if (last == in_full) keep_in_full(decided, heard);
   }
 
@@ -55,8 +54,8 @@ class Integrity final : public Checker {
 
   [[gnu::noinline]] void compare_with(Packed packed, const Decided& decided,
                                       const HeardFact& heard) {
-    const Decision last = packed == in_full ? full_[heard.node][decided.slot]
-                                            : unpack(packed, decisions_->of(decided.slot));
+    const Decision last =
+        packed == in_full ? full_[heard.node][decided.slot] : unpack(packed, decisions_->current());
     if (last.life != heard.life && last.value == decided.value) return;
     const char* how = last.life == heard.life ? "twice in one life" : "differently in two lives";
     raise(heard,

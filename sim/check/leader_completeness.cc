@@ -1,5 +1,5 @@
-#include "sim/check/committed_log.h"
 #include "sim/protocol/checker.h"
+#include "sim/protocol/tracking/committed_log.h"
 #include "sim/protocol/tracking/node_logs.h"
 
 namespace ballast {

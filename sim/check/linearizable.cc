@@ -47,11 +47,15 @@ class RunHistory {
       : model_(model), servers_(servers) {
     history_.operations.reserve(operations.size());
     requests_.reserve(operations.size());
-    for (; !operations.empty(); operations.pop_front()) add(operations.front());
+    for (; !operations.empty(); operations.pop_front()) {
+      const ClientOperation& op = operations.front();
+      if (op.outcome != Returning::fail && knows(model, op.operation)) add(op);
+    }
     put_in_order(history_);
   }
 
   const history::History& get() const { return history_; }
+  std::uint64_t succeeded() const { return succeeded_; }
   const RequestId& request_of(std::uint32_t operation) const {
     return requests_[history_.operations[operation].line - 1];
   }
@@ -66,7 +70,10 @@ class RunHistory {
     if (value == 0 && !is_value) return history::nil;
     const bool fits =
         value > -history::Values::most_integer && value < history::Values::most_integer;
-    return fits ? value : history_.values.text(std::to_string(value));
+    return fits ? value : interned(value);
+  }
+  [[gnu::noinline]] history::Word interned(std::int64_t value) {
+    return history_.values.text(std::to_string(value));
   }
 
   std::uint32_t object_of(std::uint64_t key) {
@@ -86,7 +93,7 @@ class RunHistory {
   }
 
   void add(const ClientOperation& seen) {
-    history::RecordedOperation op;
+    history::RecordedOperation& op = history_.operations.emplace_back();
     op.action = action_of(seen.operation);
     op.object = object_of(model_ == history::Model::consensus ? 0 : seen.key);
     if (model_ == history::Model::fenced_lock) op.owner = owner_of(seen.request);
@@ -94,15 +101,15 @@ class RunHistory {
     op.expected = word(seen.expected);
     op.invoked = seen.invoked;
     op.ended = seen.returned;
-    op.line = static_cast<std::uint32_t>(history_.operations.size()) + 1;
+    op.line = static_cast<std::uint32_t>(history_.operations.size());
     if (seen.slot > 0) op.effect = seen.slot;
     if (seen.succeeded()) answer(seen, op);
-    history_.operations.push_back(op);
     requests_.push_back(seen.request);
   }
 
   // Records the result. For a conditional operation, a result of 0 means that it was refused.
   void answer(const ClientOperation& seen, history::RecordedOperation& op) {
+    ++succeeded_;
     op.outcome = history::Completion::ok;
     const bool refused = seen.result == 0;
     switch (op.action) {
@@ -134,6 +141,7 @@ class RunHistory {
   history::Model model_;
   std::uint32_t servers_;
   history::History history_;
+  std::uint64_t succeeded_ = 0;
   std::vector<RequestId> requests_;  // in the order of the input
   history::WordTable keys_;
   history::PairTable sessions_;
@@ -181,7 +189,7 @@ LinearizabilityResult check_linearizable(std::deque<ClientOperation> operations,
   limits.nodes = budget;
   history::LinearizabilityCheck check(history, model, limits);
   check.finish();
-  LinearizabilityResult result{check.answer(), {}, {}, {}};
+  LinearizabilityResult result{check.answer(), recorded.succeeded(), {}, {}, {}};
   if (result.answer == Linearizability::yes) return result;
   for (const history::ObjectVerdict& verdict : check.objects()) {
     if (verdict.answer != result.answer) continue;

@@ -17,6 +17,7 @@ using history::Linearizability;
 
 struct LinearizabilityResult {
   Linearizability answer = Linearizability::yes;
+  std::uint64_t succeeded = 0;  // the operations that were judged and had succeeded
   // For `no`: the violation. Its subjects are the key, and the request and the client of each
   // operation that it names. For `unknown`: the budget that ran out.
   Sentence sentence;
@@ -28,7 +29,7 @@ struct LinearizabilityResult {
 // `budget` limits the configurations that the search visits for one key. The function frees the
 // operations as it reads them, because a long run has no memory for a second copy.
 // `servers` names the owners of locks as Sentence::text does.
-// REQUIRES that the model knows every operation, and that failed operations are left out.
+// Ignores the operations that failed, and those that the model does not define.
 LinearizabilityResult check_linearizable(std::deque<ClientOperation> operations,
                                          std::uint64_t budget,
                                          history::Model model = history::Model::cas_register,

@@ -31,22 +31,28 @@ class QuorumLog final : public Checker {
   // By log matching, counting the holders of the last committed entry is enough.
   [[gnu::noinline]] void check(const Committed& committed, const HeardFact& heard) {
     const Term term = logs_->stated_term(heard.node, committed.index);
-    const auto has_it = [&](NodeId node) {
-      return term && logs_->stated_term(node, committed.index) == term;
-    };
-    std::size_t count = 0;
-    for (const NodeId node : group_.nodes) count += has_it(node);
-    if (by_majority() && voters_.counts_all(heard.node) && count >= majority(group_.nodes.size())) {
-      committed_ = committed.index;
-      return;
+    if (by_majority() && voters_.counts_all(heard.node)) {
+      std::size_t missing = majority(group_.nodes.size());
+      for (const NodeId node : group_.nodes) {
+        if (!has_entry(node, committed.index, term) || --missing > 0) continue;
+        committed_ = committed.index;
+        return;
+      }
     }
+    check_any_quorum(committed, term, heard);
+  }
+
+  [[gnu::noinline]] void check_any_quorum(const Committed& committed, Term term,
+                                          const HeardFact& heard) {
     std::vector<NodeId> holders;
     std::vector<NodeId> others;
-    for (const NodeId node : group_.nodes) (has_it(node) ? holders : others).push_back(node);
+    for (const NodeId node : group_.nodes) {
+      (has_entry(node, committed.index, term) ? holders : others).push_back(node);
+    }
     const bool holds = voters_.is_quorum(Phase::two, holders, heard.node);
-    // The leader counts by its own configuration. That may be one change ahead of a follower's, and
-    // of the leader's own disk. So for a follower it is enough that each of its quorums includes a
-    // holder, as in QuorumLogInv. The leader's own fact is judged when it arrives.
+    // A follower's configuration may be one change behind the one by which the leader has counted.
+    // So a follower is wrong only if a whole quorum of its voters lacks the entry (QuorumLogInv).
+    // The leader's own fact is judged strictly when it arrives.
     const bool leads = leads_[heard.node] == committed.term;
     const bool others_can = voters_.is_quorum(Phase::two, others, heard.node);
     if (!holds && !leads && by_majority() && !others_can) return;
@@ -61,6 +67,9 @@ class QuorumLog final : public Checker {
             holders.size() > 1 ? "have" : "has"));
   }
 
+  bool has_entry(NodeId node, LogIndex index, Term term) const {
+    return term && logs_->stated_term(node, index) == term;
+  }
   bool by_majority() const { return std::holds_alternative<quorum::Majority>(group_.quorums); }
 
   Group group_;

@@ -18,14 +18,11 @@ class StateMachineSafety final : public Checker {
   }
 
   void on(const Decided& decided, const HeardFact& heard) {
-    if (decisions_->conflicts()) report_conflict(decided, heard);
     Node& node = nodes_[heard.node];
     const std::uint64_t index = decided.slot.value;
-    if (node.committed > 0 && (!is_next(node, index) || index > node.committed)) {
-      report_order(node, decided.slot, heard);
-    }
-    node.applied = index;
-    node.furthest = std::max(node.furthest, index);
+    const bool in_order = node.committed == 0 || (is_next(node, index) && index <= node.committed);
+    if (decisions_->conflicts() || !in_order) return report(node, in_order, decided, heard);
+    apply(node, index);
   }
   void on(const Committed& committed, const HeardFact& heard) {
     nodes_[heard.node].committed = committed.index.value;
@@ -52,9 +49,20 @@ class StateMachineSafety final : public Checker {
   static bool is_next(const Node& node, std::uint64_t index) {
     return node.applied > 0 ? index == node.applied + 1 : index <= node.furthest + 1;
   }
+  static void apply(Node& node, std::uint64_t index) {
+    node.applied = index;
+    node.furthest = std::max(node.furthest, index);
+  }
 
-  [[gnu::noinline]] void report_conflict(const Decided& decided, const HeardFact& heard) const {
-    const FirstDecisions::Decision& first = decisions_->of(decided.slot);
+  [[gnu::cold, gnu::noinline]] void report(Node& node, bool in_order, const Decided& decided,
+                                           const HeardFact& heard) const {
+    if (decisions_->conflicts()) report_conflict(decided, heard);
+    if (!in_order) report_order(node, decided.slot, heard);
+    apply(node, decided.slot.value);
+  }
+
+  void report_conflict(const Decided& decided, const HeardFact& heard) const {
+    const FirstDecisions::Decision& first = decisions_->current();
     raise(heard,
           Sentence("two entries are applied at index {}: {} applied {} at {}, {} applied {} at {}",
                    decided.slot, first.node, first.value, first.at, heard.node, decided.value,
@@ -62,7 +70,7 @@ class StateMachineSafety final : public Checker {
           {first.event});
   }
 
-  [[gnu::noinline]] void report_order(const Node& node, Slot slot, const HeardFact& heard) const {
+  void report_order(const Node& node, Slot slot, const HeardFact& heard) const {
     Sentence sentence("{} applied entry {} at {}, although ", heard.node, slot, heard.at);
     if (is_next(node, slot.value)) {
       sentence += Sentence("its commit index is {}", node.committed);

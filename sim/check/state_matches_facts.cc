@@ -1,8 +1,6 @@
-#include <algorithm>
-#include <array>
+#include "sim/check/state_matches_facts.h"
 
-#include "sim/protocol/checker.h"
-#include "sim/protocol/tracking/per_node.h"
+#include <algorithm>
 
 namespace ballast {
 namespace {
@@ -45,131 +43,70 @@ AccountPart first_difference(const Account& a, const Account& b) {
   return a.leads != b.leads ? AccountPart::leadership : AccountPart::none;
 }
 
-// Judges the algorithms that have an account(): see sim/protocol/account.h.
-class StateMatchesFacts final : public Checker {
- public:
-  void subscribe(Subscriptions& to) override {
-    to.hear<TermStarted, VoteGranted, Elected, SteppedDown, Appended, Truncated, Committed,
-            SnapshotTaken, SnapshotInstalled, Promised, Accepted, SlotAccepted, Checkpointed>(this);
-    for (const FactKind* kind : fact_kinds()) {
-      if (kind->changes_account) to.hear(this, *kind);
-    }
-    to.compare_accounts();
-  }
+using NodeAccount = StateMatchesFacts::Known;
 
-  template <class F>
-  void on(const F& fact, const HeardFact& heard) {
-    Known& known = nodes_[heard.node];
-    const AccountPart part = add(fact, known);
-    if (part != AccountPart::none)
-      known.said[static_cast<std::size_t>(part)] = {heard.event, heard.at};
-  }
-
-  void crashed(NodeId node, Time /*at*/) override {
-    Known& known = nodes_[node];
-    if (known.on_disk) {
-      known.stated.leads = false;
-      known.stated.commit_index = known.snapshot;
-    } else {
-      known.stated = {};
-    }
-  }
-
-  void compare(const Account& held, const HeardFact& heard) override {
-    Known& known = nodes_[heard.node];
-    if (held != known.stated) report(held, known, heard);
-    known.life = heard.life;
-  }
-
- private:
-  struct Said {
-    EventId event;
-    Time at;
-  };
-  struct Known : StatedAccount {
-    LogIndex snapshot;  // the commit index that survives a crash
-    Life life;          // of the last comparison
-    std::array<Said, static_cast<std::size_t>(AccountPart::none)>
-        said;  // the last change of each part
-  };
-
-  [[gnu::noinline]] void report(const Account& held, const Known& known,
-                                const HeardFact& heard) const {
-    const AccountPart part = first_difference(held, known.stated);
-    const Said& said = known.said[static_cast<std::size_t>(part)];
-    const bool restarted = known.life < heard.life && heard.life > Life{1};
-    Sentence sentence(restarted ? "{} restarted with {} at {}, although it had stated {}"
-                                : "{} has {} at {}, but has stated {}",
-                      heard.node, part_words(part, held), heard.at, part_words(part, known.stated));
-    if (said.event) sentence += Sentence(" at {}", said.at);
-    raise(heard, sentence, {said.event == heard.event ? EventId{} : said.event});
-  }
-
-  static AccountPart add(const TermStarted& f, Known& known) {
-    if (known.stated.term == f.term) return AccountPart::none;
-    known.stated.term = f.term;
-    known.stated.voted_for = {};
-    return AccountPart::term;
-  }
-  static AccountPart add(const VoteGranted& f, Known& known) {
-    known.stated.voted_for = f.candidate;
-    return AccountPart::vote;
-  }
-  static AccountPart add(const Elected& /*f*/, Known& known) {
-    known.stated.leads = true;
-    return AccountPart::leadership;
-  }
-  static AccountPart add(const SteppedDown& /*f*/, Known& known) {
-    known.stated.leads = false;
-    return AccountPart::leadership;
-  }
-  static AccountPart add(const Appended& f, Known& known) {
-    known.stated.last_index = f.index;
-    return AccountPart::log;
-  }
-  static AccountPart add(const Truncated& f, Known& known) {
-    known.stated.last_index = f.last_kept;
-    return AccountPart::log;
-  }
-  static AccountPart add(const Committed& f, Known& known) {
-    known.stated.commit_index = f.index;
-    return AccountPart::commit;
-  }
-  static AccountPart add(const SnapshotTaken& f, Known& known) {
-    known.snapshot = f.index;
-    return AccountPart::none;
-  }
-  static AccountPart add(const SnapshotInstalled& f, Known& known) {
-    known.stated.last_index = known.snapshot = f.index;
-    return AccountPart::log;
-  }
-  static AccountPart add(const Promised& f, Known& known) {
-    known.stated.promised = std::max(known.stated.promised, f.ballot);
-    return AccountPart::promise;
-  }
-  static AccountPart add(const Accepted& f, Known& known) {
-    known.stated.promised = std::max(known.stated.promised, f.ballot);
-    if (f.ballot < known.stated.accepted) return AccountPart::none;
-    known.stated.accepted = f.ballot;
-    known.stated.value = f.value;
-    return AccountPart::accepted;
-  }
-  static AccountPart add(const SlotAccepted& f, Known& known) {
-    known.stated.promised = std::max(known.stated.promised, f.ballot);
-    known.stated.last_slot = std::max(known.stated.last_slot, f.slot);
-    return AccountPart::slots;
-  }
-  // If the log is kept in memory, a checkpoint says nothing about votes.
-  static AccountPart add(const Checkpointed& f, Known& known) {
-    if (known.on_disk) known.stated.last_slot = std::max(known.stated.last_slot, f.slot);
-    return AccountPart::none;
-  }
-  static AccountPart add(const Fact& other, Known& known) {
-    return other.kind().update(known, other);
-  }
-
-  PerNode<Known> nodes_;
-};
+AccountPart update(const TermStarted& f, NodeAccount& known) {
+  if (known.stated.term == f.term) return AccountPart::none;
+  known.stated.term = f.term;
+  known.stated.voted_for = {};
+  return AccountPart::term;
+}
+AccountPart update(const VoteGranted& f, NodeAccount& known) {
+  known.stated.voted_for = f.candidate;
+  return AccountPart::vote;
+}
+AccountPart update(const Elected& /*f*/, NodeAccount& known) {
+  known.stated.leads = true;
+  return AccountPart::leadership;
+}
+AccountPart update(const SteppedDown& /*f*/, NodeAccount& known) {
+  known.stated.leads = false;
+  return AccountPart::leadership;
+}
+AccountPart update(const Appended& f, NodeAccount& known) {
+  known.stated.last_index = f.index;
+  return AccountPart::log;
+}
+AccountPart update(const Truncated& f, NodeAccount& known) {
+  known.stated.last_index = f.last_kept;
+  return AccountPart::log;
+}
+AccountPart update(const Committed& f, NodeAccount& known) {
+  known.stated.commit_index = f.index;
+  return AccountPart::commit;
+}
+AccountPart update(const SnapshotTaken& f, NodeAccount& known) {
+  known.snapshot = f.index;
+  return AccountPart::none;
+}
+AccountPart update(const SnapshotInstalled& f, NodeAccount& known) {
+  known.stated.last_index = known.snapshot = f.index;
+  return AccountPart::log;
+}
+AccountPart update(const Promised& f, NodeAccount& known) {
+  known.stated.promised = std::max(known.stated.promised, f.ballot);
+  return AccountPart::promise;
+}
+AccountPart update(const Accepted& f, NodeAccount& known) {
+  known.stated.promised = std::max(known.stated.promised, f.ballot);
+  if (f.ballot < known.stated.accepted) return AccountPart::none;
+  known.stated.accepted = f.ballot;
+  known.stated.value = f.value;
+  return AccountPart::accepted;
+}
+AccountPart update(const SlotAccepted& f, NodeAccount& known) {
+  known.stated.promised = std::max(known.stated.promised, f.ballot);
+  known.stated.last_slot = std::max(known.stated.last_slot, f.slot);
+  return AccountPart::slots;
+}
+// If the log is kept in memory, a checkpoint says nothing about votes.
+AccountPart update(const Checkpointed& f, NodeAccount& known) {
+  if (known.on_disk) known.stated.last_slot = std::max(known.stated.last_slot, f.slot);
+  return AccountPart::none;
+}
+AccountPart update(const Fact& other, NodeAccount& known) {
+  return other.kind().update(known, other);
+}
 
 const RegisterCheck<StateMatchesFacts> state_matches_facts_check({
     .name = "state_matches_facts",
@@ -179,4 +116,43 @@ const RegisterCheck<StateMatchesFacts> state_matches_facts_check({
 });
 
 }  // namespace
+
+void StateMatchesFacts::subscribe(Subscriptions& to) {
+  to.hear<TermStarted, VoteGranted, Elected, SteppedDown, Appended, Truncated, Committed,
+          SnapshotTaken, SnapshotInstalled, Promised, Accepted, SlotAccepted, Checkpointed>(this);
+  for (const FactKind* kind : fact_kinds()) {
+    if (kind->changes_account) to.hear(this, *kind);
+  }
+}
+
+template <class F>
+void StateMatchesFacts::on(const F& fact, const HeardFact& heard) {
+  Known& known = nodes_[heard.node];
+  const AccountPart part = update(fact, known);
+  if (part != AccountPart::none)
+    known.said[static_cast<std::size_t>(part)] = {heard.event, heard.at};
+}
+
+void StateMatchesFacts::crashed(NodeId node, Time /*at*/) {
+  Known& known = nodes_[node];
+  if (known.on_disk) {
+    known.stated.leads = false;
+    known.stated.commit_index = known.snapshot;
+  } else {
+    known.stated = {};
+  }
+}
+
+void StateMatchesFacts::report(const Account& held, const Known& known,
+                               const HeardFact& here) const {
+  const AccountPart part = first_difference(held, known.stated);
+  const Said& said = known.said[static_cast<std::size_t>(part)];
+  const bool restarted = known.life < here.life && here.life > Life{1};
+  Sentence sentence(restarted ? "{} restarted with {} at {}, although it had stated {}"
+                              : "{} has {} at {}, but has stated {}",
+                    here.node, part_words(part, held), here.at, part_words(part, known.stated));
+  if (said.event) sentence += Sentence(" at {}", said.at);
+  raise(here, sentence, {said.event == here.event ? EventId{} : said.event});
+}
+
 }  // namespace ballast

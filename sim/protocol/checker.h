@@ -28,7 +28,6 @@
 #include <type_traits>
 #include <vector>
 
-#include "sim/protocol/account.h"
 #include "sim/protocol/fact.h"
 #include "sim/protocol/quorum.h"
 #include "sim/protocol/violation.h"
@@ -81,10 +80,6 @@ class Checker : public FactListener {
   // A fault begins or ceases to make the node slow or its clock wrong, which excuses missed
   // deadlines. A pause or a clock jump is reported once, when it is over, with `begins` false.
   virtual void impaired(NodeId /*node*/, bool /*begins*/, Time /*at*/) {}
-
-  // Judges the state of a node that has just booted, or whose facts have all been heard. `heard`
-  // has no fact. Needs Subscriptions::compare_accounts().
-  virtual void compare(const Account& /*held*/, const HeardFact& /*heard*/) {}
 
   // The run has ended without a violation.
   virtual void finish(Time /*at*/, EventId /*last*/) {}
@@ -157,9 +152,6 @@ class Subscriptions {
   T* tracker() {
     return static_cast<T*>(find_tracker(factory_of<T>));
   }
-
-  // Asks for calls of Checker::compare().
-  virtual void compare_accounts() = 0;
 
   // Asks for the calls of a WorldWatcher. This slows down every message, so a check should ask only
   // if Group::algorithm needs it.

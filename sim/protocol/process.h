@@ -34,6 +34,8 @@ class Process {
   // understand means a miswired scenario, and is reported as a broken rule.
   virtual void deliver(NodeId from, PayloadRef payload, StepContext& context) = 0;
   virtual void fire(std::uint32_t timer, StepContext& context) = 0;
+  // The process's actual state, for comparison with its facts; nothing if it does not provide it.
+  virtual std::optional<Account> account() const { return std::nullopt; }
 
   // Reseeds the process's own random streams. Clients have some; algorithms do not.
   virtual void reseed(std::uint64_t /*seed*/) {}
@@ -66,8 +68,6 @@ class Process {
   virtual std::string_view algorithm() const = 0;
   virtual std::uint32_t timer_count() const = 0;
   virtual std::string_view timer_name(std::uint32_t timer) const = 0;
-  // The process's actual state, for comparison with its facts; nothing if it does not provide it.
-  virtual std::optional<Account> account() const { return std::nullopt; }
   // The algorithm's visible state: as a digest, and as members of an open JSON object.
   virtual std::uint64_t state_digest() const = 0;
   virtual void write_state(JsonWriter& w) const = 0;

@@ -1,5 +1,4 @@
 // Linearizability of the client history, checked when the run has ended.
-#include <algorithm>
 #include <deque>
 #include <utility>
 
@@ -16,16 +15,11 @@ class LinearizableCheck final : public RunCheck {
   void finish() override {
     const history::Model model = model_of(run_.scenario.check.linearizable->model);
     std::deque<ClientOperation> operations = run_.observer.take_operations();
-    std::erase_if(operations, [&](const ClientOperation& op) {
-      return !knows(model, op.operation) || op.outcome == Returning::fail;
-    });
     run_.observer.log().assign_slots(operations);
-    completed_ = static_cast<std::uint64_t>(
-        std::count_if(operations.begin(), operations.end(),
-                      [](const ClientOperation& op) { return op.succeeded(); }));
     const LinearizabilityResult result =
         check_linearizable(std::move(operations), run_.scenario.check.linearizable->budget, model,
                            run_.scenario.server_count());
+    succeeded_ = result.succeeded;
     if (result.answer == Linearizability::unknown) {
       run_.outcome.reasons.push_back(result.sentence.text());
     }
@@ -39,10 +33,10 @@ class LinearizableCheck final : public RunCheck {
     }
   }
 
-  void report() override { tally(completed_); }
+  void report() override { tally(succeeded_); }
 
  private:
-  std::uint64_t completed_ = 0;  // successful operations in the history
+  std::uint64_t succeeded_ = 0;
 };
 
 }  // namespace

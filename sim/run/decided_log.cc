@@ -18,13 +18,17 @@ void DecidedLog::assign_slots(std::deque<ClientOperation>& operations) const {
     const std::uint32_t number = digests.number(static_cast<std::int64_t>(values_[i]));
     if (number == first_slots.size()) first_slots.push_back(i + 1);
   }
+  bool has_unknown = false;
   for (ClientOperation& op : operations) {
+    if (op.outcome == Returning::fail) continue;
     const std::uint64_t value =
         digest(Request{op.request, {op.operation, op.key, op.value, op.expected, 0}});
     const std::uint32_t number = digests.find(static_cast<std::int64_t>(value));
-    if (number != history::WordTable::none) op.slot = first_slots[number];
+    if (number == history::WordTable::none) continue;
+    op.slot = first_slots[number];
+    has_unknown |= !op.succeeded();
   }
-  clear_superseded_slots(operations);
+  if (has_unknown) clear_superseded_slots(operations);
 }
 
 void clear_superseded_slots(std::deque<ClientOperation>& operations) {

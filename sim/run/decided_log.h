@@ -4,8 +4,8 @@
 
 #include <cstdint>
 #include <deque>
-#include <vector>
 
+#include "sim/base/thin_vector.h"
 #include "sim/check/client_operation.h"
 #include "sim/protocol/fact.h"
 #include "sim/protocol/request.h"
@@ -19,8 +19,10 @@ class DecidedLog {
  public:
   void decide(const Decided& decided) {
     const std::uint64_t slot = decided.slot.value;
-    if (slot == 0 || slot > values_.size() + most_ahead) return;
-    if (slot > values_.size()) values_.resize(slot);
+    if (slot - 1 >= values_.size()) {
+      if (slot == 0 || slot > values_.size() + most_ahead) return;
+      values_.extend_to(slot);
+    }
     if (values_[slot - 1] == 0) values_[slot - 1] = decided.value.value;
   }
 
@@ -29,7 +31,7 @@ class DecidedLog {
   void execute(ValueDigest command) {
     if (executed_.contains(command)) return;
     executed_.insert(command);
-    values_.push_back(command.value);
+    values_.emplace_back(command.value);
   }
 
   // Sets ClientOperation::slot. A request that was decided twice took effect the first time.
@@ -37,7 +39,7 @@ class DecidedLog {
 
  private:
   static constexpr std::uint64_t most_ahead = 1'000'000;  // the largest gap of undecided slots
-  std::vector<std::uint64_t> values_;                     // by slot, or in the order of execution
+  ThinVector<std::uint64_t> values_;                      // by slot, or in the order of execution
   DigestSet executed_;
 };
 

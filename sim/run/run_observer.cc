@@ -65,7 +65,9 @@ SightMask RunObserver::wants() const {
 
 // Consecutive facts usually come from one node.
 [[gnu::always_inline]] inline void RunObserver::note_speaker(NodeId node, std::size_t group) {
-  if (checks_.compares(group) && (spoke_.empty() || spoke_.back() != node)) spoke_.push_back(node);
+  if (checks_.accounts(group) == nullptr || node == last_speaker_) return;
+  last_speaker_ = node;
+  spoke_.emplace_back(node);
 }
 
 // Every fact passes through this function.
@@ -136,16 +138,17 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
 void RunObserver::compare_accounts(const World& world) {
   for (const NodeId node : spoke_) {
     if (!checks_.objections().empty() || injector_.has_left_model()) break;
-    if (!world.is_up(node) || !world.is_settled(node)) continue;
     const std::size_t group = group_of_[node.value];
+    if (!world.is_up(node) || !world.is_settled(node) || !checks_.accounts(group)) continue;
     const HeardFact here{nullptr, world.last_event(), {}, world.now(), node, world.life(node)};
     if (const std::optional<Account> held = world.process(node).account()) {
-      checks_.compare(group, *held, here);
+      checks_.accounts(group)->compare(*held, here);
     } else {
       checks_.stop_comparing(group);
     }
   }
   spoke_.clear();
+  last_speaker_ = {};
 }
 
 [[gnu::noinline]] void RunObserver::follow_leader(const HeardFact& heard, const World& world) {

@@ -42,7 +42,7 @@ class RunObserver final : public Observer {
   // Call this after each event and after faults have acted: only then can a node's state be
   // compared with its facts.
   bool has_violation(const World& world) {
-    if (!spoke_.empty()) compare_accounts(world);
+    if (last_speaker_) compare_accounts(world);
     return !checks_.objections().empty();
   }
   Figures measure(Time ended) { return checks_.measure(ended); }
@@ -82,7 +82,8 @@ class RunObserver final : public Observer {
   Recorder* recorder_;
   FaultInjector& injector_;
   Checks checks_;
-  std::vector<NodeId> spoke_;  // nodes with new facts since the last comparison
+  ThinVector<NodeId> spoke_;  // nodes with new facts since the last comparison
+  NodeId last_speaker_;       // the last of them, or none
 
   HistoryRecorder history_;
   ClientMetrics metrics_;

@@ -39,18 +39,24 @@ constexpr const char* small = R"({
   "faults": [ { "at": "1s", "crash": "leader", "for": "300ms" } ]
 })";
 
-// Checked and unchecked runs alternate, so that both see the same machine.
+// Checked and unchecked runs alternate. The speed of a shared machine changes within seconds, so
+// the cost of the checks is taken from each pair of neighbouring runs, and the median is reported.
 void measure(const char* name, const char* text, int repeats) {
   const Scenario scenario = bench::load(text);
   double best[2] = {1e9, 1e9};
+  std::vector<double> costs;
   RunOutcome outcome;
   for (int i = 0; i < repeats; ++i) {
+    double seconds[2] = {};
     for (const int check : {0, 1}) {
       bench::Timed run = bench::timed(scenario, check == 1);
+      seconds[check] = run.seconds;
       best[check] = std::min(best[check], run.seconds);
       outcome = std::move(run.outcome);
     }
+    costs.push_back(100 * (seconds[1] / seconds[0] - 1));
   }
+  std::sort(costs.begin(), costs.end());
   const auto events = static_cast<double>(outcome.counters.events);
   const auto requests = static_cast<double>(outcome.ok);
   const double simulated = static_cast<double>(outcome.ended.ns) / 1e9;
@@ -62,7 +68,9 @@ void measure(const char* name, const char* text, int repeats) {
         check == 1 ? "on" : "off", events / best[check] / 1e6, best[check] / events * 1e9,
         simulated / best[check], requests / best[check]);
   }
-  std::printf("  the checks cost %.0f %%\n", 100.0 * (best[1] / best[0] - 1));
+  std::printf("  the checks cost %.1f %% (quartiles %.0f and %.0f %%; best against best %.0f %%)\n",
+              costs[costs.size() / 2], costs[costs.size() / 4], costs[costs.size() * 3 / 4],
+              100 * (best[1] / best[0] - 1));
 }
 
 }  // namespace

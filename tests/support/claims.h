@@ -37,7 +37,7 @@ class Claims {
   }
   // The checker compares what the node holds with what it has stated.
   void hold(NodeId node, const Account& held) {
-    checks_.compare(0, held, {nullptr, last_, {}, at_, node, life(node)});
+    checks_.accounts(0)->compare(held, {nullptr, last_, {}, at_, node, life(node)});
   }
   // The node's clock jumps, and then runs with this drift.
   void set_clock(NodeId node, Duration jump, std::int64_t ppm = 0) {

@@ -24,9 +24,9 @@ class LogOrder {
     if (!collect(operations, by_log)) return false;
     order_.reserve(operations.size());
     for (std::size_t i = 0; i < placed_.size(); ++i) {
-      if (i + ahead < placed_.size()) fetch(history_.operations[placed_[i + ahead].operation]);
+      if (i + ahead < placed_.size()) fetch(history_.operations[placed_[i + ahead].index]);
       if (!looks_.empty()) look(first_return_[i]);
-      if (!follow(placed_[i].operation)) return false;
+      if (!follow(placed_[i].index)) return false;
     }
     look(never);
     return open_.empty();
@@ -35,10 +35,6 @@ class LogOrder {
 
  private:
   static constexpr std::size_t ahead = 32;
-  struct Placed {
-    std::uint32_t effect = 0;
-    std::uint32_t operation = 0;
-  };
 
   bool collect(const std::vector<std::uint32_t>& operations, Looks by_log) {
     placed_.reserve(operations.size());
@@ -47,15 +43,13 @@ class LogOrder {
       const RecordedOperation& op = history_.operations[operations[i]];
       const bool looks = only_looks(op);
       if (op.effect != never && (!looks || by_log == Looks::logged)) {
-        place({op.effect, operations[i]});
+        placed_.push_back({op.effect, operations[i]});
       } else if (op.known()) {
         if (!looks) return false;
         looks_.push_back(operations[i]);
       }
     }
-    if (moves_ >= most_moves()) {
-      sort_by(placed_, [](const Placed& each) { return each.effect; });
-    }
+    sort_ascending(placed_);
     if (!looks_.empty()) set_first_returns();
     return true;
   }
@@ -64,23 +58,10 @@ class LogOrder {
     std::uint32_t first = never;
     first_return_.resize(placed_.size());
     for (std::size_t i = placed_.size(); i-- > 0;) {
-      first = std::min(first, history_.operations[placed_[i].operation].returned);
+      first = std::min(first, history_.operations[placed_[i].index].returned);
       first_return_[i] = first;
     }
   }
-
-  // Insertion sort is linear when clients call nearly in log order. After too many moves, collect()
-  // falls back to a full sort.
-  void place(const Placed& one) {
-    placed_.push_back(one);
-    std::size_t at = placed_.size() - 1;
-    for (; at > 0 && earlier(one, placed_[at - 1]) && moves_ < most_moves(); --at, ++moves_) {
-      placed_[at] = placed_[at - 1];
-    }
-    placed_[at] = one;
-  }
-  static bool earlier(const Placed& a, const Placed& b) { return a.effect < b.effect; }
-  std::uint64_t most_moves() const { return placed_.capacity() * 32; }
 
   // Applies the next logged operation. Returns false if that contradicts the history.
   bool follow(std::uint32_t operation) {
@@ -118,8 +99,7 @@ class LogOrder {
 
   const History& history_;
   SequentialObject machine_;
-  std::vector<Placed> placed_;  // in the order of the log
-  std::uint64_t moves_ = 0;     // by the insertion sort
+  std::vector<SortEntry> placed_;  // the logged operations, by slot
   std::uint32_t latest_call_ = 0;
   std::vector<std::uint32_t> looks_;         // unlogged reads, by call
   std::vector<std::uint32_t> first_return_;  // the earliest return from each position on

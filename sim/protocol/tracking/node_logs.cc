@@ -10,20 +10,21 @@ void NodeLogs::subscribe(Subscriptions& to) {
 
 Notable NodeLogs::on(const Appended& appended, const HeardFact& heard) {
   Node& node = nodes_[heard.node];
-  if (appended.index > node.first_stated && node.log.try_continue(appended.index, appended.term)) {
+  const bool follows_entry = appended.index > node.first_stated.next();  // and not a snapshot
+  if (follows_entry && node.log.try_continue(appended.index, appended.term)) {
     change_ = {appended.index.previous(), appended.term, {}, {}};
     return Notable::no;
   }
-  append_notable(appended, heard.node);
-  return Notable::yes;
+  return append_notable(appended, heard.node);
 }
 
-[[gnu::noinline]] void NodeLogs::append_notable(const Appended& appended, NodeId id) {
+[[gnu::noinline]] Notable NodeLogs::append_notable(const Appended& appended, NodeId id) {
   Node& node = nodes_[id];
   // An entry that replaces another one removes it and all that follow.
   note_removal(appended.index, node);
   change_.preceding_term = stated_term(id, appended.index.previous());
   node.log.append(appended.index, appended.term);
+  return Notable::yes;
 }
 
 void NodeLogs::on(const Truncated& truncated, const HeardFact& heard) {

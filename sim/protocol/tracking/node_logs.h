@@ -19,7 +19,7 @@ class NodeLogs final : public FactListener {
   };
 
   void subscribe(Subscriptions& to) override;
-  // An entry is notable unless it extends the log and has the term of the entry before it.
+  // An entry is notable unless it directly follows an appended entry of the same term.
   Notable on(const Appended& appended, const HeardFact& heard);
   void on(const Truncated& truncated, const HeardFact& heard);
   void on(const SnapshotInstalled& installed, const HeardFact& heard);
@@ -42,7 +42,7 @@ class NodeLogs final : public FactListener {
     LogIndex first_stated;
   };
 
-  void append_notable(const Appended& appended, NodeId id);
+  Notable append_notable(const Appended& appended, NodeId id);
   void note_removal(LogIndex first, Node& node);
 
   PerNode<Node> nodes_;

@@ -14,7 +14,7 @@ std::size_t ShadowLog::stretch_of(LogIndex index) const {
 void ShadowLog::put(LogIndex index, Term term) {
   if (index <= last_index_) truncate(index.previous());
   const auto begin_stretch = [this](LogIndex first, Term of) {
-    if (last_term() != of || stretches_.empty()) stretches_.push_back({first, of});
+    if (last_term() != of || stretches_.empty()) stretches_.push_back(last_ = {first, of});
   };
   // A gap of any length takes one stretch.
   if (index > last_index_.next()) begin_stretch(last_index_.next(), Term{});
@@ -26,6 +26,7 @@ void ShadowLog::truncate(LogIndex last_kept) {
   if (last_kept >= last_index_) return;
   last_index_ = last_kept;
   while (!stretches_.empty() && stretches_.back().first > last_kept) stretches_.pop_back();
+  last_ = stretches_.empty() ? Stretch{} : stretches_.back();
 }
 
 void ShadowLog::install(LogIndex index, Term term, const ShadowLog& committed) {
@@ -36,6 +37,10 @@ void ShadowLog::install(LogIndex index, Term term, const ShadowLog& committed) {
 
 void ShadowLog::extend(const ShadowLog& other, LogIndex last) {
   last = std::min(last, other.last_index_);
+  // Usually both logs are in the same stretch.
+  if (last_index_ && last_index_ >= other.last_.first && last_.term == other.last_.term) {
+    last_index_ = std::max(last_index_, last);
+  }
   while (last_index_ < last) {
     const LogIndex first = last_index_.next();
     const std::size_t source = other.stretch_of(first);

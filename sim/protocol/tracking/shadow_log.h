@@ -13,14 +13,13 @@ namespace ballast {
 class ShadowLog {
  public:
   LogIndex last_index() const { return last_index_; }
-  Term last_term() const { return stretches_.empty() ? Term{} : stretches_.back().term; }
+  Term last_term() const { return last_.term; }
 
   // The term of an entry; 0 before the first entry and after the last one.
   Term term_at(LogIndex index) const {
     if (!index || index > last_index_) return {};
     // Most lookups are near the end of the log.
-    const Stretch& last = stretches_.back();
-    return last.first <= index ? last.term : stretches_[stretch_of(index)].term;
+    return last_.first <= index ? last_.term : stretches_[stretch_of(index)].term;
   }
 
   // Puts an entry at `index`, and removes all entries from there on. If the log ends earlier, the
@@ -30,9 +29,7 @@ class ShadowLog {
   }
   // Appends the entry only if it directly follows an entry of the same term.
   bool try_continue(LogIndex index, Term term) {
-    if (index != last_index_.next() || stretches_.empty() || stretches_.back().term != term) {
-      return false;
-    }
+    if (index != last_index_.next() || !last_index_ || last_.term != term) return false;
     last_index_ = index;
     return true;
   }
@@ -57,8 +54,9 @@ class ShadowLog {
   // The stretch to which an entry belongs. REQUIRES 0 < index <= last_index().
   std::size_t stretch_of(LogIndex index) const;
 
-  std::vector<Stretch> stretches_;
   LogIndex last_index_;
+  Stretch last_;  // a copy of the last stretch, which saves a cache miss for each fact
+  std::vector<Stretch> stretches_;
 };
 
 }  // namespace ballast

@@ -17,26 +17,36 @@ template <class T>
 class SlotTable {
  public:
   // Elements start default-constructed.
-  T& operator[](Slot slot) { return slot.value < dense_size_ ? dense(slot) : beyond(slot); }
+  T& operator[](Slot slot) {
+    const std::uint64_t offset = slot.value - newest_first_;
+    return offset < newest_size_ ? newest_[offset] : elsewhere(slot);
+  }
 
  private:
   static constexpr std::uint64_t chunk_size = 64;
 
-  T& dense(Slot slot) { return chunks_[slot.value / chunk_size][slot.value % chunk_size]; }
-  [[gnu::noinline]] T& beyond(Slot slot) {
-    if (slot.value / chunk_size > chunks_.size()) return sparse_[slot];
-    dense_size_ += chunk_size;
-    chunks_.emplace_back(chunk_size);
-    while (!sparse_.empty() && sparse_.begin()->first.value / chunk_size < chunks_.size()) {
-      dense(sparse_.begin()->first) = std::move(sparse_.begin()->second);
+  [[gnu::noinline]] T& elsewhere(Slot slot) {
+    if (newest_size_ == 0) {  // the first use
+      newest_.extend_to(newest_size_ = chunk_size);
+      return (*this)[slot];
+    }
+    const std::uint64_t chunk = slot.value / chunk_size;
+    if (chunk < older_.size()) return older_[chunk][slot.value % chunk_size];
+    if (chunk > older_.size() + 1) return sparse_[slot];
+    older_.emplace_back(chunk_size).swap(newest_);
+    newest_first_ += chunk_size;
+    while (!sparse_.empty() && sparse_.begin()->first.value / chunk_size == chunk) {
+      newest_[sparse_.begin()->first.value % chunk_size] = std::move(sparse_.begin()->second);
       sparse_.erase(sparse_.begin());
     }
-    return dense(slot);
+    return newest_[slot.value % chunk_size];
   }
 
-  std::uint64_t dense_size_ = 0;
-  ThinVector<ThinVector<T>> chunks_;  // of chunk_size elements, by slot; slot 0 is there, too
-  std::map<Slot, T> sparse_;          // slots beyond
+  std::uint64_t newest_first_ = 0;   // the slot of newest_[0]
+  std::uint64_t newest_size_ = 0;    // saves the division in newest_.size()
+  ThinVector<T> newest_;             // the chunk that most lookups hit
+  ThinVector<ThinVector<T>> older_;  // the chunks before it, from slot 0
+  std::map<Slot, T> sparse_;         // slots beyond it
 };
 
 }  // namespace ballast

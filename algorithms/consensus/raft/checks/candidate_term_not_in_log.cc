@@ -1,14 +1,19 @@
 #include "sim/protocol/checker.h"
+#include "sim/protocol/tracking/node_logs.h"
 #include "sim/protocol/tracking/per_node.h"
 
 namespace ballast {
 namespace {
 
-// Section 5.2. Only the leader's own log counts: with a slow disk it sends entries before its
-// Elected leaves, so followers may state them first.
+// Section 5.2. Only the leader's own log counts. A leader with a slow disk sends entries while its
+// fact Elected still waits for the flush, so its followers may hold entries of the new term first.
 class CandidateTermNotInLog final : public Checker {
  public:
-  void subscribe(Subscriptions& to) override { to.hear<Elected, Appended>(this); }
+  void subscribe(Subscriptions& to) override {
+    to.tracker<NodeLogs>();  // an entry that continues its term is not notable
+    to.hear<Elected>(this);
+    to.hear_notable<Appended>(this);
+  }
 
   void on(const Appended& appended, const HeardFact& heard) {
     Seen& latest = latest_[heard.node];

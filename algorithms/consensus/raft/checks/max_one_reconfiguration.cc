@@ -2,6 +2,7 @@
 
 #include "algorithms/consensus/raft/checks/leaders.h"
 #include "sim/protocol/checker.h"
+#include "sim/protocol/tracking/committed_log.h"
 #include "sim/protocol/tracking/per_node.h"
 
 namespace ballast {
@@ -12,35 +13,29 @@ class MaxOneReconfiguration final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     leaders_ = to.tracker<Leaders>();
-    to.hear<Committed, Reconfigured, SnapshotInstalled>(this);
+    commitments_ = to.tracker<Commitments>();
+    to.hear<Reconfigured, SnapshotInstalled>(this);
   }
 
   void on(const Reconfigured& reconfigured, const HeardFact& heard) {
-    Known& known = nodes_[heard.node];
-    const LogIndex before = std::exchange(known.latest, reconfigured.index);
+    const LogIndex before = std::exchange(latest_[heard.node], reconfigured.index);
     // Only a leader begins a change. It has stated those of earlier leaders before its election.
     if (!leaders_->term_of(heard) || reconfigured.index <= before) return;
-    if (before <= known.committed) return;
+    if (before <= commitments_->commit_index(heard.node)) return;
     raise(heard, Sentence("{} began another change of the configuration, entry {}, at {}, while "
                           "entry {}, which changes it too, was not committed",
                           heard.node, reconfigured.index, heard.at, before));
   }
-  void on(const Committed& committed, const HeardFact& heard) {
-    nodes_[heard.node].committed = committed.index;
-  }
 
   // After a snapshot or a restart the node states its configuration again: the entry that changed
   // it may be gone.
-  void on(const SnapshotInstalled&, const HeardFact& heard) { nodes_[heard.node] = {}; }
-  void crashed(NodeId node, Time /*at*/) override { nodes_[node] = {}; }
+  void on(const SnapshotInstalled&, const HeardFact& heard) { latest_[heard.node] = {}; }
+  void crashed(NodeId node, Time /*at*/) override { latest_[node] = {}; }
 
  private:
-  struct Known {
-    LogIndex committed;
-    LogIndex latest;  // the last configuration entry
-  };
   Leaders* leaders_ = nullptr;
-  PerNode<Known> nodes_;
+  Commitments* commitments_ = nullptr;
+  PerNode<LogIndex> latest_;  // the last configuration entry
 };
 
 const RegisterCheck<MaxOneReconfiguration> max_one_reconfiguration_check({

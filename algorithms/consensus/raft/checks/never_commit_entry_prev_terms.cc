@@ -1,5 +1,6 @@
 #include "algorithms/consensus/raft/checks/leaders.h"
 #include "sim/protocol/checker.h"
+#include "sim/protocol/tracking/committed_log.h"
 #include "sim/protocol/tracking/node_logs.h"
 
 namespace ballast {
@@ -12,7 +13,8 @@ class NeverCommitEntryPrevTerms final : public Checker {
   void subscribe(Subscriptions& to) override {
     leaders_ = to.tracker<Leaders>();
     logs_ = to.tracker<NodeLogs>();
-    to.hear<Committed>(this);
+    to.tracker<Commitments>();  // an entry of an earlier term is notable
+    to.hear_notable<Committed>(this);
   }
 
   void on(const Committed& committed, const HeardFact& heard) {

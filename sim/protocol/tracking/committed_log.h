@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "sim/protocol/tracking/node_logs.h"
+#include "sim/protocol/tracking/per_node.h"
 
 namespace ballast {
 
@@ -45,36 +46,57 @@ class CommittedLog {
 
  private:
   bool put(const Mark& mark, const ShadowLog& log_of_node);
+  void insert(const Mark& mark);
 
   ShadowLog log_;
   std::vector<Mark> marks_;
 };
 
-// The tracker that keeps the CommittedLog of a group.
+// The tracker that keeps the CommittedLog of a group, and the commit index of each node.
 class Commitments final : public FactListener {
  public:
+  // A node's latest Committed. The commit index is volatile, so a crash resets it to 0.
+  struct Latest {
+    LogIndex index;
+    EventId event;
+    Time at;
+  };
+
   void subscribe(Subscriptions& to) override {
     logs_ = to.tracker<NodeLogs>();
     to.hear<Committed, SnapshotInstalled>(this);
   }
 
-  // A commit index is notable if it makes the committed log grow.
-  Notable on(const Committed&, const HeardFact& heard) {
-    grew_ = known_.learn(heard, logs_->of(heard.node));
-    return Notable{grew_};
+  // A Committed is notable unless the node merely catches up: its commit index does not fall, and
+  // reaches an entry of its current term that is already known to be committed.
+  Notable on(const Committed& committed, const HeardFact& heard) {
+    const ShadowLog& log = logs_->of(heard.node);
+    Latest& latest = latest_[heard.node];
+    grew_ = known_.learn(heard, log);
+    fell_ = committed.index < latest.index;
+    if (fell_) previous_ = latest;
+    latest = {committed.index, heard.event, heard.at};
+    return Notable{grew_ || fell_ || log.term_at(committed.index) != committed.term};
   }
   void on(const SnapshotInstalled& installed, const HeardFact& heard) {
     logs_->fill_snapshot(heard.node, installed, known_.log());
   }
+  void crashed(NodeId node, Time /*at*/) override { latest_[node] = {}; }
 
   const CommittedLog& known() const { return known_; }
+  LogIndex commit_index(NodeId node) { return latest_[node].index; }
   // Whether the Committed that is being heard made the committed log grow.
   bool grew() const { return grew_; }
+  // The node's Committed before the one that is being heard. Null unless the commit index fell.
+  const Latest* fell_from() const { return fell_ ? &previous_ : nullptr; }
 
  private:
   NodeLogs* logs_ = nullptr;
-  CommittedLog known_;
+  PerNode<Latest> latest_;
   bool grew_ = false;
+  bool fell_ = false;
+  CommittedLog known_;
+  Latest previous_;
 };
 
 }  // namespace ballast

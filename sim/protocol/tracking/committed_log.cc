@@ -1,4 +1,4 @@
-#include "sim/check/committed_log.h"
+#include "sim/protocol/tracking/committed_log.h"
 
 #include <algorithm>
 
@@ -7,12 +7,21 @@ namespace ballast {
 bool CommittedLog::put(const Mark& mark, const ShadowLog& log_of_node) {
   const bool is_news = mark.index > log_.last_index();
   if (is_news) log_.extend(log_of_node, mark.index);
+  // Usually the leader of the latest term has committed more.
+  if (!marks_.empty() && marks_.back().term == mark.term && marks_.back().index < mark.index) {
+    marks_.back() = mark;
+  } else {
+    insert(mark);
+  }
+  return is_news;
+}
 
+[[gnu::noinline]] void CommittedLog::insert(const Mark& mark) {
   // The new mark goes after all marks of terms up to its own.
   const auto after =
       std::upper_bound(marks_.begin(), marks_.end(), mark.term,
                        [](Term term, const Mark& other) { return term < other.term; });
-  if (after != marks_.begin() && std::prev(after)->index >= mark.index) return is_news;
+  if (after != marks_.begin() && std::prev(after)->index >= mark.index) return;
   // The new mark replaces those that have no lower term and reach no further.
   const bool same_term = after != marks_.begin() && std::prev(after)->term == mark.term;
   auto first = same_term ? std::prev(after) : after;
@@ -24,7 +33,6 @@ bool CommittedLog::put(const Mark& mark, const ShadowLog& log_of_node) {
     *first = mark;
     marks_.erase(std::next(first), last);
   }
-  return is_news;
 }
 
 const CommittedLog::Mark* CommittedLog::before(Term term) const {
