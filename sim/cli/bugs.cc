@@ -157,7 +157,7 @@ class BugsSession {
       const MutantResult result = hunt_mutant(*mutant, *scenario, command_.hunt, trials_);
       if (*interrupted() != 0) break;
       good_ = good_ && result.as_expected;
-      killed_ += !mutant->equivalent && 2 * result.killed > result.trials.size();
+      killed_ += !mutant->equivalent && result.found_in_most_trials();
       real_ += !mutant->equivalent;
       if (is_json()) {
         write(w_, result);
@@ -329,8 +329,8 @@ CommandSpec bugs_spec() {
        {"--trials", "N", "Trials per mutant; default 21"},
        {"--budget", "N", "Events per trial; default 10000000"},
        choice_option<SeenBy>("--checks",
-                             "Use all checks (default), only those of leaders, decisions and "
-                             "answers, or only the client history"),
+                             "all: every check (default); clients: only the checks of leaders, "
+                             "decisions and answers; history: only the client history"),
        {"--portfolio", "NAME",
         "Profile of random faults, or the default profile without one technique; see below"},
        choice_option<Rarity>("--up-to", "Skip mutants that are rarer than this class"),

@@ -4,8 +4,6 @@
 #include <chrono>
 #include <filesystem>
 #include <limits>
-#include <map>
-#include <set>
 
 #include "sim/cli/terminal.h"
 #include "sim/explore/workers.h"
@@ -162,31 +160,6 @@ void mention_one_instant(const std::string& file) {
            "order of the lines counts\n");
 }
 
-// Guesses each key's initial value: the first value that was read but never written, without any
-// appended elements. Returns JSON, or an empty string.
-std::string guess_initial(const history::TransactionHistory& read) {
-  const bool lists = read.model == history::TransactionModel::list_append;
-  std::set<std::pair<std::uint32_t, history::Word>> written;
-  for (const history::Micro& each : read.micros) {
-    if (each.is_write) written.insert({each.key, each.value});
-  }
-  std::map<std::uint32_t, history::Word> first;
-  for (const history::Micro& each : read.micros) {
-    history::Word seen = each.is_write ? history::nil : each.value;
-    while (lists && seen != history::nil && written.count({each.key, read.values.last(seen)}) > 0) {
-      seen = read.values.parent(seen);
-    }
-    if (seen != history::nil && written.count({each.key, seen}) == 0) first.emplace(each.key, seen);
-  }
-  if (first.empty()) return "";
-  std::string text;
-  JsonWriter w(text);
-  w.begin_object();
-  for (const auto& [key, value] : first) w.key(read.keys[key]).raw(read.values.json(value));
-  w.end_object();
-  return text;
-}
-
 // Warns about misspelt keys, which would otherwise go unnoticed.
 void mention_unused_initial(const CheckCommand& command, const std::vector<history::Word>& initial,
                             const std::string& file) {
@@ -230,7 +203,7 @@ ExitCode check_transactions(const CheckCommand& command, const std::string& text
   std::string shown = json ? as_json(*read, model, command.isolation, verdict)
                            : as_text(*read, model, command.isolation, verdict);
   if (!json && !command.read.initial && verdict.answer == history::Holds::no) {
-    const std::string guess = guess_initial(*read);
+    const std::string guess = history::guess_initial(*read);
     std::string wrong;
     const auto other = guess.empty()
                            ? std::nullopt

@@ -5,19 +5,41 @@
 
 #include <CLI/CLI.hpp>
 #include <csignal>
+#include <cstdlib>
 #include <exception>
 #include <new>
 
 #include "sim/base/json_writer.h"
 #include "sim/cli/commands.h"
-#include "sim/cli/watchdog.h"
+#include "sim/cli/interrupt.h"
 #include "sim/explore/invocation.h"
 #include "sim/foreign/child.h"
 #include "sim/report/output.h"
 #include "sim/report/version.h"
+#include "sim/run/watchdog.h"
 
 namespace ballast {
 namespace {
+
+// Exits without running destructors, which would wait for the stuck thread.
+[[noreturn]] void end_program(const std::string& why, ExitCode code) {
+  complain(why);
+  std::_Exit(static_cast<int>(code));
+}
+
+// Names a handler after 5 s. After a minute the handler counts as endless, which is a violation.
+void report_stuck_handler(const StuckHandler& stuck) {
+  if (*interrupted() != 0) {
+    end_program("ballast: interrupted in " + stuck.place + ", which does not return\n",
+                ExitCode::interrupted);
+  }
+  if (stuck.seconds == 5) {
+    complain("ballast: " + stuck.place + " has not returned for 5 s; Ctrl-C ends the program\n");
+  }
+  if (stuck.seconds == 60) {
+    end_program("VIOLATED  " + stuck.place + " has not returned for 60 s\n", ExitCode::violated);
+  }
+}
 
 std::string_view long_name(const OptionSpec& option) {
   const std::size_t comma = option.names.find(',');
@@ -213,7 +235,7 @@ CommandSpec help_spec() {
 int run_command_line(int argc, const char* const* argv) {
   if (argc > 0) set_invocation(argv[0]);
 #ifndef __EMSCRIPTEN__  // the playground has a Stop button, and no second thread
-  watch_for_endless_handlers();
+  watch_for_endless_handlers(report_stuck_handler);
 #endif
   std::signal(SIGXFSZ, SIG_IGN);  // a file size limit becomes a write error, like a full disk
   std::signal(SIGCHLD, SIG_DFL);  // an inherited SIG_IGN would hide the end of a program

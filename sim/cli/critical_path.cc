@@ -12,21 +12,6 @@
 namespace ballast {
 namespace {
 
-// Prefers a successful request, because the path of a timeout is only the client's timer.
-std::size_t slowest_request(const std::vector<tracing::Span>& spans) {
-  const auto rank = [](const tracing::Span& span) {
-    return std::pair(span.error.empty(), span.truth.duration().ns);
-  };
-  const tracing::Span* slowest = nullptr;
-  for (const tracing::Span& span : spans) {
-    if (span.request == tracing::none) continue;
-    if (slowest == nullptr || rank(span) > rank(*slowest)) slowest = &span;
-  }
-  if (slowest != nullptr) return slowest->root;
-  throw InputError{"ballast: no client began a request in the selected part of the run\n",
-                   ExitCode::inconclusive};
-}
-
 struct PathReport {
   const std::vector<tracing::Span>& spans;
   const tracing::Span& root;
@@ -127,7 +112,11 @@ ExitCode execute_critical_path(const Arguments& arguments) {
   Rerun rerun(arguments);
   const tracing::TracedRun traced = rerun.trace();
   std::size_t root = requested_root(arguments, traced);
-  if (root == tracing::none) root = slowest_request(traced.spans);
+  if (root == tracing::none) root = tracing::slowest_request(traced.spans);
+  if (root == tracing::none) {
+    throw InputError{"ballast: no client began a request in the selected part of the run\n",
+                     ExitCode::inconclusive};
+  }
   const PathReport report{traced.spans, traced.spans[root], tracing::critical_path(traced, root),
                           Names(rerun.scenario()),
                           own_command("export") + "--to zipkin " + rerun.words() + " --request " +

@@ -277,18 +277,6 @@ std::string next_steps(const Report& report, const RunOutcome& outcome,
   return out;
 }
 
-// A breach after `until` must not hide a page before it.
-std::vector<Incident> incidents_between(const Telemetry& telemetry, Objective objective, Time from,
-                                        Time until) {
-  std::vector<Incident> found = find_incidents(telemetry, objective, from);
-  if (!found.empty() && found.front().from > until) {
-    objective.from = Time::max();  // no request counts, so only the pages remain
-    found = find_incidents(telemetry, objective, from);
-  }
-  while (!found.empty() && found.back().from > until) found.pop_back();
-  return found;
-}
-
 ExitCode execute_diagnose(const Arguments& arguments) {
   const Format format = format_of(arguments);
   const Ratio share = objective_share(arguments);

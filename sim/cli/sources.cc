@@ -10,36 +10,6 @@
 
 namespace ballast {
 
-Sources find_sources(const std::string& path) {
-  namespace fs = std::filesystem;
-  std::error_code ignored;
-  std::vector<std::string> files{path};
-  if (fs::is_directory(path, ignored)) {
-    const std::string folder = (fs::path(path) / "").string();
-    files = {folder + "repro.json"};
-    if (!fs::exists(files[0], ignored)) {
-      files = {folder + "scenario.resolved.json", folder + "summary.json"};
-    }
-    if (fs::exists(folder + "runs.csv", ignored)) {
-      return {{}, path + " is the result of a sweep; replay one of its failures/"};
-    }
-  }
-  Sources sources;
-  for (const std::string& file : files) {
-    FileText content = read_file(file);
-    if (content.status != FileStatus::complete) return {{}, content.why};
-    sources.texts.push_back({file, std::move(content.text)});
-  }
-  return sources;
-}
-
-std::optional<Repro> read_sources(const Sources& sources, Problems& problems,
-                                  const std::string& program) {
-  return sources.texts.size() == 1
-             ? read_repro(sources.texts[0], problems, program)
-             : read_result(sources.texts[0], sources.texts[1], problems, program);
-}
-
 namespace {
 
 NamedRun refused(const Problems& problems) {

@@ -3,7 +3,6 @@
 
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "sim/cli/arguments.h"
 #include "sim/cli/exit_code.h"
@@ -11,18 +10,6 @@
 #include "sim/report/repro.h"
 
 namespace ballast {
-
-// The files that define a run and its expected outcome: repro.json, or scenario.resolved.json and
-// summary.json.
-struct Sources {
-  std::vector<NamedText> texts;
-  std::string error;
-};
-// `path` is a repro.json or the directory of a run.
-Sources find_sources(const std::string& path);
-// REQUIRES that there was no error.
-std::optional<Repro> read_sources(const Sources& sources, Problems& problems,
-                                  const std::string& program);
 
 // A run given as a result directory, a repro.json, a scenario, or FILE@SEED.
 struct NamedRun {

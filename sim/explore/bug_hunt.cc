@@ -58,7 +58,7 @@ bool is_as_expected(const MutantResult& result, SeenBy checks) {
   if (checks != SeenBy::all) return true;
   if (mutant.survives) return 2 * result.killed <= result.trials.size();  // else the mark is stale
   if (mutant.rarity <= Rarity::R2) return result.killed == result.trials.size();
-  return 2 * result.killed > result.trials.size();
+  return result.found_in_most_trials();
 }
 
 }  // namespace

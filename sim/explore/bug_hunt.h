@@ -51,6 +51,8 @@ struct MutantResult {
   bool replayed = true;
   std::optional<std::pair<ScheduleSize, ScheduleSize>> shrunk = {};  // before and after
   bool as_expected = false;
+
+  bool found_in_most_trials() const { return 2 * killed > trials.size(); }
 };
 
 // Searches for a violation in `base`, the scenario that runs the mutant.

@@ -4,6 +4,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "sim/run/run.h"
 
@@ -33,6 +34,18 @@ std::optional<Repro> read_repro(const NamedText& repro, Problems& problems,
                                 const std::string& program = {});
 std::optional<Repro> read_result(const NamedText& scenario, const NamedText& summary,
                                  Problems& problems, const std::string& program = {});
+
+// The files that define a run and its expected outcome: repro.json, or scenario.resolved.json and
+// summary.json.
+struct Sources {
+  std::vector<NamedText> texts;
+  std::string error;
+};
+// `path` is a repro.json or the directory of a run.
+Sources find_sources(const std::string& path);
+// REQUIRES that there was no error.
+std::optional<Repro> read_sources(const Sources& sources, Problems& problems,
+                                  const std::string& program);
 
 // The comparison of a replay with its expected result.
 struct Comparison {

@@ -1,6 +1,7 @@
 // Guesses initial values from values that were observed before any write of them began.
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <set>
 
 #include "sim/base/json_writer.h"
@@ -160,6 +161,29 @@ std::vector<Word> guess_initial(const History& history, Model model, Values& val
   }
   const bool found = std::any_of(words.begin(), words.end(), [](Word each) { return each != nil; });
   return found ? words : std::vector<Word>{};
+}
+
+std::string guess_initial(const TransactionHistory& read) {
+  const bool lists = read.model == TransactionModel::list_append;
+  std::set<std::pair<std::uint32_t, Word>> written;
+  for (const Micro& each : read.micros) {
+    if (each.is_write) written.insert({each.key, each.value});
+  }
+  std::map<std::uint32_t, Word> first;
+  for (const Micro& each : read.micros) {
+    Word seen = each.is_write ? nil : each.value;
+    while (lists && seen != nil && written.count({each.key, read.values.last(seen)}) > 0) {
+      seen = read.values.parent(seen);
+    }
+    if (seen != nil && written.count({each.key, seen}) == 0) first.emplace(each.key, seen);
+  }
+  if (first.empty()) return "";
+  std::string text;
+  JsonWriter w(text);
+  w.begin_object();
+  for (const auto& [key, value] : first) w.key(read.keys[key]).raw(read.values.json(value));
+  w.end_object();
+  return text;
 }
 
 std::string initial_as_json(const History& history) {

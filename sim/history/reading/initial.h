@@ -7,6 +7,7 @@
 
 #include "sim/history/operation.h"
 #include "sim/history/reading/datum.h"
+#include "sim/history/transaction.h"
 
 namespace ballast::history {
 
@@ -28,6 +29,10 @@ std::optional<std::vector<Word>> initial_words(const Datum& given, Model model,
 // Guesses initial values for a failing history; returns an empty list if there is no candidate. The
 // caller must check the history again to confirm the guess. `values` belongs to the history.
 std::vector<Word> guess_initial(const History& history, Model model, Values& values);
+
+// Guesses each key's initial value: the first value that was read but never written, without any
+// appended elements. Returns JSON for parse_initial, or an empty string.
+std::string guess_initial(const TransactionHistory& read);
 
 // History::initial, as parse_initial reads it.
 std::string initial_as_json(const History& history);

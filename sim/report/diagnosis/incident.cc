@@ -66,6 +66,18 @@ std::vector<Incident> find_incidents(const Telemetry& telemetry, const Objective
   return found;
 }
 
+// A breach after `until` must not hide a page before it.
+std::vector<Incident> incidents_between(const Telemetry& telemetry, Objective objective, Time from,
+                                        Time until) {
+  std::vector<Incident> found = find_incidents(telemetry, objective, from);
+  if (!found.empty() && found.front().from > until) {
+    objective.from = Time::max();  // no request counts, so only the pages remain
+    found = find_incidents(telemetry, objective, from);
+  }
+  while (!found.empty() && found.back().from > until) found.pop_back();
+  return found;
+}
+
 const Incident* main_incident(const std::vector<Incident>& incidents) {
   std::uint64_t worst = 0;
   for (const Incident& each : incidents) worst = std::max(worst, each.bad);

@@ -31,6 +31,10 @@ struct Incident {
 std::vector<Incident> find_incidents(const Telemetry& telemetry, const Objective& objective,
                                      Time from);
 
+// The same, for the incidents that begin in a window of time.
+std::vector<Incident> incidents_between(const Telemetry& telemetry, Objective objective, Time from,
+                                        Time until);
+
 // Returns the first incident that is at least a tenth as bad as the worst, or null.
 const Incident* main_incident(const std::vector<Incident>& incidents);
 

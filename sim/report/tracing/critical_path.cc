@@ -80,6 +80,18 @@ class Walk {
 
 }  // namespace
 
+std::size_t slowest_request(const std::vector<Span>& spans) {
+  const auto rank = [](const Span& span) {
+    return std::pair(span.error.empty(), span.truth.duration().ns);
+  };
+  const Span* slowest = nullptr;
+  for (const Span& span : spans) {
+    if (span.request == none) continue;
+    if (slowest == nullptr || rank(span) > rank(*slowest)) slowest = &span;
+  }
+  return slowest == nullptr ? none : slowest->root;
+}
+
 std::vector<PathPart> critical_path(const TracedRun& run, std::size_t root) {
   return Walk(run, root).path();
 }

@@ -28,6 +28,10 @@ struct PathPart {
   std::string what;  // the delayed message, or the event that ended the waiting
 };
 
+// Returns the root span of the slowest request, or `none`. Prefers a successful request, because
+// the path of a timeout is only the client's timer.
+std::size_t slowest_request(const std::vector<Span>& spans);
+
 // Returns parts that cover the span without gap or overlap, in order. REQUIRES that `root` is the
 // root span of a request.
 std::vector<PathPart> critical_path(const TracedRun& run, std::size_t root);

@@ -1,0 +1,18 @@
+// Detects handlers that never return.
+#pragma once
+
+#include <string>
+
+namespace ballast {
+
+// A handler that has been running for a long time. A handler usually takes microseconds.
+struct StuckHandler {
+  std::string place;  // "the handler of raft at n2 for event 17 at 1.2 s (seed 7)"
+  int seconds = 0;    // of real time
+};
+
+// Starts a thread that watches all worlds of this process. Once a second the thread calls `report`
+// for each handler that has not returned for a second or more.
+void watch_for_endless_handlers(void (*report)(const StuckHandler&));
+
+}  // namespace ballast
