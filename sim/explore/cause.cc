@@ -17,7 +17,8 @@ std::string algorithm_with_mutant(const NodeGroup& group) {
   return std::string(group.algorithm->name) + (bug == nullptr ? "" : "." + bug->text);
 }
 
-// Keeps the words that have no digit, so that "tocommit(28)" and "tocommit(3)" are one failure.
+// A broken rule may quote the exception or the panic of a user's code, which has no types. Keeps
+// the words without a digit, so that "tocommit(28)" and "tocommit(3)" are one failure.
 std::string without_numbers(const std::string& text) {
   std::string kept;
   for (std::size_t from = 0, to = 0; to != std::string::npos; from = to + 1) {

@@ -22,7 +22,8 @@ struct Cause {
 Cause cause_of(const Scenario& scenario, const RunOutcome& outcome);
 
 // Names a cause with twelve hexadecimal digits. A failure keeps its id from the sweep that finds
-// it, through shrinking, to its repro.json in the corpus.
+// it, through shrinking, to its repro.json in the corpus. The id changes if a check rewords its
+// Sentence, whose pattern is the `rule`.
 std::string failure_id(const Cause& cause);
 
 }  // namespace ballast

@@ -326,20 +326,18 @@ class Telling {
       case Sight::fired:
         return "timer " + moment.name + " fired";
       case Sight::booted:
-        return (moment.life > Life{1} ? "started again" : "started") +
-               state_after(": ", moment.json);
+        return moment.life > Life{1} ? "started again" : "started";
       case Sight::stated:
-        return deed(moment) + written(moment);
       case Sight::broke_rule:
         return deed(moment);
       case Sight::crashed:
-        return "crashed, " + lost(moment);
+        return "crashed";
       case Sight::paused:
         return "paused";
       case Sight::damaged:
         return "its journal was damaged, unnoticed until it recovers";
       case Sight::refused:
-        return "did not start: it found its journal unreadable";
+        return "did not start";
       case Sight::persisted:
       case Sight::sent:
       case Sight::dropped:
@@ -356,6 +354,16 @@ class Telling {
     return std::string(name_of(moment.what));
   }
 
+  // Continues what(), and begins with its own punctuation.
+  std::string detail(const LoggedEvent& moment) const {
+    if (moment.what == Sight::booted) return state_after(": ", moment.json);
+    if (moment.what == Sight::stated) return written(moment);
+    if (moment.what == Sight::crashed) return ", " + lost(moment);
+    if (moment.what == Sight::refused) return ": it found its journal unreadable";
+    const bool shows_state = moment.what == Sight::received && with_state_.contains(moment.number);
+    return shows_state && !moment.state.empty() ? state_after("; had ", moment.state) : "";
+  }
+
   // Empty for a program that shows no state.
   std::string state_after(const char* opening, const std::string& state) const {
     const std::string words = state_in_words(state, names_, longest_state);
@@ -367,9 +375,6 @@ class Telling {
     std::string text = "received " + message_in_words(moment.name, moment.json, names_) + " from " +
                        names_.of(moment.peer);
     if (sending != nullptr) text += ", sent at " + to_brief_text(sending->at);
-    if (with_state_.contains(moment.number) && !moment.state.empty()) {
-      text += state_after("; had ", moment.state);
-    }
     return text;
   }
 
@@ -404,9 +409,9 @@ class Telling {
       story.rows.push_back({moment.at, names_.of(moment.node), what(moment), moment.event,
                             moment.cause, weights_[number] == clash,
                             std::string(moment.fact ? moment.fact->name() : name_of(moment.what)),
-                            moment.fact && is_named_operation(moment)});
+                            moment.fact && is_named_operation(moment), detail(moment)});
       if (repeats_.contains(number)) {
-        story.rows.back().what += " (and " + with_commas(repeats_[number]) + " more like it)";
+        story.rows.back().detail += " (and " + with_commas(repeats_[number]) + " more like it)";
       }
     }
   }

@@ -14,12 +14,13 @@ namespace ballast {
 struct StoryRow {
   Time at;
   std::string node;
-  std::string what;
+  std::string what;  // the main clause
   EventId event;
   EventId cause;               // the step or the sending from which it follows; 0 for none
   bool clashes = false;        // the row is a witness
   std::string kind = "fault";  // the name of the fact, or else of the Sight
   bool named = false;          // the row begins or ends an operation that the violation names
+  std::string detail = {};     // continues the main clause, with its own punctuation
 };
 
 // A sentence with its place in the run.

@@ -26,7 +26,7 @@ std::string table(const Story& story) {
     const std::string mark = row.clashes ? "**" : "";
     const bool own = row.cause == row.event || !row.cause;
     text += "| " + to_brief_text(row.at) + " | " + markdown(row.node) + " | " + mark +
-            markdown(row.what) + mark + " | " + with_commas(row.event.value) + " | " +
+            markdown(row.what + row.detail) + mark + " | " + with_commas(row.event.value) + " | " +
             (own ? std::string() : with_commas(row.cause.value)) + " |\n";
   }
   if (story.left_out > 0) {

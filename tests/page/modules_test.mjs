@@ -101,7 +101,8 @@ test("faults become bands, also before the last records", () => {
 test("a capped page keeps a stale read from the middle of the run", () => {
   const run = record("bugs/raft_read_without_quorum", "--until", "3s", "--trace-cap", "1000");
   assert.ok(run.lines("trace.jsonl")[1].time > run.story.time);
-  assert.match(opening(run).scenes.at(-1).text, /^ended read → \d+: ok/);
+  const { text, detail } = opening(run).scenes.at(-1);
+  assert.match(text + detail, /^ended read → \d+: ok/);
 });
 
 test("queues agree with endpoints.csv, and operations with the history", () => {

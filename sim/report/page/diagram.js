@@ -3,7 +3,7 @@ import { countUpTo, histogram, ticks } from "./axis.js";
 import { SIDE_STYLES } from "./charts.js";
 import { Pen } from "./pen.js";
 import { TRACKS } from "./run.js";
-import { duration, firstClause, seconds, shortened } from "./text.js";
+import { duration, seconds, shortened } from "./text.js";
 
 const AXIS_HEIGHT = 20;
 const ROLE_HEIGHTS = { follower: 3, candidate: 8, leader: 16 };
@@ -268,7 +268,7 @@ export class Diagram {
       const y = node ? this.lanes.find((lane) => lane.name === node)?.y : this.top + 20;
       if (y === undefined || x < pen.left || x > pen.right) continue;
       const colour = clashes ? "bad" : "ink";
-      const title = clashes ? `${number}  ${shortened(firstClause(text), 48)}` : number;
+      const title = clashes ? `${number}  ${shortened(text, 48)}` : number;
       const offset = [-20, 20, -36, 36, -52]
         .find((by) => y + by < pen.height - 7 && pen.label(title, x, y + by, "paper", colour)) ?? 0;
       pen.line([[x, y], [x, y + offset - 7 * Math.sign(offset)]], { colour, width: 2 });
@@ -294,7 +294,7 @@ export class Diagram {
     if (record !== undefined) return { run, record };
     const cursor = run.trace.lastAtTime(pen.time(x));
     const role = run.roleAt(node, cursor);
-    const status = run.statusAt(node, cursor) || role?.role;
+    const status = run.statusAt(node, cursor).join(", ") || role?.role;
     return hit ?? { text: role ? `${status} in ${run.termName} ${role.term}` : status };
   }
 }

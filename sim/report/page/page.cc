@@ -29,7 +29,10 @@ void write_story(JsonWriter& w, const Story& story) {
   write_story_lines(w, "losses", story.losses);
   w.key("rows").begin_array();
   for (const StoryRow& row : story.rows) {
-    w.begin_object().member("text", row.what).member("time", row.at.ns);
+    w.begin_object()
+        .member("text", row.what)
+        .member("detail", row.detail)
+        .member("time", row.at.ns);
     w.member("event", row.event.value).member("node", row.node).member("kind", row.kind);
     w.member("clashes", row.clashes).member("named", row.named).end_object();
   }

@@ -1,10 +1,10 @@
 // The text around the diagram. Each function returns elements for a view as it is now.
 import { badge, bar, button, command, element, table } from "./dom.js";
 import { cursorOf, entryRemark, violationsOf } from "./story.js";
-import { commas, counted, duration, firstClause, inWords, seconds, shellQuoted, shortened }
-  from "./text.js";
+import { commas, counted, duration, inWords, seconds, shellQuoted, shortened } from "./text.js";
 
-const rowSentence = ({ node, text }) => `${node} ${text}`.trim();
+const mainClause = ({ node, text }) => `${node} ${text}`.trim();
+const rowSentence = (row) => mainClause(row) + row.detail;
 
 function omissions(view) {
   const { summary, contents, recorded, nodes } = view.run;
@@ -64,7 +64,7 @@ function logsTable({ run, layer }, replicas, cursor, low, length) {
       const cell = element(`td.${mark(index)}`, term, term && index <= log.committed && "✓");
       if (term !== null) cell.style.background = `var(--${run.termColour(term)})`;
       return cell;
-    }), element(status.startsWith("leader") ? "th.leader" : "th", status.split(", ").at(-1)));
+    }), element(status[0] === "leader" ? "th.leader" : "th", status.at(-1) ?? ""));
   };
   return element("table.logs",
     element("tr", element("th", "entry"), indexes.map((i) => element(`th.${mark(i)}`, i))),
@@ -76,16 +76,15 @@ export function scenesPanel(view) {
   if (view.opening.scenes.length === 0 || view.divergence) return [];
   const withLogs = hasLogs && story.entry > 0;
   const replicas = view.run.replicasWith(trace.node[view.opening.scenes.at(-1).record]);
-  const sentence = (text) => element("span", element("b", firstClause(text)),
-    element("span.muted", shortened(text.slice(firstClause(text).length), 120)));
+  const sentence = (row) => element("span", element("b", shortened(mainClause(row), 120)),
+    (row.clashes || !row.disputed) && element("span.muted", shortened(row.detail, 120)));
   const remark = (said) => said && element(said.bad ? "b.bad" : "span", said.text);
   const card = (scene) => button(scene.clashes ? "scene.clashes" : "scene", () => view.visit(scene),
     element("span", element("b.number", scene.number), seconds(scene.time, 3),
       scene.clashes && element("b.bad", " · clashing fact")),
     withLogs && scene.time >= view.run.recorded.from &&
       logsTable(view, replicas, cursorOf(trace, scene), story.entry - 2, 4),
-    scene.main.map((row) =>
-      sentence(row.disputed && !row.clashes ? firstClause(rowSentence(row)) : rowSentence(row))),
+    scene.main.map(sentence),
     withLogs && remark(entryRemark(view.run, scene)),
     story.before.filter((line) => line.event === scene.event)
       .map((line) => element("span.bad", element("b", "Breaks a rule: "), line.summary)),
@@ -122,7 +121,7 @@ function stateTables({ run, cursor, shownNodes, focus }) {
     const keys = [...new Set(nodes.flatMap(({ fresh }) => [...fresh.keys()]))];
     return element("div.scrolls", element("table.state",
       element("tr", element("th", element("b", algorithm)), nodes.map(({ id, name, step }) =>
-        element("td", element("b", name), !step && ` ${run.statusAt(id, cursor)}`))),
+        element("td", element("b", name), !step && ` ${run.statusAt(id, cursor).join(", ")}`))),
       keys.map((key) => element("tr", element("th", key), nodes.map((n) => cell(n, key))))));
   });
 }
@@ -183,7 +182,7 @@ export function storyPanel(view) {
         .sort((a, b) => a.time - b.time))),
     section("Earlier violations of other properties", [], lines(story.before)),
     section("Timeline", ["time", "node", "what"], story.rows.map((row) =>
-      [link(row), row.node, row.clashes ? element("b.bad", row.text) : row.text])),
+      [link(row), row.node, element(row.clashes ? "b.bad" : "span", row.text + row.detail)])),
     story.left_out > 0 && element("p.muted", `Left out: ${counted(story.left_out, "event")}.`)]];
 }
 

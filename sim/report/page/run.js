@@ -155,13 +155,13 @@ export class Run {
     return { ...band, label, isolated, stops: isolated || name === "down" || name === "paused" };
   }
 
-  // "down", "leader", "leader, cut off"; empty for a follower.
+  // ["down"], ["leader"] or ["leader", "cut off"]; empty for a follower.
   statusAt(node, cursor) {
     const time = this.trace.time[cursor];
     const stops = this.bands[node].within({ from: time, to: time })
       .filter((band) => band.stops && band.record <= cursor && cursor < band.until);
     const role = this.roleAt(node, cursor)?.role ?? "follower";
-    return [...(role === "follower" ? [] : [role]), ...stops.map((band) => band.label)].join(", ");
+    return [...(role === "follower" ? [] : [role]), ...stops.map((band) => band.label)];
   }
 
   findOperations() {

@@ -27,16 +27,17 @@ function weighedRows(run) {
     const disputed = row.kind === "appended" && record >= 0 &&
       run.trace.fields(record).index === run.story.entry;
     let weight = disputed ? 70 : SCENE_WEIGHTS.get(row.kind) ?? 30;
-    if (told.has(row.text) && !isMishap(row)) weight = Math.min(weight, 10);
-    told.add(row.text);
+    if (told.has(row.text + row.detail) && !isMishap(row)) weight = Math.min(weight, 10);
+    told.add(row.text + row.detail);
     if (row.named && row.kind === "returned") weight = 80;
     if (row.clashes) weight = 100;
     const operation = row.kind === "returned" &&
       run.operations[run.trace.node[record]]?.items.find((each) => each.end === record);
-    const text = operation
-      ? `ended ${run.nameOf(operation)}: ${operation.outcome}, begun at ${seconds(operation.from)}`
-      : row.text;
-    return { ...row, text, time: Number(row.time), record, disputed, weight };
+    const words = operation && {
+      text: `ended ${run.nameOf(operation)}`,
+      detail: `: ${operation.outcome}, begun at ${seconds(operation.from)}`,
+    };
+    return { ...row, ...words, time: Number(row.time), record, disputed, weight };
   });
 }
 

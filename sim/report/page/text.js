@@ -19,7 +19,6 @@ export function parseCsv(text) {
 export const commas = (number) => String(number).replace(/\B(?=(\d{3})+$)/g, ",");
 export const counted = (count, noun) => `${commas(count)} ${noun}${count === 1 ? "" : "s"}`;
 export const shortened = (text, most) => (text.length > most ? `${text.slice(0, most)}…` : text);
-export const firstClause = (text) => text.split(/; |(?<!^fault): | \(#/)[0];
 
 // Cuts off further digits, as the stories do.
 export function seconds(ns, digits = 6) {
