@@ -14,7 +14,7 @@ namespace {
 const Register<Balancer, Hook::inactivity_timeout, Hook::misfit_with, Hook::goals, Hook::opens,
                Hook::use_prompts>
     registered_balancer;
-const Register<Endpoint, Hook::capacity> registered_endpoint;
+const Register<Endpoint, Hook::problem, Hook::capacity> registered_endpoint;
 
 // Lists each endpoint's share of the hash ring, or only the extremes if there are many endpoints.
 std::string ring_remark(const std::any& given, std::span<const NodeId> endpoints) {

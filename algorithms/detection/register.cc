@@ -10,8 +10,8 @@ namespace {
 const Register<heartbeat::Heartbeat, Hook::inactivity_timeout, Hook::vary, Hook::goals,
                Hook::has_declared_failed>
     registered_heartbeat;
-const Register<swim::Swim, Hook::inactivity_timeout, Hook::vary, Hook::goals, Hook::opens,
-               Hook::has_declared_failed>
+const Register<swim::Swim, Hook::problem, Hook::inactivity_timeout, Hook::vary, Hook::goals,
+               Hook::opens, Hook::has_declared_failed>
     registered_swim;
 
 }  // namespace

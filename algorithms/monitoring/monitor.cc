@@ -8,7 +8,7 @@
 
 namespace ballast::monitoring {
 namespace {
-const Register<Monitor, Hook::connect> monitor_algorithm;
+const Register<Monitor, Hook::problem, Hook::connect> monitor_algorithm;
 
 // Prometheus skips a rule that fails. A simulation ends instead, so that the mistake is seen.
 [[noreturn]] void fail(const Rule& rule, const QueryError& error) {

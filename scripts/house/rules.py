@@ -326,7 +326,7 @@ def misspelt_hooks(tree):
     """The compiler cannot see a misspelt hook that Register does not list either. Such a member has
     nearly the name of a hook, and nothing uses it."""
     listed = re.search(r"enum class Hook\b.*?\{(.*?)\}", tree.code.get(HOOKS, ""), re.S)
-    hooks = re.findall(r"\w+", listed[1]) + ["problem"] if listed else []
+    hooks = re.findall(r"\w+", listed[1]) if listed else []
     codes = {path: code for path, code in tree.code.items() if path.startswith("algorithms/")}
     # A definition outside the class is no use.
     text = re.sub(r"^\w.*?::\w+\(", "", "\n".join(codes.values()), flags=re.M)

@@ -33,8 +33,8 @@ enum class Hook : std::uint8_t {
   // Default: one second.
   inactivity_timeout,
   // void Config::vary(Stream&, Duration round_trip): draws other, even extreme, options for a
-  // sweep.
-  // The algorithm must work with them if a round trip, disks included, usually takes that long.
+  // sweep. The algorithm must work with them if a round trip, disks included, usually takes that
+  // long.
   vary,
   // bool Config::tolerates_disruptive_servers() const: whether a connected quorum makes progress
   // whatever the other servers do. Raft needs PreVote and CheckQuorum for that. Default: false.
@@ -50,6 +50,9 @@ enum class Hook : std::uint8_t {
   quorums,
   // bool Config::unsafe_quorums: quorums that need not intersect are an error unless this is set.
   unsafe_quorums,
+  // std::string Config::problem() const: why the options contradict each other; empty if they do
+  // not (sim/base/read.h).
+  problem,
   // std::string Config::misfit(std::size_t members) const: why the options do not suit so many
   // members; empty if they do.
   misfit,
@@ -182,6 +185,7 @@ class Register {
     check_hook<Hook::advice, requires { &Config::advice; }>();
     check_hook<Hook::quorums, requires { &Config::quorums; }>();
     check_hook<Hook::unsafe_quorums, requires { &Config::unsafe_quorums; }>();
+    check_hook<Hook::problem, requires { &Config::problem; }>();
     check_hook<Hook::misfit, requires { &Config::misfit; }>();
     check_hook<Hook::misfit_with, requires { &Config::misfit_with; }>();
     check_hook<Hook::capacity, requires { &Config::capacity; }>();

@@ -6,7 +6,8 @@
 namespace ballast::balancing {
 namespace {
 
-const Register<InferenceServer, Hook::connect, Hook::use_prompts> registered_inference_server;
+const Register<InferenceServer, Hook::problem, Hook::connect, Hook::use_prompts>
+    registered_inference_server;
 
 const RegisterFact<BusySet> busy_set_fact(
     {.summary = "The server has begun to run steps, or has become idle."});

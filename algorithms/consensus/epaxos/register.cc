@@ -6,8 +6,8 @@
 namespace ballast {
 namespace {
 
-const Register<Epaxos, Hook::inactivity_timeout, Hook::vary, Hook::serves, Hook::advice,
-               Hook::goals>
+const Register<Epaxos, Hook::problem, Hook::inactivity_timeout, Hook::vary, Hook::serves,
+               Hook::advice, Hook::goals>
     registered_epaxos;
 
 }  // namespace

@@ -7,8 +7,9 @@
 namespace ballast {
 namespace {
 
-const Register<MultiPaxos, Hook::inactivity_timeout, Hook::vary, Hook::serves, Hook::advice,
-               Hook::quorums, Hook::unsafe_quorums, Hook::goals, Hook::opens, Hook::account>
+const Register<MultiPaxos, Hook::problem, Hook::inactivity_timeout, Hook::vary, Hook::serves,
+               Hook::advice, Hook::quorums, Hook::unsafe_quorums, Hook::goals, Hook::opens,
+               Hook::account>
     registered_multi_paxos;
 
 }  // namespace

@@ -6,9 +6,9 @@
 namespace ballast {
 namespace {
 
-const Register<Raft, Hook::inactivity_timeout, Hook::vary, Hook::tolerates_disruptive_servers,
-               Hook::serves, Hook::advice, Hook::quorums, Hook::unsafe_quorums, Hook::misfit,
-               Hook::goals, Hook::opens, Hook::account>
+const Register<Raft, Hook::problem, Hook::inactivity_timeout, Hook::vary,
+               Hook::tolerates_disruptive_servers, Hook::serves, Hook::advice, Hook::quorums,
+               Hook::unsafe_quorums, Hook::misfit, Hook::goals, Hook::opens, Hook::account>
     registered;
 
 }  // namespace
