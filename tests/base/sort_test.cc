@@ -26,4 +26,21 @@ TEST_CASE("sort_by is stable and orders negative keys first") {
   }
 }
 
+TEST_CASE("the sort stays stable when it gives up inserting") {
+  for (const std::uint64_t disorder : {3U, 40U, 100'000U}) {
+    Stream dice(1, Purpose::choice, 0);
+    std::vector<SortEntry> entries;
+    // The first half is in order, so the sort gives up late.
+    for (std::uint32_t i = 0; i < 4000; ++i) {
+      entries.push_back({(i + (i < 2000 ? 0 : dice.below(disorder))) / 4, i});
+    }
+    sort_ascending(entries);
+    REQUIRE(entries.size() == 4000);
+    const auto not_before = [](const SortEntry& a, const SortEntry& b) {
+      return std::pair(a.at, a.index) >= std::pair(b.at, b.index);
+    };
+    CHECK((std::adjacent_find(entries.begin(), entries.end(), not_before) == entries.end()));
+  }
+}
+
 }  // namespace ballast

@@ -106,6 +106,14 @@ TEST_CASE("candidate term not in log: a new leader has never held an entry of it
   CHECK(mentions(claims, "n2 was elected in term 2"));
 }
 
+TEST_CASE("candidate term not in log: the entry may directly follow a snapshot of its term") {
+  Claims claims("candidate_term_not_in_log", group);
+  claims.state(n1, SnapshotInstalled{LogIndex{5}, Term{2}, 0});
+  claims.state(n1, appended(6, 2));
+  claims.state(n1, elected(2));
+  CHECK_FALSE(claims.accepted());
+}
+
 TEST_CASE("quorum log: a committed entry is on the disks of a majority") {
   Claims claims("quorum_log", group);
   append_on(claims, {n1, n2, n3}, 1, {1});

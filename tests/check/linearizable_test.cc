@@ -319,6 +319,16 @@ TEST_CASE("many operations that are open at once are judged") {
   CHECK(!linearizable(crowd));
 }
 
+TEST_CASE("operations that failed, or that the model does not define, are left out") {
+  ClientOperation failed = write(2, 20, 30);
+  failed.outcome = Returning::fail;
+  Operations history{write(1, 0, 10), failed, op(Operation::work, 20, 30), read(1, 40, 50)};
+  CHECK(check_linearizable(history, budget).succeeded == 2);
+  CHECK(linearizable(history));
+  history.back().result = 2;
+  CHECK(!linearizable(history));
+}
+
 TEST_CASE("a long history of unique writes takes few steps") {
   constexpr std::uint64_t two_for_each = 80'000;
   Operations history;

@@ -310,6 +310,15 @@ TEST_CASE("commit indexes are monotonic within a life") {
   }
 }
 
+TEST_CASE("a commit index that falls among committed entries of the current term is heard") {
+  Claims claims("commit_monotonic", group);
+  for (std::uint64_t index = 1; index <= 3; ++index) claims.state(n2, appended(index, 1));
+  claims.state(n2, committed(3, 1));
+  const EventId repeated = claims.state(n2, committed(3, 1));
+  claims.state(n2, committed(2, 1));
+  CHECK(claims.objection().witnesses.front() == repeated);
+}
+
 TEST_CASE("a first vote may be in term 0") {
   Claims claims("vote_once_per_term", group);
   claims.state(n1, vote(0, n2));
