@@ -260,6 +260,7 @@ void Raft::serve_reads(Step<Raft>& step) {
 
 // --- Dissertation 3.10: leadership transfer ----------------------------------------------------
 
+// The key of an administrative command says what to do; see Administration.
 void Raft::administer(const Request& request, Leader& leader, Step<Raft>& step) {
   if (request.command.key == static_cast<std::uint64_t>(Administration::transfer_leadership)) {
     transfer_leadership(request, leader, step);
@@ -292,6 +293,7 @@ void Raft::transfer_leadership(const Request& request, Leader& leader, Step<Raft
   send_timeout_now(leader, step);
 }
 
+// The reply means that the target has been told to stand. The target may still lose the election.
 void Raft::send_timeout_now(Leader& leader, Step<Raft>& step) {
   const NodeId target = leader.transfer.target;
   const auto& progress = leader.progress[position_of(target, step.members())];

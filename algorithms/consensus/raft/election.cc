@@ -139,6 +139,12 @@ bool Raft::hears_leader(const Step<Raft>& step) const {
   return step.now() - *heard_at_ < config_.election_timeout.min;
 }
 
+// The old leader's lease may still run (dissertation 6.4.1). With leases the node therefore goes on
+// refusing votes until the election timeout has passed.
+void Raft::forget_leader() {
+  if (config_.reads != raft::Reads::lease) heard_at_.reset();
+}
+
 // Runs for every request of the current leader. 5.2: "If the leader's term is at least as large as
 // the candidate's current term, then the candidate recognizes the leader as legitimate and returns
 // to follower state."

@@ -109,7 +109,9 @@ bool Raft::has_committed_in_term(const Leader& leader) const {
   return commit_index_ >= leader.noop_index;
 }
 
-// The configuration that a command leads to, or nothing if the change is not possible.
+// The configuration that a command leads to, or nothing if the change is not possible. The key of
+// the command is an Administration, and its value a node or a set of nodes
+// (sim/protocol/request.h).
 std::optional<Configuration> Raft::configuration_after(const Command& command, const Leader& leader,
                                                        std::span<const NodeId> members) const {
   if (members.back().value > Configuration::most) return std::nullopt;
@@ -131,7 +133,8 @@ std::optional<Configuration> Raft::configuration_after(const Command& command, c
       next.learners |= set;
       return next;
     case Administration::add_voter: {
-      // 4.2.1: a server that is far behind would leave the group unable to commit.
+      // 4.2.1: a server that is far behind would leave the group unable to commit. Not in the
+      // paper, which times rounds of replication: here the server may lack one message of entries.
       const NodeId node{static_cast<std::uint32_t>(number)};
       const LogIndex match = leader.progress[position_of(node, members)].match_index;
       const bool behind = match.value + config_.max_entries_per_message < log_.last_index().value;

@@ -144,7 +144,7 @@ Account Raft::account() const {
   return held;
 }
 
-// --- 5.1: terms, compared here and nowhere else ------------------------------------------------
+// --- 5.1: terms, compared once before a message is handled -------------------------------------
 
 void Raft::on_message(NodeId from, const Message& message, Step<Raft>& step) {
   // Dissertation 9.6: a pre-vote asks about a future term and changes no node's term.
@@ -153,6 +153,7 @@ void Raft::on_message(NodeId from, const Message& message, Step<Raft>& step) {
     return;
   }
   Term term = std::visit([](const auto& m) { return m.term; }, message);
+  // A granted pre-vote names the future term, so it is current if that term is the next one.
   const auto* pre_vote = std::get_if<PreVoteReply>(&message);
   if (pre_vote != nullptr && pre_vote->result == PreVoteResult::granted) term = term.previous();
   // Figure 2: "If RPC request or response contains term T > currentTerm: set currentTerm = T,
@@ -220,8 +221,8 @@ void Raft::become_follower(Term term, Step<Raft>& step) {
   if (term > term_) {
     set_term_and_vote(term, NodeId{}, step);
     step.observe(TermStarted{term});
-    // The old leader's lease may still run, so the node keeps refusing votes in the new term.
-    if (config_.reads != raft::Reads::lease) heard_at_.reset();
+    forget_leader();
+    // The old leader's read indexes would now arrive with a stale term. Those clients retry.
     std::erase_if(reads_, [](const raft::FollowerRead& read) { return !read.index; });
   }
   role_ = Follower{};
@@ -232,7 +233,7 @@ void Raft::become_follower(Term term, Step<Raft>& step) {
 // change.
 void Raft::become_pre_candidate(Step<Raft>& step) {
   if (std::holds_alternative<Candidate>(role_)) step.observe(SteppedDown{term_});
-  if (config_.reads != raft::Reads::lease) heard_at_.reset();
+  forget_leader();
   role_ = PreCandidate{std::vector<bool>(step.members().size(), false)};
   reset_election_timer(step);
   ask_voters(PreVote{term_.next(), log_.last_index(), last_log_term()}, step);
@@ -249,7 +250,7 @@ void Raft::become_candidate(bool by_transfer, Step<Raft>& step) {
   step.observe(TermStarted{term_});
   step.observe(Campaigned{term_});
   step.observe(VoteGranted{term_, step.self()});
-  if (config_.reads != raft::Reads::lease) heard_at_.reset();
+  forget_leader();
   role_ = new_candidate(step);
   reset_election_timer(step);
   if (by_transfer) {

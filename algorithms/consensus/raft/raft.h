@@ -113,7 +113,7 @@ struct FollowerRead {
   LogIndex index;  // the read index; 0 until the leader has sent it
 };
 
-// A snapshot on its way from a leader (7).
+// A snapshot on its way from a leader (7). Its image, offsets and chunks count 64-bit words.
 struct Incoming {
   Term term;  // of the leader
   LogIndex last_index;
@@ -165,7 +165,8 @@ struct State {
 
 namespace ballast {
 
-// Each virtual function states one rule of the algorithm.
+// Each virtual function states one rule of the algorithm. A mutant (mutants.cc) overrides one of
+// them, so a few take an argument or lack a `const` that the correct rule does not need.
 class Raft {
  public:
   using Config = raft::Config;
@@ -192,6 +193,7 @@ class Raft {
   Raft(const Raft&);
   Raft& operator=(const Raft&) = default;
   virtual ~Raft();
+  // The host creates and copies nodes with these two, because a node may be a mutant.
   static std::unique_ptr<Raft> make(const Config& config);
   virtual std::unique_ptr<Raft> clone() const;
 
@@ -200,8 +202,8 @@ class Raft {
   void on_message(NodeId from, const Message& message, Step<Raft>& step);
   void on_timer(Timer timer, Step<Raft>& step);
   void on_request(const Request& request, Step<Raft>& step);
-  State state() const;
-  Account account() const;
+  State state() const;      // for traces and stories
+  Account account() const;  // for the check state_matches_facts
 
  protected:
   // Figure 4: the transitions between roles.
@@ -236,6 +238,7 @@ class Raft {
   void receive(NodeId, const raft::PreVote&, Step<Raft>&) {}  // see answer_pre_vote()
   void receive(NodeId from, const raft::TransferVote& request, Step<Raft>& step);
   bool hears_leader(const Step<Raft>& step) const;
+  void forget_leader();
   void hear_from(NodeId member, Step<Raft>& step);
   void check_quorum(raft::Leader& leader, Step<Raft>& step);
   virtual void recognize_leader(NodeId leader, Step<Raft>& step);
@@ -288,6 +291,8 @@ class Raft {
   enum class Carry : std::uint8_t { entries, none };
   void send_entries(NodeId to, raft::Leader::Progress& follower, Step<Raft>& step,
                     Carry carry = Carry::entries) const;
+  virtual raft::AppendEntries request_for(const raft::Leader::Progress& follower, Carry carry,
+                                          Step<Raft>& step) const;
   virtual LogIndex commit_index_to_send(LogIndex last_sent) const;
   void send_heartbeats(raft::Leader& leader, Step<Raft>& step) const;
   void send_heartbeat(NodeId to, raft::Leader::Progress& follower, Step<Raft>& step) const;
@@ -308,10 +313,13 @@ class Raft {
   void configure(LogIndex index, const raft::Entry& entry);
   void forget_changes_after(LogIndex last_kept);
   void observe_configuration(Step<Raft>& step) const;
-  // Whether the members at the positions for which `holds` is true form a quorum. Elections need a
-  // quorum of phase 1. Commitment and confirmation of leadership need a quorum of phase 2, which
-  // intersects every quorum of phase 1. 4.3: under a joint configuration "agreement (for elections
-  // and entry commitment) requires majorities from both the old and new configurations".
+  // Whether the members at the positions for which `holds` is true form a quorum. 4.3: under a
+  // joint configuration "agreement (for elections and entry commitment) requires majorities from
+  // both the old and new configurations". A set of voters of 0 stands for all members.
+  //
+  // Not in the paper: the option `quorums` replaces majorities by flexible quorums (Howard, Malkhi
+  // and Spiegelman 2016). Elections then need a quorum of phase 1. Commitment and confirmation of
+  // leadership need a quorum of phase 2, which intersects every quorum of phase 1.
   template <class Holds>
   bool is_quorum(Phase phase, const Step<Raft>& step, Holds holds) const {
     const std::span<const NodeId> members = step.members();

@@ -21,8 +21,9 @@ void Raft::receive(NodeId from, const AppendEntries& request, Step<Raft>& step) 
   AppendReply reply{term_, AppendResult::matched, request.previous_index, {}, {}, {}};
   const LogIndex previous = request.previous_index;
   if (previous < commit_index_) {
-    // Committed entries agree with those of every later leader (5.4): there is nothing to compare
-    // and nothing to replace. The request was delayed or repeated.
+    // Not in the paper, but as in etcd. Committed entries agree with those of every later leader
+    // (5.4), and a snapshot may have replaced them. The follower reports its commit index, and the
+    // leader sends any later entries of this request again.
     step.reach(Goal::late_append_ignored);
     reply.match_index = commit_index_;
     step.send(from, reply);
@@ -180,18 +181,8 @@ void Raft::send_entries(NodeId to, Leader::Progress& follower, Step<Raft>& step,
     send_snapshot(to, follower, step);
     return;
   }
-  AppendEntries request;
-  request.term = term_;
-  request.previous_index = follower.next_index.previous();
-  if (carry == Carry::none) {
-    request.previous_index = std::min(request.previous_index, last_released(step));
-  }
-  request.previous_term = log_.term_at(request.previous_index);
-  if (follower.next_index <= log_.last_index() && carry == Carry::entries) {
-    request.entries = log_.from(follower.next_index, config_.max_entries_per_message);
-  }
+  AppendEntries request = request_for(follower, carry, step);
   const LogIndex last_sent{request.previous_index.value + request.entries.size()};
-  request.commit_index = commit_index_to_send(last_sent);
   if (carry == Carry::entries) follower.waiting = !request.entries.empty();
   if (follower.pipelined && !request.entries.empty()) {
     if (!follower.in_flight.empty()) step.reach(Goal::pipelined);
@@ -208,6 +199,25 @@ void Raft::send_entries(NodeId to, Leader::Progress& follower, Step<Raft>& step,
   } else {
     step.send_ahead(to, std::move(request));
   }
+}
+
+// 5.3: "the leader includes the index and term of the entry in its log that immediately precedes
+// the new entries."
+AppendEntries Raft::request_for(const Leader::Progress& follower, Carry carry,
+                                Step<Raft>& step) const {
+  AppendEntries request;
+  request.term = term_;
+  request.previous_index = follower.next_index.previous();
+  if (carry == Carry::none) {
+    request.previous_index = std::min(request.previous_index, last_released(step));
+  }
+  request.previous_term = log_.term_at(request.previous_index);
+  if (follower.next_index <= log_.last_index() && carry == Carry::entries) {
+    request.entries = log_.from(follower.next_index, config_.max_entries_per_message);
+  }
+  const LogIndex last_sent{request.previous_index.value + request.entries.size()};
+  request.commit_index = commit_index_to_send(last_sent);
+  return request;
 }
 
 // A request proves that the logs match only up to its last entry, so it announces no commitment
