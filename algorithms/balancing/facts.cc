@@ -21,6 +21,14 @@ const RegisterFact<HealthSet> health_set_fact({
         },
 });
 
+const RegisterFact<EjectionRuleSet> ejection_rule_set_fact({
+    .summary = "The balancer ejects an endpoint whose requests fail this often in a row.",
+    .words =
+        [](const EjectionRuleSet& f) {
+          return Sentence("began to eject endpoints after {} failures in a row", f.consecutive);
+        },
+});
+
 const RegisterFact<Admitted> admitted_fact({
     .summary = "The balancer has admitted a request and will end it within a deadline.",
     .code = 17,

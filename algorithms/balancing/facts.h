@@ -26,6 +26,13 @@ struct HealthSet {
       Fields{field("endpoint", &HealthSet::endpoint), field("up", &HealthSet::up)};
 };
 
+// While all endpoints are up, the balancer ejects one whose requests fail this often in a row.
+struct EjectionRuleSet {
+  std::uint32_t consecutive = 0;
+  static constexpr std::string_view name = "ejection_rule_set";
+  static constexpr auto fields = Fields{field("consecutive", &EjectionRuleSet::consecutive)};
+};
+
 // The balancer has admitted a request and will end it within a deadline.
 struct Admitted {
   Ticket ticket;

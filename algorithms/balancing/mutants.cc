@@ -1,5 +1,7 @@
 // Mutants of the balancer: each class breaks one rule (sim/protocol/mutant.h). bugs.json names the
 // sources.
+#include <map>
+
 #include "algorithms/balancing/balancer.h"
 #include "sim/protocol/mutant.h"
 
@@ -45,6 +47,19 @@ struct LoadCountedOnAnswer final : Mutant<LoadCountedOnAnswer, Balancer> {
   }
 };
 const RegisterMutant<LoadCountedOnAnswer> load_counted_on_answer("load_counted_on_answer");
+
+// After its first ejection an endpoint needs twice as many failures to be ejected again.
+struct LaterEjectionsAreLate final : Mutant<LaterEjectionsAreLate, Balancer> {
+  using Mutant::Mutant;
+  void finish_attempt(Attempt& attempt, bool good, bool cancelled, Step<Balancer>& step) override {
+    const std::uint32_t endpoint = attempt.endpoint;
+    const bool ignored = !good && ejected_.contains(endpoint) && ++ejected_[endpoint] % 2 == 1;
+    Balancer::finish_attempt(attempt, good, cancelled || ignored, step);
+    if (outlier_ && outlier_->ejected(endpoint)) ejected_[endpoint] = 0;
+  }
+  std::map<std::uint32_t, std::uint32_t> ejected_;  // the failures since the last ejection
+};
+const RegisterMutant<LaterEjectionsAreLate> later_ejections_are_late("later_ejections_are_late");
 
 }  // namespace
 }  // namespace balancing

@@ -21,6 +21,8 @@ class OutlierDetector {
   // endpoint was ejected or returned.
   bool sweep(Time now);
   bool ejected(std::uint32_t endpoint) const { return hosts_[endpoint].ejected; }
+  // Whether the share of ejected endpoints allows one more.
+  bool may_eject() const;
 
  private:
   struct HostState {
@@ -31,7 +33,6 @@ class OutlierDetector {
     std::uint64_t requests = 0;  // in this interval
     std::uint64_t failures = 0;
   };
-  bool may_eject() const;
   bool eject(HostState& host, Time now);
   bool compare(Time now);
 

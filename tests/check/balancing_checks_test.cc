@@ -25,6 +25,49 @@ Admitted admitted(std::uint64_t n) { return {{n}, id(n), 1_s}; }
 Routed routed(std::uint64_t n, NodeId endpoint) { return {{n}, id(n), endpoint}; }
 Ended ended(std::uint64_t n, Ending ending = Ending::completed) { return {{n}, id(n), ending}; }
 
+// --- Outlier ejection ----------------------------------------------------------------------------
+
+TEST_CASE("ejects outliers: three failures in a row, while all endpoints are up") {
+  Claims claims("ejects_outliers", balancers);
+  claims.state(n1, EjectionRuleSet{3});
+  std::uint64_t tickets = 0;
+  const auto send = [&](NodeId endpoint) {
+    claims.state(n1, admitted(++tickets));
+    claims.state(n1, routed(tickets, endpoint));
+  };
+  const auto serve = [&](NodeId endpoint, Ending ending) {
+    send(endpoint);
+    claims.state(n1, ended(tickets, ending));
+  };
+  serve(n2, Ending::timed_out);
+  serve(n3, Ending::timed_out);
+  serve(n2, Ending::rejected);
+  SUBCASE("the endpoint stays up") {
+    REQUIRE(claims.accepted());
+    serve(n3, Ending::completed);
+    serve(n2, Ending::timed_out);
+    CHECK(claims.objection().sentence.text() ==
+          "n1 has not ejected n2 at 0.016 s, although 3 requests in a row failed there");
+    return;
+  }
+  SUBCASE("the endpoint is ejected") {
+    send(n2);
+    claims.state(n1, HealthSet{n2, false});
+    claims.state(n1, ended(tickets, Ending::timed_out));
+  }
+  SUBCASE("a success comes between") {
+    serve(n2, Ending::completed);
+    serve(n2, Ending::timed_out);
+  }
+  SUBCASE("another endpoint is or was down") {
+    claims.state(n1, HealthSet{n3, false});
+    for (int i = 0; i < 3; ++i) serve(n2, Ending::timed_out);
+    claims.state(n1, HealthSet{n3, true});
+    serve(n2, Ending::timed_out);
+  }
+  CHECK(claims.accepted());
+}
+
 // --- Conservation --------------------------------------------------------------------------------
 
 struct Conserved : Claims {

@@ -127,6 +127,68 @@ struct AcknowledgedAfterLaterVote final : Mutant<AcknowledgedAfterLaterVote, Raf
 const RegisterMutant<AcknowledgedAfterLaterVote> acknowledged_after_later_vote(
     "acknowledged_after_later_vote");
 
+// Handles heartbeats beside its main loop. A deposed leader has already accepted a request when the
+// heartbeat raises its term, and appends that request in the term of its successor.
+struct AppendsInSuccessorsTerm final : Mutant<AppendsInSuccessorsTerm, Raft> {
+  using Mutant::Mutant;
+  void become_follower(Term term, Step<Raft>& step) override {
+    deposed_ = std::holds_alternative<Leader>(role_) && term > term_;
+    Raft::become_follower(term, step);
+  }
+  void recognize_leader(NodeId leader, Step<Raft>& step) override {
+    racing_ = std::exchange(deposed_, false);
+    Raft::recognize_leader(leader, step);
+  }
+  void redirect(const Request& request, NodeId to, Step<Raft>& step) override {
+    if (!std::exchange(racing_, false)) return Raft::redirect(request, to, step);
+    const Entry entry{term_, request};
+    step.observe(Proposed{value_of(entry)});
+    append(entry, step);
+  }
+  bool deposed_ = false;
+  bool racing_ = false;  // until the next request of the new leader
+};
+const RegisterMutant<AppendsInSuccessorsTerm> appends_in_successors_term(
+    "appends_in_successors_term");
+
+// Handles heartbeats beside its main loop. A heartbeat passes the comparison of terms, the main
+// loop votes in the next term, and the heartbeat then stores its own term. The node can vote again.
+struct HeartbeatLowersTerm final : Mutant<HeartbeatLowersTerm, Raft> {
+  using Mutant::Mutant;
+  void become_follower(Term term, Step<Raft>& step) override {
+    skipped_ = term > term_.next() ? term.previous() : Term{};
+    Raft::become_follower(term, step);
+  }
+  void refuse_stale(NodeId from, const Message& message, Step<Raft>& step) override {
+    const auto* request = std::get_if<AppendEntries>(&message);
+    const auto* follower = std::get_if<Follower>(&role_);
+    if (!request || request->term != skipped_ || !follower || follower->leader) {
+      return Raft::refuse_stale(from, message, step);
+    }
+    set_term_and_vote(skipped_, NodeId{}, step);
+    step.observe(TermStarted{term_});
+  }
+  Term skipped_;  // the term before this one, if the node never was in it
+};
+const RegisterMutant<HeartbeatLowersTerm> heartbeat_lowers_term("heartbeat_lowers_term");
+
+// After a failed read of its log, sends the entries as if they began the log. A follower that knows
+// of no commitment stores them at the wrong indexes. Logs are in memory here, so the mutant itself
+// lets one read in twenty fail.
+struct FailedReadAppendsFromStart final : Mutant<FailedReadAppendsFromStart, Raft> {
+  using Mutant::Mutant;
+  AppendEntries request_for(const Leader::Progress& follower, Carry carry,
+                            Step<Raft>& step) const override {
+    AppendEntries request = Raft::request_for(follower, carry, step);
+    if (request.entries.empty() || step.choose(20) != 0) return request;
+    request.previous_index = {};
+    request.previous_term = {};
+    return request;
+  }
+};
+const RegisterMutant<FailedReadAppendsFromStart> failed_read_appends_from_start(
+    "failed_read_appends_from_start");
+
 // Harmless. Ignores a later term in a reply; the node learns that term from the next request.
 struct HigherTermInRepliesIgnored final : Mutant<HigherTermInRepliesIgnored, Raft> {
   using Mutant::Mutant;
