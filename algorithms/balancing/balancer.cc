@@ -455,7 +455,7 @@ void Balancer::act(const Alarm& alarm, PendingRequest& pending, Step<Balancer>& 
 Balancer::State Balancer::state() const {
   State state;
   state.admitted = first_.value - 1 + pending_.size();
-  state.in_charge = in_flight_;
+  state.in_flight = in_flight_;
   state.round = round_;
   for (const Member& member : members_) {
     const std::uint32_t active = member.up ? candidates_[member.place].active : member.active;

@@ -103,7 +103,7 @@ struct BalancerConfig {
   }
   Duration inactivity_timeout() const { return timeout; }
   std::string misfit_with(std::size_t endpoints) const;
-  bool opens(std::size_t goal) const {
+  bool can_reach(std::size_t goal) const {
     return retries > 0 || static_cast<BalancerGoal>(goal) != BalancerGoal::request_retried;
   }
 
@@ -198,7 +198,7 @@ struct EndpointView {
 };
 struct BalancerState {
   std::uint64_t admitted = 0;   // in this life
-  std::uint64_t in_charge = 0;  // requests in flight
+  std::uint64_t in_flight = 0;  // requests in flight
   std::uint64_t round = 0;      // of probes
   std::vector<EndpointView> endpoints;
   std::uint64_t policy = 0;  // digest of its state
@@ -206,7 +206,7 @@ struct BalancerState {
   bool broken = false;       // the circuit breaker is not closed
   static constexpr std::string_view name = "balancer";
   static constexpr auto fields = Fields{
-      field("admitted", &BalancerState::admitted), field("in_charge", &BalancerState::in_charge),
+      field("admitted", &BalancerState::admitted), field("in_flight", &BalancerState::in_flight),
       field("round", &BalancerState::round),       field("endpoints", &BalancerState::endpoints),
       field("policy", &BalancerState::policy),     field("limit", &BalancerState::limit),
       field("broken", &BalancerState::broken)};

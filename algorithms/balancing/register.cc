@@ -11,7 +11,7 @@
 namespace ballast {
 namespace {
 
-const Register<Balancer, Hook::inactivity_timeout, Hook::misfit_with, Hook::goals, Hook::opens,
+const Register<Balancer, Hook::inactivity_timeout, Hook::misfit_with, Hook::goals, Hook::can_reach,
                Hook::use_prompts>
     registered_balancer;
 const Register<Endpoint, Hook::problem, Hook::capacity> registered_endpoint;

@@ -55,7 +55,7 @@ Command idle_command(MachineKind kind, std::uint64_t key) {
   return {};
 }
 
-Machine::Machine(MachineKind kind) : kind_(kind) {
+StateMachine::StateMachine(MachineKind kind) : kind_(kind) {
   switch (kind) {
     case MachineKind::register_:
     case MachineKind::kv:
@@ -73,16 +73,20 @@ Machine::Machine(MachineKind kind) : kind_(kind) {
   }
 }
 
-Machine::Machine(const Machine&) = default;
-Machine::Machine(Machine&&) noexcept = default;
-Machine& Machine::operator=(const Machine& other) { return *this = Machine(other); }
-Machine& Machine::operator=(Machine&&) noexcept = default;
-Machine::~Machine() = default;
-bool Machine::operator==(const Machine&) const = default;
-void fold(Fingerprint& f, const Machine& machine) { fold<Machine>(f, machine); }
-void write_json(JsonWriter& w, const Machine& machine) { write_json<Machine>(w, machine); }
+StateMachine::StateMachine(const StateMachine&) = default;
+StateMachine::StateMachine(StateMachine&&) noexcept = default;
+StateMachine& StateMachine::operator=(const StateMachine& other) {
+  return *this = StateMachine(other);
+}
+StateMachine& StateMachine::operator=(StateMachine&&) noexcept = default;
+StateMachine::~StateMachine() = default;
+bool StateMachine::operator==(const StateMachine&) const = default;
+void fold(Fingerprint& f, const StateMachine& machine) { fold<StateMachine>(f, machine); }
+void write_json(JsonWriter& w, const StateMachine& machine) {
+  write_json<StateMachine>(w, machine);
+}
 
-std::int64_t Machine::look(std::uint64_t key) const {
+std::int64_t StateMachine::look(std::uint64_t key) const {
   const std::int64_t* held = nullptr;
   if (const auto* registers = std::get_if<Registers>(&content_)) {
     held = registers->values.find(key);
@@ -92,7 +96,7 @@ std::int64_t Machine::look(std::uint64_t key) const {
   return held == nullptr ? 0 : *held;
 }
 
-Response Machine::execute(const Request& request) {
+Response StateMachine::execute(const Request& request) {
   if (!serves(kind_, request.command.operation)) return {Outcome::failed, 0, {}};
   if (request.command.operation == Operation::read) {
     return {Outcome::ok, look(request.command.key), {}};
@@ -101,7 +105,7 @@ Response Machine::execute(const Request& request) {
   return {Outcome::ok, std::visit(run, content_), {}};
 }
 
-std::int64_t Machine::execute(Registers& registers, const Request& request) {
+std::int64_t StateMachine::execute(Registers& registers, const Request& request) {
   const Command& command = request.command;
   std::int64_t& held = registers.values[command.key];
   if (command.operation == Operation::delete_) {
@@ -114,7 +118,7 @@ std::int64_t Machine::execute(Registers& registers, const Request& request) {
   return command.operation == Operation::cas;
 }
 
-std::int64_t Machine::execute(Counters& counters, const Request& request) {
+std::int64_t StateMachine::execute(Counters& counters, const Request& request) {
   // Unsigned arithmetic wraps around; signed overflow would be undefined.
   std::int64_t& sum = counters.sums[request.command.key];
   sum = static_cast<std::int64_t>(static_cast<std::uint64_t>(sum) +
@@ -122,7 +126,7 @@ std::int64_t Machine::execute(Counters& counters, const Request& request) {
   return sum;
 }
 
-std::int64_t Machine::execute(Queues& queues, const Request& request) {
+std::int64_t StateMachine::execute(Queues& queues, const Request& request) {
   std::vector<std::int64_t>& items = queues.items[request.command.key];
   if (request.command.operation == Operation::enqueue) {
     items.push_back(request.command.value);
@@ -135,7 +139,7 @@ std::int64_t Machine::execute(Queues& queues, const Request& request) {
 }
 
 // A session that already holds the lock gets the same token again.
-std::int64_t Machine::execute(Locks& locks, const Request& request) {
+std::int64_t StateMachine::execute(Locks& locks, const Request& request) {
   Lock& lock = locks.locks[request.command.key];
   const SessionKey who = session_of(request.id);
   if (request.command.operation == Operation::release) {

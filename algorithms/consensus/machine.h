@@ -55,7 +55,7 @@ constexpr SessionKey session_of(const RequestId& id) { return {id.client, id.ses
 // along with the associated response. If it receives a command whose serial number has already been
 // executed, it responds immediately without re-executing the request." The sessions are part of the
 // machine, so a snapshot also recognises retries.
-class Machine {
+class StateMachine {
  public:
   // The latest executed request of a session, and its response.
   struct Session {
@@ -67,13 +67,13 @@ class Machine {
         Fields{field("sequence", &Session::sequence), field("response", &Session::response)};
   };
 
-  explicit Machine(MachineKind kind = MachineKind::register_);
+  explicit StateMachine(MachineKind kind = MachineKind::register_);
   // Defined out of line, so that they are compiled once.
-  Machine(const Machine&);
-  Machine(Machine&&) noexcept;
-  Machine& operator=(const Machine&);
-  Machine& operator=(Machine&&) noexcept;
-  ~Machine();
+  StateMachine(const StateMachine&);
+  StateMachine(StateMachine&&) noexcept;
+  StateMachine& operator=(const StateMachine&);
+  StateMachine& operator=(StateMachine&&) noexcept;
+  ~StateMachine();
 
   // The session to which a request belongs; null if none of its requests was executed yet.
   const Session* session(const RequestId& id) const { return sessions_.find(session_of(id)); }
@@ -142,13 +142,13 @@ class Machine {
   FlatMap<SessionKey, Session> sessions_;
 
  public:
-  bool operator==(const Machine& other) const;
-  friend void fold(Fingerprint& f, const Machine& machine);
-  friend void write_json(JsonWriter& w, const Machine& machine);
+  bool operator==(const StateMachine& other) const;
+  friend void fold(Fingerprint& f, const StateMachine& machine);
+  friend void write_json(JsonWriter& w, const StateMachine& machine);
   static constexpr std::string_view name = "Machine";
   static constexpr auto fields =
-      Fields{field("kind", &Machine::kind_), field("content", &Machine::content_),
-             field("sessions", &Machine::sessions_)};
+      Fields{field("kind", &StateMachine::kind_), field("content", &StateMachine::content_),
+             field("sessions", &StateMachine::sessions_)};
 };
 
 }  // namespace ballast

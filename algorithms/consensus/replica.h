@@ -25,8 +25,9 @@ inline std::size_t position_of(NodeId node, std::span<const NodeId> members) {
 // Returns whether the request was executed before. If it is the latest request of its session,
 // repeats the response and reaches the goal `again`. No client waits for an older request.
 template <class P, class Goal>
-bool answered_again(const Machine& machine, const Request& request, Goal again, Step<P>& step) {
-  const Machine::Session* session = machine.session(request.id);
+bool answered_again(const StateMachine& machine, const Request& request, Goal again,
+                    Step<P>& step) {
+  const StateMachine::Session* session = machine.session(request.id);
   if (session == nullptr || session->sequence < request.id.sequence) return false;
   if (session->sequence == request.id.sequence) {
     step.reach(again);

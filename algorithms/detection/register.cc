@@ -11,7 +11,7 @@ const Register<heartbeat::Heartbeat, Hook::inactivity_timeout, Hook::vary, Hook:
                Hook::has_declared_failed>
     registered_heartbeat;
 const Register<swim::Swim, Hook::problem, Hook::inactivity_timeout, Hook::vary, Hook::goals,
-               Hook::opens, Hook::has_declared_failed>
+               Hook::can_reach, Hook::has_declared_failed>
     registered_swim;
 
 }  // namespace

@@ -123,7 +123,7 @@ NodeId JobConfig::resource_of(std::uint64_t key) const {
 }
 
 // Without a resource, the workload may consist of files only.
-bool ClientConfig::opens(std::size_t goal) const {
+bool ClientConfig::can_reach(std::size_t goal) const {
   return static_cast<ClientGoal>(goal) < ClientGoal::lock_lost || !job.resource.empty();
 }
 

@@ -159,7 +159,7 @@ struct ClientConfig {
     const bool on_file = operation == Operation::read || operation == Operation::write;
     return on_file && !ephemeral && service.caching() == Caching::none;
   }
-  bool opens(std::size_t goal) const;
+  bool can_reach(std::size_t goal) const;
   std::string connect(const Peers& peers);
 
   static constexpr std::string_view name = "lock_client";

@@ -10,7 +10,7 @@ namespace {
 
 const Register<Service, Hook::inactivity_timeout, Hook::vary, Hook::connect, Hook::goals>
     registered_service;
-const Register<LockClient, Hook::linearizable, Hook::connect, Hook::goals, Hook::opens>
+const Register<LockClient, Hook::linearizable, Hook::connect, Hook::goals, Hook::can_reach>
     registered_client;
 const Register<Resource, Hook::goals> registered_resource;
 const Register<Redlock, Hook::inactivity_timeout, Hook::connect> registered_redlock;

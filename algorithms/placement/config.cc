@@ -34,7 +34,7 @@ void DirectoryConfig::vary(Stream& random, Duration round_trip) {
   max_moves = static_cast<std::uint32_t>(log_uniform(random, 1, 15));
 }
 
-bool DirectoryConfig::opens(std::size_t goal) const {
+bool DirectoryConfig::can_reach(std::size_t goal) const {
   switch (static_cast<DirectoryGoal>(goal)) {
     case DirectoryGoal::shard_split:
       return splits();

@@ -68,7 +68,7 @@ struct DirectoryConfig {
 
   Duration inactivity_timeout() const { return detector.usual_timeout(); }
   void vary(Stream& random, Duration round_trip);
-  bool opens(std::size_t goal) const;
+  bool can_reach(std::size_t goal) const;
   std::string connect(const Peers& peers);
 
   static constexpr std::string_view name = "shard_directory";

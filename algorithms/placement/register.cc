@@ -7,7 +7,7 @@
 namespace ballast::placement {
 namespace {
 
-const Register<Directory, Hook::inactivity_timeout, Hook::vary, Hook::goals, Hook::opens,
+const Register<Directory, Hook::inactivity_timeout, Hook::vary, Hook::goals, Hook::can_reach,
                Hook::connect>
     registered_directory;
 const Register<Server, Hook::inactivity_timeout, Hook::vary, Hook::quorums, Hook::goals,

@@ -67,7 +67,7 @@ Checks::Checks(std::vector<Group> groups, std::size_t server_groups,
     : groups_(std::move(groups)),
       server_groups_(server_groups),
       kinds_(fact_kinds().size()),
-      objections_(std::make_unique<Objections>()) {
+      violations_(std::make_unique<Violations>()) {
   for (const CheckExtension& extension : check_extensions()) {
     SIM_ASSERT(find_check(extension.check) != nullptr, "an ExtendCheck names a registered check");
   }
@@ -85,7 +85,7 @@ Checks::Checks(const Checks& other)
       server_groups_(other.server_groups_),
       kinds_(other.kinds_),
       active_(other.active_),
-      objections_(std::make_unique<Objections>(*other.objections_)) {
+      violations_(std::make_unique<Violations>(*other.violations_)) {
   add_checks(&other);
   for (const Member& meter : other.meters_) add_meter(*meter.factory, &other);
   lay_out_routes();
@@ -114,7 +114,7 @@ void Checks::add_check(std::size_t check, Range scope, const Checks* original) {
     checkers_.push_back(make(factory, scope, original));
     Checker& checker = checkers_.back().checker();
     checker.property_ = active.info.name;
-    checker.objections_ = objections_.get();
+    checker.violations_ = violations_.get();
     Wiring wiring(*this, original, scope, &checker, active.facts);
     checker.subscribe(wiring);
     if (&factory == &factory_of<StateMatchesFacts>) {

@@ -60,8 +60,8 @@ class Checks {
   // Frees all listeners. Violations and counts stay.
   void release();
 
-  Objections& objections() { return *objections_; }
-  const Objections& objections() const { return *objections_; }
+  Violations& violations() { return *violations_; }
+  const Violations& violations() const { return *violations_; }
 
   // A check that runs, with the facts that it depends on, directly or through trackers.
   struct Active {
@@ -113,7 +113,7 @@ class Checks {
   std::size_t server_groups_;
   std::size_t kinds_;
   std::vector<Active> active_;
-  std::unique_ptr<Objections> objections_;  // checkers point to it, so a move must not relocate it
+  std::unique_ptr<Violations> violations_;  // checkers point to it, so a move must not relocate it
   std::vector<Member> trackers_;
   std::vector<Member> checkers_;
   std::vector<Member> meters_;

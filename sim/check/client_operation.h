@@ -17,7 +17,7 @@ struct ClientOperation {
   std::uint32_t slot = 0;
   RequestId request;
   Operation operation = Operation::read;
-  Returning outcome = Returning::info;
+  Completion outcome = Completion::info;
   std::uint64_t key = 0;
   std::int64_t value = 0;     // written, proposed, added or enqueued
   std::int64_t expected = 0;  // by a cas
@@ -25,7 +25,7 @@ struct ClientOperation {
   Time invoked;
   Time returned = Time::max();  // when the client got a response or gave up
 
-  bool succeeded() const { return outcome == Returning::ok; }
+  bool succeeded() const { return outcome == Completion::ok; }
 };
 
 }  // namespace ballast

@@ -19,7 +19,7 @@ history::Action action_of(Operation operation) {
     case Operation::cas:
       return history::Action::cas;
     case Operation::delete_:
-      return history::Action::erase;
+      return history::Action::delete_;
     case Operation::add:
       return history::Action::add;
     case Operation::enqueue:
@@ -49,7 +49,7 @@ class RunHistory {
     requests_.reserve(operations.size());
     for (; !operations.empty(); operations.pop_front()) {
       const ClientOperation& op = operations.front();
-      if (op.outcome != Returning::fail && knows(model, op.operation)) add(op);
+      if (op.outcome != Completion::fail && knows(model, op.operation)) add(op);
     }
     put_in_order(history_);
   }
@@ -102,7 +102,7 @@ class RunHistory {
     op.invoked = seen.invoked;
     op.ended = seen.returned;
     op.line = static_cast<std::uint32_t>(history_.operations.size());
-    if (seen.slot > 0) op.effect = seen.slot;
+    if (seen.slot > 0) op.slot = seen.slot;
     if (seen.succeeded()) answer(seen, op);
     requests_.push_back(seen.request);
   }
@@ -110,7 +110,7 @@ class RunHistory {
   // Records the result. For a conditional operation, a result of 0 means that it was refused.
   void answer(const ClientOperation& seen, history::RecordedOperation& op) {
     ++succeeded_;
-    op.outcome = history::Completion::ok;
+    op.outcome = history::Observed::ok;
     const bool refused = seen.result == 0;
     switch (op.action) {
       case history::Action::read:
@@ -122,7 +122,7 @@ class RunHistory {
       case history::Action::acquire:
         op.result = word(seen.result);
         break;
-      case history::Action::erase:
+      case history::Action::delete_:
         if (!refused) op.result = 1;
         break;
       case history::Action::cas:
@@ -135,7 +135,7 @@ class RunHistory {
       case history::Action::transfer:
         return;
     }
-    if (refused) op.outcome = history::Completion::refused;
+    if (refused) op.outcome = history::Observed::refused;
   }
 
   history::Model model_;

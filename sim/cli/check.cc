@@ -258,7 +258,7 @@ ExitCode execute(const CheckCommand& command, const std::string&) {
   const bool succeeded =
       std::any_of(read->operations.begin(), read->operations.end(),
                   [&](const history::RecordedOperation& each) {
-                    return each.outcome == history::Completion::ok ||
+                    return each.outcome == history::Observed::ok ||
                            (each.known() && command.read.fail == history::FailReading::absent);
                   });
   if (!succeeded && worst_of(all) == history::Holds::yes) {

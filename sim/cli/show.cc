@@ -30,7 +30,8 @@ std::vector<NodeId> shown_nodes(const Arguments& arguments, const Scenario& scen
 }
 
 bool is_witness(const Excerpt& excerpt, const Excerpt::Record& record) {
-  if (record.what != Sight::stated && record.what != Sight::broke_rule) return false;
+  if (record.what != OccurrenceKind::stated && record.what != OccurrenceKind::broke_rule)
+    return false;
   for (const Violation& violation : excerpt.outcome.violations) {
     for (const EventId witness : violation.witnesses) {
       if (witness == record.event) return true;
@@ -123,18 +124,20 @@ class TextDiagram {
   }
 
   char mark(const Excerpt::Record& record) const {
-    constexpr SightMask steps = sight(Sight::booted) | sight(Sight::received) |
-                                sight(Sight::fired) | sight(Sight::persisted) |
-                                sight(Sight::flushed) | sight(Sight::sent) | sight(Sight::dropped);
+    constexpr OccurrenceMask steps =
+        mask_of(OccurrenceKind::booted) | mask_of(OccurrenceKind::received) |
+        mask_of(OccurrenceKind::fired) | mask_of(OccurrenceKind::persisted) |
+        mask_of(OccurrenceKind::flushed) | mask_of(OccurrenceKind::sent) |
+        mask_of(OccurrenceKind::dropped);
     if (is_witness(excerpt_, record)) return '!';
-    if (record.what == Sight::stated) return '*';
-    return (steps & sight(record.what)) != 0 ? 'o' : '~';
+    if (record.what == OccurrenceKind::stated) return '*';
+    return (steps & mask_of(record.what)) != 0 ? 'o' : '~';
   }
 
   void draw(const Excerpt::Record& record, std::string& row) const {
-    const bool lost = record.what == Sight::dropped;
+    const bool lost = record.what == OccurrenceKind::dropped;
     if (!lost) row[column(record.node)] = mark(record);
-    if (!lost && record.what != Sight::received) return;
+    if (!lost && record.what != OccurrenceKind::received) return;
     const std::size_t from = column(lost ? record.node : record.peer);
     const std::size_t to = column(lost ? record.peer : record.node);
     for (std::size_t i = std::min(from, to) + 1; i < std::max(from, to); ++i) row[i] = '-';
@@ -200,7 +203,7 @@ ExitCode execute_show(const Arguments& arguments) {
   const std::vector<NodeId> nodes = shown_nodes(arguments, rerun.scenario());
   const Excerpt excerpt = rerun.excerpt(
       arguments,
-      {.sights = TraceSink(trace_of(arguments), 0).wants(), .nodes = nodes, .limit = 50});
+      {.occurrences = TraceSink(trace_of(arguments), 0).wants(), .nodes = nodes, .limit = 50});
   const std::string earlier = paging_command(arguments, excerpt, false);
   const std::string later = paging_command(arguments, excerpt, true);
   std::string text;

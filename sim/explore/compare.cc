@@ -14,7 +14,7 @@ namespace {
 // is kept at every power of two.
 class JobDigests final : public Recorder {
  public:
-  SightMask wants() const override { return 0; }
+  OccurrenceMask wants() const override { return 0; }
   bool wants_states() const override { return false; }
   void see(const Occurrence&, const World&) override {}
   void begin(const Scenario&, const World&) override {}

@@ -9,7 +9,7 @@ namespace {
 // Records the time of each event.
 class Times final : public Recorder {
  public:
-  SightMask wants() const override { return all_sights; }
+  OccurrenceMask wants() const override { return all_occurrences; }
   void see(const Occurrence& seen, const World& world) override {
     const std::uint64_t last = world.last_event().value;
     if (times.size() <= last) times.resize(last + 1, seen.at);

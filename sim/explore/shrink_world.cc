@@ -20,7 +20,7 @@ constexpr std::size_t most_delays = 3000;
 
 class SendRecorder : public Recorder {
  public:
-  SightMask wants() const override { return sight(Sight::sent); }
+  OccurrenceMask wants() const override { return mask_of(OccurrenceKind::sent); }
   void begin(const Scenario&, const World&) override {}
   void line(const HistoryLine&) override {}
   void sample(const Sample&) override {}

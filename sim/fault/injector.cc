@@ -20,7 +20,7 @@ FaultInjector::FaultInjector(std::vector<Fault> schedule, std::vector<Group> gro
     const Fault& fault = schedule_[i];
     if (fault.when) {
       armed_.push_back({i, Trigger(*fault.when, fault.at)});
-      sights_ |= armed_.back().trigger.sights();
+      occurrences_ |= armed_.back().trigger.occurrences();
       facts_ |= armed_.back().trigger.facts();
     } else if (fault.every) {
       push(saturating_add(fault.at, gap(i)), Step::begin, i);

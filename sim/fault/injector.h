@@ -31,7 +31,7 @@ class FaultInjector {
   FaultInjector(std::vector<Fault> schedule, std::vector<Group> groups, std::uint64_t seed);
 
   // The kinds of occurrences that see() needs, and the kinds of facts that hear() needs.
-  SightMask sights() const { return sights_; }
+  OccurrenceMask occurrences() const { return occurrences_; }
   const FactSet& facts() const { return facts_; }
   // Checks the armed triggers against an occurrence. A triggered fault fires at the next act().
   // Pass a fact to hear() before passing it here.
@@ -117,7 +117,7 @@ class FaultInjector {
   std::vector<Firing> triggered_;          // by the current event
   std::vector<bool> needs_leader_;         // by index into schedule_
   std::vector<std::uint64_t> fire_count_;  // by index into schedule_
-  SightMask sights_ = 0;
+  OccurrenceMask occurrences_ = 0;
   FactSet facts_ = RoleTracker::leadership();
   std::vector<AppliedFault> applied_;
   std::vector<Firing> origins_;      // by index into applied_

@@ -21,31 +21,31 @@ bool selects(const Selector& selector, NodeId node, const std::vector<Group>& gr
   return std::any_of(selector.parts.begin(), selector.parts.end(), part_selects);
 }
 
-SightMask Trigger::sights() const {
+OccurrenceMask Trigger::occurrences() const {
   switch (when_.what) {
     case TriggerEvent::booted:
-      return sight(Sight::booted);
+      return mask_of(OccurrenceKind::booted);
     case TriggerEvent::received:
-      return sight(Sight::received);
+      return mask_of(OccurrenceKind::received);
     case TriggerEvent::fired:
-      return sight(Sight::fired);
+      return mask_of(OccurrenceKind::fired);
     case TriggerEvent::persisted:
-      return sight(Sight::persisted);
+      return mask_of(OccurrenceKind::persisted);
     case TriggerEvent::stated:
-      return sight(Sight::stated);
+      return mask_of(OccurrenceKind::stated);
     case TriggerEvent::sent:
-      return sight(Sight::sent);
+      return mask_of(OccurrenceKind::sent);
     case TriggerEvent::dropped:
-      return sight(Sight::dropped);
+      return mask_of(OccurrenceKind::dropped);
     case TriggerEvent::flushed:
-      return sight(Sight::flushed);
+      return mask_of(OccurrenceKind::flushed);
     case TriggerEvent::crashed:
-      return sight(Sight::crashed);
+      return mask_of(OccurrenceKind::crashed);
     case TriggerEvent::uncommitted:
     case TriggerEvent::leaderless:
     case TriggerEvent::two_leaders:
     case TriggerEvent::candidates:
-      return sight(Sight::stated) | sight(Sight::crashed);
+      return mask_of(OccurrenceKind::stated) | mask_of(OccurrenceKind::crashed);
   }
   return 0;
 }
@@ -56,7 +56,7 @@ FactSet Trigger::facts() const {
 
 bool Trigger::see(const Occurrence& seen, const World& world, const std::vector<Group>& groups,
                   const RoleTracker& roles) {
-  if (seen.at < from_ || (sights() & sight(seen.what)) == 0) return false;
+  if (seen.at < from_ || (occurrences() & mask_of(seen.what)) == 0) return false;
   if (is_event()) {
     if (!when_.of.empty() && subject(seen, world) != when_.of) return false;
     if (when_.node && !selects(*when_.node, seen.node, groups, roles)) return false;

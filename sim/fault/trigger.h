@@ -84,7 +84,7 @@ class Trigger {
  public:
   Trigger(When when, Time from) : when_(std::move(when)), from_(from) {}
 
-  SightMask sights() const;
+  OccurrenceMask occurrences() const;
   FactSet facts() const;
   // Whether this occurrence fires the trigger. REQUIRES that `roles` has already heard the fact.
   bool see(const Occurrence& seen, const World& world, const std::vector<Group>& groups,

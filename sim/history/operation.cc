@@ -78,7 +78,7 @@ namespace {
 // Appends arguments and outcome to `text`. `yields` precedes a result that follows no argument.
 std::string say_as(std::string text, const char* yields, const RecordedOperation& operation,
                    const Values& values) {
-  const bool says_result = operation.outcome == Completion::ok && operation.result != nil;
+  const bool says_result = operation.outcome == Observed::ok && operation.result != nil;
   switch (operation.action) {
     case Action::write:
     case Action::append:
@@ -91,20 +91,20 @@ std::string say_as(std::string text, const char* yields, const RecordedOperation
       break;
     case Action::propose:
       text += " " + values.say(operation.argument);
-      if (operation.outcome == Completion::ok) text += " -> " + values.say(operation.result);
+      if (operation.outcome == Observed::ok) text += " -> " + values.say(operation.result);
       break;
     case Action::cas:
       text += " " + values.say(operation.expected) + " -> " + values.say(operation.argument);
       break;
     case Action::read:
     case Action::dequeue:
-      if (operation.outcome == Completion::ok) text += yields + values.say(operation.result);
+      if (operation.outcome == Observed::ok) text += yields + values.say(operation.result);
       break;
     case Action::acquire:
       if (says_result) text += yields + values.say(operation.result);
       break;
-    case Action::erase:
-      if (operation.outcome == Completion::refused) return text + " (found nothing)";
+    case Action::delete_:
+      if (operation.outcome == Observed::refused) return text + " (found nothing)";
       if (says_result) text += " (found something)";
       break;
     case Action::transfer:
@@ -114,8 +114,8 @@ std::string say_as(std::string text, const char* yields, const RecordedOperation
     case Action::release:
       break;
   }
-  if (operation.outcome == Completion::refused) text += " (refused)";
-  if (operation.outcome == Completion::unknown) text += " (unknown)";
+  if (operation.outcome == Observed::refused) text += " (refused)";
+  if (operation.outcome == Observed::unknown) text += " (unknown)";
   return text;
 }
 

@@ -13,12 +13,14 @@
 
 namespace ballast::history {
 
+// The words of a client's Operation (sim/protocol/request.h), and three that only recorded
+// histories have: append, txn and transfer. See sim/decisions/0013-client-operations.md.
 enum class Action : std::uint8_t {
   read,
   write,
   cas,
   append,
-  erase,
+  delete_,
   enqueue,
   dequeue,
   acquire,
@@ -34,7 +36,8 @@ constexpr auto enumerators(Action) {
                                           "propose", "txn",     "transfer"};
 }
 
-enum class Completion : std::uint8_t {
+// The result that the client observed.
+enum class Observed : std::uint8_t {
   ok,
   refused,  // no effect: cas mismatch, key absent, queue empty, lock taken or not owned
   unknown,  // it may take effect at any time after its call, or never
@@ -61,11 +64,11 @@ struct RecordedOperation {
   std::uint32_t object = 0;
   std::uint32_t line = 0;  // of its invocation, from 1; 0 if it comes from no file
   // The position in a replicated log, or `never`. This is only a hint and may be wrong.
-  std::uint32_t effect = never;
+  std::uint32_t slot = never;
   Action action = Action::read;
-  Completion outcome = Completion::unknown;
+  Observed outcome = Observed::unknown;
 
-  bool known() const { return outcome != Completion::unknown; }
+  bool known() const { return outcome != Observed::unknown; }
 };
 
 // Something that happened beside the operations, such as a fault.
@@ -143,24 +146,24 @@ inline std::string say_time(const History& history, Time at) { return say_time(h
 
 // Whether the operation observed a value: a read, a successful cas, or a delete that found nothing.
 inline bool looks(const RecordedOperation& op) {
-  if (op.action == Action::erase) return op.outcome == Completion::refused;
-  return op.outcome == Completion::ok && (op.action == Action::read || op.action == Action::cas);
+  if (op.action == Action::delete_) return op.outcome == Observed::refused;
+  return op.outcome == Observed::ok && (op.action == Action::read || op.action == Action::cas);
 }
 inline Word seen_by(const RecordedOperation& op) {
-  return op.action == Action::cas ? op.expected : op.action == Action::erase ? nil : op.result;
+  return op.action == Action::cas ? op.expected : op.action == Action::delete_ ? nil : op.result;
 }
 // Whether the operation observed only that the object did not hold a certain value.
 inline bool rules_out(const RecordedOperation& op) {
   return op.action == Action::cas
-             ? op.outcome == Completion::refused
-             : op.action == Action::erase && op.outcome == Completion::ok && op.result != nil;
+             ? op.outcome == Observed::refused
+             : op.action == Action::delete_ && op.outcome == Observed::ok && op.result != nil;
 }
 inline bool leaves(const RecordedOperation& op) {
-  return op.outcome != Completion::refused &&
-         (op.action == Action::write || op.action == Action::erase || op.action == Action::cas);
+  return op.outcome != Observed::refused &&
+         (op.action == Action::write || op.action == Action::delete_ || op.action == Action::cas);
 }
 inline Word left_by(const RecordedOperation& op) {
-  return op.action == Action::erase ? nil : op.argument;
+  return op.action == Action::delete_ ? nil : op.argument;
 }
 
 // The operations on each object, by call.

@@ -76,7 +76,7 @@ bool SequentialObject::apply_to_queue(const RecordedOperation& operation) {
     return true;
   }
   const std::span<const Word> queue = words();
-  if (operation.outcome == Completion::refused) return queue.empty();
+  if (operation.outcome == Observed::refused) return queue.empty();
   if (queue.empty()) return false;
   if (operation.known() && queue.front() != operation.result) return false;
   // Erase dequeued words once they are half of the vector: amortised constant time.
@@ -89,11 +89,11 @@ bool SequentialObject::apply_to_queue(const RecordedOperation& operation) {
 bool SequentialObject::apply_to_lock(const RecordedOperation& operation) {
   const bool owns = held_ && value_ == operation.owner;
   if (operation.action == Action::release) {
-    if (operation.outcome == Completion::refused) return !owns;
+    if (operation.outcome == Observed::refused) return !owns;
     held_ = held_ && !owns;
     return owns;
   }
-  if (operation.outcome == Completion::refused) return held_;
+  if (operation.outcome == Observed::refused) return held_;
   const Word token = operation.known() ? operation.result : nil;
   if (owns && token != nil && (token_ == nil || token_ == token)) {
     token_ = token;
@@ -108,7 +108,7 @@ bool SequentialObject::apply_to_lock(const RecordedOperation& operation) {
 
 bool SequentialObject::apply_to_fenced_lock(const RecordedOperation& operation) {
   const bool owns = held_ && value_ == operation.owner;
-  const bool refused = operation.outcome == Completion::refused;
+  const bool refused = operation.outcome == Observed::refused;
   if (operation.action == Action::release) {
     if (refused) return !owns;
     held_ = held_ && !owns;

@@ -70,7 +70,7 @@ inline bool SequentialObject::apply_to_value(const RecordedOperation& operation)
     case Action::read:
       return !operation.known() || value_ == operation.result;
     case Action::cas:
-      if (operation.outcome == Completion::refused) return value_ != operation.expected;
+      if (operation.outcome == Observed::refused) return value_ != operation.expected;
       if (value_ != operation.expected) return false;
       value_ = operation.argument;
       return true;
@@ -80,8 +80,8 @@ inline bool SequentialObject::apply_to_value(const RecordedOperation& operation)
     case Action::append:
       value_ = values_->appended(value_, operation.argument);
       return true;
-    case Action::erase:
-      if (operation.outcome == Completion::refused) return value_ == nil;
+    case Action::delete_:
+      if (operation.outcome == Observed::refused) return value_ == nil;
       if (operation.known() && operation.result != nil && value_ == nil) return false;
       value_ = nil;
       return true;

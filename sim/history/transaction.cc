@@ -14,7 +14,7 @@ void put_in_order(TransactionHistory& history) {
     operation.invoked = transaction.invoked;
     operation.ended = transaction.ended;
     const bool returns = transaction.fate != Fate::unknown;
-    operation.outcome = returns ? Completion::ok : Completion::unknown;
+    operation.outcome = returns ? Observed::ok : Observed::unknown;
     operations.operations.push_back(operation);
   }
   put_in_order(operations);

@@ -16,7 +16,7 @@ enum class Fate : std::uint8_t {
 };
 
 // A read or a write of one key.
-struct Micro {
+struct MicroOp {
   Word value = nil;  // of a read: what it returned, nil for nothing at all
   std::uint32_t key = 0;
   bool is_write = false;
@@ -26,7 +26,7 @@ struct Transaction {
   std::int64_t process = 0;
   Time invoked;
   Time ended = Time::max();
-  std::uint32_t called = 0;  // places among all calls and returns; see Operation
+  std::uint32_t called = 0;  // ranks among all calls and returns; see RecordedOperation
   std::uint32_t returned = never;
   std::uint32_t first = 0;  // of its micro-operations
   std::uint32_t count = 0;
@@ -36,7 +36,7 @@ struct Transaction {
 
 struct TransactionHistory {
   std::vector<Transaction> transactions;  // in the order of their calls
-  std::vector<Micro> micros;
+  std::vector<MicroOp> micro_ops;
   Values values;
   std::vector<std::string> keys;
   // The initial value of each key; empty if all keys start as nil. For list-append, these are
@@ -48,8 +48,8 @@ struct TransactionHistory {
   bool one_instant = false;  // whether all times are equal
 
   Word initially(std::uint32_t key) const { return initial.empty() ? nil : initial[key]; }
-  const Micro* begin_of(const Transaction& t) const { return micros.data() + t.first; }
-  const Micro* end_of(const Transaction& t) const { return micros.data() + t.first + t.count; }
+  const MicroOp* begin_of(const Transaction& t) const { return micro_ops.data() + t.first; }
+  const MicroOp* end_of(const Transaction& t) const { return micro_ops.data() + t.first + t.count; }
 };
 
 // Sorts the transactions by call and sets `called`, `returned` and `events` from the times.

@@ -29,7 +29,7 @@ class World;
 //   corrupted  a message was damaged on its link, undetectably
 //   damaged      durable records of a node, in the way that the sentence says
 //   refused      a node found its journal unreadable and did not start
-enum class Sight : std::uint8_t {
+enum class OccurrenceKind : std::uint8_t {
   booted,
   received,
   fired,
@@ -51,19 +51,21 @@ enum class Sight : std::uint8_t {
   damaged,
   refused
 };
-constexpr auto enumerators(Sight) {
+constexpr auto enumerators(OccurrenceKind) {
   return std::array<std::string_view, 20>{
       "booted",    "received",   "fired",   "persisted", "stated",  "sent",   "dropped",
       "flushed",   "broke_rule", "crashed", "paused",    "resumed", "cut",    "healed",
       "clock_set", "imposed",    "lifted",  "corrupted", "damaged", "refused"};
 }
 
-using SightMask = std::uint32_t;
-constexpr SightMask sight(Sight s) { return SightMask{1} << static_cast<unsigned>(s); }
-constexpr SightMask all_sights = (SightMask{1} << 20) - 1;
+using OccurrenceMask = std::uint32_t;
+constexpr OccurrenceMask mask_of(OccurrenceKind s) {
+  return OccurrenceMask{1} << static_cast<unsigned>(s);
+}
+constexpr OccurrenceMask all_occurrences = (OccurrenceMask{1} << 20) - 1;
 
 struct Occurrence {
-  Sight what = Sight::booted;
+  OccurrenceKind what = OccurrenceKind::booted;
   EventId event;  // the event during which it happened
   EventId cause;  // the event that sent the message, set the timer or ran the step
   Time at;
@@ -92,7 +94,7 @@ class Observer {
  public:
   virtual ~Observer() = default;
   // The kinds of occurrences that this observer receives; queried once, when it is attached.
-  virtual SightMask wants() const = 0;
+  virtual OccurrenceMask wants() const = 0;
   virtual bool wants_states() const { return false; }
   // Whether the observer needs the state of the next occurrence. Serialising a state can cost more
   // than the step itself, so the world asks each time.

@@ -55,10 +55,10 @@ void World::advance(Time at) {
   timer.armed = false;
   ++counters_.timers;
   const NodeId id = timer.node;
-  const EventId event = begin_event(Sight::fired, id, timer.kind);
-  if (watched(Sight::fired)) {
+  const EventId event = begin_event(OccurrenceKind::fired, id, timer.kind);
+  if (watched(OccurrenceKind::fired)) {
     capture_state(node);
-    Occurrence seen = occurrence(Sight::fired, id, timer.cause);
+    Occurrence seen = occurrence(OccurrenceKind::fired, id, timer.cause);
     seen.timer = timer.kind;
     seen.state = state_;
     show(seen);
@@ -127,7 +127,7 @@ void World::advance(Time at) {
 [[gnu::always_inline]] inline void World::deliver(const Event& event, bool cut) {
   const NodeId id = event.node;
   Node& node = at(id);
-  const EventId number = begin_event(Sight::received, id, event.message);
+  const EventId number = begin_event(OccurrenceKind::received, id, event.message);
   const bool gone = !node.up || (event.life && event.life != node.life);
   if (gone || cut) {
     drop(event.from, id, event.payload, event.message, cut ? DropReason::cut : DropReason::down,
@@ -135,9 +135,9 @@ void World::advance(Time at) {
     return;
   }
   ++counters_.received;
-  if (watched(Sight::received)) {
+  if (watched(OccurrenceKind::received)) {
     capture_state(node);
-    Occurrence seen = occurrence(Sight::received, id, event.cause);
+    Occurrence seen = occurrence(OccurrenceKind::received, id, event.cause);
     seen.peer = event.from;
     seen.payload = event.payload;
     seen.message = event.message;
@@ -158,9 +158,9 @@ void World::flush_completed(const Event& event) {
   Held& held = held_[slot];
   report_durable(node, held.journal_size);
   ++counters_.flushes;
-  begin_event(Sight::flushed, event.node, held.journal_size);
-  if (watched(Sight::flushed)) {
-    Occurrence seen = occurrence(Sight::flushed, event.node, held.step);
+  begin_event(OccurrenceKind::flushed, event.node, held.journal_size);
+  if (watched(OccurrenceKind::flushed)) {
+    Occurrence seen = occurrence(OccurrenceKind::flushed, event.node, held.step);
     seen.state = held.state;
     show(seen);
   }
@@ -176,12 +176,12 @@ void World::start(NodeId id) {
   node.restarts_itself = false;
   node.crashed_by = 0;
   node.disk_free = now_;
-  const EventId event = begin_event(Sight::booted, id, node.life.value);
+  const EventId event = begin_event(OccurrenceKind::booted, id, node.life.value);
   StepContext context = begin_step(node, id, event);
   node.process->start(context);
-  if (watched(Sight::booted)) {
+  if (watched(OccurrenceKind::booted)) {
     capture_state(node);
-    Occurrence seen = occurrence(Sight::booted, id, {});
+    Occurrence seen = occurrence(OccurrenceKind::booted, id, {});
     seen.state = state_;
     show(seen);
   }
@@ -211,9 +211,9 @@ void World::start(NodeId id) {
   if (!effects_.broken_rule.empty()) {
     discard(effects_);
     fingerprint_.fold(digest(effects_.broken_rule));
-    if (watched(Sight::broke_rule)) {
+    if (watched(OccurrenceKind::broke_rule)) {
       capture_state(node);
-      Occurrence seen = occurrence(Sight::broke_rule, id, step);
+      Occurrence seen = occurrence(OccurrenceKind::broke_rule, id, step);
       const std::string sentence = std::string(effects_.broken_rule) + effects_.detail;
       seen.evidence = effects_.evidence;
       seen.sentence = sentence;
@@ -288,8 +288,8 @@ void World::write(Node& node, NodeId id, EventId step) {
     bytes_journalled_ += effects_.record_bytes;
     random_word = node.flushes.next();
     node.disk_free = saturating_add(begun, flush_time(node, random_word));
-    if (watched(Sight::persisted)) {
-      Occurrence seen = occurrence(Sight::persisted, id, step);
+    if (watched(OccurrenceKind::persisted)) {
+      Occurrence seen = occurrence(OccurrenceKind::persisted, id, step);
       seen.records = effects_.records;
       show(seen);
     }
@@ -354,7 +354,7 @@ void World::state(NodeId id, const Effects& effects, std::size_t facts, EventId 
                   std::string_view state_after) {
   counters_.facts += facts;
   for (std::size_t i = 0; i < facts; ++i) fold(fingerprint_, effects.facts[i]);
-  if (facts == 0 || !watched(Sight::stated)) return;
+  if (facts == 0 || !watched(OccurrenceKind::stated)) return;
   Occurrence& seen = watcher_.stated;
   seen.event = last_event();
   seen.cause = step;
@@ -377,7 +377,7 @@ void World::state(NodeId id, const Effects& effects, std::size_t facts, EventId 
   fingerprint_.fold(outgoing.to.value);
   fingerprint_.fold(content);
   // Fast path: no overrides, and no observer of sent messages.
-  if (message_fates_.empty() && !watched(Sight::sent)) {
+  if (message_fates_.empty() && !watched(OccurrenceKind::sent)) {
     if (const std::optional<Time> arrival = network_.try_send_fast(from, outgoing.to, now_)) {
       schedule_delivery(from, outgoing, message, *arrival);
       return;
@@ -391,8 +391,8 @@ void World::state(NodeId id, const Effects& effects, std::size_t facts, EventId 
     message_fates_.change(from, outgoing.to, pool.message_name(outgoing.payload.slot), now_,
                           passage);
   }
-  if (watched(Sight::sent)) {
-    Occurrence seen = occurrence(Sight::sent, from, step);
+  if (watched(OccurrenceKind::sent)) {
+    Occurrence seen = occurrence(OccurrenceKind::sent, from, step);
     seen.peer = outgoing.to;
     seen.payload = outgoing.payload;
     seen.message = message;
@@ -430,8 +430,8 @@ void World::drop(NodeId from, NodeId to, PayloadRef payload, std::uint64_t messa
                  DropReason reason, EventId cause) {
   ++counters_.dropped[static_cast<std::size_t>(reason)];
   fingerprint_.fold(static_cast<std::uint64_t>(reason));
-  if (watched(Sight::dropped)) {
-    Occurrence seen = occurrence(Sight::dropped, from, cause);
+  if (watched(OccurrenceKind::dropped)) {
+    Occurrence seen = occurrence(OccurrenceKind::dropped, from, cause);
     seen.peer = to;
     seen.payload = payload;
     seen.message = message;
@@ -451,7 +451,7 @@ void World::discard(const Effects& effects) {
 
 // --- Inspection ----------------------------------------------------------------------------------
 
-Occurrence World::occurrence(Sight what, NodeId node, EventId cause) const {
+Occurrence World::occurrence(OccurrenceKind what, NodeId node, EventId cause) const {
   Occurrence seen;
   seen.what = what;
   seen.event = last_event();

@@ -308,7 +308,7 @@ class World {
   }
   void schedule(Time at, std::uint64_t sequence, std::uint32_t slot);
   // Numbers an event and folds it into the fingerprint. Effects are folded as they leave.
-  [[gnu::always_inline]] inline EventId begin_event(Sight what, NodeId node,
+  [[gnu::always_inline]] inline EventId begin_event(OccurrenceKind what, NodeId node,
                                                     std::uint64_t content) {
     ++counters_.events;
     fingerprint_.fold(static_cast<std::uint64_t>(now_.ns));
@@ -335,7 +335,7 @@ class World {
   template <class C>
   static Imposed* newest(Node& node);
   Stream draws_of(Purpose purpose, NodeId node, std::uint64_t more) const;
-  void show_condition(Sight what, NodeId id, const NodeCondition& condition);
+  void show_condition(OccurrenceKind what, NodeId id, const NodeCondition& condition);
   void refresh_drift(Node& node, NodeId id);
   void refresh_load(Node& node);
   void end_condition(Node& node, NodeId id, const Imposed& imposed);
@@ -381,12 +381,13 @@ class World {
   void drop(NodeId from, NodeId to, PayloadRef payload, std::uint64_t message, DropReason reason,
             EventId cause);
   void discard(const Effects& effects);
-  void change_link(Sight what, NodeId from, NodeId to, const LinkCondition* condition = nullptr);
+  void change_link(OccurrenceKind what, NodeId from, NodeId to,
+                   const LinkCondition* condition = nullptr);
   void damage(NodeId from, Outgoing& outgoing, std::uint64_t message, std::uint64_t word);
   void count_conditions(std::uint16_t acted);
 
-  bool watched(Sight s) const { return (watcher_.wanted & sight(s)) != 0; }
-  Occurrence occurrence(Sight what, NodeId node, EventId cause) const;
+  bool watched(OccurrenceKind s) const { return (watcher_.wanted & mask_of(s)) != 0; }
+  Occurrence occurrence(OccurrenceKind what, NodeId node, EventId cause) const;
   void show(const Occurrence& occurrence) { watcher_.observer->see(occurrence, *this); }
   static void count_goals(Node& node, std::uint64_t reached);
   inline void capture_state(const Node& node);
@@ -416,10 +417,10 @@ class World {
   // The observer and its subscriptions. Copies of the world do not inherit them.
   struct Watcher {
     Observer* observer = nullptr;
-    SightMask wanted = 0;
+    OccurrenceMask wanted = 0;
     bool states = false;
     Occurrence stated;  // reused, because facts are the most frequent occurrences
-    Watcher() { stated.what = Sight::stated; }
+    Watcher() { stated.what = OccurrenceKind::stated; }
     Watcher(const Watcher&) : Watcher() {}
     Watcher& operator=(const Watcher&) { return *this; }
   };

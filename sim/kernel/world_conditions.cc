@@ -69,7 +69,7 @@ ConditionId World::impose(NodeId id, NodeCondition what) {
     node.frozen_at = node.clock.local(now_);
   }
   node.fault_bits |= std::uint32_t{1} << kind;
-  show_condition(Sight::imposed, id, imposed.what);
+  show_condition(OccurrenceKind::imposed, id, imposed.what);
   refresh_drift(node, id);
   refresh_load(node);
   return number;
@@ -88,7 +88,7 @@ void World::lift(ConditionId condition) {
   const bool another = std::any_of(node.conditions.begin(), node.conditions.end(),
                                    [&](const Imposed& each) { return each.what.index() == kind; });
   if (!another) node.fault_bits &= ~(std::uint32_t{1} << kind);
-  show_condition(Sight::lifted, condition.node, imposed.what);
+  show_condition(OccurrenceKind::lifted, condition.node, imposed.what);
   refresh_drift(node, condition.node);
   refresh_load(node);
   end_condition(node, condition.node, imposed);
@@ -116,7 +116,7 @@ void World::end_condition(Node& node, NodeId id, const Imposed& imposed) {
   }
 }
 
-void World::show_condition(Sight what, NodeId id, const NodeCondition& condition) {
+void World::show_condition(OccurrenceKind what, NodeId id, const NodeCondition& condition) {
   if (is_silent(condition)) return;
   const EventId event = begin_event(what, id, condition.index());
   if (!watched(what)) return;
@@ -130,9 +130,9 @@ void World::refresh_drift(Node& node, NodeId id) {
   const std::int64_t ppb =
       drift == nullptr ? node.own_drift_ppb : std::get<condition::Drift>(drift->what).ppb;
   if (ppb == node.clock.drift_ppb()) return;
-  const EventId event = begin_event(Sight::clock_set, id, static_cast<std::uint64_t>(ppb));
+  const EventId event = begin_event(OccurrenceKind::clock_set, id, static_cast<std::uint64_t>(ppb));
   node.clock.set_drift(now_, ppb);
-  if (watched(Sight::clock_set)) show(occurrence(Sight::clock_set, id, event));
+  if (watched(OccurrenceKind::clock_set)) show(occurrence(OccurrenceKind::clock_set, id, event));
 }
 
 void World::refresh_load(Node& node) {

@@ -83,9 +83,9 @@ void World::truncate(Node& node, std::uint64_t records) {
 }
 
 void World::damaged(NodeId id, std::uint64_t record, std::string_view how) {
-  const EventId event = begin_event(Sight::damaged, id, record);
-  if (!watched(Sight::damaged)) return;
-  Occurrence seen = occurrence(Sight::damaged, id, event);
+  const EventId event = begin_event(OccurrenceKind::damaged, id, record);
+  if (!watched(OccurrenceKind::damaged)) return;
+  Occurrence seen = occurrence(OccurrenceKind::damaged, id, event);
   seen.records = record;
   seen.sentence = how;
   show(seen);
@@ -155,9 +155,9 @@ bool World::recover(Node& node, NodeId id) {
   if (node.unreadable_from == intact) return true;
   ++count.records_unreadable;
   ++count.starts_refused;
-  const EventId event = begin_event(Sight::refused, id, node.unreadable_from);
-  if (watched(Sight::refused)) {
-    Occurrence seen = occurrence(Sight::refused, id, event);
+  const EventId event = begin_event(OccurrenceKind::refused, id, node.unreadable_from);
+  if (watched(OccurrenceKind::refused)) {
+    Occurrence seen = occurrence(OccurrenceKind::refused, id, event);
     seen.records = node.unreadable_from;
     show(seen);
   }

@@ -13,7 +13,7 @@ void World::crash(NodeId id, CrashStyle style) {
   if (!node.up) return;
   survive(node, id, style);
   const std::uint64_t lost = node.process->journal_size() - node.durable;
-  const EventId event = begin_event(Sight::crashed, id, lost);
+  const EventId event = begin_event(OccurrenceKind::crashed, id, lost);
   ++counters_.crashes;
   counters_.records_lost += lost;
   node.up = false;
@@ -32,8 +32,8 @@ void World::crash(NodeId id, CrashStyle style) {
     effects.clear();
     held_.release(node.held.front());
   }
-  if (watched(Sight::crashed)) {
-    Occurrence seen = occurrence(Sight::crashed, id, event);
+  if (watched(OccurrenceKind::crashed)) {
+    Occurrence seen = occurrence(OccurrenceKind::crashed, id, event);
     seen.records = lost;
     show(seen);
   }
@@ -67,19 +67,19 @@ void World::restart(NodeId id) {
 void World::pause(NodeId id) {
   Node& node = at(id);
   if (!node.up) return;
-  const EventId event = begin_event(Sight::paused, id, node.pauses);
+  const EventId event = begin_event(OccurrenceKind::paused, id, node.pauses);
   ++node.pauses;
   ++counters_.node_faults.pauses;
   node.fault_bits |= paused_bit;
-  if (watched(Sight::paused)) show(occurrence(Sight::paused, id, event));
+  if (watched(OccurrenceKind::paused)) show(occurrence(OccurrenceKind::paused, id, event));
 }
 
 void World::resume(NodeId id) {
   Node& node = at(id);
   if (node.pauses == 0) return;
-  const EventId event = begin_event(Sight::resumed, id, node.pauses);
+  const EventId event = begin_event(OccurrenceKind::resumed, id, node.pauses);
   --node.pauses;
-  if (watched(Sight::resumed)) show(occurrence(Sight::resumed, id, event));
+  if (watched(OccurrenceKind::resumed)) show(occurrence(OccurrenceKind::resumed, id, event));
   if (node.pauses > 0) return;
   node.fault_bits &= ~paused_bit;
   std::vector<std::uint32_t> waiting;
@@ -99,7 +99,8 @@ void World::requeue(std::uint32_t entry, Time at) {
   queue_.push(at, resumed_tie, sequence, entry);
 }
 
-void World::change_link(Sight what, NodeId from, NodeId to, const LinkCondition* condition) {
+void World::change_link(OccurrenceKind what, NodeId from, NodeId to,
+                        const LinkCondition* condition) {
   const EventId event = begin_event(what, from, to.value);
   if (condition != nullptr) fold(fingerprint_, *condition);
   if (!watched(what)) return;
@@ -111,23 +112,23 @@ void World::change_link(Sight what, NodeId from, NodeId to, const LinkCondition*
 
 void World::cut(NodeId from, NodeId to) {
   network_.cut(from, to);
-  change_link(Sight::cut, from, to);
+  change_link(OccurrenceKind::cut, from, to);
 }
 
 void World::heal(NodeId from, NodeId to) {
   network_.heal(from, to);
-  change_link(Sight::healed, from, to);
+  change_link(OccurrenceKind::healed, from, to);
 }
 
 LinkConditionId World::impose(NodeId from, NodeId to, LinkCondition condition) {
-  change_link(Sight::imposed, from, to, &condition);
+  change_link(OccurrenceKind::imposed, from, to, &condition);
   return network_.impose(from, to, now_, std::move(condition));
 }
 
 // Clogged messages arrive in order, before the other events of this instant.
 void World::lift(const LinkConditionId& id) {
   const LinkCondition condition = network_.lift(id);
-  change_link(Sight::lifted, id.from, id.to, &condition);
+  change_link(OccurrenceKind::lifted, id.from, id.to, &condition);
   for (const std::uint32_t slot : network_.released(id.from, id.to)) {
     queue_.push(now_, resumed_tie, next_sequence_++, slot);
   }
@@ -159,8 +160,8 @@ void World::damage(NodeId from, Outgoing& outgoing, std::uint64_t message, std::
   outgoing.payload.slot = *damaged;
   count_conditions(condition_bit<condition::Corrupt>());
   fingerprint_.fold(pool.digest(*damaged));
-  if (!watched(Sight::corrupted)) return;
-  Occurrence seen = occurrence(Sight::corrupted, from, last_event());
+  if (!watched(OccurrenceKind::corrupted)) return;
+  Occurrence seen = occurrence(OccurrenceKind::corrupted, from, last_event());
   seen.peer = outgoing.to;
   seen.payload = outgoing.payload;
   seen.message = message;
@@ -169,11 +170,12 @@ void World::damage(NodeId from, Outgoing& outgoing, std::uint64_t message, std::
 
 void World::jump_clock(NodeId id, Duration step) {
   if (step == Duration{}) return;
-  const EventId event = begin_event(Sight::clock_set, id, static_cast<std::uint64_t>(step.ns));
+  const EventId event =
+      begin_event(OccurrenceKind::clock_set, id, static_cast<std::uint64_t>(step.ns));
   at(id).clock.jump(now_, step);
   ++counters_.node_faults.clocks_set;
-  if (!watched(Sight::clock_set)) return;
-  Occurrence seen = occurrence(Sight::clock_set, id, event);
+  if (!watched(OccurrenceKind::clock_set)) return;
+  Occurrence seen = occurrence(OccurrenceKind::clock_set, id, event);
   seen.step = step;
   show(seen);
 }

@@ -295,10 +295,10 @@ void Client::deliver(NodeId from, PayloadRef payload, StepContext& context) {
         prefer(from);
       }
       if (!mark_answered(session, part)) return;
-      end(index, Returning::ok, answer.response.value, context);
+      end(index, Completion::ok, answer.response.value, context);
       return;
     case Outcome::failed:
-      end(index, Returning::fail, 0, context);
+      end(index, Completion::fail, 0, context);
       return;
     case Outcome::redirect:
       break;
@@ -461,17 +461,18 @@ void Client::send_part(std::uint32_t index, std::uint32_t part, StepContext& con
   append(context.effects->sends, targets[second], payload);
 }
 
-void Client::end(std::uint32_t index, Returning outcome, std::int64_t value, StepContext& context) {
+void Client::end(std::uint32_t index, Completion outcome, std::int64_t value,
+                 StepContext& context) {
   Session& session = sessions_[index];
   const Command& command = session.command;
   session.busy = false;
-  if (outcome == Returning::ok && !last_seen_.empty()) {
+  if (outcome == Completion::ok && !last_seen_.empty()) {
     if (command.operation == Operation::read) last_seen_[command.key] = value;
     if (command.operation == Operation::write) last_seen_[command.key] = command.value;
     if (command.operation == Operation::cas && value != 0) last_seen_[command.key] = command.value;
     if (command.operation == Operation::delete_) last_seen_[command.key] = 0;
   }
-  if (settings_.prompts && outcome == Returning::ok) {
+  if (settings_.prompts && outcome == Completion::ok) {
     // The end of an answer may overtake its beginning.
     if (!session.streaming) append(context.effects->facts, FirstTokenSeen{id(index, context)});
     conversations_.answered(*settings_.prompts, index, context.local_now);
@@ -504,7 +505,7 @@ void Client::expire(StepContext& context) {
     Session& session = sessions_[due.session];
     if (session.first == preferred_ && !spread(session)) preferred_ = after(session.target);
     session.given_up = due.sequence;
-    end(due.session, Returning::info, 0, context);
+    end(due.session, Completion::info, 0, context);
   }
   while (!retries_.empty() && (retries_.front().at <= now || is_finished(retries_.front()))) {
     const Due due = retries_.front();

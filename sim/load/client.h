@@ -121,7 +121,7 @@ class Client final : public Process {
   void begin(std::uint32_t session, const Command& command, StepContext& context);
   void send(std::uint32_t session, StepContext& context);
   void send_part(std::uint32_t session, std::uint32_t part, StepContext& context);
-  void end(std::uint32_t session, Returning outcome, std::int64_t value, StepContext& context);
+  void end(std::uint32_t session, Completion outcome, std::int64_t value, StepContext& context);
   void expire(StepContext& context);
   void arm(Time at, StepContext& context);
   void prefer(NodeId answered);

@@ -21,7 +21,7 @@ HistoryLine HistoryRecorder::hear(const HeardFact& heard) {
     SIM_ASSERT(!s.open, "a session has one operation open at a time");
     // Jepsen retires a process whose operation ended unknown: that operation may still be under
     // way.
-    if (!s.has_process || s.current.outcome == Returning::info) {
+    if (!s.has_process || s.current.outcome == Completion::info) {
       s.current.process = next_process_++;
       s.has_process = true;
     }
@@ -36,7 +36,7 @@ HistoryLine HistoryRecorder::hear(const HeardFact& heard) {
     s.current.result = 0;
     s.current.invoked = heard.at;
     s.current.returned = Time::max();
-    s.current.outcome = Returning::info;
+    s.current.outcome = Completion::info;
     ++invoked_;
     ++open_count_;
     if (keep_) kept_.push_back(s.current);
@@ -49,7 +49,7 @@ HistoryLine HistoryRecorder::hear(const HeardFact& heard) {
   return {false, &s.current, heard.event};
 }
 
-void HistoryRecorder::end(Session& s, Returning outcome, std::int64_t value, Time at) {
+void HistoryRecorder::end(Session& s, Completion outcome, std::int64_t value, Time at) {
   s.open = false;
   s.current.outcome = outcome;
   s.current.result = value;
@@ -57,8 +57,8 @@ void HistoryRecorder::end(Session& s, Returning outcome, std::int64_t value, Tim
   --open_count_;
   ++ended_[static_cast<std::size_t>(outcome)];
   const Duration waited = at - s.current.invoked;
-  (outcome == Returning::ok ? latencies_ : failures_).record(counted(outcome, waited));
-  if (outcome == Returning::ok) last_ok_ = at;
+  (outcome == Completion::ok ? latencies_ : failures_).record(counted(outcome, waited));
+  if (outcome == Completion::ok) last_ok_ = at;
   if (keep_) kept_[s.current.number] = s.current;
 }
 
@@ -67,7 +67,7 @@ std::vector<ClientOperation> HistoryRecorder::crashed(NodeId client, Time at) {
   if (client.value >= sessions_.size()) return cut_short;
   for (Session& s : sessions_[client.value]) {
     if (!s.open) continue;
-    end(s, Returning::info, 0, at);
+    end(s, Completion::info, 0, at);
     cut_short.push_back(s.current);
   }
   return cut_short;
@@ -78,7 +78,7 @@ Histogram HistoryRecorder::failures(Time end) const {
   for (const auto& of_client : sessions_) {
     for (const Session& s : of_client) {
       const Duration waited = end - s.current.invoked;
-      if (s.open && waited > latencies_.max()) all.record(counted(Returning::info, waited));
+      if (s.open && waited > latencies_.max()) all.record(counted(Completion::info, waited));
     }
   }
   return all;
@@ -112,7 +112,7 @@ void write_value_or_null(JsonWriter& w, std::int64_t value) {
 
 void write_value(JsonWriter& w, const HistoryLine& line) {
   const ClientOperation& op = *line.operation;
-  const bool ok = !line.invocation && op.outcome == Returning::ok;
+  const bool ok = !line.invocation && op.outcome == Completion::ok;
   switch (op.operation) {
     case Operation::read:
     case Operation::dequeue:
@@ -151,7 +151,7 @@ void write_operation(JsonWriter& w, const HistoryLine& line) {
   w.key("value");
   write_value(w, line);
   // A refused operation still observed the state, so it is ok with "applied": false.
-  const bool ok = !line.invocation && op.outcome == Returning::ok;
+  const bool ok = !line.invocation && op.outcome == Completion::ok;
   const bool may_be_refused =
       op.operation == Operation::cas || op.operation == Operation::delete_ ||
       op.operation == Operation::acquire || op.operation == Operation::release;

@@ -34,7 +34,9 @@ class HistoryRecorder {
 
   bool keeps() const { return keep_; }
   std::uint64_t invoked() const { return invoked_; }
-  std::uint64_t ended(Returning outcome) const { return ended_[static_cast<std::size_t>(outcome)]; }
+  std::uint64_t ended(Completion outcome) const {
+    return ended_[static_cast<std::size_t>(outcome)];
+  }
   std::uint64_t open() const { return open_count_; }
   // The latencies of successful operations.
   const Histogram& latencies() const { return latencies_; }
@@ -42,8 +44,8 @@ class HistoryRecorder {
   // `end` counts as failed only if it has waited longer than any success took.
   Histogram failures(Time end) const;
   // The latency charged to an operation. A failure costs at least the timeout.
-  Duration counted(Returning outcome, Duration waited) const {
-    return outcome == Returning::ok ? waited : std::max(waited, timeout_);
+  Duration counted(Completion outcome, Duration waited) const {
+    return outcome == Completion::ok ? waited : std::max(waited, timeout_);
   }
   Time last_ok() const { return last_ok_; }
   // The total time that the open operations have waited.
@@ -60,7 +62,7 @@ class HistoryRecorder {
     bool has_process = false;
   };
   Session& session(const RequestId& request);
-  void end(Session& session, Returning outcome, std::int64_t value, Time at);
+  void end(Session& session, Completion outcome, std::int64_t value, Time at);
 
   bool keep_;
   Duration timeout_;  // of the clients

@@ -18,7 +18,7 @@ std::vector<CheckExtension>& all_check_extensions() {
 
 }  // namespace
 
-void Objections::raise(Violation violation) { raised_.push_back(std::move(violation)); }
+void Violations::raise(Violation violation) { raised_.push_back(std::move(violation)); }
 
 void Checker::raise(const HeardFact& heard, const Sentence& sentence,
                     std::initializer_list<EventId> witnesses) const {
@@ -29,7 +29,7 @@ void Checker::raise(const HeardFact& heard, const Sentence& sentence,
                     std::vector<EventId> witnesses) const {
   std::erase(witnesses, EventId{});
   witnesses.push_back(heard.event);
-  objections_->raise(
+  violations_->raise(
       {std::string(property_), sentence, heard.event, heard.at, heard.node, std::move(witnesses)});
 }
 

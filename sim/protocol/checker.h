@@ -95,7 +95,7 @@ class Checker : public FactListener {
  private:
   friend class Checks;
   std::string_view property_;
-  Objections* objections_ = nullptr;
+  Violations* violations_ = nullptr;
 };
 
 // Creates and copies the listeners of one class. The caller owns the results.

@@ -51,7 +51,7 @@ Sentence invoked_words(const Invoked& f) {
 }
 
 Sentence returned_words(const Returned& f) {
-  if (f.outcome == Returning::ok) return {"saw {} end: answered {}", f.request, f.value};
+  if (f.outcome == Completion::ok) return {"saw {} end: answered {}", f.request, f.value};
   return {"saw {} end: {}", f.request, f.outcome};
 }
 

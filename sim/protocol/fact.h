@@ -318,17 +318,17 @@ struct Invoked {
              field("expected", &Invoked::expected)};
 };
 
-// How an operation ended for its client: it took effect, it never will, or the client gave up and
-// does not know.
-enum class Returning : std::uint8_t { ok, fail, info };
-constexpr auto enumerators(Returning) {
+// How an operation ended for its client, in Jepsen's words: it took effect (ok), it never will
+// (fail), or the client gave up and does not know (info).
+enum class Completion : std::uint8_t { ok, fail, info };
+constexpr auto enumerators(Completion) {
   return std::array<std::string_view, 3>{"ok", "fail", "info"};
 }
 
 // The client's operation has ended.
 struct Returned {
   RequestId request;
-  Returning outcome = Returning::ok;
+  Completion outcome = Completion::ok;
   std::int64_t value = 0;
   static constexpr std::string_view name = "returned";
   static constexpr auto fields =

@@ -62,8 +62,8 @@ enum class Hook : std::uint8_t {
   capacity,
   // GoalInfo P::goals[]: situations that sweeps should reach (goal.h).
   goals,
-  // bool Config::opens(std::size_t goal) const: whether these options can reach a goal.
-  opens,
+  // bool Config::can_reach(std::size_t goal) const: whether these options can reach a goal.
+  can_reach,
   // Account P::account() const: the state that the node's facts add up to (account.h).
   account,
   // bool P::remembers() const, for an algorithm that keeps nothing on disk: whether the node has
@@ -90,7 +90,7 @@ struct AlgorithmInfo {
   ConfigSpec config;                      // how the options are read, described and written
   std::unique_ptr<Process> (*make)(const std::any& config) = nullptr;
   Duration (*inactivity_timeout)(const std::any& config) = nullptr;
-  void (*vary)(std::any& config, Stream& dice, Duration round_trip) = nullptr;
+  void (*vary)(std::any& config, Stream& random, Duration round_trip) = nullptr;
   bool (*tolerates_disruptive_servers)(const std::any& config) = nullptr;
   bool (*serves)(const std::any& config, Operation operation) = nullptr;
   bool (*linearizable)(const std::any& config, Operation operation) = nullptr;
@@ -190,7 +190,7 @@ class Register {
     check_hook<Hook::misfit_with, requires { &Config::misfit_with; }>();
     check_hook<Hook::capacity, requires { &Config::capacity; }>();
     check_hook<Hook::goals, requires { &P::goals; }>();
-    check_hook<Hook::opens, requires { &Config::opens; }>();
+    check_hook<Hook::can_reach, requires { &Config::can_reach; }>();
     check_hook<Hook::account, requires(const P& node) { node.account(); }>();
     check_hook<Hook::remembers, requires(const P& node) { node.remembers(); }>();
     check_hook<Hook::connect, requires { &Config::connect; }>();
@@ -208,8 +208,8 @@ class Register {
     if constexpr (has<Hook::inactivity_timeout>) return typed(config).inactivity_timeout();
     return {1'000'000'000};
   }
-  static void vary(std::any& config, Stream& dice, Duration round_trip) {
-    if constexpr (has<Hook::vary>) std::any_cast<Config>(&config)->vary(dice, round_trip);
+  static void vary(std::any& config, Stream& random, Duration round_trip) {
+    if constexpr (has<Hook::vary>) std::any_cast<Config>(&config)->vary(random, round_trip);
   }
   static bool tolerates_disruptive_servers(const std::any& config) {
     if constexpr (has<Hook::tolerates_disruptive_servers>) {
@@ -266,9 +266,9 @@ class Register {
   }
   static std::uint64_t open_goals(const std::any& config) {
     std::uint64_t open = ~std::uint64_t{0};
-    if constexpr (has<Hook::opens>) {
+    if constexpr (has<Hook::can_reach>) {
       for (std::size_t goal = 0; goal < std::size(P::goals); ++goal) {
-        if (!typed(config).opens(goal)) open &= ~(std::uint64_t{1} << goal);
+        if (!typed(config).can_reach(goal)) open &= ~(std::uint64_t{1} << goal);
       }
     }
     return open;

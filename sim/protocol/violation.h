@@ -21,7 +21,7 @@ struct Violation {
 };
 
 // Collects the violations of a run. A run ends after the first event that raises one.
-class Objections {
+class Violations {
  public:
   void raise(Violation violation);
   bool empty() const { return raised_.empty(); }

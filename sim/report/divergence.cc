@@ -23,44 +23,44 @@ std::string message(const Occurrence& seen, const World& world, const Names& nam
 std::string occurrence_in_words(const Occurrence& seen, const World& world, const Names& names) {
   const std::string name(name_of(seen.what));
   switch (seen.what) {
-    case Sight::received:
+    case OccurrenceKind::received:
       return "received " + message(seen, world, names) + " from " + names.of(seen.peer);
-    case Sight::sent:
+    case OccurrenceKind::sent:
       return "sent " + message(seen, world, names) + " to " + names.of(seen.peer);
-    case Sight::dropped:
+    case OccurrenceKind::dropped:
       return message(seen, world, names) + " to " + names.of(seen.peer) + " will not arrive (" +
              std::string(name_of(seen.reason)) + ")";
-    case Sight::fired:
+    case OccurrenceKind::fired:
       return "timer \"" + std::string(world.process(seen.node).timer_name(seen.timer)) + "\" fired";
-    case Sight::stated:
+    case OccurrenceKind::stated:
       return names.words(*seen.fact);
-    case Sight::persisted:
-    case Sight::crashed:
+    case OccurrenceKind::persisted:
+    case OccurrenceKind::crashed:
       return name + ", " + with_commas(seen.records) +
-             (seen.what == Sight::crashed ? " records lost" : " records");
-    case Sight::broke_rule:
+             (seen.what == OccurrenceKind::crashed ? " records lost" : " records");
+    case OccurrenceKind::broke_rule:
       return "broke its rule \"" + std::string(seen.sentence) + "\"";
-    case Sight::cut:
-    case Sight::healed:
+    case OccurrenceKind::cut:
+    case OccurrenceKind::healed:
       return name + " the link to " + names.of(seen.peer);
-    case Sight::imposed:
-    case Sight::lifted:
+    case OccurrenceKind::imposed:
+    case OccurrenceKind::lifted:
       if (seen.condition == nullptr) return name + " \"" + std::string(seen.sentence) + "\"";
       return name + " \"" + std::string(name_of(*seen.condition)) + "\" on the link to " +
              names.of(seen.peer);
-    case Sight::corrupted:
+    case OccurrenceKind::corrupted:
       return "a message to " + names.of(seen.peer) + " is damaged on its way, to " +
              message(seen, world, names);
-    case Sight::damaged:
+    case OccurrenceKind::damaged:
       return "record " + with_commas(seen.records) + " of its disk: " + std::string(seen.sentence);
-    case Sight::refused:
+    case OccurrenceKind::refused:
       return "does not start: record " + with_commas(seen.records) + " is unreadable";
-    case Sight::clock_set:
+    case OccurrenceKind::clock_set:
       return name + " by " + to_text(seen.step);
-    case Sight::booted:
-    case Sight::flushed:
-    case Sight::paused:
-    case Sight::resumed:
+    case OccurrenceKind::booted:
+    case OccurrenceKind::flushed:
+    case OccurrenceKind::paused:
+    case OccurrenceKind::resumed:
       break;
   }
   return name;

@@ -29,7 +29,7 @@ std::string in_words(const Happening& happening);
 class Happenings final : public Recorder {
  public:
   Happenings(const Scenario& scenario, std::uint64_t first, std::uint64_t last);
-  SightMask wants() const override { return all_sights; }
+  OccurrenceMask wants() const override { return all_occurrences; }
   void see(const Occurrence& seen, const World& world) override;
   void begin(const Scenario&, const World&) override {}
   void line(const HistoryLine&) override {}

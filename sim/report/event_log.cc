@@ -38,63 +38,64 @@ EventLog::EventLog(const Scenario& scenario)
 void EventLog::see(const Occurrence& seen, const World& world) {
   outages_.see(seen);
   for (WorldWatcher* watcher : checks_.watchers()) notify(*watcher, seen);
-  if ((impairing & sight(seen.what)) != 0) {
+  if ((impairing & mask_of(seen.what)) != 0) {
     notify_impairment(checks_, group_of_[seen.node.value], seen, world);
   }
-  LoggedEvent& moment = moments_.emplace_back();
-  moment.number = forgotten_ + moments_.size() - 1;
-  moment.what = seen.what;
-  moment.event = seen.event;
-  moment.cause = seen.cause;
-  moment.at = seen.at;
-  moment.node = seen.node;
-  moment.life = seen.life;
-  moment.peer = seen.peer;
-  moment.message = seen.message;
-  moment.reason = seen.reason;
+  LoggedEvent& logged = entries_.emplace_back();
+  logged.number = forgotten_ + entries_.size() - 1;
+  logged.what = seen.what;
+  logged.event = seen.event;
+  logged.cause = seen.cause;
+  logged.at = seen.at;
+  logged.node = seen.node;
+  logged.life = seen.life;
+  logged.peer = seen.peer;
+  logged.message = seen.message;
+  logged.reason = seen.reason;
   if (!seen.state.empty()) states_[seen.node.value] = seen.state;
   if (seen.fact != nullptr) {
-    moment.fact = *seen.fact;
+    logged.fact = *seen.fact;
     hear(seen);
-  } else if (seen.what == Sight::sent || seen.what == Sight::received) {
+  } else if (seen.what == OccurrenceKind::sent || seen.what == OccurrenceKind::received) {
     const AnyPool& pool = world.pools()[seen.payload];
-    moment.name = pool.message_name(seen.payload.slot);
-    note_request(pool, seen.payload, moment);
+    logged.name = pool.message_name(seen.payload.slot);
+    note_request(pool, seen.payload, logged);
     if (const maelstrom::Call* call = maelstrom::find_call(world, seen)) {
-      moment.request = call->id;
-      moment.response.outcome = moment.name == "error" ? Outcome::failed : Outcome::ok;
+      logged.request = call->id;
+      logged.response.outcome = logged.name == "error" ? Outcome::failed : Outcome::ok;
     }
-    JsonWriter w(moment.json, state_style());
+    JsonWriter w(logged.json, state_style());
     w.begin_object();
     pool.write_members(seen.payload.slot, w);
     w.end_object();
-    if (seen.what == Sight::received) moment.state = seen.state;
-    if (seen.what == Sight::sent) sendings_[seen.message] = moment.number;
-    const bool answers = seen.what == Sight::sent && seen.payload.type == Pools::answer_type;
-    if (answers) moment.state = seen.state;
-  } else if (seen.what == Sight::fired) {
-    moment.name = world.process(seen.node).timer_name(seen.timer);
-  } else if (seen.what == Sight::broke_rule) {
-    moment.name = seen.sentence;
+    if (seen.what == OccurrenceKind::received) logged.state = seen.state;
+    if (seen.what == OccurrenceKind::sent) sendings_[seen.message] = logged.number;
+    const bool answers =
+        seen.what == OccurrenceKind::sent && seen.payload.type == Pools::answer_type;
+    if (answers) logged.state = seen.state;
+  } else if (seen.what == OccurrenceKind::fired) {
+    logged.name = world.process(seen.node).timer_name(seen.timer);
+  } else if (seen.what == OccurrenceKind::broke_rule) {
+    logged.name = seen.sentence;
   } else {
-    keep_records(moment, seen, world);
+    keep_records(logged, seen, world);
   }
-  if (moments_.size() > most) {
-    const LoggedEvent& oldest = moments_.front();
-    if (oldest.what == Sight::sent) sendings_.erase(oldest.message);
-    moments_.pop_front();
+  if (entries_.size() > most) {
+    const LoggedEvent& oldest = entries_.front();
+    if (oldest.what == OccurrenceKind::sent) sendings_.erase(oldest.message);
+    entries_.pop_front();
     ++forgotten_;
   }
 }
 
 // A crash reports only how many records it loses. Those are the node's newest records.
-void EventLog::keep_records(LoggedEvent& moment, const Occurrence& seen, const World& world) {
+void EventLog::keep_records(LoggedEvent& logged, const Occurrence& seen, const World& world) {
   const Process& process = world.process(seen.node);
   std::deque<std::string>& newest = records_[seen.node.value];
-  JsonWriter w(moment.json, state_style());
-  if (seen.what == Sight::booted) {
+  JsonWriter w(logged.json, state_style());
+  if (seen.what == OccurrenceKind::booted) {
     w.raw(seen.state);
-  } else if (seen.what == Sight::persisted) {
+  } else if (seen.what == OccurrenceKind::persisted) {
     w.begin_array();
     for (std::uint64_t i = process.journal_size() - seen.records; i < process.journal_size(); ++i) {
       std::string record;
@@ -107,8 +108,8 @@ void EventLog::keep_records(LoggedEvent& moment, const Occurrence& seen, const W
       if (newest.size() > most_records) newest.pop_front();
     }
     w.end_array();
-  } else if (seen.what == Sight::crashed) {
-    moment.lost = seen.records;
+  } else if (seen.what == OccurrenceKind::crashed) {
+    logged.lost = seen.records;
     const std::size_t known = std::min<std::size_t>(seen.records, newest.size());
     w.begin_array();
     for (std::size_t i = newest.size() - known; i < newest.size(); ++i) w.raw(newest[i]);
@@ -121,28 +122,28 @@ void EventLog::keep_records(LoggedEvent& moment, const Occurrence& seen, const W
 void EventLog::hear(const Occurrence& seen) {
   const HeardFact heard{seen.fact, seen.event, seen.cause, seen.at, seen.node, seen.life};
   checks_.hear(group_of_[seen.node.value], heard);
-  const Objections objections = std::exchange(checks_.objections(), {});
-  for (const Violation& objection : objections.all()) {
+  const Violations violations = std::exchange(checks_.violations(), {});
+  for (const Violation& violation : violations.all()) {
     const bool known =
         std::any_of(first_objections_.begin(), first_objections_.end(),
-                    [&](const Violation& other) { return other.property == objection.property; });
-    if (!known) first_objections_.push_back(objection);
+                    [&](const Violation& other) { return other.property == violation.property; });
+    if (!known) first_objections_.push_back(violation);
   }
 }
 
 std::vector<const LoggedEvent*> EventLog::of(EventId event) const {
   std::vector<const LoggedEvent*> found;
-  auto at = std::lower_bound(moments_.begin(), moments_.end(), event,
+  auto at = std::lower_bound(entries_.begin(), entries_.end(), event,
                              [](const LoggedEvent& m, EventId wanted) { return m.event < wanted; });
-  for (; at != moments_.end() && at->event == event; ++at) found.push_back(&*at);
+  for (; at != entries_.end() && at->event == event; ++at) found.push_back(&*at);
   return found;
 }
 
 const LoggedEvent* EventLog::start_of(EventId step) const {
-  for (const LoggedEvent* moment : of(step)) {
-    if (moment->what == Sight::received || moment->what == Sight::fired ||
-        moment->what == Sight::booted) {
-      return moment;
+  for (const LoggedEvent* logged : of(step)) {
+    if (logged->what == OccurrenceKind::received || logged->what == OccurrenceKind::fired ||
+        logged->what == OccurrenceKind::booted) {
+      return logged;
     }
   }
   return nullptr;
@@ -154,11 +155,11 @@ const LoggedEvent* EventLog::sending(std::uint64_t message) const {
 }
 
 const LoggedEvent* EventLog::returned(NodeId client, Time at) const {
-  auto moment = std::lower_bound(moments_.begin(), moments_.end(), at,
+  auto logged = std::lower_bound(entries_.begin(), entries_.end(), at,
                                  [](const LoggedEvent& m, Time wanted) { return m.at < wanted; });
-  for (; moment != moments_.end() && moment->at == at; ++moment) {
-    const bool ends = moment->fact && moment->fact->is<Returned>();
-    if (ends && moment->node == client) return &*moment;
+  for (; logged != entries_.end() && logged->at == at; ++logged) {
+    const bool ends = logged->fact && logged->fact->is<Returned>();
+    if (ends && logged->node == client) return &*logged;
   }
   return nullptr;
 }
@@ -166,28 +167,28 @@ const LoggedEvent* EventLog::returned(NodeId client, Time at) const {
 const LoggedEvent* EventLog::leader_at(const LoggedEvent& answer) const {
   const LoggedEvent* latest = nullptr;
   Term highest;
-  for (const LoggedEvent& moment : moments_) {
-    if (moment.number > answer.number) break;
-    if (!moment.fact || group_of_[moment.node.value] != group_of_[answer.node.value]) continue;
-    const auto* elected = moment.fact->get_if<Elected>();
+  for (const LoggedEvent& logged : entries_) {
+    if (logged.number > answer.number) break;
+    if (!logged.fact || group_of_[logged.node.value] != group_of_[answer.node.value]) continue;
+    const auto* elected = logged.fact->get_if<Elected>();
     if (elected == nullptr || elected->term < highest) continue;
     highest = elected->term;
-    latest = &moment;
+    latest = &logged;
   }
   return latest;
 }
 
 const LoggedEvent* EventLog::shown_before(const LoggedEvent& answer, NodeId node) const {
   for (std::uint64_t number = answer.number; number-- > forgotten_;) {
-    const LoggedEvent& moment = (*this)[number];
-    if (moment.node == node && !moment.state.empty()) return &moment;
+    const LoggedEvent& logged = (*this)[number];
+    if (logged.node == node && !logged.state.empty()) return &logged;
   }
   return nullptr;
 }
 
 const LoggedEvent* EventLog::written_by(EventId step) const {
-  for (const LoggedEvent* moment : of(step)) {
-    if (moment->what == Sight::persisted) return moment;
+  for (const LoggedEvent* logged : of(step)) {
+    if (logged->what == OccurrenceKind::persisted) return logged;
   }
   return nullptr;
 }

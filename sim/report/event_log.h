@@ -19,7 +19,7 @@ namespace ballast {
 
 struct LoggedEvent {
   std::uint64_t number = 0;  // position in the log, from 0
-  Sight what = Sight::booted;
+  OccurrenceKind what = OccurrenceKind::booted;
   EventId event;
   EventId cause;
   Time at;
@@ -45,7 +45,7 @@ class EventLog final : public Recorder {
  public:
   explicit EventLog(const Scenario& scenario);
 
-  SightMask wants() const override { return all_sights; }
+  OccurrenceMask wants() const override { return all_occurrences; }
   bool wants_states() const override { return true; }
   JsonWriter::Style state_style() const override { return JsonWriter::Style::typed; }
   void see(const Occurrence& seen, const World& world) override;
@@ -57,11 +57,11 @@ class EventLog final : public Recorder {
   const std::string& state(NodeId node) const { return states_[node.value]; }
 
   // In order of occurrence, so event numbers never decrease.
-  const std::deque<LoggedEvent>& all() const { return moments_; }
+  const std::deque<LoggedEvent>& all() const { return entries_; }
   const LoggedEvent& operator[](std::uint64_t number) const {
-    return moments_[number - forgotten_];
+    return entries_[number - forgotten_];
   }
-  const std::vector<Violation>& objections() const { return first_objections_; }
+  const std::vector<Violation>& violations() const { return first_objections_; }
   const OutageLog& outages() const { return outages_; }
 
   // The occurrences within one event.
@@ -85,10 +85,10 @@ class EventLog final : public Recorder {
   static constexpr std::size_t most = 400'000;
   static constexpr std::size_t most_records = 64;
 
-  void keep_records(LoggedEvent& moment, const Occurrence& seen, const World& world);
+  void keep_records(LoggedEvent& logged, const Occurrence& seen, const World& world);
   void hear(const Occurrence& seen);
 
-  std::deque<LoggedEvent> moments_;
+  std::deque<LoggedEvent> entries_;
   std::uint64_t forgotten_ = 0;
   std::map<std::uint64_t, std::uint64_t> sendings_;  // position in the log, by message
   std::vector<std::deque<std::string>> records_;     // the newest of each node, as JSON

@@ -64,14 +64,15 @@ void OpenMetrics::begin(const Scenario& scenario, const World& world) {
 void OpenMetrics::see(const Occurrence& seen, const World&) {
   Node& node = nodes_[seen.node.value - 1];
   ++node.seen[static_cast<std::size_t>(seen.what)];
-  if (seen.what == Sight::stated && seen.fact->get_if<Elected>() != nullptr) ++node.elections;
+  if (seen.what == OccurrenceKind::stated && seen.fact->get_if<Elected>() != nullptr)
+    ++node.elections;
 }
 
 void OpenMetrics::line(const HistoryLine& line) {
   const ClientOperation& op = *line.operation;
   Node& node = nodes_[op.client.value - 1];
   ++(line.invocation ? node.invoked : node.ended[static_cast<std::size_t>(op.outcome)]);
-  if (line.invocation || op.outcome != Returning::ok) return;
+  if (line.invocation || op.outcome != Completion::ok) return;
   const Duration latency = op.returned - op.invoked;
   node.latency_sum = saturating_add(node.latency_sum, latency);
   for (std::size_t i = 0; i < bounds.size(); ++i) node.buckets[i] += latency.ns <= bounds[i] * 1000;
@@ -99,28 +100,28 @@ void OpenMetrics::sample_node(NodeId id) {
   const auto total = [&](std::string_view name, std::uint64_t count) {
     put(name, "_total", std::to_string(count));
   };
-  const auto seen = [&](Sight what) { return node.seen[static_cast<std::size_t>(what)]; };
-  const auto ended = [&](Returning how) { return node.ended[static_cast<std::size_t>(how)]; };
+  const auto seen = [&](OccurrenceKind what) { return node.seen[static_cast<std::size_t>(what)]; };
+  const auto ended = [&](Completion how) { return node.ended[static_cast<std::size_t>(how)]; };
   put("up", "", world_->is_up(id) && !world_->is_paused(id) ? "1" : "0");
   put("clock_offset_seconds", "", fixed_point((world_->local_time(id) - world_->now()).ns, 9));
-  total("boots", seen(Sight::booted));
-  total("messages_sent", seen(Sight::sent));
-  total("messages_received", seen(Sight::received));
-  total("messages_dropped", seen(Sight::dropped));
+  total("boots", seen(OccurrenceKind::booted));
+  total("messages_sent", seen(OccurrenceKind::sent));
+  total("messages_received", seen(OccurrenceKind::received));
+  total("messages_dropped", seen(OccurrenceKind::dropped));
   if (id.value <= servers_) {
-    total("disk_writes", seen(Sight::persisted));
+    total("disk_writes", seen(OccurrenceKind::persisted));
     total("elections", node.elections);
     return;
   }
   total("requests", node.invoked);
-  total("requests_failed", ended(Returning::fail));
-  total("requests_unknown", ended(Returning::info));
+  total("requests_failed", ended(Completion::fail));
+  total("requests_unknown", ended(Completion::info));
   constexpr std::string_view latency = "request_duration_seconds";
   for (std::size_t i = 0; i < bounds.size(); ++i) {
     put(latency, "_bucket", std::to_string(node.buckets[i]), bucket_bound(bounds[i]));
   }
-  put(latency, "_bucket", std::to_string(ended(Returning::ok)), "+Inf");
-  put(latency, "_count", std::to_string(ended(Returning::ok)));
+  put(latency, "_bucket", std::to_string(ended(Completion::ok)), "+Inf");
+  put(latency, "_count", std::to_string(ended(Completion::ok)));
   put(latency, "_sum", fixed_point(node.latency_sum.ns, 9));
 }
 

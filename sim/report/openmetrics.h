@@ -19,7 +19,7 @@ class OpenMetrics final : public Recorder {
   // Keeps the points between these two true times.
   OpenMetrics(Time from, Time until) : from_(from), until_(until) {}
 
-  SightMask wants() const override { return all_sights; }
+  OccurrenceMask wants() const override { return all_occurrences; }
   void see(const Occurrence& seen, const World& world) override;
   void begin(const Scenario& scenario, const World& world) override;
   void line(const HistoryLine& line) override;
@@ -36,10 +36,10 @@ class OpenMetrics final : public Recorder {
 
   struct Node {
     std::string labels;
-    std::array<std::uint64_t, enumerators(Sight{}).size()> seen{};
+    std::array<std::uint64_t, enumerators(OccurrenceKind{}).size()> seen{};
     std::uint64_t elections = 0;
     std::uint64_t invoked = 0;
-    std::array<std::uint64_t, enumerators(Returning{}).size()> ended{};
+    std::array<std::uint64_t, enumerators(Completion{}).size()> ended{};
     std::array<std::uint64_t, bounds.size()> buckets{};  // cumulative
     Time latency_sum;
     std::vector<std::string> lines;  // by family: the format forbids interleaving

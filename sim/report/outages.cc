@@ -14,19 +14,20 @@ std::string condition_name(const Occurrence& seen) {
 
 void OutageLog::see(const Occurrence& seen) {
   // StallEvidence lists the conditions of nodes, because observers do not see all of them.
-  if (seen.what == Sight::imposed && seen.condition == nullptr) return;
-  const Sight what = seen.what;
-  if (what == Sight::crashed || what == Sight::paused || what == Sight::cut ||
-      what == Sight::imposed) {
+  if (seen.what == OccurrenceKind::imposed && seen.condition == nullptr) return;
+  const OccurrenceKind what = seen.what;
+  if (what == OccurrenceKind::crashed || what == OccurrenceKind::paused ||
+      what == OccurrenceKind::cut || what == OccurrenceKind::imposed) {
     begin(what, seen);
   }
-  if (what == Sight::booted) end(Sight::crashed, seen);
-  if (what == Sight::resumed || what == Sight::crashed) end(Sight::paused, seen);
-  if (what == Sight::healed) end(Sight::cut, seen);
-  if (what == Sight::lifted) end(Sight::imposed, seen);
+  if (what == OccurrenceKind::booted) end(OccurrenceKind::crashed, seen);
+  if (what == OccurrenceKind::resumed || what == OccurrenceKind::crashed)
+    end(OccurrenceKind::paused, seen);
+  if (what == OccurrenceKind::healed) end(OccurrenceKind::cut, seen);
+  if (what == OccurrenceKind::lifted) end(OccurrenceKind::imposed, seen);
 }
 
-void OutageLog::begin(Sight what, const Occurrence& seen) {
+void OutageLog::begin(OccurrenceKind what, const Occurrence& seen) {
   const std::string name = condition_name(seen);
   const auto [open, is_new] =
       open_.try_emplace({what, name, seen.node, seen.peer}, outages_.size());
@@ -37,11 +38,12 @@ void OutageLog::begin(Sight what, const Occurrence& seen) {
   }
 }
 
-void OutageLog::end(Sight what, const Occurrence& seen) {
+void OutageLog::end(OccurrenceKind what, const Occurrence& seen) {
   const auto open = open_.find({what, condition_name(seen), seen.node, seen.peer});
   if (open == open_.end()) return;
   Outage& outage = outages_[open->second];
-  if (--outage.depth > 0 && seen.what != Sight::crashed) return;  // a crash ends all pauses
+  if (--outage.depth > 0 && seen.what != OccurrenceKind::crashed)
+    return;  // a crash ends all pauses
   outage.until = seen.at;
   open_.erase(open);
 }
@@ -67,7 +69,7 @@ Sentence OutageLog::take_links(std::vector<const Outage*>& links) {
   std::erase_if(links, [&](const Outage* link) { return touches(link, node); });
   sort_with(to);
   sort_with(from);
-  const bool cut = first.what == Sight::cut;
+  const bool cut = first.what == OccurrenceKind::cut;
   if (cut && to == from) return {"{} has been cut off from {} since {}", node, to, first.from};
   const Sentence which = to == from     ? Sentence("of {} with {}", node, to)
                          : from.empty() ? Sentence("from {} to {}", node, to)
@@ -85,10 +87,10 @@ std::vector<Sentence> OutageLog::in_force(Time at) const {
   for (const Outage& each : outages_) {
     if (each.from > at || each.until <= at) continue;
     if (each.peer) {
-      (each.what == Sight::cut ? cuts : degraded).push_back(&each);
+      (each.what == OccurrenceKind::cut ? cuts : degraded).push_back(&each);
     } else {
       all.push_back({"{} has been {} since {}", each.node,
-                     each.what == Sight::crashed ? "down" : "paused", each.from});
+                     each.what == OccurrenceKind::crashed ? "down" : "paused", each.from});
     }
   }
   while (!cuts.empty()) all.push_back(take_links(cuts));

@@ -21,7 +21,7 @@ class OutageLog {
 
  private:
   struct Outage {
-    Sight what;             // crashed, paused, cut or imposed
+    OccurrenceKind what;    // crashed, paused, cut or imposed
     std::string condition;  // the name, if imposed
     NodeId node;
     NodeId peer;  // the receiving end of a link
@@ -29,10 +29,10 @@ class OutageLog {
     Time until = Time::max();
     int depth = 1;  // pauses, cuts and conditions nest
   };
-  using Key = std::tuple<Sight, std::string, NodeId, NodeId>;
+  using Key = std::tuple<OccurrenceKind, std::string, NodeId, NodeId>;
 
-  void begin(Sight what, const Occurrence& seen);
-  void end(Sight what, const Occurrence& seen);
+  void begin(OccurrenceKind what, const Occurrence& seen);
+  void end(OccurrenceKind what, const Occurrence& seen);
   static Sentence take_links(std::vector<const Outage*>& links);
 
   std::vector<Outage> outages_;      // in order of their start

@@ -20,7 +20,7 @@ Recording::Recording(const RecordingOptions& options, std::ostream* history)
           "from_ns,to_ns,invoked,ok,fail,info,failed_share,p50_ns,p99_ns,max_ns,sent,received,"
           "dropped,elections,nodes_up,routed,most_routed,moved\n") {
   if (!options.page) return;
-  packed_sights_ =
+  packed_occurrences_ =
       trace_.wants() | (options.trace >= TraceLevel::messages ? PackedTrace::links : 0);
 }
 

@@ -27,13 +27,16 @@ class Recording final : public Recorder {
  public:
   explicit Recording(const RecordingOptions& options, std::ostream* history = nullptr);
 
-  SightMask wants() const override { return trace_.wants() | Spread::wants() | packed_sights_; }
+  OccurrenceMask wants() const override {
+    return trace_.wants() | Spread::wants() | packed_occurrences_;
+  }
   bool wants_states() const override { return trace_.wants_states(); }
   bool wants_next_state() const override { return trace_.wants_next_state(); }
   void see(const Occurrence& seen, const World& world) override {
-    if ((packed_sights_ & sight(seen.what)) != 0) packed_.see(seen, world, trace_.keeps_next());
-    if ((trace_.wants() & sight(seen.what)) != 0) trace_.see(seen, world);
-    if ((Spread::wants() & sight(seen.what)) != 0) spread_.see(seen);
+    if ((packed_occurrences_ & mask_of(seen.what)) != 0)
+      packed_.see(seen, world, trace_.keeps_next());
+    if ((trace_.wants() & mask_of(seen.what)) != 0) trace_.see(seen, world);
+    if ((Spread::wants() & mask_of(seen.what)) != 0) spread_.see(seen);
   }
   void begin(const Scenario& scenario, const World& world) override;
   void line(const HistoryLine& line) override;
@@ -52,7 +55,7 @@ class Recording final : public Recorder {
  private:
   TraceSink trace_;
   PackedTrace packed_;
-  SightMask packed_sights_ = 0;
+  OccurrenceMask packed_occurrences_ = 0;
   std::ostream* history_;
   const World* world_ = nullptr;  // during the run
   std::string lines_;

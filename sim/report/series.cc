@@ -91,7 +91,7 @@ void Spread::place_key(const Routed& routed) {
 }
 
 void Spread::see(const Occurrence& seen) {
-  if (seen.what == Sight::crashed) {
+  if (seen.what == OccurrenceKind::crashed) {
     for (const auto& [ticket, endpoint] : open_[seen.node.value]) change(endpoint, false, seen.at);
     open_[seen.node.value].clear();
     return;

@@ -29,7 +29,9 @@ std::string latency_rows(const Histogram& answered, const Histogram& failed,
 // Work that an endpoint continues after the balancer gave up does not count.
 class Spread {
  public:
-  static constexpr SightMask wants() { return sight(Sight::stated) | sight(Sight::crashed); }
+  static constexpr OccurrenceMask wants() {
+    return mask_of(OccurrenceKind::stated) | mask_of(OccurrenceKind::crashed);
+  }
   void begin(const Scenario& scenario);
   void see(const Occurrence& seen);
 

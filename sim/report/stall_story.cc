@@ -107,14 +107,14 @@ class StallTeller {
     std::map<RequestId, const LoggedEvent*> open;
     for (const LoggedEvent* event : events_) {
       if (!names_.is_client(event->node)) continue;
-      if (event->what == Sight::crashed) {
+      if (event->what == OccurrenceKind::crashed) {
         std::erase_if(open, [&](const auto& each) { return each.second->node == event->node; });
       }
       if (!event->fact) continue;
       if (const auto* invoked = event->fact->get_if<Invoked>()) open[invoked->request] = event;
       if (const auto* returned = event->fact->get_if<Returned>()) {
         const LoggedEvent* begun = open[returned->request];
-        if (returned->outcome != Returning::ok && begun != nullptr && begun->at >= stall_.since)
+        if (returned->outcome != Completion::ok && begun != nullptr && begun->at >= stall_.since)
           continue;
         open.erase(returned->request);
       }
@@ -139,15 +139,16 @@ class StallTeller {
     std::map<NodeId, Exchange> exchanges;
     std::uint64_t attempts = 0;
     for (const LoggedEvent* event : events_) {
-      if (event->what == Sight::crashed) exchanges[event->node].held = nullptr;
+      if (event->what == OccurrenceKind::crashed) exchanges[event->node].held = nullptr;
       if (event->request != request) continue;
-      if (event->node == client && event->what == Sight::sent) {
+      if (event->node == client && event->what == OccurrenceKind::sent) {
         exchanges[event->peer].attempt = event;
         ++attempts;
       } else if (event->peer == client) {
         Exchange& exchange = exchanges[event->node];
-        if (event->what == Sight::sent) exchange = {exchange.attempt, nullptr, event};
-        if (event->what == Sight::received && exchange.held == nullptr) exchange.held = event;
+        if (event->what == OccurrenceKind::sent) exchange = {exchange.attempt, nullptr, event};
+        if (event->what == OccurrenceKind::received && exchange.held == nullptr)
+          exchange.held = event;
       }
     }
     show(&invoked, 95);
@@ -191,8 +192,8 @@ class StallTeller {
   Fate fate_of(const LoggedEvent& sending) const {
     for (const LoggedEvent* event : after(sending)) {
       if (event->message != sending.message) continue;
-      if (event->what == Sight::received) return {event, nullptr};
-      if (event->what == Sight::dropped) return {nullptr, event};
+      if (event->what == OccurrenceKind::received) return {event, nullptr};
+      if (event->what == OccurrenceKind::dropped) return {nullptr, event};
     }
     return {};
   }
@@ -211,7 +212,7 @@ class StallTeller {
     const std::vector<NodeId>& flushing = stall_.flushing;
     if (std::find(flushing.begin(), flushing.end(), step.node) == flushing.end()) return false;
     for (const LoggedEvent* event : after(step)) {
-      if (event->node == step.node && event->what == Sight::flushed) return false;
+      if (event->node == step.node && event->what == OccurrenceKind::flushed) return false;
     }
     return true;
   }
@@ -229,7 +230,7 @@ class StallTeller {
                 step.node};
       }
       for (const LoggedEvent* event : after(step)) {
-        if (event->what != Sight::sent || event->cause != step.event) continue;
+        if (event->what != OccurrenceKind::sent || event->cause != step.event) continue;
         const LoggedEvent* next = fate_of(*event).arrival;
         if (next != nullptr && !names_.is_client(next->node)) steps.push_back(next);
         if (next == nullptr && lost == nullptr) lost = event;
@@ -252,7 +253,7 @@ class StallTeller {
     const LoggedEvent* worst = nullptr;
     std::uint64_t most = 1;
     for (const LoggedEvent* event : events_) {
-      if (event->what != Sight::dropped || event->at < stall_.since) continue;
+      if (event->what != OccurrenceKind::dropped || event->at < stall_.since) continue;
       const LoggedEvent* sent = log_.sending(event->message);
       if (sent == nullptr || names_.is_client(sent->node) || names_.is_client(sent->peer)) continue;
       if (++counts[{sent->node, sent->peer, sent->name}] <= most) continue;
@@ -273,7 +274,7 @@ class StallTeller {
     for (const LoggedEvent* event : events_) {
       if (!event->fact) continue;
       const auto* returned = event->fact->get_if<Returned>();
-      if (returned != nullptr && returned->outcome == Returning::ok) answer = event;
+      if (returned != nullptr && returned->outcome == Completion::ok) answer = event;
       if (event->fact->is<Elected>()) election = event;
       if (event->at <= stall_.since && !names_.is_client(event->node))
         last_fact[event->node] = event;
@@ -286,10 +287,12 @@ class StallTeller {
   // Shows the first fact, timer and message of each kind at each server during the stall, with the
   // number of its repetitions.
   void show_repetitions() {
-    std::map<std::tuple<NodeId, Sight, std::string_view>, std::size_t> rows;
+    std::map<std::tuple<NodeId, OccurrenceKind, std::string_view>, std::size_t> rows;
     for (const LoggedEvent* event : events_) {
       if (event->at < stall_.since || names_.is_client(event->node) || event->request) continue;
-      if (!event->fact && event->what != Sight::fired && event->what != Sight::received) continue;
+      if (!event->fact && event->what != OccurrenceKind::fired &&
+          event->what != OccurrenceKind::received)
+        continue;
       const std::string_view kind = event->fact ? event->fact->name() : event->name;
       const auto [row, is_new] =
           rows.try_emplace({event->node, event->what, kind}, story_.rows.size());

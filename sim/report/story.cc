@@ -44,17 +44,17 @@ Property property_of(const Scenario& scenario, std::string_view name) {
   return {"The algorithm's own assertions hold.", "ensure() in its code"};
 }
 
-StoryLine line_at(const LoggedEvent& moment, std::string text) {
-  return {std::move(text), moment.at, moment.event};
+StoryLine line_at(const LoggedEvent& logged, std::string text) {
+  return {std::move(text), logged.at, logged.event};
 }
 
 // Selects the logged events that belong to the story of one violation.
 class Telling {
  public:
-  Telling(const Scenario& scenario, const EventLog& moments, const RunOutcome& outcome)
+  Telling(const Scenario& scenario, const EventLog& log, const RunOutcome& outcome)
       : scenario_(scenario),
         names_(scenario),
-        moments_(moments),
+        log_(log),
         outcome_(outcome),
         violation_(outcome.violations.front()),
         property_(property_of(scenario, violation_.property)) {}
@@ -71,15 +71,15 @@ class Telling {
     if (violation_.node) subjects_.nodes.insert(violation_.node);
     find_witnesses();
     if (!subjects_.entries.empty()) story.entry = *subjects_.entries.begin();
-    for (const Violation& objection : moments_.objections()) {
-      if (objection.property == violation_.property || objection.event > violation_.event) continue;
+    for (const Violation& violation : log_.violations()) {
+      if (violation.property == violation_.property || violation.event > violation_.event) continue;
       if (story.before.size() == most_before) break;
-      story.before.push_back({objection.property + " at " + to_brief_text(objection.at) + ": " +
-                                  names_.brief(objection.sentence),
-                              objection.at, objection.event, objection.property,
-                              std::string(property_of(scenario_, objection.property).summary)});
-      subjects_.add(objection.sentence.subjects());
-      for (const EventId event : objection.witnesses) involve(event);
+      story.before.push_back({violation.property + " at " + to_brief_text(violation.at) + ": " +
+                                  names_.brief(violation.sentence),
+                              violation.at, violation.event, violation.property,
+                              std::string(property_of(scenario_, violation.property).summary)});
+      subjects_.add(violation.sentence.subjects());
+      for (const EventId event : violation.witnesses) involve(event);
     }
     for (const LoggedEvent* witness : witnesses_) {
       story.causes.push_back(line_at(*witness, cause_of(*witness)));
@@ -93,8 +93,8 @@ class Telling {
     weigh_node_faults(story);
     for (const NodeId node : subjects_.nodes) {
       if (story.states.size() == most_states || names_.is_client(node)) continue;
-      if (moments_.state(node).empty()) continue;
-      const std::string state = state_in_words(moments_.state(node), names_, longest_final_state);
+      if (log_.state(node).empty()) continue;
+      const std::string state = state_in_words(log_.state(node), names_, longest_final_state);
       if (!state.empty()) story.states.push_back(names_.of(node) + ": " + state);
     }
     choose(story);
@@ -110,20 +110,20 @@ class Telling {
     for (const EventId event : violation_.witnesses) {
       const LoggedEvent* last = nullptr;
       std::vector<const LoggedEvent*> fitting;
-      for (const LoggedEvent* moment : moments_.of(event)) {
-        if (moment->what == Sight::broke_rule) fitting.push_back(moment);
-        if (!moment->fact) continue;
-        if (property_.facts && !property_.facts->contains(moment->fact->kind())) continue;
-        last = moment;
-        if (named.concern(*moment->fact)) fitting.push_back(moment);
+      for (const LoggedEvent* logged : log_.of(event)) {
+        if (logged->what == OccurrenceKind::broke_rule) fitting.push_back(logged);
+        if (!logged->fact) continue;
+        if (property_.facts && !property_.facts->contains(logged->fact->kind())) continue;
+        last = logged;
+        if (named.concern(*logged->fact)) fitting.push_back(logged);
       }
       const bool bystander = event == violation_.witnesses.back() && !witnesses_.empty();
       if (fitting.empty() && last != nullptr && !bystander) fitting.push_back(last);
-      for (const LoggedEvent* moment : fitting) {
-        if (moment->fact) subjects_.add_witness(*moment->fact);
+      for (const LoggedEvent* logged : fitting) {
+        if (logged->fact) subjects_.add_witness(*logged->fact);
         if (!named.entries.empty()) subjects_.entries = named.entries;
-        subjects_.nodes.insert(moment->node);
-        keep(moment, clash);
+        subjects_.nodes.insert(logged->node);
+        keep(logged, clash);
       }
       if (!fitting.empty()) witnesses_.push_back(fitting.back());
     }
@@ -131,7 +131,7 @@ class Telling {
 
   // A stall has no clashing facts, and involves every server.
   void add_stall(Story& story) {
-    const StallStory stall = tell_stall(*outcome_.stall, violation_.at, moments_, names_);
+    const StallStory stall = tell_stall(*outcome_.stall, violation_.at, log_, names_);
     story.causes = stall.sentences;
     if (violation_.at == outcome_.ended) story.event = violation_.event;
     for (const StallStory::Row& row : stall.rows) {
@@ -142,8 +142,8 @@ class Telling {
   }
 
   void involve(EventId event) {
-    for (const LoggedEvent* moment : moments_.of(event)) {
-      if (moment->fact && subjects_.concern(*moment->fact)) keep(moment, 85);
+    for (const LoggedEvent* logged : log_.of(event)) {
+      if (logged->fact && subjects_.concern(*logged->fact)) keep(logged, 85);
     }
   }
 
@@ -155,17 +155,17 @@ class Telling {
                        ")";
     EventId step = witness.cause;
     for (int hop = 0; hop < most_hops; ++hop) {
-      const LoggedEvent* start = moments_.start_of(step);
+      const LoggedEvent* start = log_.start_of(step);
       if (start == nullptr) break;
       keep(start, 90 - hop);
       if (hop == 0) with_state_.insert(start->number);
-      if (start->what == Sight::fired)
+      if (start->what == OccurrenceKind::fired)
         return text + " when its timer \"" + start->name + "\" fired.";
-      if (start->what == Sight::booted) return text + " when it started.";
+      if (start->what == OccurrenceKind::booted) return text + " when it started.";
       text += std::string(hop == 0 ? "," : "") + " on receiving " +
               message_in_words(start->name, start->json, names_) + " from " +
               names_.of(start->peer);
-      const LoggedEvent* sending = moments_.sending(start->message);
+      const LoggedEvent* sending = log_.sending(start->message);
       if (sending == nullptr || hop + 1 == most_hops) break;
       text += ", which " + names_.of(start->peer) + " had sent at " + to_brief_text(sending->at);
       step = sending->cause;
@@ -176,19 +176,19 @@ class Telling {
   // For an answer that is not linearizable, tells which node gave it and what the leader knew then.
   void tell_answer(Story& story) {
     if (!violation_.witnesses.empty() || !names_.is_client(violation_.node)) return;
-    const LoggedEvent* end = moments_.returned(violation_.node, violation_.at);
-    const LoggedEvent* arrival = end == nullptr ? nullptr : moments_.start_of(end->cause);
-    if (arrival == nullptr || arrival->what != Sight::received) return;
+    const LoggedEvent* end = log_.returned(violation_.node, violation_.at);
+    const LoggedEvent* arrival = end == nullptr ? nullptr : log_.start_of(end->cause);
+    if (arrival == nullptr || arrival->what != OccurrenceKind::received) return;
     keep(end, clash);
     keep(arrival, 90);
     subjects_.nodes.insert(arrival->peer);
-    const LoggedEvent* answer = moments_.sending(arrival->message);
+    const LoggedEvent* answer = log_.sending(arrival->message);
     if (answer == nullptr) return;
     const RequestId request = end->fact->get<Returned>().request;
     story.causes.push_back(line_at(
         *answer, names_.of(answer->node) + " answered " + names_.of(Sentence("{}", request)) +
                      " at " + to_brief_text(answer->at) + shown(answer->state) + "."));
-    const LoggedEvent* elected = moments_.leader_at(*answer);
+    const LoggedEvent* elected = log_.leader_at(*answer);
     if (elected == nullptr) return;
     const std::string term = std::to_string(elected->fact->get<Elected>().term.value);
     if (elected->node == answer->node) {
@@ -199,7 +199,7 @@ class Telling {
     }
     keep(elected, 90);
     subjects_.nodes.insert(elected->node);
-    const LoggedEvent* known = moments_.shown_before(*answer, elected->node);
+    const LoggedEvent* known = log_.shown_before(*answer, elected->node);
     story.causes.push_back(
         line_at(*elected, "The leader then was " + names_.of(elected->node) + ", elected in term " +
                               term + " at " + to_brief_text(elected->at) +
@@ -210,12 +210,12 @@ class Telling {
     return words.empty() ? words : ", with " + words;
   }
 
-  std::string deed(const LoggedEvent& moment) const {
-    return moment.fact ? names_.words(*moment.fact) : "broke its rule \"" + moment.name + "\"";
+  std::string deed(const LoggedEvent& logged) const {
+    return logged.fact ? names_.words(*logged.fact) : "broke its rule \"" + logged.name + "\"";
   }
 
-  void keep(const LoggedEvent* moment, int weight) {
-    int& known = weights_[moment->number];
+  void keep(const LoggedEvent* logged, int weight) {
+    int& known = weights_[logged->number];
     known = std::max(known, weight);
   }
 
@@ -224,41 +224,41 @@ class Telling {
     std::map<NodeId, std::uint64_t> last_index;
     std::map<NodeId, std::uint64_t> committed;
     std::map<NodeId, std::uint64_t> snapshots;
-    for (const LoggedEvent& moment : moments_.all()) {
-      if (moment.at > violation_.at) break;  // a history is judged when the run is over
-      if (moment.what == Sight::crashed) committed[moment.node] = 0;
-      if (!moment.fact) continue;
-      const bool involved = subjects_.nodes.contains(moment.node);
-      bool concerns = subjects_.concern(*moment.fact);
-      if (const auto* appended = moment.fact->get_if<Appended>()) {
-        last_index[moment.node] = appended->index.value;
+    for (const LoggedEvent& logged : log_.all()) {
+      if (logged.at > violation_.at) break;  // a history is judged when the run is over
+      if (logged.what == OccurrenceKind::crashed) committed[logged.node] = 0;
+      if (!logged.fact) continue;
+      const bool involved = subjects_.nodes.contains(logged.node);
+      bool concerns = subjects_.concern(*logged.fact);
+      if (const auto* appended = logged.fact->get_if<Appended>()) {
+        last_index[logged.node] = appended->index.value;
         // The preceding entry shows which log an entry continues.
         if (involved && !concerns && subjects_.entries.contains(appended->index.value + 1)) {
-          keep(&moment, 55);
+          keep(&logged, 55);
         }
-      } else if (const auto* truncated = moment.fact->get_if<Truncated>()) {
-        concerns = crosses(truncated->last_kept.value, last_index[moment.node]);
-        last_index[moment.node] = truncated->last_kept.value;
-      } else if (const auto* taken = moment.fact->get_if<SnapshotTaken>()) {
-        concerns = crosses(snapshots[moment.node], taken->index.value);
-        snapshots[moment.node] = taken->index.value;
-      } else if (const auto* now = moment.fact->get_if<Committed>()) {
-        concerns = crosses(committed[moment.node], now->index.value);
-        committed[moment.node] = now->index.value;
+      } else if (const auto* truncated = logged.fact->get_if<Truncated>()) {
+        concerns = crosses(truncated->last_kept.value, last_index[logged.node]);
+        last_index[logged.node] = truncated->last_kept.value;
+      } else if (const auto* taken = logged.fact->get_if<SnapshotTaken>()) {
+        concerns = crosses(snapshots[logged.node], taken->index.value);
+        snapshots[logged.node] = taken->index.value;
+      } else if (const auto* now = logged.fact->get_if<Committed>()) {
+        concerns = crosses(committed[logged.node], now->index.value);
+        committed[logged.node] = now->index.value;
       }
       // Returned does not name the key, so it is matched by its request.
-      if (const auto* begun = moment.fact->get_if<Invoked>(); begun != nullptr && concerns) {
+      if (const auto* begun = logged.fact->get_if<Invoked>(); begun != nullptr && concerns) {
         subjects_.add(begun->request);
       }
-      if (is_named_operation(moment)) keep(&moment, 95);
-      if (!concerns || stated_at_first_boot(moment)) continue;
-      keep(&moment, involved ? 70 : 50);
+      if (is_named_operation(logged)) keep(&logged, 95);
+      if (!concerns || stated_at_first_boot(logged)) continue;
+      keep(&logged, involved ? 70 : 50);
       // The message that caused a truncation usually explains it.
-      const LoggedEvent* start = moments_.start_of(moment.cause);
-      if (involved && start != nullptr && moment.fact->is<Truncated>()) {
+      const LoggedEvent* start = log_.start_of(logged.cause);
+      if (involved && start != nullptr && logged.fact->is<Truncated>()) {
         keep(start, 60);
       }
-      if (start != nullptr && (moment.fact->kind().is_vote || moment.fact->is<Truncated>())) {
+      if (start != nullptr && (logged.fact->kind().is_vote || logged.fact->is<Truncated>())) {
         with_state_.insert(start->number);
       }
     }
@@ -266,19 +266,19 @@ class Telling {
 
   // Whether this event begins or ends an operation that the violation names. A few operations
   // explain a wrong answer, while its register may have thousands.
-  bool is_named_operation(const LoggedEvent& moment) const {
+  bool is_named_operation(const LoggedEvent& logged) const {
     if (!violation_.witnesses.empty()) return false;
-    if (const auto* begun = moment.fact->get_if<Invoked>()) {
+    if (const auto* begun = logged.fact->get_if<Invoked>()) {
       return violation_.sentence.mentions(begun->request);
     }
-    const auto* ended = moment.fact->get_if<Returned>();
+    const auto* ended = logged.fact->get_if<Returned>();
     return ended != nullptr && violation_.sentence.mentions(ended->request);
   }
 
   // Facts of the first boot only describe the setup, such as a balancer's weights.
-  bool stated_at_first_boot(const LoggedEvent& moment) const {
-    const LoggedEvent* start = moments_.start_of(moment.cause);
-    return start != nullptr && start->what == Sight::booted && start->life == Life{1};
+  bool stated_at_first_boot(const LoggedEvent& logged) const {
+    const LoggedEvent* start = log_.start_of(logged.cause);
+    return start != nullptr && start->what == OccurrenceKind::booted && start->life == Life{1};
   }
 
   // Whether an entry that the story is about lies above `low` and not above `high`.
@@ -289,21 +289,23 @@ class Telling {
 
   // Gives weight to the crashes, pauses and disk faults of the nodes involved.
   void weigh_node_faults(Story& story) {
-    begin_ = weights_.empty() ? violation_.at : moments_[weights_.begin()->first].at;
-    for (const LoggedEvent& moment : moments_.all()) {
-      if (moment.at < begin_ || moment.at > violation_.at || !subjects_.nodes.contains(moment.node))
+    begin_ = weights_.empty() ? violation_.at : log_[weights_.begin()->first].at;
+    for (const LoggedEvent& logged : log_.all()) {
+      if (logged.at < begin_ || logged.at > violation_.at || !subjects_.nodes.contains(logged.node))
         continue;
-      const bool reboot = moment.what == Sight::booted && moment.life > Life{1};
-      const bool is_fault = moment.what == Sight::crashed || moment.what == Sight::paused ||
-                            moment.what == Sight::damaged || moment.what == Sight::refused;
+      const bool reboot = logged.what == OccurrenceKind::booted && logged.life > Life{1};
+      const bool is_fault =
+          logged.what == OccurrenceKind::crashed || logged.what == OccurrenceKind::paused ||
+          logged.what == OccurrenceKind::damaged || logged.what == OccurrenceKind::refused;
       if (!is_fault && !reboot) continue;
-      keep(&moment, 80);
+      keep(&logged, 80);
       if (story.losses.size() >= most_losses) continue;
-      if (moment.what == Sight::crashed) story.losses.push_back(line_at(moment, loss(moment)));
+      if (logged.what == OccurrenceKind::crashed)
+        story.losses.push_back(line_at(logged, loss(logged)));
       if (reboot) {
-        const std::string state = state_in_words(moment.json, names_, longest_state);
-        story.losses.push_back(line_at(moment, names_.of(moment.node) + " started again at " +
-                                                   to_brief_text(moment.at) +
+        const std::string state = state_in_words(logged.json, names_, longest_state);
+        story.losses.push_back(line_at(logged, names_.of(logged.node) + " started again at " +
+                                                   to_brief_text(logged.at) +
                                                    (state.empty() ? "" : " with ") + state + "."));
       }
     }
@@ -319,49 +321,50 @@ class Telling {
            (crash.lost == 1 ? " record that was" : " records that were") +
            " not durable yet: " + records_in_words(crash.json, names_);
   }
-  std::string what(const LoggedEvent& moment) const {
-    switch (moment.what) {
-      case Sight::received:
-        return received(moment);
-      case Sight::fired:
-        return "timer " + moment.name + " fired";
-      case Sight::booted:
-        return moment.life > Life{1} ? "started again" : "started";
-      case Sight::stated:
-      case Sight::broke_rule:
-        return deed(moment);
-      case Sight::crashed:
+  std::string what(const LoggedEvent& logged) const {
+    switch (logged.what) {
+      case OccurrenceKind::received:
+        return received(logged);
+      case OccurrenceKind::fired:
+        return "timer " + logged.name + " fired";
+      case OccurrenceKind::booted:
+        return logged.life > Life{1} ? "started again" : "started";
+      case OccurrenceKind::stated:
+      case OccurrenceKind::broke_rule:
+        return deed(logged);
+      case OccurrenceKind::crashed:
         return "crashed";
-      case Sight::paused:
+      case OccurrenceKind::paused:
         return "paused";
-      case Sight::damaged:
+      case OccurrenceKind::damaged:
         return "its journal was damaged, unnoticed until it recovers";
-      case Sight::refused:
+      case OccurrenceKind::refused:
         return "did not start";
-      case Sight::persisted:
-      case Sight::sent:
-      case Sight::dropped:
-      case Sight::flushed:
-      case Sight::resumed:
-      case Sight::cut:
-      case Sight::healed:
-      case Sight::clock_set:
-      case Sight::imposed:
-      case Sight::lifted:
-      case Sight::corrupted:
+      case OccurrenceKind::persisted:
+      case OccurrenceKind::sent:
+      case OccurrenceKind::dropped:
+      case OccurrenceKind::flushed:
+      case OccurrenceKind::resumed:
+      case OccurrenceKind::cut:
+      case OccurrenceKind::healed:
+      case OccurrenceKind::clock_set:
+      case OccurrenceKind::imposed:
+      case OccurrenceKind::lifted:
+      case OccurrenceKind::corrupted:
         break;
     }
-    return std::string(name_of(moment.what));
+    return std::string(name_of(logged.what));
   }
 
   // Continues what(), and begins with its own punctuation.
-  std::string detail(const LoggedEvent& moment) const {
-    if (moment.what == Sight::booted) return state_after(": ", moment.json);
-    if (moment.what == Sight::stated) return written(moment);
-    if (moment.what == Sight::crashed) return ", " + lost(moment);
-    if (moment.what == Sight::refused) return ": it found its journal unreadable";
-    const bool shows_state = moment.what == Sight::received && with_state_.contains(moment.number);
-    return shows_state && !moment.state.empty() ? state_after("; had ", moment.state) : "";
+  std::string detail(const LoggedEvent& logged) const {
+    if (logged.what == OccurrenceKind::booted) return state_after(": ", logged.json);
+    if (logged.what == OccurrenceKind::stated) return written(logged);
+    if (logged.what == OccurrenceKind::crashed) return ", " + lost(logged);
+    if (logged.what == OccurrenceKind::refused) return ": it found its journal unreadable";
+    const bool shows_state =
+        logged.what == OccurrenceKind::received && with_state_.contains(logged.number);
+    return shows_state && !logged.state.empty() ? state_after("; had ", logged.state) : "";
   }
 
   // Empty for a program that shows no state.
@@ -370,18 +373,18 @@ class Telling {
     return words.empty() ? words : opening + words;
   }
 
-  std::string received(const LoggedEvent& moment) const {
-    const LoggedEvent* sending = moments_.sending(moment.message);
-    std::string text = "received " + message_in_words(moment.name, moment.json, names_) + " from " +
-                       names_.of(moment.peer);
+  std::string received(const LoggedEvent& logged) const {
+    const LoggedEvent* sending = log_.sending(logged.message);
+    std::string text = "received " + message_in_words(logged.name, logged.json, names_) + " from " +
+                       names_.of(logged.peer);
     if (sending != nullptr) text += ", sent at " + to_brief_text(sending->at);
     return text;
   }
 
   // Votes and promises must be written down before they are given.
-  std::string written(const LoggedEvent& moment) const {
-    if (!moment.fact->kind().is_vote) return {};
-    const LoggedEvent* records = moments_.written_by(moment.cause);
+  std::string written(const LoggedEvent& logged) const {
+    if (!logged.fact->kind().is_vote) return {};
+    const LoggedEvent* records = log_.written_by(logged.cause);
     if (records == nullptr) return "; wrote nothing";
     return "; wrote " + records_in_words(records->json, names_);
   }
@@ -401,15 +404,15 @@ class Telling {
     for (const auto& [weight, number] : ranked) chosen.insert(number);
     auto fault = faults.begin();
     for (const std::uint64_t number : chosen) {
-      const LoggedEvent& moment = moments_[number];
+      const LoggedEvent& logged = log_[number];
       // A fault bears the number of the last event before it.
-      for (; fault != faults.end() && fault->event < moment.event; ++fault) {
+      for (; fault != faults.end() && fault->event < logged.event; ++fault) {
         story.rows.push_back(std::move(*fault));
       }
-      story.rows.push_back({moment.at, names_.of(moment.node), what(moment), moment.event,
-                            moment.cause, weights_[number] == clash,
-                            std::string(moment.fact ? moment.fact->name() : name_of(moment.what)),
-                            moment.fact && is_named_operation(moment), detail(moment)});
+      story.rows.push_back({logged.at, names_.of(logged.node), what(logged), logged.event,
+                            logged.cause, weights_[number] == clash,
+                            std::string(logged.fact ? logged.fact->name() : name_of(logged.what)),
+                            logged.fact && is_named_operation(logged), detail(logged)});
       if (repeats_.contains(number)) {
         story.rows.back().detail += " (and " + with_commas(repeats_[number]) + " more like it)";
       }
@@ -438,7 +441,7 @@ class Telling {
 
   const Scenario& scenario_;
   Names names_;
-  const EventLog& moments_;
+  const EventLog& log_;
   const RunOutcome& outcome_;
   const Violation& violation_;
   Property property_;
@@ -453,7 +456,7 @@ class Telling {
 }  // namespace
 
 Story StoryTeller::tell(const RunOutcome& outcome) const {
-  return Telling(scenario_, moments_, outcome).tell();
+  return Telling(scenario_, log_, outcome).tell();
 }
 
 std::optional<Story> story_of(const Scenario& scenario) {

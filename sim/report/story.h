@@ -18,7 +18,7 @@ struct StoryRow {
   EventId event;
   EventId cause;               // the step or the sending from which it follows; 0 for none
   bool clashes = false;        // the row is a witness
-  std::string kind = "fault";  // the name of the fact, or else of the Sight
+  std::string kind = "fault";  // the name of the fact, or else of the OccurrenceKind
   bool named = false;          // the row begins or ends an operation that the violation names
   std::string detail = {};     // continues the main clause, with its own punctuation
 };
@@ -53,12 +53,12 @@ class StoryTeller final : public Recorder {
  public:
   static constexpr std::size_t most_rows = 40;
 
-  explicit StoryTeller(const Scenario& scenario) : scenario_(scenario), moments_(scenario) {}
+  explicit StoryTeller(const Scenario& scenario) : scenario_(scenario), log_(scenario) {}
 
-  SightMask wants() const override { return moments_.wants(); }
-  bool wants_states() const override { return moments_.wants_states(); }
-  JsonWriter::Style state_style() const override { return moments_.state_style(); }
-  void see(const Occurrence& seen, const World& world) override { moments_.see(seen, world); }
+  OccurrenceMask wants() const override { return log_.wants(); }
+  bool wants_states() const override { return log_.wants_states(); }
+  JsonWriter::Style state_style() const override { return log_.state_style(); }
+  void see(const Occurrence& seen, const World& world) override { log_.see(seen, world); }
   void begin(const Scenario&, const World&) override {}
   void line(const HistoryLine&) override {}
   void sample(const Sample&) override {}
@@ -68,7 +68,7 @@ class StoryTeller final : public Recorder {
 
  private:
   const Scenario& scenario_;
-  EventLog moments_;
+  EventLog log_;
 };
 
 // Runs the scenario and tells the story of its violation, if it has one.

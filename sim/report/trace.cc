@@ -12,14 +12,18 @@ namespace {
 
 constexpr std::size_t chunk_bytes = std::size_t{1} << 20;
 
-constexpr SightMask faults = sight(Sight::crashed) | sight(Sight::paused) | sight(Sight::resumed) |
-                             sight(Sight::cut) | sight(Sight::healed) | sight(Sight::clock_set) |
-                             sight(Sight::imposed) | sight(Sight::lifted) | sight(Sight::damaged) |
-                             sight(Sight::refused);
-constexpr SightMask of_facts =
-    faults | sight(Sight::booted) | sight(Sight::stated) | sight(Sight::broke_rule);
-constexpr SightMask of_messages = of_facts | sight(Sight::sent) | sight(Sight::received) |
-                                  sight(Sight::dropped) | sight(Sight::corrupted);
+constexpr OccurrenceMask faults =
+    mask_of(OccurrenceKind::crashed) | mask_of(OccurrenceKind::paused) |
+    mask_of(OccurrenceKind::resumed) | mask_of(OccurrenceKind::cut) |
+    mask_of(OccurrenceKind::healed) | mask_of(OccurrenceKind::clock_set) |
+    mask_of(OccurrenceKind::imposed) | mask_of(OccurrenceKind::lifted) |
+    mask_of(OccurrenceKind::damaged) | mask_of(OccurrenceKind::refused);
+constexpr OccurrenceMask of_facts = faults | mask_of(OccurrenceKind::booted) |
+                                    mask_of(OccurrenceKind::stated) |
+                                    mask_of(OccurrenceKind::broke_rule);
+constexpr OccurrenceMask of_messages =
+    of_facts | mask_of(OccurrenceKind::sent) | mask_of(OccurrenceKind::received) |
+    mask_of(OccurrenceKind::dropped) | mask_of(OccurrenceKind::corrupted);
 
 // All records share one prefix format. Formatting it dominates the cost, so it is done by hand.
 void append(std::string& out, std::string_view key, std::uint64_t number) {
@@ -73,71 +77,71 @@ void append_condition(std::string& out, const Occurrence& seen, const World& wor
 
 void append_trace_details(std::string& out, const Occurrence& seen, const World& world) {
   switch (seen.what) {
-    case Sight::sent:
-    case Sight::received:
-    case Sight::dropped:
-    case Sight::corrupted: {
+    case OccurrenceKind::sent:
+    case OccurrenceKind::received:
+    case OccurrenceKind::dropped:
+    case OccurrenceKind::corrupted: {
       append(out, ",\"peer\":\"", world.name(seen.peer));
       append(out, ",\"message\":", seen.message);
       const AnyPool& pool = world.pools()[seen.payload];
       append(out, ",\"name\":\"", pool.message_name(seen.payload.slot));
-      if (seen.what == Sight::dropped) {
+      if (seen.what == OccurrenceKind::dropped) {
         append(out, ",\"reason\":\"", name_of(seen.reason));
       } else {
         append_fields(out, pool, seen.payload.slot);
       }
       return;
     }
-    case Sight::stated: {
+    case OccurrenceKind::stated: {
       append(out, ",\"name\":\"", seen.fact->name());
       out += ",\"fields\":";
       JsonWriter w(out);
       seen.fact->kind().write(w, *seen.fact);
       return;
     }
-    case Sight::fired:
+    case OccurrenceKind::fired:
       append(out, ",\"timer\":\"", world.process(seen.node).timer_name(seen.timer));
       return;
-    case Sight::persisted:
+    case OccurrenceKind::persisted:
       append_records(out, world.process(seen.node), seen.records);
       return;
-    case Sight::broke_rule: {
+    case OccurrenceKind::broke_rule: {
       JsonWriter w(out += ",\"rule\":");
       w.value(seen.sentence);
       return;
     }
-    case Sight::crashed:
+    case OccurrenceKind::crashed:
       append(out, ",\"lost\":", seen.records);
       return;
-    case Sight::cut:
-    case Sight::healed:
+    case OccurrenceKind::cut:
+    case OccurrenceKind::healed:
       append(out, ",\"peer\":\"", world.name(seen.peer));
       return;
-    case Sight::imposed:
-    case Sight::lifted:
+    case OccurrenceKind::imposed:
+    case OccurrenceKind::lifted:
       append_condition(out, seen, world);
       return;
-    case Sight::clock_set: {
+    case OccurrenceKind::clock_set: {
       JsonWriter w(out += ",\"step\":");
       w.value(seen.step.ns);
       return;
     }
-    case Sight::damaged:
+    case OccurrenceKind::damaged:
       append(out, ",\"how\":\"", seen.sentence);
       append(out, ",\"record\":", seen.records);
       return;
-    case Sight::refused:
+    case OccurrenceKind::refused:
       append(out, ",\"record\":", seen.records);
       return;
-    case Sight::booted:
-    case Sight::flushed:
-    case Sight::paused:
-    case Sight::resumed:
+    case OccurrenceKind::booted:
+    case OccurrenceKind::flushed:
+    case OccurrenceKind::paused:
+    case OccurrenceKind::resumed:
       return;
   }
 }
 
-SightMask TraceSink::wants() const {
+OccurrenceMask TraceSink::wants() const {
   switch (level_) {
     case TraceLevel::none:
       return 0;
@@ -146,7 +150,7 @@ SightMask TraceSink::wants() const {
     case TraceLevel::messages:
       return of_messages;
     case TraceLevel::full:
-      return all_sights;
+      return all_occurrences;
   }
   return 0;
 }

@@ -24,7 +24,7 @@ class TraceSink {
   TraceSink(TraceLevel level, std::uint64_t cap, std::uint64_t skipped = 0)
       : level_(level), cap_(cap), skipped_(skipped) {}
 
-  SightMask wants() const;
+  OccurrenceMask wants() const;
   // States cost more than everything else together, so they are requested only for kept records of
   // a trace that includes messages.
   bool wants_states() const { return level_ >= TraceLevel::messages; }

@@ -24,7 +24,7 @@ class LinearizableCheck final : public RunCheck {
       run_.outcome.reasons.push_back(result.sentence.text());
     }
     if (result.answer == Linearizability::no) {
-      run_.observer.objections().raise({std::string(Linearizable::name),
+      run_.observer.violations().raise({std::string(Linearizable::name),
                                         result.sentence,
                                         run_.world.last_event(),
                                         result.at,

@@ -77,7 +77,7 @@ class LivenessCheck final : public RunCheck {
     if (line.invocation) {
       ++begun_;
       unanswered_ = op.invoked;
-    } else if (op.outcome == Returning::ok) {
+    } else if (op.outcome == Completion::ok) {
       if (answered_++ == 0) first_answer_ = op.returned;
       if (unanswered_ == op.invoked) unanswered_.reset();
     }

@@ -61,7 +61,7 @@ class MaelstromCheck final : public RunCheck {
     if (succeeded_ == 0) return;
     const auto [call, sentence] = judge_calls(options_, calls_, read_all_);
     if (call != nullptr) {
-      run_.observer.objections().raise({std::string(maelstrom::property),
+      run_.observer.violations().raise({std::string(maelstrom::property),
                                         sentence,
                                         run_.world.last_event(),
                                         std::min(call->operation.returned, run_.world.now()),

@@ -16,7 +16,7 @@ struct FirstOperations {
     const ClientOperation& op = *line.operation;
     if (answer != Time::max() || op.invoked < healed) return;
     attempt = std::min(attempt, op.invoked);
-    if (!line.invocation && op.outcome == Returning::ok) answer = op.returned;
+    if (!line.invocation && op.outcome == Completion::ok) answer = op.returned;
   }
 };
 
@@ -24,7 +24,7 @@ class ProgressRecorder final : public Recorder {
  public:
   explicit ProgressRecorder(Time healed) : healed_(healed) {}
 
-  SightMask wants() const override { return 0; }
+  OccurrenceMask wants() const override { return 0; }
   void see(const Occurrence& /*seen*/, const World& /*world*/) override {}
   void begin(const Scenario& /*scenario*/, const World& /*world*/) override {}
   void sample(const Sample& /*sample*/) override {}

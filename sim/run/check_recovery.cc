@@ -12,13 +12,13 @@ class AnswerCounter final : public Recorder {
  public:
   explicit AnswerCounter(Time from) : from_(from) {}
 
-  SightMask wants() const override { return 0; }
+  OccurrenceMask wants() const override { return 0; }
   void see(const Occurrence& /*seen*/, const World& /*world*/) override {}
   void begin(const Scenario& /*scenario*/, const World& /*world*/) override {}
   void sample(const Sample& /*sample*/) override {}
   void line(const HistoryLine& line) override {
     const ClientOperation& op = *line.operation;
-    count_ += !line.invocation && op.outcome == Returning::ok && op.returned > from_;
+    count_ += !line.invocation && op.outcome == Completion::ok && op.returned > from_;
   }
   std::uint64_t count() const { return count_; }
 
@@ -87,9 +87,9 @@ class RecoveryCheck final : public RunCheck {
     const Time from = saturating_add(healed, period);
     const Time to = saturating_add(from, period);
     if (!run_until(from, extension)) return;
-    const std::uint64_t before = run_.observer.history().ended(Returning::ok);
+    const std::uint64_t before = run_.observer.history().ended(Completion::ok);
     if (!run_until(to, extension)) return;
-    const std::uint64_t answered = run_.observer.history().ended(Returning::ok) - before;
+    const std::uint64_t answered = run_.observer.history().ended(Completion::ok) - before;
     const std::uint64_t baseline = answered_without_faults(scenario, from, to);
     if (baseline == 0) {
       return cannot_judge("without its faults the run answers nothing from " + to_text(from) +

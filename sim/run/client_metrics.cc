@@ -32,14 +32,14 @@ void ClientMetrics::measure(const HistoryLine& line) {
     const std::uint32_t client = op.client.value - first_client_;
     steady_->began(op.invoked, occupancy_.there(), works_.empty() ? 0 : works_[client].next());
   } else {
-    steady_->ended(op.number, op.outcome == Returning::ok,
+    steady_->ended(op.number, op.outcome == Completion::ok,
                    history_.counted(op.outcome, op.returned - op.invoked));
   }
 }
 
 bool ClientMetrics::balances(Time at) const {
-  const std::uint64_t ended = history_.ended(Returning::ok) + history_.ended(Returning::fail) +
-                              history_.ended(Returning::info);
+  const std::uint64_t ended = history_.ended(Completion::ok) + history_.ended(Completion::fail) +
+                              history_.ended(Completion::info);
   return history_.invoked() == ended + history_.open() && occupancy_.there() == history_.open() &&
          occupancy_.balances(at, history_.open_for(at));
 }

@@ -20,7 +20,7 @@ void DecidedLog::assign_slots(std::deque<ClientOperation>& operations) const {
   }
   bool has_unknown = false;
   for (ClientOperation& op : operations) {
-    if (op.outcome == Returning::fail) continue;
+    if (op.outcome == Completion::fail) continue;
     const std::uint64_t value =
         digest(Request{op.request, {op.operation, op.key, op.value, op.expected, 0}});
     const std::uint32_t number = digests.find(static_cast<std::int64_t>(value));

@@ -38,7 +38,7 @@ class Runner final : public RunExtension {
     run_duration();
     if (within_fault_model()) {
       for (const auto& check : checks_) {
-        if (!stopped_ && observer_.objections().empty()) check->extend(*this);
+        if (!stopped_ && observer_.violations().empty()) check->extend(*this);
       }
     }
     finish();
@@ -86,7 +86,7 @@ class Runner final : public RunExtension {
       if (world_.counters().events >= next_poll_) poll();
       for (RunCheck* check : event_checks_) {
         check->after_event();
-        stopped_ = stopped_ || !observer_.objections().empty();
+        stopped_ = stopped_ || !observer_.violations().empty();
       }
       if (stopped_ || converged_ || injector_.next_at() <= last) return false;
     }
@@ -149,7 +149,7 @@ class Runner final : public RunExtension {
   void finish() {
     sampler_.finish();
     outcome_.figures = observer_.measure(world_.now());
-    if (options_.check && observer_.objections().empty()) {
+    if (options_.check && observer_.violations().empty()) {
       observer_.finish(world_.now(), world_.last_event());
       for (const auto& check : checks_) check->finish();
     }

@@ -5,9 +5,9 @@
 namespace ballast {
 
 void RunCheck::raise(const Sentence& sentence, Time at, StallEvidence stall) {
-  Objections& objections = run_.observer.objections();
-  if (objections.empty()) run_.outcome.stall = std::move(stall);
-  objections.raise({std::string(property_), sentence, run_.world.last_event(), at, {}, {}});
+  Violations& violations = run_.observer.violations();
+  if (violations.empty()) run_.outcome.stall = std::move(stall);
+  violations.raise({std::string(property_), sentence, run_.world.last_event(), at, {}, {}});
 }
 
 void RunCheck::cannot_judge(const std::string& reason) {

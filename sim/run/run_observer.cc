@@ -9,8 +9,10 @@
 namespace ballast {
 namespace {
 
-constexpr SightMask changing = sight(Sight::cut) | sight(Sight::healed) | sight(Sight::crashed) |
-                               sight(Sight::booted) | sight(Sight::paused) | sight(Sight::resumed);
+constexpr OccurrenceMask changing =
+    mask_of(OccurrenceKind::cut) | mask_of(OccurrenceKind::healed) |
+    mask_of(OccurrenceKind::crashed) | mask_of(OccurrenceKind::booted) |
+    mask_of(OccurrenceKind::paused) | mask_of(OccurrenceKind::resumed);
 
 // Returns the minimum latency of a failed request: the client timeout. If a sweep has disabled that
 // timeout (Profile::waiting), a request counts only the time that it has waited.
@@ -53,13 +55,14 @@ RunObserver::RunObserver(const Scenario& scenario, const RunOptions& options,
   group_of_.insert(group_of_.end(), scenario.client_count(), clients_);
 }
 
-SightMask RunObserver::wants() const {
+OccurrenceMask RunObserver::wants() const {
   sees_messages_ = leadership_.awaits();
-  const SightMask own = sight(Sight::stated) | sight(Sight::crashed) | sight(Sight::booted) |
-                        sight(Sight::broke_rule) | impairing | injector_.sights() |
-                        (watches_links_ ? changing : 0) |
-                        (checks_.watchers().empty() ? 0 : changing | sight(Sight::sent)) |
-                        (sees_messages_ ? sight(Sight::received) : 0);
+  const OccurrenceMask own =
+      mask_of(OccurrenceKind::stated) | mask_of(OccurrenceKind::crashed) |
+      mask_of(OccurrenceKind::booted) | mask_of(OccurrenceKind::broke_rule) | impairing |
+      injector_.occurrences() | (watches_links_ ? changing : 0) |
+      (checks_.watchers().empty() ? 0 : changing | mask_of(OccurrenceKind::sent)) |
+      (sees_messages_ ? mask_of(OccurrenceKind::received) : 0);
   return recorder_ == nullptr ? own : own | recorder_->wants();
 }
 
@@ -97,39 +100,39 @@ SightMask RunObserver::wants() const {
 }
 
 void RunObserver::see(const Occurrence& seen, const World& world) {
-  if (recorder_ != nullptr && (recorder_->wants() & sight(seen.what)) != 0) {
+  if (recorder_ != nullptr && (recorder_->wants() & mask_of(seen.what)) != 0) {
     recorder_->see(seen, world);
   }
-  if (seen.what == Sight::stated) {
+  if (seen.what == OccurrenceKind::stated) {
     hear(seen, world);
   } else {
     see_other(seen, world);
   }
-  if ((injector_.sights() & sight(seen.what)) != 0) injector_.see(seen, world);
+  if ((injector_.occurrences() & mask_of(seen.what)) != 0) injector_.see(seen, world);
 }
 
 [[gnu::noinline]] void RunObserver::see_other(const Occurrence& seen, const World& world) {
   for (WorldWatcher* watcher : checks_.watchers()) notify(*watcher, seen);
-  if ((changing & sight(seen.what)) != 0) ++changes_;
-  if ((impairing & sight(seen.what)) != 0) {
+  if ((changing & mask_of(seen.what)) != 0) ++changes_;
+  if ((impairing & mask_of(seen.what)) != 0) {
     notify_impairment(checks_, group_of_[seen.node.value], seen, world);
   }
-  if (seen.what == Sight::received) {
+  if (seen.what == OccurrenceKind::received) {
     leadership_.received(seen.node, seen.peer, seen.cause, seen.at);
-  } else if (seen.what == Sight::crashed) {
+  } else if (seen.what == OccurrenceKind::crashed) {
     crashed(seen);
-  } else if (seen.what == Sight::booted) {
+  } else if (seen.what == OccurrenceKind::booted) {
     injector_.booted(seen.node, seen.at);
     if (world.clock_drift(seen.node) != 0) {
       notify_clock(checks_, group_of_[seen.node.value], seen, world);
     }
     note_speaker(seen.node, group_of_[seen.node.value]);
     changes_ += voters_[group_of_[seen.node.value]].forget(seen.node);
-  } else if (seen.what == Sight::broke_rule) {
+  } else if (seen.what == OccurrenceKind::broke_rule) {
     // As a C string, the rule becomes the pattern that identifies the failure.
     Sentence sentence(std::string(seen.sentence).c_str());
     sentence += std::string(seen.evidence);
-    checks_.objections().raise({"ensure", sentence, seen.event, seen.at, seen.node, {seen.event}});
+    checks_.violations().raise({"ensure", sentence, seen.event, seen.at, seen.node, {seen.event}});
   }
 }
 
@@ -137,7 +140,7 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
 // facts wait for a flush, and all nodes once a disk may have lost durable data.
 void RunObserver::compare_accounts(const World& world) {
   for (const NodeId node : spoke_) {
-    if (!checks_.objections().empty() || injector_.has_left_model()) break;
+    if (!checks_.violations().empty() || injector_.has_left_model()) break;
     const std::size_t group = group_of_[node.value];
     if (!world.is_up(node) || !world.is_settled(node) || !checks_.accounts(group)) continue;
     const HeardFact here{nullptr, world.last_event(), {}, world.now(), node, world.life(node)};
@@ -195,14 +198,14 @@ std::uint64_t RunObserver::decisions() const {
 }
 
 void RunObserver::report(RunOutcome& outcome) const {
-  outcome.violations = checks_.objections().all();
+  outcome.violations = checks_.violations().all();
   for (const Checks::Active& check : checks_.active()) {
     outcome.checks.push_back({std::string(check.info.name), checks_.heard(check)});
   }
   outcome.invoked = history_.invoked();
-  outcome.ok = history_.ended(Returning::ok);
-  outcome.fail = history_.ended(Returning::fail);
-  outcome.info = history_.ended(Returning::info);
+  outcome.ok = history_.ended(Completion::ok);
+  outcome.fail = history_.ended(Completion::fail);
+  outcome.info = history_.ended(Completion::info);
   outcome.open = history_.open();
   outcome.latencies = history_.latencies();
   outcome.elections = elections_;

@@ -28,7 +28,7 @@ class RunObserver final : public Observer {
   RunObserver(const Scenario& scenario, const RunOptions& options, FaultInjector& injector);
   RunObserver(const RunObserver&) = delete;
 
-  SightMask wants() const override;
+  OccurrenceMask wants() const override;
   bool wants_states() const override { return recorder_ != nullptr && recorder_->wants_states(); }
   bool wants_next_state() const override { return recorder_->wants_next_state(); }
   JsonWriter::Style state_style() const override { return recorder_->state_style(); }
@@ -43,7 +43,7 @@ class RunObserver final : public Observer {
   // compared with its facts.
   bool has_violation(const World& world) {
     if (last_speaker_) compare_accounts(world);
-    return !checks_.objections().empty();
+    return !checks_.violations().empty();
   }
   Figures measure(Time ended) { return checks_.measure(ended); }
   // Finishes the safety checks and frees them: judging a long history needs as much memory again.
@@ -51,7 +51,7 @@ class RunObserver final : public Observer {
   // Copies the violations and the counts into the outcome.
   void report(RunOutcome& outcome) const;
 
-  Objections& objections() { return checks_.objections(); }
+  Violations& violations() { return checks_.violations(); }
   ClientMetrics& metrics() { return metrics_; }
   const HistoryRecorder& history() const { return history_; }
   std::deque<ClientOperation> take_operations() { return history_.take(); }

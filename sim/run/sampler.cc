@@ -39,9 +39,9 @@ Sample Sampler::totals() const {
   Sample s;
   s.to = run_.world.now();
   s.invoked = run_.observer.history().invoked();
-  s.ok = run_.observer.history().ended(Returning::ok);
-  s.fail = run_.observer.history().ended(Returning::fail);
-  s.info = run_.observer.history().ended(Returning::info);
+  s.ok = run_.observer.history().ended(Completion::ok);
+  s.fail = run_.observer.history().ended(Completion::fail);
+  s.info = run_.observer.history().ended(Completion::info);
   s.sent = run_.world.counters().sent;
   s.received = run_.world.counters().received;
   s.dropped = run_.world.counters().all_dropped();

@@ -12,10 +12,10 @@ namespace {
 
 class FirstAnswer final : public Observer {
  public:
-  SightMask wants() const override { return sight(Sight::stated); }
+  OccurrenceMask wants() const override { return mask_of(OccurrenceKind::stated); }
   void see(const Occurrence& seen, const World& /*world*/) override {
     const auto* returned = seen.fact->get_if<Returned>();
-    came_ = came_ || (returned != nullptr && returned->outcome == Returning::ok);
+    came_ = came_ || (returned != nullptr && returned->outcome == Completion::ok);
   }
   bool came() const { return came_; }
 
@@ -26,9 +26,11 @@ class FirstAnswer final : public Observer {
 class LeaderWatch final : public Observer {
  public:
   explicit LeaderWatch(const Leadership& so_far) : leadership_(so_far) {}
-  SightMask wants() const override { return sight(Sight::stated) | sight(Sight::crashed); }
+  OccurrenceMask wants() const override {
+    return mask_of(OccurrenceKind::stated) | mask_of(OccurrenceKind::crashed);
+  }
   void see(const Occurrence& seen, const World& /*world*/) override {
-    if (seen.what == Sight::crashed) {
+    if (seen.what == OccurrenceKind::crashed) {
       leadership_.crashed(seen.node, seen.at);
     } else if (const auto* elected = seen.fact->get_if<Elected>()) {
       leadership_.elected(elected->term, seen.node, seen.at, seen.event, {});

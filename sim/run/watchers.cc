@@ -16,23 +16,23 @@ std::optional<Time> last_arrival(const Passage& passage) {
 }  // namespace
 
 void notify(WorldWatcher& watcher, const Occurrence& seen) {
-  const bool begins =
-      seen.what == Sight::paused || seen.what == Sight::cut || seen.what == Sight::imposed;
+  const bool begins = seen.what == OccurrenceKind::paused || seen.what == OccurrenceKind::cut ||
+                      seen.what == OccurrenceKind::imposed;
   switch (seen.what) {
-    case Sight::sent:
+    case OccurrenceKind::sent:
       return watcher.sent(seen.node, seen.peer, seen.at, last_arrival(*seen.passage));
-    case Sight::booted:
+    case OccurrenceKind::booted:
       return watcher.booted(seen.node, seen.at);
-    case Sight::paused:
-    case Sight::resumed:
+    case OccurrenceKind::paused:
+    case OccurrenceKind::resumed:
       return watcher.paused(seen.node, begins, seen.at);
-    case Sight::cut:
-    case Sight::healed:
-    case Sight::imposed:
-    case Sight::lifted:
+    case OccurrenceKind::cut:
+    case OccurrenceKind::healed:
+    case OccurrenceKind::imposed:
+    case OccurrenceKind::lifted:
       return seen.peer ? watcher.link_fault(seen.node, seen.peer, begins, seen.at)
                        : watcher.node_fault(seen.node, begins, seen.at);
-    case Sight::clock_set:
+    case OccurrenceKind::clock_set:
       watcher.node_fault(seen.node, true, seen.at);
       return watcher.node_fault(seen.node, false, seen.at);
     default:
@@ -49,10 +49,10 @@ void notify_clock(Checks& checks, std::size_t group, const Occurrence& seen, con
 void notify_impairment(Checks& checks, std::size_t group, const Occurrence& seen,
                        const World& world) {
   if (seen.condition != nullptr) return;  // the condition is a link's
-  if (seen.what == Sight::clock_set || seen.sentence == condition::FrozenClock::name) {
+  if (seen.what == OccurrenceKind::clock_set || seen.sentence == condition::FrozenClock::name) {
     notify_clock(checks, group, seen, world);
   }
-  checks.impaired(group, seen.node, seen.what == Sight::imposed, seen.at);
+  checks.impaired(group, seen.node, seen.what == OccurrenceKind::imposed, seen.at);
 }
 
 }  // namespace ballast

@@ -11,8 +11,9 @@ namespace ballast {
 void notify(WorldWatcher& watcher, const Occurrence& seen);
 
 // The occurrences that may keep a node from acting on time.
-constexpr SightMask impairing =
-    sight(Sight::imposed) | sight(Sight::lifted) | sight(Sight::resumed) | sight(Sight::clock_set);
+constexpr OccurrenceMask impairing =
+    mask_of(OccurrenceKind::imposed) | mask_of(OccurrenceKind::lifted) |
+    mask_of(OccurrenceKind::resumed) | mask_of(OccurrenceKind::clock_set);
 
 // Passes an `impairing` occurrence at a node of this group on to the checks.
 void notify_impairment(Checks& checks, std::size_t group, const Occurrence& seen,

@@ -130,7 +130,7 @@ TEST_CASE("Done completes a request exactly once") {
   balancer.ask_for(1);
   CHECK(only_ending(balancer.receive(n2, done(1))) == Ending::completed);
   CHECK(balancer.state().endpoints[0].active == 0);
-  CHECK(balancer.state().in_charge == 0);
+  CHECK(balancer.state().in_flight == 0);
   CHECK(balancer.receive(n2, done(1)).silent());  // the network delivered it twice
 }
 
@@ -142,7 +142,7 @@ TEST_CASE("only the endpoint that has a request can end it") {
   CHECK(balancer.receive(n2, done(2)).silent());           // not admitted yet
   CHECK(balancer.receive(n2, Done{{1}, id(5)}).silent());  // a ticket of an earlier life
   CHECK(balancer.receive(n2, Done{Ticket{0}, id(1)}).silent());
-  CHECK(balancer.state().in_charge == 1);
+  CHECK(balancer.state().in_flight == 1);
 }
 
 TEST_CASE("a request that arrives twice is admitted twice") {
@@ -250,7 +250,7 @@ TEST_CASE("the requests of an endpoint that is found down are lost, those of oth
   const auto step = balancer.probe_round({n3, n4});
   CHECK(only_ending(step) == Ending::lost);
   CHECK(step.fact<Ended>().request == id(1));
-  CHECK(balancer.state().in_charge == 4);
+  CHECK(balancer.state().in_flight == 4);
   CHECK(balancer.state().endpoints[1].active == 2);
   CHECK(balancer.receive(n2, done(1)).silent());  // it was only cut off, and worked on
   balancer.receive(n2, ProbeReply{balancer.state().round});
@@ -345,12 +345,12 @@ TEST_CASE("a restarted balancer ignores answers to requests from before its cras
   balancer.start();
   balancer.ask_for(1);
   CHECK(balancer.crash_and_recover().stated<HealthSet>() == 3);
-  CHECK(balancer.state().in_charge == 0);
+  CHECK(balancer.state().in_flight == 0);
   CHECK(balancer.receive(n2, done(1)).silent());
   CHECK(balancer.receive(n2, ProbeReply{2}).silent());
   CHECK(balancer.ask_for(7).fact<Admitted>().ticket == Ticket{1});
   CHECK(balancer.receive(n2, done(1)).silent());
-  CHECK(balancer.state().in_charge == 1);
+  CHECK(balancer.state().in_flight == 1);
 }
 
 TEST_CASE("a balancer handles only answers of its endpoints") {
@@ -372,7 +372,7 @@ TEST_CASE("bug crashed_requests_vanish: lost requests get no answer") {
   CHECK(step.stated<HealthSet>() == 1);
   CHECK(step.stated<Ended>() == 0);
   CHECK(step.replies.empty());
-  CHECK(balancer.state().in_charge == 0);
+  CHECK(balancer.state().in_flight == 0);
 }
 
 TEST_CASE("bug load_counted_on_answer: the policy does not see outstanding requests") {

@@ -69,7 +69,7 @@ TEST_CASE("epaxos: the correct code stays safe, and progresses after faults end"
                return state.executed == first.executed && state.executed + 10 > state.known;
              });
     });
-    if (!ordeal.objections().empty()) FAIL(ordeal.objections().all().front().sentence.text());
+    if (!ordeal.violations().empty()) FAIL(ordeal.violations().all().front().sentence.text());
     CHECK(recovered);
   }
   // The runs must have done real work.

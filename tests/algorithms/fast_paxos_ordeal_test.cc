@@ -70,7 +70,7 @@ TEST_CASE(
       if (std::none_of(nodes.begin(), nodes.end(), busy)) group.ask(nodes.front());
       return std::all_of(nodes.begin(), nodes.end(), knows);
     });
-    if (!ordeal.objections().empty()) FAIL(ordeal.objections().all().front().sentence.text());
+    if (!ordeal.violations().empty()) FAIL(ordeal.violations().all().front().sentence.text());
     CHECK(recovered);
     opened += ordeal.heard<RoundOpened>();
     decisions += ordeal.heard<Decided>();

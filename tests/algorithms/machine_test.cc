@@ -15,7 +15,7 @@ namespace {
 
 // Each request takes the next sequence number of its session.
 struct User {
-  Machine machine;
+  StateMachine machine;
   std::uint64_t sequence = 0;
 
   Response ask(Operation operation, std::int64_t value = 0, std::int64_t expected = 0,
@@ -32,7 +32,7 @@ constexpr Response ok(std::int64_t value) { return {Outcome::ok, value, {}}; }
 }  // namespace
 
 TEST_CASE("a key-value store reads, writes, compares and deletes") {
-  User user{Machine(MachineKind::kv)};
+  User user{StateMachine(MachineKind::kv)};
   CHECK(user.ask(Operation::delete_) == ok(0));
   CHECK(user.ask(Operation::cas, 5, 0) == ok(1));
   CHECK(user.ask(Operation::cas, 6, 0) == ok(0));
@@ -44,14 +44,14 @@ TEST_CASE("a key-value store reads, writes, compares and deletes") {
 }
 
 TEST_CASE("a counter answers an addition with the sum") {
-  User user{Machine(MachineKind::counter)};
+  User user{StateMachine(MachineKind::counter)};
   CHECK(user.ask(Operation::add, 5) == ok(5));
   CHECK(user.ask(Operation::add, -7) == ok(-2));
   CHECK(user.ask(Operation::read) == ok(-2));
 }
 
 TEST_CASE("a queue returns its oldest item, and nothing when it is empty") {
-  User user{Machine(MachineKind::queue)};
+  User user{StateMachine(MachineKind::queue)};
   CHECK(user.ask(Operation::dequeue) == ok(0));
   CHECK(user.ask(Operation::enqueue, 5) == ok(0));
   CHECK(user.ask(Operation::enqueue, 6) == ok(0));
@@ -61,7 +61,7 @@ TEST_CASE("a queue returns its oldest item, and nothing when it is empty") {
 }
 
 TEST_CASE("a lock is held by one session, and each grant has a greater token") {
-  User user{Machine(MachineKind::lock)};
+  User user{StateMachine(MachineKind::lock)};
   CHECK(user.ask(Operation::release, 0, 0, 1) == ok(0));
   CHECK(user.ask(Operation::acquire, 0, 0, 1) == ok(1));
   CHECK(user.ask(Operation::acquire, 0, 0, 1) == ok(1));  // the session already holds the lock
@@ -80,7 +80,7 @@ TEST_CASE("a machine serves its own operations only") {
     for (std::size_t i = 0; i < enumerators(Operation{}).size(); ++i) {
       const auto operation = static_cast<Operation>(i);
       CAPTURE(name_of(operation));
-      User user{Machine(kind)};
+      User user{StateMachine(kind)};
       CHECK((user.ask(operation).outcome == Outcome::ok) == serves(kind, operation));
     }
   }
@@ -89,7 +89,7 @@ TEST_CASE("a machine serves its own operations only") {
 }
 
 TEST_CASE("Raft 8: a request that was executed is answered again, but not executed again") {
-  Machine machine(MachineKind::counter);
+  StateMachine machine(MachineKind::counter);
   const Request add{{NodeId{9}, 0, 1}, {Operation::add, 0, 5, 0, 0}};
   CHECK(machine.apply(add) == ok(5));
   CHECK(machine.apply(add) == ok(5));
@@ -100,11 +100,11 @@ TEST_CASE("Raft 8: a request that was executed is answered again, but not execut
 }
 
 TEST_CASE("a copy of a machine is a snapshot, sessions included") {
-  Machine machine(MachineKind::queue);
+  StateMachine machine(MachineKind::queue);
   const Request enqueue{{NodeId{9}, 0, 1}, {Operation::enqueue, 0, 5, 0, 0}};
   const Request dequeue{{NodeId{9}, 0, 2}, {Operation::dequeue, 0, 0, 0, 0}};
   machine.apply(enqueue);
-  Machine copy = machine;
+  StateMachine copy = machine;
   CHECK(copy == machine);
   CHECK(digest(copy) == digest(machine));
   CHECK(machine.apply(dequeue) == ok(5));

@@ -70,7 +70,7 @@ TEST_CASE("multi-paxos: a leader proposes nothing in slots that an acceptor's ch
   REQUIRE(step.messages<multi_paxos::Accept>() == 6);  // 21 to 23
   CHECK(step.message<multi_paxos::Accept>().proposal.slot == Slot{21});
   CHECK(step.message<CatchUp>().executed == Slot{});  // it learns those slots from its peers
-  Machine machine(MachineKind::counter);
+  StateMachine machine(MachineKind::counter);
   machine.apply(add(1, 77));
   node.receive(n3, Checkpoint{Slot{20}, machine});
   CHECK(node.state().executed == Slot{20});

@@ -196,7 +196,7 @@ TEST_CASE("multi-paxos: membership changes under random faults") {
     Ordeal<MultiPaxos> ordeal(settings(seed, Bug{}));
     ordeal.run(1500);
     changes += ordeal.heard<VotersChanged>();
-    if (!ordeal.objections().empty()) FAIL(ordeal.objections().all().front().sentence.text());
+    if (!ordeal.violations().empty()) FAIL(ordeal.violations().all().front().sentence.text());
   }
   CHECK(changes > 3000);
   for (const Bug bug : {Bug{"change_at_once"}, Bug{"prepared_once"}, Bug{"everybody_counts"}}) {

@@ -64,7 +64,7 @@ TEST_CASE("multi-paxos: no property is violated, and decisions resume once fault
              std::all_of(group.nodes().begin(), group.nodes().end(),
                          [&](NodeId node) { return group.state(node).executed == first.executed; });
     });
-    if (!ordeal.objections().empty()) FAIL(ordeal.objections().all().front().sentence.text());
+    if (!ordeal.violations().empty()) FAIL(ordeal.violations().all().front().sentence.text());
     CHECK(recovered);
   }
   // The runs must show work.

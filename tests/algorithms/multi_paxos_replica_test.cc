@@ -107,7 +107,7 @@ TEST_CASE("multi-paxos, PML 5.2: a checkpoint replaces all slots before it") {
     other.crash_and_recover();
     CHECK(other.state().executed == Slot{4});
     // An older checkpoint is ignored.
-    CHECK(other.receive(n3, Checkpoint{Slot{3}, Machine(MachineKind::counter)}).silent());
+    CHECK(other.receive(n3, Checkpoint{Slot{3}, StateMachine(MachineKind::counter)}).silent());
   }
 }
 
@@ -120,7 +120,7 @@ TEST_CASE("multi-paxos: a leader steps down when it learns of another leader's d
     CHECK(node.state().role == multi_paxos::Role::follower);
   }
   SUBCASE("by a checkpoint") {
-    node.receive(n3, Checkpoint{Slot{1}, Machine(MachineKind::counter)});
+    node.receive(n3, Checkpoint{Slot{1}, StateMachine(MachineKind::counter)});
     CHECK(node.state().role == multi_paxos::Role::follower);
   }
   SUBCASE("but not for the same value") {

@@ -47,7 +47,7 @@ std::string caught(Bug bug, Checked checked, std::uint64_t first, std::uint64_t 
   for (std::uint64_t seed = first; seed <= last; ++seed) {
     Ordeal<Paxos> ordeal(settings(seed, bug, checked));
     ordeal.run(1000);
-    if (!ordeal.objections().empty()) return ordeal.objections().all().front().property;
+    if (!ordeal.violations().empty()) return ordeal.violations().all().front().property;
   }
   return {};
 }
@@ -70,7 +70,7 @@ TEST_CASE("paxos: no property is violated, and every node learns the decision on
       if (std::none_of(nodes.begin(), nodes.end(), busy)) group.ask(nodes.front());
       return std::all_of(nodes.begin(), nodes.end(), knows);
     });
-    if (!ordeal.objections().empty()) FAIL(ordeal.objections().all().front().sentence.text());
+    if (!ordeal.violations().empty()) FAIL(ordeal.violations().all().front().sentence.text());
     CHECK(recovered);
     refused += ordeal.heard<Prepared>() > ordeal.heard<Proposed>() ? 1 : 0;
     decisions += ordeal.heard<Decided>();

@@ -64,10 +64,10 @@ TEST_CASE("the shares of a ring are those of the keys that it gives to each endp
                          Row{haproxy_ring(hosts), 32, Owner::nearest}}) {
     const std::vector<std::uint64_t> shares = row.ring.shares(5, row.bits, row.owner);
     std::vector<std::uint64_t> picked(5);
-    Stream dice(1, Purpose::key, 0);
+    Stream random(1, Purpose::key, 0);
     constexpr std::uint64_t keys = 100'000;
     for (std::uint64_t i = 0; i < keys; ++i) {
-      const std::uint64_t hash = dice.next() >> (64 - row.bits);
+      const std::uint64_t hash = random.next() >> (64 - row.bits);
       const std::size_t at = row.owner == Owner::next
                                  ? row.ring.at_or_after(hash)
                                  : row.ring.nearest(static_cast<std::uint32_t>(hash));

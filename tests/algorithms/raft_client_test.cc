@@ -145,8 +145,8 @@ TEST_CASE("raft: an operation that registers do not serve fails and has no effec
 }
 
 TEST_CASE("raft: every node that applies the same log reaches the same registers") {
-  Machine a;
-  Machine b;
+  StateMachine a;
+  StateMachine b;
   const Request requests[] = {write(1, 10), cas(2, 10, 20), cas(2, 10, 20), read(3), write(1, 5)};
   for (const Request& request : requests) CHECK(a.apply(request) == b.apply(request));
   CHECK(a.apply(read(4))->value == 20);

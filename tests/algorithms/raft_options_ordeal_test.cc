@@ -109,7 +109,7 @@ TEST_CASE(
                       state.last_index == first.last_index;
              });
     });
-    if (!ordeal.objections().empty()) FAIL(ordeal.objections().all().front().sentence.text());
+    if (!ordeal.violations().empty()) FAIL(ordeal.violations().all().front().sentence.text());
     CHECK(recovered);
   }
   CHECK(taken > 500);
@@ -123,7 +123,7 @@ TEST_CASE("raft violates no check under membership changes") {
     Ordeal<Raft> ordeal(changing(seed, Bug{}));
     ordeal.run(1000);
     changes += ordeal.heard<Reconfigured>();
-    if (!ordeal.objections().empty()) FAIL(ordeal.objections().all().front().sentence.text());
+    if (!ordeal.violations().empty()) FAIL(ordeal.violations().all().front().sentence.text());
   }
   CHECK(changes > tries(1000));
 }

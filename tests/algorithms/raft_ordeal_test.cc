@@ -56,7 +56,7 @@ TEST_CASE("raft: correct code violates no check, and commits again once the faul
                       state.last_index == first.last_index;
              });
     });
-    if (!ordeal.objections().empty()) FAIL(ordeal.objections().all().front().sentence.text());
+    if (!ordeal.violations().empty()) FAIL(ordeal.violations().all().front().sentence.text());
     CHECK(recovered);
   }
   // Guard against runs in which too little happened.

@@ -21,7 +21,7 @@ Config every(std::uint64_t entries, Bug bug = Bug{}) {
 
 // The words of a state machine that has executed these writes.
 Words image(std::initializer_list<std::int64_t> values) {
-  Machine machine;
+  StateMachine machine;
   for (const std::int64_t value : values) {
     machine.apply(write(static_cast<std::uint64_t>(value), value));
   }
@@ -50,11 +50,11 @@ InstallReply has(std::uint64_t term, std::uint64_t last_index, std::uint64_t off
 }  // namespace
 
 TEST_CASE("raft 7: a state machine survives packing and unpacking") {
-  Machine machine;
+  StateMachine machine;
   machine.apply(write(1, 5));
   machine.apply(cas(2, 5, 6));
   const Words words = pack(machine);
-  Machine copy;
+  StateMachine copy;
   CHECK(unpack(words, copy));
   CHECK(copy.look(7) == 6);
   CHECK(copy.session({client, 1, 2})->sequence == 2);

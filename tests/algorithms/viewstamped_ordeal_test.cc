@@ -72,7 +72,7 @@ TEST_CASE("viewstamped replication: the correct code stays safe, and progresses 
                return state.commit == first.commit && state.status != Status::recovering;
              });
     });
-    if (!ordeal.objections().empty()) FAIL(ordeal.objections().all().front().sentence.text());
+    if (!ordeal.violations().empty()) FAIL(ordeal.violations().all().front().sentence.text());
     CHECK(recovered);
   }
   // The runs must have done real work.

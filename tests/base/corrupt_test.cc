@@ -42,7 +42,7 @@ struct Fixed {
                                         field("nobody", &Fixed::nobody)};
 };
 
-Stream dice(std::uint64_t seed) { return {seed, Purpose::damage, 0}; }
+Stream random(std::uint64_t seed) { return {seed, Purpose::damage, 0}; }
 
 }  // namespace
 
@@ -52,7 +52,7 @@ TEST_CASE("corruption always changes exactly one field, and can reach every fiel
   const Outer original;
   for (std::uint64_t seed = 1; seed <= 300; ++seed) {
     std::variant<Fixed, Outer> value = original;
-    Stream draws = dice(seed);
+    Stream draws = random(seed);
     REQUIRE(corrupt_record(value, draws));
     CHECK(draws.count() == 2);
     const Outer& after = std::get<Outer>(value);
@@ -75,8 +75,8 @@ TEST_CASE("corruption always changes exactly one field, and can reach every fiel
 TEST_CASE("equal draws give equal mutations") {
   Outer a;
   Outer b;
-  Stream first = dice(3);
-  Stream second = dice(3);
+  Stream first = random(3);
+  Stream second = random(3);
   corrupt_record(a, first);
   corrupt_record(b, second);
   CHECK(digest(a) == digest(b));
@@ -84,7 +84,7 @@ TEST_CASE("equal draws give equal mutations") {
 
 TEST_CASE("a value with nothing to change stays as it is") {
   Fixed fixed{"text", {}, {}};
-  Stream draws = dice(1);
+  Stream draws = random(1);
   CHECK(!corrupt_record(fixed, draws));
   CHECK(fixed.text == "text");
 }

@@ -43,7 +43,7 @@ struct Wanted {
 class Generator {
  public:
   explicit Generator(const Wanted& wanted)
-      : wanted_(wanted), dice_(wanted.seed, Purpose::operation, 0), clients_(wanted.clients) {
+      : wanted_(wanted), random_(wanted.seed, Purpose::operation, 0), clients_(wanted.clients) {
     for (std::uint64_t key = 0; key < wanted.keys; ++key) {
       history_.objects.push_back(std::to_string(key));
     }
@@ -54,7 +54,7 @@ class Generator {
     history_.operations.reserve(wanted_.operations);
     std::uint64_t open = 0;
     while (history_.operations.size() < wanted_.operations || open > 0) {
-      Client& client = clients_[dice_.below(clients_.size())];
+      Client& client = clients_[random_.below(clients_.size())];
       if (client.phase == Phase::idle) {
         if (history_.operations.size() == wanted_.operations) continue;
         call(client);
@@ -88,14 +88,14 @@ class Generator {
 
   void call(Client& client) {
     RecordedOperation op;
-    const std::uint64_t kind = dice_.below(2);
+    const std::uint64_t kind = random_.below(2);
     op.called = rank_++;
     op.invoked = Time{op.called};
-    op.object = static_cast<std::uint32_t>(dice_.below(wanted_.keys));
+    op.object = static_cast<std::uint32_t>(random_.below(wanted_.keys));
     op.process = &client - clients_.data();
     const auto index = static_cast<Word>(history_.operations.size());
     op.argument =
-        wanted_.values == 0 ? index + 1 : static_cast<Word>(dice_.below(wanted_.values)) + 1;
+        wanted_.values == 0 ? index + 1 : static_cast<Word>(random_.below(wanted_.values)) + 1;
     switch (wanted_.model) {
       case Model::consensus:
         op.action = Action::propose;
@@ -112,7 +112,7 @@ class Generator {
         op.action = kind == 0 ? Action::add : Action::read;
         break;
       case Model::cas_register:
-        op.action = dice_.below(4) == 0 ? Action::cas : kind == 0 ? Action::write : Action::read;
+        op.action = random_.below(4) == 0 ? Action::cas : kind == 0 ? Action::write : Action::read;
         break;
       case Model::reg:
         op.action = kind == 0 ? Action::write : Action::read;
@@ -120,7 +120,7 @@ class Generator {
       case Model::multi_register:
         op.action = Action::txn;
         op.argument = word_of(
-            std::vector<Access>{{kind == 0, static_cast<Word>(dice_.below(3)), op.argument}},
+            std::vector<Access>{{kind == 0, static_cast<Word>(random_.below(3)), op.argument}},
             history_.values);
         break;
       case Model::bank:
@@ -143,8 +143,8 @@ class Generator {
 
   void take_effect(RecordedOperation& op) {
     Object& object = objects_[op.object];
-    op.outcome = Completion::ok;
-    if (wanted_.logged) op.effect = effects_++;
+    op.outcome = Observed::ok;
+    if (wanted_.logged) op.slot = effects_++;
     switch (op.action) {
       case Action::propose:
         if (object.value == nil) object.value = op.argument;
@@ -159,7 +159,7 @@ class Generator {
         break;
       case Action::cas:
         if (object.value != op.expected) {
-          op.outcome = Completion::unknown;  // and did not happen
+          op.outcome = Observed::unknown;  // and did not happen
         } else {
           object.value = op.argument;
         }
@@ -173,7 +173,7 @@ class Generator {
         break;
       case Action::dequeue:
         if (object.queue.empty()) {
-          op.outcome = Completion::refused;
+          op.outcome = Observed::refused;
         } else {
           op.result = object.queue.front();
           object.queue.pop_front();
@@ -195,7 +195,7 @@ class Generator {
         break;
       case Action::acquire:
         if (object.holder >= 0) {
-          op.outcome = Completion::refused;
+          op.outcome = Observed::refused;
         } else {
           object.holder = op.owner;
           object.value = (object.value == nil ? 0 : object.value) + 1;
@@ -205,7 +205,7 @@ class Generator {
       case Action::release:
         object.holder = -1;
         break;
-      case Action::erase:
+      case Action::delete_:
         break;
     }
   }
@@ -213,12 +213,12 @@ class Generator {
   void end(Client& client) {
     RecordedOperation& op = history_.operations[client.operation];
     client.phase = Phase::idle;
-    const bool unknown = wanted_.unknown > 0 && dice_.below(wanted_.unknown) == 0;
+    const bool unknown = wanted_.unknown > 0 && random_.below(wanted_.unknown) == 0;
     if (unknown) {
-      op.outcome = Completion::unknown;
+      op.outcome = Observed::unknown;
       op.result = nil;
     }
-    if (op.outcome == Completion::unknown) return;
+    if (op.outcome == Observed::unknown) return;
     op.returned = rank_++;
     op.ended = Time{op.returned};
   }
@@ -230,7 +230,7 @@ class Generator {
     RecordedOperation* first = nullptr;
     for (; i < history_.operations.size(); ++i) {
       RecordedOperation& op = history_.operations[i];
-      if (op.action == Action::dequeue && op.outcome == Completion::ok) {
+      if (op.action == Action::dequeue && op.outcome == Observed::ok) {
         if (first == nullptr) first = &op;
         if (op.object != first->object || op.called < first->called + 100) continue;
         std::swap(op.result, first->result);
@@ -244,7 +244,7 @@ class Generator {
   }
 
   Wanted wanted_;
-  Stream dice_;
+  Stream random_;
   History history_;
   std::vector<Client> clients_;
   std::vector<Object> objects_;

@@ -19,7 +19,7 @@ namespace {
 
 // Clients call, their transactions take effect at one instant, they return.
 TransactionHistory generate(std::uint64_t count, std::uint64_t clients, bool skewed) {
-  Stream dice(1, Purpose::operation, 0);
+  Stream random(1, Purpose::operation, 0);
   TransactionHistory history;
   constexpr std::uint32_t active = 32;
   constexpr std::uint32_t most_appends = 64;
@@ -36,17 +36,17 @@ TransactionHistory generate(std::uint64_t count, std::uint64_t clients, bool ske
   Word fresh = 1;
   std::uint64_t open = 0;
   const auto take_effect = [&](Transaction& t) {
-    t.first = static_cast<std::uint32_t>(history.micros.size());
-    t.count = static_cast<std::uint32_t>(1 + dice.below(4));
+    t.first = static_cast<std::uint32_t>(history.micro_ops.size());
+    t.count = static_cast<std::uint32_t>(1 + random.below(4));
     for (std::uint32_t i = 0; i < t.count; ++i) {
-      const std::uint64_t slot = dice.below(active);
-      Micro micro{lists[slot], keys[slot], dice.below(2) == 0};
+      const std::uint64_t slot = random.below(active);
+      MicroOp micro{lists[slot], keys[slot], random.below(2) == 0};
       if (micro.is_write) {
         micro.value = fresh++;
         lists[slot] = history.values.extended(lists[slot], micro.value);
         ++appends[slot];
       }
-      history.micros.push_back(micro);
+      history.micro_ops.push_back(micro);
       if (appends[slot] < most_appends) continue;
       keys[slot] = static_cast<std::uint32_t>(history.keys.size());
       history.keys.push_back(std::to_string(keys[slot]));
@@ -55,7 +55,7 @@ TransactionHistory generate(std::uint64_t count, std::uint64_t clients, bool ske
     }
   };
   while (history.transactions.size() < count || open > 0) {
-    const std::uint64_t client = dice.below(clients);
+    const std::uint64_t client = random.below(clients);
     auto& [phase, index] = all[client];
     if (phase == Phase::idle) {
       if (history.transactions.size() == count) continue;
@@ -80,8 +80,8 @@ TransactionHistory generate(std::uint64_t count, std::uint64_t clients, bool ske
     }
   }
   history.events = rank;
-  for (std::size_t i = history.micros.size() / 2; skewed && i < history.micros.size(); ++i) {
-    Micro& micro = history.micros[i];
+  for (std::size_t i = history.micro_ops.size() / 2; skewed && i < history.micro_ops.size(); ++i) {
+    MicroOp& micro = history.micro_ops[i];
     if (micro.is_write || micro.value == nil) continue;
     micro.value = history.values.parent(micro.value);
     break;
@@ -104,7 +104,7 @@ int main(int argc, char** argv) {
       judge_transactions(history, TransactionModel::list_append, Isolation::strict_serializable);
   const double seconds = static_cast<double>(std::clock() - begin) / CLOCKS_PER_SEC;
   std::printf("%llu transactions, %zu micro-operations, %llu dependencies: %.2f s, %s\n",
-              static_cast<unsigned long long>(count), history.micros.size(),
+              static_cast<unsigned long long>(count), history.micro_ops.size(),
               static_cast<unsigned long long>(verdict.dependencies), seconds,
               std::string(ballast::name_of(verdict.answer)).c_str());
   for (const Anomaly& each : verdict.anomalies) {

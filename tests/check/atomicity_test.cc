@@ -51,7 +51,7 @@ TEST_CASE("atomicity: decisions agree, and a commit needs every vote") {
     claims.state(first, TxnPrepared{txn});
     claims.state(second, TxnPrepared{{second, 7}});
     claims.state(first, TxnDecided{txn, true});
-    CHECK(claims.objection().sentence.text() ==
+    CHECK(claims.violation().sentence.text() ==
           "n1 committed transaction 7 of n1 with 1 of 2 votes");
   }
   SUBCASE("a node may not reverse its decision after a crash") {
@@ -60,7 +60,7 @@ TEST_CASE("atomicity: decisions agree, and a commit needs every vote") {
     CHECK(claims.accepted());
     claims.crash(first);
     claims.state(first, TxnDecided{txn, false});
-    CHECK(claims.objection().sentence.text() ==
+    CHECK(claims.violation().sentence.text() ==
           "n1 committed transaction 7 of n1, but n1 aborted it");
   }
 }

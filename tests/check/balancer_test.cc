@@ -27,7 +27,7 @@ const Group balancers{"balancer", {n1}};
 class Drive {
  public:
   Drive(std::string policy, BalancerBug bug, std::uint64_t seed)
-      : dice_(seed, Purpose::fault, 0), balancer_(n1, nodes(), config(std::move(policy), bug)) {
+      : random_(seed, Purpose::fault, 0), balancer_(n1, nodes(), config(std::move(policy), bug)) {
     for (std::uint32_t i = 2; i <= 9; ++i) endpoints_.push_back({{i}});
     obey(balancer_.start());
   }
@@ -35,8 +35,8 @@ class Drive {
   // Runs for this long, or until the first violation. Returns its property, or nothing.
   std::string run(Duration length) {
     const Time end = now_ + length;
-    while (checks_.objections().empty() && now_ < end) {
-      now_ += Duration{static_cast<std::int64_t>(dice_.below(1'000'000))};
+    while (checks_.violations().empty() && now_ < end) {
+      now_ += Duration{static_cast<std::int64_t>(random_.below(1'000'000))};
       balancer_.set_clock(now_);
       if (now_ >= probe_at_) {
         obey(balancer_.fire(BalancerTimer::probe));
@@ -47,8 +47,8 @@ class Drive {
         happen();
       }
     }
-    if (checks_.objections().empty()) checks_.finish(now_, event_);
-    return checks_.objections().empty() ? "" : checks_.objections().all()[0].property;
+    if (checks_.violations().empty()) checks_.finish(now_, event_);
+    return checks_.violations().empty() ? "" : checks_.violations().all()[0].property;
   }
   int endings[4] = {};
 
@@ -76,14 +76,14 @@ class Drive {
   }
 
   void happen() {
-    Endpoint& endpoint = endpoints_[dice_.below(endpoints_.size())];
-    const std::uint64_t what = dice_.below(1'000);
+    Endpoint& endpoint = endpoints_[random_.below(endpoints_.size())];
+    const std::uint64_t what = random_.below(1'000);
     if (what < 480) {
       obey(balancer_.ask({{client, 0, ++asked_}, {Operation::work, asked_, 0, 0, 0}}));
     } else if (what < 485) {
       endpoint.up = !endpoint.up;
       endpoint.queue.clear();
-    } else if (what < 486 && dice_.below(20) == 0) {
+    } else if (what < 486 && random_.below(20) == 0) {
       obey(balancer_.crash_and_recover());
     } else if (!endpoint.queue.empty()) {
       const balancing::Forward work = endpoint.queue.front();
@@ -129,7 +129,7 @@ class Drive {
     balancing::ProbeReply message;
   };
 
-  Stream dice_;
+  Stream random_;
   Bench<Balancer> balancer_;
   std::vector<Endpoint> endpoints_;
   std::vector<Reply> replies_;

@@ -46,7 +46,7 @@ TEST_CASE("ejects outliers: three failures in a row, while all endpoints are up"
     REQUIRE(claims.accepted());
     serve(n3, Ending::completed);
     serve(n2, Ending::timed_out);
-    CHECK(claims.objection().sentence.text() ==
+    CHECK(claims.violation().sentence.text() ==
           "n1 has not ejected n2 at 0.016 s, although 3 requests in a row failed there");
     return;
   }
@@ -98,11 +98,11 @@ TEST_CASE("conservation: two endings") {
   claims.state(n1, routed(2, n3));
   const EventId first = claims.state(n1, ended(2, Ending::lost));
   const EventId second = claims.state(n1, ended(2, Ending::completed));
-  CHECK(claims.objection().property == "conservation");
-  CHECK(claims.objection().sentence.text() ==
+  CHECK(claims.violation().property == "conservation");
+  CHECK(claims.violation().sentence.text() ==
         "n1 ended request 2 of n9 (ticket 2) at 0.005 s as completed, although it had ended "
         "before, as lost at 0.004 s");
-  CHECK(claims.objection().witnesses == std::vector<EventId>{first, second});
+  CHECK(claims.violation().witnesses == std::vector<EventId>{first, second});
 }
 
 TEST_CASE("conservation: an ending long after the first") {
@@ -110,7 +110,7 @@ TEST_CASE("conservation: an ending long after the first") {
   claims.state(n1, admitted(1));
   claims.state(n1, ended(1, Ending::timed_out));
   claims.state(n1, ended(1, Ending::timed_out));
-  CHECK(claims.objection().sentence.text() ==
+  CHECK(claims.violation().sentence.text() ==
         "n1 ended request 1 of n9 (ticket 1) at 0.003 s as timed_out, although it had ended long "
         "before");
 }
@@ -119,7 +119,7 @@ TEST_CASE("conservation: a request ends that was never admitted") {
   Conserved claims;
   claims.state(n1, admitted(1));
   claims.state(n1, ended(2, Ending::rejected));
-  CHECK(claims.objection().sentence.text() ==
+  CHECK(claims.violation().sentence.text() ==
         "n1 ended request 2 of n9 (ticket 2) at 0.002 s as rejected, although it had never "
         "admitted it");
 }
@@ -128,7 +128,7 @@ TEST_CASE("conservation: a request ends under another request's ticket") {
   Conserved claims;
   claims.state(n1, admitted(1));
   claims.state(n1, Ended{{1}, id(7), Ending::rejected});
-  CHECK(claims.objection().sentence.text() ==
+  CHECK(claims.violation().sentence.text() ==
         "n1 ended request 7 of n9 (ticket 1) at 0.002 s as rejected, although it had admitted "
         "another request under this ticket");
 }
@@ -138,7 +138,7 @@ TEST_CASE("conservation: only what was sent to an endpoint is completed or lost"
     Conserved claims;
     claims.state(n1, admitted(1));
     claims.state(n1, ended(1, ending));
-    CHECK(claims.objection().sentence.text() ==
+    CHECK(claims.violation().sentence.text() ==
           "n1 ended request 1 of n9 (ticket 1) at 0.002 s as " + std::string(name_of(ending)) +
               ", although it had sent it to no endpoint");
   }
@@ -149,7 +149,7 @@ TEST_CASE("conservation: only a request in flight may be routed") {
   claims.state(n1, admitted(1));
   claims.state(n1, ended(1, Ending::timed_out));
   claims.state(n1, routed(1, n2));
-  CHECK(claims.objection().sentence.text() ==
+  CHECK(claims.violation().sentence.text() ==
         "n1 sent request 1 of n9 (ticket 1) at 0.003 s to n2, although it is not in charge of it");
 }
 
@@ -157,7 +157,7 @@ TEST_CASE("conservation: tickets are given out in order") {
   Conserved claims;
   claims.state(n1, admitted(1));
   claims.state(n1, admitted(3));
-  CHECK(claims.objection().sentence.text() ==
+  CHECK(claims.violation().sentence.text() ==
         "n1 admitted request 3 of n9 (ticket 3) at 0.002 s, although its next ticket is 2");
 }
 
@@ -173,7 +173,7 @@ TEST_CASE("conservation: a request that is never ended") {
     claims.wait(1_ms);
     claims.finish();
   }
-  const Violation& violation = claims.objection();
+  const Violation& violation = claims.violation();
   CHECK(violation.sentence.text() ==
         "n1 admitted request 1 of n9 at 0.001 s with a deadline of 1s, sent it to n2 and has not "
         "ended it by 6.004 s");
@@ -200,7 +200,7 @@ TEST_CASE("conservation: deadlines restart after a pause or a clock jump") {
   claims.wait(200_ms);
   claims.state(n1, HealthSet{n3, true});
   claims.state(n1, HealthSet{n3, false});
-  CHECK(claims.objection().property == "conservation");
+  CHECK(claims.violation().property == "conservation");
 }
 
 TEST_CASE("conservation: a request may be open at the end of the run unless it is overdue") {
@@ -242,10 +242,10 @@ TEST_CASE("healthy picks: a pick of an endpoint that the balancer considers down
   REQUIRE(claims.accepted());
   SUBCASE("") {
     const EventId pick = claims.state(n1, routed(3, n2));
-    CHECK(claims.objection().property == "healthy_picks");
-    CHECK(claims.objection().sentence.text() ==
+    CHECK(claims.violation().property == "healthy_picks");
+    CHECK(claims.violation().sentence.text() ==
           "n1 sent request 3 of n9 to n2 at 0.007 s, which it has held to be down since 0.004 s");
-    CHECK(claims.objection().witnesses == std::vector<EventId>{down, pick});
+    CHECK(claims.violation().witnesses == std::vector<EventId>{down, pick});
   }
   SUBCASE("but not once it is up again") {
     claims.state(n1, HealthSet{n2, true});
@@ -282,12 +282,12 @@ TEST_CASE("least loaded: a pick of an endpoint with more unfinished requests tha
   const EventId end = claims.state(n1, ended(1));
   REQUIRE(claims.accepted());
   claims.send(5, n3);
-  CHECK(claims.objection().property == "picks_least_loaded");
-  CHECK(claims.objection().sentence.text() ==
+  CHECK(claims.violation().property == "picks_least_loaded");
+  CHECK(claims.violation().sentence.text() ==
         "n1 picks the least loaded, but sent request 5 of n9 at 0.015 s to n3, which had 2 "
         "unfinished, while n2, also up, had 0");
   // Where n3 got its second request, where n2 lost its last, and the pick.
-  CHECK(claims.objection().witnesses == std::vector<EventId>{end.previous(), end, {15}});
+  CHECK(claims.violation().witnesses == std::vector<EventId>{end.previous(), end, {15}});
 }
 
 TEST_CASE("least loaded: all endings make room, and so does a retry") {
@@ -361,8 +361,8 @@ TEST_CASE("weights honoured: turns are equal, to within one pick") {
   REQUIRE(claims.accepted());
   SUBCASE("one too many") {
     claims.picks("cc");
-    CHECK(claims.objection().property == "weights_honoured");
-    CHECK(claims.objection().sentence.text() ==
+    CHECK(claims.violation().property == "weights_honoured");
+    CHECK(claims.violation().sentence.text() ==
           "n1 sent n4 more requests than its share: 4 of 8 since its endpoints last changed, for a "
           "weight of 1 in 3. It is 1.33 ahead; turns never differ by more than 0.66");
   }
@@ -385,7 +385,7 @@ TEST_CASE("weights honoured: smooth turns") {
 TEST_CASE("weights honoured: turns that ignore the weights") {
   Weights claims(PickRule::weighted_turns, {5, 1, 1});
   claims.picks("ab");
-  CHECK(claims.objection().sentence.text() ==
+  CHECK(claims.violation().sentence.text() ==
         "n1 sent n3 more requests than its share: 1 of 2 since its endpoints last changed, for a "
         "weight of 1 in 7. It is 0.71 ahead; turns never differ by more than 0.57");
 }
@@ -405,7 +405,7 @@ TEST_CASE("weights honoured: a heavy endpoint that waits for all the light ones"
   claims.picks("abcdefghijklmnopqrst");  // none of them has got more than its share
   CHECK(claims.accepted());
   claims.picks("u");
-  CHECK(claims.objection().sentence.text() ==
+  CHECK(claims.violation().sentence.text() ==
         "n1 sent n2 fewer requests than its share: 1 of 21 since its endpoints last changed, for a "
         "weight of 20 in 40. It is 9.50 behind; turns never differ by more than 2.62");
 }
@@ -468,7 +468,7 @@ TEST_CASE("weights honoured: a late bias is judged against the whole run") {
   claims.picks(drawn(4, "ab", 3'000));
   REQUIRE(claims.accepted());
   claims.picks(drawn(5, "aab", 6'000));
-  CHECK(claims.objection().sentence.text() ==
+  CHECK(claims.violation().sentence.text() ==
         "n1 sent n3 fewer requests than its share: 2703 of 6656 since its endpoints last changed, "
         "for a weight of 1 in 2. It is 601.00 behind; chance exceeds this in less than one run in "
         "10^9: 600.00");

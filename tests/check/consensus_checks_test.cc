@@ -31,7 +31,7 @@ TEST_CASE("agreement: two nodes that decide differently for one slot are named")
   const EventId first = claims.state(n1, decided(2, 6));
   claims.state(n3, decided(1, 5));
   const EventId second = claims.state(n3, decided(2, 8));
-  const Violation& violation = claims.objection();
+  const Violation& violation = claims.violation();
   CHECK(violation.property == "agreement");
   CHECK(violation.sentence.text() ==
         "two values are decided for slot 2: n1 decided 6 at 0.002 s, n3 decided 8 at 0.004 s");
@@ -45,7 +45,7 @@ TEST_CASE("agreement: holds over all time, and across the lives of a node") {
   claims.state(n1, decided(1, 5));
   claims.crash(n1);
   claims.state(n1, decided(1, 6));
-  CHECK(claims.objection().sentence.text() ==
+  CHECK(claims.violation().sentence.text() ==
         "two values are decided for slot 1: n1 decided 5 at 0.001 s in its life 1, n1 decided 6 at "
         "0.002 s in its life 2");
 }
@@ -66,7 +66,7 @@ TEST_CASE("agreement: a copy of the checker remembers what the original heard") 
   claims.state(n1, decided(1, 5));
   claims.fork();
   claims.state(n2, decided(1, 6));
-  CHECK(claims.objection().witnesses == std::vector<EventId>{{1}, {2}});
+  CHECK(claims.violation().witnesses == std::vector<EventId>{{1}, {2}});
 }
 
 TEST_CASE("validity: what was proposed may be decided, by any node and again") {
@@ -85,21 +85,21 @@ TEST_CASE("validity: a value that nobody proposed may not be decided") {
   claims.state(n2, decided(1, 5));
   SUBCASE("a small one, which is the value itself") {
     claims.state(n3, decided(1, 6));
-    CHECK(claims.objection().sentence.text() ==
+    CHECK(claims.violation().sentence.text() ==
           "n3 decided 6 for slot 1 at 0.003 s, which nobody had proposed");
   }
   SUBCASE("zero") { claims.state(n3, decided(1, 0)); }
   SUBCASE("a hash, which is shown as one") {
     claims.state(n3, decided(1, 0xABCDEF0123456789u));
-    CHECK(claims.objection().sentence.text() ==
+    CHECK(claims.violation().sentence.text() ==
           "n3 decided #abcdef0123456789 for slot 1 at 0.003 s, which nobody had proposed");
   }
   SUBCASE("a negative one") {
     claims.state(n3, decided(1, static_cast<std::uint64_t>(-4)));
-    CHECK(claims.objection().sentence.text() ==
+    CHECK(claims.violation().sentence.text() ==
           "n3 decided -4 for slot 1 at 0.003 s, which nobody had proposed");
   }
-  CHECK(claims.objection().property == "validity");
+  CHECK(claims.violation().property == "validity");
 }
 
 TEST_CASE("validity: a proposal after the decision does not count") {
@@ -123,7 +123,7 @@ TEST_CASE("integrity: deciding a slot twice in one life is objected to, even the
   claims.state(n2, decided(3, 5));
   claims.state(n2, decided(4, 5));
   claims.state(n2, decided(3, 5));
-  const Violation& violation = claims.objection();
+  const Violation& violation = claims.violation();
   CHECK(violation.property == "integrity");
   CHECK(violation.sentence.text() ==
         "n2 decided slot 3 twice in one life: 5 at 0.001 s, 5 at 0.003 s");
@@ -137,9 +137,9 @@ TEST_CASE("integrity: a node may not change its decision in a later life") {
   claims.state(n2, decided(3, 5));
   claims.crash(n2);
   claims.state(n2, decided(3, 6));
-  CHECK(claims.objection().sentence.text() ==
+  CHECK(claims.violation().sentence.text() ==
         "n2 decided slot 3 differently in two lives: 5 at 0.002 s, 6 at 0.003 s");
-  CHECK(claims.objection().witnesses == std::vector<EventId>{{2}, {3}});
+  CHECK(claims.violation().witnesses == std::vector<EventId>{{2}, {3}});
 }
 
 TEST_CASE("integrity: the earlier decision is named exactly, however far it is from the first") {
@@ -161,9 +161,9 @@ TEST_CASE("integrity: the earlier decision is named exactly, however far it is f
   }
   claims.state(n2, decided(1, value));
   claims.state(n2, decided(1, value));
-  CHECK(claims.objection().sentence.text().starts_with("n2 decided slot 1 twice in one life: " +
+  CHECK(claims.violation().sentence.text().starts_with("n2 decided slot 1 twice in one life: " +
                                                        earlier));
-  CHECK(claims.objection().witnesses == std::vector<EventId>{{2}, {3}});
+  CHECK(claims.violation().witnesses == std::vector<EventId>{{2}, {3}});
 }
 
 TEST_CASE("validity: an old proposal counts as much as a recent one") {

@@ -69,7 +69,7 @@ TEST_CASE("nontriviality: a command that nobody proposed; a no-op is none") {
   claims.state(n2, committed(second, 0));
   CHECK(claims.accepted());
   claims.state(n2, committed({n3, 1}, 11));
-  CHECK(claims.objection().sentence.text() ==
+  CHECK(claims.violation().sentence.text() ==
         "n2 committed 11 in instance n3.1 at 0.004 s, which nobody had proposed");
 }
 
@@ -81,7 +81,7 @@ TEST_CASE("stability: a replica commits something else, or accepts again, after 
   claims.state(n1, committed(first, 10));
   CHECK(claims.accepted());
   const EventId after = claims.state(n1, accepted(first, 10, 5, later));
-  CHECK(claims.objection().witnesses == std::vector{before, after});
+  CHECK(claims.violation().witnesses == std::vector{before, after});
   Claims others("stability", trio);
   others.state(n1, committed(first, 10));
   others.state(n1, committed(first, 10, 6));
@@ -95,7 +95,7 @@ TEST_CASE("consistency: two commands in an instance, or two sets of attributes")
   claims.state(n3, committed(first, 10));
   CHECK(claims.accepted());
   claims.state(n2, committed(first, 0));
-  CHECK(claims.objection().sentence.text() ==
+  CHECK(claims.violation().sentence.text() ==
         "two commands are committed in instance n1.1: n1 committed 10 at 0.001 s, n2 committed a "
         "no-op at 0.004 s");
   Claims attributes("consistency", trio);
@@ -130,7 +130,7 @@ TEST_CASE("execution consistency: a read among changes, and what does not interf
   claims.state(n2, changed({n1, 2}, 2, 2));
   CHECK(claims.accepted());
   claims.state(n2, read({n1, 3}, 3, 1));
-  CHECK(claims.objection().sentence.text() ==
+  CHECK(claims.violation().sentence.text() ==
         "two orders for key 1: n1 executed instance n1.3 at 0.006 s after 1 change of it, n2 "
         "executed instance n1.3 at 0.008 s after 0 changes of it");
 }
@@ -154,7 +154,7 @@ TEST_CASE("ballot monotonic: a replica goes back to a lower ballot, for one inst
   CHECK(claims.accepted());
   claims.crash(n1);
   claims.state(n1, accepted(first, 10, 5, later));
-  CHECK(claims.objection().sentence.text() ==
+  CHECK(claims.violation().sentence.text() ==
         "n1 accepted 10 in ballot 1.n3 at 0.005 s for instance n1.1, although it had accepted 10 "
         "in ballot 2.n2 at 0.004 s, before a crash");
 }
@@ -173,7 +173,7 @@ TEST_CASE(
   others.state(n2, accepted(first, 11, 5, latest));
   CHECK(others.accepted());
   others.state(n1, committed(first, 10, 5, later));
-  CHECK(others.objection().witnesses.size() == 2);
+  CHECK(others.violation().witnesses.size() == 2);
 }
 
 }  // namespace ballast::epaxos_checks_test

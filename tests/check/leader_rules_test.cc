@@ -32,7 +32,7 @@ void append_on(Claims& claims, const std::vector<NodeId>& nodes, std::uint64_t f
 }
 
 bool mentions(const Claims& claims, std::string_view words) {
-  return claims.objection().sentence.text().find(words) != std::string::npos;
+  return claims.violation().sentence.text().find(words) != std::string::npos;
 }
 
 }  // namespace
@@ -46,7 +46,7 @@ TEST_CASE("never commit entries of earlier terms: a leader commits by one of its
   REQUIRE(claims.accepted());
   SUBCASE("by the one before it") {
     claims.state(n1, committed(2, 4));
-    CHECK(claims.objection().property == "never_commit_entry_prev_terms");
+    CHECK(claims.violation().property == "never_commit_entry_prev_terms");
     CHECK(mentions(claims, "leader of term 4, committed entry 2 of term 2"));
   }
   SUBCASE("by its own") {
@@ -68,7 +68,7 @@ TEST_CASE("max one reconfiguration: a change begins only after the previous one 
   REQUIRE(claims.accepted());
   SUBCASE("before") {
     claims.state(n1, Reconfigured{LogIndex{3}, 31, 0, 0});
-    CHECK(claims.objection().property == "max_one_reconfiguration");
+    CHECK(claims.violation().property == "max_one_reconfiguration");
     CHECK(mentions(claims, "while entry 2"));
   }
   SUBCASE("after") {
@@ -90,7 +90,7 @@ TEST_CASE("mono log: terms never fall along a log") {
   claims.state(n1, appended(2, 2));  // in the place of the one of term 3
   REQUIRE(claims.accepted());
   claims.state(n1, appended(3, 1));
-  CHECK(claims.objection().property == "mono_log");
+  CHECK(claims.violation().property == "mono_log");
   CHECK(mentions(claims, "entry 3 of term 1"));
 }
 
@@ -102,7 +102,7 @@ TEST_CASE("candidate term not in log: a new leader has never held an entry of it
   claims.state(n3, elected(3));
   REQUIRE(claims.accepted());
   claims.state(n2, elected(2));
-  CHECK(claims.objection().property == "candidate_term_not_in_log");
+  CHECK(claims.violation().property == "candidate_term_not_in_log");
   CHECK(mentions(claims, "n2 was elected in term 2"));
 }
 
@@ -123,7 +123,7 @@ TEST_CASE("quorum log: a committed entry is on the disks of a majority") {
   REQUIRE(claims.accepted());
   SUBCASE("a minority is not enough") {
     claims.state(n1, committed(2, 1));
-    CHECK(claims.objection().sentence.text() ==
+    CHECK(claims.violation().sentence.text() ==
           "n1 stated entry 2 of term 1 to be committed at 0.008 s, but only n1 and n2 of 5 nodes "
           "have it on disk");
   }

@@ -26,7 +26,7 @@ Request request_of(const ClientOperation& op, std::uint64_t sequence) {
 
 // The definition: some order of all known operations and some of the unknown ones keeps to real
 // time, and the machine answers as the clients saw.
-bool some_order(const Operations& operations, const Machine& machine, std::uint32_t done = 0,
+bool some_order(const Operations& operations, const StateMachine& machine, std::uint32_t done = 0,
                 std::uint64_t sequence = 1) {
   const auto pending = [&](std::size_t i) { return (done >> i & 1) == 0; };
   bool complete = true;
@@ -43,7 +43,7 @@ bool some_order(const Operations& operations, const Machine& machine, std::uint3
       may_be_next &= !(pending(k) && before);
     }
     if (!may_be_next) continue;
-    Machine after = machine;
+    StateMachine after = machine;
     const Response response = *after.apply(request_of(operations[i], sequence));
     if (operations[i].succeeded() && response.value != operations[i].result) continue;
     if (some_order(operations, after, done | 1u << i, sequence + 1)) return true;
@@ -67,7 +67,7 @@ Operations random_history(MachineKind kind, Stream& random) {
     op.expected = below(4, random);
     op.request.client = {9};
     op.request.session = static_cast<std::uint32_t>(below(2, random));
-    op.outcome = below(4, random) != 0 ? Returning::ok : Returning::info;
+    op.outcome = below(4, random) != 0 ? Completion::ok : Completion::info;
     op.invoked = {below(8, random)};
     op.returned = op.succeeded() ? op.invoked + Duration{below(5, random)} : Time::max();
     all.push_back(op);
@@ -78,7 +78,7 @@ Operations random_history(MachineKind kind, Stream& random) {
     order.emplace_back(all[i].invoked.ns + below(last - all[i].invoked.ns + 1, random), i);
   }
   std::sort(order.begin(), order.end());
-  Machine machine(kind);
+  StateMachine machine(kind);
   std::uint64_t sequence = 0;
   for (const auto& [at, i] : order) {
     if (!all[i].succeeded() && below(2, random) == 0) continue;  // it never takes effect
@@ -113,7 +113,7 @@ ClientOperation seen(Operation operation, std::int64_t value, std::int64_t resul
   op.operation = operation;
   op.value = value;
   op.result = result;
-  op.outcome = Returning::ok;
+  op.outcome = Completion::ok;
   op.invoked = {from};
   op.returned = {to};
   op.request.client = {9};
@@ -121,7 +121,7 @@ ClientOperation seen(Operation operation, std::int64_t value, std::int64_t resul
   return op;
 }
 
-std::string objection(const Operations& operations, ModelOption model) {
+std::string violation(const Operations& operations, ModelOption model) {
   return check_linearizable(operations, 1'000'000, model_of(model)).sentence.text();
 }
 
@@ -138,7 +138,7 @@ TEST_CASE("for every machine, every answer is the one that trying all orders giv
     int no = 0;
     for (int trial = 0; trial < 2500; ++trial) {
       const Operations operations = random_history(kind, random);
-      const bool expected = some_order(operations, Machine(kind));
+      const bool expected = some_order(operations, StateMachine(kind));
       CAPTURE(story(operations));
       const LinearizabilityResult found =
           check_linearizable(operations, 1'000'000, model_of(model));
@@ -181,33 +181,33 @@ TEST_CASE("0 is a value that can be decided") {
 }
 
 TEST_CASE("a violation is described in the terms of its model") {
-  CHECK(objection({seen(Operation::add, 5, 5, 0, 1), seen(Operation::read, 0, 4, 2, 3)},
+  CHECK(violation({seen(Operation::add, 5, 5, 0, 1), seen(Operation::read, 0, 4, 2, 3)},
                   ModelOption::counter) ==
         "key 0: read -> 4 (0.000000002 s to 0.000000003 s) returned 4, but the additions until "
         "then sum to 5");
-  CHECK(objection({seen(Operation::enqueue, 5, 0, 0, 1), seen(Operation::dequeue, 0, 5, 2, 3),
+  CHECK(violation({seen(Operation::enqueue, 5, 0, 0, 1), seen(Operation::dequeue, 0, 5, 2, 3),
                    seen(Operation::dequeue, 0, 5, 4, 5)},
                   ModelOption::queue) ==
         "key 0: dequeue -> 5 (0.000000002 s to 0.000000003 s) and dequeue -> 5 "
         "(0.000000004 s to 0.000000005 s) both took 5, which was enqueued once");
   CHECK(
-      objection({seen(Operation::acquire, 0, 1, 0, 1, 1), seen(Operation::acquire, 0, 2, 2, 3, 2)},
+      violation({seen(Operation::acquire, 0, 1, 0, 1, 1), seen(Operation::acquire, 0, 2, 2, 3, 2)},
                 ModelOption::lock) ==
       "key 0: acquire -> 2 (0.000000002 s to 0.000000003 s) cannot be explained by any "
       "order of the operations around it; before it the object could be held by "
       "\"session 1 of n9\" under token 1");
   CHECK(
-      objection({seen(Operation::acquire, 0, 1, 0, 1, 1), seen(Operation::acquire, 0, 2, 2, 3, 1)},
+      violation({seen(Operation::acquire, 0, 1, 0, 1, 1), seen(Operation::acquire, 0, 2, 2, 3, 1)},
                 ModelOption::lock) ==
       "key 0: acquire -> 2 (0.000000002 s to 0.000000003 s) cannot be explained by any "
       "order of the operations around it; before it the object could be held by "
       "\"session 1 of n9\" under token 1");
-  CHECK(objection({seen(Operation::write, 5, 0, 0, 1), seen(Operation::delete_, 0, 0, 2, 3)},
+  CHECK(violation({seen(Operation::write, 5, 0, 0, 1), seen(Operation::delete_, 0, 0, 2, 3)},
                   ModelOption::kv) ==
         "key 0: delete (found nothing) (0.000000002 s to 0.000000003 s) returned nothing, "
         "but no operation had emptied the object, and write 5 (0.000 s to 0.000000001 "
         "s) came after that and had completed before the read began at 0.000000002 s");
-  CHECK(objection({seen(Operation::write, 5, 0, 0, 1), seen(Operation::delete_, 0, 1, 2, 3),
+  CHECK(violation({seen(Operation::write, 5, 0, 0, 1), seen(Operation::delete_, 0, 1, 2, 3),
                    seen(Operation::delete_, 0, 1, 4, 5)},
                   ModelOption::kv) ==
         "key 0: delete (found something) (0.000000004 s to 0.000000005 s) cannot be "

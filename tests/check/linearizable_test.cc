@@ -21,7 +21,7 @@ using Operations = std::deque<ClientOperation>;
 ClientOperation op(Operation operation, std::int64_t from, std::int64_t to, bool known = true) {
   ClientOperation o;
   o.operation = operation;
-  o.outcome = known ? Returning::ok : Returning::info;
+  o.outcome = known ? Completion::ok : Completion::info;
   o.invoked = {from};
   o.returned = known ? Time{to} : Time::max();
   return o;
@@ -45,7 +45,7 @@ ClientOperation cas(std::int64_t expected, std::int64_t value, bool wrote, std::
   return o;
 }
 ClientOperation unknown(ClientOperation o) {
-  o.outcome = Returning::info;
+  o.outcome = Completion::info;
   o.returned = Time::max();
   o.result = 0;
   return o;
@@ -321,7 +321,7 @@ TEST_CASE("many operations that are open at once are judged") {
 
 TEST_CASE("operations that failed, or that the model does not define, are left out") {
   ClientOperation failed = write(2, 20, 30);
-  failed.outcome = Returning::fail;
+  failed.outcome = Completion::fail;
   Operations history{write(1, 0, 10), failed, op(Operation::work, 20, 30), read(1, 40, 50)};
   CHECK(check_linearizable(history, budget).succeeded == 2);
   CHECK(linearizable(history));

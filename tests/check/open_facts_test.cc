@@ -108,9 +108,9 @@ TEST_CASE("checks: the scope is one group of servers, or all groups with the cli
     lease(each, node);
     lease(all, node);
   }
-  CHECK(each.objections().empty());
+  CHECK(each.violations().empty());
   CHECK(each.heard(each.active().front()) == 2);
-  CHECK(all.objections().all().size() == 3);
+  CHECK(all.violations().all().size() == 3);
   CHECK(all.heard(all.active().front()) == 4);
 }
 
@@ -120,10 +120,10 @@ TEST_CASE("checks: a tracker filters facts, and a copy has trackers of its own")
   Checks copy = original;
   lease(original, first, true);
   lease(copy, first);
-  CHECK(original.objections().empty());
-  CHECK(copy.objections().all().at(0).sentence.text() == "2 leases");
+  CHECK(original.violations().empty());
+  CHECK(copy.violations().all().at(0).sentence.text() == "2 leases");
   lease(original, first);
-  CHECK(original.objections().all().at(0).sentence.text() == "3 leases");
+  CHECK(original.violations().all().at(0).sentence.text() == "3 leases");
 }
 
 TEST_CASE("a sentence keeps its subjects as values, whatever its words") {

@@ -58,7 +58,7 @@ TEST_CASE("one value per ballot: two values asked for in one ballot") {
   claims.state(n1, asked(b1, 5));
   claims.state(n2, asked(b2, 7));
   claims.state(n1, asked(b1, 6));
-  const Violation& violation = claims.objection();
+  const Violation& violation = claims.violation();
   CHECK(violation.property == "one_value_per_ballot");
   CHECK(violation.sentence.text() ==
         "two values in ballot 1.n1: n1 asked for 5 at 0.001 s, n1 asked for 6 at 0.003 s");
@@ -70,7 +70,7 @@ TEST_CASE("one value per ballot: accepting what was not asked for") {
   claims.state(n1, asked(b1, 5));
   claims.state(n2, accepted(b1, 5));
   claims.state(n3, accepted(b1, 6));
-  CHECK(claims.objection().sentence.text() ==
+  CHECK(claims.violation().sentence.text() ==
         "two values in ballot 1.n1: n1 asked for 5 at 0.001 s, n3 accepted 6 at 0.003 s");
 }
 
@@ -78,7 +78,7 @@ TEST_CASE("one value per ballot: without ballots all proposals are in ballot 0")
   Claims claims("one_value_per_ballot", trio);
   claims.state(n1, asked({}, 5));
   claims.state(n2, asked({}, 6));
-  CHECK(claims.objection().sentence.text() ==
+  CHECK(claims.violation().sentence.text() ==
         "two values in ballot 0: n1 asked for 5 at 0.001 s, n2 asked for 6 at 0.002 s");
 }
 
@@ -104,7 +104,7 @@ TEST_CASE("one vote per ballot: an acceptor changes its mind in a fast round") {
   CHECK(claims.accepted());
   claims.crash(n1);
   claims.state(n1, accepted(b2, 7));
-  const Violation& violation = claims.objection();
+  const Violation& violation = claims.violation();
   CHECK(violation.property == "one_vote_per_ballot");
   CHECK(violation.sentence.text() ==
         "n1 accepted 7 in ballot 2.n2 at 0.007 s, although it had accepted 5 in it at 0.004 s, "
@@ -122,7 +122,7 @@ TEST_CASE("votes safe: in a fast round it takes a fast quorum, and each value ma
   for (const NodeId node : {n1, n2, n3}) claims.state(node, promised(b2));
   SUBCASE("two of three votes may be part of one") {
     claims.state(n2, asked(b2, 5));
-    CHECK(claims.objection().sentence.text() ==
+    CHECK(claims.violation().sentence.text() ==
           "n2 asked for 5 in ballot 2.n2 at 0.013 s, but 7 can still be chosen in ballot 1.n1: n2 "
           "and n3 accepted it, n4 and n5 may yet");
   }
@@ -154,7 +154,7 @@ TEST_CASE("promise never lowered: a promise below a promise") {
   claims.state(n1, promised(b2));
   claims.state(n3, promised(b1));
   claims.state(n1, promised(b1));
-  const Violation& violation = claims.objection();
+  const Violation& violation = claims.violation();
   CHECK(violation.property == "promise_never_lowered");
   CHECK(violation.sentence.text() ==
         "n1 promised ballot 1.n1 at 0.003 s, although it had promised ballot 2.n2 at 0.001 s");
@@ -166,7 +166,7 @@ TEST_CASE("promise never lowered: an acceptance below a promise, and a crash is 
   claims.state(n1, promised(b2));
   claims.crash(n1);
   claims.state(n1, accepted(b1, 5));
-  CHECK(claims.objection().sentence.text() ==
+  CHECK(claims.violation().sentence.text() ==
         "n1 accepted 5 in ballot 1.n1 at 0.002 s, although it had promised ballot 2.n2 at 0.001 s, "
         "before a crash");
 }
@@ -185,14 +185,14 @@ TEST_CASE("votes safe: a proposal without promises of a majority") {
   SUBCASE("of one acceptor only") {
     claims.state(n2, promised(b1));
     claims.state(n2, asked(b2, 7));
-    CHECK(claims.objection().property == "votes_safe");
-    CHECK(claims.objection().sentence.text() ==
+    CHECK(claims.violation().property == "votes_safe");
+    CHECK(claims.violation().sentence.text() ==
           "n2 asked for 7 in ballot 2.n2 at 0.003 s, but only n1 has promised that ballot: another "
           "value can still be chosen below it");
   }
   SUBCASE("of none") {
     claims.state(n3, asked(b3, 7));
-    CHECK(claims.objection().sentence.text() ==
+    CHECK(claims.violation().sentence.text() ==
           "n3 asked for 7 in ballot 3.n3 at 0.002 s, but no acceptor has promised that ballot: "
           "another value can still be chosen below it");
   }
@@ -211,14 +211,14 @@ TEST_CASE("votes safe: another value is chosen in a lower ballot") {
   }
   SUBCASE("another one is not") {
     claims.state(n2, asked(b2, 7));
-    CHECK(claims.objection().sentence.text() ==
+    CHECK(claims.violation().sentence.text() ==
           "n2 asked for 7 in ballot 2.n2 at 0.008 s, but 5 is chosen in ballot 1.n1: n1 and n2 "
           "accepted it");
-    CHECK(claims.objection().witnesses == std::vector<EventId>{{4}, {5}, {8}});
+    CHECK(claims.violation().witnesses == std::vector<EventId>{{4}, {5}, {8}});
   }
   SUBCASE("nor if it is accepted without having been asked for") {
     claims.state(n3, accepted(b2, 7));
-    CHECK(claims.objection().sentence.text() ==
+    CHECK(claims.violation().sentence.text() ==
           "n3 accepted 7 in ballot 2.n2 at 0.008 s, but 5 is chosen in ballot 1.n1: n1 and n2 "
           "accepted it");
   }
@@ -237,10 +237,10 @@ TEST_CASE("votes safe: another value can still be chosen in a lower ballot") {
   SUBCASE("as long as a majority is free to vote for it") {
     for (const NodeId node : {n2, n3}) claims.state(node, promised(b2));
     claims.state(n2, asked(b2, 7));
-    CHECK(claims.objection().sentence.text() ==
+    CHECK(claims.violation().sentence.text() ==
           "n2 asked for 7 in ballot 2.n2 at 0.007 s, but 5 can still be chosen in ballot 1.n1: n2 "
           "accepted it, n1 may yet");
-    CHECK(claims.objection().witnesses == std::vector<EventId>{{4}, {7}});
+    CHECK(claims.violation().witnesses == std::vector<EventId>{{4}, {7}});
   }
   SUBCASE("and not once the others have promised not to") {
     for (const NodeId node : {n1, n3}) claims.state(node, promised(b2));
@@ -262,7 +262,7 @@ TEST_CASE("votes safe: the value of the highest ballot counts, not the largest v
   for (const NodeId node : {n1, n2}) claims.state(node, promised(b3));
   CHECK(claims.accepted());
   claims.state(n3, asked(b3, 9));
-  CHECK(claims.objection().sentence.text() ==
+  CHECK(claims.violation().sentence.text() ==
         "n3 asked for 9 in ballot 3.n3 at 0.012 s, but 5 is chosen in ballot 2.n2: n2 and n3 "
         "accepted it");
 }
@@ -276,10 +276,10 @@ TEST_CASE("votes safe: a late vote below a promise makes a higher proposal unsaf
   claims.state(n2, asked(b2, 7));
   CHECK(claims.accepted());
   claims.state(n2, accepted(b1, 5));
-  CHECK(claims.objection().sentence.text() ==
+  CHECK(claims.violation().sentence.text() ==
         "n2 asked for 7 in ballot 2.n2 at 0.007 s, but now 5 is chosen in ballot 1.n1: n1 and n2 "
         "accepted it");
-  CHECK(claims.objection().witnesses == std::vector<EventId>{{4}, {7}, {8}});
+  CHECK(claims.violation().witnesses == std::vector<EventId>{{4}, {7}, {8}});
 }
 
 TEST_CASE("votes safe: an acceptor that took back its promise is still held to it") {
@@ -306,7 +306,7 @@ TEST_CASE("votes safe: to accept is to promise") {
   claims.state(n3, accepted(b1, 5));  // below its promise, but n1 and n3 are no majority
   CHECK(claims.accepted());
   claims.state(n2, accepted(b1, 5));
-  CHECK(claims.objection().sentence.text() ==
+  CHECK(claims.violation().sentence.text() ==
         "n2 asked for 7 in ballot 2.n2 at 0.009 s, but now 5 is chosen in ballot 1.n1: n1, n2 and "
         "n3 accepted it");
 }
@@ -321,7 +321,7 @@ TEST_CASE("votes safe: all lower ballots count, not only the next one") {
   claims.state(n4, accepted(b2, 5));
   for (const NodeId node : {n1, n2, n3}) claims.state(node, promised(b3));
   claims.state(n3, asked(b3, 7));
-  CHECK(claims.objection().sentence.text() ==
+  CHECK(claims.violation().sentence.text() ==
         "n3 asked for 7 in ballot 3.n3 at 0.016 s, but 5 is chosen in ballot 1.n1: n1, n2 and n3 "
         "accepted it");
 }
@@ -385,7 +385,7 @@ TEST_CASE("votes safe: quorums are of the voters of each slot") {
   Claims before("votes_safe", quintet);
   tell(before, 9);
   REQUIRE_FALSE(before.accepted());
-  CHECK(before.objection().sentence.text().find("is chosen in ballot") != std::string::npos);
+  CHECK(before.violation().sentence.text().find("is chosen in ballot") != std::string::npos);
   Claims after("votes_safe", quintet);
   tell(after, 10);
   CHECK(after.accepted());

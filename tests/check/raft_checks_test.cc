@@ -40,7 +40,7 @@ void append_on(Claims& claims, const std::vector<NodeId>& nodes, std::uint64_t f
 }
 
 bool mentions(const Claims& claims, std::string_view words) {
-  return claims.objection().sentence.text().find(words) != std::string::npos;
+  return claims.violation().sentence.text().find(words) != std::string::npos;
 }
 
 }  // namespace
@@ -62,10 +62,10 @@ TEST_CASE("election safety: at most one leader can be elected in a given term") 
   claims.state(n1, elected(7));  // the same claim again is no clash
   REQUIRE(claims.accepted());
   const EventId second = claims.state(n4, elected(7));
-  CHECK(claims.objection().property == "election_safety");
-  CHECK(claims.objection().sentence.text() ==
+  CHECK(claims.violation().property == "election_safety");
+  CHECK(claims.violation().sentence.text() ==
         "two leaders in term 7: n1 (elected at 0.001 s) and n4 (elected at 0.005 s)");
-  CHECK(claims.objection().witnesses == std::vector<EventId>{first, second});
+  CHECK(claims.violation().witnesses == std::vector<EventId>{first, second});
 }
 
 TEST_CASE("leader append-only: a leader never overwrites or deletes entries in its log") {
@@ -77,11 +77,11 @@ TEST_CASE("leader append-only: a leader never overwrites or deletes entries in i
   REQUIRE(claims.accepted());
   SUBCASE("it deletes") {
     claims.state(n1, truncated(1));
-    CHECK(claims.objection().sentence.text() ==
+    CHECK(claims.violation().sentence.text() ==
           "n1, leader of term 3, removed what followed entry 1 of its own log at 0.006 s, when the "
           "log ended at 2");
-    CHECK(claims.objection().witnesses.front() == election);
-    CHECK(claims.objection().sentence.pattern() == "{} removed what followed entry {}");
+    CHECK(claims.violation().witnesses.front() == election);
+    CHECK(claims.violation().sentence.pattern() == "{} removed what followed entry {}");
   }
   SUBCASE("it overwrites") {
     claims.state(n1, appended(2, 3));
@@ -120,10 +120,10 @@ TEST_CASE("log matching: equal index and term mean equal logs up to there") {
   REQUIRE(claims.accepted());
   SUBCASE("another value") {
     claims.state(n1, Appended{LogIndex{4}, Term{2}, ValueDigest{9}});
-    CHECK(claims.objection().sentence.text() ==
+    CHECK(claims.violation().sentence.text() ==
           "entry 4 of term 2 differs: n3 holds 204 after an entry of term 2, n1 holds 9 after an "
           "entry of term 2");
-    CHECK(claims.objection().witnesses.size() == 2);
+    CHECK(claims.violation().witnesses.size() == 2);
   }
   SUBCASE("another entry before it") {
     append_on(claims, {n4}, 1, {1, 3});
@@ -138,7 +138,7 @@ TEST_CASE("log matching: equal index and term mean equal logs up to there") {
   }
   SUBCASE("a log has no gaps") {
     claims.state(n1, appended(5, 2));
-    CHECK(claims.objection().sentence.text() ==
+    CHECK(claims.violation().sentence.text() ==
           "n1 appended entry 5 to a log that ends at entry 3");
   }
   SUBCASE("a copy goes on where the original was") {
@@ -161,10 +161,10 @@ TEST_CASE(
   }
   SUBCASE("one whose log is shorter") {
     const EventId election = claims.state(n4, elected(2));
-    CHECK(claims.objection().sentence.text() ==
+    CHECK(claims.violation().sentence.text() ==
           "n4, leader of term 2, lacks entry 2 of term 1, which was committed in term 1 (n1 at "
           "0.008 s): its log ends at entry 1");
-    CHECK(claims.objection().witnesses == std::vector<EventId>{commitment, election});
+    CHECK(claims.violation().witnesses == std::vector<EventId>{commitment, election});
   }
   SUBCASE("one whose log holds something else there") {
     append_on(claims, {n4}, 2, {2});
@@ -203,7 +203,7 @@ TEST_CASE("leader completeness: a commitment that comes to light after the elect
     const EventId commitment = claims.state(n1, committed(2, 1));
     CHECK(mentions(claims, "n4, leader of term 2, lacks entry 2 of term 1"));
     CHECK(mentions(claims, "its log holds an entry of term 2 there"));
-    CHECK(claims.objection().witnesses == std::vector<EventId>{election, commitment});
+    CHECK(claims.violation().witnesses == std::vector<EventId>{election, commitment});
   }
   SUBCASE("not after its log was cut: it may have had the entry") {
     claims.state(n4, truncated(0));
@@ -227,14 +227,14 @@ TEST_CASE("state machine safety: no two nodes apply different entries at one ind
   SUBCASE("another node differs") {
     claims.state(n3, committed(1, 1));
     const EventId second = claims.state(n3, decided(1, 11));
-    CHECK(claims.objection().sentence.text() ==
+    CHECK(claims.violation().sentence.text() ==
           "two entries are applied at index 1: n1 applied 10 at 0.002 s, n3 applied 11 at 0.007 s");
-    CHECK(claims.objection().witnesses == std::vector<EventId>{first, second});
+    CHECK(claims.violation().witnesses == std::vector<EventId>{first, second});
   }
   SUBCASE("an entry is left out") {
     claims.state(n1, committed(4, 1));
     claims.state(n1, decided(4, 40));
-    CHECK(claims.objection().sentence.text() ==
+    CHECK(claims.violation().sentence.text() ==
           "n1 applied entry 4 at 0.007 s, although the last entry it applied is 2");
   }
   SUBCASE("an entry is applied twice in a life") {
@@ -281,9 +281,9 @@ TEST_CASE("terms are monotonic, across all lives") {
   REQUIRE(claims.accepted());
   SUBCASE("a term falls") {
     claims.state(n1, term_started(2));
-    CHECK(claims.objection().sentence.text() ==
+    CHECK(claims.violation().sentence.text() ==
           "n1 was in term 3 at 0.001 s of its life 1, and is in term 2 at 0.006 s");
-    CHECK(claims.objection().witnesses == std::vector<EventId>{EventId{1}, EventId{6}});
+    CHECK(claims.violation().witnesses == std::vector<EventId>{EventId{1}, EventId{6}});
   }
   SUBCASE("a vote, an election or a commitment also shows a lower term") {
     SUBCASE("vote") { claims.state(n1, vote(2, n2)); }
@@ -300,7 +300,7 @@ TEST_CASE("commit indexes are monotonic within a life") {
   REQUIRE(claims.accepted());
   SUBCASE("one falls") {
     claims.state(n1, committed(2, 2));
-    CHECK(claims.objection().sentence.text() ==
+    CHECK(claims.violation().sentence.text() ==
           "the commit index of n1 fell from 3 (at 0.001 s) to 2 (at 0.003 s)");
   }
   SUBCASE("a new life learns it anew") {
@@ -316,7 +316,7 @@ TEST_CASE("a commit index that falls among committed entries of the current term
   claims.state(n2, committed(3, 1));
   const EventId repeated = claims.state(n2, committed(3, 1));
   claims.state(n2, committed(2, 1));
-  CHECK(claims.objection().witnesses.front() == repeated);
+  CHECK(claims.violation().witnesses.front() == repeated);
 }
 
 TEST_CASE("a first vote may be in term 0") {
@@ -335,9 +335,9 @@ TEST_CASE("a node votes for at most one candidate in a term, across all lives") 
   REQUIRE(claims.accepted());
   SUBCASE("twice in one life") {
     const EventId second = claims.state(n1, vote(3, n3));
-    CHECK(claims.objection().sentence.text() ==
+    CHECK(claims.violation().sentence.text() ==
           "n1 voted twice in term 3: for n2 at 0.001 s and for n3 at 0.004 s");
-    CHECK(claims.objection().witnesses == std::vector<EventId>{first, second});
+    CHECK(claims.violation().witnesses == std::vector<EventId>{first, second});
   }
   SUBCASE("after a restart") {
     claims.crash(n1);
@@ -365,10 +365,10 @@ TEST_CASE(
     claims.state(n1, committed(2, 1));
     claims.state(n2, term_started(2));
     claims.state(n2, truncated(1));
-    CHECK(claims.objection().sentence.text() ==
+    CHECK(claims.violation().sentence.text() ==
           "n2 in term 2 removed entry 2 of term 1 at 0.012 s, which was committed in term 1 (n1 at "
           "0.010 s)");
-    CHECK(claims.objection().witnesses.size() == 2);
+    CHECK(claims.violation().witnesses.size() == 2);
   }
   SUBCASE("not even by writing something else in its place") {
     claims.state(n1, committed(2, 1));

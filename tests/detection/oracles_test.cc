@@ -135,7 +135,7 @@ TEST_CASE("oracle: a SWIM member sends two messages per period, whatever the siz
 
 // Records when each node learns that n1 has refuted a suspicion.
 struct Spread final : Recorder {
-  SightMask wants() const override { return sight(Sight::stated); }
+  OccurrenceMask wants() const override { return mask_of(OccurrenceKind::stated); }
   void see(const Occurrence& seen, const World&) override {
     const auto* fact = seen.fact->get_if<Believes>();
     if (fact != nullptr && fact->member == n1 && fact->belief == Belief{2})

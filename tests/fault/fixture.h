@@ -46,7 +46,7 @@ class FaultFixture {
       : sim({.stubs = std::move(stubs),
              .flush = std::move(flush),
              .seed = seed,
-             .wanted = all_sights & ~sight(Sight::booted)}),
+             .wanted = all_occurrences & ~mask_of(OccurrenceKind::booted)}),
         injector(std::move(schedule), {{"server", {n1, n2, n3, n4, n5}}, {"client", {c1}}}, seed) {}
 
   // As in a real run, faults come before the events of their instant.
@@ -66,7 +66,7 @@ class FaultFixture {
   void happen(NodeId node, const Fact& fact) {
     hear(node, fact);
     Occurrence seen;
-    seen.what = Sight::stated;
+    seen.what = OccurrenceKind::stated;
     seen.at = sim.world.now();
     seen.node = node;
     seen.fact = &fact;

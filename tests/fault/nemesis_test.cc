@@ -126,10 +126,10 @@ TEST_CASE("faults stay within the run, last, and leave the model only if the pro
 }
 
 TEST_CASE("log_uniform stays in its range and is even over octaves") {
-  Stream dice(1, Purpose::nemesis, 99);
+  Stream random(1, Purpose::nemesis, 99);
   std::map<int, int> octaves;
   for (int i = 0; i < 10'000; ++i) {
-    const std::uint64_t n = log_uniform(dice, 3, 1'000);
+    const std::uint64_t n = log_uniform(random, 3, 1'000);
     REQUIRE(n >= 3);
     REQUIRE(n <= 1'000);
     int octave = 0;
@@ -138,6 +138,6 @@ TEST_CASE("log_uniform stays in its range and is even over octaves") {
   }
   CHECK(octaves.size() == 9);
   for (const auto& [octave, count] : octaves) CHECK(count > 900);
-  CHECK(log_uniform(dice, 5, 5) == 5);
-  CHECK(log_uniform(dice, 1, ~std::uint64_t{0}) >= 1);
+  CHECK(log_uniform(random, 5, 5) == 5);
+  CHECK(log_uniform(random, 1, ~std::uint64_t{0}) >= 1);
 }

@@ -24,7 +24,7 @@ std::vector<Duration> crash_times(FaultFixture& fixture, Duration end) {
   std::vector<Duration> times;
   fixture.run_until(end);
   for (const Occurrence& seen : fixture.sim.log.all) {
-    if (seen.what == Sight::crashed) times.push_back(seen.at - Time{});
+    if (seen.what == OccurrenceKind::crashed) times.push_back(seen.at - Time{});
   }
   return times;
 }
@@ -164,7 +164,9 @@ TEST_CASE("a slow node handles events one at a time, in order") {
     fixture.run_until(100_ms);
     std::string text;
     for (const Occurrence& each : fixture.sim.log.all) {
-      if (each.node != n2 || each.what == Sight::imposed || each.what == Sight::lifted) continue;
+      if (each.node != n2 || each.what == OccurrenceKind::imposed ||
+          each.what == OccurrenceKind::lifted)
+        continue;
       text +=
           std::to_string((each.at - Time{}).ns / 1'000'000) + std::string(name_of(each.what)) + " ";
     }

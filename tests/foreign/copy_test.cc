@@ -30,7 +30,7 @@ World world_after_restart(const std::string& flaw) {
 }
 
 struct FirstBrokenRule final : Observer {
-  SightMask wants() const override { return sight(Sight::broke_rule); }
+  OccurrenceMask wants() const override { return mask_of(OccurrenceKind::broke_rule); }
   void see(const Occurrence& seen, const World&) override {
     if (text.empty()) text.append(seen.sentence).append(seen.evidence);
   }

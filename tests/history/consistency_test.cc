@@ -193,7 +193,7 @@ bool plainly_stale(const History& h, std::vector<Word> last, std::size_t version
     std::vector<Word> next = last;
     if (op.action == Action::read) {
       if (op.known() && std::find(last.begin(), last.end(), op.result) == last.end()) continue;
-    } else if (op.action == Action::cas && op.outcome == Completion::refused) {
+    } else if (op.action == Action::cas && op.outcome == Observed::refused) {
       if (last.front() == op.expected) continue;
     } else {
       if (op.action == Action::cas && last.front() != op.expected) continue;
@@ -324,8 +324,8 @@ TEST_CASE("the core of a sequential violation fails by itself and is minimal") {
           RecordedOperation op = part.operations[i];
           const bool relaxed = !std::binary_search(core.begin(), core.end(), i) || i == but;
           if (op.known() && relaxed) {
-            if (op.action == Action::read || op.outcome == Completion::refused) continue;
-            op.outcome = Completion::unknown;
+            if (op.action == Action::read || op.outcome == Observed::refused) continue;
+            op.outcome = Observed::unknown;
             op.returned = never;
             op.process = 100 + i;
             if (op.action == Action::dequeue) op.result = nil;
@@ -349,17 +349,17 @@ TEST_CASE("the core of a sequential violation fails by itself and is minimal") {
 }
 
 TEST_CASE("two tuples have one number if and only if they are equal") {
-  Stream dice(1, Purpose::operation, 0);
+  Stream random(1, Purpose::operation, 0);
   for (const std::size_t size : std::array<std::size_t, 5>{1, 2, 3, 8, 13}) {
     std::vector<std::uint32_t> tuple(size, 0);
     TupleId identity(tuple);
     std::map<std::vector<std::uint32_t>, std::uint32_t> numbers{{tuple, identity.number()}};
     std::set<std::uint32_t> taken{identity.number()};
     for (int step = 0; step < 3000; ++step) {
-      const std::uint64_t changes = 1 + dice.below(3);
+      const std::uint64_t changes = 1 + random.below(3);
       for (std::uint64_t i = 0; i < changes; ++i) {
-        const std::uint64_t at = dice.below(size);
-        tuple[at] = static_cast<std::uint32_t>(dice.below(4));
+        const std::uint64_t at = random.below(size);
+        tuple[at] = static_cast<std::uint32_t>(random.below(4));
         identity.set(at, tuple[at]);
       }
       const std::uint32_t number = identity.number();
@@ -386,7 +386,7 @@ TEST_CASE("states that are large count against the memory of a search") {
   for (std::int64_t i = 1; i <= 2500; ++i) {
     RecordedOperation op;
     op.action = i == 2500 ? Action::dequeue : Action::enqueue;
-    op.outcome = i == 2500 ? Completion::refused : Completion::ok;
+    op.outcome = i == 2500 ? Observed::refused : Observed::ok;
     op.argument = i == 2500 ? nil : i;
     op.process = op.owner = i == 2500 ? 1 : 0;
     op.invoked = Time{2 * i};

@@ -49,15 +49,15 @@ class Backwards final : public Workers {
 };
 
 History without_log(History history) {
-  for (RecordedOperation& op : history.operations) op.effect = never;
+  for (RecordedOperation& op : history.operations) op.slot = never;
   return history;
 }
 History with_another_log(History history, std::uint64_t seed) {
   if (history.operations.empty()) return history;
-  Stream dice(seed, Purpose::key, 0);
-  RecordedOperation& one = history.operations[dice.below(history.operations.size())];
-  RecordedOperation& other = history.operations[dice.below(history.operations.size())];
-  std::swap(one.effect, other.effect);
+  Stream random(seed, Purpose::key, 0);
+  RecordedOperation& one = history.operations[random.below(history.operations.size())];
+  RecordedOperation& other = history.operations[random.below(history.operations.size())];
+  std::swap(one.slot, other.slot);
   return history;
 }
 
@@ -97,22 +97,22 @@ std::uint64_t undecided(Model model, const Shape& shape) {
 // Operations at random times, of which reads return what `read` makes up.
 template <class Read>
 History made_up(std::uint64_t seed, std::size_t operations, Action change, const Read& read) {
-  Stream dice(seed, Purpose::operation, 0);
+  Stream random(seed, Purpose::operation, 0);
   History history;
   history.objects = {""};
   for (std::size_t i = 0; i < operations; ++i) {
     RecordedOperation op;
     op.process = static_cast<Word>(i);
-    op.invoked = Time{static_cast<std::int64_t>(dice.below(20))};
-    op.ended = op.invoked + Duration{1 + static_cast<std::int64_t>(dice.below(8))};
-    op.outcome = Completion::ok;
-    if (dice.below(2) == 0) {
-      op.result = read(history.values, dice);
+    op.invoked = Time{static_cast<std::int64_t>(random.below(20))};
+    op.ended = op.invoked + Duration{1 + static_cast<std::int64_t>(random.below(8))};
+    op.outcome = Observed::ok;
+    if (random.below(2) == 0) {
+      op.result = read(history.values, random);
     } else {
       op.action = change;
       const auto number = static_cast<Word>(i) + 1;
-      op.argument = change == Action::append || dice.below(3) > 0 ? number : -number;
-      if (dice.below(3) == 0) op.outcome = Completion::unknown;
+      op.argument = change == Action::append || random.below(3) > 0 ? number : -number;
+      if (random.below(3) == 0) op.outcome = Observed::unknown;
     }
     history.operations.push_back(op);
   }
@@ -159,7 +159,7 @@ TEST_CASE("one bad key among many is found, and limits make verdicts unknown, ne
       RecordedOperation op;
       op.action = at == 5 ? Action::read : Action::write;
       op.object = key;
-      op.outcome = Completion::ok;
+      op.outcome = Observed::ok;
       op.argument = 1;
       op.result = key == 1234 ? nil : 1;
       op.invoked = Time{at};
@@ -272,10 +272,10 @@ TEST_CASE("appended lists are judged as the plain search judges them") {
 }
 
 TEST_CASE("random reads of unique appends, with duplicates, agree with the plain search") {
-  compare_made_up(Model::append_list, Action::append, [](Values& values, Stream& dice) {
+  compare_made_up(Model::append_list, Action::append, [](Values& values, Stream& random) {
     Word list = nil;
-    for (std::uint64_t length = dice.below(4); length > 0; --length) {
-      list = values.extended(list, static_cast<Word>(dice.below(6)) + 1);
+    for (std::uint64_t length = random.below(4); length > 0; --length) {
+      list = values.extended(list, static_cast<Word>(random.below(6)) + 1);
     }
     return list;
   });
@@ -283,7 +283,7 @@ TEST_CASE("random reads of unique appends, with duplicates, agree with the plain
 
 TEST_CASE("random reads of positive and negative additions agree with the plain search") {
   compare_made_up(Model::counter, Action::add,
-                  [](Values&, Stream& dice) { return static_cast<Word>(dice.below(14)) - 4; });
+                  [](Values&, Stream& random) { return static_cast<Word>(random.below(14)) - 4; });
 }
 
 }  // namespace ballast::history

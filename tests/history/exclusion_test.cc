@@ -96,29 +96,29 @@ TEST_CASE("mutual exclusion agrees with a pairwise comparison") {
   std::uint64_t held = 0;
   const std::uint64_t all = trials();
   for (std::uint64_t seed = 1; seed <= all; ++seed) {
-    Stream dice(seed, Purpose::operation, 1);
+    Stream random(seed, Purpose::operation, 1);
     History history;
     history.objects = {""};
     std::vector<std::int64_t> free_at(3, 1);
     for (int i = 0; i < 4; ++i) {
-      const std::uint64_t who = dice.below(3);
-      std::int64_t at = free_at[who] + static_cast<std::int64_t>(dice.below(12));
-      const auto add = [&](Action action, Completion outcome) {
+      const std::uint64_t who = random.below(3);
+      std::int64_t at = free_at[who] + static_cast<std::int64_t>(random.below(12));
+      const auto add = [&](Action action, Observed outcome) {
         RecordedOperation op;
         op.action = action;
         op.outcome = outcome;
         op.process = static_cast<std::int64_t>(who);
         op.owner = op.process;
         op.invoked = Time{at};
-        at += 1 + static_cast<std::int64_t>(dice.below(3));
+        at += 1 + static_cast<std::int64_t>(random.below(3));
         op.ended = Time{at++};
         if (action == Action::acquire) op.result = at / 5 + 1;
         history.operations.push_back(op);
       };
-      add(Action::acquire, Completion::ok);
-      if (dice.below(4) > 0) {
-        at += static_cast<std::int64_t>(dice.below(4));
-        add(Action::release, dice.below(3) == 0 ? Completion::unknown : Completion::ok);
+      add(Action::acquire, Observed::ok);
+      if (random.below(4) > 0) {
+        at += static_cast<std::int64_t>(random.below(4));
+        add(Action::release, random.below(3) == 0 ? Observed::unknown : Observed::ok);
       }
       free_at[who] = at + 1;
     }

@@ -16,7 +16,7 @@ struct Builder {
   explicit Builder(Model m) : model(m) { history.objects = {""}; }
 
   Builder& add(std::int64_t who, Action action, Word word, std::int64_t from, std::int64_t to,
-               Completion outcome = Completion::ok) {
+               Observed outcome = Observed::ok) {
     RecordedOperation op;
     op.process = who;
     op.owner = who;
@@ -26,7 +26,7 @@ struct Builder {
     (told ? op.result : op.argument) = word;
     op.invoked = Time{from};
     op.ended = to == 0 ? Time::max() : Time{to};
-    op.outcome = to == 0 ? Completion::unknown : outcome;
+    op.outcome = to == 0 ? Observed::unknown : outcome;
     history.operations.push_back(op);
     return *this;
   }
@@ -193,9 +193,9 @@ TEST_CASE("every core fails by itself and is minimal") {
       for (std::uint32_t i = 0; i < part.operations.size(); ++i) {
         RecordedOperation& op = part.operations[i];
         if (std::find(why.core.begin(), why.core.end(), i) == why.core.end()) {
-          if (op.action == Action::read || op.outcome == Completion::refused) continue;
+          if (op.action == Action::read || op.outcome == Observed::refused) continue;
           if (by_value && op.known() && spoken_of.count(value(op)) == 0) continue;
-          op.outcome = Completion::unknown;
+          op.outcome = Observed::unknown;
           op.returned = never;
         }
         rest.push_back(i);
@@ -207,10 +207,10 @@ TEST_CASE("every core fails by itself and is minimal") {
       for (const std::uint32_t needed : why.core) {
         const RecordedOperation saved = part.operations[needed];
         std::vector<std::uint32_t> fewer = rest;
-        if (saved.action == Action::read || saved.outcome == Completion::refused) {
+        if (saved.action == Action::read || saved.outcome == Observed::refused) {
           std::erase(fewer, needed);
         } else {
-          part.operations[needed].outcome = Completion::unknown;
+          part.operations[needed].outcome = Observed::unknown;
           part.operations[needed].returned = never;
         }
         REQUIRE(!fails(fewer));
@@ -235,8 +235,8 @@ TEST_CASE("two swapped dequeues among thousands of operations give a small core"
     History history = RandomHistory(Model::queue, shape, seed).make();
     RecordedOperation* first = nullptr;
     for (RecordedOperation& op : history.operations) {
-      op.effect = never;
-      if (op.action != Action::dequeue || op.outcome != Completion::ok) continue;
+      op.slot = never;
+      if (op.action != Action::dequeue || op.outcome != Observed::ok) continue;
       if (first == nullptr && op.called > history.events / 3) first = &op;
       if (first == nullptr || op.called < history.events * 2 / 3) continue;
       std::swap(op.result, first->result);
@@ -282,7 +282,7 @@ TEST_CASE("the prefix is the shortest also where a search waits for another oper
                               .read(8, 5, 6)
                               .read(3, 7, 12)
                               .add(4, Action::read, 3, 8, 9)
-                              .add(5, Action::cas, 6, 10, 11, Completion::refused)
+                              .add(5, Action::cas, 6, 10, 11, Observed::refused)
                               .explain();
   CHECK(why.stuck == 2);
   const Explanation later = Builder(Model::cas_register)
@@ -291,7 +291,7 @@ TEST_CASE("the prefix is the shortest also where a search waits for another oper
                                 .read(5, 5, 6)
                                 .read(3, 7, 12)
                                 .add(4, Action::read, 3, 8, 9)
-                                .add(5, Action::cas, 6, 10, 11, Completion::refused)
+                                .add(5, Action::cas, 6, 10, 11, Observed::refused)
                                 .explain();
   CHECK(later.stuck == 4);
   CHECK(later.order == std::vector<std::uint32_t>{0, 1, 2});

@@ -19,19 +19,19 @@ struct RandomGraph {
 
   // Some arcs pass through an auxiliary node.
   explicit RandomGraph(std::uint64_t seed) {
-    Stream dice(seed, Purpose::operation, 0);
-    const std::uint64_t arcs = 6 + dice.below(16);
+    Stream random(seed, Purpose::operation, 0);
+    const std::uint64_t arcs = 6 + random.below(16);
     for (std::uint64_t i = 0; i < arcs; ++i) {
-      const auto from = static_cast<std::uint32_t>(dice.below(9));
-      const auto to = static_cast<std::uint32_t>(dice.below(9));
+      const auto from = static_cast<std::uint32_t>(random.below(9));
+      const auto to = static_cast<std::uint32_t>(random.below(9));
       if (from == to) continue;
-      const std::uint32_t kind = dice.below(3) == 0 ? rare_kind : plain_kind;
-      if (dice.below(4) > 0) {
+      const std::uint32_t kind = random.below(3) == 0 ? rare_kind : plain_kind;
+      if (random.below(4) > 0) {
         graph.add(from, to, kind);
         continue;
       }
       const std::uint32_t between = graph.add_node();
-      const bool first = dice.below(2) == 0;
+      const bool first = random.below(2) == 0;
       graph.add(from, between, first ? kind : OrderGraph::pass);
       graph.add(between, to, first ? OrderGraph::pass : kind);
     }

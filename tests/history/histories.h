@@ -75,7 +75,7 @@ struct Shape {
 class RandomHistory {
  public:
   RandomHistory(Model model, const Shape& shape, std::uint64_t seed)
-      : model_(model), shape_(shape), dice_(seed, Purpose::operation, 0) {
+      : model_(model), shape_(shape), random_(seed, Purpose::operation, 0) {
     if (shape.initial) begin_with_something(Stream(seed, Purpose::key, 1));
   }
 
@@ -89,18 +89,19 @@ class RandomHistory {
     std::vector<std::int64_t> free_at(shape_.clients, 0);
     std::vector<std::int64_t> process(shape_.clients, 0);
     for (std::size_t i = 0; i < shape_.operations; ++i) {
-      const std::size_t client = dice_.below(shape_.clients);
+      const std::size_t client = random_.below(shape_.clients);
       RecordedOperation op = call(i);
       op.owner = static_cast<Word>(client);
       op.process = static_cast<Word>(client);
-      op.invoked = Time{free_at[client] + static_cast<std::int64_t>(shape_.pause + dice_.below(6))};
-      op.ended = Time{op.invoked.ns + 1 + static_cast<std::int64_t>(dice_.below(12))};
-      op.outcome = Completion::ok;
+      op.invoked =
+          Time{free_at[client] + static_cast<std::int64_t>(shape_.pause + random_.below(6))};
+      op.ended = Time{op.invoked.ns + 1 + static_cast<std::int64_t>(random_.below(12))};
+      op.outcome = Observed::ok;
       const auto length = static_cast<std::uint64_t>(op.ended.ns - op.invoked.ns);
-      takings.push_back({op.invoked.ns + static_cast<std::int64_t>(dice_.below(length + 1)), i});
-      if (shape_.unknown > 0 && dice_.below(shape_.unknown) == 0) {
-        op.outcome = Completion::unknown;
-        takings.back().at += static_cast<std::int64_t>(dice_.below(20));
+      takings.push_back({op.invoked.ns + static_cast<std::int64_t>(random_.below(length + 1)), i});
+      if (shape_.unknown > 0 && random_.below(shape_.unknown) == 0) {
+        op.outcome = Observed::unknown;
+        takings.back().at += static_cast<std::int64_t>(random_.below(20));
       }
       free_at[client] = op.ended.ns;
       history_.operations.push_back(op);
@@ -110,20 +111,20 @@ class RandomHistory {
     std::uint32_t effects = 0;
     for (const Taking& taking : takings) {
       RecordedOperation& op = history_.operations[taking.index];
-      if (take_effect(op)) op.effect = effects++;
+      if (take_effect(op)) op.slot = effects++;
     }
     std::erase_if(history_.operations, [this](const RecordedOperation& op) {
-      return op.known() && op.outcome == Completion::refused && !shape_.refusals;
+      return op.known() && op.outcome == Observed::refused && !shape_.refusals;
     });
     put_in_order(history_);
     return std::move(history_);
   }
 
  private:
-  void begin_with_something(Stream dice) {
-    const Word drawn = static_cast<Word>(dice.below(5)) + 1;
+  void begin_with_something(Stream random) {
+    const Word drawn = static_cast<Word>(random.below(5)) + 1;
     // The initial value may or may not also be written.
-    const Word other = dice.below(2) == 0 ? drawn : drawn + 100;
+    const Word other = random.below(2) == 0 ? drawn : drawn + 100;
     Word word = other;
     switch (model_) {
       case Model::reg:
@@ -133,13 +134,13 @@ class RandomHistory {
         break;
       case Model::kv:
       case Model::append_list:
-        word = held_ = history_.values.list(std::vector<Word>(dice.below(2) + 1, other));
+        word = held_ = history_.values.list(std::vector<Word>(random.below(2) + 1, other));
         break;
       case Model::counter:
         total_ = word = drawn - 3;
         break;
       case Model::queue:
-        queue_ = {other, other + 1 - static_cast<Word>(dice.below(2))};
+        queue_ = {other, other + 1 - static_cast<Word>(random.below(2))};
         word = history_.values.list(std::vector<Word>(queue_.begin(), queue_.end()));
         break;
       case Model::set:
@@ -148,8 +149,8 @@ class RandomHistory {
         break;
       case Model::lock:
       case Model::fenced_lock:
-        owned_ = dice.below(3) > 0;
-        owner_ = static_cast<Word>(dice.below(shape_.clients + 1));
+        owned_ = random.below(3) > 0;
+        owner_ = static_cast<Word>(random.below(shape_.clients + 1));
         token_ = drawn;
         word = history_.values.list(
             std::array{owned_ ? owner_ : nil, shape_.answers || !owned_ ? token_ : nil});
@@ -159,7 +160,7 @@ class RandomHistory {
         registers_ = {drawn, other};
         word = history_.values.list(std::array{
             history_.values.list(std::array{Word{0}, drawn}),
-            history_.values.list(std::array{dice.below(2) == 0 ? Word{1} : nil, other})});
+            history_.values.list(std::array{random.below(2) == 0 ? Word{1} : nil, other})});
         break;
       case Model::bank:
       case Model::long_fork:
@@ -172,9 +173,9 @@ class RandomHistory {
   // Makes one or two accesses to two registers.
   Word transaction(std::size_t i) {
     std::vector<Access> all;
-    for (std::uint64_t count = dice_.below(2) + 1; count > 0; --count) {
-      const bool writes = dice_.below(2) == 0;
-      all.push_back({writes, static_cast<Word>(dice_.below(2)), writes ? value(i) : nil});
+    for (std::uint64_t count = random_.below(2) + 1; count > 0; --count) {
+      const bool writes = random_.below(2) == 0;
+      all.push_back({writes, static_cast<Word>(random_.below(2)), writes ? value(i) : nil});
     }
     return word_of(all, history_.values);
   }
@@ -185,8 +186,8 @@ class RandomHistory {
       if (each.is_write) {
         held = each.value;
       } else if (op.known()) {
-        const bool lies = shape_.wrong > 0 && dice_.below(shape_.wrong) == 0;
-        each.value = lies ? value(dice_.below(shape_.operations)) : held;
+        const bool lies = shape_.wrong > 0 && random_.below(shape_.wrong) == 0;
+        each.value = lies ? value(random_.below(shape_.operations)) : held;
       }
     }
     op.argument = word_of(all, history_.values);
@@ -194,13 +195,13 @@ class RandomHistory {
 
   Word value(std::size_t i) {
     if (shape_.values == 0) return static_cast<Word>(i) + 1;
-    const Word drawn = static_cast<Word>(dice_.below(shape_.values)) + 1;
+    const Word drawn = static_cast<Word>(random_.below(shape_.values)) + 1;
     return drawn;
   }
 
   RecordedOperation call(std::size_t i) {
     RecordedOperation op;
-    const std::uint64_t kind = dice_.below(8);
+    const std::uint64_t kind = random_.below(8);
     switch (model_) {
       case Model::reg:
         op.action = kind < 4 ? Action::read : Action::write;
@@ -212,7 +213,7 @@ class RandomHistory {
         op.action = kind < 3   ? Action::read
                     : kind < 5 ? Action::append
                     : kind < 6 ? Action::write
-                    : kind < 7 ? Action::erase
+                    : kind < 7 ? Action::delete_
                                : Action::cas;
         break;
       case Model::queue:
@@ -242,13 +243,13 @@ class RandomHistory {
         break;
     }
     op.argument = value(i);
-    if (op.action == Action::cas) op.expected = value(i == 0 ? 0 : dice_.below(i));
+    if (op.action == Action::cas) op.expected = value(i == 0 ? 0 : random_.below(i));
     // The target of an append must be a list.
     if (model_ == Model::kv && (op.action == Action::write || op.action == Action::cas)) {
       op.argument = history_.values.list(std::array{op.argument});
       if (op.action == Action::cas) op.expected = history_.values.list(std::array{op.expected});
     }
-    if (op.action == Action::read || op.action == Action::dequeue || op.action == Action::erase ||
+    if (op.action == Action::read || op.action == Action::dequeue || op.action == Action::delete_ ||
         op.action == Action::acquire || op.action == Action::release) {
       op.argument = nil;
     }
@@ -258,8 +259,8 @@ class RandomHistory {
   // Applies the operation and records its result. An illegal operation is refused or becomes
   // unknown. Returns false if an unknown operation did not happen.
   bool take_effect(RecordedOperation& op) {
-    const bool unknown = op.outcome == Completion::unknown;
-    const bool happens = !unknown || dice_.below(2) == 0;
+    const bool unknown = op.outcome == Observed::unknown;
+    const bool happens = !unknown || random_.below(2) == 0;
     if (!happens) return false;
     if (op.action == Action::txn) {
       run_transaction(op);
@@ -273,7 +274,7 @@ class RandomHistory {
     } else if (op.action == Action::dequeue && !queue_.empty()) {
       op.result = queue_.front();
     }
-    if (!unknown && shape_.wrong > 0 && dice_.below(shape_.wrong) == 0) falsify(op);
+    if (!unknown && shape_.wrong > 0 && random_.below(shape_.wrong) == 0) falsify(op);
     const bool dequeues_nothing = op.action == Action::dequeue && queue_.empty();
     if (!dequeues_nothing && perform(op)) {
       if (unknown) op.result = nil;
@@ -281,16 +282,17 @@ class RandomHistory {
     }
     op.result = nil;
     const bool must_succeed = op.action == Action::release && !shape_.answers;
-    if (!unknown) op.outcome = must_succeed ? Completion::unknown : Completion::refused;
+    if (!unknown) op.outcome = must_succeed ? Observed::unknown : Observed::refused;
     return op.known();
   }
 
   // Replaces the result with that of an earlier or later state, or with nil.
   void falsify(RecordedOperation& op) {
     if (op.action == Action::read) {
-      op.result = pasts_.empty() || dice_.below(3) == 0 ? nil : pasts_[dice_.below(pasts_.size())];
+      op.result =
+          pasts_.empty() || random_.below(3) == 0 ? nil : pasts_[random_.below(pasts_.size())];
     } else if (op.action == Action::dequeue || op.action == Action::propose) {
-      op.result = value(dice_.below(shape_.operations));
+      op.result = value(random_.below(shape_.operations));
     }
     counterfeit_ = true;
   }
@@ -324,7 +326,7 @@ class RandomHistory {
         held_ = history_.values.list(elements);
         break;
       }
-      case Action::erase:
+      case Action::delete_:
         if (shape_.answers) {
           op.result = 1;
           if ((held_ == nil) != (lie && op.known())) return false;
@@ -370,7 +372,7 @@ class RandomHistory {
 
   Model model_;
   Shape shape_;
-  Stream dice_;
+  Stream random_;
   History history_;
   std::array<Word, 2> registers_{nil, nil};
   Word held_ = nil;

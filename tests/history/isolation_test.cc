@@ -25,19 +25,19 @@ struct Kind {
   bool plain = true;    // no initial values, repeated writes or future reads
 };
 
-Fate random_fate(Stream& dice) {
-  const std::uint64_t fate = dice.below(10);
+Fate random_fate(Stream& random) {
+  const std::uint64_t fate = random.below(10);
   return fate == 0 ? Fate::aborted : fate == 1 ? Fate::unknown : Fate::committed;
 }
 
 // Some of the transactions that do not overlap are of one process.
-void share_processes(TransactionHistory& history, Stream& dice) {
+void share_processes(TransactionHistory& history, Stream& random) {
   std::vector<const Transaction*> last;
   for (Transaction& transaction : history.transactions) {
     const auto free = std::find_if(last.begin(), last.end(), [&](const Transaction* before) {
       return before->returned < transaction.called;
     });
-    if (free == last.end() || dice.below(2) == 0) {
+    if (free == last.end() || random.below(2) == 0) {
       last.push_back(&transaction);
     } else {
       transaction.process = (*free)->process;
@@ -56,13 +56,13 @@ struct Instant {
 // Generates overlapping transactions whose micro-operations take effect at random instants. Some
 // reads are stale.
 TransactionHistory random_transactions(const Kind& kind, std::uint64_t seed) {
-  Stream dice(seed, Purpose::operation, 0);
+  Stream random(seed, Purpose::operation, 0);
   TransactionHistory history;
   constexpr std::uint64_t keys = 2;
-  const std::uint64_t count = 2 + dice.below(3);
+  const std::uint64_t count = 2 + random.below(3);
   history.keys = {"x", "y"};
   const bool lists = kind.model == TransactionModel::list_append;
-  if (!kind.plain && dice.below(3) == 0) {
+  if (!kind.plain && random.below(3) == 0) {
     for (std::uint64_t key = 0; key < keys; ++key) {
       history.initial.push_back(lists ? history.values.extended(nil, 1) : 1);
     }
@@ -72,27 +72,27 @@ TransactionHistory random_transactions(const Kind& kind, std::uint64_t seed) {
   for (std::uint32_t t = 0; t < count; ++t) {
     Transaction transaction;
     transaction.process = t;
-    const std::uint64_t begin = dice.below(8);
-    const std::uint64_t length = 2 + dice.below(8);
+    const std::uint64_t begin = random.below(8);
+    const std::uint64_t length = 2 + random.below(8);
     transaction.invoked = Time{static_cast<std::int64_t>(begin * 10)};
     transaction.ended = Time{static_cast<std::int64_t>((begin + length) * 10)};
-    transaction.first = static_cast<std::uint32_t>(history.micros.size());
-    transaction.count = static_cast<std::uint32_t>(1 + dice.below(3));
-    transaction.fate = random_fate(dice);
-    const std::uint64_t together = begin * 10 + dice.below(length * 10);
+    transaction.first = static_cast<std::uint32_t>(history.micro_ops.size());
+    transaction.count = static_cast<std::uint32_t>(1 + random.below(3));
+    transaction.fate = random_fate(random);
+    const std::uint64_t together = begin * 10 + random.below(length * 10);
     std::uint64_t last = begin * 10;
     for (std::uint32_t i = 0; i < transaction.count; ++i) {
-      Micro micro;
-      micro.key = static_cast<std::uint32_t>(dice.below(keys));
-      micro.is_write = dice.below(2) == 0;
+      MicroOp micro;
+      micro.key = static_cast<std::uint32_t>(random.below(keys));
+      micro.is_write = random.below(2) == 0;
       if (micro.is_write) {
         micro.value =
-            !kind.plain && dice.below(6) == 0 ? static_cast<Word>(dice.below(3)) + 1 : fresh++;
+            !kind.plain && random.below(6) == 0 ? static_cast<Word>(random.below(3)) + 1 : fresh++;
       }
-      last = std::min(last + dice.below(length * 5), (begin + length) * 10);
+      last = std::min(last + random.below(length * 5), (begin + length) * 10);
       instants.push_back(
-          {kind.serial ? together : last, static_cast<std::uint32_t>(history.micros.size()), t});
-      history.micros.push_back(micro);
+          {kind.serial ? together : last, static_cast<std::uint32_t>(history.micro_ops.size()), t});
+      history.micro_ops.push_back(micro);
     }
     history.transactions.push_back(transaction);
   }
@@ -102,23 +102,23 @@ TransactionHistory random_transactions(const Kind& kind, std::uint64_t seed) {
   std::vector<std::vector<Word>> pasts(keys);
   for (std::uint32_t key = 0; key < keys; ++key) pasts[key] = {history.initially(key)};
   for (const Instant& instant : instants) {
-    Micro& micro = history.micros[instant.micro];
+    MicroOp& micro = history.micro_ops[instant.micro];
     const Fate fate = history.transactions[instant.transaction].fate;
     std::vector<Word>& past = pasts[micro.key];
     if (!micro.is_write) {
-      const std::uint64_t age = dice.below(12) == 0 ? dice.below(past.size()) : 0;
+      const std::uint64_t age = random.below(12) == 0 ? random.below(past.size()) : 0;
       if (fate != Fate::committed) continue;
       micro.value = past[past.size() - 1 - age];
-      if (kind.plain || dice.below(12) > 0) continue;
-      const Micro& other = history.micros[dice.below(history.micros.size())];
+      if (kind.plain || random.below(12) > 0) continue;
+      const MicroOp& other = history.micro_ops[random.below(history.micro_ops.size())];
       if (!other.is_write || other.key != micro.key) continue;
       micro.value = lists ? history.values.extended(micro.value, other.value) : other.value;
-    } else if (fate == Fate::committed || dice.below(4) == 0) {
+    } else if (fate == Fate::committed || random.below(4) == 0) {
       past.push_back(lists ? history.values.extended(past.back(), micro.value) : micro.value);
     }
   }
   put_in_order(history);
-  share_processes(history, dice);
+  share_processes(history, random);
   return history;
 }
 
@@ -143,14 +143,14 @@ std::string in_lines(const TransactionHistory& history) {
 class SnapshotStore {
  public:
   SnapshotStore(TransactionModel model, std::uint64_t seed)
-      : lists_(model == TransactionModel::list_append), dice_(seed, Purpose::operation, 0) {
+      : lists_(model == TransactionModel::list_append), random_(seed, Purpose::operation, 0) {
     history_.model = model;
     for (std::uint32_t key = 0; key < keys; ++key) history_.keys.push_back(std::to_string(key));
   }
 
   TransactionHistory run() {
     while (history_.transactions.size() < 60 || open_ > 0) {
-      Client& client = clients_[dice_.below(clients_.size())];
+      Client& client = clients_[random_.below(clients_.size())];
       ++now_;
       if (client.phase == 0 && history_.transactions.size() >= 60) continue;
       if (client.phase == 0) call(client);
@@ -183,13 +183,13 @@ class SnapshotStore {
     client.snapshot = values_;
     client.writes.fill(false);
     Transaction& t = history_.transactions[client.transaction];
-    t.first = static_cast<std::uint32_t>(history_.micros.size());
-    t.count = static_cast<std::uint32_t>(1 + dice_.below(4));
+    t.first = static_cast<std::uint32_t>(history_.micro_ops.size());
+    t.count = static_cast<std::uint32_t>(1 + random_.below(4));
     std::array<Word, keys> own = values_;
     for (std::uint32_t i = 0; i < t.count; ++i) {
-      const auto key = static_cast<std::uint32_t>(dice_.below(keys));
-      const bool is_write = dice_.below(2) == 0;
-      history_.micros.push_back({is_write ? ++fresh_ : own[key], key, is_write});
+      const auto key = static_cast<std::uint32_t>(random_.below(keys));
+      const bool is_write = random_.below(2) == 0;
+      history_.micro_ops.push_back({is_write ? ++fresh_ : own[key], key, is_write});
       client.writes[key] = client.writes[key] || is_write;
       if (is_write) own[key] = lists_ ? history_.values.extended(own[key], fresh_) : fresh_;
     }
@@ -201,7 +201,7 @@ class SnapshotStore {
       const bool replaced = client.writes[key] && client.snapshot[key] != values_[key];
       if (replaced) t.fate = Fate::aborted;
     }
-    for (const Micro* m = history_.begin_of(t); m != history_.end_of(t); ++m) {
+    for (const MicroOp* m = history_.begin_of(t); m != history_.end_of(t); ++m) {
       if (!m->is_write || t.fate == Fate::aborted) continue;
       Word& value = values_[m->key];
       value = lists_ ? history_.values.extended(value, m->value) : m->value;
@@ -210,12 +210,12 @@ class SnapshotStore {
   void end(const Client& client) {
     Transaction& t = history_.transactions[client.transaction];
     t.ended = Time{now_};
-    if (t.fate == Fate::committed && dice_.below(20) == 0) t.fate = Fate::unknown;
+    if (t.fate == Fate::committed && random_.below(20) == 0) t.fate = Fate::unknown;
     --open_;
   }
 
   bool lists_;
-  Stream dice_;
+  Stream random_;
   TransactionHistory history_;
   std::array<Client, 5> clients_;
   std::array<Word, keys> values_{nil, nil, nil, nil};
@@ -255,7 +255,8 @@ struct PlainGraph {
     std::map<Word, std::size_t> writer;
     for (std::size_t t = 0; t < n; ++t) {
       const Transaction& transaction = history.transactions[t];
-      for (const Micro* m = history.begin_of(transaction); m != history.end_of(transaction); ++m) {
+      for (const MicroOp* m = history.begin_of(transaction); m != history.end_of(transaction);
+           ++m) {
         if (m->is_write) {
           writer[m->value] = t;
         } else if (transaction.fate == Fate::committed) {
@@ -280,7 +281,8 @@ struct PlainGraph {
       const Transaction& transaction = history.transactions[t];
       if (transaction.fate != Fate::committed) continue;
       std::vector<bool> touched(history.keys.size(), false);
-      for (const Micro* m = history.begin_of(transaction); m != history.end_of(transaction); ++m) {
+      for (const MicroOp* m = history.begin_of(transaction); m != history.end_of(transaction);
+           ++m) {
         const std::vector<Word> read = history.values.elements(m->is_write ? nil : m->value);
         for (std::size_t i = read.size(); i > 0 && writer[read[i - 1]] != t; --i) {
           arc(writer[read[i - 1]], t, wr_arc);  // those before its own are ordered by the writes
@@ -363,12 +365,12 @@ TEST_CASE("G0, G1c and G2-item are there exactly when the plain graph has such a
       if (each.fate == Fate::aborted) continue;
       std::size_t writes = 0;
       std::size_t seen_ones = 0;
-      for (const Micro* m = history.begin_of(each); m != history.end_of(each); ++m) {
+      for (const MicroOp* m = history.begin_of(each); m != history.end_of(each); ++m) {
         if (!m->is_write) continue;
         ++writes;
         seen_ones +=
-            std::any_of(history.micros.begin(), history.micros.end(),
-                        [&](const Micro& o) {
+            std::any_of(history.micro_ops.begin(), history.micro_ops.end(),
+                        [&](const MicroOp& o) {
                           if (o.is_write || o.key != m->key) return false;
                           const std::vector<Word> read = history.values.elements(o.value);
                           return std::find(read.begin(), read.end(), m->value) != read.end();

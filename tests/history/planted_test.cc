@@ -32,17 +32,17 @@ std::string in_json_lines(const History& history, Model model) {
                                      ? "[" + json(op.expected) + "," + json(op.argument) + "]"
                                      : json(op.argument);
     const bool fails =
-        op.outcome == Completion::refused &&
+        op.outcome == Observed::refused &&
         (op.action == Action::cas || op.action == Action::dequeue || op.action == Action::acquire);
     const auto line = [&](std::uint32_t rank, const std::string& type, const std::string& value) {
       // A delete need not say whether it found something.
       const bool tells =
           op.action == Action::release ||
-          (op.action == Action::erase && (op.outcome == Completion::refused || op.result != nil));
+          (op.action == Action::delete_ && (op.outcome == Observed::refused || op.result != nil));
       lines[rank] = "{\"process\":" + std::to_string(i) + ",\"type\":\"" + type + "\",\"f\":\"" +
                     std::string(word_of(op.action, model)) + "\",\"value\":" + value +
                     (tells && op.known() ? std::string(",\"applied\":") +
-                                               (op.outcome == Completion::ok ? "true" : "false")
+                                               (op.outcome == Observed::ok ? "true" : "false")
                                          : "") +
                     ",\"client\":" + std::to_string(op.owner) + "}\n";
     };
@@ -50,7 +50,7 @@ std::string in_json_lines(const History& history, Model model) {
     if (!op.known()) continue;
     const bool answers = looks || op.action == Action::propose;
     line(op.returned, fails ? "fail" : "ok",
-         answers && op.outcome == Completion::ok ? json(op.result) : argument);
+         answers && op.outcome == Observed::ok ? json(op.result) : argument);
   }
   std::string text;
   for (const std::string& line : lines) text += line;
@@ -58,7 +58,7 @@ std::string in_json_lines(const History& history, Model model) {
 }
 
 // Changes the result of one known operation.
-bool plant(History& history, Stream& dice) {
+bool plant(History& history, Stream& random) {
   std::vector<std::uint32_t> telling;
   for (std::uint32_t i = 0; i < history.operations.size(); ++i) {
     const RecordedOperation& op = history.operations[i];
@@ -68,15 +68,15 @@ bool plant(History& history, Stream& dice) {
     if (op.known() && tells) telling.push_back(i);
   }
   if (telling.empty()) return false;
-  RecordedOperation& op = history.operations[telling[dice.below(telling.size())]];
+  RecordedOperation& op = history.operations[telling[random.below(telling.size())]];
   if (op.action == Action::cas || op.action == Action::acquire || op.action == Action::release) {
-    op.outcome = op.outcome == Completion::ok ? Completion::refused : Completion::ok;
-    if (op.action == Action::acquire) op.result = op.outcome == Completion::ok ? 1 : nil;
+    op.outcome = op.outcome == Observed::ok ? Observed::refused : Observed::ok;
+    if (op.action == Action::acquire) op.result = op.outcome == Observed::ok ? 1 : nil;
     return true;
   }
-  const RecordedOperation& other = history.operations[dice.below(history.operations.size())];
+  const RecordedOperation& other = history.operations[random.below(history.operations.size())];
   op.result = other.action == Action::read ? other.result : other.argument;
-  op.outcome = Completion::ok;
+  op.outcome = Observed::ok;
   if (op.action != Action::read && op.result == nil) op.result = 1;
   return true;
 }
@@ -96,9 +96,9 @@ void try_model(Model model, const Shape& shape) {
   const std::uint64_t all = rounds() / 8 + 1;  // each is judged in six ways
   std::uint64_t rejected = 0;
   for (std::uint64_t seed = 1; seed <= all; ++seed) {
-    Stream dice(seed, Purpose::choice, 0);
+    Stream random(seed, Purpose::choice, 0);
     History history = RandomHistory(model, shape, seed).make();
-    for (RecordedOperation& op : history.operations) op.effect = never;
+    for (RecordedOperation& op : history.operations) op.slot = never;
     CAPTURE(name_of(model));
     CAPTURE(seed);
     if (model != Model::set) {
@@ -109,7 +109,7 @@ void try_model(Model model, const Shape& shape) {
       REQUIRE(judge(read_back(text, model, FailReading::absent), model) == Linearizability::yes);
     }
     REQUIRE(judge(history, model) == Linearizability::yes);
-    if (!plant(history, dice)) continue;
+    if (!plant(history, random)) continue;
     if (model == Model::set) {
       const bool expected = plainly_linearizable(history, model);
       REQUIRE(judge(history, model) == (expected ? Linearizability::yes : Linearizability::no));
@@ -138,7 +138,7 @@ std::uint64_t cost(const History& history, Model model, Linearizability expected
 
 History without_log(Model model, const Shape& shape, std::uint64_t seed) {
   History history = RandomHistory(model, shape, seed).make();
-  for (RecordedOperation& op : history.operations) op.effect = never;
+  for (RecordedOperation& op : history.operations) op.slot = never;
   return history;
 }
 
@@ -171,15 +171,15 @@ TEST_CASE("the log order gives a witness even with wrong positions for reads") {
       REQUIRE(witness_by_log(history, model, all));
       // Remove the log positions of some reads and falsify others.
       for (RecordedOperation& op : history.operations) {
-        const bool looks = op.action == Action::read || op.outcome == Completion::refused;
-        if (looks) op.effect = op.effect % 3 == 0 ? never : op.effect / 2;
+        const bool looks = op.action == Action::read || op.outcome == Observed::refused;
+        if (looks) op.slot = op.slot % 3 == 0 ? never : op.slot / 2;
       }
       REQUIRE(witness_by_log(history, model, all));
       // An update without a log position leaves no witness.
       for (RecordedOperation& op : history.operations) {
-        const bool looks = op.action == Action::read || op.outcome == Completion::refused;
+        const bool looks = op.action == Action::read || op.outcome == Observed::refused;
         if (looks || !op.known()) continue;
-        op.effect = never;
+        op.slot = never;
         CHECK_FALSE(witness_by_log(history, model, all));
         break;
       }
@@ -201,17 +201,17 @@ TEST_CASE("the verifier rejects wrong linearizations") {
       const ObjectVerdict& verdict = check.objects()[0];
       REQUIRE(verdict.answer == Linearizability::yes);
       std::vector<std::uint8_t> marks;
-      const auto objection = [&](const std::vector<std::uint32_t>& order) {
+      const auto violation = [&](const std::vector<std::uint32_t>& order) {
         return refute_witness(history, model, verdict.operations, order, marks);
       };
-      REQUIRE(objection(verdict.witness).empty());
+      REQUIRE(violation(verdict.witness).empty());
       for (std::size_t i = 0; i < verdict.witness.size(); ++i) {
         std::vector<std::uint32_t> order = verdict.witness;
         order.push_back(order[i]);
-        CHECK(objection(order).find("appears twice") != std::string::npos);
+        CHECK(violation(order).find("appears twice") != std::string::npos);
         order = verdict.witness;
         order.erase(order.begin() + static_cast<std::ptrdiff_t>(i));
-        if (history.operations[verdict.witness[i]].known()) CHECK(!objection(order).empty());
+        if (history.operations[verdict.witness[i]].known()) CHECK(!violation(order).empty());
         if (i == 0) continue;
         // Swap two neighbours. The order is wrong if it breaks real time or the model.
         order = verdict.witness;
@@ -223,7 +223,7 @@ TEST_CASE("the verifier rejects wrong linearizations") {
         }
         const bool timely =
             history.operations[order[i]].returned > history.operations[order[i - 1]].called;
-        CHECK(objection(order).empty() == (legal && timely));
+        CHECK(violation(order).empty() == (legal && timely));
         disordered += legal && !timely ? 1 : 0;
       }
     }
@@ -242,13 +242,13 @@ TEST_CASE("a queue may be empty only after enough unknown dequeues have begun") 
       op.process = from;
       op.invoked = Time{from};
       op.ended = to == 0 ? Time::max() : Time{to};
-      op.outcome = to == 0 ? Completion::unknown : Completion::ok;
+      op.outcome = to == 0 ? Observed::unknown : Observed::ok;
       history.operations.push_back(op);
     };
     add(Action::enqueue, 1, 1, 2);
     add(Action::enqueue, 2, 3, 4);
     add(Action::dequeue, nil, 5, until);
-    history.operations.back().outcome = Completion::refused;
+    history.operations.back().outcome = Observed::refused;
     for (std::size_t i = 0; i < takers; ++i)
       add(Action::dequeue, nil, 10 + static_cast<std::int64_t>(i), 0);
     put_in_order(history);
@@ -267,7 +267,7 @@ TEST_CASE("an acquire is refused only while somebody may hold the lock") {
       RecordedOperation op;
       op.process = op.owner = who;
       op.action = action;
-      op.outcome = who == 1 ? Completion::ok : Completion::refused;
+      op.outcome = who == 1 ? Observed::ok : Observed::refused;
       op.result = who == 1 && action == Action::acquire ? 1 : nil;
       op.invoked = Time{called};
       op.ended = Time{ended};
@@ -298,7 +298,7 @@ TEST_CASE("unreachable sums are refuted without a search") {
     op.process = from;
     op.invoked = Time{from};
     op.ended = Time{to};
-    op.outcome = Completion::ok;
+    op.outcome = Observed::ok;
     history.operations.push_back(op);
   };
   // Forty numbers have more sums than anybody can try.
@@ -346,7 +346,7 @@ TEST_CASE("ten requests that timed out at the end cost nothing") {
     op.process = from;
     op.invoked = Time{from};
     op.ended = to == 0 ? Time::max() : Time{to};
-    op.outcome = to == 0 ? Completion::unknown : Completion::ok;
+    op.outcome = to == 0 ? Observed::unknown : Observed::ok;
     history.operations.push_back(op);
   };
   for (std::int64_t i = 0; i < 3000; ++i)
@@ -371,7 +371,7 @@ TEST_CASE("equivalent failing orders are explored once") {
     op.process = i;
     op.invoked = Time{1 + i};
     op.ended = Time{100 + i};
-    op.outcome = Completion::ok;
+    op.outcome = Observed::ok;
     history.operations.push_back(op);
   }
   RecordedOperation read;
@@ -379,7 +379,7 @@ TEST_CASE("equivalent failing orders are explored once") {
   read.process = 20;
   read.invoked = Time{200};
   read.ended = Time{210};
-  read.outcome = Completion::ok;
+  read.outcome = Observed::ok;
   history.operations.push_back(read);
   put_in_order(history);
   CHECK(cost(history, Model::cas_register, Linearizability::no) < 10'000);

@@ -102,7 +102,7 @@ TEST_CASE("true is not 1, and members of a wrong type are errors") {
   CHECK(errors(begun + R"("applied":"true"})", cas).find("h:2:1: error: \"applied\"") == 0);
   CHECK(errors(begun + R"("applied":0})", cas).find("h:2:1: error: \"applied\"") == 0);
   CHECK(read(begun + R"("applied":false,"session":"s"})", cas).operations[0].outcome ==
-        Completion::refused);
+        Observed::refused);
   ReadOptions counter;
   counter.model = Model::counter;
   for (const std::string sum : {"\"7\"", "-9223372036854775808", "18446744073709551616", "1.5"}) {

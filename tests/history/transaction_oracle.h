@@ -73,7 +73,8 @@ class TransactionOracle {
   }
   // Executes the transaction and returns whether its reads match the store.
   bool execute(std::uint32_t t, Store& store) const {
-    for (const Micro* micro = history_.begin_of(at(t)); micro != history_.end_of(at(t)); ++micro) {
+    for (const MicroOp* micro = history_.begin_of(at(t)); micro != history_.end_of(at(t));
+         ++micro) {
       if (micro->is_write) {
         write(store[micro->key], micro->value);
       } else if (at(t).fate == Fate::committed && store[micro->key] != as_read(micro->value)) {
@@ -127,7 +128,7 @@ class TransactionOracle {
         return false;  // it can never commit
       }
       Store next = store;
-      for (const Micro* m = history_.begin_of(at(t)); m != history_.end_of(at(t)); ++m) {
+      for (const MicroOp* m = history_.begin_of(at(t)); m != history_.end_of(at(t)); ++m) {
         if (m->is_write) write(next[m->key], m->value);
       }
       committed_.push_back(t);
@@ -138,11 +139,11 @@ class TransactionOracle {
   }
   bool writes(std::uint32_t t, std::uint32_t key) const {
     return std::any_of(history_.begin_of(at(t)), history_.end_of(at(t)),
-                       [&](const Micro& each) { return each.is_write && each.key == key; });
+                       [&](const MicroOp& each) { return each.is_write && each.key == key; });
   }
   bool collide(std::uint32_t a, std::uint32_t b) const {
     return std::any_of(history_.begin_of(at(a)), history_.end_of(at(a)),
-                       [&](const Micro& each) { return each.is_write && writes(b, each.key); });
+                       [&](const MicroOp& each) { return each.is_write && writes(b, each.key); });
   }
 
   // Read committed: each read returns what the earlier transactions left at some time, or what its
@@ -152,7 +153,7 @@ class TransactionOracle {
     for (const auto& [key, held] : initial_store()) versions[key].push_back(held);
     for (const std::uint32_t t : order) {
       std::vector<std::vector<std::vector<Word>>> own = versions;
-      for (const Micro* m = history_.begin_of(at(t)); m != history_.end_of(at(t)); ++m) {
+      for (const MicroOp* m = history_.begin_of(at(t)); m != history_.end_of(at(t)); ++m) {
         std::vector<std::vector<Word>>& seen = own[m->key];
         if (m->is_write) {
           seen.push_back(seen.back());

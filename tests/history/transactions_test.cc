@@ -34,7 +34,7 @@ std::string mistakes(std::string_view text, TransactionModel model) {
 // that begin with + overlap the next; "fail" and "info" end as that.
 struct Spoken {
   int process = 0;
-  std::string micros;
+  std::string micro_ops;
   std::int64_t begin = 0;
   std::int64_t end = 0;
   std::string type = "ok";
@@ -44,7 +44,7 @@ std::string edn_of(const std::vector<Spoken>& all) {
   std::vector<std::pair<std::int64_t, std::string>> lines;
   for (const Spoken& each : all) {
     const std::string head = "{:process " + std::to_string(each.process) + ", :f :txn, :value [" +
-                             each.micros + "], :type :";
+                             each.micro_ops + "], :type :";
     lines.emplace_back(each.begin * 2,
                        head + "invoke, :time " + std::to_string(each.begin) + "}\n");
     lines.emplace_back(each.end * 2 + 1,

@@ -33,18 +33,18 @@ class Notation {
     t.invoked = Time{now_};
     t.ended = Time{now_ + 5};
     t.fate = Fate::committed;
-    t.first = static_cast<std::uint32_t>(history_.micros.size());
+    t.first = static_cast<std::uint32_t>(history_.micro_ops.size());
     history_.transactions.push_back(t);
   }
   void end() {
     end_of_read();
     Transaction& t = history_.transactions.back();
-    t.count = static_cast<std::uint32_t>(history_.micros.size()) - t.first;
+    t.count = static_cast<std::uint32_t>(history_.micro_ops.size()) - t.first;
   }
   void end_of_read() {
     if (reads_ && !seen_.empty()) {
       const bool lists = history_.model == TransactionModel::list_append;
-      history_.micros.back().value = lists ? history_.values.list(seen_) : seen_.back();
+      history_.micro_ops.back().value = lists ? history_.values.list(seen_) : seen_.back();
     }
     reads_ = false;
     seen_.clear();
@@ -63,15 +63,15 @@ class Notation {
     } else if (word == "a" || word == "w" || word == "r") {
       end_of_read();
       reads_ = word == "r";
-      history_.micros.push_back({nil, 0, !reads_});
+      history_.micro_ops.push_back({nil, 0, !reads_});
     } else if (word >= "a") {
       const auto at = std::find(history_.keys.begin(), history_.keys.end(), word);
-      history_.micros.back().key = static_cast<std::uint32_t>(at - history_.keys.begin());
+      history_.micro_ops.back().key = static_cast<std::uint32_t>(at - history_.keys.begin());
       if (at == history_.keys.end()) history_.keys.push_back(word);
     } else if (reads_) {
       seen_.push_back(std::stoll(word));
     } else {
-      history_.micros.back().value = std::stoll(word);
+      history_.micro_ops.back().value = std::stoll(word);
     }
   }
 

@@ -30,7 +30,7 @@ struct WeakShape {
 };
 
 inline History weak_history(const WeakShape& shape, std::uint64_t seed) {
-  Stream dice(seed, Purpose::operation, 0);
+  Stream random(seed, Purpose::operation, 0);
   History history;
   for (std::uint64_t key = 0; key < shape.keys; ++key)
     history.objects.push_back(std::to_string(key));
@@ -40,33 +40,33 @@ inline History weak_history(const WeakShape& shape, std::uint64_t seed) {
   for (std::uint64_t s = 0; s < shape.sessions; ++s) process[s] = static_cast<std::int64_t>(s);
   std::int64_t clock = 0;
   for (std::uint64_t i = 0; i < shape.operations; ++i) {
-    const std::uint64_t s = dice.below(shape.sessions);
+    const std::uint64_t s = random.below(shape.sessions);
     RecordedOperation op;
     op.process = process[s];
     op.owner = op.process;
-    op.object = static_cast<std::uint32_t>(dice.below(shape.keys));
-    clock += static_cast<std::int64_t>(dice.below(3));
+    op.object = static_cast<std::uint32_t>(random.below(shape.keys));
+    clock += static_cast<std::int64_t>(random.below(3));
     op.invoked = Time{std::max(clock, free_at[s])};
-    op.ended = op.invoked + Duration{1 + static_cast<std::int64_t>(dice.below(6))};
+    op.ended = op.invoked + Duration{1 + static_cast<std::int64_t>(random.below(6))};
     free_at[s] = op.ended.ns + 1;
-    op.outcome = Completion::ok;
+    op.outcome = Observed::ok;
     std::vector<Word>& past = values[op.object];
-    const std::uint64_t age = dice.below(4) < 2 ? 0 : dice.below(past.size());
+    const std::uint64_t age = random.below(4) < 2 ? 0 : random.below(past.size());
     const Word seen = past[past.size() - 1 - age];
-    const std::uint64_t kind = dice.below(8);
+    const std::uint64_t kind = random.below(8);
     if (kind < 4) {
       op.action = Action::read;
       op.result = seen;
     } else {
       op.action = shape.cas && kind == 4 ? Action::cas : Action::write;
       op.expected = op.action == Action::cas ? seen : nil;
-      op.argument = static_cast<Word>(shape.unique ? i + 1 : 1 + dice.below(2));
+      op.argument = static_cast<Word>(shape.unique ? i + 1 : 1 + random.below(2));
       past.push_back(op.argument);
-      if (dice.below(6) == 0) {
-        op.outcome = Completion::unknown;
+      if (random.below(6) == 0) {
+        op.outcome = Observed::unknown;
         process[s] += static_cast<std::int64_t>(shape.sessions);
-      } else if (op.action == Action::cas && dice.below(3) == 0) {
-        op.outcome = Completion::refused;
+      } else if (op.action == Action::cas && random.below(3) == 0) {
+        op.outcome = Observed::refused;
         past.pop_back();
       }
     }

@@ -124,9 +124,9 @@ TEST_CASE("changes to a copy do not affect the original") {
 TEST_CASE("an observer changes nothing, and a copy has no observer") {
   TestWorld blind(chatter(1));
   TestWorldSettings watched = chatter(1);
-  watched.wanted = all_sights;
+  watched.wanted = all_occurrences;
   TestWorld seen(watched);
-  Log states(all_sights, true);
+  Log states(all_occurrences, true);
   TestWorld told(chatter(1));
   told.world.observe(&states);
   upset(blind);
@@ -160,7 +160,8 @@ TEST_CASE("unrelated nodes do not affect each other's draws") {
     TestWorldSettings settings = chatter(5, Ties::fifo);
     settings.link.loss = {};
     settings.stubs = std::move(stubs);
-    settings.wanted = sight(Sight::received) | sight(Sight::fired) | sight(Sight::flushed);
+    settings.wanted = mask_of(OccurrenceKind::received) | mask_of(OccurrenceKind::fired) |
+                      mask_of(OccurrenceKind::flushed);
     TestWorld sim(std::move(settings));
     sim.run_until(200_ms);
     std::vector<std::pair<Time, NodeId>> of_players;
@@ -213,7 +214,8 @@ TEST_CASE("shuffled ties change the order at one instant, by the seed, and nothi
   const auto order = [&](Ties ties, std::uint64_t seed) {
     std::vector<StubNode::Config> stubs(8, caller);
     stubs.emplace_back();
-    TestWorld sim({.stubs = stubs, .seed = seed, .ties = ties, .wanted = sight(Sight::received)});
+    TestWorld sim(
+        {.stubs = stubs, .seed = seed, .ties = ties, .wanted = mask_of(OccurrenceKind::received)});
     sim.run_until(5_ms);
     std::vector<NodeId> senders;
     for (const Occurrence& seen : sim.log.all) senders.push_back(seen.peer);

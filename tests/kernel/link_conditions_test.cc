@@ -300,7 +300,8 @@ TEST_CASE("the names of the kinds are those of the conditions") {
 TEST_CASE("a clogged link delivers nothing, loses nothing, and bursts in order when it is freed") {
   TestWorld sim({.stubs = {ticker(4), {}},
                  .ties = Ties::shuffled,
-                 .wanted = sight(Sight::received) | sight(Sight::imposed) | sight(Sight::lifted)});
+                 .wanted = mask_of(OccurrenceKind::received) | mask_of(OccurrenceKind::imposed) |
+                           mask_of(OccurrenceKind::lifted)});
   sim.run_until(1500_us);
   const LinkConditionId clog = sim.world.impose(n1, n2, condition::Clog{});  // one is under way
   const LinkConditionId other = sim.world.impose(n1, n2, condition::Clog{});
@@ -323,7 +324,7 @@ TEST_CASE("a clog holds back one direction, and a copied world frees its own") {
   echo.note = [](StubNode&, NodeId from, std::uint64_t number, Step<StubNode>& step) {
     step.send(from, Note{number + 10});
   };
-  TestWorld sim({.stubs = {ticker(1), echo}, .wanted = sight(Sight::received)});
+  TestWorld sim({.stubs = {ticker(1), echo}, .wanted = mask_of(OccurrenceKind::received)});
   const LinkConditionId clog = sim.world.impose(n2, n1, condition::Clog{});
   sim.run_until(5_ms);
   CHECK(sim.seen() == "2ms n2 received 1 from n1\n");
@@ -336,8 +337,8 @@ TEST_CASE("a clog holds back one direction, and a copied world frees its own") {
 }
 
 TEST_CASE("a replay arrives after its receiver has started again") {
-  TestWorld sim(
-      {.stubs = {ticker(1), {}}, .wanted = sight(Sight::received) | sight(Sight::booted)});
+  TestWorld sim({.stubs = {ticker(1), {}},
+                 .wanted = mask_of(OccurrenceKind::received) | mask_of(OccurrenceKind::booted)});
   sim.seen();
   sim.world.impose(n1, n2, condition::Replay{{1, 1}, Distribution::constant(1_s)});
   sim.run_until(100_ms);
@@ -354,7 +355,7 @@ TEST_CASE("undetected damage changes one field of what the receiver handles, and
   listener.note = [&](StubNode&, NodeId, std::uint64_t number, Step<StubNode>&) {
     got.push_back(number);
   };
-  TestWorld heard({.stubs = {ticker(50), listener}, .wanted = sight(Sight::corrupted)});
+  TestWorld heard({.stubs = {ticker(50), listener}, .wanted = mask_of(OccurrenceKind::corrupted)});
   heard.world.impose(n1, n2, condition::Corrupt{{1, 2}, false});
   heard.run_until(100_ms);
   REQUIRE(got.size() == 50);

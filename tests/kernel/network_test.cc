@@ -271,8 +271,8 @@ TEST_CASE("the fate of a message does not depend on the number of other nodes") 
   constexpr std::uint32_t senders = 60;
   Network few(seed, senders, profile);
   Network many(seed, 100'000, profile);
-  Stream dice(seed, Purpose::fault, 0);
-  const auto any = [&] { return NodeId{static_cast<std::uint32_t>(dice.below(senders)) + 1}; };
+  Stream random(seed, Purpose::fault, 0);
+  const auto any = [&] { return NodeId{static_cast<std::uint32_t>(random.below(senders)) + 1}; };
   int differences = 0;
   for (int i = 0; i < 50'000; ++i) {
     const NodeId from = any();

@@ -171,7 +171,7 @@ TestWorld slow_world() {
   slowed.note = [](StubNode&, NodeId, std::uint64_t number, Steps& step) {
     if (number == 1) step.set_timer(Bell::second, 100_ms);  // at 12 ms, while it waits
   };
-  return TestWorld({.stubs = {sender, slowed}, .wanted = sight(Sight::received)});
+  return TestWorld({.stubs = {sender, slowed}, .wanted = mask_of(OccurrenceKind::received)});
 }
 
 TEST_CASE("when a slowdown ends, the backlog is handled at once and in order") {
@@ -255,7 +255,7 @@ TEST_CASE("a resumed node handles its queued events first, in order") {
                      .flush = Distribution::constant(3500_us),
                      .seed = seed,
                      .ties = ties,
-                     .wanted = all_sights & ~sight(Sight::sent)});
+                     .wanted = all_occurrences & ~mask_of(OccurrenceKind::sent)});
       sim.run_until(1500_us);
       sim.world.pause(n2);
       sim.run_until(5_ms - 1_ns);

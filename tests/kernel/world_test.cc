@@ -277,7 +277,7 @@ TEST_CASE("both copies of a duplicate carry the number of one message") {
   sim.run_until(20_ms);
   std::vector<std::uint64_t> numbers;
   for (const Occurrence& seen : sim.log.all) {
-    if (seen.what == Sight::received) numbers.push_back(seen.message);
+    if (seen.what == OccurrenceKind::received) numbers.push_back(seen.message);
   }
   CHECK(numbers == std::vector<std::uint64_t>{1, 1});
   CHECK(sim.world.counters().duplicated == 1);

@@ -47,7 +47,7 @@ TEST_CASE("an operation is invoked when it is due, and returns when it is answer
   const auto returned = fixture.returned();
   REQUIRE(returned.size() == 1);
   CHECK(returned[0].request == asked[0].request.id);
-  CHECK(returned[0].outcome == Returning::ok);
+  CHECK(returned[0].outcome == Completion::ok);
   CHECK(returned[0].value == 42);
   // After 10 ms of think time, the client sends to the server that answered.
   fixture.run_until(24_ms - 1_ns);
@@ -85,7 +85,7 @@ TEST_CASE("a failed answer ends the operation as failed") {
   ClientFixture fixture(closed());
   fixture.run_until(10_ms);
   fixture.answer(fixture.asked().at(0).request.id, {Outcome::failed, 0, {}});
-  CHECK(fixture.returned().at(0).outcome == Returning::fail);
+  CHECK(fixture.returned().at(0).outcome == Completion::fail);
   fixture.run_until(20_ms);
   CHECK(fixture.asked().size() == 1);
 }
@@ -148,7 +148,7 @@ TEST_CASE("a request without an answer is repeated elsewhere until the client gi
   CHECK(fixture.invoked().size() == 1);
   CHECK(fixture.returned().empty());
   fixture.run_until(10_ms + 1_s);
-  CHECK(fixture.returned().at(0).outcome == Returning::info);
+  CHECK(fixture.returned().at(0).outcome == Completion::info);
   fixture.run_until(20_ms + 1_s);
   CHECK(fixture.asked().at(0).request.id == RequestId{me, 0, 2});
   // An answer after the timeout returns nothing.
@@ -175,7 +175,7 @@ TEST_CASE("jobs are never repeated, nor is anything if retries are off") {
   fixture.run_until(1_s);
   CHECK(fixture.asked().size() == 1);
   fixture.run_until(10_ms + 1_s);
-  CHECK(fixture.returned().at(0).outcome == Returning::info);
+  CHECK(fixture.returned().at(0).outcome == Completion::info);
 }
 
 TEST_CASE("an open loop sends without waiting for answers, and adds sessions as needed") {

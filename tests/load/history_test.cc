@@ -23,7 +23,7 @@ class Story {
               std::int64_t expected = 0) {
     hear(id.client, Invoked{id, operation, key, value, expected});
   }
-  void end(RequestId id, Returning outcome, std::int64_t value = 0) {
+  void end(RequestId id, Completion outcome, std::int64_t value = 0) {
     hear(id.client, Returned{id, outcome, value});
   }
   void hear(NodeId node, Fact fact) {
@@ -48,9 +48,9 @@ class Story {
 TEST_CASE("the value 0 is written and read as null") {
   Story story;
   story.invoke({c1, 0, 1}, Operation::write, 7, 0);
-  story.end({c1, 0, 1}, Returning::ok);
+  story.end({c1, 0, 1}, Completion::ok);
   story.invoke({c1, 0, 2}, Operation::cas, 7, 0, 5);
-  story.end({c1, 0, 2}, Returning::ok, 1);
+  story.end({c1, 0, 2}, Completion::ok, 1);
   CHECK(story.lines[0].find(R"("f":"write","key":7,"value":null)") != std::string::npos);
   CHECK(story.lines[1].find(R"("f":"write","key":7,"value":null)") != std::string::npos);
   CHECK(story.lines[3].find(R"("f":"cas","key":7,"value":[5,null])") != std::string::npos);
@@ -60,8 +60,8 @@ TEST_CASE("an operation is a line when it is invoked and another one when it ret
   Story story;
   story.invoke({c1, 0, 1}, Operation::write, 7, 5);
   story.invoke({c2, 0, 1}, Operation::read, 7);
-  story.end({c1, 0, 1}, Returning::ok);
-  story.end({c2, 0, 1}, Returning::ok, 5);
+  story.end({c1, 0, 1}, Completion::ok);
+  story.end({c2, 0, 1}, Completion::ok, 5);
   REQUIRE(story.lines.size() == 4);
   CHECK(story.lines[0] == R"({"index":0,"process":0,"type":"invoke","f":"write","key":7,"value":5,)"
                           R"("time":1000000,"client":"c1","session":0,"event":1})");
@@ -77,29 +77,29 @@ TEST_CASE("an operation is a line when it is invoked and another one when it ret
 TEST_CASE("a register that was never written reads as null, and a refused cas is an observation") {
   Story story;
   story.invoke({c1, 0, 1}, Operation::read);
-  story.end({c1, 0, 1}, Returning::ok, 0);
+  story.end({c1, 0, 1}, Completion::ok, 0);
   CHECK(story.lines.back().find(R"("type":"ok","f":"read","key":0,"value":null)") !=
         std::string::npos);
   story.invoke({c1, 0, 2}, Operation::cas, 0, 6, 0);
   CHECK(story.lines.back().find(R"("value":[null,6])") != std::string::npos);
   CHECK(story.lines.back().find("applied") == std::string::npos);
-  story.end({c1, 0, 2}, Returning::ok, 0);
+  story.end({c1, 0, 2}, Completion::ok, 0);
   CHECK(story.lines.back().find(
             R"("type":"ok","f":"cas","key":0,"value":[null,6],"applied":false)") !=
         std::string::npos);
   story.invoke({c1, 0, 3}, Operation::cas, 0, 7, 6);
-  story.end({c1, 0, 3}, Returning::ok, 1);
+  story.end({c1, 0, 3}, Completion::ok, 1);
   CHECK(story.lines.back().find(R"("value":[6,7],"applied":true)") != std::string::npos);
 }
 
 TEST_CASE("a decision is what a proposal returns, and a failed read has no value") {
   Story story;
   story.invoke({c1, 0, 1}, Operation::propose, 0, 3);
-  story.end({c1, 0, 1}, Returning::ok, 8);
+  story.end({c1, 0, 1}, Completion::ok, 8);
   CHECK(story.lines[0].find(R"("value":3)") != std::string::npos);
   CHECK(story.lines[1].find(R"("value":8)") != std::string::npos);
   story.invoke({c1, 0, 2}, Operation::read);
-  story.end({c1, 0, 2}, Returning::fail, 99);
+  story.end({c1, 0, 2}, Completion::fail, 99);
   CHECK(story.lines[3].find(R"("type":"fail","f":"read","key":0,"value":null)") !=
         std::string::npos);
 }
@@ -107,11 +107,11 @@ TEST_CASE("a decision is what a proposal returns, and a failed read has no value
 TEST_CASE("a session is one process until an operation of it ends unknown") {
   Story story;
   story.invoke({c1, 0, 1}, Operation::write, 0, 1);
-  story.end({c1, 0, 1}, Returning::ok);
+  story.end({c1, 0, 1}, Completion::ok);
   story.invoke({c1, 0, 2}, Operation::write, 0, 2);
-  story.end({c1, 0, 2}, Returning::fail);
+  story.end({c1, 0, 2}, Completion::fail);
   story.invoke({c1, 0, 3}, Operation::write, 0, 3);
-  story.end({c1, 0, 3}, Returning::info);
+  story.end({c1, 0, 3}, Completion::info);
   story.invoke({c1, 0, 4}, Operation::write, 0, 4);
   story.invoke({c1, 1, 1}, Operation::write, 0, 5);
   CHECK(story.processes == std::vector<std::uint64_t>{0, 0, 0, 0, 0, 0, 1, 2});
@@ -120,7 +120,7 @@ TEST_CASE("a session is one process until an operation of it ends unknown") {
 TEST_CASE("the open operations of a crashed client end unknown, and only they") {
   Story story;
   story.invoke({c1, 0, 1}, Operation::write, 0, 1);
-  story.end({c1, 0, 1}, Returning::ok);
+  story.end({c1, 0, 1}, Completion::ok);
   story.invoke({c1, 1, 1}, Operation::write, 0, 2);
   story.invoke({c1, 2, 1}, Operation::write, 0, 3);
   story.invoke({c2, 0, 1}, Operation::write, 0, 4);
@@ -128,10 +128,10 @@ TEST_CASE("the open operations of a crashed client end unknown, and only they") 
   REQUIRE(cut_short.size() == 2);
   CHECK(cut_short[0].value == 2);
   CHECK(cut_short[1].value == 3);
-  CHECK(cut_short[1].outcome == Returning::info);
+  CHECK(cut_short[1].outcome == Completion::info);
   CHECK(cut_short[1].returned == story.at);
   CHECK(story.history.open() == 1);
-  CHECK(story.history.ended(Returning::info) == 2);
+  CHECK(story.history.ended(Completion::info) == 2);
   CHECK(story.history.crashed(NodeId{3}, story.at).empty());  // not a client
   CHECK(story.history.crashed(NodeId{300}, story.at).empty());
 }
@@ -140,14 +140,14 @@ TEST_CASE("operations are counted, and those that were answered ok are timed") {
   Story story(false);
   story.invoke({c1, 0, 1}, Operation::read);
   story.invoke({c1, 1, 1}, Operation::read);
-  story.end({c1, 0, 1}, Returning::ok);
-  story.end({c1, 1, 1}, Returning::fail);
+  story.end({c1, 0, 1}, Completion::ok);
+  story.end({c1, 1, 1}, Completion::fail);
   story.invoke({c1, 0, 2}, Operation::read);
   const HistoryRecorder& history = story.history;
   CHECK(history.invoked() == 3);
   CHECK(history.open() == 1);
-  CHECK(history.ended(Returning::ok) == 1);
-  CHECK(history.ended(Returning::fail) == 1);
+  CHECK(history.ended(Completion::ok) == 1);
+  CHECK(history.ended(Completion::fail) == 1);
   CHECK(history.latencies().count() == 1);
   CHECK(history.latencies().max() == 2_ms);
   CHECK(history.last_ok() == Time{} + 3_ms);
@@ -162,8 +162,8 @@ TEST_CASE("an operation without an answer counts as at least its timeout") {
   };
   story.invoke({c1, 0, 1}, Operation::read);
   story.invoke({c1, 1, 1}, Operation::read);
-  story.end({c1, 0, 1}, Returning::ok);  // after 2 ms
-  story.end({c1, 1, 1}, Returning::fail);
+  story.end({c1, 0, 1}, Completion::ok);  // after 2 ms
+  story.end({c1, 1, 1}, Completion::fail);
   CHECK(counted() == std::pair<std::uint64_t, Duration>{1, 5_ms});
   // An open operation counts only after it has waited longer than any answer took.
   story.invoke({c1, 0, 2}, Operation::read);
@@ -177,22 +177,22 @@ TEST_CASE("the operations that were kept come in the order of invocation, open o
   story.invoke({c2, 0, 1}, Operation::write, 1, 10);
   story.invoke({c1, 0, 1}, Operation::read, 2);
   story.invoke({c1, 1, 1}, Operation::cas, 3, 30, 20);
-  story.end({c1, 1, 1}, Returning::ok, 1);
-  story.end({c1, 0, 1}, Returning::fail);
+  story.end({c1, 1, 1}, Completion::ok, 1);
+  story.end({c1, 0, 1}, Completion::fail);
   const auto all = story.history.take();
   REQUIRE(all.size() == 3);
   CHECK(all[0].key == 1);
-  CHECK(all[0].outcome == Returning::info);
+  CHECK(all[0].outcome == Completion::info);
   CHECK(all[0].returned == Time::max());
   CHECK(all[1].key == 2);
-  CHECK(all[1].outcome == Returning::fail);
+  CHECK(all[1].outcome == Completion::fail);
   CHECK(all[2].key == 3);
   CHECK(all[2].expected == 20);
   CHECK(all[2].result == 1);
   CHECK(all[2].invoked == Time{} + 3_ms);
   CHECK(all[2].returned == Time{} + 4_ms);
   // After take(), the recorder only counts.
-  story.end({c2, 0, 1}, Returning::ok);
+  story.end({c2, 0, 1}, Completion::ok);
   story.invoke({c2, 0, 2}, Operation::write, 1, 11);
   CHECK(story.history.take().empty());
   CHECK(story.history.invoked() == 4);

@@ -128,7 +128,7 @@ TEST_CASE("only unanswered parts are retried, and one failed part fails the job"
   fixture.answer(first[0].request.id, {Outcome::failed, 0, {}});
   const auto returned = fixture.returned();
   REQUIRE(returned.size() == 1);
-  CHECK(returned[0].outcome == Returning::fail);
+  CHECK(returned[0].outcome == Completion::fail);
   fixture.ok(first[2].request.id);
   CHECK(fixture.returned().empty());
 }

@@ -54,7 +54,7 @@ struct Recording final : Recorder {
     options.recorder = this;
     REQUIRE(broken(run(scenario, options)) == "");
   }
-  SightMask wants() const override { return sight(Sight::received); }
+  OccurrenceMask wants() const override { return mask_of(OccurrenceKind::received); }
   void see(const Occurrence& seen, const World& world) override {
     if (seen.at < Time{} + 20_s) return;
     keep_alives += world.pools()[seen.payload].message_name(seen.payload.slot) == "KeepAlive";

@@ -16,9 +16,9 @@ namespace {
 constexpr Ratio usual{95, 100};
 
 // Roughly normal: the sum of twelve uniform numbers, less its mean.
-double normal(Stream& dice) {
+double normal(Stream& random) {
   double sum = -6;
-  for (int i = 0; i < 12; ++i) sum += static_cast<double>(dice.next() >> 11) * 0x1p-53;
+  for (int i = 0; i < 12; ++i) sum += static_cast<double>(random.next() >> 11) * 0x1p-53;
   return sum;
 }
 
@@ -29,15 +29,15 @@ struct Sample {
 
 // Values around `mean` that two controls explain but for some noise.
 Sample sample(std::uint64_t seed, std::size_t count, double mean, double scale, double noise) {
-  Stream dice(seed, Purpose::work, 0);
+  Stream random(seed, Purpose::work, 0);
   Sample s;
   s.controls.resize(2);
   for (std::size_t i = 0; i < count; ++i) {
-    const double a = normal(dice);
-    const double b = 0.5 * a + normal(dice);
+    const double a = normal(random);
+    const double b = 0.5 * a + normal(random);
     s.controls[0].push_back(std::llround(a * 1e9));
     s.controls[1].push_back(std::llround(b * 1e11));
-    s.values.push_back(std::llround(mean + scale * (3 * a - 2 * b + noise * normal(dice))));
+    s.values.push_back(std::llround(mean + scale * (3 * a - 2 * b + noise * normal(random))));
   }
   return s;
 }

@@ -32,11 +32,11 @@ bool close(std::uint64_t a, std::uint64_t b, std::uint64_t by) {
 }  // namespace
 
 TEST_CASE("sums give the interval that the values give") {
-  Stream dice(1, Purpose::choice, 1);
+  Stream random(1, Purpose::choice, 1);
   for (const std::uint64_t scale : {std::uint64_t{10}, std::uint64_t{1} << 30}) {
     for (const int runs : {2, 5, 40, 300}) {
       std::vector<std::uint64_t> values;
-      for (int i = 0; i < runs; ++i) values.push_back(7 * scale + dice.below(scale));
+      for (int i = 0; i < runs; ++i) values.push_back(7 * scale + random.below(scale));
       CAPTURE(scale);
       CAPTURE(runs);
       const Estimate sums = over(values).estimate({95, 100});

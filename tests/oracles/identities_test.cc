@@ -17,7 +17,7 @@ namespace {
 // How long each operation took, by its number.
 class Latencies final : public Recorder {
  public:
-  SightMask wants() const override { return 0; }
+  OccurrenceMask wants() const override { return 0; }
   bool wants_states() const override { return false; }
   void see(const Occurrence&, const World&) override {}
   void begin(const Scenario&, const World&) override {}

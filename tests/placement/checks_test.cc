@@ -34,10 +34,10 @@ struct Judge {
   void serve(NodeId server, std::uint32_t session, std::uint32_t epoch) {
     hear(server, KeyServed{{n3, session, 1}, {7}, {7}, {0}, {epoch}});
   }
-  bool silent() const { return checks.objections().empty(); }
+  bool silent() const { return checks.violations().empty(); }
   bool says(const char* words) const {
     return !silent() &&
-           checks.objections().all().back().sentence.text().find(words) != std::string::npos;
+           checks.violations().all().back().sentence.text().find(words) != std::string::npos;
   }
 
   Checks checks;

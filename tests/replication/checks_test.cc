@@ -16,7 +16,7 @@ bool objects(const char* check, std::initializer_list<Fact> facts) {
   Checks checks = checks_for({"all", {n1, n2}, {}, "replica"}, {check});
   std::uint64_t events = 0;
   for (const Fact& fact : facts) checks.hear(0, {&fact, {++events}, {}, {}, n1, {1}});
-  return !checks.objections().empty();
+  return !checks.violations().empty();
 }
 
 }  // namespace

@@ -22,7 +22,7 @@ constexpr std::string_view spread_scenario = R"({
 // A statement of node 1, the balancer.
 void state(Spread& spread, const Fact& fact, Duration at) {
   Occurrence seen;
-  seen.what = Sight::stated;
+  seen.what = OccurrenceKind::stated;
   seen.fact = &fact;
   seen.node = {1};
   seen.at = Time{} + at;
@@ -108,7 +108,7 @@ TEST_CASE("a crash of a balancer ends its requests in flight") {
   spread.begin(scenario_of(spread_scenario));
   state(spread, Routed{{1}, {}, {2}}, 1_s);
   Occurrence crash;
-  crash.what = Sight::crashed;
+  crash.what = OccurrenceKind::crashed;
   crash.node = {1};
   crash.at = Time{} + 3_s;
   spread.see(crash);

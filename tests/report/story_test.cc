@@ -110,25 +110,26 @@ TEST_CASE("a crash shows exactly the records that it loses") {
   const Scenario scenario = scenario_of(
       small_raft, {"disk.flush=20ms", R"(faults=[{"at":"700ms","crash":"leader","for":"100ms"},)"
                                       R"({"at":"1300ms","crash":"leader","for":"100ms"}])"});
-  EventLog moments(scenario);
-  run(scenario, {&moments, true, nullptr});
+  EventLog log(scenario);
+  run(scenario, {&log, true, nullptr});
   std::vector<std::vector<std::string>> journals(4);  // by node, as JSON
   std::uint64_t lost = 0;
-  for (const LoggedEvent& moment : moments.all()) {
-    if (moment.what != Sight::persisted && moment.what != Sight::crashed) continue;
-    std::vector<std::string>& journal = journals[moment.node.value];
+  for (const LoggedEvent& logged : log.all()) {
+    if (logged.what != OccurrenceKind::persisted && logged.what != OccurrenceKind::crashed)
+      continue;
+    std::vector<std::string>& journal = journals[logged.node.value];
     std::vector<std::string> records;
-    for (const Value& record : tree_of(moment.json).children) {
+    for (const Value& record : tree_of(logged.json).children) {
       JsonWriter w(records.emplace_back());
       write_json(w, record);
     }
-    if (moment.what == Sight::persisted) {
+    if (logged.what == OccurrenceKind::persisted) {
       journal.insert(journal.end(), records.begin(), records.end());
     } else {
-      REQUIRE(records.size() == moment.lost);
+      REQUIRE(records.size() == logged.lost);
       CHECK(std::equal(records.begin(), records.end(), journal.end() - std::ssize(records)));
       journal.resize(journal.size() - records.size());
-      lost += moment.lost;
+      lost += logged.lost;
     }
   }
   CHECK(lost > 2);
@@ -219,7 +220,7 @@ TEST_CASE("a story does not accuse a paused balancer of holding its requests") {
                                      R"(faults=[{"at":"500ms","pause":"balancer","for":"3s"}])"});
   EventLog log(scenario);
   CHECK(run(scenario, {&log, true, nullptr}).violations.empty());
-  CHECK(log.objections().empty());
+  CHECK(log.violations().empty());
 }
 
 TEST_CASE("a sentence gives a duration in seconds if it would take many digits of nanoseconds") {

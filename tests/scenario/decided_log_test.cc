@@ -28,7 +28,7 @@ ValueDigest value_of(const ClientOperation& op) {
 
 ClientOperation seen(bool known, Time invoked, std::uint32_t slot, std::uint32_t session = 1) {
   ClientOperation op;
-  op.outcome = known ? Returning::ok : Returning::info;
+  op.outcome = known ? Completion::ok : Completion::info;
   op.invoked = invoked;
   op.slot = slot;
   op.request.session = session;

@@ -66,7 +66,7 @@ class Shop {
     if (manner_ == Manner::quarrelsome) step.observe(Proposed{{1}});
     if (manner_ == Manner::quarrelsome) step.observe(Decided{{1}, {step.self().value}});
     if (manner_ == Manner::ambitious) step.observe(Campaigned{{1}});
-    if (manner_ == Manner::posing) step.observe(Returned{{{5}, 7, 7}, Returning::ok, 0});
+    if (manner_ == Manner::posing) step.observe(Returned{{{5}, 7, 7}, Completion::ok, 0});
     if (manner_ == Manner::hoarding) {
       for (std::uint64_t i = 0; i < 10'000; ++i) step.persist(Page{i});
       step.set_timer(Timer::open, 1_ms);
@@ -162,7 +162,7 @@ bool starts_with(const std::string& text, std::string_view with) {
 // Counts the calls that it receives.
 class Counting final : public Recorder {
  public:
-  SightMask wants() const override { return all_sights; }
+  OccurrenceMask wants() const override { return all_occurrences; }
   bool wants_states() const override { return true; }
   void see(const Occurrence&, const World&) override { ++seen; }
   void begin(const Scenario&, const World&) override { ++begun; }

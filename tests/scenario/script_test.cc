@@ -24,7 +24,9 @@ constexpr std::string_view scripted = R"({
 
 class Lines final : public Recorder {
  public:
-  SightMask wants() const override { return sight(Sight::dropped) | sight(Sight::received); }
+  OccurrenceMask wants() const override {
+    return mask_of(OccurrenceKind::dropped) | mask_of(OccurrenceKind::received);
+  }
   void see(const Occurrence& seen, const World& world) override {
     const std::string name(world.pools()[seen.payload].message_name(seen.payload.slot));
     all.push_back(std::string(name_of(seen.what)) + " " + name + " " + to_text(seen.node) + " " +

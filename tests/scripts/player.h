@@ -83,8 +83,8 @@ class GroupPlayer final : public Player {
 
   std::string seen() override {
     std::string out;
-    for (const auto& step : group_.taken()) out += text_of(step) + text_of_broken(step.objections);
-    out += text_of_broken(group_.objections().all().size());
+    for (const auto& step : group_.taken()) out += text_of(step) + text_of_broken(step.violations);
+    out += text_of_broken(group_.violations().all().size());
     if (!group_.in_flight().empty()) last_letter_ = group_.in_flight().back().number;
     return out;
   }
@@ -246,11 +246,11 @@ class GroupPlayer final : public Player {
     return to_text(letter.from) + "->" + to_text(letter.to) + " #" + std::to_string(letter.number) +
            " " + words_.sentence(letter.message);
   }
-  // The violations not yet printed, among the first `objections`.
-  std::string text_of_broken(std::size_t objections) {
+  // The violations not yet printed, among the first `violations`.
+  std::string text_of_broken(std::size_t violations) {
     std::string out;
-    for (; objections_ < objections; ++objections_) {
-      const Violation& broken = group_.objections().all()[objections_];
+    for (; violations_ < violations; ++violations_) {
+      const Violation& broken = group_.violations().all()[violations_];
       out += "  BREAKS " + broken.property + ": " + broken.sentence.text() + "\n";
     }
     return out;
@@ -328,7 +328,7 @@ class GroupPlayer final : public Player {
   std::uint32_t session_ = 1;
   std::map<std::uint32_t, std::uint64_t> sequences_;  // the last of each session
   Request asked_;
-  std::size_t objections_ = 0;  // already printed
+  std::size_t violations_ = 0;  // already printed
   std::uint64_t last_letter_ = 0;
 };
 

@@ -207,7 +207,7 @@ class Words {
   std::string text_of(const multi_paxos::SlotValue& value) const {
     return value.request ? text(*value.request) : "no-op";
   }
-  std::string text_of(const Machine& machine) const { return to_json(machine); }
+  std::string text_of(const StateMachine& machine) const { return to_json(machine); }
   template <Described T>
   std::string text_of(const T& v) const {
     return '(' + members(v) + ')';

@@ -18,11 +18,11 @@ namespace {
 // Counts one kind of occurrence, such as writes, for each node.
 class OccurrenceCounter final : public Recorder {
  public:
-  explicit OccurrenceCounter(Sight what) : what_(what) {}
+  explicit OccurrenceCounter(OccurrenceKind what) : what_(what) {}
   void begin(const Scenario&, const World&) override {}
   void line(const HistoryLine&) override {}
   void sample(const Sample&) override {}
-  SightMask wants() const override { return sight(what_); }
+  OccurrenceMask wants() const override { return mask_of(what_); }
   // No fault fires during the liveness phase.
   void see(const Occurrence& occurrence, const World&) override {
     if (occurrence.at < Time{3'000'000'000}) ++of[occurrence.node];
@@ -30,7 +30,7 @@ class OccurrenceCounter final : public Recorder {
   std::map<NodeId, std::uint64_t> of;
 
  private:
-  Sight what_;
+  OccurrenceKind what_;
 };
 
 // The settings for one protocol.
@@ -68,7 +68,7 @@ std::string tell(const RunOutcome& outcome) {
 }
 
 // Returns the number of crashes.
-std::uint64_t crash_at_every(const std::string& cue, Sight what, const Case& c) {
+std::uint64_t crash_at_every(const std::string& cue, OccurrenceKind what, const Case& c) {
   OccurrenceCounter counter(what);
   const RunOutcome undisturbed = run(load(text_of(c, "")), {&counter, true, nullptr, {}});
   REQUIRE_MESSAGE(undisturbed.verdict == Verdict::held, tell(undisturbed));
@@ -89,7 +89,7 @@ std::uint64_t crash_at_every(const std::string& cue, Sight what, const Case& c) 
 }
 
 std::uint64_t crash_at_every_write(const Case& c) {
-  return crash_at_every("persisted", Sight::persisted, c);
+  return crash_at_every("persisted", OccurrenceKind::persisted, c);
 }
 
 Case of_registers(const std::string& algorithm, const std::string& config) {
@@ -138,12 +138,12 @@ TEST_CASE("epaxos survives a crash at every write") {
 
 TEST_CASE("viewstamped replication survives a crash at every message that leaves") {
   const Case c = of_registers("viewstamped_replication", R"("checkpoint_every": 3)");
-  CHECK(crash_at_every("sent", Sight::sent, c) > 200);
+  CHECK(crash_at_every("sent", OccurrenceKind::sent, c) > 200);
 }
 
 TEST_CASE("viewstamped replication with batches survives a crash at every fact") {
   const Case c = of_registers("viewstamped_replication", R"("checkpoint_every": 3, "batch": 4)");
-  CHECK(crash_at_every("stated", Sight::stated, c) > 200);
+  CHECK(crash_at_every("stated", OccurrenceKind::stated, c) > 200);
 }
 
 }  // namespace persist_points_test

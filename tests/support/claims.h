@@ -4,7 +4,7 @@
 //   claims.state(n1, Decided{{1}, {5}});            // event 1, at 1 ms, in life 1
 //   claims.crash(n1);
 //   claims.state(n1, Decided{{1}, {7}});            // event 2, at 2 ms, in life 2
-//   CHECK(claims.objection().witnesses == ...);
+//   CHECK(claims.violation().witnesses == ...);
 #pragma once
 
 #include <map>
@@ -49,9 +49,9 @@ class Claims {
   // From now on a copy hears what is stated; the original hears nothing more.
   void fork() { checks_ = Checks(checks_); }
 
-  bool accepted() const { return checks_.objections().empty(); }
-  // The first objection. Throws std::out_of_range if there is none.
-  const Violation& objection() const { return checks_.objections().all().at(0); }
+  bool accepted() const { return checks_.violations().empty(); }
+  // The first violation. Throws std::out_of_range if there is none.
+  const Violation& violation() const { return checks_.violations().all().at(0); }
 
  private:
   Life life(NodeId node) const {

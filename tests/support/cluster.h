@@ -50,7 +50,7 @@ class Cluster {
     Result result;
     bool waits = false;  // the step's effects wait for a flush
     std::uint64_t first_letter = 0;
-    std::size_t objections = 0;  // the total after this step
+    std::size_t violations = 0;  // the total after this step
   };
 
   explicit Cluster(std::uint32_t nodes, Config config = {}) {
@@ -196,11 +196,11 @@ class Cluster {
   std::vector<Taken> taken() { return std::exchange(taken_, {}); }
   // The step that was taken last.
   const Result& last() const { return last_; }
-  const Objections& objections() const { return checks_.objections(); }
+  const Violations& violations() const { return checks_.violations(); }
   // The property that was broken first, "ensure" for a rule of the algorithm's own, or nothing.
   std::string broken() const {
-    return checks_.objections().empty() ? std::string()
-                                        : checks_.objections().all().front().property;
+    return checks_.violations().empty() ? std::string()
+                                        : checks_.violations().all().front().property;
   }
 
  private:
@@ -252,7 +252,7 @@ class Cluster {
                             " " + std::string(name_of(letter.message));
     if (!arrives) {
       taken_.push_back(
-          {letter.to, why + " (lost)", {}, false, 0, checks_.objections().all().size()});
+          {letter.to, why + " (lost)", {}, false, 0, checks_.violations().all().size()});
       return;
     }
     take(letter.to, why, at(letter.to).bench.receive(letter.from, letter.message));
@@ -265,7 +265,7 @@ class Cluster {
     Place& place = at(node);
     expect(result.forward.empty(), "nobody forwards requests here");
     if (!result.broken.empty()) {
-      checks_.objections().raise(
+      checks_.violations().raise(
           {"ensure", std::string(result.broken), event_, now_, node, {event_}});
     }
     for (const TimerChange& change : result.timers) place.armed[change.timer] = !change.cancel;
@@ -277,7 +277,7 @@ class Cluster {
     answer(result, 0, result.replied_ahead);
     place.unwritten.push_back({std::move(result), place.bench.journal().size(), event_});
     if (!waits) write_next(node);
-    taken_.back().objections = checks_.objections().all().size();
+    taken_.back().violations = checks_.violations().all().size();
   }
   void write_next(NodeId node) {
     Place& place = at(node);

@@ -8,7 +8,7 @@
 //   settings.request = some_request;
 //   Ordeal<Raft> ordeal(settings);
 //   ordeal.run(1000);
-//   CHECK(ordeal.objections().empty());
+//   CHECK(ordeal.violations().empty());
 #pragma once
 
 #include <array>
@@ -52,7 +52,7 @@ class Ordeal {
   // Runs up to `steps` random steps, and stops at a violation. Returns the number of steps run.
   std::uint64_t run(std::uint64_t steps) {
     std::uint64_t done = 0;
-    while (done < steps && checks_.objections().empty()) {
+    while (done < steps && checks_.violations().empty()) {
       act(static_cast<Action>(draw(weights_)));
       ++done;
     }
@@ -65,7 +65,7 @@ class Ordeal {
   bool recovers(int rounds, Done done) {
     for (auto& links : cut_) links.assign(links.size(), false);
     for (const NodeId node : group_.nodes) restart(node);
-    for (int round = 0; round < rounds && checks_.objections().empty(); ++round) {
+    for (int round = 0; round < rounds && checks_.violations().empty(); ++round) {
       if (!all_arrives().empty()) continue;
       if (done(*this)) return true;
       fire(random_node(), random_.below(timers));
@@ -78,7 +78,7 @@ class Ordeal {
   template <class IsHeartbeat>
   bool falls_silent(int rounds, std::vector<typename P::Timer> running, IsHeartbeat is_heartbeat) {
     int last_word = 0;
-    for (int round = 0; round < rounds && checks_.objections().empty(); ++round) {
+    for (int round = 0; round < rounds && checks_.violations().empty(); ++round) {
       const std::vector<Letter> arrived = all_arrives();
       for (const Letter& letter : arrived) {
         if (!is_heartbeat(letter.message)) last_word = round;
@@ -95,7 +95,7 @@ class Ordeal {
 
   const std::vector<NodeId>& nodes() const { return group_.nodes; }
   typename P::State state(NodeId node) const { return places_[node.value - 1].bench.state(); }
-  const Objections& objections() const { return checks_.objections(); }
+  const Violations& violations() const { return checks_.violations(); }
   // How many facts of one kind were heard, by their place in the variant.
   template <class F>
   std::uint64_t heard() const {
@@ -248,7 +248,7 @@ class Ordeal {
     event_ = event_.next();
     Place& place = at(node);
     if (!result.broken.empty()) {
-      checks_.objections().raise(
+      checks_.violations().raise(
           {"ensure", std::string(result.broken), event_, now(), node, {event_}});
     }
     for (const TimerChange& change : result.timers) place.armed[change.timer] = !change.cancel;
@@ -308,7 +308,7 @@ std::string first_broken(MakeSettings make, std::uint64_t budget) {
   for (std::uint64_t seed = 1; steps < budget; ++seed) {
     Ordeal<P> ordeal(make(seed));
     steps += ordeal.run(1000);
-    if (!ordeal.objections().empty()) return ordeal.objections().all().front().property;
+    if (!ordeal.violations().empty()) return ordeal.violations().all().front().property;
   }
   return {};
 }

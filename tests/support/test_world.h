@@ -82,9 +82,9 @@ class StubNode {
 // Writes a line for everything that happens: when, where, what.
 class Log final : public Observer {
  public:
-  explicit Log(SightMask wanted = all_sights, bool states = false)
+  explicit Log(OccurrenceMask wanted = all_occurrences, bool states = false)
       : wanted_(wanted), states_(states) {}
-  SightMask wants() const override { return wanted_; }
+  OccurrenceMask wants() const override { return wanted_; }
   bool wants_states() const override { return states_; }
 
   void see(const Occurrence& seen, const World& world) override {
@@ -109,47 +109,47 @@ class Log final : public Observer {
   }
   static std::string detail_of(const Occurrence& seen, const World& world) {
     switch (seen.what) {
-      case Sight::received:
+      case OccurrenceKind::received:
         return " " + number_of(seen.payload, world) + " from " + world.name(seen.peer);
-      case Sight::sent:
+      case OccurrenceKind::sent:
         return " " + number_of(seen.payload, world) + " to " + world.name(seen.peer);
-      case Sight::dropped:
+      case OccurrenceKind::dropped:
         return " " + number_of(seen.payload, world) + " to " + world.name(seen.peer) + ": " +
                std::string(name_of(seen.reason));
-      case Sight::fired:
+      case OccurrenceKind::fired:
         return " " + std::string(name_of(static_cast<Bell>(seen.timer)));
-      case Sight::persisted:
-      case Sight::crashed:
+      case OccurrenceKind::persisted:
+      case OccurrenceKind::crashed:
         return " " + std::to_string(seen.records);
-      case Sight::stated:
+      case OccurrenceKind::stated:
         return " " + std::to_string(seen.fact->get<Proposed>().value.value);
-      case Sight::cut:
-      case Sight::healed:
+      case OccurrenceKind::cut:
+      case OccurrenceKind::healed:
         return " to " + world.name(seen.peer);
-      case Sight::imposed:
-      case Sight::lifted:
+      case OccurrenceKind::imposed:
+      case OccurrenceKind::lifted:
         if (seen.condition == nullptr) return " " + std::string(seen.sentence);
         return " " + std::string(name_of(*seen.condition)) + " to " + world.name(seen.peer);
-      case Sight::corrupted:
+      case OccurrenceKind::corrupted:
         return " to " + number_of(seen.payload, world) + " for " + world.name(seen.peer);
-      case Sight::clock_set:
+      case OccurrenceKind::clock_set:
         return " " + to_text(seen.step);
-      case Sight::damaged:
+      case OccurrenceKind::damaged:
         return " " + std::to_string(seen.records) + " " + std::string(seen.sentence);
-      case Sight::refused:
+      case OccurrenceKind::refused:
         return " " + std::to_string(seen.records);
-      case Sight::broke_rule:
+      case OccurrenceKind::broke_rule:
         return " " + std::string(seen.sentence);
-      case Sight::booted:
-      case Sight::flushed:
-      case Sight::paused:
-      case Sight::resumed:
+      case OccurrenceKind::booted:
+      case OccurrenceKind::flushed:
+      case OccurrenceKind::paused:
+      case OccurrenceKind::resumed:
         return {};
     }
     return {};
   }
 
-  SightMask wanted_;
+  OccurrenceMask wanted_;
   bool states_;
   std::string text_;
 };
@@ -160,7 +160,7 @@ struct TestWorldSettings {
   LinkProfile link = {Distribution::constant({1'000'000}), {}, {}, false};
   std::uint64_t seed = 1;
   Ties ties = Ties::fifo;
-  SightMask wanted = all_sights;
+  OccurrenceMask wanted = all_occurrences;
   std::vector<Clock> clocks = {};  // of the first nodes
 };
 

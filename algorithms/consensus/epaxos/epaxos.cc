@@ -36,14 +36,14 @@ std::string epaxos::Config::problem() const {
 // The timeouts range from short enough to recover instances that are merely slow, to so long that
 // recovery is rare. They stay above a few round trips: below that, every instance would be
 // recovered as a no-op and proposed again.
-void epaxos::Config::vary(Stream& dice, Duration round_trip) {
+void epaxos::Config::vary(Stream& random, Duration round_trip) {
   const auto least = static_cast<std::uint64_t>(std::max<std::int64_t>(5'000'000, round_trip.ns));
-  const std::uint64_t resend = log_uniform(dice, least, 4 * least);
+  const std::uint64_t resend = log_uniform(random, least, 4 * least);
   resend_interval.ns = static_cast<std::int64_t>(resend);
-  const std::uint64_t shortest = log_uniform(dice, 3 * resend, 24 * resend);
+  const std::uint64_t shortest = log_uniform(random, 3 * resend, 24 * resend);
   recovery_timeout.min.ns = static_cast<std::int64_t>(shortest);
-  recovery_timeout.max.ns = static_cast<std::int64_t>(log_uniform(dice, shortest, 3 * shortest));
-  if (dice.below(4) == 0) fast_quorum = FastQuorum::simple;
+  recovery_timeout.max.ns = static_cast<std::int64_t>(log_uniform(random, shortest, 3 * shortest));
+  if (random.below(4) == 0) fast_quorum = FastQuorum::simple;
 }
 
 // --- Start-up and dispatch ---------------------------------------------------------------------

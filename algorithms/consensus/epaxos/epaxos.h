@@ -131,7 +131,7 @@ struct Config {
   // Recovery of a stuck instance begins within two recovery timeouts.
   Duration inactivity_timeout() const { return {2 * recovery_timeout.max.ns}; }
 
-  void vary(Stream& dice, Duration round_trip);
+  void vary(Stream& random, Duration round_trip);
 
   static constexpr std::string_view name = "epaxos";
   static constexpr auto fields = Fields{
@@ -342,7 +342,7 @@ class Epaxos {
   std::map<Instance, std::vector<Instance>> waits_;  // the inverse of Row::blockers
   std::map<Instance, std::uint64_t> waited_for_;     // resend ticks spent on each blocker
   std::map<SessionKey, std::uint64_t> asked_;        // the request that each client awaits here
-  Machine machine_;
+  StateMachine machine_;
   std::uint64_t committed_count_ = 0;
   std::uint64_t executed_count_ = 0;
 };

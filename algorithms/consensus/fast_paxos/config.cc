@@ -35,7 +35,7 @@ std::string Config::misfit(std::size_t members) const {
 
 Duration Config::inactivity_timeout() const { return std::max(inquire.max, take_over.max); }
 
-bool Config::opens(std::size_t goal) const {
+bool Config::can_reach(std::size_t goal) const {
   const auto reached = static_cast<Goal>(goal);
   if (reached == Goal::recovered_by_coordinator) return recovery == Recovery::coordinated;
   if (reached == Goal::recovered_by_acceptor) return recovery == Recovery::uncoordinated;

@@ -42,7 +42,7 @@ struct Config {
   // Explains why these options do not suit a group of this size; empty if they do.
   std::string misfit(std::size_t members) const;
   // Whether a coverage goal is reachable with these options.
-  bool opens(std::size_t goal) const;
+  bool can_reach(std::size_t goal) const;
   // Draws other options for one run of a sweep.
   void vary(Stream& random, Duration round_trip);
 

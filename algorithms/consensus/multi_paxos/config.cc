@@ -22,7 +22,7 @@ std::string Config::problem() const {
   return {};
 }
 
-bool Config::opens(std::size_t goal) const {
+bool Config::can_reach(std::size_t goal) const {
   return voters > 0 || goal < static_cast<std::size_t>(Goal::configuration_changed);
 }
 

@@ -32,7 +32,7 @@ struct Config {
   // Explains why these options contradict each other; empty if they do not.
   std::string problem() const;
   // Whether a coverage goal is reachable with these options.
-  bool opens(std::size_t goal) const;
+  bool can_reach(std::size_t goal) const;
   bool serves(Operation operation) const;
   // Tells the user which state machine serves an operation.
   static std::string advice(Operation operation);

@@ -178,7 +178,7 @@ class MultiPaxos {
   // The voters of the slots after executed_, in slot order; empty if all members vote. The voters
   // beyond executed_ + window are not known yet.
   std::vector<Configuration> configurations_;
-  Machine machine_;                 // the effect of all slots up to executed_
+  StateMachine machine_;            // the effect of all slots up to executed_
   std::uint64_t preempted_by_ = 0;  // the highest round that a refusal has named
   NodeId leader_;                   // the last leader heard from; 0 if none is known
   Time leased_until_;               // the end of that leader's lease, by this node's clock

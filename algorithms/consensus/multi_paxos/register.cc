@@ -8,7 +8,7 @@ namespace ballast {
 namespace {
 
 const Register<MultiPaxos, Hook::problem, Hook::inactivity_timeout, Hook::vary, Hook::serves,
-               Hook::advice, Hook::quorums, Hook::unsafe_quorums, Hook::goals, Hook::opens,
+               Hook::advice, Hook::quorums, Hook::unsafe_quorums, Hook::goals, Hook::can_reach,
                Hook::account>
     registered_multi_paxos;
 

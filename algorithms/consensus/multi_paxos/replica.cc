@@ -91,7 +91,7 @@ void MultiPaxos::execute(Slot slot, const SlotValue& value, Step<MultiPaxos>& st
   if (value.request->command.operation == Operation::administer) {
     return change_configuration(slot, *value.request, step);
   }
-  const Machine::Session* session = machine_.session(value.request->id);
+  const StateMachine::Session* session = machine_.session(value.request->id);
   if (session != nullptr && session->sequence >= value.request->id.sequence) {
     step.reach(Goal::executed_once);
   }

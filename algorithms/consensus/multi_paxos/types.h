@@ -163,7 +163,7 @@ struct Decisions {
 // The state machine with all slots up to `slot` executed, for a node that lags behind.
 struct Checkpoint {
   Slot slot;
-  Machine machine;
+  StateMachine machine;
   std::vector<Configuration> configurations = {};  // for later slots, as far as known
   friend bool operator==(const Checkpoint&, const Checkpoint&) = default;
   static constexpr std::string_view name = "Checkpoint";
@@ -189,7 +189,7 @@ struct PromiseGiven {
 struct CheckpointKept {
   Ballot promised;
   Slot slot;
-  Machine machine;
+  StateMachine machine;
   std::vector<Vote> votes;                         // in later slots
   std::vector<Configuration> configurations = {};  // of later slots
   friend bool operator==(const CheckpointKept&, const CheckpointKept&) = default;

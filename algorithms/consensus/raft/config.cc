@@ -40,7 +40,7 @@ Duration Config::lease() const {
   return {static_cast<std::int64_t>(slowest.of(shortest))};
 }
 
-bool Config::opens(std::size_t goal) const {
+bool Config::can_reach(std::size_t goal) const {
   switch (static_cast<Goal>(goal)) {
     case Goal::pre_vote_refused_leader_alive:
     case Goal::pre_vote_lost:

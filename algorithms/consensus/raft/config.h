@@ -196,7 +196,7 @@ struct Config {
   Duration lease() const;
 
   // Whether these options make a goal reachable. Sweeps report only such goals as missed.
-  bool opens(std::size_t goal) const;
+  bool can_reach(std::size_t goal) const;
 
   bool heartbeats_are_independent() const {
     return heartbeats ? *heartbeats == Heartbeats::independent : empty_heartbeats;

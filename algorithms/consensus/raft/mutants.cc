@@ -693,8 +693,8 @@ const RegisterMutant<ConfigurationNotInSnapshot> configuration_not_in_snapshot(
 // Leaves the sessions out of the snapshot. A node that loads it executes retries again.
 struct SessionsNotInSnapshot final : Mutant<SessionsNotInSnapshot, Raft> {
   using Mutant::Mutant;
-  std::vector<std::uint64_t> image_of(const Machine& machine) const override {
-    Machine copy = machine;
+  std::vector<std::uint64_t> image_of(const StateMachine& machine) const override {
+    StateMachine copy = machine;
     copy.forget_sessions();
     return Raft::image_of(copy);
   }

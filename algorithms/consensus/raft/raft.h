@@ -352,7 +352,7 @@ class Raft {
   // 7: log compaction.
   virtual void recover(const raft::Snapshot& snapshot);
   void compact(Step<Raft>& step);
-  virtual std::vector<std::uint64_t> image_of(const Machine& machine) const;
+  virtual std::vector<std::uint64_t> image_of(const StateMachine& machine) const;
   virtual void persist_snapshot(raft::Snapshot snapshot, Step<Raft>& step) const;
   virtual bool is_sending_snapshot() const;
   void send_snapshot(NodeId to, raft::Leader::Progress& follower, Step<Raft>& step) const;
@@ -391,7 +391,7 @@ class Raft {
   // Volatile state.
   LogIndex commit_index_;
   LogIndex applied_index_;
-  Machine machine_;  // the effect of all entries up to applied_index_
+  StateMachine machine_;  // the effect of all entries up to applied_index_
   std::variant<raft::Follower, raft::Candidate, raft::Leader, raft::PreCandidate> role_;
   struct Change {
     LogIndex index;

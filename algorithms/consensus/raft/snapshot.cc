@@ -54,7 +54,7 @@ void Raft::compact(Step<Raft>& step) {
 }
 
 // An image holds the configuration and the whole state machine, client sessions included.
-std::vector<std::uint64_t> Raft::image_of(const Machine& machine) const {
+std::vector<std::uint64_t> Raft::image_of(const StateMachine& machine) const {
   Packer packer;
   packer.add(base_configuration_);
   packer.add(machine);

@@ -259,7 +259,7 @@ const RegisterMutant<StateTransferTruncates> state_transfer_truncates("state_tra
 // A transferred checkpoint lacks the client table, so retries of earlier requests run again.
 struct CheckpointWithoutClientTable final : Mutant<CheckpointWithoutClientTable, Vr> {
   using Mutant::Mutant;
-  void restore(const Machine& checkpoint) override {
+  void restore(const StateMachine& checkpoint) override {
     Vr::restore(checkpoint);
     machine_.forget_sessions();
   }

@@ -198,7 +198,7 @@ void ViewstampedReplication::join(const Transfer& state, Term view, Step_& step)
 }
 
 // The checkpoint includes the client table, so that retries are still recognised.
-void ViewstampedReplication::restore(const Machine& checkpoint) { machine_ = checkpoint; }
+void ViewstampedReplication::restore(const StateMachine& checkpoint) { machine_ = checkpoint; }
 
 // Replaces the local log with the given one, keeping their common prefix.
 void ViewstampedReplication::adopt(const Transfer& state, Term view, Step_& step) {

@@ -7,7 +7,8 @@ namespace ballast {
 namespace {
 
 const Register<ViewstampedReplication, Hook::problem, Hook::inactivity_timeout, Hook::vary,
-               Hook::serves, Hook::advice, Hook::goals, Hook::opens, Hook::account, Hook::remembers>
+               Hook::serves, Hook::advice, Hook::goals, Hook::can_reach, Hook::account,
+               Hook::remembers>
     registered_viewstamped_replication;
 
 }  // namespace

@@ -58,7 +58,7 @@ struct Log {
 // requests before that suffix, a checkpoint.
 struct Transfer {
   Log log;
-  std::optional<Machine> checkpoint;  // at log.base
+  std::optional<StateMachine> checkpoint;  // at log.base
   OpNumber commit;
   friend bool operator==(const Transfer&, const Transfer&) = default;
   static constexpr std::string_view name = "Transfer";

@@ -39,10 +39,10 @@ std::string viewstamped_replication::Config::problem() const {
   return {};
 }
 
-void viewstamped_replication::Config::vary(Stream& dice, Duration round_trip) {
-  vary_timing(commit_interval, {5'000'000}, view_change_timeout, dice, round_trip);
-  batch = dice.below(2) == 0 ? 1 : log_uniform(dice, 1, 16);
-  checkpoint_every = log_uniform(dice, 2, 200);
+void viewstamped_replication::Config::vary(Stream& random, Duration round_trip) {
+  vary_timing(commit_interval, {5'000'000}, view_change_timeout, random, round_trip);
+  batch = random.below(2) == 0 ? 1 : log_uniform(random, 1, 16);
+  checkpoint_every = log_uniform(random, 2, 200);
   if (lease) lease->ns = std::min(lease->ns, view_change_timeout.min.ns - 1);
 }
 

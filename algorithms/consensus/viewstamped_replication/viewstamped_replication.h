@@ -118,11 +118,11 @@ struct Config {
   Duration inactivity_timeout() const { return view_change_timeout.max; }
 
   // Whether these options make a coverage goal reachable.
-  bool opens(std::size_t goal) const {
+  bool can_reach(std::size_t goal) const {
     return static_cast<Goal>(goal) != Goal::batch_filled || batch > 1;
   }
 
-  void vary(Stream& dice, Duration round_trip);
+  void vary(Stream& random, Duration round_trip);
 
   static constexpr std::string_view name = "viewstamped_replication";
   static constexpr auto fields = Fields{
@@ -263,7 +263,7 @@ class ViewstampedReplication {
   viewstamped_replication::Transfer full_state() const;
   void adopt(const viewstamped_replication::Transfer& state, Term view, Step_& step);
   void join(const viewstamped_replication::Transfer& state, Term view, Step_& step);
-  virtual void restore(const Machine& checkpoint);
+  virtual void restore(const StateMachine& checkpoint);
   void merge(const viewstamped_replication::Lives& lives);
   virtual bool is_from_earlier_life(std::size_t sender,
                                     const viewstamped_replication::Lives& lives) const;
@@ -281,9 +281,9 @@ class ViewstampedReplication {
   Term view_;
   Term last_normal_;  // the latest view in which the status was normal
   viewstamped_replication::Log log_;
-  Slot commit_;         // requests up to here are committed and executed
-  Machine machine_;     // the effect of the log up to commit_
-  Machine checkpoint_;  // the effect of the log up to log_.base
+  Slot commit_;              // requests up to here are committed and executed
+  StateMachine machine_;     // the effect of the log up to commit_
+  StateMachine checkpoint_;  // the effect of the log up to log_.base
   viewstamped_replication::Lives lives_;
   Time leased_until_;  // the primary's lease, by this replica's clock
   // The unanswered GetState, if any.

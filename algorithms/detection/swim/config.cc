@@ -34,7 +34,7 @@ void Config::vary(Stream& random, Duration /*round_trip*/) {
   reconnect_interval = periods();
 }
 
-bool Config::opens(std::size_t goal) const {
+bool Config::can_reach(std::size_t goal) const {
   switch (static_cast<Goal>(goal)) {
     case Goal::indirect_ack:
       return indirect_checks > 0;

@@ -42,7 +42,7 @@ struct Config {
   Duration inactivity_timeout() const;
   // Draws other tuning options for one run of a sweep.
   void vary(Stream& random, Duration round_trip);
-  bool opens(std::size_t goal) const;
+  bool can_reach(std::size_t goal) const;
 
   static constexpr std::string_view name = "swim";
   static constexpr auto fields = Fields{

@@ -59,7 +59,7 @@ class CostMeter final : public Meter, public WorldWatcher {
     if (invoked.operation != Operation::read && !waiting_since_) waiting_since_ = heard.at;
   }
   void on(const Returned& returned, const HeardFact& heard) {
-    if (returned.outcome != Returning::ok) return;
+    if (returned.outcome != Completion::ok) return;
     const Open& open = open_[session_of(returned.request)];
     if (open.call.operation == Operation::read) {
       reads_.push_back(heard.at - open.at);

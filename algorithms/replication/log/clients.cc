@@ -53,7 +53,7 @@ void Replica::receive(NodeId from, const VersionQuery& query, Step<Replica>& ste
   answer_read(query.read, machine_, commit_, step);
 }
 
-void Replica::answer_read(const Request& read, const Machine& machine, LogIndex applied,
+void Replica::answer_read(const Request& read, const StateMachine& machine, LogIndex applied,
                           Step<Replica>& step) const {
   if (config_.is_lossless())
     step.observe(ReadLocally{{read.command.key}, read.id, applied, view_.epoch});

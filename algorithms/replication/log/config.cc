@@ -33,7 +33,7 @@ void ReplicaConfig::vary(Stream& random, Duration round_trip) {
       std::max(detector.interval, round_trip) * static_cast<std::int64_t>(2 + random.below(9));
 }
 
-bool ReplicaConfig::opens(std::size_t goal) const {
+bool ReplicaConfig::can_reach(std::size_t goal) const {
   switch (static_cast<ReplicaGoal>(goal)) {
     case ReplicaGoal::rejoined:
       return waits_for_all() && fewest_members() < replicas.size();

@@ -91,7 +91,7 @@ struct ReplicaConfig {
 
   Duration inactivity_timeout() const;
   void vary(Stream& random, Duration round_trip);
-  bool opens(std::size_t goal) const;
+  bool can_reach(std::size_t goal) const;
   std::string connect(const Peers& peers);
 
   static constexpr std::string_view name = "replica";

@@ -85,7 +85,7 @@ struct ExposesEntries : Replica {
         visible <= commit_) {
       return Replica::serve(request, step);
     }
-    Machine ahead = machine_;
+    StateMachine ahead = machine_;
     for (std::uint64_t i = commit_.value; i < visible.value; ++i) ahead.apply(log_[i].request);
     answer_read(request, ahead, visible, step);
   }

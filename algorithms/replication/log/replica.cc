@@ -89,7 +89,7 @@ void Replica::truncate(LogIndex last_kept, Step<Replica>& step) {
   if (commit_ <= last_kept) return;
   // A lossy fail-over has undone applied writes, so the state is rebuilt.
   commit_ = last_kept;
-  machine_ = Machine();
+  machine_ = StateMachine();
   for (const Entry& entry : log_) machine_.apply(entry.request);
 }
 

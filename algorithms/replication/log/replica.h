@@ -126,7 +126,7 @@ class Replica {
   virtual bool is_dirty(std::uint64_t key) const;
   void receive(NodeId from, const Forward& forward, Step<Replica>& step);
   void receive(NodeId from, const VersionQuery& query, Step<Replica>& step);
-  void answer_read(const Request& read, const Machine& machine, LogIndex applied,
+  void answer_read(const Request& read, const StateMachine& machine, LogIndex applied,
                    Step<Replica>& step) const;
   // Applying an entry again changes nothing, and repeats its answer.
   void apply(LogIndex index, bool answers, Step<Replica>& step);
@@ -151,7 +151,7 @@ class Replica {
   LogIndex commit_;     // Kafka's high watermark; the machine has applied the log up to here
   LogIndex stated_;     // as Committed; lossy options acknowledge more than that
   LogIndex recovered_;  // the entries up to here are from an earlier life
-  Machine machine_;
+  StateMachine machine_;
   std::vector<Follower> followers_;
   FlatMap<SessionKey, LogIndex> proposed_;  // the latest entry of each session
   FlatMap<NodeId, Fetch> early_fetches_;    // arrived before our log reached their epoch

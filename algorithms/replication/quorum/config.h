@@ -59,7 +59,7 @@ struct StoreConfig {
     return mistakes + (mistakes.empty() ? "" : "; ") + "r and w must be at most n, " +
            std::to_string(n);
   }
-  bool opens(std::size_t goal) const {
+  bool can_reach(std::size_t goal) const {
     switch (static_cast<StoreGoal>(goal)) {
       case StoreGoal::siblings_read:
         return conflicts == Conflicts::vector_clocks;

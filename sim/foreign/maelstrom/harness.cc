@@ -190,7 +190,7 @@ class MaelstromClient final : public Wrapper {
 
     // An Answer cannot say that the outcome is unknown, so the client's fact is replaced.
     Pool<Answer>& answers = context.pools->answers();
-    const Outcome outcome = returned.outcome == Returning::ok ? Outcome::ok : Outcome::failed;
+    const Outcome outcome = returned.outcome == Completion::ok ? Outcome::ok : Outcome::failed;
     const std::uint32_t slot = answers.put(Answer{call.id, {outcome, returned.value, {}}}, 1);
     inner_->deliver({}, {Pools::answer_type, slot}, context);
     answers.release(slot);
@@ -263,7 +263,7 @@ const Call* find_call(const World& world, const RequestId& id) {
 }
 
 const Call* find_call(const World& world, const Occurrence& message) {
-  const NodeId sender = message.what == Sight::sent ? message.node : message.peer;
+  const NodeId sender = message.what == OccurrenceKind::sent ? message.node : message.peer;
   const NodeId last = std::max(message.node, message.peer);  // clients follow the servers
   const MaelstromClient* client = client_of(world, {last});
   if (client == nullptr || message.payload.type == Pools::request_type) return nullptr;

@@ -12,7 +12,7 @@ namespace {
 using Calls = std::vector<RecordedCall>;
 
 bool succeeded(const RecordedCall& call) { return call.operation.succeeded(); }
-bool failed(const RecordedCall& call) { return call.operation.outcome == Returning::fail; }
+bool failed(const RecordedCall& call) { return call.operation.outcome == Completion::fail; }
 bool is(const RecordedCall& call, std::string_view type) {
   return get(call.request, "type").text == type;
 }
@@ -70,7 +70,7 @@ Finding judge_set(WorkloadKind workload, const Calls& calls) {
     if (adds ? failed(call) : !succeeded(call)) continue;
     history::RecordedOperation& op = set.operations.emplace_back();
     op.action = adds ? history::Action::add : history::Action::read;
-    op.outcome = succeeded(call) ? history::Completion::ok : history::Completion::unknown;
+    op.outcome = succeeded(call) ? history::Observed::ok : history::Observed::unknown;
     op.process = static_cast<history::Word>(call.operation.process);
     op.invoked = call.operation.invoked;
     op.ended = call.operation.returned;
@@ -261,11 +261,11 @@ history::TransactionHistory transactions_of(const Calls& calls, history::Transac
     transaction.fate = succeeded(call) ? Fate::committed
                        : failed(call)  ? Fate::aborted
                                        : Fate::unknown;
-    transaction.first = static_cast<std::uint32_t>(all.micros.size());
+    transaction.first = static_cast<std::uint32_t>(all.micro_ops.size());
     for (const Value& step : steps_of(call).children) {
       const std::uint32_t key = keys.number(*integer_of(step.children[1]));
       if (key == all.keys.size()) all.keys.push_back(step.children[1].text);
-      all.micros.push_back(
+      all.micro_ops.push_back(
           {word_of(step.children[2], all.values), key, step.children[0].text != "r"});
       ++transaction.count;
     }

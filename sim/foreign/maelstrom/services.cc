@@ -30,23 +30,24 @@ std::string apply_to(std::string& value, const Value& request) {
 }  // namespace
 
 std::string Services::serve(std::string_view service, NodeId caller, const Value& request,
-                            Stream& dice) {
+                            Stream& random) {
   if (service == "lin-tso") {
     if (get(request, "type").text != "ts") return error_reply(10, "expected ts");
     return R"({"type":"ts_ok","ts":)" + std::to_string(++time_) + "}";
   }
   Versions& versions = keys_[std::string(service) + canonical(get(request, "key"))];
   if (versions.empty()) versions.push_back({});
-  if (service == "seq-kv") return sequential(versions, caller, request, dice);
-  if (service == "lww-kv") return last_write_wins(versions, request, dice);
+  if (service == "seq-kv") return sequential(versions, caller, request, random);
+  if (service == "lww-kv") return last_write_wins(versions, request, random);
   return apply_to(versions[0].value, request);
 }
 
 // A request that changes nothing may take place in the past, but not before the caller's last one.
-std::string Services::sequential(Versions& all, NodeId caller, const Value& request, Stream& dice) {
+std::string Services::sequential(Versions& all, NodeId caller, const Value& request,
+                                 Stream& random) {
   if (seen_.size() <= caller.value) seen_.resize(caller.value + 1);
   std::uint64_t& seen = seen_[caller.value];
-  seen += dice.below(sequential_time_ - seen + 1);
+  seen += random.below(sequential_time_ - seen + 1);
   std::size_t then = all.size() - 1;
   while (all[then].time > seen) --then;
   std::string value = all[then].value;
@@ -61,12 +62,12 @@ std::string Services::sequential(Versions& all, NodeId caller, const Value& requ
 }
 
 // Each request goes to one of two replicas, which half of the time has heard from the other.
-std::string Services::last_write_wins(Versions& replicas, const Value& request, Stream& dice) {
+std::string Services::last_write_wins(Versions& replicas, const Value& request, Stream& random) {
   if (replicas.size() < 2) replicas.push_back({});
-  const std::uint64_t chosen = dice.below(2);
+  const std::uint64_t chosen = random.below(2);
   Version& own = replicas[chosen];
   const Version& other = replicas[1 - chosen];
-  if (dice.below(2) == 0 && other.time > own.time) own = other;
+  if (random.below(2) == 0 && other.time > own.time) own = other;
   const std::string before = own.value;
   const std::string reply = apply_to(own.value, request);
   if (own.value != before || get(request, "type").text == "write") own.time = ++time_;

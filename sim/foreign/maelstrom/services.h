@@ -19,7 +19,7 @@ inline bool is_service(std::string_view id) {
 class Services {
  public:
   // Returns the body of the reply, without "in_reply_to".
-  std::string serve(std::string_view service, NodeId caller, const Value& request, Stream& dice);
+  std::string serve(std::string_view service, NodeId caller, const Value& request, Stream& random);
 
  private:
   struct Version {
@@ -28,8 +28,8 @@ class Services {
   };
   using Versions = std::vector<Version>;
 
-  std::string sequential(Versions& all, NodeId caller, const Value& request, Stream& dice);
-  std::string last_write_wins(Versions& replicas, const Value& request, Stream& dice);
+  std::string sequential(Versions& all, NodeId caller, const Value& request, Stream& random);
+  std::string last_write_wins(Versions& replicas, const Value& request, Stream& random);
 
   std::map<std::string, Versions> keys_;  // by service and key
   std::vector<std::uint64_t> seen_;       // by node: the latest time of seq-kv that it has seen

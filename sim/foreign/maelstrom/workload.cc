@@ -186,16 +186,16 @@ std::string missed_form(WorkloadKind workload, const Call& call) {
   return form.empty() ? form : "in " + in_quotes(member) + " " + form;
 }
 
-Returning outcome_of(WorkloadKind workload, const Call& call) {
-  if (get(call.reply, "type").text != "error") return Returning::ok;
+Completion outcome_of(WorkloadKind workload, const Call& call) {
+  if (get(call.reply, "type").text != "error") return Completion::ok;
   const std::int64_t code = *integer_of(get(call.reply, "code"));
   // Error 20 tells a read that the key does not exist.
   if (code == 20 && workload == lin_kv && call.command.operation == Operation::read)
-    return Returning::ok;
+    return Completion::ok;
   for (const int definite : {1, 10, 11, 12, 14, 20, 21, 22, 30}) {
-    if (code == definite) return Returning::fail;
+    if (code == definite) return Completion::fail;
   }
-  return Returning::info;
+  return Completion::info;
 }
 
 const Value& result_of(WorkloadKind workload, const Call& call) {

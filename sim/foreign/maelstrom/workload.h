@@ -30,7 +30,7 @@ Value request_for(WorkloadKind workload, const Command& command, std::uint64_t k
 // Returns the form that the reply should have had; empty if it has that form.
 std::string missed_form(WorkloadKind workload, const Call& call);
 // The functions below REQUIRE a reply of the right form.
-Returning outcome_of(WorkloadKind workload, const Call& call);
+Completion outcome_of(WorkloadKind workload, const Call& call);
 // The part of the reply that holds the result; null if there is none.
 const Value& result_of(WorkloadKind workload, const Call& call);
 

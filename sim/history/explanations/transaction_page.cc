@@ -25,7 +25,7 @@ History as_operations(const TransactionHistory& transactions) {
     op.called = t.called;
     op.returned = t.returned;
     op.line = t.line;
-    op.outcome = t.returned == never ? Completion::unknown : Completion::ok;
+    op.outcome = t.returned == never ? Observed::unknown : Observed::ok;
     history.operations.push_back(op);
   }
   return history;
@@ -41,7 +41,7 @@ std::vector<std::uint32_t> with_neighbours(const TransactionHistory& history,
     const Transaction& t = history.transactions[index];
     from = std::min(from, t.called);
     to = std::max(to, t.returned == never ? t.called : t.returned);
-    for (const Micro* m = history.begin_of(t); m != history.end_of(t); ++m) keys.insert(m->key);
+    for (const MicroOp* m = history.begin_of(t); m != history.end_of(t); ++m) keys.insert(m->key);
   }
   std::set<std::uint32_t> chosen(core.begin(), core.end());
   const std::size_t most = chosen.size() + most_around;
@@ -49,7 +49,7 @@ std::vector<std::uint32_t> with_neighbours(const TransactionHistory& history,
     const Transaction& t = history.transactions[i];
     if (t.called > to || t.returned < from || t.returned == never) continue;
     const bool shares = std::any_of(history.begin_of(t), history.end_of(t),
-                                    [&](const Micro& m) { return keys.contains(m.key); });
+                                    [&](const MicroOp& m) { return keys.contains(m.key); });
     if (shares) chosen.insert(i);
   }
   return {chosen.begin(), chosen.end()};

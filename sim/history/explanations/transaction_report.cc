@@ -39,7 +39,7 @@ std::string transaction_line(const TransactionHistory& history, std::uint32_t in
 
 std::string say(const TransactionHistory& history, const Transaction& transaction) {
   std::string text;
-  for (const Micro* micro = history.begin_of(transaction); micro != history.end_of(transaction);
+  for (const MicroOp* micro = history.begin_of(transaction); micro != history.end_of(transaction);
        ++micro) {
     if (!text.empty()) text += ", ";
     const std::string& key = history.keys[micro->key];

@@ -12,7 +12,7 @@ namespace ballast::history {
 LinearizabilityCheck::LinearizabilityCheck(const History& history, Model model, Limits limits)
     : history_(history), model_(model), limits_(limits) {
   logged_ = std::any_of(history.operations.begin(), history.operations.end(),
-                        [](const RecordedOperation& op) { return op.effect != never; });
+                        [](const RecordedOperation& op) { return op.slot != never; });
   std::vector<std::vector<std::uint32_t>> operations = by_object(history);
   for (std::uint32_t object = 0; object < operations.size(); ++object) {
     ObjectVerdict verdict;

@@ -40,11 +40,11 @@ class Relaxed {
   }
   void relax(std::uint32_t i) {
     RecordedOperation& op = part_.operations[i];
-    if (op.action == Action::read || op.outcome == Completion::refused) {
+    if (op.action == Action::read || op.outcome == Observed::refused) {
       alive_[i] = false;
       return;
     }
-    op.outcome = Completion::unknown;
+    op.outcome = Observed::unknown;
     op.returned = never;
     if (op.action == Action::dequeue || op.action == Action::propose) op.result = nil;
   }
@@ -371,7 +371,7 @@ void list_core(const Relaxed& relaxed, Explanation& explanation) {
   sort_ascending(spoken_of);
   for (const std::uint32_t i : relaxed.alive()) {
     const RecordedOperation& op = relaxed.operation(i);
-    const Word leaves = op.action == Action::erase ? nil : op.argument;
+    const Word leaves = op.action == Action::delete_ ? nil : op.argument;
     if (op.known() || op.action == Action::read) continue;
     if (std::binary_search(spoken_of.begin(), spoken_of.end(), leaves)) {
       explanation.maybe.push_back(relaxed.original(i));

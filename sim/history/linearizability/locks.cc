@@ -35,7 +35,7 @@ class Lock {
     if (holder.owner == nil) return;
     RecordedOperation acquire;
     acquire.action = Action::acquire;
-    acquire.outcome = Completion::ok;
+    acquire.outcome = Observed::ok;
     acquire.owner = holder.owner;
     acquire.result = holder.token;
     first_ = acquire;
@@ -83,7 +83,7 @@ class Lock {
   bool collect() {
     for (std::uint32_t i = 0; i < object_.steps.size(); ++i) {
       const RecordedOperation& each = op(i);
-      const bool refused = each.outcome == Completion::refused;
+      const bool refused = each.outcome == Observed::refused;
       Owner& owner = owner_of(i);
       const bool holds = owner.holding != none;
       if (each.action == Action::release) {

@@ -19,7 +19,7 @@ QueueRules::QueueRules(const History& history, const std::vector<std::uint32_t>&
     : PlainRules(history, operations) {
   for (const std::uint32_t index : operations) {
     const RecordedOperation& op = history.operations[index];
-    if (op.action == Action::dequeue && op.outcome == Completion::ok) values_.number(op.result);
+    if (op.action == Action::dequeue && op.outcome == Observed::ok) values_.number(op.result);
   }
 }
 
@@ -38,7 +38,7 @@ void QueueRules::prepare(const Object& object) {
       written.push_back(op.argument);
     } else if (!op.known()) {
       ordered_ = false;
-    } else if (op.outcome == Completion::ok) {
+    } else if (op.outcome == Observed::ok) {
       Taken& taken = taken_[values_.number(op.result)];
       ordered_ &= taken.called == never;
       taken = {steps_[i].called, steps_[i].returned};
@@ -105,7 +105,7 @@ bool QueueRules::apply(std::uint32_t step, std::uint32_t& state) {
     state = enqueued(state, op.argument);
     return true;
   }
-  if (op.outcome == Completion::refused) return state == 0;
+  if (op.outcome == Observed::refused) return state == 0;
   if (state == 0) return false;
   if (op.known() && nodes_[states_[state].front].value != op.result) return false;
   state = dequeued(state);
@@ -170,7 +170,7 @@ std::uint32_t LockRules::state_of(State state) {
 
 bool LockRules::release(std::uint32_t step, std::uint32_t& state, State freed) {
   const bool owns = states_[state].holder == holders_[step];
-  if (operation(step).outcome == Completion::refused) return !owns;
+  if (operation(step).outcome == Observed::refused) return !owns;
   if (owns) state = state_of(freed);
   return owns;
 }
@@ -179,7 +179,7 @@ bool LockRules::apply(std::uint32_t step, std::uint32_t& state) {
   const RecordedOperation& op = operation(step);
   if (op.action == Action::release) return release(step, state, {});
   const State at = states_[state];
-  if (op.outcome == Completion::refused) return at.holder != 0;
+  if (op.outcome == Observed::refused) return at.holder != 0;
   const Word token = op.known() ? op.result : nil;
   const bool again = at.holder == holders_[step] && token != nil;
   if (at.holder != 0 && !(again && (at.token == nil || at.token == token))) return false;
@@ -192,7 +192,7 @@ bool FencedLockRules::apply(std::uint32_t step, std::uint32_t& state) {
   const State at = states_[state];
   if (op.action == Action::release) return release(step, state, {0, at.token});
   const bool owns = at.holder == holders_[step];
-  if (op.outcome == Completion::refused) return at.holder != 0 && !owns;
+  if (op.outcome == Observed::refused) return at.holder != 0 && !owns;
   // An unknown acquire of the holder would change nothing.
   if (owns) return op.known() && op.result == at.token;
   const Word token = at.token == nil ? 1 : at.token + 1;

@@ -46,7 +46,7 @@ class QueueRules : public PlainRules {
   bool drops(const RecordedOperation& operation) const;
   void prepare(const Object& object);
   std::uint32_t initial() const { return initial_; }
-  bool pure(std::uint32_t step) const { return operation(step).outcome == Completion::refused; }
+  bool pure(std::uint32_t step) const { return operation(step).outcome == Observed::refused; }
   bool apply(std::uint32_t step, std::uint32_t& state);
   // If values are distinct and all dequeues known, a value is never enqueued behind one that is
   // dequeued strictly later.
@@ -96,7 +96,7 @@ class LockRules : public PlainRules {
   bool drops(const RecordedOperation&) const { return false; }
   void prepare(const Object& object);
   std::uint32_t initial() const { return initial_; }
-  bool pure(std::uint32_t step) const { return operation(step).outcome == Completion::refused; }
+  bool pure(std::uint32_t step) const { return operation(step).outcome == Observed::refused; }
   bool apply(std::uint32_t step, std::uint32_t& state);
   std::uint32_t urgency(std::uint32_t step, std::uint32_t returning) const {
     return step == returning ? 0 : steps_[step].returned;

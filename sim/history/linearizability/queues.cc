@@ -46,7 +46,7 @@ class Queue {
     for (const Word value : history.values.elements(history.initial_of(operations))) {
       RecordedOperation enqueue;
       enqueue.action = Action::enqueue;
-      enqueue.outcome = Completion::ok;
+      enqueue.outcome = Observed::ok;
       enqueue.argument = value;
       first_.push_back(enqueue);
     }
@@ -79,13 +79,13 @@ class Queue {
       const RecordedOperation& each = op(i);
       if (each.action == Action::enqueue) {
         Passage& passage = passage_of(each.argument);
-        if (each.outcome == Completion::refused || passage.enqueue != never) return false;
+        if (each.outcome == Observed::refused || passage.enqueue != never) return false;
         passage.enqueue = i;
         passage.in = interval(i);
         passage.certain = each.known();
       } else if (each.action != Action::dequeue) {
         return false;
-      } else if (each.outcome == Completion::refused) {
+      } else if (each.outcome == Observed::refused) {
         empties_.push_back({0, i});
       } else if (!each.known()) {
         takers_.push_back(i);

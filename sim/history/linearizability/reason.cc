@@ -84,9 +84,9 @@ class Reason {
       case Action::write:
         return op.argument == word;
       case Action::cas:
-        return op.argument == word && op.outcome != Completion::refused;
-      case Action::erase:
-        return word == nil && op.outcome != Completion::refused;
+        return op.argument == word && op.outcome != Observed::refused;
+      case Action::delete_:
+        return word == nil && op.outcome != Observed::refused;
       case Action::append:
         if (!Values::is_list(word) && !Values::is_text(word)) return false;
         return Values::is_list(op.argument) || Values::is_text(op.argument) ||
@@ -113,16 +113,16 @@ class Reason {
   }
   // Whether the operation certainly replaces this value.
   bool overwrites(const RecordedOperation& op, Word word) const {
-    const bool changes = op.action == Action::write || op.action == Action::erase ||
+    const bool changes = op.action == Action::write || op.action == Action::delete_ ||
                          op.action == Action::append || op.action == Action::cas;
-    return changes && op.outcome == Completion::ok && !leaves(op, word);
+    return changes && op.outcome == Observed::ok && !leaves(op, word);
   }
 
   std::string of_values() {
     for (const RecordedOperation* op : core_) {
       // A delete that found nothing counts as a read of nil.
       const bool reads = op->action == Action::read ||
-                         (op->action == Action::erase && op->outcome == Completion::refused);
+                         (op->action == Action::delete_ && op->outcome == Observed::refused);
       if (!reads) continue;
       const std::string sentence = of_read(*op);
       if (!sentence.empty()) return sentence;
@@ -215,17 +215,17 @@ class Reason {
       for (const std::uint32_t index : all_) {
         const RecordedOperation& op = history_.operations[index];
         const Word of = action == Action::enqueue ? op.argument : op.result;
-        const bool seen = action == Action::enqueue || op.outcome == Completion::ok;
+        const bool seen = action == Action::enqueue || op.outcome == Observed::ok;
         if (op.action == action && seen && of == word) found.push_back(&op);
       }
       return found;
     };
     for (const RecordedOperation* op : core_) {
-      if (op->action == Action::dequeue && op->outcome == Completion::refused) {
+      if (op->action == Action::dequeue && op->outcome == Observed::refused) {
         const std::string sentence = of_nothing(*op);
         if (!sentence.empty()) return sentence;
       }
-      if (op->action != Action::dequeue || op->outcome != Completion::ok) continue;
+      if (op->action != Action::dequeue || op->outcome != Observed::ok) continue;
       const auto enqueues = with(Action::enqueue, op->result);
       const auto dequeues = with(Action::dequeue, op->result);
       // A value that was there from the start may be taken once more often than it was enqueued.
@@ -264,7 +264,7 @@ class Reason {
     return std::any_of(all_.begin(), all_.end(), [&](std::uint32_t index) {
       const RecordedOperation& op = history_.operations[index];
       return op.action == Action::dequeue && op.called < before &&
-             (!op.known() || (op.outcome == Completion::ok && op.result == word));
+             (!op.known() || (op.outcome == Observed::ok && op.result == word));
     });
   }
 
@@ -282,9 +282,9 @@ class Reason {
 
   std::string of_lock() {
     for (const RecordedOperation* a : core_) {
-      if (a->action != Action::acquire || a->outcome != Completion::ok) continue;
+      if (a->action != Action::acquire || a->outcome != Observed::ok) continue;
       for (const RecordedOperation* b : core_) {
-        if (b == a || b->action != Action::acquire || b->outcome != Completion::ok) continue;
+        if (b == a || b->action != Action::acquire || b->outcome != Observed::ok) continue;
         if (a->returned > b->returned || a->owner == b->owner) continue;
         const bool released = std::any_of(all_.begin(), all_.end(), [&](std::uint32_t index) {
           const RecordedOperation& op = history_.operations[index];
@@ -304,12 +304,12 @@ class Reason {
   // Tokens count the grants from 1, or go on from the one before the history began.
   std::string of_tokens() {
     for (const RecordedOperation* a : core_) {
-      if (a->action != Action::acquire || a->outcome != Completion::ok) continue;
+      if (a->action != Action::acquire || a->outcome != Observed::ok) continue;
       const Word before = std::max<Word>(holder_of(first_, history_.values).token, 0);
       Word most = before;
       for (const std::uint32_t index : all_) {
         const RecordedOperation& op = history_.operations[index];
-        const bool grants = op.action == Action::acquire && op.outcome != Completion::refused;
+        const bool grants = op.action == Action::acquire && op.outcome != Observed::refused;
         most += grants && op.called < a->returned ? 1 : 0;
       }
       if (a->result > most) {
@@ -320,7 +320,7 @@ class Reason {
       }
       for (const std::uint32_t index : all_) {
         const RecordedOperation& b = history_.operations[index];
-        const bool granted = b.action == Action::acquire && b.outcome == Completion::ok;
+        const bool granted = b.action == Action::acquire && b.outcome == Observed::ok;
         if (granted && b.result == a->result && b.owner != a->owner) {
           return name(b) + " by " + value(b.owner) + " and " + name(*a) + " by " + value(a->owner) +
                  " were both given token " + value(a->result);

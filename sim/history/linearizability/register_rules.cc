@@ -14,13 +14,13 @@ namespace {
 // A delete that found nothing is a read of nothing.
 bool reads_value(const RecordedOperation& op) {
   return op.action == Action::read ||
-         (op.action == Action::erase && op.outcome == Completion::refused);
+         (op.action == Action::delete_ && op.outcome == Observed::refused);
 }
 bool found_something(const RecordedOperation& op) {
-  return op.action == Action::erase && op.outcome == Completion::ok && op.result != nil;
+  return op.action == Action::delete_ && op.outcome == Observed::ok && op.result != nil;
 }
 bool contrasts(const RecordedOperation& op) {
-  return (op.action == Action::cas && op.outcome == Completion::refused) || found_something(op);
+  return (op.action == Action::cas && op.outcome == Observed::refused) || found_something(op);
 }
 Word wanted(const RecordedOperation& op) {
   if (op.action == Action::cas) return op.expected;
@@ -64,7 +64,7 @@ bool RegisterRules::drops(const RecordedOperation& operation) const {
     if (Values::is_list(last) || Values::is_text(last)) last = history_.values.last(last);
     return elements_.find(last) == PairTable::none;
   }
-  return words_.find(operation.action == Action::erase ? nil : operation.argument) ==
+  return words_.find(operation.action == Action::delete_ ? nil : operation.argument) ==
          PairTable::none;
 }
 
@@ -73,15 +73,15 @@ RegisterRules::Facts RegisterRules::facts_of(const RecordedOperation& operation)
   facts.action = reads_value(operation) ? Action::read : operation.action;
   facts.contrasts = contrasts(operation);
   facts.known = operation.known();
-  facts.pure = reads_value(operation) || operation.outcome == Completion::refused;
-  facts.overwrites = facts.action == Action::write || facts.action == Action::erase;
+  facts.pure = reads_value(operation) || operation.outcome == Observed::refused;
+  facts.overwrites = facts.action == Action::write || facts.action == Action::delete_;
   if (reads_value(operation) || operation.action == Action::cas || facts.contrasts) {
     facts.wanted = state_of(wanted(operation));
   }
   if (operation.action == Action::append) {
     facts.tail = operation.argument;
   } else if (!facts.pure) {
-    facts.target = state_of(operation.action == Action::erase ? nil : operation.argument);
+    facts.target = state_of(operation.action == Action::delete_ ? nil : operation.argument);
   }
   return facts;
 }
@@ -248,7 +248,7 @@ bool RegisterRules::apply(std::uint32_t step, std::uint32_t& state) const {
         state = state_of(history_.values.appended(words_.word(state - 1), facts.tail));
       }
       return true;
-    case Action::erase:
+    case Action::delete_:
       if (facts.contrasts && state == facts.wanted) return false;
       state = facts.target;
       return true;

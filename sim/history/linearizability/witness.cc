@@ -9,7 +9,7 @@ namespace ballast::history {
 namespace {
 
 bool only_looks(const RecordedOperation& op) {
-  return op.action == Action::read || op.outcome == Completion::refused;
+  return op.action == Action::read || op.outcome == Observed::refused;
 }
 
 // Selects the read-only operations that keep their log position.
@@ -42,8 +42,8 @@ class LogOrder {
       look_ahead(history_, operations, i);
       const RecordedOperation& op = history_.operations[operations[i]];
       const bool looks = only_looks(op);
-      if (op.effect != never && (!looks || by_log == Looks::logged)) {
-        placed_.push_back({op.effect, operations[i]});
+      if (op.slot != never && (!looks || by_log == Looks::logged)) {
+        placed_.push_back({op.slot, operations[i]});
       } else if (op.known()) {
         if (!looks) return false;
         looks_.push_back(operations[i]);

@@ -9,7 +9,7 @@
 
 namespace ballast::history {
 
-// Orders updates by RecordedOperation::effect. Reads keep their log position if that works;
+// Orders updates by RecordedOperation::slot. Reads keep their log position if that works;
 // otherwise each takes the earliest legal position that real time allows. Returns nothing if a
 // known update is missing from the log or the order fails; a search must then decide. The cost
 // grows with the length and the concurrency of the history.

@@ -17,7 +17,7 @@ class Guess {
       : history_(history), operations_(operations), values_(values) {
     for (const std::uint32_t i : operations) {
       if (op(i).known()) returns_.push_back(i);
-      if (op(i).outcome == Completion::refused || op(i).argument == nil) continue;
+      if (op(i).outcome == Observed::refused || op(i).argument == nil) continue;
       const auto fresh = static_cast<std::uint32_t>(puts_.size());
       const std::uint32_t at = put_numbers_.insert(
           number(op(i).action), static_cast<std::uint64_t>(op(i).argument), fresh);
@@ -100,7 +100,7 @@ class Guess {
     std::vector<Word> found;
     std::set<Word> known;
     for (const std::uint32_t i : returns_) {
-      if (op(i).action != looks || op(i).outcome != Completion::ok) continue;
+      if (op(i).action != looks || op(i).outcome != Observed::ok) continue;
       std::vector<Word> seen{op(i).result};
       if (looks == Action::read) seen = values_.elements(op(i).result);
       for (const Word each : seen) {
@@ -138,7 +138,7 @@ class Guess {
   Word holder() {
     if (returns_.empty()) return nil;
     const RecordedOperation& first = op(returns_.front());
-    if (first.outcome != Completion::ok) return nil;
+    if (first.outcome != Observed::ok) return nil;
     if (first.action == Action::release) return values_.list(std::array{first.owner, Word{1}});
     const bool counts = first.result != nil && first.result > 1 && !Values::is_text(first.result);
     return counts ? values_.list(std::array{nil, first.result - 1}) : nil;
@@ -166,11 +166,11 @@ std::vector<Word> guess_initial(const History& history, Model model, Values& val
 std::string guess_initial(const TransactionHistory& read) {
   const bool lists = read.model == TransactionModel::list_append;
   std::set<std::pair<std::uint32_t, Word>> written;
-  for (const Micro& each : read.micros) {
+  for (const MicroOp& each : read.micro_ops) {
     if (each.is_write) written.insert({each.key, each.value});
   }
   std::map<std::uint32_t, Word> first;
-  for (const Micro& each : read.micros) {
+  for (const MicroOp& each : read.micro_ops) {
     Word seen = each.is_write ? nil : each.value;
     while (lists && seen != nil && written.count({each.key, read.values.last(seen)}) > 0) {
       seen = read.values.parent(seen);

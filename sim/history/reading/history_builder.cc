@@ -172,7 +172,7 @@ bool HistoryBuilder::set_argument(const ParsedLine& line, RecordedOperation& ope
       operation.argument = whole(scratch_);
       return true;
     case Action::read:
-    case Action::erase:
+    case Action::delete_:
     case Action::dequeue:
     case Action::release:
       return true;
@@ -211,9 +211,9 @@ bool HistoryBuilder::set_accesses(const ParsedLine& line, RecordedOperation& ope
 }
 
 bool HistoryBuilder::set_result(const ParsedLine& line, RecordedOperation& operation) {
-  const bool says_so = operation.action == Action::erase || operation.action == Action::release;
-  if (says_so && line.has_applied && !line.applied) operation.outcome = Completion::refused;
-  if (operation.action == Action::erase && line.has_applied && line.applied) operation.result = 1;
+  const bool says_so = operation.action == Action::delete_ || operation.action == Action::release;
+  if (says_so && line.has_applied && !line.applied) operation.outcome = Observed::refused;
+  if (operation.action == Action::delete_ && line.has_applied && line.applied) operation.result = 1;
   if (options_.model == Model::counter && operation.action == Action::add && line.has_sum) {
     operation.result = line.sum;
   }
@@ -240,7 +240,7 @@ bool HistoryBuilder::set_result(const ParsedLine& line, RecordedOperation& opera
     return false;
   }
   if (operation.action == Action::dequeue && operation.result == nil) {
-    operation.outcome = Completion::refused;
+    operation.outcome = Observed::refused;
   }
   return true;
 }
@@ -261,11 +261,11 @@ void HistoryBuilder::end(const ParsedLine& line, std::uint32_t index, std::uint3
   }
   if (line.type == "ok") {
     operation.outcome =
-        line.applied || !can_be_refused(operation.action) ? Completion::ok : Completion::refused;
+        line.applied || !can_be_refused(operation.action) ? Observed::ok : Observed::refused;
     if (!set_result(line, operation)) absent_[index] = true;
   } else if (line.type == "fail") {
     if (options_.fail == FailReading::observed && can_be_refused(operation.action)) {
-      operation.outcome = Completion::refused;
+      operation.outcome = Observed::refused;
     } else {
       absent_[index] = true;
     }

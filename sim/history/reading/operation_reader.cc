@@ -16,12 +16,12 @@ std::string quoted(std::string_view word) { return in_quotes(word); }
 
 void ParsedLine::clear() {
   std::vector<Word> kept = std::move(value.list);
-  std::vector<ParsedMicro> kept_micros = std::move(micros);
+  std::vector<ParsedMicro> kept_micros = std::move(micro_ops);
   kept.clear();
   kept_micros.clear();
   *this = ParsedLine{};
   value.list = std::move(kept);
-  micros = std::move(kept_micros);
+  micro_ops = std::move(kept_micros);
 }
 
 void OperationReader::complain(const ParsedLine& line, std::string sentence,
@@ -153,9 +153,10 @@ void OperationReader::add_nameless(const ParsedLine& line) {
   named.process = line.type == "invoke" ? nil : find_invocation(line);
   if (named.process == nil) named.process = next_process_++;
   if (line.type == "invoke") {
-    anonymous_open_.push_back({named.process, std::string(line.f), line.value, line.micros});
+    anonymous_open_.push_back({named.process, std::string(line.f), line.value, line.micro_ops});
     // The line's string views are about to dangle.
-    for (ParsedMicro& micro : anonymous_open_.back().micros) micro.f = is_read(micro.f) ? "r" : "w";
+    for (ParsedMicro& micro : anonymous_open_.back().micro_ops)
+      micro.f = is_read(micro.f) ? "r" : "w";
   }
   take(named);
 }
@@ -166,12 +167,12 @@ Word OperationReader::find_invocation(const ParsedLine& line) {
   const auto answers = [&](const Invocation& question) {
     if (!line.f.empty() && question.f != line.f) return false;
     if (transactional()) {
-      return std::equal(question.micros.begin(), question.micros.end(), line.micros.begin(),
-                        line.micros.end(), [&](const ParsedMicro& a, const ParsedMicro& b) {
-                          const bool reads = is_read(b.f);
-                          return is_read(a.f) == reads && a.key == b.key &&
-                                 (reads || a.value == b.value);
-                        });
+      return std::equal(
+          question.micro_ops.begin(), question.micro_ops.end(), line.micro_ops.begin(),
+          line.micro_ops.end(), [&](const ParsedMicro& a, const ParsedMicro& b) {
+            const bool reads = is_read(b.f);
+            return is_read(a.f) == reads && a.key == b.key && (reads || a.value == b.value);
+          });
     }
     const ParsedValue& asked = question.value;
     if (!asked.is_list)
@@ -210,7 +211,7 @@ void OperationReader::fill_micros(ParsedLine& line, const Datum& value) {
                       (size == 3 || (size == 2 && is_read(item.items[0].text)));
     line.has_micros = line.has_micros && fits;
     if (!line.has_micros) return;
-    line.micros.push_back(
+    line.micro_ops.push_back(
         {item.items[0].text, word(item.items[1]), size == 3 ? word(item.items[2]) : nil});
   }
 }

@@ -53,7 +53,7 @@ struct ParsedLine {
   std::string_view f;
   ParsedValue value;
   bool has_micros = false;  // the value is a list of micro-operations, and those are here
-  std::vector<ParsedMicro> micros;
+  std::vector<ParsedMicro> micro_ops;
 
   void clear();
 };
@@ -122,7 +122,7 @@ class OperationReader {
     Word process = 0;
     std::string f;
     ParsedValue value;
-    std::vector<ParsedMicro> micros;
+    std::vector<ParsedMicro> micro_ops;
   };
   static constexpr Time long_ago{std::numeric_limits<std::int64_t>::min()};
 

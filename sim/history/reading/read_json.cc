@@ -107,7 +107,7 @@ class FlatLine {
     return take(']');
   }
   // [["append", 7, 1], ["r", 7, [1]]]
-  bool micros(std::vector<ParsedMicro>& out) {
+  bool micro_ops(std::vector<ParsedMicro>& out) {
     if (!take('[')) return false;
     if (take(']')) return true;
     do {
@@ -147,7 +147,7 @@ class FlatLine {
       return true;
     }
     if (key == "value") {
-      if (transactional_) return line.has_micros = micros(line.micros);
+      if (transactional_) return line.has_micros = micro_ops(line.micro_ops);
       skip();
       line.value.is_list = at_ != end_ && *at_ == '[';
       return line.value.is_list ? list(line.value.list) : word(line.value.word);

@@ -47,7 +47,7 @@ class TransactionBuilder final : public OperationReader {
     transaction.process = line.process;
     transaction.invoked = invoked;
     transaction.line = line.number;
-    transaction.first = static_cast<std::uint32_t>(history_.micros.size());
+    transaction.first = static_cast<std::uint32_t>(history_.micro_ops.size());
     // The name of the operation does not matter: some histories have "read" and "write" for
     // transactions that only read or write, and some have no word at all.
     if (!line.has_micros && line.f != "txn") {
@@ -55,9 +55,9 @@ class TransactionBuilder final : public OperationReader {
     } else if (!line.has_micros) {
       complain(line, "the value of a transaction is a list of [f, key, value]");
     } else {
-      for (const ParsedMicro& micro : line.micros) add(line, micro);
+      for (const ParsedMicro& micro : line.micro_ops) add(line, micro);
     }
-    transaction.count = static_cast<std::uint32_t>(history_.micros.size()) - transaction.first;
+    transaction.count = static_cast<std::uint32_t>(history_.micro_ops.size()) - transaction.first;
     history_.transactions.push_back(transaction);
     return static_cast<std::uint32_t>(history_.transactions.size() - 1);
   }
@@ -78,7 +78,7 @@ class TransactionBuilder final : public OperationReader {
     if (key == history_.keys.size()) {
       history_.keys.push_back(history_.values.plain(micro.key));
     }
-    history_.micros.push_back({reads ? nil : micro.value, key, !reads});
+    history_.micro_ops.push_back({reads ? nil : micro.value, key, !reads});
   }
 
   void end(const ParsedLine& line, std::uint32_t index, std::uint32_t began) override {
@@ -94,10 +94,10 @@ class TransactionBuilder final : public OperationReader {
       if (transaction.count == 0) return;  // already reported by begin()
       return complain(line, "the value of a transaction is a list of [f, key, value]");
     }
-    bool same = line.micros.size() == transaction.count;
+    bool same = line.micro_ops.size() == transaction.count;
     for (std::uint32_t i = 0; same && i < transaction.count; ++i) {
-      Micro& micro = history_.micros[transaction.first + i];
-      const ParsedMicro& told = line.micros[i];
+      MicroOp& micro = history_.micro_ops[transaction.first + i];
+      const ParsedMicro& told = line.micro_ops[i];
       same = keys_.find(told.key) == micro.key && is_read(told.f) != micro.is_write &&
              (!micro.is_write || told.value == micro.value);
       if (!same || micro.is_write) continue;

@@ -17,7 +17,7 @@ constexpr Spelling kv[] = {
     {"get", Action::read, returned},
     {"put", Action::write, "the value"},
     {"append", Action::append, "the text or the list element to append"},
-    {"delete", Action::erase, "null; \"applied\" says whether there was something"},
+    {"delete", Action::delete_, "null; \"applied\" says whether there was something"},
     {"read", Action::read, "as get"},
     {"write", Action::write, "as put"},
     {"cas", Action::cas, from_to}};

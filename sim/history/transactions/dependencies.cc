@@ -64,13 +64,13 @@ std::string Dependencies::locate(std::uint32_t t) const {
   return place_of(transaction(t), history_.values);
 }
 
-bool Dependencies::external(const Transaction& t, const Micro* micro) const {
+bool Dependencies::external(const Transaction& t, const MicroOp* micro) const {
   return std::none_of(history_.begin_of(t), micro,
-                      [&](const Micro& before) { return before.key == micro->key; });
+                      [&](const MicroOp& before) { return before.key == micro->key; });
 }
 
-bool Dependencies::repeats(const Transaction& t, const Micro* micro) const {
-  for (const Micro* before = micro; before != history_.begin_of(t);) {
+bool Dependencies::repeats(const Transaction& t, const MicroOp* micro) const {
+  for (const MicroOp* before = micro; before != history_.begin_of(t);) {
     --before;
     if (before->key == micro->key) return !before->is_write && before->value == micro->value;
   }
@@ -79,20 +79,20 @@ bool Dependencies::repeats(const Transaction& t, const Micro* micro) const {
 
 bool Dependencies::writes_key(const Transaction& t, std::uint32_t key) const {
   return std::any_of(history_.begin_of(t), history_.end_of(t),
-                     [&](const Micro& each) { return each.is_write && each.key == key; });
+                     [&](const MicroOp& each) { return each.is_write && each.key == key; });
 }
 
 void Dependencies::collect_writes() {
   std::vector<bool> doubted(history_.keys.size(), false);
   for (std::uint32_t t = 0; t < history_.transactions.size(); ++t) {
-    const Micro* const end = history_.end_of(transaction(t));
-    for (const Micro* micro = history_.begin_of(transaction(t)); micro != end; ++micro) {
+    const MicroOp* const end = history_.end_of(transaction(t));
+    for (const MicroOp* micro = history_.begin_of(transaction(t)); micro != end; ++micro) {
       if (!micro->is_write) continue;
       const auto fresh = static_cast<std::uint32_t>(writes_.size());
       const std::uint32_t at =
           write_of_.insert(micro->key, static_cast<std::uint64_t>(micro->value), fresh);
       Write write{t, micro->key, micro->value, none, true, false, false};
-      write.final = std::none_of(micro + 1, end, [&](const Micro& later) {
+      write.final = std::none_of(micro + 1, end, [&](const MicroOp& later) {
         return later.is_write && later.key == micro->key;
       });
       const bool lists = model_ == TransactionModel::list_append;
@@ -145,10 +145,10 @@ void Dependencies::infer_commits() {
 
 // Reports a read of a value that the same transaction writes only later.
 void Dependencies::check_future(std::uint32_t t) {
-  const Micro* const end = history_.end_of(transaction(t));
-  for (const Micro* read = history_.begin_of(transaction(t)); read != end; ++read) {
+  const MicroOp* const end = history_.end_of(transaction(t));
+  for (const MicroOp* read = history_.begin_of(transaction(t)); read != end; ++read) {
     if (read->is_write || read->value == nil) continue;
-    const Micro* const later = std::find_if(read + 1, end, [&](const Micro& each) {
+    const MicroOp* const later = std::find_if(read + 1, end, [&](const MicroOp& each) {
       if (!each.is_write || each.key != read->key) return false;
       const std::uint32_t write = find_write(each.key, each.value);
       if (writes_[write].ambiguous) return false;
@@ -170,8 +170,8 @@ void Dependencies::check_lost_updates() {
   PairTable first_of;
   for (std::uint32_t t = 0; t < history_.transactions.size(); ++t) {
     if (transaction(t).fate != Fate::committed) continue;
-    const Micro* const end = history_.end_of(transaction(t));
-    for (const Micro* micro = history_.begin_of(transaction(t)); micro != end; ++micro) {
+    const MicroOp* const end = history_.end_of(transaction(t));
+    for (const MicroOp* micro = history_.begin_of(transaction(t)); micro != end; ++micro) {
       if (micro->is_write || !external(transaction(t), micro)) continue;
       if (!writes_key(transaction(t), micro->key)) continue;
       const std::uint32_t other =

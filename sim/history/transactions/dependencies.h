@@ -84,9 +84,9 @@ class Dependencies {
     return write_of_.find(key, static_cast<std::uint64_t>(value));
   }
   // Whether this is the transaction's first access to the key.
-  bool external(const Transaction& t, const Micro* micro) const;
+  bool external(const Transaction& t, const MicroOp* micro) const;
   // Whether this read repeats the result of the transaction's previous read of the key.
-  bool repeats(const Transaction& t, const Micro* micro) const;
+  bool repeats(const Transaction& t, const MicroOp* micro) const;
   bool writes_key(const Transaction& t, std::uint32_t key) const;
   std::string locate(std::uint32_t t) const;
 
@@ -107,9 +107,9 @@ class Dependencies {
   void find_paths();
   void check_order_of_own();
   void walk_paths();
-  bool begins_as_key(const Micro& micro) const;
-  void check_list_read(std::uint32_t t, const Micro* micro);
-  void check_fork(std::uint32_t t, const Micro* micro);
+  bool begins_as_key(const MicroOp& micro) const;
+  void check_list_read(std::uint32_t t, const MicroOp* micro);
+  void check_fork(std::uint32_t t, const MicroOp* micro);
   void link_lists();
   std::uint32_t length_of(Word list) const {
     return list == nil ? 0 : length_[Values::number(list)];

@@ -22,8 +22,8 @@ void Dependencies::find_paths() {
   paths_.resize(history_.keys.size());
   for (std::uint32_t t = 0; t < history_.transactions.size(); ++t) {
     if (transaction(t).fate != Fate::committed) continue;
-    const Micro* const end = history_.end_of(transaction(t));
-    for (const Micro* micro = history_.begin_of(transaction(t)); micro != end; ++micro) {
+    const MicroOp* const end = history_.end_of(transaction(t));
+    for (const MicroOp* micro = history_.begin_of(transaction(t)); micro != end; ++micro) {
       if (micro->is_write || length_of(micro->value) <= length_of(longest[micro->key])) continue;
       if (!begins_as_key(*micro)) continue;
       longest[micro->key] = micro->value;
@@ -87,7 +87,7 @@ void Dependencies::check_order_of_own() {
 }
 
 // Whether the list that was read begins with what its key held from the start.
-bool Dependencies::begins_as_key(const Micro& micro) const {
+bool Dependencies::begins_as_key(const MicroOp& micro) const {
   const Word initial = history_.initially(micro.key);
   if (initial == nil) return true;
   Word list = micro.value;
@@ -114,14 +114,14 @@ bool Dependencies::holds(std::uint32_t key, Word list, std::uint32_t write) cons
 void Dependencies::walk_paths() {
   for (std::uint32_t t = 0; t < history_.transactions.size(); ++t) {
     if (transaction(t).fate != Fate::committed) continue;
-    const Micro* const end = history_.end_of(transaction(t));
-    for (const Micro* micro = history_.begin_of(transaction(t)); micro != end; ++micro) {
+    const MicroOp* const end = history_.end_of(transaction(t));
+    for (const MicroOp* micro = history_.begin_of(transaction(t)); micro != end; ++micro) {
       if (!micro->is_write) check_list_read(t, micro);
     }
   }
 }
 
-void Dependencies::check_list_read(std::uint32_t t, const Micro* micro) {
+void Dependencies::check_list_read(std::uint32_t t, const MicroOp* micro) {
   const Path& path = paths_[micro->key];
   if (!begins_as_key(*micro)) {
     return add(AnomalyKind::garbage_read, {t},
@@ -139,7 +139,7 @@ void Dependencies::check_list_read(std::uint32_t t, const Micro* micro) {
   if (last != none && !aborted(last)) observe(t, last, true);
 }
 
-void Dependencies::check_fork(std::uint32_t t, const Micro* micro) {
+void Dependencies::check_fork(std::uint32_t t, const MicroOp* micro) {
   Path& path = paths_[micro->key];
   path.forked = true;
   const bool alone = path.reader == t;
@@ -211,8 +211,8 @@ void Dependencies::link_lists() {
   std::vector<std::vector<std::uint32_t>> last_readers(paths_.size());
   for (std::uint32_t t = 0; t < history_.transactions.size(); ++t) {
     if (transaction(t).fate != Fate::committed) continue;
-    const Micro* const end = history_.end_of(transaction(t));
-    for (const Micro* micro = history_.begin_of(transaction(t)); micro != end; ++micro) {
+    const MicroOp* const end = history_.end_of(transaction(t));
+    for (const MicroOp* micro = history_.begin_of(transaction(t)); micro != end; ++micro) {
       if (micro->is_write || repeats(transaction(t), micro)) continue;
       const std::uint32_t key = micro->key;
       const std::uint32_t write = last_usable(key, micro->value);
@@ -253,16 +253,16 @@ void Dependencies::link_lists() {
 }
 
 void Dependencies::check_internal(std::uint32_t t) {
-  const Micro* const begin = history_.begin_of(transaction(t));
-  const Micro* const end = history_.end_of(transaction(t));
-  for (const Micro* micro = begin; micro != end; ++micro) {
+  const MicroOp* const begin = history_.begin_of(transaction(t));
+  const MicroOp* const end = history_.end_of(transaction(t));
+  for (const MicroOp* micro = begin; micro != end; ++micro) {
     if (micro->is_write) continue;
     // Walk back through the transaction's accesses to the key, as far as its previous read.
     Word rest = micro->value;
     bool known = false;
     bool fits = true;
     bool appended = false;
-    for (const Micro* before = micro; before != begin && fits && !known;) {
+    for (const MicroOp* before = micro; before != begin && fits && !known;) {
       --before;
       if (before->key != micro->key) continue;
       if (!before->is_write) {
@@ -298,7 +298,7 @@ std::string Dependencies::list_reason(std::uint32_t a, std::uint32_t b, Dependen
       element = write.value;
       return write.transaction == b;
     }
-    for (const Micro* micro = history_.begin_of(second); micro != history_.end_of(second);
+    for (const MicroOp* micro = history_.begin_of(second); micro != history_.end_of(second);
          ++micro) {
       if (!micro->is_write || micro->key != key) continue;
       const std::uint32_t write = find_write(key, micro->value);
@@ -309,7 +309,7 @@ std::string Dependencies::list_reason(std::uint32_t a, std::uint32_t b, Dependen
     return false;
   };
   if (kind == wr) {
-    for (const Micro* micro = history_.begin_of(second); micro != history_.end_of(second);
+    for (const MicroOp* micro = history_.begin_of(second); micro != history_.end_of(second);
          ++micro) {
       if (micro->is_write || micro->value == nil || repeats(second, micro)) continue;
       const std::uint32_t write = last_usable(micro->key, micro->value);
@@ -320,7 +320,7 @@ std::string Dependencies::list_reason(std::uint32_t a, std::uint32_t b, Dependen
     }
     return "";
   }
-  for (const Micro* micro = history_.begin_of(first); micro != history_.end_of(first); ++micro) {
+  for (const MicroOp* micro = history_.begin_of(first); micro != history_.end_of(first); ++micro) {
     if (micro->is_write != (kind == ww)) continue;
     Word element = nil;
     if (kind == rw) {

@@ -11,8 +11,8 @@ namespace ballast::history {
 void Dependencies::check_register_reads() {
   for (std::uint32_t t = 0; t < history_.transactions.size(); ++t) {
     if (transaction(t).fate != Fate::committed) continue;
-    const Micro* const end = history_.end_of(transaction(t));
-    for (const Micro* micro = history_.begin_of(transaction(t)); micro != end; ++micro) {
+    const MicroOp* const end = history_.end_of(transaction(t));
+    for (const MicroOp* micro = history_.begin_of(transaction(t)); micro != end; ++micro) {
       const Word initial = history_.initially(micro->key);
       if (micro->is_write || micro->value == initial) continue;
       const std::uint32_t write = micro->value == nil ? none : find_write(micro->key, micro->value);
@@ -38,8 +38,8 @@ void Dependencies::link_registers() {
   std::vector<std::vector<std::uint32_t>> successors(versions);
   for (std::uint32_t t = 0; t < history_.transactions.size(); ++t) {
     if (transaction(t).fate != Fate::committed) continue;
-    const Micro* const end = history_.end_of(transaction(t));
-    for (const Micro* micro = history_.begin_of(transaction(t)); micro != end; ++micro) {
+    const MicroOp* const end = history_.end_of(transaction(t));
+    for (const MicroOp* micro = history_.begin_of(transaction(t)); micro != end; ++micro) {
       if (micro->is_write || repeats(transaction(t), micro)) continue;
       const bool is_first = external(transaction(t), micro);
       std::size_t version = writes_.size() + micro->key;
@@ -154,13 +154,14 @@ std::string Dependencies::register_reason(std::uint32_t a, std::uint32_t b, Depe
   const Transaction& first = transaction(a);
   const Transaction& second = transaction(b);
   const auto read_of = [&](const Transaction& t, std::uint32_t key) {
-    for (const Micro* micro = history_.begin_of(t); micro != history_.end_of(t); ++micro) {
+    for (const MicroOp* micro = history_.begin_of(t); micro != history_.end_of(t); ++micro) {
       if (micro->key == key) return micro->is_write ? nullptr : micro;
     }
-    return static_cast<const Micro*>(nullptr);
+    return static_cast<const MicroOp*>(nullptr);
   };
   const Transaction& reader = kind == wr ? second : first;
-  for (const Micro* micro = history_.begin_of(reader); micro != history_.end_of(reader); ++micro) {
+  for (const MicroOp* micro = history_.begin_of(reader); micro != history_.end_of(reader);
+       ++micro) {
     if (micro->is_write || repeats(reader, micro)) continue;
     const std::string name = "key " + history_.keys[micro->key];
     const bool is_initial = micro->value == history_.initially(micro->key);
@@ -172,7 +173,7 @@ std::string Dependencies::register_reason(std::uint32_t a, std::uint32_t b, Depe
     }
     if (!external(reader, micro) || !writes_key(second, micro->key)) continue;
     if (kind == rw && !is_initial) {
-      const Micro* const other = read_of(second, micro->key);
+      const MicroOp* const other = read_of(second, micro->key);
       const bool replaces =
           other != nullptr && second.fate == Fate::committed && other->value == micro->value;
       if (!replaces) continue;

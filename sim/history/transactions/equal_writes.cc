@@ -8,7 +8,7 @@ EqualWrites::EqualWrites(const TransactionHistory& history, TransactionModel mod
     : history_(history), model_(model), values_(history.values) {
   constexpr std::size_t most_copied = 4'000'000;  // micro-operations of all ways
   constexpr std::size_t most_tried = 4096;
-  most_ways_ = std::clamp<std::size_t>(most_copied / (history.micros.size() + 1), 1, most_tried);
+  most_ways_ = std::clamp<std::size_t>(most_copied / (history.micro_ops.size() + 1), 1, most_tried);
   find_writes();
   if (is_list()) {
     open_lists();
@@ -24,12 +24,12 @@ void EqualWrites::find_writes() {
   for (std::uint32_t t = 0; t < history_.transactions.size(); ++t) {
     const Transaction& transaction = history_.transactions[t];
     for (std::uint32_t i = transaction.first; i < transaction.first + transaction.count; ++i) {
-      const Micro& micro = history_.micros[i];
+      const MicroOp& micro = history_.micro_ops[i];
       taken_.insert(micro.value);
       if (!micro.is_write) continue;
-      const bool last = std::none_of(&micro + 1, history_.end_of(transaction), [&](const Micro& m) {
-        return m.is_write && m.key == micro.key;
-      });
+      const bool last =
+          std::none_of(&micro + 1, history_.end_of(transaction),
+                       [&](const MicroOp& m) { return m.is_write && m.key == micro.key; });
       writes_[{micro.key, micro.value}].push_back({t, i, nil, last});
     }
   }
@@ -40,12 +40,13 @@ void EqualWrites::find_writes() {
   });
   for (auto& [value, writes] : writes_) {
     for (Write& write : writes) {
-      write.name = name_for(history_.micros[write.micro], history_.transactions[write.transaction]);
+      write.name =
+          name_for(history_.micro_ops[write.micro], history_.transactions[write.transaction]);
     }
   }
 }
 
-Word EqualWrites::name_for(const Micro& micro, const Transaction& transaction) {
+Word EqualWrites::name_for(const MicroOp& micro, const Transaction& transaction) {
   std::string name = values_.plain(micro.value) + " of ";
   name += transaction.line > 0 ? "line " + std::to_string(transaction.line)
                                : say_process(transaction.process, history_.values);
@@ -74,14 +75,14 @@ void EqualWrites::open_registers(std::uint32_t reader) {
   if (transaction.fate != Fate::committed) return;
   const std::size_t before = open_.size();
   for (std::uint32_t i = transaction.first; i < transaction.first + transaction.count; ++i) {
-    const Micro& read = history_.micros[i];
+    const MicroOp& read = history_.micro_ops[i];
     const Value value{read.key, read.value};
     if (read.is_write || !writes_.contains(value)) continue;
     // The transaction itself may have read or written it just before.
     std::uint32_t last = i;
-    while (last > transaction.first && history_.micros[last - 1].key != read.key) --last;
-    const bool knows = last > transaction.first && history_.micros[last - 1].value == read.value;
-    if (knows && history_.micros[last - 1].is_write) {
+    while (last > transaction.first && history_.micro_ops[last - 1].key != read.key) --last;
+    const bool knows = last > transaction.first && history_.micro_ops[last - 1].value == read.value;
+    if (knows && history_.micro_ops[last - 1].is_write) {
       const std::vector<Write>& writes = writes_.at(value);
       const auto own = std::find_if(writes.begin(), writes.end(),
                                     [&](const Write& write) { return write.micro == last - 1; });
@@ -101,7 +102,8 @@ void EqualWrites::open_registers(std::uint32_t reader) {
 void EqualWrites::open_lists() {
   for (const Transaction& transaction : history_.transactions) {
     if (transaction.fate != Fate::committed) continue;
-    for (const Micro* m = history_.begin_of(transaction); m != history_.end_of(transaction); ++m) {
+    for (const MicroOp* m = history_.begin_of(transaction); m != history_.end_of(transaction);
+         ++m) {
       if (m->is_write) continue;
       std::vector<Word> read = history_.values.elements(m->value);
       std::vector<Word>& longest = lists_[m->key];
@@ -144,11 +146,11 @@ TransactionHistory EqualWrites::told_apart(std::size_t way) const {
   TransactionHistory history = history_;
   history.values = values_;
   for (const auto& [value, writes] : writes_) {
-    for (const Write& write : writes) history.micros[write.micro].value = write.name;
+    for (const Write& write : writes) history.micro_ops[write.micro].value = write.name;
   }
   std::map<std::uint32_t, std::vector<Word>> lists = lists_;
   for (std::size_t i = 0; i < open_.size(); ++i) {
-    for (const std::uint32_t read : open_[i].reads) history.micros[read].value = ways_[way][i];
+    for (const std::uint32_t read : open_[i].reads) history.micro_ops[read].value = ways_[way][i];
     if (is_list()) lists[open_[i].value.first][open_[i].place] = ways_[way][i];
   }
   for (const auto& [key, list] : lists) {
@@ -156,7 +158,7 @@ TransactionHistory EqualWrites::told_apart(std::size_t way) const {
     for (const Word element : list) {
       beginnings.push_back(history.values.extended(beginnings.back(), element));
     }
-    for (Micro& micro : history.micros) {
+    for (MicroOp& micro : history.micro_ops) {
       if (micro.is_write || micro.key != key) continue;
       micro.value = beginnings[history_.values.elements(micro.value).size()];
     }

@@ -41,7 +41,7 @@ class EqualWrites {
 
   bool is_list() const { return model_ == TransactionModel::list_append; }
   void find_writes();
-  Word name_for(const Micro& micro, const Transaction& transaction);
+  Word name_for(const MicroOp& micro, const Transaction& transaction);
   std::vector<Word> candidates_for(const Value& value, std::uint32_t reader) const;
   void open_registers(std::uint32_t reader);
   void open_lists();

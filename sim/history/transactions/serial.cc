@@ -19,8 +19,8 @@ class Store {
   // Executes the transaction and returns whether its reads match the store.
   bool execute(const Transaction& transaction) {
     bool fits = true;
-    for (const Micro* micro = history_.begin_of(transaction); micro != history_.end_of(transaction);
-         ++micro) {
+    for (const MicroOp* micro = history_.begin_of(transaction);
+         micro != history_.end_of(transaction); ++micro) {
       Word& value = values_[micro->key];
       if (!micro->is_write) {
         fits = fits && (transaction.fate != Fate::committed || value == micro->value);
@@ -93,7 +93,7 @@ class SerialOrder {
       if (waits_[node] == 0 && takes_part(node)) push(node);
     }
     if (!registers_) return;
-    each_external_read([this](std::uint32_t, const Micro& micro) {
+    each_external_read([this](std::uint32_t, const MicroOp& micro) {
       const std::uint32_t at = number(micro);
       ++unread_[at];
     });
@@ -134,10 +134,10 @@ class SerialOrder {
   void each_external_read_of(std::uint32_t t, F f) {
     const Transaction& transaction = history_.transactions[t];
     if (transaction.fate != Fate::committed) return;
-    const Micro* const begin = history_.begin_of(transaction);
-    for (const Micro* micro = begin; micro != history_.end_of(transaction); ++micro) {
-      const bool first =
-          std::none_of(begin, micro, [&](const Micro& before) { return before.key == micro->key; });
+    const MicroOp* const begin = history_.begin_of(transaction);
+    for (const MicroOp* micro = begin; micro != history_.end_of(transaction); ++micro) {
+      const bool first = std::none_of(
+          begin, micro, [&](const MicroOp& before) { return before.key == micro->key; });
       if (!micro->is_write && first) f(t, *micro);
     }
   }
@@ -145,7 +145,7 @@ class SerialOrder {
   void each_external_read(F f) {
     for (std::uint32_t t = 0; t < history_.transactions.size(); ++t) each_external_read_of(t, f);
   }
-  std::uint32_t number(const Micro& micro) {
+  std::uint32_t number(const MicroOp& micro) {
     const auto fresh = static_cast<std::uint32_t>(unread_.size());
     const std::uint32_t at =
         versions_.insert(micro.key, static_cast<std::uint64_t>(micro.value), fresh);
@@ -156,16 +156,16 @@ class SerialOrder {
   bool must_wait(std::uint32_t t) {
     const Transaction& transaction = history_.transactions[t];
     bool waits = false;
-    each_external_read_of(t, [&](std::uint32_t, const Micro& micro) {
+    each_external_read_of(t, [&](std::uint32_t, const MicroOp& micro) {
       waits = waits || store_.value(micro.key) != micro.value;
     });
-    for (const Micro* micro = history_.begin_of(transaction);
+    for (const MicroOp* micro = history_.begin_of(transaction);
          micro != history_.end_of(transaction) && !waits; ++micro) {
       if (!micro->is_write) continue;
       const std::uint32_t at = number({store_.value(micro->key), micro->key, false});
       std::uint32_t own = 0;
       each_external_read_of(
-          t, [&](std::uint32_t, const Micro& read) { own += read.key == micro->key ? 1 : 0; });
+          t, [&](std::uint32_t, const MicroOp& read) { own += read.key == micro->key ? 1 : 0; });
       waits = unread_[at] > own;
     }
     return waits;
@@ -173,7 +173,7 @@ class SerialOrder {
   void execute(std::uint32_t t) {
     if (registers_) {
       each_external_read_of(t,
-                            [&](std::uint32_t, const Micro& micro) { --unread_[number(micro)]; });
+                            [&](std::uint32_t, const MicroOp& micro) { --unread_[number(micro)]; });
     }
     store_.execute(history_.transactions[t]);
   }

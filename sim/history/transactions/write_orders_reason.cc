@@ -183,8 +183,9 @@ class WriteOrders::Proof {
     const TransactionHistory& history = orders_.history_;
     const std::uint32_t key = orders_.keys_[way.chosen[step.from].key].key;
     const Transaction& reader = history.transactions[orders_.members_[step.edge.from]];
-    const Micro* const read = std::find_if(history.begin_of(reader), history.end_of(reader),
-                                           [&](const Micro& micro) { return micro.key == key; });
+    const MicroOp* const read =
+        std::find_if(history.begin_of(reader), history.end_of(reader),
+                     [&](const MicroOp& micro) { return micro.key == key; });
     return from + " read key " + history.keys[key] + " as " + history.values.say(read->value) +
            ", which " + to + " replaced";
   }

@@ -31,10 +31,10 @@ class LockHistory {
     const bool is_first = op.owner == first_.owner && !first_is_over_;
     if (is_first && op.action == Action::release) {
       first_is_over_ = true;
-      if (op.outcome != Completion::refused) first_release_ = i;
+      if (op.outcome != Observed::refused) first_release_ = i;
     } else if (is_first && has_token(i) && op.result == first_.token) {
       return;  // the initial holder acquired it again
-    } else if (op.action == Action::acquire && op.outcome == Completion::ok) {
+    } else if (op.action == Action::acquire && op.outcome == Observed::ok) {
       first_is_over_ |= is_first;
       if (has_token(i) && current_[owner] != never &&
           operation(holdings_[current_[owner]].acquire).result == op.result) {
@@ -44,7 +44,7 @@ class LockHistory {
       holdings_.push_back({i, never});
     } else if (op.action == Action::release && current_[owner] != never) {
       Holding& holding = holdings_[current_[owner]];
-      if (op.outcome != Completion::refused && op.called > operation(holding.acquire).returned) {
+      if (op.outcome != Observed::refused && op.called > operation(holding.acquire).returned) {
         holding.release = i;
       }
       current_[owner] = never;

@@ -11,7 +11,7 @@ namespace ballast::history {
 namespace {
 
 bool changes_nothing(const RecordedOperation& op) {
-  return op.known() && (op.action == Action::read || op.outcome == Completion::refused);
+  return op.known() && (op.action == Action::read || op.outcome == Observed::refused);
 }
 
 }  // namespace
@@ -385,7 +385,7 @@ class RelaxedHistory {
       const std::uint32_t index = original_[i];
       if (std::binary_search(all.begin(), all.end(), index)) {
         if (changes_nothing(op)) continue;
-        op.outcome = Completion::unknown;
+        op.outcome = Observed::unknown;
         op.returned = never;
         op.process = next_process_++;  // frees it from program order
         if (op.action == Action::dequeue || op.action == Action::propose) op.result = nil;

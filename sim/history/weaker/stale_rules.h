@@ -22,10 +22,10 @@ class StaleRules : public PlainRules {
       : PlainRules(history, operations), versions_(versions) {
     for (const std::uint32_t index : operations) {
       const RecordedOperation& op = history.operations[index];
-      refusals_ |= rules_out(op) || op.outcome == Completion::refused;
+      refusals_ |= rules_out(op) || op.outcome == Observed::refused;
       if (op.action == Action::read && op.known()) words_.number(op.result);
       if (op.action == Action::cas) words_.number(op.expected);
-      if (op.action == Action::erase && op.known()) words_.number(nil);
+      if (op.action == Action::delete_ && op.known()) words_.number(nil);
     }
   }
 
@@ -57,7 +57,7 @@ class StaleRules : public PlainRules {
 
   std::uint32_t initial() const { return initial_; }
   bool pure(std::uint32_t step) const {
-    return operation(step).action == Action::read || operation(step).outcome == Completion::refused;
+    return operation(step).action == Action::read || operation(step).outcome == Observed::refused;
   }
   bool apply(std::uint32_t step, std::uint32_t& state) {
     const RecordedOperation& op = operation(step);
@@ -67,12 +67,12 @@ class StaleRules : public PlainRules {
     }
     if (op.action == Action::cas) {
       const bool same = window[0] == value_of(op.expected);
-      if (op.outcome == Completion::refused) return !same;
+      if (op.outcome == Observed::refused) return !same;
       if (!same) return false;
     }
-    if (op.action == Action::erase) {
+    if (op.action == Action::delete_) {
       const bool nothing = window[0] == value_of(nil);
-      if (op.outcome == Completion::refused) return nothing;
+      if (op.outcome == Observed::refused) return nothing;
       if (rules_out(op) && nothing) return false;
     }
     std::vector<std::uint32_t> next = window;

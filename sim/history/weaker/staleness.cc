@@ -73,8 +73,8 @@ class VersionCheck {
       RecordedOperation op = history_.operations[i];
       if (op.called > rank) break;
       if (op.known() && op.returned > rank) {
-        if (op.action == Action::read || op.outcome == Completion::refused) continue;
-        op.outcome = Completion::unknown;
+        if (op.action == Action::read || op.outcome == Observed::refused) continue;
+        op.outcome = Observed::unknown;
         op.returned = never;
       }
       all.push_back(static_cast<std::uint32_t>(part.operations.size()));

@@ -22,7 +22,7 @@ class Bank {
       : history_(history), object_(history.operations[operations.front()].object) {
     for (const std::uint32_t i : operations) {
       const RecordedOperation& op = history.operations[i];
-      if (op.action == Action::read && op.outcome == Completion::ok) reads_.push_back(i);
+      if (op.action == Action::read && op.outcome == Observed::ok) reads_.push_back(i);
     }
     const Word first = history.initial_of(operations);
     if (is_number(first)) total_ = first;
@@ -222,7 +222,7 @@ class FullSet {
       : history_(history), operations_(operations) {
     for (const std::uint32_t i : operations) {
       const RecordedOperation& op = history.operations[i];
-      if (op.action == Action::read && op.outcome == Completion::ok) reads_.push_back(i);
+      if (op.action == Action::read && op.outcome == Observed::ok) reads_.push_back(i);
     }
     sort_by(reads_, [&](std::uint32_t each) { return history.operations[each].returned; });
     latest_ = reads_;

@@ -62,9 +62,10 @@ void SymptomCollector::sample(const Sample& sample) {
   telemetry_.end = std::min(sample.to, limit_);
 }
 
-SightMask Collector::wants() const {
-  return sight(Sight::booted) | sight(Sight::sent) | sight(Sight::received) |
-         sight(Sight::persisted) | sight(Sight::flushed) | sight(Sight::stated);
+OccurrenceMask Collector::wants() const {
+  return mask_of(OccurrenceKind::booted) | mask_of(OccurrenceKind::sent) |
+         mask_of(OccurrenceKind::received) | mask_of(OccurrenceKind::persisted) |
+         mask_of(OccurrenceKind::flushed) | mask_of(OccurrenceKind::stated);
 }
 
 void Collector::begin(const Scenario& scenario, const World& world) {
@@ -101,24 +102,24 @@ Time Collector::stamp(NodeId node) const {
 
 void Collector::see(const Occurrence& seen, const World&) {
   if (seen.at >= limit_) return;
-  if (seen.what == Sight::flushed && seen.node == writer_) writer_ = {};
+  if (seen.what == OccurrenceKind::flushed && seen.node == writer_) writer_ = {};
   settle_write();
   Host& host = hosts_[seen.node.value];
   switch (seen.what) {
-    case Sight::booted:
+    case OccurrenceKind::booted:
       host.restarts += seen.life.value > 1;
       return host.flushing.reset();
-    case Sight::persisted:
+    case OccurrenceKind::persisted:
       if (!host.flushing) host.flushing = seen.at;
       writer_ = seen.node;
       return;
-    case Sight::flushed:
+    case OccurrenceKind::flushed:
       return end_write(seen.node, seen.at);
-    case Sight::sent:
+    case OccurrenceKind::sent:
       return sent(seen);
-    case Sight::received:
+    case OccurrenceKind::received:
       return received(seen);
-    case Sight::stated:
+    case OccurrenceKind::stated:
       return stated(seen);
     default:
       return;

@@ -13,7 +13,7 @@ class SymptomCollector : public Recorder {
  public:
   explicit SymptomCollector(Duration interval) { telemetry_.interval = interval; }
 
-  SightMask wants() const override { return sight(Sight::stated); }
+  OccurrenceMask wants() const override { return mask_of(OccurrenceKind::stated); }
   void see(const Occurrence& seen, const World& world) override;
   void begin(const Scenario& scenario, const World& world) override;
   void line(const HistoryLine& line) override;
@@ -34,7 +34,7 @@ class Collector final : public SymptomCollector {
  public:
   Collector() : SymptomCollector({}) {}
 
-  SightMask wants() const override;
+  OccurrenceMask wants() const override;
   void see(const Occurrence& seen, const World& world) override;
   void begin(const Scenario& scenario, const World& world) override;
   void line(const HistoryLine& line) override;

@@ -37,10 +37,10 @@ void ExcerptRecorder::begin(const Scenario&, const World& world) {
 }
 
 bool ExcerptRecorder::matches(const Occurrence& seen) const {
-  if ((options_.sights & sight(seen.what)) == 0) return false;
+  if ((options_.occurrences & mask_of(seen.what)) == 0) return false;
   if (options_.nodes.empty()) return true;
   // A loss, or a fault of a link, concerns both ends but has only one record.
-  const bool of_both = seen.what != Sight::sent && seen.what != Sight::received;
+  const bool of_both = seen.what != OccurrenceKind::sent && seen.what != OccurrenceKind::received;
   for (const NodeId node : options_.nodes) {
     if (node == seen.node || (of_both && node == seen.peer)) return true;
   }
@@ -70,7 +70,7 @@ void ExcerptRecorder::keep(const Occurrence& seen) {
   record.text = occurrence_in_words(seen, *world_, excerpt_.names);
   if (seen.passage != nullptr) record.arrivals = seen.passage->arrivals;
   JsonWriter w(record.fields);
-  if (seen.what == Sight::stated) {
+  if (seen.what == OccurrenceKind::stated) {
     record.name = seen.fact->name();
     seen.fact->kind().write(w, *seen.fact);
   } else if (seen.message != 0) {
@@ -78,14 +78,14 @@ void ExcerptRecorder::keep(const Occurrence& seen) {
     record.name = pool.message_name(seen.payload.slot);
     pool.write_members(seen.payload.slot, w.begin_object());
     w.end_object();
-  } else if (seen.what == Sight::fired) {
+  } else if (seen.what == OccurrenceKind::fired) {
     record.name = world_->process(seen.node).timer_name(seen.timer);
-  } else if (seen.what == Sight::imposed || seen.what == Sight::lifted) {
+  } else if (seen.what == OccurrenceKind::imposed || seen.what == OccurrenceKind::lifted) {
     record.name = imposed_name(seen);
   }
   excerpt_.records.push_back(std::move(record));
-  awaits_state_ =
-      seen.what == Sight::received || seen.what == Sight::fired || seen.what == Sight::booted;
+  awaits_state_ = seen.what == OccurrenceKind::received || seen.what == OccurrenceKind::fired ||
+                  seen.what == OccurrenceKind::booted;
 }
 
 // A step is announced before its handler runs, so its result is read at the next opportunity.
@@ -124,27 +124,27 @@ void ExcerptRecorder::set_depth(Excerpt::Period& open, std::uint32_t depth, Time
 void ExcerptRecorder::note_periods(const Occurrence& seen) {
   using enum Excerpt::Period::Kind;
   switch (seen.what) {
-    case Sight::cut:
-    case Sight::healed:
-    case Sight::imposed:
-    case Sight::lifted: {
-      const bool of_cut = seen.what == Sight::cut || seen.what == Sight::healed;
-      const bool begins = seen.what == Sight::cut || seen.what == Sight::imposed;
+    case OccurrenceKind::cut:
+    case OccurrenceKind::healed:
+    case OccurrenceKind::imposed:
+    case OccurrenceKind::lifted: {
+      const bool of_cut = seen.what == OccurrenceKind::cut || seen.what == OccurrenceKind::healed;
+      const bool begins = seen.what == OccurrenceKind::cut || seen.what == OccurrenceKind::imposed;
       Excerpt::Period& open = period(seen, condition, of_cut ? "cut" : imposed_name(seen));
       if (begins || open.depth > 0)
         set_depth(open, begins ? open.depth + 1 : open.depth - 1, seen.at);
       return;
     }
-    case Sight::stated:
+    case OccurrenceKind::stated:
       if (!seen.fact->is<Elected>() && !seen.fact->is<SteppedDown>()) return;
       roles_.hear({seen.fact, seen.event, seen.cause, seen.at, seen.node, seen.life});
       break;
-    case Sight::crashed:
+    case OccurrenceKind::crashed:
       roles_.crashed(seen.node);
       break;
-    case Sight::booted:
-    case Sight::paused:
-    case Sight::resumed:
+    case OccurrenceKind::booted:
+    case OccurrenceKind::paused:
+    case OccurrenceKind::resumed:
       break;
     default:
       return;

@@ -16,7 +16,7 @@ namespace ballast {
 struct Excerpt {
   // An Occurrence that outlives its world.
   struct Record {
-    Sight what = Sight::booted;
+    OccurrenceKind what = OccurrenceKind::booted;
     EventId event;
     EventId cause;
     Time at;
@@ -60,7 +60,7 @@ struct Excerpt {
 };
 
 struct ExcerptOptions {
-  SightMask sights = all_sights;
+  OccurrenceMask occurrences = all_occurrences;
   std::vector<NodeId> nodes = {};  // empty means all
   Time from = {};
   Time until = Time::max();
@@ -74,7 +74,7 @@ class ExcerptRecorder final : public Recorder {
  public:
   ExcerptRecorder(const Scenario& scenario, ExcerptOptions options);
 
-  SightMask wants() const override { return all_sights; }
+  OccurrenceMask wants() const override { return all_occurrences; }
   void begin(const Scenario&, const World& world) override;
   void see(const Occurrence& seen, const World& world) override;
   void line(const HistoryLine&) override {}

@@ -120,17 +120,17 @@ class Writer {
       const Excerpt::Record& record = excerpt_.records[i];
       more += note(std::to_string(i - first + 1), record.text) + flows(record);
       if (!record.state.empty()) state(record);
-      if (record.what == Sight::crashed) end_words(record);
+      if (record.what == OccurrenceKind::crashed) end_words(record);
     }
     event(lane(head.node), head.at, instant, more);
   }
 
   // A flow ends only once, so each copy of a message gets its own.
   std::string flows(const Excerpt::Record& record) {
-    if (record.what != Sight::sent && record.what != Sight::received) return {};
+    if (record.what != OccurrenceKind::sent && record.what != OccurrenceKind::received) return {};
     std::uint64_t& open = open_flows_[record.message];
     const std::uint64_t base = record.message * Passage::most;
-    if (record.what == Sight::received)
+    if (record.what == OccurrenceKind::received)
       return open == 0 ? "" : fixed64(terminating_flow_ids, base + --open);
     std::string ids;
     while (open < std::max<std::uint64_t>(record.arrivals, 1))

@@ -21,8 +21,8 @@ std::string to_shiviz(const Excerpt& excerpt) {
     for (const std::size_t end = excerpt.end_of_step(i); i < end; ++i) {
       const Excerpt::Record& record = excerpt.records[i];
       text += (text.empty() ? "" : "; ") + record.text;
-      if (record.what == Sight::sent) sent_in[record.message] = clocks.size();
-      if (record.what != Sight::received) continue;
+      if (record.what == OccurrenceKind::sent) sent_in[record.message] = clocks.size();
+      if (record.what != OccurrenceKind::received) continue;
       const VectorClock& sent = clocks[sent_in[record.message]];
       for (const auto& [node, count] : sent) now[node] = std::max(now[node], count);
     }

@@ -9,8 +9,9 @@
 namespace ballast {
 namespace {
 
-constexpr SightMask with_message =
-    sight(Sight::sent) | sight(Sight::received) | sight(Sight::dropped) | sight(Sight::corrupted);
+constexpr OccurrenceMask with_message =
+    mask_of(OccurrenceKind::sent) | mask_of(OccurrenceKind::received) |
+    mask_of(OccurrenceKind::dropped) | mask_of(OccurrenceKind::corrupted);
 
 void pack_number(std::string& out, std::uint64_t number) {
   for (; number >= 32; number /= 32) out += static_cast<char>('_' + number % 32);
@@ -45,7 +46,7 @@ std::size_t common_prefix(std::string_view a, std::string_view b) {
 }
 
 bool is_outline(const Occurrence& seen) {
-  if (seen.fact == nullptr) return (sight(seen.what) & (with_message | PackedTrace::links)) == 0;
+  if (seen.fact == nullptr) return (mask_of(seen.what) & (with_message | PackedTrace::links)) == 0;
   return seen.fact->is<TermStarted>() || seen.fact->is<Campaigned>() || seen.fact->is<Elected>() ||
          seen.fact->is<SteppedDown>();
 }
@@ -85,7 +86,7 @@ void PackedTrace::begin(const World& world) {
 }
 
 void PackedTrace::see(const Occurrence& seen, const World& world, bool in_window) {
-  if (seen.what == Sight::flushed) return;
+  if (seen.what == OccurrenceKind::flushed) return;
   if (in_window) {
     if (in_window_++ == 0) {
       before_window_ = count_;
@@ -98,7 +99,8 @@ void PackedTrace::see(const Occurrence& seen, const World& world, bool in_window
   }
 }
 
-std::size_t PackedTrace::kind_of(Sight what, std::string_view name, std::string_view outcome) {
+std::size_t PackedTrace::kind_of(OccurrenceKind what, std::string_view name,
+                                 std::string_view outcome) {
   for (std::size_t i = 0; i < kinds_.size(); ++i) {
     if (kinds_[i].what == what && kinds_[i].name == name && kinds_[i].outcome == outcome) return i;
   }
@@ -113,10 +115,10 @@ void PackedTrace::format_fields(const Occurrence& seen, const World& world) {
   JsonWriter w(text_, JsonWriter::Style::typed);
   if (seen.fact != nullptr) {
     seen.fact->kind().write(w, *seen.fact);
-  } else if ((sight(seen.what) & with_message) == 0) {
+  } else if ((mask_of(seen.what) & with_message) == 0) {
     append_trace_details(text_, seen, world);
     if (!text_.empty()) (text_ += '}')[0] = '{';
-  } else if (seen.what == Sight::sent || seen.what == Sight::corrupted ||
+  } else if (seen.what == OccurrenceKind::sent || seen.what == OccurrenceKind::corrupted ||
              seen.message < first_message_) {
     w.begin_object();
     world.pools()[seen.payload].write_members(seen.payload.slot, w);
@@ -144,10 +146,10 @@ void PackedTrace::add(const Occurrence& seen, const World& world) {
     } else if (const auto* ended = seen.fact->get_if<Ended>()) {
       key = ended->ticket.value;
     }
-  } else if ((sight(seen.what) & with_message) != 0) {
+  } else if ((mask_of(seen.what) & with_message) != 0) {
     name = world.pools()[seen.payload].message_name(seen.payload.slot);
-    if (seen.what == Sight::dropped) outcome = name_of(seen.reason);
-    if (seen.what == Sight::sent) first_message_ = std::min(first_message_, seen.message);
+    if (seen.what == OccurrenceKind::dropped) outcome = name_of(seen.reason);
+    if (seen.what == OccurrenceKind::sent) first_message_ = std::min(first_message_, seen.message);
   }
   const std::size_t kind = kind_of(seen.what, name, outcome);
   format_fields(seen, world);

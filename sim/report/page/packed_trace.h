@@ -37,7 +37,8 @@ class PackedTexts {
 class PackedTrace {
  public:
   // Timers and writes link the causes, so a page with messages always has them.
-  static constexpr SightMask links = sight(Sight::fired) | sight(Sight::persisted);
+  static constexpr OccurrenceMask links =
+      mask_of(OccurrenceKind::fired) | mask_of(OccurrenceKind::persisted);
 
   void begin(const World& world);
   void see(const Occurrence& seen, const World& world, bool in_window);
@@ -50,12 +51,12 @@ class PackedTrace {
   static constexpr std::uint64_t longest_outline = 100'000;
 
   struct Kind {
-    Sight what;
+    OccurrenceKind what;
     std::string name;
     std::string_view outcome;  // of an operation, or the reason of a drop
     std::uint32_t last_key = 0;
   };
-  std::size_t kind_of(Sight what, std::string_view name, std::string_view outcome);
+  std::size_t kind_of(OccurrenceKind what, std::string_view name, std::string_view outcome);
   void add(const Occurrence& seen, const World& world);
   void format_fields(const Occurrence& seen, const World& world);
 

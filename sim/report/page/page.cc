@@ -60,7 +60,7 @@ class RecordCounter final : public Recorder {
  public:
   RecordCounter(TraceLevel level, EventId event, Time at)
       : wants_(TraceSink(level, 0).wants()), event_(event), at_(at) {}
-  SightMask wants() const override { return wants_; }
+  OccurrenceMask wants() const override { return wants_; }
   void see(const Occurrence& seen, const World&) override {
     ++all_;
     if (event_ ? seen.event <= event_ : seen.at <= at_) ++before_;
@@ -76,7 +76,7 @@ class RecordCounter final : public Recorder {
   }
 
  private:
-  SightMask wants_;
+  OccurrenceMask wants_;
   EventId event_;
   Time at_;
   std::uint64_t all_ = 0;

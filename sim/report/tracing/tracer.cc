@@ -52,7 +52,7 @@ std::size_t Tracer::find(const Index& index, const Key& wanted) {
   return found == index.end() ? none : found->second;
 }
 
-SightMask Tracer::wants() const { return all_sights; }
+OccurrenceMask Tracer::wants() const { return all_occurrences; }
 
 void Tracer::begin(const Scenario& scenario, const World& world) {
   world_ = &world;
@@ -61,42 +61,43 @@ void Tracer::begin(const Scenario& scenario, const World& world) {
 }
 
 void Tracer::see(const Occurrence& seen, const World& world) {
-  if (seen.what == Sight::stated && seen.fact->get_if<Invoked>() != nullptr) ++invocations_;
+  if (seen.what == OccurrenceKind::stated && seen.fact->get_if<Invoked>() != nullptr)
+    ++invocations_;
   if (seen.at < from_ || seen.at > until_) return;
   run_.full = run_.steps.size() + run_.spans.size() >= most_records;
   if (run_.full) return;
   run_.ended = seen.at;
   Pause& pause = pauses_[seen.node.value];
   switch (seen.what) {
-    case Sight::booted:
+    case OccurrenceKind::booted:
       pause = {};
       add_step(seen, "boot");
       return;
-    case Sight::fired:
+    case OccurrenceKind::fired:
       add_step(seen, "timer " + std::string(world.process(seen.node).timer_name(seen.timer)));
       return;
-    case Sight::received:
+    case OccurrenceKind::received:
       return received(seen);
-    case Sight::sent:
+    case OccurrenceKind::sent:
       return sent(seen);
-    case Sight::stated:
+    case OccurrenceKind::stated:
       return stated(seen);
-    case Sight::dropped:
+    case OccurrenceKind::dropped:
       return dropped(seen);
-    case Sight::crashed:
+    case OccurrenceKind::crashed:
       return crashed(seen);
-    case Sight::flushed:
+    case OccurrenceKind::flushed:
       if (const std::size_t step = find(steps_, {seen.cause.value}); step != none) {
         extend(run_.steps[step].scope, seen.at);
       }
       return;
-    case Sight::paused:
+    case OccurrenceKind::paused:
       if (pause.to != Time::max()) pause = {seen.at, Time::max()};
       return;
-    case Sight::resumed:
+    case OccurrenceKind::resumed:
       if (!world.is_paused(seen.node)) pause.to = seen.at;
       return;
-    case Sight::lifted:
+    case OccurrenceKind::lifted:
       if (std::get_if<condition::Clog>(seen.condition) == nullptr) return;
       last_clog_[{seen.node.value, seen.peer.value}] = unclogged_.size();
       unclogged_.push_back(seen.at);
@@ -160,8 +161,8 @@ void Tracer::stated(const Occurrence& seen) {
     const std::size_t root = find(open_requests_, key(returned->request, seen.node));
     if (root == none) return;
     open_requests_.erase(key(returned->request, seen.node));
-    const std::string_view error = returned->outcome == Returning::fail ? "failed" : "timeout";
-    close(root, seen.at, returned->outcome == Returning::ok ? "" : error);
+    const std::string_view error = returned->outcome == Completion::fail ? "failed" : "timeout";
+    close(root, seen.at, returned->outcome == Completion::ok ? "" : error);
     run_.returns.push_back(origin(step, root));
   }
 }

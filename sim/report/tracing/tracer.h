@@ -58,7 +58,7 @@ class Tracer final : public Recorder {
   // Traces the events between these two true times.
   explicit Tracer(Time from = {}, Time until = Time::max()) : from_(from), until_(until) {}
 
-  SightMask wants() const override;
+  OccurrenceMask wants() const override;
   void see(const Occurrence& seen, const World& world) override;
   void begin(const Scenario& scenario, const World& world) override;
   void line(const HistoryLine&) override {}

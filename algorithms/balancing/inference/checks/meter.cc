@@ -74,7 +74,7 @@ class InferenceMeter final : public Meter {
     if (found == nullptr) return;
     const Open open = std::exchange(*found, {});
     if (heard.at < objective_.from) return;
-    if (f.outcome != Returning::ok)
+    if (f.outcome != Completion::ok)
       return record(open, std::max(heard.at, saturating_add(open.sent, objective_.timeout)));
     record(open, heard.at);
     tokens_ += static_cast<std::uint64_t>(open.answer);
