@@ -56,7 +56,7 @@ struct Gossip {
 struct Page {
   std::uint64_t id = 0;  // a retry keeps it
   AlertSet firing;
-  AlertSet repeated;  // the firing alerts that an earlier page has told
+  AlertSet repeated;  // the firing alerts that an earlier page already reported
   AlertSet resolved;
   static constexpr std::string_view name = "Page";
   static constexpr auto fields =

@@ -239,7 +239,7 @@ Plan Planner::least_loaded(std::span<const Shard> shards) const {
   return plan;
 }
 
-// Makes one move, from the busiest server that allows any.
+// Moves one replica to a less loaded server. Tries the busiest server first.
 bool Planner::improve(std::span<const Shard> shards, Plan& plan, Loads& loads) const {
   const Ranking servers = by_load(eligible_, loads);
   for (std::size_t from = servers.size() - 1; from > 0; --from) {

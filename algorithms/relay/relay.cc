@@ -21,8 +21,8 @@ struct Nothing {  // a relay has no messages and no records
 enum class Timer : std::uint8_t { none };
 constexpr auto enumerators(Timer) { return std::array<std::string_view, 1>{"none"}; }
 
-//   turns    each member in its turn
-//   chance   each member equally likely
+//   turns    round robin
+//   chance   uniformly at random
 //   client   the same member for all requests of a client
 enum class Pick : std::uint8_t { turns, chance, client };
 constexpr auto enumerators(Pick) {

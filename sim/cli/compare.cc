@@ -231,7 +231,7 @@ std::string ComparisonPrinter::requests_as_text() const {
               ? "\nEvery value got the same requests at the same times. "
               : "\nThe requests differ between values, because clients react to answers. ";
   text +=
-      "The intervals of the\ndifferences of one measure hold jointly; a difference is real if "
+      "The intervals are\ncorrected for multiple comparisons. A difference is real if "
       "its interval excludes 0.\n";
   const bool any_failed =
       std::any_of(result_.variants.begin(), result_.variants.end(),
@@ -239,8 +239,8 @@ std::string ComparisonPrinter::requests_as_text() const {
   if (any_failed) text += "A" + std::string(failures_count.substr(1)) + ".\n";
   if (any_differ) {
     text +=
-        "Where more requests failed under one value than under the other, no difference in latency "
-        "is\ncalled real: requests that fail leave the others more room.\n";
+        "If more requests failed under one value than under the other, no difference in latency "
+        "is\ncalled real: a failed request takes load away, so the others are faster.\n";
   }
   return text;
 }

@@ -122,7 +122,7 @@ ExitCode execute_run(const Arguments& arguments) {
                 paint);
   if (!print(text)) return ExitCode::io_error;
   if (recorded.diverged) {
-    complain("ballast: the same run came out differently the second time: not deterministic\n");
+    complain("ballast: not deterministic: a second run with the same seed gave another result\n");
     complain(why_not_deterministic(scenario));
   }
   if (*interrupted() != 0) return ExitCode::interrupted;

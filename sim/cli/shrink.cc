@@ -121,8 +121,8 @@ ExitCode execute_shrink(const Arguments& arguments) {
   const Shrunk shrunk =
       shrink(*given.scenario, outcome, {jobs, whole_milliseconds(limit), interrupted(), true});
   if (!shrunk.reproduced) {
-    complain("ballast shrink: the schedule as it happened does not violate " +
-             outcome.violations.front().property + " any more\n");
+    complain("ballast shrink: a replay with the recorded faults does not violate " +
+             outcome.violations.front().property + "\n");
     return ExitCode::diverged;
   }
   const ShrunkFiles files = shrunk_files(shrunk, place);

@@ -103,10 +103,11 @@ void read_shards(const Arguments& arguments, SweepCommand& command) {
   if (!command.emit && !command.shard) return;
   if (command.until_covered) {
     throw UsageError{
-        "--until-covered is for one process: a shard does not know what the others reached"};
+        "--until-covered does not work with shards: a shard cannot see the goals of the others"};
   }
   if (command.fail_fast) {
-    throw UsageError{"--fail-fast is for one process: a shard does not know what the others found"};
+    throw UsageError{
+        "--fail-fast does not work with shards: a shard cannot see the failures of the others"};
   }
 }
 

@@ -10,7 +10,7 @@ namespace {
 
 using Kind = Value::Kind;
 
-// Checks keep tables by log index, slot and revision, which a wild number would blow up.
+// Checks keep tables by log index, slot and revision. A huge number would exhaust the memory.
 constexpr std::uint64_t last_position = 10'000'000;
 // From a millisecond to a day. Durations are multiples of the patience, and must not overflow.
 constexpr Limits patiences{1'000'000, 86'400'000'000'000};

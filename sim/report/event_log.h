@@ -30,7 +30,7 @@ struct LoggedEvent {
   std::optional<RequestId> request;      // sent, received: set for a request or a response
   Response response;                     // sent, received: of a response
   DropReason reason = DropReason::lost;  // dropped
-  std::uint64_t lost = 0;                // crashed: records
+  std::uint64_t lost = 0;                // crashed: the number of lost records
   std::optional<Fact> fact;              // stated
   std::string name;   // of the message, of the timer, or the sentence of a broken rule
   std::string state;  // of the node: received, before it handled the message; sent, of an

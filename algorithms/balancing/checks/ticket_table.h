@@ -9,8 +9,8 @@
 
 namespace ballast {
 
-// REQUIRES that an Entry has a member `bool ended`. Tickets are given out in order, so that a queue
-// is enough: it holds no more than what was admitted since the oldest request that has not ended.
+// REQUIRES that an Entry has a member `bool ended`. Tickets are numbered in order, so the table is
+// a queue. Its front is the oldest request that has not ended.
 template <class Entry>
 class TicketTable {
  public:

@@ -44,7 +44,7 @@ struct BoundedLoad final : PolicyOf<BoundedLoad, Options> {
   static constexpr PickRule rule = PickRule::nothing;
 
   HashRing ring;
-  std::vector<std::uint64_t> before;  // by place: the weights of the candidates before it
+  std::vector<std::uint64_t> before;  // for each candidate, the total weight of the earlier ones
   std::uint64_t total_weight = 0;
   std::uint64_t active = 0;  // requests that have not ended, at whatever endpoint
   std::vector<std::size_t> order;

@@ -142,9 +142,9 @@ struct Config {
             "value. A leader with a majority waits at most two intervals for a fast quorum.")
           .at_least(1'000'000),
       field("recovery_timeout", &Config::recovery_timeout,
-            "An uncommitted instance is recovered after one or two of these timeouts (4.7), or "
-            "after up to nine if its owner still sends messages. The wait doubles with each "
-            "ballot. Drawn from this range each time.")
+            "The period of the timer that recovers uncommitted instances (4.7), drawn from this "
+            "range. An instance waits one or two periods, or up to nine while its owner still "
+            "sends messages. The wait doubles with each ballot.")
           .at_least(1'000'000),
       field("machine", &Config::machine, "The state machine that the commands drive."),
       field("bug", &Config::bug, "The mutant to run; none for the correct algorithm.")};

@@ -56,7 +56,8 @@ class Layout final : public FactListener {
   Notable is_current(NodeId node) const { return Notable{edits_ == 0 || node == editor_}; }
 
   std::uint64_t edits_ = 0;
-  NodeId editor_;  // was the first to state the latest edit, and has repeated none since
+  // The node that stated the latest edit first. None once that node restates an older edit.
+  NodeId editor_;
   ShardMap map_;
   std::vector<Version> versions_;  // by epoch
   Epoch predecessor_;

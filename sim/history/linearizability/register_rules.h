@@ -55,9 +55,10 @@ class RegisterRules {
   bool only_itself(std::uint32_t) const { return false; }
   // The first operation to return of those called after `position` that observe the state.
   std::uint32_t awaited(std::uint32_t state, std::uint32_t position) const;
-  // Lists the classes of unknown appends that lead from a state to an observed state, so that the
-  // search can skip hundreds of others. Applies if there are only reads and appends of single
-  // elements, and each unknown append has a unique element. The state then shows which took effect.
+  // A history may have hundreds of appends of unknown outcome. kinds_at() lists only those that
+  // lead from a state to a list that was read, and the search skips the others. knows_kinds() says
+  // whether this applies: the history has only reads and appends of single elements, and each
+  // unknown append has a unique element.
   bool knows_kinds() const { return knows_kinds_; }
   std::span<const std::uint32_t> kinds_at(std::uint32_t state) const {
     return std::span(kinds_).subspan(kinds_begin_[state],
@@ -78,7 +79,7 @@ class RegisterRules {
     bool contrasts = false;  // a cas that was refused, a delete that found something
     bool known = false;
     bool overwrites = false;
-    std::uint32_t wanted = 0;  // the state that it must find, or must not if it contrasts
+    std::uint32_t wanted = 0;  // the required state; with `contrasts`, the forbidden state
     std::uint32_t target = 0;  // the state that a write or a cas leaves
     Word tail = nil;           // of an append
     std::uint32_t called = 0;

@@ -87,7 +87,7 @@ class WriteOrders {
   OrderRules rules_;
   std::vector<std::uint32_t> members_;
   std::vector<Edge> edges_;
-  std::vector<LooseWrites> keys_;  // with places of members instead of transactions
+  std::vector<LooseWrites> keys_;  // these name a transaction by its index in members_
   std::vector<Choice> choices_;
   bool too_many_ = false;
 };

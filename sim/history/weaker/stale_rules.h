@@ -119,7 +119,7 @@ class StaleRules : public PlainRules {
   }
 
   std::size_t versions_;
-  WordTable words_;  // that somebody observes
+  WordTable words_;  // the values that some operation observes
   std::map<std::vector<std::uint32_t>, std::uint32_t> numbers_;
   std::vector<std::vector<std::uint32_t>> windows_;  // by state
   std::uint32_t initial_ = 0;
