@@ -213,7 +213,8 @@ std::string json_schema(const TypeInfo& root, std::string_view title);
 //   if (const Value* given = object.take("config")) spec.read(*given, config, reader);
 //   ... std::any_cast<const raft::Config&>(config)
 struct ConfigSpec {
-  TypeInfo info = {};
+  // A function, because describing all options of all algorithms would slow down every start.
+  TypeInfo (*info)() = [] { return TypeInfo{}; };
   std::any defaults = {};  // a Config as default-constructed
   // The `any` arguments hold this Config. Reading leaves absent members unchanged.
   bool (*read)(const Value& v, std::any& config, Reader& r) = nullptr;
@@ -226,7 +227,7 @@ struct ConfigSpec {
 template <Described Config>
 [[gnu::cold]] ConfigSpec config_spec() {
   ConfigSpec spec;
-  spec.info = type_info<Config>();
+  spec.info = [] { return type_info<Config>(); };
   spec.defaults = Config{};
   spec.read = [](const Value& v, std::any& config, Reader& r) {
     return ballast::read(v, *std::any_cast<Config>(&config), r);

@@ -66,7 +66,7 @@ std::vector<Entry> algorithm_entries() {
     details += details.empty() ? "Serves no requests.\n\n" : ".\n\n";
     entries.push_back(
         {std::string(info.name), std::string(info.summary),
-         details + options(info.config.info) + figure_list(info.name) + goals(info.goals)});
+         details + options(info.config.info()) + figure_list(info.name) + goals(info.goals)});
   }
   return entries;
 }
@@ -77,7 +77,7 @@ std::vector<Entry> policy_entries() {
     if (each.kind != "policy") continue;
     std::string details;
     if (!each.source.empty()) details += wrap("Source: ", each.source, 2) + "\n";
-    details += each.options == nullptr ? options({}) : options(each.options().info);
+    details += each.options == nullptr ? options({}) : options(each.options().info());
     entries.push_back({std::string(each.name), std::string(each.summary), details});
   }
   return entries;

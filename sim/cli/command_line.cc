@@ -87,9 +87,7 @@ class CommandLine {
     for (const OptionSpec& option : program.options) declare_option(app_, option);
     for (const auto make_spec : all_commands) {
       const CommandSpec& spec = commands_.emplace_back(make_spec());
-      CLI::App* sub = app_.add_subcommand(std::string(spec.name), std::string(spec.summary));
-      sub->footer(examples_of(spec));
-      for (const OptionSpec& option : spec.options) declare_option(*sub, option);
+      app_.add_subcommand(std::string(spec.name), std::string(spec.summary));
     }
     app_.require_subcommand(0, 1);  // in "describe check", "check" is an argument
   }
@@ -100,6 +98,7 @@ class CommandLine {
       return ExitCode::usage;
     }
     find_command(words);
+    if (command_ != nullptr) declare_command();
     try {
       app_.parse(std::vector<std::string>(words.rbegin(), words.rend()));  // CLI11 reads backwards
     } catch (const CLI::CallForHelp&) {
@@ -131,7 +130,14 @@ class CommandLine {
   }
 
  private:
-  const CLI::App& parser() const { return *app_.get_subcommand(std::string(command_->name)); }
+  CLI::App& parser() { return *app_.get_subcommand(std::string(command_->name)); }
+
+  // Declaring the options of all commands would slow down every start.
+  void declare_command() {
+    CLI::App& app = parser();
+    app.footer(examples_of(*command_));
+    for (const OptionSpec& option : command_->options) declare_option(app, option);
+  }
 
   // Also rejects unknown commands and options, because CLI11 would not suggest a correction.
   void find_command(const std::vector<std::string>& words) {

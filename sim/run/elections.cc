@@ -53,7 +53,7 @@ std::optional<DurationRange> timeout_of(const NodeGroup& group, const std::any& 
 std::optional<Timeouts> timeouts_of(const Scenario& scenario) {
   std::uint32_t first = 1;
   for (const NodeGroup& group : scenario.groups) {
-    const std::vector<FieldInfo>& options = group.algorithm->config.info.fields;
+    const std::vector<FieldInfo> options = group.algorithm->config.info().fields;
     const bool elects = std::any_of(options.begin(), options.end(), [](const FieldInfo& option) {
       return option.name == timeout_option;
     });

@@ -20,7 +20,7 @@ TypeInfo group_info() {
   std::vector<TypeInfo> configs;
   for (const AlgorithmInfo& info : algorithms()) {
     names.push_back(info.name);
-    configs.push_back(info.config.info);
+    configs.push_back(info.config.info());
     configs.back().name = info.name;
   }
   std::vector<TypeInfo> changes = configs;
@@ -56,7 +56,7 @@ TypeInfo detector_info() {
   std::vector<TypeInfo> forms;
   for (const AlgorithmInfo& info : algorithms()) {
     if (!info.detects) continue;
-    TypeInfo options = info.config.info;
+    TypeInfo options = info.config.info();
     options.name = info.name;
     forms.push_back(TypeInfo::named(std::move(options)));
   }

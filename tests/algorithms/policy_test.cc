@@ -28,7 +28,7 @@ TEST_CASE("more than thirty policies are known by name, in order, and listed for
     CHECK(!entry.summary.empty());
     CHECK(!entry.source.empty());
     REQUIRE((entry.options != nullptr));
-    for (const FieldInfo& option : entry.options().info.fields) CHECK(!option.doc.empty());
+    for (const FieldInfo& option : entry.options().info().fields) CHECK(!option.doc.empty());
   }
   CHECK(listed == names);
 }

@@ -187,7 +187,7 @@ TEST_CASE("a tree composed by hand describes named alternatives as the reader ta
 
 TEST_CASE("a registry reads and writes a configuration without knowing its type") {
   const ConfigSpec spec = config_spec<Retry>();
-  CHECK(spec.info.fields.size() == 2);
+  CHECK(spec.info().fields.size() == 2);
   Problems problems;
   const auto v = parse_json(R"({"attempts": 4})", "t", problems);
   REQUIRE(v);

@@ -60,7 +60,7 @@ std::vector<std::string> without_bug(const Scenario& scenario) {
   const bool apart = resolved.find("\"unsafe_quorums\": true") != std::string::npos;
   for (const NodeGroup& group : scenario.groups) {
     const std::string config = "nodes." + group.name + ".config.";
-    for (const FieldInfo& option : group.algorithm->config.info.fields) {
+    for (const FieldInfo& option : group.algorithm->config.info().fields) {
       if (option.name == "bug") settings.push_back(config + "bug=none");
       if (option.name == "quorums" && apart) settings.push_back(config + "quorums=majority");
       if (option.name == "fast_quorum" && apart) settings.push_back(config + "fast_quorum=0");
