@@ -187,9 +187,9 @@ class World {
   }
   bool refuses_to_start(NodeId node) const { return at(node).unreadable_from != intact; }
   // The run's memory use in bytes of a fixed-width encoding, and so the same on every machine:
-  // messages, pending events and journals.
+  // messages, journals, pending events, and steps that wait for a flush.
   std::uint64_t bytes_held() const {
-    return pools_.bytes() + bytes_journalled_ + queue_.size() * 64;
+    return pools_.bytes() + bytes_journalled_ + queue_.size() * 64 + held_.in_use() * 512;
   }
 
  private:

@@ -391,8 +391,9 @@ TEST_CASE("bytes_held counts each message once, whether in flight or waiting for
     step.broadcast(Note{7});
   });
   TestWorld sim({.stubs = {stub, stub, stub}, .flush = slow, .wanted = 0});
-  // A journal record of 2 words (which kind, which number), a message of 2, and a flush to come.
-  CHECK(sim.world.bytes_held() == 16 + 16 + 64);
+  // A journal record of 2 words (which kind, which number), a message of 2, a flush to come, and
+  // the step that waits for it.
+  CHECK(sim.world.bytes_held() == 16 + 16 + 64 + 512);
   sim.run_until(10_ms);
   CHECK(sim.world.bytes_held() == 16 + 16 + 2 * 64);  // one message, two arrivals
   sim.run_until(20_ms);
