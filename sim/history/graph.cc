@@ -36,7 +36,7 @@ class Tarjan {
     std::uint32_t next = 0;  // arc
   };
 
-  void enter(std::uint32_t node) {
+  [[gnu::always_inline]] void enter(std::uint32_t node) {
     index_[node] = low_[node] = ++count_;
     frames_.push_back({node, begin_[node]});
     open_.push_back(node);
