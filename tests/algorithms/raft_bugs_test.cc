@@ -48,6 +48,30 @@ TEST_CASE(
   }
 }
 
+TEST_CASE("raft bug appends_in_successors_term: a deposed leader appends one more request") {
+  for (const Bug bug : {Bug{}, Bug{"appends_in_successors_term"}}) {
+    CAPTURE(bug);
+    RaftBench node({n1, n2, n3}, with_bug(bug));
+    node.be_elected();
+    node.receive(n2, append_entries(2, 1, 1, {}));
+    node.ask(write(1, 5));
+    node.ask(write(2, 6));
+    CHECK(node.state().last_index == LogIndex{bug == Bug{} ? 1u : 2u});
+    CHECK(node.state().last_term == Term{bug == Bug{} ? 1u : 2u});
+  }
+}
+
+TEST_CASE("raft bug heartbeat_lowers_term: after a late heartbeat a node votes again") {
+  for (const Bug bug : {Bug{}, Bug{"heartbeat_lowers_term"}}) {
+    CAPTURE(bug);
+    RaftBench node({n1, n2, n3}, with_bug(bug));
+    node.receive(n2, RequestVote{Term{2}, {}, {}});
+    node.receive(n3, append_entries(1, 0, 0, {}));
+    const auto step = node.receive(n3, RequestVote{Term{2}, {}, {}});
+    CHECK(step.message<VoteReply>().vote == (bug == Bug{} ? Vote::already_voted : Vote::granted));
+  }
+}
+
 TEST_CASE("raft bug append_without_previous_check: entries are appended to a log that differs") {
   for (const Bug bug : {Bug{}, Bug{"append_without_previous_check"}}) {
     CAPTURE(bug);

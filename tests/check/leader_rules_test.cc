@@ -114,6 +114,24 @@ TEST_CASE("candidate term not in log: the entry may directly follow a snapshot o
   CHECK_FALSE(claims.accepted());
 }
 
+TEST_CASE("leader term durable: followers may append before Elected, but not before the term") {
+  Group rafts = group;
+  rafts.algorithm = "raft";
+  Claims claims("leader_term_durable", rafts);
+  append_on(claims, {n2}, 1, {1});  // an initial log, whose term had no election
+  claims.state(n1, TermStarted{Term{1}});
+  claims.state(n2, VoteGranted{Term{2}, n1});
+  SUBCASE("the candidate's term is durable") {
+    claims.state(n1, TermStarted{Term{2}});
+    append_on(claims, {n2}, 2, {2});
+    CHECK(claims.accepted());
+  }
+  SUBCASE("the candidate's term is not") {
+    append_on(claims, {n2}, 2, {2});
+    CHECK(mentions(claims, "the disk of the candidate n1 still has term 1"));
+  }
+}
+
 TEST_CASE("quorum log: a committed entry is on the disks of a majority") {
   Claims claims("quorum_log", group);
   append_on(claims, {n1, n2, n3}, 1, {1});

@@ -1,0 +1,68 @@
+#include <algorithm>
+#include <map>
+#include <vector>
+
+#include "sim/protocol/checker.h"
+#include "sim/protocol/tracking/node_logs.h"
+#include "sim/protocol/tracking/per_node.h"
+
+namespace ballast {
+namespace {
+
+// Figure 2: currentTerm is persistent. A leader that loses its term in a crash can win that term
+// again, and create other entries with the same indexes. That needs several coincidences; this
+// check objects as soon as a follower holds an entry of such a term.
+class LeaderTermDurable final : public Checker {
+ public:
+  explicit LeaderTermDurable(const Group& group) : applies_(group.algorithm == "raft") {}
+
+  void subscribe(Subscriptions& to) override {
+    if (!applies_) return;   // other algorithms need not state their terms
+    to.tracker<NodeLogs>();  // the first entry of a term is notable
+    to.hear<TermStarted, VoteGranted>(this);
+    to.hear_notable<Appended>(this);
+  }
+
+  // A fact is heard only when the records before it are durable.
+  void on(const TermStarted& started, const HeardFact& heard) {
+    durable_[heard.node] = std::max(durable_[heard.node], started.term);
+  }
+  void on(const VoteGranted& vote, const HeardFact& heard) {
+    votes_[vote.term].push_back({vote.candidate, heard.event});
+  }
+
+  void on(const Appended& appended, const HeardFact& heard) {
+    const auto votes = votes_.find(appended.term);
+    if (votes == votes_.end()) return;  // the option initial_log
+    for (const Vote& vote : votes->second) {
+      if (durable_[vote.candidate] >= appended.term) return;
+    }
+    const Vote& vote = votes->second.back();
+    raise(heard,
+          Sentence("{} appended entry {} of term {} at {}, but the disk of the candidate {} still "
+                   "has term {}",
+                   heard.node, appended.index, appended.term, heard.at, vote.candidate,
+                   durable_[vote.candidate]),
+          {vote.event});
+  }
+
+ private:
+  struct Vote {
+    NodeId candidate;
+    EventId event;
+  };
+
+  bool applies_;
+  PerNode<Term> durable_;
+  std::map<Term, std::vector<Vote>> votes_;
+};
+
+const RegisterCheck<LeaderTermDurable> leader_term_durable_check({
+    .name = "leader_term_durable",
+    .summary = "No log holds an entry of a term before that term is on its leader's disk.",
+    .source = "Ongaro and Ousterhout 2014, Figure 2, persistent state; sofa-jraft PR 1245",
+    .rank = 195,
+});
+
+}  // namespace
+}  // namespace ballast
