@@ -197,9 +197,9 @@ struct EndpointView {
              field("active", &EndpointView::active)};
 };
 struct BalancerState {
-  std::uint64_t admitted = 0;   // in this life
-  std::uint64_t in_flight = 0;  // requests in flight
-  std::uint64_t round = 0;      // of probes
+  std::uint64_t admitted = 0;  // in this life
+  std::uint64_t in_flight = 0;
+  std::uint64_t round = 0;  // of probes
   std::vector<EndpointView> endpoints;
   std::uint64_t policy = 0;  // digest of its state
   std::uint64_t limit = 0;   // the concurrency limit, if there is a limiter

@@ -48,9 +48,11 @@ void Balancer::on_start(Step<Balancer>& step) {
   if (config_.outlier) {
     outlier_.emplace(*config_.outlier, members_.size());
     step.set_timer(Timer::sweep, config_.outlier->interval);
-    // Checks see how a request ends, but not its single attempts. In panic, ejections do not show.
-    const bool shows = config_.retries == 0 && !config_.hedge && config_.panic_threshold.is_zero();
-    if (shows && config_.outlier->consecutive > 0 && outlier_->may_eject()) {
+    // Checks cannot verify the rule if a request has several attempts, because only its end is a
+    // fact, or if panic keeps ejected endpoints up.
+    const bool is_checked =
+        config_.retries == 0 && !config_.hedge && config_.panic_threshold.is_zero();
+    if (is_checked && config_.outlier->consecutive > 0 && outlier_->may_eject()) {
       step.observe(EjectionRuleSet{config_.outlier->consecutive});
     }
   }

@@ -19,7 +19,10 @@ class Checks::Wiring final : public Subscriptions {
   Wiring(Checks& checks, const Checks* original, Range scope, Checker* checker, FactSet& facts)
       : checks_(checks), original_(original), scope_(scope), checker_(checker), facts_(facts) {}
 
+  void applies_after(const FactKind& kind) override { precondition = &kind; }
   void watch(WorldWatcher* watcher) override { checks_.watchers_.push_back(watcher); }
+
+  const FactKind* precondition = nullptr;
 
  private:
   void add(const FactKind& kind, Handler handler, Notable only) override {
@@ -40,19 +43,19 @@ class Checks::Wiring final : public Subscriptions {
     checks_.handlers_.push_back(handler);
   }
 
-  FactListener* find_tracker(const ListenerFactory& factory) override {
+  FactListener* find_tracker(const ListenerFactory& factory, const FactSet* judged) override {
+    const Member& found = tracker_of(factory);
+    facts_ |= judged != nullptr ? *judged : found.facts;
+    return found.listener.get();
+  }
+  const Member& tracker_of(const ListenerFactory& factory) {
     for (const Member& tracker : checks_.trackers_) {
-      if (tracker.factory == &factory && tracker.scope == scope_) return use(tracker);
+      if (tracker.factory == &factory && tracker.scope == scope_) return tracker;
     }
     Member tracker = checks_.make(factory, scope_, original_);
     Wiring wiring(checks_, original_, scope_, nullptr, tracker.facts);
     tracker.listener->subscribe(wiring);
-    checks_.trackers_.push_back(std::move(tracker));
-    return use(checks_.trackers_.back());
-  }
-  FactListener* use(const Member& tracker) {
-    facts_ |= tracker.facts;
-    return tracker.listener.get();
+    return checks_.trackers_.emplace_back(std::move(tracker));
   }
 
   Checks& checks_;
@@ -117,6 +120,7 @@ void Checks::add_check(std::size_t check, Range scope, const Checks* original) {
     checker.violations_ = violations_.get();
     Wiring wiring(*this, original, scope, &checker, active.facts);
     checker.subscribe(wiring);
+    if (wiring.precondition != nullptr) active.precondition = wiring.precondition;
     if (&factory == &factory_of<StateMatchesFacts>) {
       accounts_[scope.first] = static_cast<StateMatchesFacts*>(&checker);
     }
@@ -216,6 +220,7 @@ void Checks::release() {
 }
 
 std::uint64_t Checks::heard(const Active& check) const {
+  if (check.precondition != nullptr && stated({check.precondition}) == 0) return 0;
   return check.info.scope == CheckScope::group ? count(check.facts, server_groups_)
                                                : stated(check.facts);
 }

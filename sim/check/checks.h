@@ -67,6 +67,7 @@ class Checks {
   struct Active {
     CheckInfo info;
     FactSet facts;
+    const FactKind* precondition = nullptr;  // see Subscriptions::applies_after()
   };
   const std::vector<Active>& active() const { return active_; }
   // The number of facts that the check has judged.

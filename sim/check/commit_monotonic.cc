@@ -8,7 +8,7 @@ namespace {
 class CommitMonotonic final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
-    commitments_ = to.tracker<Commitments>();
+    commitments_ = to.tracker<Commitments, Committed>();
     to.hear_notable<Committed>(this);
   }
 

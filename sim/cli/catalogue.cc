@@ -118,10 +118,11 @@ std::vector<Entry> fact_entries() {
 std::vector<Entry> check_entries() {
   const Checks all({{"server", {NodeId{1}}}}, 1, checks());
   std::vector<Entry> entries;
-  for (const auto& [info, heard] : all.active()) {
+  for (const Checks::Active& check : all.active()) {
+    const CheckInfo& info = check.info;
     std::string names;
     for (const FactKind* kind : fact_kinds()) {
-      if (heard.contains(*kind)) add_listed(names, kind->name);
+      if (check.facts.contains(*kind)) add_listed(names, kind->name);
     }
     std::string details = info.source.empty() ? "" : wrap("Source: ", info.source, 2);
     details += wrap("Facts: ", names, 2) + "\nNo options.\n";

@@ -147,11 +147,16 @@ class Subscriptions {
   }
 
   // Returns the one tracker of class T in this scope. A tracker hears each fact before the
-  // checkers do. A tracker that builds on another one calls this before hear().
-  template <class T>
+  // checkers do. A tracker that builds on another one calls this before hear(). The check counts
+  // as judging the facts Fs; without any, all facts of the tracker.
+  template <class T, class... Fs>
   T* tracker() {
-    return static_cast<T*>(find_tracker(factory_of<T>));
+    const FactSet judged = facts<Fs...>();
+    return static_cast<T*>(find_tracker(factory_of<T>, sizeof...(Fs) == 0 ? nullptr : &judged));
   }
+
+  // Reports say that the check has judged nothing unless a node has stated a fact of this kind.
+  virtual void applies_after(const FactKind& kind) = 0;
 
   // Asks for the calls of a WorldWatcher. This slows down every message, so a check should ask only
   // if Group::algorithm needs it.
@@ -167,7 +172,7 @@ class Subscriptions {
 
  private:
   virtual void add(const FactKind& kind, Handler handler, Notable only) = 0;
-  virtual FactListener* find_tracker(const ListenerFactory& factory) = 0;
+  virtual FactListener* find_tracker(const ListenerFactory& factory, const FactSet* judged) = 0;
 
   template <class L, class F>
   static Notable call(FactListener* listener, const HeardFact& heard) {

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "sim/base/text.h"
-#include "sim/kernel/handler_watch.h"
 #include "sim/kernel/world.h"
 
 namespace ballast {
@@ -19,13 +18,6 @@ struct Hanging {
   RunningHandler handler;
   int polls = 0;
 };
-
-std::string in_words(const RunningHandler& handler) {
-  const World& world = *handler.world;
-  return "the handler of " + std::string(world.process(handler.node).algorithm()) + " at " +
-         world.name(handler.node) + " for event " + with_commas(handler.event.value) + " at " +
-         to_text(world.now()) + " (seed " + std::to_string(world.seed()) + ")";
-}
 
 void poll_forever(void (*report)(const StuckHandler&)) {
   std::vector<Hanging> known;
@@ -41,12 +33,19 @@ void poll_forever(void (*report)(const StuckHandler&)) {
     known = std::move(now);
     for (const Hanging& hanging : known) {
       if (hanging.polls % polls_per_second != 0) continue;
-      report({in_words(hanging.handler), hanging.polls / polls_per_second});
+      report({hanging.handler, hanging.polls / polls_per_second});
     }
   }
 }
 
 }  // namespace
+
+std::string StuckHandler::place() const {
+  const World& world = *handler.world;
+  return "the handler of " + std::string(world.process(handler.node).algorithm()) + " at " +
+         world.name(handler.node) + " for event " + with_commas(handler.event.value) + " at " +
+         to_text(world.now()) + " (seed " + std::to_string(world.seed()) + ")";
+}
 
 void watch_for_endless_handlers(void (*report)(const StuckHandler&)) {
   std::thread(poll_forever, report).detach();

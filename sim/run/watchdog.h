@@ -3,12 +3,18 @@
 
 #include <string>
 
+#include "sim/kernel/handler_watch.h"
+
 namespace ballast {
 
 // A handler that has been running for a long time. A handler usually takes microseconds.
 struct StuckHandler {
-  std::string place;  // "the handler of raft at n2 for event 17 at 1.2 s (seed 7)"
-  int seconds = 0;    // of real time
+  RunningHandler handler;
+  int seconds = 0;  // of real time
+
+  // "the handler of raft at n2 for event 17 at 1.2 s (seed 7)". Reads the handler's world, so call
+  // this only for a handler that is not expected to return.
+  std::string place() const;
 };
 
 // Starts a thread that watches all worlds of this process. Once a second the thread calls `report`

@@ -60,6 +60,27 @@ TEST_CASE("never commit entries of earlier terms: a leader commits by one of its
   }
 }
 
+TEST_CASE("never commit entries of earlier terms: the term of the election counts") {
+  Claims claims("never_commit_entry_prev_terms", group);
+  append_on(claims, {n1, n2}, 1, {1});
+  claims.state(n2, committed(1, 1));
+  claims.state(n1, elected(3));
+  claims.state(n1, committed(1, 1));
+  CHECK_FALSE(claims.accepted());
+}
+
+TEST_CASE("a check has judged only its own facts, not all that its trackers hear") {
+  Checks checks = checks_for(group, {"commit_monotonic", "leader_term_durable"});
+  const auto heard_after = [&](const Fact& fact) {
+    checks.hear(0, {&fact, {1}, {}, {}, n1, {1}});
+    return std::pair(checks.heard(checks.active()[0]), checks.heard(checks.active()[1]));
+  };
+  using Counts = std::pair<std::uint64_t, std::uint64_t>;
+  CHECK(heard_after(appended(1, 1)) == Counts{0, 0});
+  CHECK(heard_after(committed(1, 1)) == Counts{1, 0});
+  CHECK(heard_after(VoteGranted{Term{2}, n2}) == Counts{1, 2});
+}
+
 TEST_CASE("max one reconfiguration: a change begins only after the previous one is committed") {
   Claims claims("max_one_reconfiguration", group);
   claims.state(n1, Reconfigured{LogIndex{}, 7, 0, 0});
@@ -115,9 +136,7 @@ TEST_CASE("candidate term not in log: the entry may directly follow a snapshot o
 }
 
 TEST_CASE("leader term durable: followers may append before Elected, but not before the term") {
-  Group rafts = group;
-  rafts.algorithm = "raft";
-  Claims claims("leader_term_durable", rafts);
+  Claims claims("leader_term_durable", group);
   append_on(claims, {n2}, 1, {1});  // an initial log, whose term had no election
   claims.state(n1, TermStarted{Term{1}});
   claims.state(n2, VoteGranted{Term{2}, n1});
@@ -127,6 +146,7 @@ TEST_CASE("leader term durable: followers may append before Elected, but not bef
     CHECK(claims.accepted());
   }
   SUBCASE("the candidate's term is not") {
+    claims.state(n3, VoteGranted{Term{2}, n3});  // a rival without votes is no excuse
     append_on(claims, {n2}, 2, {2});
     CHECK(mentions(claims, "the disk of the candidate n1 still has term 1"));
   }

@@ -12,6 +12,7 @@ class EjectsOutliers final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     to.hear<EjectionRuleSet, HealthSet, Admitted, Routed, Ended>(this);
+    to.applies_after(FactKind::of<EjectionRuleSet>());
   }
 
   void on(const EjectionRuleSet& rule, const HeardFact& heard) {
@@ -85,7 +86,8 @@ class EjectsOutliers final : public Checker {
 
 const RegisterCheck<EjectsOutliers> ejects_outliers_check({
     .name = "ejects_outliers",
-    .summary = "While all endpoints are up, one that fails too often in a row is ejected.",
+    .summary = "While all endpoints are up, one that fails too often in a row is ejected. "
+               "Judges balancers without retries, hedging and a panic threshold.",
     .source = "Envoy, outlier detection: consecutive 5xx",
     .rank = 450,
 });

@@ -67,16 +67,14 @@ class Commitments final : public FactListener {
     to.hear<Committed, SnapshotInstalled>(this);
   }
 
-  // A Committed is notable unless the node merely catches up: its commit index does not fall, and
-  // reaches an entry of its current term that is already known to be committed.
+  // A Committed is notable if the committed log grows, or if the node's commit index falls.
   Notable on(const Committed& committed, const HeardFact& heard) {
-    const ShadowLog& log = logs_->of(heard.node);
+    grew_ = known_.learn(heard, logs_->of(heard.node));
     Latest& latest = latest_[heard.node];
-    grew_ = known_.learn(heard, log);
     fell_ = committed.index < latest.index;
     if (fell_) previous_ = latest;
     latest = {committed.index, heard.event, heard.at};
-    return Notable{grew_ || fell_ || log.term_at(committed.index) != committed.term};
+    return Notable{grew_ || fell_};
   }
   void on(const SnapshotInstalled& installed, const HeardFact& heard) {
     logs_->fill_snapshot(heard.node, installed, known_.log());

@@ -10,7 +10,8 @@ void NodeLogs::subscribe(Subscriptions& to) {
 
 Notable NodeLogs::on(const Appended& appended, const HeardFact& heard) {
   Node& node = nodes_[heard.node];
-  const bool follows_entry = appended.index > node.first_stated.next();  // and not a snapshot
+  // The first entry after a snapshot is notable, even if its term is that of the snapshot.
+  const bool follows_entry = appended.index > node.first_stated.next();
   if (follows_entry && node.log.try_continue(appended.index, appended.term)) {
     change_ = {appended.index.previous(), appended.term, {}, {}};
     return Notable::no;

@@ -10,7 +10,7 @@ namespace {
 class CandidateTermNotInLog final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
-    to.tracker<NodeLogs>();  // an entry that continues its term is not notable
+    to.tracker<NodeLogs, Appended>();  // an entry that continues its term is not notable
     to.hear<Elected>(this);
     to.hear_notable<Appended>(this);
   }

@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <map>
+#include <type_traits>
 #include <vector>
 
 #include "sim/protocol/checker.h"
@@ -14,26 +15,26 @@ namespace {
 // check objects as soon as a follower holds an entry of such a term.
 class LeaderTermDurable final : public Checker {
  public:
-  explicit LeaderTermDurable(const Group& group) : applies_(group.algorithm == "raft") {}
-
   void subscribe(Subscriptions& to) override {
-    if (!applies_) return;   // other algorithms need not state their terms
-    to.tracker<NodeLogs>();  // the first entry of a term is notable
-    to.hear<TermStarted, VoteGranted>(this);
+    to.tracker<NodeLogs, Appended>();  // the first entry of a term is notable
+    to.hear<TermStarted, VoteGranted, Elected>(this);
     to.hear_notable<Appended>(this);
+    to.applies_after(FactKind::of<VoteGranted>());
   }
 
-  // A fact is heard only when the records before it are durable.
-  void on(const TermStarted& started, const HeardFact& heard) {
-    durable_[heard.node] = std::max(durable_[heard.node], started.term);
-  }
-  void on(const VoteGranted& vote, const HeardFact& heard) {
-    votes_[vote.term].push_back({vote.candidate, heard.event});
+  // A fact is heard only when the records before it are durable, and so is the term that it names.
+  template <class F>
+  void on(const F& fact, const HeardFact& heard) {
+    durable_[heard.node] = std::max(durable_[heard.node], fact.term);
+    if constexpr (std::is_same_v<F, VoteGranted>) {
+      if (fact.candidate != heard.node) votes_[fact.term].push_back({fact.candidate, heard.event});
+    }
   }
 
+  // The leader may not be known yet, so any candidate that another node has voted for will do.
   void on(const Appended& appended, const HeardFact& heard) {
     const auto votes = votes_.find(appended.term);
-    if (votes == votes_.end()) return;  // the option initial_log
+    if (votes == votes_.end()) return;  // a single voter, or an initial log
     for (const Vote& vote : votes->second) {
       if (durable_[vote.candidate] >= appended.term) return;
     }
@@ -52,7 +53,6 @@ class LeaderTermDurable final : public Checker {
     EventId event;
   };
 
-  bool applies_;
   PerNode<Term> durable_;
   std::map<Term, std::vector<Vote>> votes_;
 };

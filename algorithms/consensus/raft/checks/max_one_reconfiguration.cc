@@ -13,7 +13,7 @@ class MaxOneReconfiguration final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     leaders_ = to.tracker<Leaders>();
-    commitments_ = to.tracker<Commitments>();
+    commitments_ = to.tracker<Commitments, Committed>();
     to.hear<Reconfigured, SnapshotInstalled>(this);
   }
 

@@ -1,6 +1,5 @@
 #include "algorithms/consensus/raft/checks/leaders.h"
 #include "sim/protocol/checker.h"
-#include "sim/protocol/tracking/committed_log.h"
 #include "sim/protocol/tracking/node_logs.h"
 
 namespace ballast {
@@ -13,13 +12,15 @@ class NeverCommitEntryPrevTerms final : public Checker {
   void subscribe(Subscriptions& to) override {
     leaders_ = to.tracker<Leaders>();
     logs_ = to.tracker<NodeLogs>();
-    to.tracker<Commitments>();  // an entry of an earlier term is notable
-    to.hear_notable<Committed>(this);
+    to.hear<Committed>(this);
   }
 
   void on(const Committed& committed, const HeardFact& heard) {
-    const Term leads = leaders_->term_of(heard);
-    if (!leads) return;
+    if (const Term leads = leaders_->term_of(heard)) check(leads, committed, heard);
+  }
+
+ private:
+  [[gnu::noinline]] void check(Term leads, const Committed& committed, const HeardFact& heard) {
     const Term term = logs_->stated_term(heard.node, committed.index);
     if (!term || term == leads) return;
     raise(heard, Sentence("{}, leader of term {}, committed entry {} of term {} at {}, and no "
@@ -27,7 +28,6 @@ class NeverCommitEntryPrevTerms final : public Checker {
                           heard.node, leads, committed.index, entry_term(term), heard.at));
   }
 
- private:
   Leaders* leaders_ = nullptr;
   NodeLogs* logs_ = nullptr;
 };
