@@ -1,5 +1,6 @@
 #include "sim/check/checks.h"
 
+#include <numeric>
 #include <utility>
 
 namespace ballast {
@@ -38,9 +39,8 @@ class Checks::Wiring final : public Subscriptions {
     }
   }
   void append(std::size_t route, List list, Handler handler) {
-    const auto index = static_cast<std::uint32_t>(checks_.handlers_.size());
-    checks_.unsorted_.push_back({route * lists + static_cast<std::size_t>(list), index});
-    checks_.handlers_.push_back(handler);
+    checks_.subscribed_.emplace_back(
+        Subscribed{route * lists + static_cast<std::size_t>(list), handler});
   }
 
   FactListener* find_tracker(const ListenerFactory& factory, const FactSet* judged) override {
@@ -102,6 +102,7 @@ Checks::~Checks() = default;
 void Checks::add_checks(const Checks* original) {
   routes_.resize(groups_.size() * kinds_);
   accounts_.resize(groups_.size());
+  checkers_.reserve(active_.size() * server_groups_ + check_extensions().size());
   for (std::size_t check = 0; check < active_.size(); ++check) {
     if (active_[check].info.scope == CheckScope::all_groups) {
       add_check(check, {0, groups_.size()}, original);
@@ -138,22 +139,21 @@ void Checks::add_meter(const ListenerFactory& factory, const Checks* original) {
   meter.listener->subscribe(wiring);
 }
 
-// The sort is stable, so each list keeps the order of subscription.
+// A counting sort, so each list keeps the order of subscription.
 void Checks::lay_out_routes() {
-  sort_ascending(unsorted_);
-  std::vector<Handler> sorted;
-  sorted.reserve(handlers_.size());
-  for (const SortEntry& entry : unsorted_) {
-    Route& route = routes_[entry.at / lists];
-    const Handler* at = &sorted.emplace_back(handlers_[entry.index]);
-    if (route.trackers == nullptr) route = {0, at, at, at, at};
-    const auto list = static_cast<List>(entry.at % lists);
-    route.otherwise += list == List::trackers;
-    route.if_notable += list != List::if_notable;
-    ++route.end;
+  std::vector<std::uint32_t> starts(routes_.size() * lists + 1);
+  for (const Subscribed& each : subscribed_) ++starts[each.list];
+  std::partial_sum(starts.begin(), starts.end(), starts.begin());
+  handlers_.extend_to(subscribed_.size());
+  for (std::size_t i = subscribed_.size(); i-- > 0;) {
+    handlers_[--starts[subscribed_[i].list]] = subscribed_[i].handler;
   }
-  handlers_ = std::move(sorted);
-  unsorted_ = {};
+  const Handler* const all = handlers_.begin();
+  for (std::size_t i = 0; i < routes_.size(); ++i) {
+    const std::uint32_t* at = &starts[i * lists];
+    if (at[0] != at[lists]) routes_[i] = {0, all + at[0], all + at[1], all + at[2], all + at[3]};
+  }
+  subscribed_ = {};
 }
 
 // Creates a listener, or copies its counterpart in `original`.
@@ -227,10 +227,9 @@ std::uint64_t Checks::heard(const Active& check) const {
 
 std::uint64_t Checks::count(const FactSet& kinds, std::size_t groups) const {
   std::uint64_t total = 0;
-  for (const FactKind* kind : fact_kinds()) {
-    if (!kinds.contains(*kind)) continue;
-    for (std::size_t g = 0; g < groups; ++g) total += routes_[g * kinds_ + kind->index].stated;
-  }
+  kinds.for_each_index([&](std::size_t kind) {
+    for (std::size_t g = 0; g < groups; ++g) total += routes_[g * kinds_ + kind].stated;
+  });
   return total;
 }
 

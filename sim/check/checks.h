@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "sim/base/sort.h"
+#include "sim/base/thin_vector.h"
 #include "sim/check/state_matches_facts.h"
 #include "sim/protocol/checker.h"
 #include "sim/protocol/meter.h"
@@ -88,6 +88,10 @@ class Checks {
     const Handler* if_notable = nullptr;  // the checkers of a notable fact
     const Handler* end = nullptr;
   };
+  struct Subscribed {
+    std::size_t list = 0;  // numbers the lists of all routes
+    Handler handler;
+  };
   // The groups from `first` to before `end`.
   struct Range {
     std::size_t first = 0;
@@ -120,8 +124,8 @@ class Checks {
   std::vector<Member> meters_;
   std::vector<WorldWatcher*> watchers_;
   std::vector<Route> routes_;                 // by group, then by kind
-  std::vector<Handler> handlers_;             // one block, so that a fact touches little memory
-  std::vector<SortEntry> unsorted_;           // during wiring: the list of each handler
+  ThinVector<Handler> handlers_;              // one block, so that a fact touches little memory
+  ThinVector<Subscribed> subscribed_;         // until lay_out_routes()
   std::vector<StateMatchesFacts*> accounts_;  // by group
 };
 

@@ -30,6 +30,7 @@ void FactKind::enlist() {
     }
     if (other->name < name) ++place;
   }
+  if (all.size() == FactSet::most_kinds) throw std::logic_error("too many kinds of facts");
   index = all.size();
   all.insert(place, this);
 }
@@ -51,14 +52,8 @@ FactSet FactSet::with(FactActivity activity) {
   return set;
 }
 
-void FactSet::insert(const FactKind& kind) {
-  if (kind.index >= members_.size()) members_.resize(fact_kinds().size());
-  members_[kind.index] = 1;
-}
-
 FactSet& FactSet::operator|=(const FactSet& other) {
-  if (members_.size() < other.members_.size()) members_.resize(other.members_.size());
-  for (std::size_t i = 0; i < other.members_.size(); ++i) members_[i] |= other.members_[i];
+  for (std::size_t i = 0; i < std::size(words_); ++i) words_[i] |= other.words_[i];
   return *this;
 }
 

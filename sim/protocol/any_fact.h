@@ -1,9 +1,11 @@
 // A fact of any kind, as a small value that hosts, checks and traces pass around.
 #pragma once
 
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <initializer_list>
+#include <iterator>
 #include <new>
 #include <span>
 #include <string_view>
@@ -69,7 +71,8 @@ class FactKind {
   static inline const FactKind* registered = nullptr;
 
   ~FactKind() = default;
-  // Adds this kind to fact_kinds(). Throws std::logic_error if its name or its code is taken.
+  // Adds this kind to fact_kinds(). Throws std::logic_error if its name or its code is taken, or
+  // if there are FactSet::most_kinds already.
   void enlist();
   [[noreturn]] static void throw_unregistered(std::string_view fact);
 };
@@ -141,18 +144,30 @@ struct HeardFact {
 // be a global.
 class FactSet {
  public:
+  static constexpr std::size_t most_kinds = 1024;
+
   FactSet() = default;
   FactSet(std::initializer_list<const FactKind*> kinds);
   static FactSet with(FactActivity activity);
 
-  void insert(const FactKind& kind);
+  void insert(const FactKind& kind) { words_[kind.index / 64] |= bit(kind); }
   FactSet& operator|=(const FactSet& other);
-  bool contains(const FactKind& kind) const {
-    return kind.index < members_.size() && members_[kind.index] != 0;
+  bool contains(const FactKind& kind) const { return (words_[kind.index / 64] & bit(kind)) != 0; }
+
+  // Calls `visit` with the FactKind::index of each member.
+  template <class Visit>
+  void for_each_index(Visit visit) const {
+    for (std::size_t i = 0; i < std::size(words_); ++i) {
+      for (std::uint64_t word = words_[i]; word != 0; word &= word - 1) {
+        visit(i * 64 + static_cast<std::size_t>(std::countr_zero(word)));
+      }
+    }
   }
 
  private:
-  std::vector<std::uint8_t> members_;  // by FactKind::index
+  static std::uint64_t bit(const FactKind& kind) { return std::uint64_t{1} << kind.index % 64; }
+
+  std::uint64_t words_[most_kinds / 64] = {};
 };
 
 template <class... Fs>

@@ -42,7 +42,7 @@ std::string build_digest() {
     std::fill(words.begin(), words.end(), 0);
     program.read(reinterpret_cast<char*>(words.data()),
                  static_cast<std::streamsize>(words.size() * sizeof(std::uint64_t)));
-    for (const std::uint64_t word : words) all.fold(word);
+    all.fold(digest(words));
   }
   return to_hex(all.value());
 }
