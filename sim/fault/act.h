@@ -58,8 +58,10 @@ struct SelectorContext {
 };
 
 // Makes a fault explicit: replaces each selector by nodes, and makes all random choices. Returns
-// false, and leaves the stream unchanged, if the fault has no target now.
-bool resolve(FaultAction& action, const SelectorContext& context, Stream& random);
+// false, and leaves the stream unchanged, if the fault has no target now. If a Disturb fails only
+// for lack of a timer, `without_timer` receives its nodes.
+bool resolve(FaultAction& action, const SelectorContext& context, Stream& random,
+             std::vector<NodeId>& without_timer);
 // Makes the random choices that remain once the nodes are explicit; see random_choices.cc.
 bool resolve_random_choices(FaultAction& action, const World& world, Stream& random);
 

@@ -12,7 +12,7 @@ FaultInjector::FaultInjector(std::vector<Fault> schedule, std::vector<Group> gro
                              std::uint64_t seed)
     : schedule_(std::move(schedule)),
       groups_(std::move(groups)),
-      needs_leader_(schedule_.size()),
+      needs_(schedule_.size()),
       fire_count_(schedule_.size()),
       unended_(schedule_.size()) {
   reseed(seed);
@@ -27,13 +27,18 @@ FaultInjector::FaultInjector(std::vector<Fault> schedule, std::vector<Group> gro
     } else if (!fault.after) {
       push(fault.at, Step::begin, i);
     }
+    Needs& needs = needs_[i];
+    needs.any_event =
+        fault.after_event || fault.action.is<BitRot>() || fault.action.is<MisdirectedWrite>();
     FaultAction copy = fault.action;
     for_each_selector(copy, [&](const Selector& selector) {
       for (const Selector::Part& part : selector.parts) {
         if (part.node || !part.group.empty()) continue;
         if (part.role > Role::random && part.role != Role::trigger)
           facts_ |= RoleTracker::everything();
-        if (part.role == Role::leader || part.role == Role::follower) needs_leader_[i] = true;
+        needs.leader |= part.role == Role::leader || part.role == Role::follower;
+        needs.writer |= part.role == Role::pending;
+        needs.any_event |= part.role == Role::pending || part.role == Role::laggard;
       }
     });
   }
@@ -42,6 +47,7 @@ FaultInjector::FaultInjector(std::vector<Fault> schedule, std::vector<Group> gro
 // Each fault has its own stream, keyed by its time and its rank among the faults of that time.
 // Removing faults at other times therefore does not change its choices.
 void FaultInjector::reseed(std::uint64_t seed) {
+  ++actions_;
   random_.clear();
   for (std::size_t i = 0; i < schedule_.size(); ++i) {
     const Time at = schedule_[i].at;
@@ -99,6 +105,7 @@ void FaultInjector::act(World& world) {
     std::pop_heap(due_.begin(), due_.end(), is_due_later);
     const Due due = due_.back();
     due_.pop_back();
+    ++actions_;
     switch (due.step) {
       case Step::begin:
         begin({due.index, due.trigger}, world);
@@ -114,18 +121,47 @@ void FaultInjector::act(World& world) {
   try_waiting(world);
 }
 
+// Runs after every event while a fault waits.
 void FaultInjector::try_waiting(World& world) {
-  std::size_t still = 0;
-  for (const Waiting waiting : waiting_) {
+  const std::int64_t expired = (world.now() - target_timeout).ns;
+  Waiting* const first = waiting_.data();
+  Waiting* const end = first + waiting_.size();
+  Waiting* still = first;
+  for (Waiting* waiting = first; waiting != end; ++waiting) {
     // Check the timeout first, so that the result does not depend on how often act() is called.
-    if (world.now() - waiting.since >= target_timeout) {
-      miss(waiting);
+    if (waiting->since.ns <= expired) {
+      miss(*waiting);
       count_ends(last_end_);
-    } else if (!try_begin(waiting.firing, world)) {
-      waiting_[still++] = waiting;
+    } else if (!may_have_target(*waiting, world) || !try_begin(*waiting, world)) {
+      if (still != waiting) *still = std::move(*waiting);
+      ++still;
     }
   }
-  waiting_.resize(still);
+  if (still != end) waiting_.resize(static_cast<std::size_t>(still - first));
+}
+
+// Grows whenever a selector could resolve to other nodes, unless Needs::any_event is set.
+[[gnu::always_inline]] inline std::uint64_t FaultInjector::changes(const World& world) const {
+  return actions_ + roles_.changes() + world.counters().crashes + world.counters().restarts;
+}
+
+// Hundreds of faults may wait for a leader, so the answer is kept until a role changes.
+bool FaultInjector::has_leader() {
+  if (std::exchange(leader_known_at_, roles_.changes()) != roles_.changes()) {
+    has_leader_ = static_cast<bool>(roles_.leader(groups_.front().nodes));
+  }
+  return has_leader_;
+}
+
+// An attempt to begin a fault costs more than an event. One that fails draws nothing, so it fails
+// again until something changes that it has looked at.
+bool FaultInjector::may_have_target(const Waiting& waiting, const World& world) const {
+  const std::size_t index = waiting.firing.index;
+  if (waiting.failed_at != changes(world) || needs_[index].any_event) return true;
+  for (const NodeId node : waiting.without_timer) {
+    if (find_timer(world, node, schedule_[index].action.get<Disturb>().timer)) return true;
+  }
+  return false;
 }
 
 void FaultInjector::freeze() {
@@ -188,24 +224,35 @@ void FaultInjector::begin(const Firing& firing, World& world) {
   if (fault.every) {
     push(saturating_add(world.now(), gap(firing.index)), Step::begin, firing.index);
   }
-  if (try_begin(firing, world)) return;
+  Waiting waiting{firing, world.now()};
+  if (try_begin(waiting, world)) return;
   // A repeated trigger will fire again; any other fault waits for a target.
   if (fault.when && fault.when->repeated) return;
-  waiting_.push_back({firing, world.now()});
+  waiting_.push_back(std::move(waiting));
 }
 
-bool FaultInjector::try_begin(const Firing& firing, World& world) {
+bool FaultInjector::try_begin(Waiting& waiting, World& world) {
+  const Firing& firing = waiting.firing;
   const std::size_t index = firing.index;
-  // Fast path: most waiting faults need a leader, and they are retried after every event.
-  if (needs_leader_[index] && !roles_.leader(groups_.front().nodes)) return false;
+  waiting.failed_at = changes(world);
+  waiting.without_timer.clear();
+  // These cases are frequent, and need no copy of the fault.
+  const std::vector<NodeId>& members = groups_.front().nodes;
+  const auto is_writing = [&](NodeId node) { return world.is_writing(node); };
+  if (needs_[index].leader && !has_leader()) return false;
+  if (needs_[index].writer && std::none_of(members.begin(), members.end(), is_writing))
+    return false;
+  if (world.last_event().value < schedule_[index].after_event.value_or(0)) return false;
   Fault fault = schedule_[index];
-  if (fault.after_event && world.last_event().value < *fault.after_event) return false;
   for_each_selector(fault.action, [&](Selector& selector) {
     for (Selector::Part& part : selector.parts) {
       if (part.is(Role::trigger)) part.node = firing.trigger;
     }
   });
-  if (!resolve(fault.action, {world, groups_, roles_}, random_[index])) return false;
+  if (!resolve(fault.action, {world, groups_, roles_}, random_[index], waiting.without_timer)) {
+    return false;
+  }
+  ++actions_;
   make_explicit(fault, world.now(), index);
   fault.after_event = world.last_event().value;
   if (!fault.lasts) fault.lasts = own_duration(fault.action);

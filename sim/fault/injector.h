@@ -86,6 +86,15 @@ class FaultInjector {
   struct Waiting {
     Firing firing;
     Time since;
+    // The last attempt that failed: the value of changes() then, and see resolve().
+    std::uint64_t failed_at = ~std::uint64_t{0};
+    std::vector<NodeId> without_timer = {};
+  };
+  // The reasons, found in advance, for which a fault may lack a target.
+  struct Needs {
+    bool leader = false;
+    bool writer = false;     // a node with unflushed records
+    bool any_event = false;  // a target may appear at any event, and not only with changes()
   };
   // A fault that waits for its trigger.
   struct Armed {
@@ -97,7 +106,10 @@ class FaultInjector {
   void make_explicit(Fault& fault, Time at, std::size_t index) const;
   Duration gap(std::size_t index);  // draws the time until the fault's next firing
   void begin(const Firing& firing, World& world);
-  bool try_begin(const Firing& firing, World& world);
+  std::uint64_t changes(const World& world) const;
+  bool has_leader();
+  bool may_have_target(const Waiting& waiting, const World& world) const;
+  bool try_begin(Waiting& waiting, World& world);
   void follow(const Firing& firing, FaultEnd point, Time now);
   bool is_over(std::size_t index) const;
   void try_waiting(World& world);
@@ -108,14 +120,17 @@ class FaultInjector {
   std::vector<Fault> schedule_;
   std::vector<Group> groups_;
   RoleTracker roles_;
+  bool has_leader_ = false;
+  std::uint64_t leader_known_at_ = 0;  // a value of roles_.changes()
   DamageBound bound_;
   std::vector<Stream> random_;  // by index into schedule_
   std::vector<Due> due_;        // a heap, the next one first
   std::uint64_t next_order_ = 0;
+  std::uint64_t actions_ = 0;  // counts the calls that may have drawn from random_
   std::vector<Waiting> waiting_;
   std::vector<Armed> armed_;
   std::vector<Firing> triggered_;          // by the current event
-  std::vector<bool> needs_leader_;         // by index into schedule_
+  std::vector<Needs> needs_;               // by index into schedule_
   std::vector<std::uint64_t> fire_count_;  // by index into schedule_
   OccurrenceMask occurrences_ = 0;
   FactSet facts_ = RoleTracker::leadership();

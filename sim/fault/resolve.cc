@@ -102,7 +102,8 @@ bool make_disjoint(Partition& partition) {
 
 }  // namespace
 
-bool resolve(FaultAction& action, const SelectorContext& context, Stream& random) {
+bool resolve(FaultAction& action, const SelectorContext& context, Stream& random,
+             std::vector<NodeId>& without_timer) {
   bool good = true;
   const bool up = !action.is<Restart>();
   Stream drawn = random;
@@ -121,6 +122,7 @@ bool resolve(FaultAction& action, const SelectorContext& context, Stream& random
   }
   if (auto* swizzle = resolved.get_if<Swizzle>()) draw_spans(*swizzle, drawn);
   if (!good || !resolve_shape(resolved, context, drawn)) return false;
+  if (const auto* disturb = resolved.get_if<Disturb>()) without_timer = nodes_of(disturb->nodes);
   if (!resolve_random_choices(resolved, context.world, drawn)) return false;
   action = std::move(resolved);
   random = drawn;

@@ -18,8 +18,33 @@ RoleTracker::State& RoleTracker::state_of(NodeId node) {
   return states_[node.value];
 }
 
+// Returns whether the fact is about the log.
+bool RoleTracker::follow_log(const Fact& fact, State& state) {
+  if (const auto* appended = fact.get_if<Appended>()) {
+    state.log = appended->index.value;
+  } else if (const auto* truncated = fact.get_if<Truncated>()) {
+    state.log = truncated->last_kept.value;
+  } else if (const auto* committed = fact.get_if<Committed>()) {
+    state.committed = committed->index.value;
+  } else if (const auto* installed = fact.get_if<SnapshotInstalled>()) {
+    state.log = state.committed = installed->index.value;
+  } else if (fact.kind().changes_account) {
+    StatedAccount account;
+    account.stated.last_index = {state.log};
+    account.stated.commit_index = {state.committed};
+    fact.kind().update(account, fact);
+    state.log = account.stated.last_index.value;
+    state.committed = account.stated.commit_index.value;
+  } else {
+    return false;
+  }
+  return true;
+}
+
 void RoleTracker::hear(const HeardFact& heard) {
   State& state = state_of(heard.node);
+  if (follow_log(*heard.fact, state)) return;
+  ++changes_;
   if (const auto* elected = heard.fact->get_if<Elected>()) {
     state.leading = elected->term;
     state.campaigning = {};
@@ -28,21 +53,6 @@ void RoleTracker::hear(const HeardFact& heard) {
     state.campaigning = {};
   } else if (const auto* campaigned = heard.fact->get_if<Campaigned>()) {
     state.campaigning = campaigned->term;
-  } else if (const auto* appended = heard.fact->get_if<Appended>()) {
-    state.log = appended->index.value;
-  } else if (const auto* truncated = heard.fact->get_if<Truncated>()) {
-    state.log = truncated->last_kept.value;
-  } else if (const auto* committed = heard.fact->get_if<Committed>()) {
-    state.committed = committed->index.value;
-  } else if (const auto* installed = heard.fact->get_if<SnapshotInstalled>()) {
-    state.log = state.committed = installed->index.value;
-  } else if (heard.fact->kind().changes_account) {
-    StatedAccount account;
-    account.stated.last_index = {state.log};
-    account.stated.commit_index = {state.committed};
-    heard.fact->kind().update(account, *heard.fact);
-    state.log = account.stated.last_index.value;
-    state.committed = account.stated.commit_index.value;
   } else if (heard.fact->is<PolicySet>()) {
     state.balances = true;
   } else if (const auto* granted = heard.fact->get_if<LockGranted>()) {
@@ -59,9 +69,13 @@ void RoleTracker::crashed(NodeId node) {
   state.leading = {};
   state.campaigning = {};
   state.locks = 0;
+  ++changes_;
 }
 
-void RoleTracker::booted(NodeId node, Time at) { state_of(node).booted = at; }
+void RoleTracker::booted(NodeId node, Time at) {
+  state_of(node).booted = at;
+  ++changes_;
+}
 
 bool RoleTracker::has_role(Role role, NodeId node, const std::vector<NodeId>& among) const {
   const auto extreme = [&](auto&& better) {

@@ -21,6 +21,9 @@ class RoleTracker {
   void crashed(NodeId node);
   void booted(NodeId node, Time at);
 
+  // Counts the changes of all roles but "laggard", which changes with every entry of a log.
+  std::uint64_t changes() const { return changes_; }
+
   // Whether the node has the role or, for a randomly chosen role, is eligible for it.
   bool has_role(Role role, NodeId node, const std::vector<NodeId>& among) const;
 
@@ -46,12 +49,14 @@ class RoleTracker {
     std::uint32_t locks = 0;  // the number of locks held
     Time booted;
   };
+  static bool follow_log(const Fact& fact, State& state);
   State& state_of(NodeId node);
   State state(NodeId node) const {
     return node.value < states_.size() ? states_[node.value] : State{};
   }
 
   std::vector<State> states_;  // by node
+  std::uint64_t changes_ = 0;
 };
 
 }  // namespace ballast

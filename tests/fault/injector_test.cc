@@ -237,6 +237,31 @@ TEST_CASE("a fault waits for a node in its role, and records when it fired") {
   CHECK(fixture.injector.healed_at() == Time{} + 4_s);
 }
 
+TEST_CASE("a waiting fault is tried again when what it waits for appears") {
+  std::vector<StubNode::Config> stubs(6);
+  stubs[0].start = [](StubNode&, Step<StubNode>& step) { step.set_timer(Bell::first, 2_s); };
+  stubs[0].bell = [](StubNode&, Bell bell, Step<StubNode>& step) {
+    if (bell != Bell::first) return;
+    step.set_timer(Bell::second, 1_s);
+    step.persist(Kept{1});
+  };
+  const auto fires_after = [&](FaultAction action, auto change) {
+    FaultFixture fixture({fault(1_s, std::move(action))}, 1, stubs, Distribution::constant(1_s));
+    fixture.run_until(1500_ms);
+    REQUIRE(fixture.injector.fired().empty());
+    change(fixture);
+    fixture.run_until(2500_ms);
+    return !fixture.injector.fired().empty();
+  };
+  const auto nothing = [](FaultFixture&) {};
+  const Crash candidate{by_role({Role::candidate})};
+  CHECK(fires_after(Disturb{only({n1}), "second"}, nothing));
+  CHECK(fires_after(Crash{by_role({Role::pending})}, nothing));
+  CHECK(fires_after(Restart{by_role({Role::any})}, [](FaultFixture& f) { f.world().crash(n2); }));
+  CHECK(fires_after(candidate, [](FaultFixture& f) { f.say(n2, Campaigned{{1}}); }));
+  CHECK(!fires_after(candidate, nothing));
+}
+
 TEST_CASE("a fault that waits too long, or for the rest of the run, counts as not fired") {
   FaultFixture fixture({fault(1_s, Crash{by_role({Role::leader})}, 1_s),
                         fault(4_s, Pause{by_role({Role::follower})}, 1_s)});
