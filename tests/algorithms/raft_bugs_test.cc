@@ -72,6 +72,20 @@ TEST_CASE("raft bug heartbeat_lowers_term: after a late heartbeat a node votes a
   }
 }
 
+TEST_CASE("raft bug failed_read_appends_from_start: later entries are sent as the first ones") {
+  for (const Bug bug : {Bug{}, Bug{"failed_read_appends_from_start"}}) {
+    CAPTURE(bug);
+    RaftBench node({n1, n2}, with_bug(bug));
+    node.hold({noop(1)});
+    node.be_elected();
+    bool from_start = false;
+    for (int i = 0; i < 200; ++i) {
+      from_start |= !node.fire(Timer::heartbeat).message<AppendEntries>().previous_index;
+    }
+    CHECK(from_start == (bug != Bug{}));
+  }
+}
+
 TEST_CASE("raft bug append_without_previous_check: entries are appended to a log that differs") {
   for (const Bug bug : {Bug{}, Bug{"append_without_previous_check"}}) {
     CAPTURE(bug);
