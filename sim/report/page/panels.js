@@ -77,7 +77,7 @@ export function scenesPanel(view) {
   const withLogs = hasLogs && story.entry > 0;
   const replicas = view.run.replicasWith(trace.node[view.opening.scenes.at(-1).record]);
   const sentence = (row) => element("span", element("b", shortened(mainClause(row), 120)),
-    (row.clashes || !row.disputed) && element("span.muted", shortened(row.detail, 120)));
+    element("span.muted", shortened(row.detail, 120)));
   const remark = (said) => said && element(said.bad ? "b.bad" : "span", said.text);
   const card = (scene) => button(scene.clashes ? "scene.clashes" : "scene", () => view.visit(scene),
     element("span", element("b.number", scene.number), seconds(scene.time, 3),

@@ -33,10 +33,15 @@ function weighedRows(run) {
     if (row.clashes) weight = 100;
     const operation = row.kind === "returned" &&
       run.operations[run.trace.node[record]]?.items.find((each) => each.end === record);
-    const words = operation && {
-      text: `ended ${run.nameOf(operation)}`,
-      detail: `: ${operation.outcome}, begun at ${seconds(operation.from)}`,
-    };
+    const words = {};
+    if (operation) {
+      words.text = `ended ${run.nameOf(operation)}`;
+      words.detail = `: ${operation.outcome}, begun at ${seconds(operation.from)}`;
+    } else if (disputed && !row.clashes) {
+      // The story also gives the entry's digest, which matters only in a clash.
+      const { index, term } = run.trace.fields(record);
+      words.text = `appended entry ${index} of term ${term}`;
+    }
     return { ...row, ...words, time: Number(row.time), record, disputed, weight };
   });
 }
