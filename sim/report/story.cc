@@ -118,7 +118,9 @@ class Telling {
         if (named.concern(*logged->fact)) fitting.push_back(logged);
       }
       const bool bystander = event == violation_.witnesses.back() && !witnesses_.empty();
-      if (fitting.empty() && last != nullptr && !bystander) fitting.push_back(last);
+      if (fitting.empty() && last != nullptr && (!bystander || named.share_topic(*last->fact))) {
+        fitting.push_back(last);
+      }
       for (const LoggedEvent* logged : fitting) {
         if (logged->fact) subjects_.add_witness(*logged->fact);
         if (!named.entries.empty()) subjects_.entries = named.entries;

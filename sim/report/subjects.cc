@@ -38,10 +38,14 @@ bool Subjects::contains(Subject subject) const {
 bool Subjects::concern(const Fact& fact) const {
   const FactKind& kind = fact.kind();
   if (kind.in_stories != InStories::on_topic) return kind.in_stories == InStories::always;
+  return share_topic(fact);
+}
+
+bool Subjects::share_topic(const Fact& fact) const {
   // A key selects its operations, but an operation as a witness does not bring in its whole key.
   const auto* invoked = fact.get_if<Invoked>();
   if (invoked != nullptr && contains(KeyId{invoked->key})) return true;
-  const std::vector<Subject> topics = kind.topics(fact);
+  const std::vector<Subject> topics = fact.kind().topics(fact);
   for (const Subject& topic : topics) {
     if (contains(topic)) return true;
   }

@@ -24,6 +24,8 @@ class Subjects {
   bool contains(Subject subject) const;
   // Whether the fact belongs to a story with these subjects.
   bool concern(const Fact& fact) const;
+  // The same, but also for kinds of facts that stories usually leave out.
+  bool share_topic(const Fact& fact) const;
 
  private:
   std::multimap<std::uint64_t, Subject> others_;  // by number
