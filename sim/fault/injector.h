@@ -86,11 +86,12 @@ class FaultInjector {
   struct Waiting {
     Firing firing;
     Time since;
-    // The last attempt that failed: the value of changes() then, and see resolve().
+    // The value of changes() at the last attempt that failed.
     std::uint64_t failed_at = ~std::uint64_t{0};
+    // The nodes that a Disturb chose in that attempt, none of which had the timer set.
     std::vector<NodeId> without_timer = {};
   };
-  // The reasons, found in advance, for which a fault may lack a target.
+  // The conditions that a fault needs to find a target, as its selectors show them.
   struct Needs {
     bool leader = false;
     bool writer = false;     // a node with unflushed records

@@ -147,8 +147,8 @@ class Subscriptions {
   }
 
   // Returns the one tracker of class T in this scope. A tracker hears each fact before the
-  // checkers do. A tracker that builds on another one calls this before hear(). The check counts
-  // as judging the facts Fs; without any, all facts of the tracker.
+  // checkers do. A tracker that builds on another one calls this before hear(). Reports count
+  // all facts of the tracker as judged by this check, or only the kinds Fs if any are named.
   template <class T, class... Fs>
   T* tracker() {
     const FactSet judged = facts<Fs...>();
