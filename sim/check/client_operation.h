@@ -26,6 +26,7 @@ struct ClientOperation {
   Time returned = Time::max();  // when the client got a response or gave up
 
   bool succeeded() const { return outcome == Completion::ok; }
+  Request as_request() const { return {request, {operation, key, value, expected, 0}}; }
 };
 
 }  // namespace ballast

@@ -1,11 +1,14 @@
 #include "sim/check/linearizable.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "sim/base/assert.h"
+#include "sim/base/describe.h"
 #include "sim/base/text.h"
 #include "sim/history/history.h"
+#include "sim/history/sequential_object.h"
 
 namespace ballast {
 namespace {
@@ -40,25 +43,32 @@ history::Action action_of(Operation operation) {
   return {};
 }
 
-// Builds the history that the checker reads: values are interned, and keys and sessions numbered.
-class RunHistory {
+bool is_judged(const ClientOperation& op, history::Model model) {
+  return op.outcome != Completion::fail && knows(model, op.operation);
+}
+
+// Converts operations for the checker: interns their values, and numbers their keys and sessions.
+class Converter {
  public:
-  RunHistory(std::deque<ClientOperation> operations, history::Model model, std::uint32_t servers)
-      : model_(model), servers_(servers) {
-    history_.operations.reserve(operations.size());
-    requests_.reserve(operations.size());
-    for (; !operations.empty(); operations.pop_front()) {
-      const ClientOperation& op = operations.front();
-      if (op.outcome != Completion::fail && knows(model, op.operation)) add(op);
-    }
-    put_in_order(history_);
+  Converter(history::Values& values, history::Model model, std::uint32_t servers)
+      : values_(values), model_(model), servers_(servers) {}
+
+  history::RecordedOperation convert(const ClientOperation& seen) {
+    history::RecordedOperation op;
+    op.action = action_of(seen.operation);
+    op.object =
+        keys_.number(model_ == history::Model::consensus ? 0 : static_cast<std::int64_t>(seen.key));
+    if (model_ == history::Model::fenced_lock) op.owner = owner_of(seen.request);
+    op.argument = word(seen.value);
+    op.expected = word(seen.expected);
+    op.invoked = seen.invoked;
+    op.ended = seen.returned;
+    if (seen.slot > 0) op.slot = seen.slot;
+    if (seen.succeeded()) answer(seen, op);
+    return op;
   }
 
-  const history::History& get() const { return history_; }
-  std::uint64_t succeeded() const { return succeeded_; }
-  const RequestId& request_of(std::uint32_t operation) const {
-    return requests_[history_.operations[operation].line - 1];
-  }
+  std::size_t objects() const { return keys_.size(); }
   std::uint64_t key_of(std::uint32_t object) const {
     return static_cast<std::uint64_t>(keys_.word(object));
   }
@@ -73,13 +83,7 @@ class RunHistory {
     return fits ? value : interned(value);
   }
   [[gnu::noinline]] history::Word interned(std::int64_t value) {
-    return history_.values.text(std::to_string(value));
-  }
-
-  std::uint32_t object_of(std::uint64_t key) {
-    const std::uint32_t object = keys_.number(static_cast<std::int64_t>(key));
-    if (object == history_.objects.size()) history_.objects.push_back(std::to_string(key));
-    return object;
+    return values_.text(std::to_string(value));
   }
 
   history::Word owner_of(const RequestId& request) {
@@ -87,29 +91,13 @@ class RunHistory {
     const std::uint32_t session = sessions_.insert(request.client.value, request.session, fresh);
     if (session == fresh) {
       const Sentence name("session {} of {}", request.session, request.client);
-      owners_.push_back(history_.values.text(name.text(servers_)));
+      owners_.push_back(values_.text(name.text(servers_)));
     }
     return owners_[session];
   }
 
-  void add(const ClientOperation& seen) {
-    history::RecordedOperation& op = history_.operations.emplace_back();
-    op.action = action_of(seen.operation);
-    op.object = object_of(model_ == history::Model::consensus ? 0 : seen.key);
-    if (model_ == history::Model::fenced_lock) op.owner = owner_of(seen.request);
-    op.argument = word(seen.value);
-    op.expected = word(seen.expected);
-    op.invoked = seen.invoked;
-    op.ended = seen.returned;
-    op.line = static_cast<std::uint32_t>(history_.operations.size());
-    if (seen.slot > 0) op.slot = seen.slot;
-    if (seen.succeeded()) answer(seen, op);
-    requests_.push_back(seen.request);
-  }
-
   // Records the result. For a conditional operation, a result of 0 means that it was refused.
   void answer(const ClientOperation& seen, history::RecordedOperation& op) {
-    ++succeeded_;
     op.outcome = history::Observed::ok;
     const bool refused = seen.result == 0;
     switch (op.action) {
@@ -138,14 +126,127 @@ class RunHistory {
     if (refused) op.outcome = history::Observed::refused;
   }
 
+  history::Values& values_;
   history::Model model_;
   std::uint32_t servers_;
-  history::History history_;
-  std::uint64_t succeeded_ = 0;
-  std::vector<RequestId> requests_;  // in the order of the input
   history::WordTable keys_;
   history::PairTable sessions_;
   std::vector<history::Word> owners_;  // by session
+};
+
+// Builds the history that the checker reads.
+class RunHistory {
+ public:
+  RunHistory(std::deque<ClientOperation> operations, history::Model model, std::uint32_t servers)
+      : converter_(history_.values, model, servers) {
+    history_.operations.reserve(operations.size());
+    requests_.reserve(operations.size());
+    for (; !operations.empty(); operations.pop_front()) {
+      if (is_judged(operations.front(), model)) add(operations.front());
+    }
+    for (std::uint32_t object = 0; object < converter_.objects(); ++object) {
+      history_.objects.push_back(std::to_string(key_of(object)));
+    }
+    put_in_order(history_);
+  }
+
+  const history::History& get() const { return history_; }
+  std::uint64_t succeeded() const { return succeeded_; }
+  const RequestId& request_of(std::uint32_t operation) const {
+    return requests_[history_.operations[operation].line - 1];
+  }
+  std::uint64_t key_of(std::uint32_t object) const { return converter_.key_of(object); }
+
+ private:
+  void add(const ClientOperation& seen) {
+    requests_.push_back(seen.request);
+    history_.operations.push_back(converter_.convert(seen));
+    history_.operations.back().line = static_cast<std::uint32_t>(requests_.size());
+    succeeded_ += seen.succeeded();
+  }
+
+  history::History history_;
+  Converter converter_;
+  std::uint64_t succeeded_ = 0;
+  std::vector<RequestId> requests_;  // in the order of the input
+};
+
+// Finds operations by the digests of their requests, and gives out each at most once. A log holds
+// requests in nearly the order of their invocation, so a short lookahead replaces a hash table.
+class Lookahead {
+ public:
+  static constexpr std::size_t length = 64;
+
+  Lookahead(const std::deque<ClientOperation>& operations, history::Model model)
+      : next_(operations.begin()), end_(operations.end()), model_(model) {}
+
+  // Null unless the request is among the oldest `length` operations that are left.
+  const ClientOperation* take(std::uint64_t request) {
+    for (std::size_t i = 0; i < waiting_.size() || read_next(); ++i) {
+      if (waiting_[i].request != request) continue;
+      const ClientOperation* found = waiting_[i].operation;
+      waiting_.erase(waiting_.begin() + static_cast<std::ptrdiff_t>(i));
+      return found;
+    }
+    return nullptr;
+  }
+
+  bool took_all_that_succeeded() const {
+    for (const Waiting& each : waiting_) {
+      if (each.operation->succeeded()) return false;
+    }
+    return std::none_of(next_, end_, [this](const ClientOperation& op) {
+      return op.succeeded() && is_judged(op, model_);
+    });
+  }
+
+ private:
+  struct Waiting {
+    std::uint64_t request;
+    const ClientOperation* operation;
+  };
+
+  bool read_next() {
+    while (next_ != end_ && !is_judged(*next_, model_)) ++next_;
+    if (next_ == end_ || waiting_.size() == length) return false;
+    waiting_.push_back({digest(next_->as_request()), &*next_});
+    ++next_;
+    return true;
+  }
+
+  std::deque<ClientOperation>::const_iterator next_;
+  std::deque<ClientOperation>::const_iterator end_;
+  history::Model model_;
+  std::vector<Waiting> waiting_;  // read, but not yet taken
+};
+
+// Applies operations to their objects, in an order that claims to be a linearization.
+class Linearization {
+ public:
+  explicit Linearization(history::Model model) : model_(model), converter_(values_, model, 0) {}
+
+  // Returns false if the operation contradicts real time or the model at this point. An operation
+  // of unknown outcome that the model refuses has no effect.
+  bool append(const ClientOperation& seen) {
+    const history::RecordedOperation op = converter_.convert(seen);
+    if (op.object == objects_.size()) objects_.push_back({{model_, values_}, op.invoked});
+    Object& object = objects_[op.object];
+    if (op.known() && op.ended < object.latest_call) return false;
+    if (!object.state.apply(op)) return !op.known();
+    object.latest_call = std::max(object.latest_call, op.invoked);
+    return true;
+  }
+
+ private:
+  struct Object {
+    history::SequentialObject state;
+    Time latest_call;  // among the operations that have taken effect
+  };
+
+  history::Model model_;
+  history::Values values_;
+  Converter converter_;
+  std::vector<Object> objects_;
 };
 
 // The budget for minimising a counterexample, in configurations.
@@ -178,6 +279,26 @@ bool knows(history::Model model, Operation operation) {
       return false;
   }
   return false;
+}
+
+std::optional<LinearizabilityResult> check_in_log_order(
+    const std::deque<ClientOperation>& operations, std::span<const std::uint64_t> log,
+    history::Model model) {
+  Lookahead lookahead(operations, model);
+  Linearization order(model);
+  LinearizabilityResult result;
+  std::size_t missed = 0;  // entries in a row: no-ops, duplicates, or requests too far ahead
+  for (const std::uint64_t request : log) {
+    if (const ClientOperation* op = lookahead.take(request)) {
+      if (!order.append(*op)) return std::nullopt;
+      result.succeeded += op->succeeded();
+      missed = 0;
+    } else if (++missed > Lookahead::length) {
+      break;
+    }
+  }
+  if (!lookahead.took_all_that_succeeded()) return std::nullopt;
+  return result;
 }
 
 LinearizabilityResult check_linearizable(std::deque<ClientOperation> operations,

@@ -3,6 +3,8 @@
 
 #include <cstdint>
 #include <deque>
+#include <optional>
+#include <span>
 
 #include "sim/check/client_operation.h"
 #include "sim/history/model.h"
@@ -24,6 +26,13 @@ struct LinearizabilityResult {
   Time at;        // for `no`: when the first operation returned that no order explains
   NodeId client;  // for `no`: the client of that operation
 };
+
+// Tries the order of a replicated log, which `log` gives as the digests of the requests. This takes
+// one pass and no copy of the history, and suffices for most runs. The answer is `yes` or nothing:
+// if the order is no linearization, or lacks an operation, check_linearizable() must decide.
+std::optional<LinearizabilityResult> check_in_log_order(
+    const std::deque<ClientOperation>& operations, std::span<const std::uint64_t> log,
+    history::Model model);
 
 // Checks each key separately, as `ballast check` does. Every object starts empty, free or at 0.
 // `budget` limits the configurations that the search visits for one key. The function frees the

@@ -13,12 +13,7 @@ class LinearizableCheck final : public RunCheck {
   explicit LinearizableCheck(const RunContext& run) : RunCheck(Linearizable::name, run) {}
 
   void finish() override {
-    const history::Model model = model_of(run_.scenario.check.linearizable->model);
-    std::deque<ClientOperation> operations = run_.observer.take_operations();
-    run_.observer.log().assign_slots(operations);
-    const LinearizabilityResult result =
-        check_linearizable(std::move(operations), run_.scenario.check.linearizable->budget, model,
-                           run_.scenario.server_count());
+    const LinearizabilityResult result = judge();
     succeeded_ = result.succeeded;
     if (result.answer == Linearizability::unknown) {
       run_.outcome.reasons.push_back(result.sentence.text());
@@ -36,6 +31,17 @@ class LinearizableCheck final : public RunCheck {
   void report() override { tally(succeeded_); }
 
  private:
+  LinearizabilityResult judge() {
+    const Linearizable& options = *run_.scenario.check.linearizable;
+    const history::Model model = model_of(options.model);
+    const DecidedLog& log = run_.observer.log();
+    std::deque<ClientOperation> operations = run_.observer.take_operations();
+    if (const auto result = check_in_log_order(operations, log.values(), model)) return *result;
+    log.assign_slots(operations);
+    return check_linearizable(std::move(operations), options.budget, model,
+                              run_.scenario.server_count());
+  }
+
   std::uint64_t succeeded_ = 0;
 };
 

@@ -21,9 +21,7 @@ void DecidedLog::assign_slots(std::deque<ClientOperation>& operations) const {
   bool has_unknown = false;
   for (ClientOperation& op : operations) {
     if (op.outcome == Completion::fail) continue;
-    const std::uint64_t value =
-        digest(Request{op.request, {op.operation, op.key, op.value, op.expected, 0}});
-    const std::uint32_t number = digests.find(static_cast<std::int64_t>(value));
+    const std::uint32_t number = digests.find(static_cast<std::int64_t>(digest(op.as_request())));
     if (number == history::WordTable::none) continue;
     op.slot = first_slots[number];
     has_unknown |= !op.succeeded();

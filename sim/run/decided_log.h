@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <span>
 
 #include "sim/base/thin_vector.h"
 #include "sim/check/client_operation.h"
@@ -33,6 +34,9 @@ class DecidedLog {
     executed_.insert(command);
     values_.emplace_back(command.value);
   }
+
+  // The digests of the decided values; 0 for a slot that is undecided.
+  std::span<const std::uint64_t> values() const { return {values_.begin(), values_.size()}; }
 
   // Sets ClientOperation::slot. A request that was decided twice took effect the first time.
   void assign_slots(std::deque<ClientOperation>& operations) const;

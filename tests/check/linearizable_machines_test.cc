@@ -18,6 +18,7 @@ using namespace ballast;
 namespace {
 
 using Operations = std::deque<ClientOperation>;
+using Log = std::vector<std::uint64_t>;  // the digests of requests
 
 Request request_of(const ClientOperation& op, std::uint64_t sequence) {
   return {{op.request.client, op.request.session, sequence},
@@ -55,8 +56,8 @@ std::int64_t below(std::int64_t n, Stream& random) {
   return static_cast<std::int64_t>(random.below(static_cast<std::uint64_t>(n)));
 }
 
-// Records a real state machine, and falsifies one result in half of the histories.
-Operations random_history(MachineKind kind, Stream& random) {
+// Records a real state machine and its log, and falsifies one result in half of the histories.
+Operations random_history(MachineKind kind, Stream& random, Log* log = nullptr) {
   const auto served = operations_of(kind);
   Operations all;
   const std::int64_t count = 2 + below(5, random);
@@ -66,6 +67,7 @@ Operations random_history(MachineKind kind, Stream& random) {
     op.value = kind == MachineKind::queue ? i + 1 : below(4, random);
     op.expected = below(4, random);
     op.request.client = {9};
+    op.request.sequence = static_cast<std::uint64_t>(i);
     op.request.session = static_cast<std::uint32_t>(below(2, random));
     op.outcome = below(4, random) != 0 ? Completion::ok : Completion::info;
     op.invoked = {below(8, random)};
@@ -84,6 +86,7 @@ Operations random_history(MachineKind kind, Stream& random) {
     if (!all[i].succeeded() && below(2, random) == 0) continue;  // it never takes effect
     const std::int64_t value = machine.apply(request_of(all[i], ++sequence))->value;
     if (all[i].succeeded()) all[i].result = value;
+    if (log != nullptr) log->push_back(digest(all[i].as_request()));
   }
   if (below(2, random) == 0) return all;
   ClientOperation& liar = all[random.below(all.size())];
@@ -94,6 +97,31 @@ Operations random_history(MachineKind kind, Stream& random) {
                          liar.operation == Operation::release;
   if (liar.succeeded() && says_something) liar.result = below(yes_or_no ? 2 : 4, random);
   return all;
+}
+
+// Swaps, repeats, drops or invents one entry.
+void damage(Log& log, Stream& random) {
+  if (log.empty()) return;
+  std::uint64_t& entry = log[random.below(log.size())];
+  std::uint64_t& other = log[random.below(log.size())];
+  const std::int64_t how = below(4, random);
+  if (how == 0) std::swap(entry, other);
+  if (how == 1) entry = other;
+  if (how == 2) entry = 0;
+  if (how == 3) log.insert(log.begin(), std::uint64_t{entry});
+}
+
+// Whether the state machine, given the log, answers as the clients saw.
+bool machine_agrees(const Operations& operations, const Log& log, StateMachine machine) {
+  std::uint64_t sequence = 0;
+  for (const std::uint64_t entry : log) {
+    const auto op = std::find_if(operations.begin(), operations.end(), [&](const auto& each) {
+      return digest(each.as_request()) == entry;
+    });
+    const std::int64_t value = machine.apply(request_of(*op, ++sequence))->value;
+    if (op->succeeded() && value != op->result) return false;
+  }
+  return true;
 }
 
 std::string story(const Operations& operations) {
@@ -147,6 +175,33 @@ TEST_CASE("for every machine, every answer is the one that trying all orders giv
     }
     CHECK(yes > 200);
     CHECK(no > 200);
+  }
+}
+
+TEST_CASE("for every machine, a log proves only histories that have a linearization") {
+  for (std::size_t i = 0; i < enumerators(MachineKind{}).size(); ++i) {
+    const auto kind = static_cast<MachineKind>(i);
+    CAPTURE(name_of(kind));
+    const history::Model model = model_of(static_cast<ModelOption>(i));
+    Stream random(i, Purpose::choice, 2);
+    int proved = 0;
+    for (int trial = 0; trial < 2500; ++trial) {
+      Log log;
+      Operations operations = random_history(kind, random, &log);
+      CAPTURE(story(operations));
+      REQUIRE(check_in_log_order(operations, log, model).has_value() ==
+              machine_agrees(operations, log, StateMachine(kind)));
+
+      // The log may also contradict real time.
+      ClientOperation& moved = operations[random.below(operations.size())];
+      moved.invoked = {below(12, random)};
+      if (moved.succeeded()) moved.returned = moved.invoked;
+      if (below(2, random) == 0) damage(log, random);
+      if (!check_in_log_order(operations, log, model)) continue;
+      REQUIRE(some_order(operations, StateMachine(kind)));
+      ++proved;
+    }
+    CHECK(proved > 200);
   }
 }
 

@@ -57,6 +57,17 @@ bool linearizable(const Operations& operations) {
   return result.answer == Linearizability::yes;
 }
 
+// Tries a log that holds the operations with these indexes. Any other index is a no-op.
+std::optional<LinearizabilityResult> by_log(Operations operations,
+                                            const std::vector<std::size_t>& indexes) {
+  for (std::size_t i = 0; i < operations.size(); ++i) operations[i].request.sequence = i;
+  std::vector<std::uint64_t> log;
+  for (const std::size_t i : indexes) {
+    log.push_back(i < operations.size() ? digest(operations[i].as_request()) : 0);
+  }
+  return check_in_log_order(operations, log, history::Model::cas_register);
+}
+
 // The definition, tried out: some order of all known operations and some of the unknown ones keeps
 // to real time and is one that a register could have gone through.
 class AllOrders {
@@ -327,6 +338,49 @@ TEST_CASE("operations that failed, or that the model does not define, are left o
   CHECK(linearizable(history));
   history.back().result = 2;
   CHECK(!linearizable(history));
+}
+
+TEST_CASE(
+    "a log proves a history despite no-ops, duplicates, and operations that it need not hold") {
+  ClientOperation failed = write(2, 20, 30);
+  failed.outcome = Completion::fail;
+  const Operations history{write(1, 0, 10),  failed,          unknown(write(3, 20, 30)),
+                           write(4, 20, 30), read(4, 40, 50), op(Operation::work, 60, 70)};
+  const auto result = by_log(history, {99, 0, 3, 0, 1, 99, 4});
+  REQUIRE(result.has_value());
+  CHECK(result->answer == Linearizability::yes);
+  CHECK(result->succeeded == 3);
+  CHECK(by_log(history, {0, 2, 3, 4}).has_value());
+  CHECK_FALSE(by_log(history, {0, 3, 2, 4}).has_value());  // the read would see 3
+}
+
+TEST_CASE("a log proves nothing if it lacks an operation that succeeded") {
+  const Operations history{write(1, 0, 10), read(7, 20, 30), write(2, 40, 50), read(7, 60, 70)};
+  CHECK_FALSE(by_log({history.begin(), history.begin() + 3}, {0, 2}).has_value());
+  CHECK_FALSE(by_log({history.begin() + 2, history.end()}, {0}).has_value());
+  CHECK_FALSE(by_log(history, {}).has_value());
+}
+
+TEST_CASE("a log must keep to real time for each key") {
+  CHECK_FALSE(by_log({write(1, 0, 10), read(0, 11, 20)}, {1, 0}).has_value());
+  CHECK(by_log({write(1, 0, 10), read(0, 10, 20)}, {1, 0}).has_value());
+  ClientOperation other_key = read(0, 11, 20);
+  other_key.key = 1;
+  CHECK(by_log({write(1, 0, 10), other_key}, {1, 0}).has_value());
+  CHECK(by_log({write(1, 0, 10), other_key}, {0, 1}).has_value());
+  // An operation of unknown outcome may take effect after its client has given up.
+  ClientOperation late = unknown(write(1, 0, 10));
+  late.returned = {10};
+  CHECK(by_log({late, read(0, 20, 30), read(1, 40, 50)}, {1, 0, 2}).has_value());
+}
+
+TEST_CASE("a log that is far from the order of invocation leaves the answer to the full check") {
+  for (const std::size_t count : {50u, 500u}) {
+    const Operations crowd(count, write(1, 0, 10));
+    std::vector<std::size_t> reversed;
+    for (std::size_t i = count; i-- > 0;) reversed.push_back(i);
+    CHECK(by_log(crowd, reversed).has_value() == (count == 50));
+  }
 }
 
 TEST_CASE("a long history of unique writes takes few steps") {
