@@ -1,6 +1,7 @@
 #include "sim/check/state_matches_facts.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace ballast {
 namespace {
@@ -143,11 +144,13 @@ void StateMatchesFacts::crashed(NodeId node, Time /*at*/) {
   }
 }
 
-void StateMatchesFacts::report(const Account& held, const Known& known,
-                               const HeardFact& here) const {
+void StateMatchesFacts::compare(const Account& held, const HeardFact& here) {
+  Known& known = nodes_[here.node];
+  const Life earlier = std::exchange(known.life, here.life);
   const AccountPart part = first_difference(held, known.stated);
+  if (part == AccountPart::none) return;
   const Said& said = known.said[static_cast<std::size_t>(part)];
-  const bool restarted = known.life < here.life && here.life > Life{1};
+  const bool restarted = earlier < here.life && here.life > Life{1};
   Sentence sentence(restarted ? "{} restarted with {} at {}, although it had stated {}"
                               : "{} has {} at {}, but has stated {}",
                     here.node, part_words(part, held), here.at, part_words(part, known.stated));

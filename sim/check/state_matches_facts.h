@@ -5,6 +5,7 @@
 #include <array>
 
 #include "sim/protocol/checker.h"
+#include "sim/protocol/process.h"
 #include "sim/protocol/tracking/per_node.h"
 
 namespace ballast {
@@ -17,13 +18,16 @@ class StateMatchesFacts final : public Checker {
   void on(const F& fact, const HeardFact& heard);
   void crashed(NodeId node, Time at) override;
 
-  // Judges the state of a node that has just booted, or whose facts have all been heard. `here` has
-  // no fact.
-  [[gnu::always_inline]] void compare(const Account& held, const HeardFact& here) {
-    Known& known = nodes_[here.node];
-    if (held != known.stated) report(held, known, here);
-    known.life = here.life;
+  // Both judge a node that has just booted, or whose facts have all been heard.
+  // Returns whether the node holds what it has stated.
+  bool confirm(const Process& process, NodeId node, Life life) {
+    Known& known = nodes_[node];
+    if (!process.holds(known.stated)) return false;
+    known.life = life;
+    return true;
   }
+  // Raises a violation unless the node holds what it has stated. `here` has no fact.
+  void compare(const Account& held, const HeardFact& here);
 
   struct Said {
     EventId event;
@@ -36,8 +40,6 @@ class StateMatchesFacts final : public Checker {
   };
 
  private:
-  [[gnu::cold]] void report(const Account& held, const Known& known, const HeardFact& here) const;
-
   PerNode<Known> nodes_;
 };
 

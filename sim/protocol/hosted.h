@@ -98,15 +98,12 @@ class Hosted final : public Process {
   }
 
   std::optional<Account> account() const override {
-    if constexpr (requires { node_->account(); }) {
-      // Constructs the account inside the optional: a copy would cause store-forwarding stalls.
-      struct InPlace {
-        const Hosted& host;
-        operator Account() const { return host.node_->account(); }
-      };
-      return std::optional<Account>(std::in_place, InPlace{*this});
-    }
+    if constexpr (requires { node_->account(); }) return node_->account();
     return std::nullopt;
+  }
+  bool holds([[maybe_unused]] const Account& stated) const override {
+    if constexpr (requires { node_->account(); }) return node_->account() == stated;
+    return false;
   }
 
   std::string_view algorithm() const override { return P::name; }

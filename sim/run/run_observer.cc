@@ -68,9 +68,9 @@ OccurrenceMask RunObserver::wants() const {
 
 // Consecutive facts usually come from one node.
 [[gnu::always_inline]] inline void RunObserver::note_speaker(NodeId node, std::size_t group) {
-  if (checks_.accounts(group) == nullptr || node == last_speaker_) return;
+  if (node == last_speaker_ || checks_.accounts(group) == nullptr) return;
+  if (last_speaker_) earlier_speakers_.emplace_back(last_speaker_);
   last_speaker_ = node;
-  spoke_.emplace_back(node);
 }
 
 // Every fact passes through this function.
@@ -136,22 +136,28 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
   }
 }
 
-// Compares each node's state with the facts that it has stated. Skips nodes that are down or whose
-// facts wait for a flush, and all nodes once a disk may have lost durable data.
+// Compares the state of a node with the facts that it has stated. Skips a node that is down or
+// whose facts wait for a flush, and all nodes once a disk may have lost durable data.
+[[gnu::always_inline]] inline void RunObserver::compare_account(NodeId node, const World& world) {
+  if (!checks_.violations().empty() || injector_.has_left_model()) return;
+  StateMatchesFacts* check = checks_.accounts(group_of_[node.value]);
+  if (check == nullptr || !world.is_up(node) || !world.is_settled(node)) return;
+  if (!check->confirm(world.process(node), node, world.life(node))) report_account(node, world);
+}
+
 void RunObserver::compare_accounts(const World& world) {
-  for (const NodeId node : spoke_) {
-    if (!checks_.violations().empty() || injector_.has_left_model()) break;
-    const std::size_t group = group_of_[node.value];
-    if (!world.is_up(node) || !world.is_settled(node) || !checks_.accounts(group)) continue;
-    const HeardFact here{nullptr, world.last_event(), {}, world.now(), node, world.life(node)};
-    if (const std::optional<Account> held = world.process(node).account()) {
-      checks_.accounts(group)->compare(*held, here);
-    } else {
-      checks_.stop_comparing(group);
-    }
-  }
-  spoke_.clear();
-  last_speaker_ = {};
+  for (const NodeId node : earlier_speakers_) compare_account(node, world);
+  earlier_speakers_.clear();
+  compare_account(std::exchange(last_speaker_, {}), world);
+}
+
+// The node's account differs from its facts, or its algorithm has no account.
+[[gnu::noinline]] void RunObserver::report_account(NodeId node, const World& world) {
+  const std::size_t group = group_of_[node.value];
+  const std::optional<Account> held = world.process(node).account();
+  if (!held) return checks_.stop_comparing(group);
+  checks_.accounts(group)->compare(
+      *held, {nullptr, world.last_event(), {}, world.now(), node, world.life(node)});
 }
 
 [[gnu::noinline]] void RunObserver::follow_leader(const HeardFact& heard, const World& world) {

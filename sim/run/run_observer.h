@@ -75,6 +75,8 @@ class RunObserver final : public Observer {
   void see_other(const Occurrence& seen, const World& world);
   void note_speaker(NodeId node, std::size_t group);
   void compare_accounts(const World& world);
+  void compare_account(NodeId node, const World& world);
+  void report_account(NodeId node, const World& world);
   void follow_leader(const HeardFact& heard, const World& world);
   void record(const HistoryLine& line);
   void crashed(const Occurrence& seen);
@@ -82,8 +84,9 @@ class RunObserver final : public Observer {
   Recorder* recorder_;
   FaultInjector& injector_;
   Checks checks_;
-  ThinVector<NodeId> spoke_;  // nodes with new facts since the last comparison
-  NodeId last_speaker_;       // the last of them, or none
+  // The nodes that have stated facts or booted since the last comparison: usually one or none.
+  NodeId last_speaker_;
+  ThinVector<NodeId> earlier_speakers_;
 
   HistoryRecorder history_;
   ClientMetrics metrics_;
