@@ -1,6 +1,8 @@
 #include "sim/check/checks.h"
 
+#include <new>
 #include <numeric>
+#include <string>
 #include <utility>
 
 namespace ballast {
@@ -196,18 +198,37 @@ void Checks::impaired(std::size_t group, NodeId node, bool begins, Time at) {
   }
 }
 
-Figures Checks::measure(Time ended) {
+// REQUIRES an exception that is being handled.
+void Checks::report_exception(const HeardFact& place, const char* culprit) {
+  try {
+    throw;
+  } catch (const std::bad_alloc&) {
+    throw;
+  } catch (...) {
+    std::string rule =
+        std::string(culprit) + " throws no exception, but threw " + exception_in_words();
+    if (place.fact != nullptr) rule += ", on the fact " + std::string(place.fact->kind().name);
+    // As a C string, the rule becomes the pattern that identifies the failure.
+    violations_->raise({"ensure", rule.c_str(), place.event, place.at, place.node, {place.event}});
+  }
+}
+
+Figures Checks::measure(Time ended, EventId last) {
   Figures figures;
-  for (const Member& each : meters_) static_cast<Meter&>(*each.listener).report(figures, ended);
+  guarded({nullptr, last, {}, ended, {}, {}}, [&] {
+    for (const Member& each : meters_) static_cast<Meter&>(*each.listener).report(figures, ended);
+  });
   return figures;
 }
 
 void Checks::finish(Time at, EventId last) {
-  for (std::size_t g = 0; g < groups_.size(); ++g) {
-    for (const Member& each : checkers_) {
-      if (each.scope.first == g) each.checker().finish(at, last);
+  guarded({nullptr, last, {}, at, {}, {}}, [&] {
+    for (std::size_t g = 0; g < groups_.size(); ++g) {
+      for (const Member& each : checkers_) {
+        if (each.scope.first == g) each.checker().finish(at, last);
+      }
     }
-  }
+  });
 }
 
 void Checks::release() {

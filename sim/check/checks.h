@@ -30,22 +30,23 @@ class Checks {
 
   // In all of these, `group` is the index of the node's group.
   [[gnu::always_inline]] void hear(std::size_t group, const HeardFact& heard) {
-    Route& route = routes_[group * kinds_ + heard.fact->kind().index];
-    ++route.stated;
-    const Handler* each = route.trackers;
-    if (each == nullptr) return;
-    bool notable = false;
-    for (; each != route.otherwise; ++each) {
-      notable |= each->call(each->listener, heard) == Notable::yes;
-    }
-    if (notable) each = route.if_notable;
-    for (const Handler* end = notable ? route.end : route.if_notable; each != end; ++each) {
-      each->call(each->listener, heard);
-    }
+    guarded(heard, [&] { dispatch(group, heard); });
   }
   void crashed(std::size_t group, NodeId node, Time at);
   void clock_changed(std::size_t group, NodeId node, const ClockChange& change);
   void impaired(std::size_t group, NodeId node, bool begins, Time at);
+
+  // Runs `call`, which enters a user's code. An exception becomes a violation at `place`, as in the
+  // handlers of an algorithm. hear(), measure() and finish() do this themselves.
+  template <class Call>
+  [[gnu::always_inline]] void guarded(const HeardFact& place, const Call& call,
+                                      const char* culprit = "a check or meter") {
+    try {
+      call();
+    } catch (...) {
+      report_exception(place, culprit);
+    }
+  }
 
   // The checker that compares the state of a group's nodes with their facts; null if there is none.
   StateMatchesFacts* accounts(std::size_t group) const { return accounts_[group]; }
@@ -54,7 +55,7 @@ class Checks {
 
   const std::vector<WorldWatcher*>& watchers() const { return watchers_; }
   // Collects the reports of the meters. Call this once, before release().
-  Figures measure(Time ended);
+  Figures measure(Time ended, EventId last);
 
   void finish(Time at, EventId last);
   // Frees all listeners. Violations and counts stay.
@@ -107,6 +108,21 @@ class Checks {
     Checker& checker() const { return static_cast<Checker&>(*listener); }
   };
 
+  [[gnu::always_inline]] void dispatch(std::size_t group, const HeardFact& heard) {
+    Route& route = routes_[group * kinds_ + heard.fact->kind().index];
+    ++route.stated;
+    const Handler* each = route.trackers;
+    if (each == nullptr) return;
+    bool notable = false;
+    for (; each != route.otherwise; ++each) {
+      notable |= each->call(each->listener, heard) == Notable::yes;
+    }
+    if (notable) each = route.if_notable;
+    for (const Handler* end = notable ? route.end : route.if_notable; each != end; ++each) {
+      each->call(each->listener, heard);
+    }
+  }
+  [[gnu::cold]] void report_exception(const HeardFact& place, const char* culprit);
   void add_check(std::size_t check, Range scope, const Checks* original);
   void add_checks(const Checks* original);
   void add_meter(const ListenerFactory& factory, const Checks* original);

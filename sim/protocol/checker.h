@@ -17,7 +17,8 @@
 //       {.name = "one_leader", .summary = "A term has at most one leader."});
 //
 // A checker is a copyable value. Its constructor takes nothing, its `const Group&`, or a
-// `std::span<const Group>` with all groups in its scope.
+// `std::span<const Group>` with all groups in its scope. An exception that a checker throws during
+// the run is reported as a violation.
 #pragma once
 
 #include <cstdint>

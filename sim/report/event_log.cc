@@ -37,10 +37,7 @@ EventLog::EventLog(const Scenario& scenario)
 
 void EventLog::see(const Occurrence& seen, const World& world) {
   outages_.see(seen);
-  for (WorldWatcher* watcher : checks_.watchers()) notify(*watcher, seen);
-  if ((impairing & mask_of(seen.what)) != 0) {
-    notify_impairment(checks_, group_of_[seen.node.value], seen, world);
-  }
+  notify_checks(checks_, group_of_[seen.node.value], seen, world);
   LoggedEvent& logged = entries_.emplace_back();
   logged.number = forgotten_ + entries_.size() - 1;
   logged.what = seen.what;
@@ -115,7 +112,6 @@ void EventLog::keep_records(LoggedEvent& logged, const Occurrence& seen, const W
     for (std::size_t i = newest.size() - known; i < newest.size(); ++i) w.raw(newest[i]);
     w.end_array();
     newest.resize(newest.size() - known);
-    checks_.crashed(group_of_[seen.node.value], seen.node, seen.at);
   }
 }
 
@@ -125,9 +121,9 @@ void EventLog::hear(const Occurrence& seen) {
   const Violations violations = std::exchange(checks_.violations(), {});
   for (const Violation& violation : violations.all()) {
     const bool known =
-        std::any_of(first_objections_.begin(), first_objections_.end(),
+        std::any_of(first_violations_.begin(), first_violations_.end(),
                     [&](const Violation& other) { return other.property == violation.property; });
-    if (!known) first_objections_.push_back(violation);
+    if (!known) first_violations_.push_back(violation);
   }
 }
 

@@ -61,7 +61,7 @@ class EventLog final : public Recorder {
   const LoggedEvent& operator[](std::uint64_t number) const {
     return entries_[number - forgotten_];
   }
-  const std::vector<Violation>& violations() const { return first_objections_; }
+  const std::vector<Violation>& violations() const { return first_violations_; }
   const OutageLog& outages() const { return outages_; }
 
   // The occurrences within one event.
@@ -96,7 +96,7 @@ class EventLog final : public Recorder {
   OutageLog outages_;
   Checks checks_;
   std::vector<std::size_t> group_of_;  // by node
-  std::vector<Violation> first_objections_;
+  std::vector<Violation> first_violations_;
 };
 
 }  // namespace ballast

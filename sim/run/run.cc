@@ -148,7 +148,7 @@ class Runner final : public RunExtension {
 
   void finish() {
     sampler_.finish();
-    outcome_.figures = observer_.measure(world_.now());
+    outcome_.figures = observer_.measure(world_.now(), world_.last_event());
     if (options_.check && observer_.violations().empty()) {
       observer_.finish(world_.now(), world_.last_event());
       for (const auto& check : checks_) check->finish();

@@ -112,20 +112,14 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
 }
 
 [[gnu::noinline]] void RunObserver::see_other(const Occurrence& seen, const World& world) {
-  for (WorldWatcher* watcher : checks_.watchers()) notify(*watcher, seen);
+  notify_checks(checks_, group_of_[seen.node.value], seen, world);
   if ((changing & mask_of(seen.what)) != 0) ++changes_;
-  if ((impairing & mask_of(seen.what)) != 0) {
-    notify_impairment(checks_, group_of_[seen.node.value], seen, world);
-  }
   if (seen.what == OccurrenceKind::received) {
     leadership_.received(seen.node, seen.peer, seen.cause, seen.at);
   } else if (seen.what == OccurrenceKind::crashed) {
     crashed(seen);
   } else if (seen.what == OccurrenceKind::booted) {
     injector_.booted(seen.node, seen.at);
-    if (world.clock_drift(seen.node) != 0) {
-      notify_clock(checks_, group_of_[seen.node.value], seen, world);
-    }
     note_speaker(seen.node, group_of_[seen.node.value]);
     changes_ += voters_[group_of_[seen.node.value]].forget(seen.node);
   } else if (seen.what == OccurrenceKind::broke_rule) {
@@ -142,7 +136,11 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
   if (!checks_.violations().empty() || injector_.has_left_model()) return;
   StateMatchesFacts* check = checks_.accounts(group_of_[node.value]);
   if (check == nullptr || !world.is_up(node) || !world.is_settled(node)) return;
-  if (!check->confirm(world.process(node), node, world.life(node))) report_account(node, world);
+  const HeardFact here{nullptr, world.last_event(), {}, world.now(), node, world.life(node)};
+  const auto compare = [&] {
+    if (!check->confirm(world.process(node), node, here.life)) report_account(here, world);
+  };
+  checks_.guarded(here, compare, "account");
 }
 
 void RunObserver::compare_accounts(const World& world) {
@@ -152,12 +150,11 @@ void RunObserver::compare_accounts(const World& world) {
 }
 
 // The node's account differs from its facts, or its algorithm has no account.
-[[gnu::noinline]] void RunObserver::report_account(NodeId node, const World& world) {
-  const std::size_t group = group_of_[node.value];
-  const std::optional<Account> held = world.process(node).account();
+[[gnu::noinline]] void RunObserver::report_account(const HeardFact& here, const World& world) {
+  const std::size_t group = group_of_[here.node.value];
+  const std::optional<Account> held = world.process(here.node).account();
   if (!held) return checks_.stop_comparing(group);
-  checks_.accounts(group)->compare(
-      *held, {nullptr, world.last_event(), {}, world.now(), node, world.life(node)});
+  checks_.accounts(group)->compare(*held, here);
 }
 
 [[gnu::noinline]] void RunObserver::follow_leader(const HeardFact& heard, const World& world) {
@@ -185,7 +182,6 @@ void RunObserver::record(const HistoryLine& line) {
 
 void RunObserver::crashed(const Occurrence& seen) {
   leadership_.crashed(seen.node, seen.at);
-  checks_.crashed(group_of_[seen.node.value], seen.node, seen.at);
   injector_.crashed(seen.node);
   for (const ClientOperation& op : history_.crashed(seen.node, seen.at)) {
     record({false, &op, seen.event});

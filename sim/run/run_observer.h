@@ -45,7 +45,7 @@ class RunObserver final : public Observer {
     if (last_speaker_) compare_accounts(world);
     return !checks_.violations().empty();
   }
-  Figures measure(Time ended) { return checks_.measure(ended); }
+  Figures measure(Time ended, EventId last) { return checks_.measure(ended, last); }
   // Finishes the safety checks and frees them: judging a long history needs as much memory again.
   void finish(Time at, EventId last);
   // Copies the violations and the counts into the outcome.
@@ -76,7 +76,7 @@ class RunObserver final : public Observer {
   void note_speaker(NodeId node, std::size_t group);
   void compare_accounts(const World& world);
   void compare_account(NodeId node, const World& world);
-  void report_account(NodeId node, const World& world);
+  void report_account(const HeardFact& here, const World& world);
   void follow_leader(const HeardFact& heard, const World& world);
   void record(const HistoryLine& line);
   void crashed(const Occurrence& seen);

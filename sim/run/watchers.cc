@@ -13,8 +13,7 @@ std::optional<Time> last_arrival(const Passage& passage) {
   return *std::max_element(passage.at.begin(), passage.at.begin() + passage.arrivals);
 }
 
-}  // namespace
-
+// Ignores the occurrences for which a watcher has no function.
 void notify(WorldWatcher& watcher, const Occurrence& seen) {
   const bool begins = seen.what == OccurrenceKind::paused || seen.what == OccurrenceKind::cut ||
                       seen.what == OccurrenceKind::imposed;
@@ -40,6 +39,7 @@ void notify(WorldWatcher& watcher, const Occurrence& seen) {
   }
 }
 
+// Tells the checks how the clock of the occurrence's node runs now.
 void notify_clock(Checks& checks, std::size_t group, const Occurrence& seen, const World& world) {
   checks.clock_changed(
       group, seen.node,
@@ -53,6 +53,21 @@ void notify_impairment(Checks& checks, std::size_t group, const Occurrence& seen
     notify_clock(checks, group, seen, world);
   }
   checks.impaired(group, seen.node, seen.what == OccurrenceKind::imposed, seen.at);
+}
+
+}  // namespace
+
+void notify_checks(Checks& checks, std::size_t group, const Occurrence& seen, const World& world) {
+  checks.guarded({nullptr, seen.event, seen.cause, seen.at, seen.node, seen.life}, [&] {
+    for (WorldWatcher* watcher : checks.watchers()) notify(*watcher, seen);
+    if ((impairing & mask_of(seen.what)) != 0) {
+      notify_impairment(checks, group, seen, world);
+    } else if (seen.what == OccurrenceKind::crashed) {
+      checks.crashed(group, seen.node, seen.at);
+    } else if (seen.what == OccurrenceKind::booted && world.clock_drift(seen.node) != 0) {
+      notify_clock(checks, group, seen, world);
+    }
+  });
 }
 
 }  // namespace ballast

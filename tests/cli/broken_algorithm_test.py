@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""An algorithm that throws or loops is reported as a violation with its place, never an
+"""An algorithm or check that throws or loops is reported as a violation with its place, never an
 internal error. Takes the program that holds tests/support/broken_algorithms.cc."""
 import json
 import os
@@ -13,28 +13,40 @@ import unittest
 PROGRAM = str(pathlib.Path(sys.argv.pop(1)).resolve())
 
 
-def scenario(folder, algorithm):
+def scenario(folder, algorithm, group="server"):
     path = pathlib.Path(folder) / f"{algorithm}.json"
     path.write_text(json.dumps({
         "name": algorithm, "seed": 3, "duration": "1s",
-        "nodes": {"server": {"count": 2, "algorithm": algorithm}},
+        "nodes": {group: {"count": 2, "algorithm": algorithm}},
+        "faults": [{"at": "900ms", "crash": "n2"}],
         "workload": {"clients": 1, "arrivals": {"poisson": "50/s"}, "operations": {"work": 1}}}))
     return str(path)
 
 
 class BrokenAlgorithm(unittest.TestCase):
-    def test_an_exception_is_a_violation_with_its_place(self):
+    def check_violation(self, algorithm, group, *expected):
         with tempfile.TemporaryDirectory() as folder:
-            run = subprocess.run([PROGRAM, "run", scenario(folder, "thrower"), "--out", "out"],
-                                 cwd=folder, capture_output=True, text=True, check=False)
+            run = subprocess.run([PROGRAM, "run", scenario(folder, algorithm, group), "--out",
+                                  "out"], cwd=folder, capture_output=True, text=True, check=False)
             self.assertEqual(run.returncode, 1, run.stdout + run.stderr)
-            for words in ("VIOLATED", "on_request throws no exception", "std::out_of_range",
-                          "event", "replay"):
-                self.assertIn(words, run.stdout)
+            for words in ("VIOLATED", "std::out_of_range", "event", "replay", *expected):
+                self.assertIn(words, " ".join(run.stdout.split()))
             self.assertNotIn("internal", run.stdout + run.stderr)
             again = subprocess.run([PROGRAM, "replay", "out"], cwd=folder, capture_output=True,
                                    text=True, check=False)
             self.assertIn("reproduced", again.stdout)
+
+    def test_an_exception_is_a_violation_with_its_place(self):
+        self.check_violation("thrower", "server", "on_request throws no exception")
+
+    def test_an_exception_in_an_account_is_a_violation(self):
+        self.check_violation("accountant", "server", "account throws no exception")
+
+    def test_an_exception_in_a_check_is_a_violation(self):
+        rule = "a check or meter throws no exception"
+        self.check_violation("voter", "on", rule, "in on", "term_started")
+        self.check_violation("voter", "crashed", rule, "in crashed")
+        self.check_violation("voter", "finish", rule, "in finish")
 
     def test_a_handler_that_does_not_return_is_named_and_interrupted_at_once(self):
         with tempfile.TemporaryDirectory() as folder:

@@ -1,8 +1,11 @@
-// Algorithms that throw or hang, to test how such bugs are reported.
+// Algorithms and checks that throw or hang, to test how such bugs are reported.
 #include <array>
 #include <map>
+#include <stdexcept>
+#include <string>
 #include <variant>
 
+#include "sim/protocol/checker.h"
 #include "sim/protocol/register.h"
 
 namespace ballast {
@@ -15,7 +18,7 @@ struct Nothing {
 enum class NoTimer : std::uint8_t { none };
 constexpr auto enumerators(NoTimer) { return std::array<std::string_view, 1>{"none"}; }
 
-// The common part of both: neither answers a client.
+// The common part of all: none answers a client.
 template <class Self>
 struct Broken {
   struct Config {
@@ -56,6 +59,40 @@ struct Looper : Broken<Looper> {
   }
 };
 
+struct Voter : Broken<Voter> {
+  static constexpr std::string_view name = "voter";
+  static constexpr std::string_view summary = "Starts a term on each request.";
+  using Broken::Broken;
+  void on_request(const Request&, Step<Voter>& step) { step.observe(TermStarted{{1}}); }
+};
+
+struct Accountant : Broken<Accountant> {
+  static constexpr std::string_view name = "accountant";
+  static constexpr std::string_view summary = "Throws an exception in account().";
+  using Broken::Broken;
+  void on_request(const Request&, Step<Accountant>&) {}
+  Account account() const { throw std::out_of_range("no account"); }
+};
+
+// Throws in the function that has the name of its group.
+class ThrowingCheck final : public Checker {
+ public:
+  explicit ThrowingCheck(const Group& group) : where_(group.name) {}
+  void subscribe(Subscriptions& to) override { to.hear<TermStarted>(this); }
+  void on(const TermStarted&, const HeardFact&) { throw_in("on"); }
+  void crashed(NodeId, Time) override { throw_in("crashed"); }
+  void finish(Time, EventId) override { throw_in("finish"); }
+
+ private:
+  void throw_in(const std::string& function) const {
+    if (function == where_) throw std::out_of_range("in " + function);
+  }
+  std::string where_;
+};
+
+const RegisterCheck<ThrowingCheck> throwing_check({.name = "throws", .summary = "For a test."});
+const Register<Voter> voter;
+const Register<Accountant, Hook::account> accountant;
 const Register<Thrower> thrower;
 const Register<Looper> looper;
 
