@@ -200,17 +200,28 @@ void Checks::impaired(std::size_t group, NodeId node, bool begins, Time at) {
 
 // REQUIRES an exception that is being handled.
 void Checks::report_exception(const HeardFact& place, const char* culprit) {
+  std::string rule;
   try {
     throw;
   } catch (const std::bad_alloc&) {
     throw;
+  } catch (const BrokenRule& broken) {
+    rule = broken.sentence;
   } catch (...) {
-    std::string rule =
-        std::string(culprit) + " throws no exception, but threw " + exception_in_words();
-    if (place.fact != nullptr) rule += ", on the fact " + std::string(place.fact->kind().name);
-    // As a C string, the rule becomes the pattern that identifies the failure.
-    violations_->raise({"ensure", rule.c_str(), place.event, place.at, place.node, {place.event}});
+    rule = std::string(culprit) + " throws no exception, but threw " + exception_in_words();
   }
+  if (place.fact != nullptr) rule += ", on the fact " + std::string(place.fact->kind().name);
+  // As a C string, the rule becomes the pattern that identifies the failure.
+  violations_->raise({"ensure", rule.c_str(), place.event, place.at, place.node, {place.event}});
+}
+
+void Checks::report_exception(const HeardFact& heard, const FactListener* culprit) {
+  std::string name = "a tracker or meter";
+  for (const Member& each : checkers_) {
+    if (each.listener.get() != culprit) continue;
+    name = "the check " + std::string(each.checker().property_);
+  }
+  report_exception(heard, name.c_str());
 }
 
 Figures Checks::measure(Time ended, EventId last) {

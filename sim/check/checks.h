@@ -30,7 +30,22 @@ class Checks {
 
   // In all of these, `group` is the index of the node's group.
   [[gnu::always_inline]] void hear(std::size_t group, const HeardFact& heard) {
-    guarded(heard, [&] { dispatch(group, heard); });
+    Route& route = routes_[group * kinds_ + heard.fact->kind().index];
+    ++route.stated;
+    const Handler* each = route.trackers;
+    if (each == nullptr) return;
+    try {
+      bool notable = false;
+      for (; each != route.otherwise; ++each) {
+        notable |= each->call(each->listener, heard) == Notable::yes;
+      }
+      if (notable) each = route.if_notable;
+      for (const Handler* end = notable ? route.end : route.if_notable; each != end; ++each) {
+        each->call(each->listener, heard);
+      }
+    } catch (...) {
+      report_exception(heard, each->listener);
+    }
   }
   void crashed(std::size_t group, NodeId node, Time at);
   void clock_changed(std::size_t group, NodeId node, const ClockChange& change);
@@ -108,21 +123,8 @@ class Checks {
     Checker& checker() const { return static_cast<Checker&>(*listener); }
   };
 
-  [[gnu::always_inline]] void dispatch(std::size_t group, const HeardFact& heard) {
-    Route& route = routes_[group * kinds_ + heard.fact->kind().index];
-    ++route.stated;
-    const Handler* each = route.trackers;
-    if (each == nullptr) return;
-    bool notable = false;
-    for (; each != route.otherwise; ++each) {
-      notable |= each->call(each->listener, heard) == Notable::yes;
-    }
-    if (notable) each = route.if_notable;
-    for (const Handler* end = notable ? route.end : route.if_notable; each != end; ++each) {
-      each->call(each->listener, heard);
-    }
-  }
   [[gnu::cold]] void report_exception(const HeardFact& place, const char* culprit);
+  [[gnu::cold]] void report_exception(const HeardFact& heard, const FactListener* culprit);
   void add_check(std::size_t check, Range scope, const Checks* original);
   void add_checks(const Checks* original);
   void add_meter(const ListenerFactory& factory, const Checks* original);

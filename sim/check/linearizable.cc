@@ -186,6 +186,8 @@ class Lookahead {
       if (waiting_[i].request != request) continue;
       const ClientOperation* found = waiting_[i].operation;
       waiting_.erase(waiting_.begin() + static_cast<std::ptrdiff_t>(i));
+      // Operations of unknown outcome that the log has passed over must not fill the lookahead.
+      if (i > length / 2 && !waiting_[0].operation->succeeded()) waiting_.erase(waiting_.begin());
       return found;
     }
     return nullptr;

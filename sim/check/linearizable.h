@@ -28,8 +28,9 @@ struct LinearizabilityResult {
 };
 
 // Tries the order of a replicated log, which `log` gives as the digests of the requests. This takes
-// one pass and no copy of the history, and suffices for most runs. The answer is `yes` or nothing:
-// if the order is no linearization, or lacks an operation, check_linearizable() must decide.
+// one pass and no copy of the history. The answer is `yes`, or nothing if check_linearizable() must
+// decide: the order is no linearization, lacks an operation that succeeded, or differs from the
+// order of invocation by more than some 30 to 60 places.
 std::optional<LinearizabilityResult> check_in_log_order(
     const std::deque<ClientOperation>& operations, std::span<const std::uint64_t> log,
     history::Model model);

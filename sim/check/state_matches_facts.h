@@ -18,7 +18,9 @@ class StateMatchesFacts final : public Checker {
   void on(const F& fact, const HeardFact& heard);
   void crashed(NodeId node, Time at) override;
 
-  // Both judge a node that has just booted, or whose facts have all been heard.
+  // confirm() and compare() REQUIRE a node that has just booted, or whose facts have all been
+  // heard.
+
   // Returns whether the node holds what it has stated.
   bool confirm(const Process& process, NodeId node, Life life) {
     Known& known = nodes_[node];

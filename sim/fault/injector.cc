@@ -153,8 +153,8 @@ bool FaultInjector::has_leader() {
   return has_leader_;
 }
 
-// An attempt to begin a fault costs more than an event. One that fails draws nothing, so it fails
-// again until something changes that it has looked at.
+// An attempt to begin a fault costs more than an event. A failed attempt draws nothing, so it
+// fails again until its inputs change.
 bool FaultInjector::may_have_target(const Waiting& waiting, const World& world) const {
   const std::size_t index = waiting.firing.index;
   if (waiting.failed_at != changes(world) || needs_[index].any_event) return true;

@@ -374,6 +374,17 @@ TEST_CASE("a log must keep to real time for each key") {
   CHECK(by_log({late, read(0, 20, 30), read(1, 40, 50)}, {1, 0, 2}).has_value());
 }
 
+TEST_CASE("a log proves a history with many lost requests") {
+  Operations history;
+  std::vector<std::size_t> logged;
+  for (std::int64_t i = 1; i <= 500; ++i) {
+    history.push_back(unknown(write(-i, 10 * i, 0)));
+    logged.push_back(history.size());
+    history.push_back(write(i, 10 * i, 10 * i + 5));
+  }
+  CHECK(by_log(history, logged).has_value());
+}
+
 TEST_CASE("a log that is far from the order of invocation leaves the answer to the full check") {
   for (const std::size_t count : {50u, 500u}) {
     const Operations crowd(count, write(1, 0, 10));

@@ -29,7 +29,7 @@ class BrokenAlgorithm(unittest.TestCase):
             run = subprocess.run([PROGRAM, "run", scenario(folder, algorithm, group), "--out",
                                   "out"], cwd=folder, capture_output=True, text=True, check=False)
             self.assertEqual(run.returncode, 1, run.stdout + run.stderr)
-            for words in ("VIOLATED", "std::out_of_range", "event", "replay", *expected):
+            for words in ("VIOLATED", "event", "replay", *expected):
                 self.assertIn(words, " ".join(run.stdout.split()))
             self.assertNotIn("internal", run.stdout + run.stderr)
             again = subprocess.run([PROGRAM, "replay", "out"], cwd=folder, capture_output=True,
@@ -37,16 +37,20 @@ class BrokenAlgorithm(unittest.TestCase):
             self.assertIn("reproduced", again.stdout)
 
     def test_an_exception_is_a_violation_with_its_place(self):
-        self.check_violation("thrower", "server", "on_request throws no exception")
+        self.check_violation("thrower", "server", "on_request throws no exception",
+                             "std::out_of_range")
 
     def test_an_exception_in_an_account_is_a_violation(self):
-        self.check_violation("accountant", "server", "account throws no exception")
+        self.check_violation("accountant", "server", "account throws no exception", "no account")
 
     def test_an_exception_in_a_check_is_a_violation(self):
         rule = "a check or meter throws no exception"
-        self.check_violation("voter", "on", rule, "in on", "term_started")
+        self.check_violation("voter", "on", "the check careless throws no exception",
+                             "std::out_of_range: in on", "term_started")
         self.check_violation("voter", "crashed", rule, "in crashed")
         self.check_violation("voter", "finish", rule, "in finish")
+        self.check_violation("voter", "report", rule, "in report")
+        self.check_violation("voter", "ensure", "the group has another name")
 
     def test_a_handler_that_does_not_return_is_named_and_interrupted_at_once(self):
         with tempfile.TemporaryDirectory() as folder:

@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "sim/protocol/checker.h"
+#include "sim/protocol/meter.h"
 #include "sim/protocol/register.h"
 
 namespace ballast {
@@ -18,7 +19,7 @@ struct Nothing {
 enum class NoTimer : std::uint8_t { none };
 constexpr auto enumerators(NoTimer) { return std::array<std::string_view, 1>{"none"}; }
 
-// The common part of all: none answers a client.
+// The base of the broken algorithms, which never answer a client.
 template <class Self>
 struct Broken {
   struct Config {
@@ -85,12 +86,26 @@ class ThrowingCheck final : public Checker {
 
  private:
   void throw_in(const std::string& function) const {
+    ensure(where_ != "ensure", "the group has another name");
     if (function == where_) throw std::out_of_range("in " + function);
   }
   std::string where_;
 };
 
-const RegisterCheck<ThrowingCheck> throwing_check({.name = "throws", .summary = "For a test."});
+class ThrowingMeter final : public Meter {
+ public:
+  explicit ThrowingMeter(const Group& group) : throws_(group.name == "report") {}
+  void subscribe(Subscriptions&) override {}
+  void report(Figures&, Time) override {
+    if (throws_) throw std::out_of_range("in report");
+  }
+
+ private:
+  bool throws_;
+};
+
+const RegisterMeter<ThrowingMeter> throwing_meter({"voter"}, {{"nothing", {}, "For a test."}});
+const RegisterCheck<ThrowingCheck> throwing_check({.name = "careless", .summary = "For a test."});
 const Register<Voter> voter;
 const Register<Accountant, Hook::account> accountant;
 const Register<Thrower> thrower;
