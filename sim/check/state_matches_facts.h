@@ -24,7 +24,11 @@ class StateMatchesFacts final : public Checker {
   // Returns whether the node holds what it has stated.
   bool confirm(const Process& process, NodeId node, Life life) {
     Known& known = nodes_[node];
-    if (!process.holds(known.stated)) return false;
+    try {
+      if (!process.holds(known.stated)) return false;
+    } catch (...) {
+      return false;  // the caller then asks for the account, and reports the exception
+    }
     known.life = life;
     return true;
   }

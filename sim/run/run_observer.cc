@@ -136,11 +136,7 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
   if (!checks_.violations().empty() || injector_.has_left_model()) return;
   StateMatchesFacts* check = checks_.accounts(group_of_[node.value]);
   if (check == nullptr || !world.is_up(node) || !world.is_settled(node)) return;
-  const HeardFact here{nullptr, world.last_event(), {}, world.now(), node, world.life(node)};
-  const auto compare = [&] {
-    if (!check->confirm(world.process(node), node, here.life)) report_account(here, world);
-  };
-  checks_.guarded(here, compare, "account");
+  if (!check->confirm(world.process(node), node, world.life(node))) report_account(node, world);
 }
 
 void RunObserver::compare_accounts(const World& world) {
@@ -149,12 +145,15 @@ void RunObserver::compare_accounts(const World& world) {
   compare_account(std::exchange(last_speaker_, {}), world);
 }
 
-// The node's account differs from its facts, or its algorithm has no account.
-[[gnu::noinline]] void RunObserver::report_account(const HeardFact& here, const World& world) {
-  const std::size_t group = group_of_[here.node.value];
-  const std::optional<Account> held = world.process(here.node).account();
-  if (!held) return checks_.stop_comparing(group);
-  checks_.accounts(group)->compare(*held, here);
+// The node's account differs from its facts or throws, or its algorithm has no account.
+[[gnu::noinline]] void RunObserver::report_account(NodeId node, const World& world) {
+  const std::size_t group = group_of_[node.value];
+  const HeardFact here{nullptr, world.last_event(), {}, world.now(), node, world.life(node)};
+  const auto compare = [&] {
+    const std::optional<Account> held = world.process(node).account();
+    held ? checks_.accounts(group)->compare(*held, here) : checks_.stop_comparing(group);
+  };
+  checks_.guarded(here, compare, "account");
 }
 
 [[gnu::noinline]] void RunObserver::follow_leader(const HeardFact& heard, const World& world) {

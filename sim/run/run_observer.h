@@ -76,7 +76,7 @@ class RunObserver final : public Observer {
   void note_speaker(NodeId node, std::size_t group);
   void compare_accounts(const World& world);
   void compare_account(NodeId node, const World& world);
-  void report_account(const HeardFact& here, const World& world);
+  void report_account(NodeId node, const World& world);
   void follow_leader(const HeardFact& heard, const World& world);
   void record(const HistoryLine& line);
   void crashed(const Occurrence& seen);
