@@ -1,5 +1,5 @@
 // The check state_matches_facts. Unlike the other checks it also reads the state of the nodes, so
-// the observer of a run calls compare() directly; see Checks::accounts().
+// the observer of a run calls confirm() and compare() directly; see Checks::accounts().
 #pragma once
 
 #include <array>

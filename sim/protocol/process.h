@@ -36,7 +36,7 @@ class Process {
   virtual void fire(std::uint32_t timer, StepContext& context) = 0;
   // The process's actual state, for comparison with its facts; nothing if it does not provide it.
   virtual std::optional<Account> account() const { return std::nullopt; }
-  // Whether account() equals the argument. A run calls this after most events, to avoid the copy.
+  // Whether account() equals the argument. This is faster, because it copies no account.
   virtual bool holds(const Account&) const { return false; }
 
   // Reseeds the process's own random streams. Clients have some; algorithms do not.

@@ -12,8 +12,8 @@ constexpr OccurrenceMask impairing =
     mask_of(OccurrenceKind::imposed) | mask_of(OccurrenceKind::lifted) |
     mask_of(OccurrenceKind::resumed) | mask_of(OccurrenceKind::clock_set);
 
-// Tells the checks and their watchers about an occurrence other than a fact. `group` is the group
-// of the occurrence's node.
+// Tells the checks and their watchers about an occurrence. Ignores facts, which go to
+// Checks::hear(). `group` is the group of the occurrence's node.
 void notify_checks(Checks& checks, std::size_t group, const Occurrence& seen, const World& world);
 
 }  // namespace ballast

@@ -99,7 +99,7 @@ Operations random_history(MachineKind kind, Stream& random, Log* log = nullptr) 
   return all;
 }
 
-// Swaps, repeats, drops or invents one entry.
+// Swaps two entries, or overwrites, drops or repeats one.
 void damage(Log& log, Stream& random) {
   if (log.empty()) return;
   std::uint64_t& entry = log[random.below(log.size())];

@@ -84,7 +84,7 @@ std::string violation_with(const std::string& config) {
 
 }  // namespace
 
-TEST_CASE("accounts: nodes that hold what they state pass, although their facts wait for a flush") {
+TEST_CASE("accounts: nodes that hold what they state pass, across a restart too") {
   CHECK(violation_with("{}") == "");
 }
 
