@@ -353,9 +353,11 @@ void ShrinkSearch::drop_nodes() {
 }
 
 void ShrinkSearch::drop_clients() {
-  if (result_.scenario.workload && attempt_change([](Scenario& s) { s.workload.reset(); })) {
-    return;
-  }
+  const auto drop_all = [](Scenario& s) {
+    s.workload.reset();
+    s.statistics.reset();  // invalid without a workload
+  };
+  if (result_.scenario.workload && attempt_change(drop_all)) return;
   const Scenario base = result_.scenario;
   const std::uint32_t servers = base.server_count();
   minimize(base.client_count(), [&](const std::vector<bool>& kept) {

@@ -196,6 +196,7 @@ void ShrinkSearch::reset_parts() {
     try_unless_usual(!now.groups[g].clock, [&](Scenario& s) { s.groups[g].clock.reset(); });
   }
   if (!now.workload) return;
+  try_unless_usual(!now.statistics, [](Scenario& s) { s.statistics.reset(); });
   const Workload plain;
   try_unless_usual(now.workload->keys == plain.keys || !now.workload->script,
                    [&](Scenario& s) { s.workload->keys = plain.keys; });
@@ -219,15 +220,16 @@ void ShrinkSearch::reset_configs() {
     const Value usual = tree_of(spec.defaults);
     for (const Value& member : usual.children) {
       if (member.key == "bug") continue;
-      const Value now = tree_of(result_.scenario.groups[g].config);
-      const Value* held = now.find(member.key);
-      if (held == nullptr || to_json(*held) == to_json(member)) continue;
-      Value change{Value::Kind::object};
-      change.children.push_back(member);
+      // The reader gets all options, because some may be required.
+      Value options = tree_of(result_.scenario.groups[g].config);
+      const auto held = std::find_if(options.children.begin(), options.children.end(),
+                                     [&](const Value& each) { return each.key == member.key; });
+      if (held == options.children.end() || to_json(*held) == to_json(member)) continue;
+      *held = member;
       Scenario candidate = result_.scenario;
       Problems problems;
       Reader reader(problems, "config");
-      if (spec.read(change, candidate.groups[g].config, reader)) attempt(std::move(candidate));
+      if (spec.read(options, candidate.groups[g].config, reader)) attempt(std::move(candidate));
     }
   }
 }

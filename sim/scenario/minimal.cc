@@ -25,16 +25,17 @@ bool same(const Value& a, const Value& b) {
                     same);
 }
 
-// The members of an object that differ from those of `usual`.
-Value differing(const Value& v, const Value& usual) {
+// The members of an object that differ from those of `usual`, and those that `info` requires.
+Value differing(const Value& v, const Value& usual, const TypeInfo& info = {}) {
   if (!v.is(Value::Kind::object) || !usual.is(Value::Kind::object)) return v;
   Value kept = v;
-  kept.children.clear();
-  for (const Value& member : v.children) {
+  std::erase_if(kept.children, [&](const Value& member) {
+    for (const FieldInfo& field : info.fields) {
+      if (field.is_required && field.name == member.key) return false;
+    }
     const Value* other = usual.find(member.key);
-    if (other != nullptr && same(member, *other)) continue;
-    kept.children.push_back(member);
-  }
+    return other != nullptr && same(member, *other);
+  });
   return kept;
 }
 
@@ -42,20 +43,15 @@ void remove(Value& object, std::string_view key) {
   std::erase_if(object.children, [&](const Value& member) { return member.key == key; });
 }
 
-// Shortens a body to the value of its first member, if all others are defaults and that value is
+// Shortens a body to the value of its first member, if all others can be omitted and that value is
 // not an object.
 Value brief_body(const Value& whole, const Value& usual, const TypeInfo& info) {
-  Value v = differing(whole, usual);
+  Value v = differing(whole, usual, info);
   if (whole.children.empty()) return v;
   const Value& first = whole.children.front();
   const bool alone =
       v.children.empty() || (v.children.size() == 1 && v.children[0].key == first.key);
-  if (alone && !first.is(Value::Kind::object)) return first;
-  // Required fields are written even if they have the default value.
-  for (const FieldInfo& f : info.fields) {
-    if (f.is_required && v.find(f.name) == nullptr) v.children.push_back(*whole.find(f.name));
-  }
-  return v;
+  return alone && !first.is(Value::Kind::object) ? first : v;
 }
 
 // {"a": 1, "b": [2, 3]} on one line.
@@ -181,7 +177,7 @@ Value changed_options(const ConfigSpec& spec, const std::any& config, const std:
     spec.write(writer, values);
     return tree_of(text);
   };
-  return differing(options(config), options(usual));
+  return differing(options(config), options(usual), spec.info());
 }
 
 Value group_tree(const NodeGroup& group) {
@@ -336,6 +332,9 @@ std::string minimal_json(const Scenario& s, const std::vector<std::string>& rema
   add_checks(page, s);
   if (s.expect) {
     page.member("expect", on_one_line(differing(tree(*s.expect), tree(ExpectSpec{}))));
+  }
+  if (s.statistics) {
+    page.member("statistics", on_one_line(differing(tree(*s.statistics), tree(StatisticsSpec{}))));
   }
   page.member_unless_usual("budget", s.budget, usual.budget);
   return page.done();

@@ -1,9 +1,7 @@
 // Scripted workloads and messages happen exactly as the scenario lists them.
 #include <algorithm>
-#include <filesystem>
 
 #include "sim/explore/shrink_search.h"
-#include "sim/scenario/minimal.h"
 #include "tests/report/helpers.h"
 #include "tests/support/print.h"
 
@@ -174,29 +172,6 @@ TEST_CASE("errors in scripts and messages are reported") {
   CHECK(message(R"(, "to": 2)").find("either lost, or delay or copy") != std::string::npos);
   CHECK(message(R"(, "to": 2, "lost": true, "copy": "1ms")").find("either lost, or") !=
         std::string::npos);
-}
-
-TEST_CASE("every scenario survives a round trip through its minimal form") {
-  const auto same = [](const Scenario& scenario) {
-    const std::string text = minimal_json(scenario, {"A remark.", "Another."});
-    CHECK_MESSAGE(resolved_json(scenario_of(text)) == resolved_json(scenario), text);
-    return text.size();
-  };
-  for (const std::string_view folder : {"quick", "raft", "paxos", "balancing", "bugs"}) {
-    for (const auto& entry :
-         std::filesystem::directory_iterator("scenarios/" + std::string(folder))) {
-      CAPTURE(entry.path().string());
-      const Scenario scenario =
-          shipped(std::string(folder) + "/" + entry.path().filename().string());
-      CHECK(same(scenario) < resolved_json(scenario).size());
-    }
-  }
-  same(scenario_of(scripted));
-  Scenario pinned = scenario_of(small_raft);
-  pinned.network.messages = fates_in(pinned, true);
-  pinned.check.progress = Progress{3_s};
-  pinned.check.linearizable.emplace();
-  same(pinned);
 }
 
 }  // namespace

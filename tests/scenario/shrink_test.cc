@@ -45,12 +45,11 @@ TEST_CASE("every mutant's scenario shrinks to a few lines that read back to the 
     CAPTURE(file);
     if (sanitized && ++number % 5 != 0) continue;
     const Scenario scenario = shipped("bugs/" + file);
-    const Shrunk shrunk = shrink_all(scenario, {0, 4'000, nullptr, true});
+    const Shrunk shrunk = shrink_all(scenario);
     REQUIRE(shrunk.reproduced);
     CHECK(shrunk.outcome.violations.front().property == *scenario.expect->property);
     const Scenario read = scenario_of(minimal_json(shrunk.scenario, remarks(shrunk)));
     CHECK(run(read).fingerprint == shrunk.outcome.fingerprint);
-    if (!shrunk.complete) continue;  // a slow build on a busy machine
     // Figure 8 needs three crashes and a partly replicated log. The EPaxos bug needs three
     // recoveries of one instance.
     const bool is_figure_8 = file == "raft_commit_prior_term.json";
@@ -79,11 +78,11 @@ TEST_CASE("random faults shrink to a few lines, if necessary under another seed"
     drawn = with_random_faults(calm, profile, seed);
     outcome = run(drawn);
   }
-  const Shrunk shrunk = shrink(drawn, outcome, {0, 8'000, nullptr, false});
+  const Shrunk shrunk = shrink(drawn, outcome, {0, 0, nullptr, false});
   REQUIRE(shrunk.reproduced);
   CHECK(shrunk.outcome.violations.front().property == outcome.violations.front().property);
   CHECK(run(shrunk.scenario).fingerprint == shrunk.outcome.fingerprint);
-  if (shrunk.complete) CHECK(shrunk.after.items() <= 10);
+  CHECK(shrunk.after.items() <= 10);
 }
 
 TEST_CASE("shrinking removes irrelevant items") {

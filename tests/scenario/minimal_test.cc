@@ -1,0 +1,147 @@
+// The minimal form of a scenario reads back as the same scenario.
+#include "sim/scenario/minimal.h"
+
+#include <array>
+#include <filesystem>
+#include <variant>
+
+#include "sim/explore/random_faults.h"
+#include "sim/explore/shrink.h"
+#include "sim/explore/shrink_search.h"
+#include "sim/protocol/register.h"
+#include "tests/report/helpers.h"
+
+namespace ballast::minimal_test {
+
+// Breaks a rule when it starts. Its option `size` is required.
+class Sized {
+ public:
+  struct Config {
+    std::uint32_t size = 0;
+    bool spare = false;
+    static constexpr std::string_view name = "sized";
+    static constexpr auto fields =
+        Fields{field("size", &Config::size).needed(), field("spare", &Config::spare)};
+  };
+  struct State {
+    static constexpr std::string_view name = "State";
+    static constexpr auto fields = Fields{};
+  };
+  enum class Timer : std::uint8_t { tick };
+  friend constexpr auto enumerators(Timer) { return std::array<std::string_view, 1>{"tick"}; }
+  using Message = std::variant<State>;
+  using Record = std::variant<State>;
+  static constexpr std::string_view name = "sized";
+  static constexpr std::string_view summary = "Has a required option, for a test.";
+  static constexpr std::array operations = {Operation::work};
+
+  explicit Sized(const Config& config) : size_(config.size) {}
+  void on_recover(const Record&) {}
+  void on_start(Step<Sized>&) { ensure(size_ < 7, "the size is below seven"); }
+  void on_timer(Timer, Step<Sized>&) {}
+  void on_message(NodeId, const Message&, Step<Sized>&) {}
+  void on_request(const Request&, Step<Sized>&) {}
+  State state() const { return {}; }
+
+ private:
+  std::uint32_t size_;
+};
+
+namespace {
+
+const Register<Sized> sized;
+
+constexpr std::string_view three_nodes =
+    R"({"name": "three", "nodes": {"server": {"count": 3, "algorithm": "raft"}}})";
+
+// Returns the minimal form.
+std::string check_round_trip(const Scenario& scenario) {
+  const std::string text = minimal_json(scenario, {"A remark.", "Another."});
+  CHECK_MESSAGE(resolved_json(scenario_of(text)) == resolved_json(scenario), text);
+  return text;
+}
+
+TEST_CASE("minimal form: every shipped scenario reads back") {
+  for (const auto& folder : std::filesystem::directory_iterator("scenarios")) {
+    // The programs of scenarios/foreign may not be installed.
+    if (!folder.is_directory() || folder.path().filename() == "foreign") continue;
+    for (const auto& entry : std::filesystem::directory_iterator(folder)) {
+      if (entry.path().extension() != ".json") continue;
+      const std::string file = entry.path().lexically_relative("scenarios").string();
+      CAPTURE(file);
+      const Scenario scenario = shipped(file);
+      CHECK(check_round_trip(scenario).size() < resolved_json(scenario).size());
+    }
+  }
+}
+
+// A search that runs out of time returns such a scenario.
+TEST_CASE("minimal form: the explicit schedule of a run with random faults reads back") {
+  const Scenario calm = scenario_of(
+      three_nodes, {"duration=1s", "network.loss=5%", "network.duplicate=5%",
+                    R"(workload={"clients": 2, "keys": 2, "arrivals": {"poisson": "40/s"}})"});
+  for (const NamedProfile& each : built_in_profiles()) {
+    for (std::uint64_t seed = 1; seed <= 3; ++seed) {
+      Scenario drawn = with_random_faults(calm, *find_profile(each.name), seed);
+      check_round_trip(drawn);
+      drawn.check.liveness.reset();  // these checks add operations after the end
+      drawn.check.recovery.reset();
+      Scenario happened = as_it_happened(drawn, run(drawn));
+      happened.network.messages = fates_in(drawn, seed == 1);
+      happened.workload->script = operations_in(drawn);
+      happened.workload->arrivals = Workload{}.arrivals;
+      happened.workload->operations = {};
+      check_round_trip(scenario_of(resolved_json(happened)));
+    }
+  }
+}
+
+TEST_CASE("minimal form: the options of checks read back") {
+  check_round_trip(
+      scenario_of(three_nodes, {"workload={}", R"(check=[{"progress": "3s"}, "linearizable"])"}));
+}
+
+TEST_CASE("minimal form: an operation keeps a required member whose value is zero") {
+  const auto form = [](scripted::Action action) { return brief({Time{}, 1, action}); };
+  CHECK(form(scripted::Cas{23, 0, 0}) ==
+        R"({ "at": "0s", "cas": { "value": 23, "expected": 0 } })");
+  CHECK(form(scripted::Cas{0, 0, 0}) == R"({ "at": "0s", "cas": { "value": 0, "expected": 0 } })");
+  CHECK(form(scripted::Write{0, 1}) == R"({ "at": "0s", "write": { "value": 0, "key": 1 } })");
+  CHECK(form(scripted::Write{0, 0}) == R"({ "at": "0s", "write": 0 })");
+}
+
+TEST_CASE("minimal form: a fault keeps a required member whose value is zero") {
+  check_round_trip(scenario_of(three_nodes, {R"(faults=[
+      {"at": "1s", "clock_jump": {"nodes": 1, "by": "0s"}},
+      {"at": "1s", "clock_drift": {"nodes": 1, "ppm": 0}}])"}));
+}
+
+TEST_CASE("minimal form: a group and its variants keep their required options") {
+  check_round_trip(scenario_of(three_nodes, {R"(nodes.server={"count": 2, "algorithm": "sized",
+      "config": {"size": 0, "spare": true}})"}));
+  check_round_trip(scenario_of(three_nodes, {R"(nodes.server={"count": 2, "algorithm": "sized",
+      "config": {"size": 1}, "variants": [{"nodes": 2, "config": {"size": 1, "spare": true}}]})"}));
+}
+
+TEST_CASE("shrinking resets an option although another option is required") {
+  const Scenario scenario =
+      scenario_of(three_nodes,
+                  {R"(nodes.server={"algorithm": "sized", "config": {"size": 7, "spare": true}})"});
+  const Shrunk shrunk = shrink(scenario, run(scenario), {1, 0, nullptr, false});
+  CHECK(minimal_json(shrunk.scenario).find(R"("config": { "size": 7 })") != std::string::npos);
+}
+
+TEST_CASE("shrinking removes statistics, alone or with the workload") {
+  const Scenario without_clients =
+      scenario_of(three_nodes, {R"(nodes.server={"algorithm": "sized", "config": {"size": 7}})",
+                                "workload={}", "statistics={}"});
+  const Scenario with_clients = shipped("bugs/raft_read_without_quorum.json", {"statistics={}"});
+  for (const Scenario& scenario : {without_clients, with_clients}) {
+    const Shrunk shrunk = shrink(scenario, run(scenario), {1, 0, nullptr, false});
+    CHECK(shrunk.scenario.workload.has_value() == (scenario.name == with_clients.name));
+    CHECK_FALSE(shrunk.scenario.statistics);
+  }
+}
+
+}  // namespace
+}  // namespace ballast::minimal_test
