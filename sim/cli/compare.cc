@@ -17,38 +17,9 @@
 #include "sim/report/results.h"
 #include "sim/report/statistics.h"
 #include "sim/run/figures.h"
-#include "sim/scenario/json.h"
 
 namespace ballast {
 namespace {
-
-// Collects the paths below `value` that end in `name`.
-void find_paths(const Value& value, std::string_view name, const std::string& path,
-                std::vector<std::string>& found) {
-  for (std::size_t i = 0; i < value.children.size(); ++i) {
-    const Value& child = value.children[i];
-    const std::string key = value.is(Value::Kind::array) ? std::to_string(i) : child.key;
-    const std::string here = path.empty() ? key : path + "." + key;
-    if (key == name) found.push_back(here);
-    find_paths(child, name, here, found);
-  }
-}
-
-// Expands "policy" to "nodes.balancer.config.policy" if no other setting has that name.
-std::string complete_path(const std::string& name, const Scenario& scenario) {
-  if (name.find('.') != std::string::npos) return name;
-  Problems problems;
-  const std::optional<Value> tree = parse_json(resolved_json(scenario), "resolved", problems);
-  if (!tree || tree->find(name) != nullptr) return name;
-  std::vector<std::string> found;
-  find_paths(*tree, name, "", found);
-  if (found.size() == 1) return found.front();
-  std::string text = found.empty()
-                         ? "the scenario has no such setting; expected a path as for --set"
-                         : "several settings have this name; choose one:";
-  for (const std::string& path : found) text += "\n  " + path;
-  throw UsageError{"--vary " + name + ": " + text};
-}
 
 class ComparisonPrinter {
  public:
@@ -396,11 +367,12 @@ ExitCode execute_compare(const Arguments& arguments) {
     throw UsageError{"--seeds: one seed has no interval; expected two or more, such as 1..10"};
   }
   const Scenario base = require_scenario(options);
-  axis.path = complete_path(axis.path, base);
   std::vector<Scenario> variants;
+  std::vector<std::string> paths;
   for (const std::string& value : axis.values) {
-    variants.push_back(require_scenario(with_varied(options, axis.path, value)));
+    variants.push_back(require_scenario(with_varied(options, axis.path, value), &paths));
   }
+  axis.path = paths.front();
   const std::vector<std::string> measures = chosen_measures(arguments, variants);
   const bool plot = arguments.has("--plot");
   std::string out = arguments.text("--out");

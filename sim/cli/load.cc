@@ -5,27 +5,34 @@
 
 #include "sim/base/read.h"
 #include "sim/explore/random_faults.h"
-#include "sim/scenario/embed.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/programs.h"
+#include "sim/scenario/settings.h"
 
 namespace ballast {
 
 std::optional<Scenario> load_text(const ScenarioOptions& options, const std::string& text,
-                                  Problems& problems) {
+                                  Problems& problems, std::vector<std::string>* varied_paths) {
   const std::size_t before = problems.count();
   std::optional<Value> value = parse_json(text, options.file, problems);
   if (!value) return std::nullopt;
   replace_program(*value, options.program, problems);  // first, so that --set reaches its options
-  for (const std::string& assignment : options.set) set_value(*value, assignment, problems);
+  ScenarioEditor editor(std::move(*value), options.file, options.recordings);
+  for (const std::string& assignment : options.set) editor.set(assignment, "--set", problems);
+  std::vector<std::string> paths;
   for (const std::string& assignment : options.varied) {
-    set_value(*value, assignment, problems, options.varied_by);
+    const std::optional<std::string> path = editor.set(assignment, options.varied_by, problems);
+    if (!path) continue;
+    if (std::count(paths.begin(), paths.end(), *path) > 0) {
+      problems.add({problems.add_source(std::string(options.varied_by))},
+                   "two names stand for " + *path + "; remove one");
+    }
+    paths.push_back(*path);
   }
-  embed_recordings(*value, options.file, problems, options.recordings);
-  locate_programs(*value, options.file, problems);
-  std::optional<Scenario> scenario = read_scenario(*value, problems);
+  std::optional<Scenario> scenario = editor.scenario(problems);
   if (problems.count() != before) return std::nullopt;
   if (scenario && options.until) scenario->end_at(*options.until);
+  if (varied_paths != nullptr) *varied_paths = std::move(paths);
   return scenario;
 }
 
@@ -35,7 +42,7 @@ ScenarioOptions without_changes(const ScenarioOptions& options) {
   return file;
 }
 
-Loaded load(const ScenarioOptions& options) {
+Loaded load(const ScenarioOptions& options, std::vector<std::string>* varied_paths) {
   Loaded loaded;
   const FileText file = read_file(options.file);
   if (file.status != FileStatus::complete) {
@@ -45,7 +52,7 @@ Loaded load(const ScenarioOptions& options) {
     return loaded;
   }
   Problems problems;
-  loaded.scenario = load_text(options, file.text, problems);
+  loaded.scenario = load_text(options, file.text, problems, varied_paths);
   if (!loaded.scenario) {
     loaded.code = ExitCode::invalid_scenario;
     loaded.errors = problems.to_text();
@@ -112,8 +119,8 @@ std::string scenario_arguments(const ScenarioOptions& options) {
   return text;
 }
 
-Scenario require_scenario(const ScenarioOptions& options) {
-  Loaded loaded = load(options);
+Scenario require_scenario(const ScenarioOptions& options, std::vector<std::string>* varied_paths) {
+  Loaded loaded = load(options, varied_paths);
   if (!loaded.scenario) throw InputError{loaded.errors, loaded.code};
   return std::move(*loaded.scenario);
 }

@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "sim/cli/options.h"
 #include "sim/fault/profile.h"
@@ -22,12 +23,14 @@ struct Loaded {
 // Drops the options that change the scenario.
 ScenarioOptions without_changes(const ScenarioOptions& options);
 
-// Reads the file and applies --set and --until.
-Loaded load(const ScenarioOptions& options);
+// Reads the file and applies --set and --until. On success, `varied_paths` receives the full path
+// of each varied setting, which the options may give by a short name.
+Loaded load(const ScenarioOptions& options, std::vector<std::string>* varied_paths = nullptr);
 
 // Like load(), from the text of the file. Adds the errors to `problems`.
 std::optional<Scenario> load_text(const ScenarioOptions& options, const std::string& text,
-                                  Problems& problems);
+                                  Problems& problems,
+                                  std::vector<std::string>* varied_paths = nullptr);
 
 // Returns the folder in results/ for a scenario: its file name without the extension.
 std::string stem_of(const std::string& file);
@@ -47,7 +50,8 @@ LoadedProfile load_profile(const std::string& word);
 std::string scenario_arguments(const ScenarioOptions& options);
 
 // Like load() and load_profile(), but these throw InputError.
-Scenario require_scenario(const ScenarioOptions& options);
+Scenario require_scenario(const ScenarioOptions& options,
+                          std::vector<std::string>* varied_paths = nullptr);
 Profile require_profile(const std::string& word);
 
 // Returns the options with one value of --vary applied.

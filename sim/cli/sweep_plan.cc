@@ -27,7 +27,6 @@ class Planner {
     plan.tool = tool_version();
     plan.build = build_digest();
     plan.seeds = command_.seeds.text();
-    for (const GridAxis& axis : command_.grid) plan.paths.push_back(axis.path);
     plan.corpus = corpus();
     plan.fail_fast = command_.fail_fast;
     plan.until_covered = command_.until_covered;
@@ -58,8 +57,20 @@ class Planner {
       for (std::size_t i = 0; i < values.size(); ++i) {
         options.varied.push_back(command_.grid[i].path + "=" + values[i]);
       }
-      std::optional<Scenario> scenario = load_text(options, text.text, problems_);
-      if (scenario) add_cell(options, values, std::move(*scenario));
+      std::vector<std::string> paths;
+      std::optional<Scenario> scenario = load_text(options, text.text, problems_, &paths);
+      if (!scenario) continue;
+      name_axes(paths);
+      add_cell(options, values, std::move(*scenario));
+    }
+  }
+
+  // The results name an axis by its full path, unless that path differs between the cells.
+  void name_axes(const std::vector<std::string>& paths) {
+    std::vector<std::string>& names = out_.plan.paths;
+    if (names.empty()) names = paths;
+    for (std::size_t i = 0; i < paths.size(); ++i) {
+      if (names[i] != paths[i]) names[i] = command_.grid[i].path;
     }
   }
 

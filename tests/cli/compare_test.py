@@ -84,13 +84,15 @@ class Compare(Case):
     def test_usage_errors(self):
         says = {
             ("policy=random",): "got one value",
-            ("polcy=random,least_loaded",): "the scenario has no such setting",
-            ("count=1,2",): "nodes.endpoint.count",
             ("policy=random,random",): "twice",
             ("policy=random,least_loaded", "--seeds", "7"): "expected two or more",
         }
         for (vary, *more), sentence in says.items():
             told = self.ballast("compare", "equal.json", "--vary", vary, *more, code=64)
+            self.assertIn(sentence, told.stderr)
+        for vary, sentence in (("polcy=random,least_loaded", 'did you mean "policy"'),
+                               ("count=1,2", "nodes.endpoint.count")):
+            told = self.ballast("compare", "equal.json", "--vary", vary, code=65)
             self.assertIn(sentence, told.stderr)
         told = self.ballast("compare", "equal.json", "--vary", "policy=random,magic", code=65)
         self.assertIn("magic", told.stderr)

@@ -323,6 +323,32 @@ class Corpus(SweepCase):
         self.ballast("sweep", self.small, "--seeds", "1..3", "--corpus", "nowhere", code=66)
 
 
+class ShortNames(SweepCase):
+    def test_a_grid_is_the_same_sweep_by_either_name(self):
+        for out, path in (("short", "loss"), ("full", "network.loss")):
+            self.sweep(self.small, "--seeds", "1..2", "--grid", path + "=0,5%", "--out", out)
+        self.assertEqual(self.rows("short/runs.csv"), self.rows("full/runs.csv"))
+
+    def test_a_name_may_stand_for_another_path_in_each_file(self):
+        for group in ("a", "b"):
+            self.write(group + ".json", json.dumps({
+                "name": group, "duration": "1s", "nodes": {group: {"algorithm": "raft"}},
+                "check": ["election_safety"]}))
+        self.sweep("a.json", "b.json", "--seeds", "1", "--grid", "count=1,3", "--out", "out")
+        self.assertEqual([row["count"] for row in self.rows("out/runs.csv")], ["1", "3", "1", "3"])
+
+    def test_two_names_of_one_setting_are_refused(self):
+        told = self.ballast("sweep", self.small, "--seeds", "1", "--grid", "loss=0,1%", "--grid",
+                            "network.loss=2%,3%", code=65)
+        self.assertIn("two names stand for network.loss", told.stderr)
+
+    def test_compare_and_frontier_take_short_names(self):
+        compared = self.ballast("compare", self.small, "--vary", "rate=20/s,40/s", "--seeds",
+                                "1..2", "--format", "json")
+        self.assertIn('"workload.arrivals.poisson.rate"', compared.stdout)
+        self.ballast("frontier", self.small, "--vary", "loss=0%:1%", "--seeds", "1")
+
+
 class Interruption(SweepCase):
     """Sends signals after a given number of rows, in a sweep that takes some seconds."""
 

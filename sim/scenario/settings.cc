@@ -1,0 +1,177 @@
+#include "sim/scenario/settings.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+#include <vector>
+
+#include "sim/scenario/embed.h"
+#include "sim/scenario/json.h"
+#include "sim/scenario/programs.h"
+
+namespace ballast {
+namespace {
+
+// The keys of a scenario. A test compares this list with scenario_info(), which is slow to build.
+constexpr std::array<std::string_view, 17> top_level_keys{
+    "$schema",          "name",       "description", "seed",  "duration", "ties",   "nodes",
+    "failure_detector", "network",    "disk",        "clock", "workload", "faults", "check",
+    "expect",           "statistics", "budget"};
+
+constexpr std::size_t most_listed_paths = 10;
+
+std::string_view first_step(std::string_view path) { return path.substr(0, path.find('.')); }
+
+// The name of a child in a path: its key, or its index in a list.
+std::string step_to(const Value& parent, std::size_t child) {
+  return parent.is(Value::Kind::array) ? std::to_string(child) : parent.children[child].key;
+}
+
+// Null if there is no such child. `V` is Value or const Value.
+template <class V>
+V* child_at(V* parent, std::string_view step) {
+  for (std::size_t i = 0; parent != nullptr && i < parent->children.size(); ++i) {
+    if (step_to(*parent, i) == step) return &parent->children[i];
+  }
+  return nullptr;
+}
+
+// Replaces the lists in a resolved scenario by those of the file, whose elements may differ in
+// number and in members. Faults correspond one to one, so they keep their defaults.
+void restore_lists(Value& resolved, const Value* file, bool is_root) {
+  for (std::size_t i = 0; i < resolved.children.size(); ++i) {
+    Value& child = resolved.children[i];
+    const Value* written = child_at(file, step_to(resolved, i));
+    if (!child.is(Value::Kind::array) || (is_root && child.key == "faults")) {
+      restore_lists(child, written, false);
+    } else if (written != nullptr && written->is(Value::Kind::array)) {
+      child.children = written->children;
+    } else {
+      child.children.clear();
+    }
+  }
+}
+
+// Appends the paths of all values below `value`.
+void list_paths(const Value& value, const std::string& prefix, std::vector<std::string>& paths) {
+  for (std::size_t i = 0; i < value.children.size(); ++i) {
+    if (is_comment_key(value.children[i].key)) continue;
+    const std::string path = prefix + step_to(value, i);
+    paths.push_back(path);
+    list_paths(value.children[i], path + ".", paths);
+  }
+}
+
+std::string_view likely_meant(std::string_view name, const std::vector<std::string>& paths) {
+  std::vector<std::string_view> names(top_level_keys.begin(), top_level_keys.end());
+  for (const std::string_view path : paths) {
+    names.push_back(path);
+    for (std::size_t i = 0; i < path.size(); ++i) {
+      if (path[i] == '.') names.push_back(path.substr(i + 1));
+    }
+  }
+  return closest(name, names);
+}
+
+// Returns the only path in `tree` that ends in `name`.
+std::optional<std::string> full_path(const std::string& name, const Value& tree, Position at,
+                                     Problems& problems) {
+  std::vector<std::string> all;
+  list_paths(tree, "", all);
+  std::vector<std::string> found;
+  for (const std::string& path : all) {
+    if (path.ends_with("." + name)) found.push_back(path);
+  }
+  if (found.size() == 1) return found.front();
+  if (found.empty()) {
+    problems.add(at,
+                 "the scenario has no such setting; expected a path such as network.loss, or its "
+                 "end, such as loss",
+                 std::string(likely_meant(name, all)));
+    return std::nullopt;
+  }
+  std::string text = "several settings have this name; expected one of ";
+  for (std::size_t i = 0; i < std::min(found.size(), most_listed_paths); ++i) {
+    text += (i == 0 ? "" : ", ") + found[i];
+  }
+  problems.add(at, found.size() > most_listed_paths ? text + ", ..." : text);
+  return std::nullopt;
+}
+
+// Rewrites a shortened body as the object that it stands for: the name "uniform" as {"uniform":
+// {}}, any other value as the first member. `shape` is the same place with all defaults.
+void lengthen(Value& body, const Value& shape) {
+  const Value& first = shape.children.front();
+  Value member = body;
+  member.key = first.key;
+  member.key_at = body.at;
+  const bool is_name = shape.children.size() == 1 && first.is(Value::Kind::object) &&
+                       body.is(Value::Kind::string) && body.text == first.key;
+  if (is_name) member.kind = Value::Kind::object;
+  body.kind = Value::Kind::object;
+  body.children = {std::move(member)};
+}
+
+}  // namespace
+
+ScenarioEditor::ScenarioEditor(Value tree, std::string file, std::string recordings)
+    : original_(std::move(tree)),
+      tree_(original_),
+      file_(std::move(file)),
+      recordings_(std::move(recordings)) {}
+
+std::optional<Scenario> ScenarioEditor::read_tree(Value tree, Problems& problems) const {
+  embed_recordings(tree, file_, problems, recordings_);
+  locate_programs(tree, file_, problems);
+  return read_scenario(tree, problems);
+}
+
+// An assignment may leave the scenario invalid until a later one. The file then gives the defaults.
+Value ScenarioEditor::with_defaults() const {
+  Problems ignored;
+  std::optional<Scenario> now = read_tree(tree_, ignored);
+  if (!now) now = read_tree(original_, ignored);
+  if (!now) return tree_;
+  Value resolved = parse_json(resolved_json(*now), "", ignored).value_or(tree_);
+  restore_lists(resolved, &tree_, true);
+  return resolved;
+}
+
+// Lengthens each shortened body that the path leads into.
+void ScenarioEditor::lengthen_bodies(std::string_view path) {
+  std::vector<std::string_view> steps;
+  Value* place = &tree_;
+  while (path.find('.') != std::string_view::npos) {
+    steps.push_back(first_step(path));
+    path.remove_prefix(steps.back().size() + 1);
+    place = child_at(place, steps.back());
+    if (place == nullptr) return;
+    const std::string_view next = first_step(path);
+    if (place->is(Value::Kind::object) || child_at(place, next) != nullptr) continue;
+    const Value defaults = with_defaults();
+    const Value* shape = &defaults;
+    for (const std::string_view step : steps) shape = child_at(shape, step);
+    if (child_at(shape, next) == nullptr || !shape->is(Value::Kind::object)) return;
+    lengthen(*place, *shape);
+  }
+}
+
+std::optional<std::string> ScenarioEditor::set(std::string_view assignment, std::string_view option,
+                                               Problems& problems) {
+  const std::string name(assignment.substr(0, assignment.find('=')));
+  const std::string_view rest = assignment.substr(name.size());
+  const bool is_full =
+      std::count(top_level_keys.begin(), top_level_keys.end(), first_step(name)) > 0;
+  std::optional<std::string> path = name;
+  // set_value() reports an assignment without a name or without "=".
+  if (!is_full && !name.empty() && !rest.empty()) {
+    const Position at{problems.add_source(std::string(option) + " " + name)};
+    path = full_path(name, with_defaults(), at, problems);
+    if (!path) return std::nullopt;
+  }
+  lengthen_bodies(*path);
+  if (!set_value(tree_, *path + std::string(rest), problems, option)) return std::nullopt;
+  return path;
+}
+
+}  // namespace ballast

@@ -1,0 +1,134 @@
+// An assignment names a setting by its full path or by the end of that path.
+#include "sim/scenario/settings.h"
+
+#include <filesystem>
+
+#include "tests/report/helpers.h"
+
+namespace ballast::settings_test {
+namespace {
+
+struct Edited {
+  std::string path;      // of the last assignment
+  std::string resolved;  // empty if there are errors
+  std::string errors;
+};
+
+Edited edit(std::string_view file, const std::vector<std::string>& assignments) {
+  ScenarioEditor editor(tree_of(file), "test.json", "");
+  Problems problems;
+  Edited edited;
+  for (const std::string& each : assignments) {
+    edited.path = editor.set(each, "--set", problems).value_or("");
+  }
+  const std::optional<Scenario> scenario = editor.scenario(problems);
+  edited.errors = problems.to_text();
+  if (problems.empty()) edited.resolved = resolved_json(*scenario);
+  return edited;
+}
+
+constexpr std::string_view cluster = R"({
+  "name": "cluster",
+  "nodes": {"server": {"count": 3, "algorithm": "raft",
+                       "variants": [{"nodes": 2, "config": {"pre_vote": true}}]}},
+  "network": {"links": [{"from": 1, "to": 2, "fifo": true}]},
+  "workload": {"arrivals": {"poisson": "50/s"}, "keys": 9, "popularity": "zipf"},
+  "faults": [{"at": "1s", "slow_node": 3, "for": "1s"}],
+  "check": [{"progress": {"within": "3s"}}]})";
+
+// The reference is an assignment that needs neither a short name nor a lengthened body.
+void check_same(const std::string& assignment, const std::string& path, const std::string& plain) {
+  const Edited edited = edit(cluster, {assignment});
+  CHECK_MESSAGE(edited.path == path, edited.errors);
+  CHECK(edited.resolved == resolved_json(scenario_of(cluster, {plain})));
+  CHECK(edited.resolved != resolved_json(scenario_of(cluster)));
+}
+
+TEST_CASE("settings: a short name stands for the only path that ends in it") {
+  check_same("loss=2%", "network.loss", "network.loss=2%");
+  check_same("server.count=5", "nodes.server.count", "nodes.server.count=5");
+  check_same("election_timeout=1s", "nodes.server.config.election_timeout",
+             "nodes.server.config.election_timeout=1s");
+  check_same("within=4s", "check.0.progress.within", "check.0.progress.within=4s");
+  check_same("for=2s", "faults.0.for", "faults.0.for=2s");
+}
+
+TEST_CASE("settings: a path leads into a shortened body") {
+  check_same("rate=70/s", "workload.arrivals.poisson.rate", "workload.arrivals.poisson=70/s");
+  check_same("workload.arrivals.poisson.rate=70/s", "workload.arrivals.poisson.rate",
+             "workload.arrivals.poisson=70/s");
+  check_same("service=7ms", "faults.0.slow_node.service",
+             R"(faults.0.slow_node={"nodes": 3, "service": "7ms"})");
+  check_same("exponent=2", "workload.popularity.zipf.exponent",
+             R"(workload.popularity={"zipf": {"exponent": 2}})");
+}
+
+TEST_CASE("settings: a short name sees the earlier assignments") {
+  CHECK(edit(cluster, {R"(arrivals="closed")", "sessions=4"}).resolved ==
+        resolved_json(scenario_of(cluster, {R"(workload.arrivals={"closed": 4})"})));
+}
+
+TEST_CASE("settings: a short name works while the scenario is invalid") {
+  // Node 3 is slow, so two nodes are too few until the fault is removed.
+  CHECK(edit(cluster, {"count=2", "loss=1%", "faults=[]"}).errors == "");
+  CHECK(edit(R"({"name": "x", "nodes": {"a": {"count": 0, "algorithm": "raft"}}})", {"count=1"})
+            .errors == "");
+}
+
+TEST_CASE("settings: an unknown or ambiguous name is an error") {
+  const auto says = [](const std::string& assignment, std::string_view words) {
+    const std::string errors = edit(cluster, {assignment}).errors;
+    CHECK_MESSAGE(errors.find(words) != std::string::npos, errors);
+  };
+  says("los=1%", "--set los: error: the scenario has no such setting");
+  says("los=1%", "did you mean \"loss\"");
+  says("netwrk.loss=1%", "did you mean \"network.loss\"");
+  says("oss=1%", "no such setting");
+  says("fifo=true", "expected one of network.fifo, network.links.0.fifo");
+  says("loss", "expected path=value");
+  says("workload.arrivals.poisson.rat=1/s", "no member \"rat\"");
+}
+
+TEST_CASE("settings: no key of a scenario is taken for a short name") {
+  for (const FieldInfo& field : scenario_info().fields) {
+    CHECK(edit(R"({"name": "x"})", {field.name + "=1"}).path == field.name);
+  }
+}
+
+// Appends "path=value" for every value below `v` that is not an object, except in lists.
+void list_assignments(const Value& v, const std::string& path, std::vector<std::string>& all) {
+  if (path == "faults") {
+    for (std::size_t i = 0; i < v.children.size(); ++i) {
+      list_assignments(v.children[i], "faults." + std::to_string(i), all);
+    }
+  } else if (v.is(Value::Kind::object)) {
+    for (const Value& member : v.children) {
+      list_assignments(member, (path.empty() ? "" : path + ".") + member.key, all);
+    }
+  } else {
+    all.push_back(path + "=" + to_json(v));
+  }
+}
+
+TEST_CASE("settings: assigning a setting its own value changes no shipped scenario" *
+          doctest::test_suite("long")) {
+  for (const auto& entry : std::filesystem::recursive_directory_iterator("scenarios")) {
+    const std::filesystem::path& file = entry.path();
+    const std::string folder = file.parent_path().filename().string();
+    // The programs of scenarios/foreign may not be installed.
+    if (file.extension() != ".json" || folder == "scenarios" || folder == "foreign") continue;
+    const std::string text = read_file(file.string()).text;
+    const std::string resolved = resolved_json(scenario_of(text));
+    std::vector<std::string> assignments;
+    list_assignments(tree_of(resolved), "", assignments);
+    for (const std::string& assignment : assignments) {
+      // As in a file, one weight replaces the whole default mix.
+      if (assignment.starts_with("workload.operations.")) continue;
+      const Edited edited = edit(text, {assignment});
+      CHECK_MESSAGE((edited.resolved == resolved), file, " ", assignment, "\n", edited.errors);
+    }
+  }
+}
+
+}  // namespace
+}  // namespace ballast::settings_test
