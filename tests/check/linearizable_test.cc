@@ -59,13 +59,14 @@ bool linearizable(const Operations& operations) {
 
 // Tries a log that holds the operations with these indexes. Any other index is a no-op.
 std::optional<LinearizabilityResult> by_log(Operations operations,
-                                            const std::vector<std::size_t>& indexes) {
+                                            const std::vector<std::size_t>& indexes,
+                                            history::Model model = history::Model::cas_register) {
   for (std::size_t i = 0; i < operations.size(); ++i) operations[i].request.sequence = i;
   std::vector<std::uint64_t> log;
   for (const std::size_t i : indexes) {
     log.push_back(i < operations.size() ? digest(operations[i].as_request()) : 0);
   }
-  return check_in_log_order(operations, log, history::Model::cas_register);
+  return check_in_log_order(operations, log, model);
 }
 
 // The definition, tried out: some order of all known operations and some of the unknown ones keeps
@@ -352,6 +353,27 @@ TEST_CASE(
   CHECK(result->succeeded == 3);
   CHECK(by_log(history, {0, 2, 3, 4}).has_value());
   CHECK_FALSE(by_log(history, {0, 3, 2, 4}).has_value());  // the read would see 3
+}
+
+TEST_CASE("a log proves consensus only if all clients learn its first proposal") {
+  const auto propose = [](std::int64_t value, std::int64_t result, std::int64_t from) {
+    ClientOperation o = op(Operation::propose, from, from + 5);
+    o.key = static_cast<std::uint64_t>(value);  // consensus has one object, whatever the key
+    o.value = value;
+    o.result = result;
+    return o;
+  };
+  const auto proves = [](const Operations& operations, const std::vector<std::size_t>& log) {
+    return by_log(operations, log, history::Model::consensus).has_value();
+  };
+  CHECK(proves({propose(7, 7, 0), propose(8, 7, 1)}, {0, 1}));
+  CHECK(proves({propose(0, 0, 0), propose(8, 0, 1)}, {0, 1}));
+  CHECK(proves({unknown(propose(7, 0, 0)), propose(8, 7, 1)}, {0, 1}));
+  CHECK_FALSE(proves({propose(7, 7, 0), propose(8, 7, 1)}, {1, 0}));
+  CHECK_FALSE(proves({propose(7, 7, 0), propose(8, 8, 1)}, {0, 1}));
+  CHECK_FALSE(proves({propose(7, 9, 0)}, {0}));
+  // The first client cannot learn a value that is proposed after its answer.
+  CHECK_FALSE(proves({propose(7, 8, 0), propose(8, 8, 9)}, {1, 0}));
 }
 
 TEST_CASE("a log proves nothing if it lacks an operation that succeeded") {
