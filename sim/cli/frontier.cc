@@ -236,16 +236,19 @@ ExitCode execute_frontier(const Arguments& arguments) {
   const Format format = format_of(arguments);
   const ScenarioOptions options = scenario_options(arguments, arguments.text("FILE"));
   const SeedList seeds = seeds_of(arguments, "1..20");
-  const std::optional<Range> range = parse_range(arguments.text("--vary"));
+  std::optional<Range> range = parse_range(arguments.text("--vary"));
   if (!range) {
     reject_value(
         "--vary", arguments.text("--vary"),
         "PATH=LOW:HIGH with two durations, percentages, rates per second or whole numbers, such as "
         "network.loss=0%:60%");
   }
+  std::vector<std::string> paths;
+  const Scenario highest =
+      require_scenario(with_varied(options, range->path, range->text(range->high)), &paths);
+  range->path = paths.front();
   const VariedFile axis(options, *range);
-  const std::vector<Requirement> required =
-      parse_requirements(arguments.all("--require"), axis.scenario_at(range->high));
+  const std::vector<Requirement> required = parse_requirements(arguments.all("--require"), highest);
   catch_interrupts();
   Trials trials(jobs_of(arguments), 0, interrupted());
   const Frontier frontier = find_frontier(axis, range->low, range->high, required, seeds, trials);

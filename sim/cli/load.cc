@@ -21,13 +21,7 @@ std::optional<Scenario> load_text(const ScenarioOptions& options, const std::str
   for (const std::string& assignment : options.set) editor.set(assignment, "--set", problems);
   std::vector<std::string> paths;
   for (const std::string& assignment : options.varied) {
-    const std::optional<std::string> path = editor.set(assignment, options.varied_by, problems);
-    if (!path) continue;
-    if (std::count(paths.begin(), paths.end(), *path) > 0) {
-      problems.add({problems.add_source(std::string(options.varied_by))},
-                   "two names stand for " + *path + "; remove one");
-    }
-    paths.push_back(*path);
+    paths.push_back(editor.set(assignment, options.varied_by, problems).value_or(""));
   }
   std::optional<Scenario> scenario = editor.scenario(problems);
   if (problems.count() != before) return std::nullopt;

@@ -68,9 +68,6 @@ void read_grid(const Arguments& arguments, SweepCommand& command) {
     GridAxis axis;
     const std::string error = parse_grid(word, axis);
     if (!error.empty()) throw UsageError{"--grid: " + error};
-    for (const GridAxis& earlier : command.grid) {
-      if (earlier.path == axis.path) throw UsageError{"--grid names " + axis.path + " twice"};
-    }
     cells = std::min<std::uint64_t>(cells * axis.values.size(), 1'000'000);
     command.grid.push_back(std::move(axis));
   }

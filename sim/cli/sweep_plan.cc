@@ -1,5 +1,7 @@
 // Turns the options and files of `ballast sweep` into a plan.
+#include <algorithm>
 #include <filesystem>
+#include <map>
 
 #include "sim/cli/load.h"
 #include "sim/cli/sweep.h"
@@ -24,6 +26,7 @@ class Planner {
       throw error_;
     }
     SweepPlan& plan = out_.plan;
+    for (std::size_t axis = 0; axis < plan.paths.size(); ++axis) check_axis(axis);
     plan.tool = tool_version();
     plan.build = build_digest();
     plan.seeds = command_.seeds.text();
@@ -72,6 +75,24 @@ class Planner {
     for (std::size_t i = 0; i < paths.size(); ++i) {
       if (names[i] != paths[i]) names[i] = command_.grid[i].path;
     }
+  }
+
+  // Refuses an axis whose values would label runs that did not use them.
+  void check_axis(std::size_t axis) const {
+    const std::vector<std::string>& paths = out_.plan.paths;
+    if (std::count(paths.begin(), paths.end(), paths[axis]) > 1) {
+      throw UsageError{"--grid names " + paths[axis] + " twice"};
+    }
+    if (command_.grid[axis].values.size() < 2) return;
+    std::map<std::vector<std::string>, std::string> digests;  // by file and other values
+    for (const SweepCell& cell : out_.plan.cells) {
+      std::vector<std::string> line = cell.values;
+      line[axis] = cell.file;
+      if (digests.emplace(std::move(line), cell.digest).first->second != cell.digest) return;
+    }
+    throw UsageError{"--grid " + command_.grid[axis].path +
+                     " has no effect: all its values give the same scenario; another option or "
+                     "setting, such as workload.load, may override it"};
   }
 
   // A scenario without faults is swept with the default profile.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <utility>
 #include <vector>
 
@@ -30,10 +31,23 @@ std::string step_to(const Value& parent, std::size_t child) {
 // Null if there is no such child. `V` is Value or const Value.
 template <class V>
 V* child_at(V* parent, std::string_view step) {
-  for (std::size_t i = 0; parent != nullptr && i < parent->children.size(); ++i) {
-    if (step_to(*parent, i) == step) return &parent->children[i];
+  if (parent == nullptr) return nullptr;
+  auto& children = parent->children;
+  if (parent->is(Value::Kind::array)) {
+    std::size_t index = children.size();
+    std::from_chars(step.data(), step.data() + step.size(), index);
+    return index < children.size() ? &children[index] : nullptr;
+  }
+  for (V& member : children) {
+    if (member.key == step) return &member;
   }
   return nullptr;
+}
+
+const Value* value_at(const Value& root, const std::vector<std::string_view>& steps) {
+  const Value* place = &root;
+  for (const std::string_view step : steps) place = child_at(place, step);
+  return place;
 }
 
 // Replaces the lists in a resolved scenario by those of the file, whose elements may differ in
@@ -73,31 +87,6 @@ std::string_view likely_meant(std::string_view name, const std::vector<std::stri
   return closest(name, names);
 }
 
-// Returns the only path in `tree` that ends in `name`.
-std::optional<std::string> full_path(const std::string& name, const Value& tree, Position at,
-                                     Problems& problems) {
-  std::vector<std::string> all;
-  list_paths(tree, "", all);
-  std::vector<std::string> found;
-  for (const std::string& path : all) {
-    if (path.ends_with("." + name)) found.push_back(path);
-  }
-  if (found.size() == 1) return found.front();
-  if (found.empty()) {
-    problems.add(at,
-                 "the scenario has no such setting; expected a path such as network.loss, or its "
-                 "end, such as loss",
-                 std::string(likely_meant(name, all)));
-    return std::nullopt;
-  }
-  std::string text = "several settings have this name; expected one of ";
-  for (std::size_t i = 0; i < std::min(found.size(), most_listed_paths); ++i) {
-    text += (i == 0 ? "" : ", ") + found[i];
-  }
-  problems.add(at, found.size() > most_listed_paths ? text + ", ..." : text);
-  return std::nullopt;
-}
-
 // Rewrites a shortened body as the object that it stands for: the name "uniform" as {"uniform":
 // {}}, any other value as the first member. `shape` is the same place with all defaults.
 void lengthen(Value& body, const Value& shape) {
@@ -126,15 +115,46 @@ std::optional<Scenario> ScenarioEditor::read_tree(Value tree, Problems& problems
   return read_scenario(tree, problems);
 }
 
-// An assignment may leave the scenario invalid until a later one. The file then gives the defaults.
-Value ScenarioEditor::with_defaults() const {
+// Returns nothing if the tree has errors.
+std::optional<Value> ScenarioEditor::with_defaults(const Value& tree) const {
   Problems ignored;
-  std::optional<Scenario> now = read_tree(tree_, ignored);
-  if (!now) now = read_tree(original_, ignored);
-  if (!now) return tree_;
-  Value resolved = parse_json(resolved_json(*now), "", ignored).value_or(tree_);
-  restore_lists(resolved, &tree_, true);
+  const std::optional<Scenario> read = read_tree(tree, ignored);
+  if (!read) return std::nullopt;
+  std::optional<Value> resolved = parse_json(resolved_json(*read), "", ignored);
+  if (resolved) restore_lists(*resolved, &tree_, true);
   return resolved;
+}
+
+// Returns the only path that ends in `name`.
+std::optional<std::string> ScenarioEditor::full_path(const std::string& name, Position at,
+                                                     Problems& problems) const {
+  // An assignment may leave the scenario invalid until a later one.
+  std::optional<Value> resolved = with_defaults(tree_);
+  if (!resolved) resolved = with_defaults(original_);
+  std::vector<std::string> all;
+  list_paths(resolved ? *resolved : tree_, "", all);
+  std::vector<std::string> found;
+  for (const std::string& path : all) {
+    if (path.ends_with("." + name)) found.push_back(path);
+  }
+  if (found.size() == 1) return found.front();
+  if (found.size() > 1) {
+    std::string text = "several settings have this name; expected one of ";
+    for (std::size_t i = 0; i < std::min(found.size(), most_listed_paths); ++i) {
+      text += (i == 0 ? "" : ", ") + found[i];
+    }
+    problems.add(at, found.size() > most_listed_paths ? text + ", ..." : text);
+  } else if (resolved) {
+    problems.add(at,
+                 "the scenario has no such setting; a new one needs its full path, such as "
+                 "network.loss",
+                 std::string(likely_meant(name, all)));
+  } else {
+    problems.add(at,
+                 "this name cannot be looked up while the file has errors; correct them, or give "
+                 "the full path");
+  }
+  return std::nullopt;
 }
 
 // Lengthens each shortened body that the path leads into.
@@ -148,9 +168,13 @@ void ScenarioEditor::lengthen_bodies(std::string_view path) {
     if (place == nullptr) return;
     const std::string_view next = first_step(path);
     if (place->is(Value::Kind::object) || child_at(place, next) != nullptr) continue;
-    const Value defaults = with_defaults();
-    const Value* shape = &defaults;
-    for (const std::string_view step : steps) shape = child_at(shape, step);
+    std::optional<Value> resolved = with_defaults(tree_);
+    // The file says nothing about the meaning of a body that an assignment has replaced.
+    const Value* written = value_at(original_, steps);
+    if (!resolved && written != nullptr && to_json(*written) == to_json(*place)) {
+      resolved = with_defaults(original_);
+    }
+    const Value* shape = resolved ? value_at(*resolved, steps) : nullptr;
     if (child_at(shape, next) == nullptr || !shape->is(Value::Kind::object)) return;
     lengthen(*place, *shape);
   }
@@ -161,12 +185,13 @@ std::optional<std::string> ScenarioEditor::set(std::string_view assignment, std:
   const std::string name(assignment.substr(0, assignment.find('=')));
   const std::string_view rest = assignment.substr(name.size());
   const bool is_full =
-      std::count(top_level_keys.begin(), top_level_keys.end(), first_step(name)) > 0;
+      std::count(top_level_keys.begin(), top_level_keys.end(), first_step(name)) > 0 ||
+      is_comment_key(name);
   std::optional<std::string> path = name;
   // set_value() reports an assignment without a name or without "=".
   if (!is_full && !name.empty() && !rest.empty()) {
     const Position at{problems.add_source(std::string(option) + " " + name)};
-    path = full_path(name, with_defaults(), at, problems);
+    path = full_path(name, at, problems);
     if (!path) return std::nullopt;
   }
   lengthen_bodies(*path);

@@ -31,7 +31,9 @@ class ScenarioEditor {
 
  private:
   std::optional<Scenario> read_tree(Value tree, Problems& problems) const;
-  Value with_defaults() const;
+  std::optional<Value> with_defaults(const Value& tree) const;
+  std::optional<std::string> full_path(const std::string& name, Position at,
+                                       Problems& problems) const;
   void lengthen_bodies(std::string_view path);
 
   Value original_;

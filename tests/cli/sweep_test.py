@@ -175,7 +175,7 @@ class Grid(SweepCase):
         self.assertIn('did you mean "loss"?', wrong)
         self.assertIn("2 errors; nothing was run.", wrong)
         for words, text in [(["--grid", "x=1:2:0"], "invalid step"),
-                            (["--grid", "a=1,2", "--grid", "a=3"], "twice"),
+                            (["--grid", "ties=fifo", "--grid", "ties=shuffled"], "twice"),
                             (["--grid", "a=1:999:1", "--grid", "b=1:999:1"], "more than 2,000"),
                             (["--for", "3"], "--for is"), (["--min-runs", "0"], "--min-runs is"),
                             (["--shard", "4/3"], "--shard: "), (["--shards", "3"], "--emit"),
@@ -337,16 +337,21 @@ class ShortNames(SweepCase):
         self.sweep("a.json", "b.json", "--seeds", "1", "--grid", "count=1,3", "--out", "out")
         self.assertEqual([row["count"] for row in self.rows("out/runs.csv")], ["1", "3", "1", "3"])
 
-    def test_two_names_of_one_setting_are_refused(self):
-        told = self.ballast("sweep", self.small, "--seeds", "1", "--grid", "loss=0,1%", "--grid",
-                            "network.loss=2%,3%", code=65)
-        self.assertIn("two names stand for network.loss", told.stderr)
+    def test_an_axis_that_another_setting_overrides_is_refused(self):
+        for first, second, sentence in [("loss=1%", "network.loss=2%,3%", "network.loss twice"),
+                                        ("rate=5/s,9/s", "poisson=2/s,3/s", "rate has no effect"),
+                                        ("poisson=2/s,3/s", "rate=5/s,9/s", "poisson has no")]:
+            told = self.ballast("sweep", self.small, "--seeds", "1", "--grid", first, "--grid",
+                                second, code=64)
+            self.assertIn(sentence, told.stderr)
 
     def test_compare_and_frontier_take_short_names(self):
         compared = self.ballast("compare", self.small, "--vary", "rate=20/s,40/s", "--seeds",
                                 "1..2", "--format", "json")
         self.assertIn('"workload.arrivals.poisson.rate"', compared.stdout)
-        self.ballast("frontier", self.small, "--vary", "loss=0%:1%", "--seeds", "1")
+        found = self.ballast("frontier", self.small, "--vary", "loss=0%:1%", "--seeds", "1",
+                             "--format", "json")
+        self.assertEqual(json.loads(found.stdout)["path"], "network.loss")
 
 
 class Interruption(SweepCase):

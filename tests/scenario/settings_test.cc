@@ -75,6 +75,20 @@ TEST_CASE("settings: a short name works while the scenario is invalid") {
             .errors == "");
 }
 
+TEST_CASE("settings: a later assignment never undoes an earlier one in silence") {
+  CHECK(edit(cluster, {"arrivals=periodik", "rate=5/s"}).errors != "");
+  CHECK(edit(cluster, {"count=0", "arrivals=closed", "rate=5/s", "count=3"}).errors != "");
+  CHECK(edit(cluster, {"count=0", "rate=5/s", "count=3"}).resolved ==
+        edit(cluster, {"rate=5/s"}).resolved);
+}
+
+TEST_CASE("settings: an error in the file is not blamed on a short name") {
+  const std::string errors =
+      edit(R"({"name": "x", "sede": 1, "nodes": {"a": {"algorithm": "raft"}}})", {"loss=1%"})
+          .errors;
+  CHECK_MESSAGE(errors.find("while the file has errors") != std::string::npos, errors);
+}
+
 TEST_CASE("settings: an unknown or ambiguous name is an error") {
   const auto says = [](const std::string& assignment, std::string_view words) {
     const std::string errors = edit(cluster, {assignment}).errors;
@@ -93,6 +107,7 @@ TEST_CASE("settings: no key of a scenario is taken for a short name") {
   for (const FieldInfo& field : scenario_info().fields) {
     CHECK(edit(R"({"name": "x"})", {field.name + "=1"}).path == field.name);
   }
+  CHECK(edit(cluster, {"$comment=note"}).errors == "");
 }
 
 // Appends "path=value" for every value below `v` that is not an object, except in lists.
