@@ -169,7 +169,8 @@ void ScenarioEditor::lengthen_bodies(std::string_view path) {
     const std::string_view next = first_step(path);
     if (place->is(Value::Kind::object) || child_at(place, next) != nullptr) continue;
     std::optional<Value> resolved = with_defaults(tree_);
-    // The file says nothing about the meaning of a body that an assignment has replaced.
+    // While the tree is invalid, the original file can give the shape, but only of an unchanged
+    // body. A replaced body may name another alternative, which lengthening would overwrite.
     const Value* written = value_at(original_, steps);
     if (!resolved && written != nullptr && to_json(*written) == to_json(*place)) {
       resolved = with_defaults(original_);
