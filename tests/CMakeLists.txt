@@ -58,7 +58,9 @@ endforeach()
 
 function(ballast_script_test name)
   add_test(NAME ${name} COMMAND ${ARGN} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-  set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77)
+  set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77
+    # `ballast new` must not write into the user's own configuration.
+    ENVIRONMENT XDG_CONFIG_HOME=${CMAKE_CURRENT_BINARY_DIR}/config)
 endfunction()
 
 ballast_script_test(fingerprints scripts/fingerprints $<TARGET_FILE:ballast>)
@@ -91,6 +93,8 @@ ballast_script_test(inputs
   ${Python3_EXECUTABLE} tests/cli/input_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(outputs
   ${Python3_EXECUTABLE} tests/cli/output_test.py $<TARGET_FILE:ballast>)
+ballast_script_test(untrusted
+  ${Python3_EXECUTABLE} tests/cli/untrusted_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(sweeps
   ${Python3_EXECUTABLE} tests/cli/sweep_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(explain

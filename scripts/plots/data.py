@@ -277,6 +277,10 @@ def label_of(values):
 def read(path):
     if not os.path.isdir(path):
         raise NoData(f"{path}: no such directory")
+    for entry in os.scandir(path):
+        if entry.is_symlink() and (entry.name == "plots" or entry.name.endswith((".csv", ".json"))):
+            raise NoData(f"{entry.path} is a symbolic link, and Ballast follows no link among "
+                         "results; remove it")
     if os.path.exists(os.path.join(path, "runs.csv")):
         return read_sweep(path)
     if os.path.exists(os.path.join(path, "metrics.csv")):

@@ -108,6 +108,8 @@ def legend(ax, count, **options):
 
 def is_ours(path):
     """Whether a file may be replaced: its header must name this script as its creator."""
+    if os.path.islink(path):
+        return False
     if not os.path.exists(path):
         return True
     with open(path, "rb") as file:
@@ -123,11 +125,12 @@ def save(fig, folder, name):
         path = os.path.join(folder, f"{name}.{ending}")
         if not is_ours(path):
             raise FileExistsError(errno.EEXIST, "it is there and not one of scripts/plot's", path)
-        place = os.path.realpath(path)
-        scratch = place + ".tmp"
+        scratch = path + ".tmp"
+        if os.path.islink(scratch):
+            os.remove(scratch)
         try:
             fig.savefig(scratch, metadata=metadata, format=ending)
-            os.replace(scratch, place)
+            os.replace(scratch, path)
         finally:
             if os.path.exists(scratch):
                 os.remove(scratch)

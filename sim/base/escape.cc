@@ -142,6 +142,12 @@ std::string shell_quoted(std::string_view word) {
   return quoted + "'";
 }
 
+std::string shell_arguments(std::span<const std::string> words) {
+  std::string text;
+  for (const std::string& word : words) text += " " + shell_quoted(word);
+  return text;
+}
+
 std::string markdown(std::string_view text) {
   const std::string shown = visible(text);
   std::string out;

@@ -2,6 +2,7 @@
 // output format, and prevents the injection of lines, commands or markup.
 #pragma once
 
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -17,6 +18,8 @@ std::string utf8(std::string_view text);
 // Quotes a word for bash if necessary. The result is one line and never contains "##[", which
 // starts a command in GitHub's log.
 std::string shell_quoted(std::string_view word);
+// Quotes each word, and puts a space before it.
+std::string shell_arguments(std::span<const std::string> words);
 
 // Escapes inline Markdown, as text or as code. Safe in table cells.
 std::string markdown(std::string_view text);

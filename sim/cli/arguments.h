@@ -91,12 +91,19 @@ constexpr OptionSpec choice_option(std::string_view names, std::string_view help
   return {names, "", help, occurs, choices_of<Enum>};
 }
 
+// How a command treats a program that the user has not allowed yet; see consent.h.
+//   asks        asks on a terminal, and refuses elsewhere
+//   if_allowed  does without the program
+//   typed       the command reads no file that names a program, so the user has typed each one
+enum class ProgramUse : std::uint8_t { asks, if_allowed, typed };
+
 struct CommandSpec {
   std::string_view name;
   std::string_view summary;
   std::string_view examples;  // the end of the help text
   std::vector<OptionSpec> options;
   ExitCode (*execute)(const Arguments& arguments) = nullptr;
+  ProgramUse programs = ProgramUse::asks;
 };
 
 // Splits the text. Empty parts are kept.

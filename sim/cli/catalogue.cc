@@ -196,7 +196,7 @@ std::vector<Entry> scenario_entries() {
     if (at->path().extension() != ".json") continue;
     const std::string file = at->path().string();
     Problems ignored;
-    const Value tree = parse_json(read_file(file).text, file, ignored).value_or(Value{});
+    const Value tree = parse_limited_json(read_file(file).text, file, ignored).value_or(Value{});
     // A listing starts no program.
     if (!names_program(tree) && !load({file, {}, std::nullopt}).scenario) continue;
     const auto text = [&](std::string_view key) {
@@ -517,7 +517,8 @@ CommandSpec describe_spec() {
             Occurs::at_most_once,
             {},
             item_names}},
-          execute_describe};
+          execute_describe,
+          ProgramUse::typed};
 }
 
 CommandSpec schema_spec() {

@@ -11,6 +11,7 @@
 
 #include "sim/base/json_writer.h"
 #include "sim/cli/commands.h"
+#include "sim/cli/consent.h"
 #include "sim/cli/interrupt.h"
 #include "sim/explore/invocation.h"
 #include "sim/foreign/child.h"
@@ -109,13 +110,13 @@ class CommandLine {
     }
     if (app_.count("--version") > 0) return show_version(app_.count("--json") > 0);
     if (command_ == nullptr) throw UsageError{"a command is needed; ballast --help lists them"};
-    std::string text = "ballast";
-    for (const std::string& word : words) text += " " + shell_quoted(word);
-    Arguments arguments(text);
+    Arguments arguments("ballast" + shell_arguments(words));
     for (const OptionSpec& option : command_->options) {
       const std::string_view key = long_name(option);
       arguments.add(key, parser().get_option(std::string(key))->results());
     }
+    UserConsent consent;
+    consent.read(*command_, arguments);
     return command_->execute(arguments);
   }
 

@@ -378,7 +378,7 @@ ExitCode execute_compare(const Arguments& arguments) {
   std::string out = arguments.text("--out");
   if (plot && out.empty()) {
     const std::string setting = axis.path.substr(axis.path.rfind('.') + 1);
-    out = "results/" + stem_of(options.file) + "/" + folder_name("compare-" + setting);
+    out = in_results(stem_of(options.file) + "/" + folder_name("compare-" + setting));
   }
   std::optional<ResultDirectory> directory;
   if (!out.empty()) directory.emplace(out, std::vector<std::string>{options.file});
@@ -443,6 +443,7 @@ CommandSpec compare_spec() {
        until_option,
        recordings_option,
        program_option,
+       allow_programs_option,
        jobs_option,
        format_option},
       execute_compare};

@@ -140,6 +140,7 @@ CommandSpec critical_path_spec() {
            window_until_option,
            recordings_option,
            program_option,
+           allow_programs_option,
            format_option},
           execute_critical_path};
 }

@@ -3,6 +3,7 @@
 
 #include "sim/base/parse.h"
 #include "sim/cli/commands.h"
+#include "sim/cli/consent.h"
 #include "sim/cli/interrupt.h"
 #include "sim/cli/rerun.h"
 #include "sim/explore/interval.h"
@@ -250,11 +251,10 @@ std::string command_for(std::string_view verb, const Arguments& arguments,
                         std::vector<std::string> options) {
   std::string command = own_command(verb) + shell_quoted(arguments.text("RUN"));
   options.push_back("--recordings");
-  options.push_back("--program");
   for (const std::string& option : options) {
     if (arguments.has(option)) command += " " + option + " " + shell_quoted(arguments.text(option));
   }
-  return command;
+  return command + consent_arguments(arguments);
 }
 
 std::string next_steps(const Report& report, const RunOutcome& outcome,
@@ -352,6 +352,7 @@ CommandSpec diagnose_spec() {
        {"--metrics", "", "Add the collected metrics to the JSON output"},
        recordings_option,
        program_option,
+       allow_programs_option,
        jobs_option,
        format_option},
       diagnosis::execute_diagnose};

@@ -102,6 +102,7 @@ CommandSpec diff_spec() {
            {"--html", "FILE", "Write a page with both runs in one diagram"},
            recordings_option,
            program_option,
+           allow_programs_option,
            format_option},
           execute_diff};
 }

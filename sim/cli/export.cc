@@ -108,8 +108,8 @@ ExitCode execute_export(const Arguments& arguments) {
   if (to.unit != "record" && arguments.has("--limit"))
     throw UsageError{"--limit needs records: --to perfetto, --to shiviz or --to csv"};
   Rerun rerun(arguments);
-  const std::string path =
-      arguments.has("--out") ? arguments.text("--out") : "results/export/" + std::string(to.file);
+  const std::string path = arguments.has("--out") ? arguments.text("--out")
+                                                  : in_results("export/" + std::string(to.file));
   std::vector<OutputFile> files{{path, {}, std::string(to.prefix)}};
   check_output(files[0], arguments.all("RUN"));
   Exported exported = to.make(rerun, arguments);
@@ -167,6 +167,7 @@ CommandSpec export_spec() {
        {"--correct-clocks", "", "Adjust the spans for clock skew, as Jaeger does"},
        recordings_option,
        program_option,
+       allow_programs_option,
        format_option},
       execute_export};
 }

@@ -136,6 +136,7 @@ CommandSpec fork_spec() {
            {"--seeds", "N", "Number of continuations at each point; default 40"},
            recordings_option,
            program_option,
+           allow_programs_option,
            jobs_option,
            format_option,
            color_option},

@@ -197,7 +197,8 @@ std::string as_text(const Frontier& frontier, const Range& range, const SeedList
   }
   const ScenarioOptions options = with_varied(base, range.path, range.text(breaks));
   return text + "  replay  " + own_command("run") + shell_quoted(options.file) + " --seed " +
-         std::to_string(frontier.probes.at(breaks).first_seed) + scenario_arguments(options) + "\n";
+         std::to_string(frontier.probes.at(breaks).first_seed) + scenario_arguments(options) +
+         (options.allow_programs ? " --allow-programs" : "") + "\n";
 }
 
 std::string as_json(const Frontier& frontier, const Range& range,
@@ -282,6 +283,7 @@ CommandSpec frontier_spec() {
        until_option,
        recordings_option,
        program_option,
+       allow_programs_option,
        jobs_option,
        format_option},
       execute_frontier};

@@ -6,6 +6,7 @@
 #include "sim/base/embedded.h"
 #include "sim/cli/load.h"
 #include "sim/explore/invocation.h"
+#include "sim/scenario/programs.h"
 
 namespace ballast {
 namespace {
@@ -91,7 +92,12 @@ std::string filled(std::string_view form, std::span<const Placeholder> placehold
 
 }  // namespace
 
-std::string job_script(const SweepCommand& command, const SweepPlan& plan) {
+std::string job_script(const SweepCommand& command, const LoadedPlan& loaded) {
+  const SweepPlan& plan = loaded.plan;
+  // The user has allowed these programs, or the plan would not have loaded.
+  const bool has_programs =
+      std::any_of(loaded.scenarios.begin(), loaded.scenarios.end(),
+                  [](const Scenario& each) { return !programs_digest(each).empty(); });
   const JobScheduler scheduler = *command.emit;
   const auto escaped = [&](const std::string& text) { return escaped_for(scheduler, text); };
   const std::string out = command.out.empty() ? "results/" + plan.place : command.out;
@@ -105,6 +111,7 @@ std::string job_script(const SweepCommand& command, const SweepPlan& plan) {
   const Placeholder placeholders[] = {
       {"@count@", std::to_string(command.shards)},
       {"@shards@", shards},
+      {"@consent@", has_programs ? "BALLAST_ALLOW_PROGRAMS=1 " : ""},
       {"@program@", shell_quoted(program)},
       {"@program_in_make@", replaced(escaped(program), "#", "\\#")},
       {"@simulator@", escaped(replaced(program.substr(program.rfind('/') + 1), "'", "''"))},

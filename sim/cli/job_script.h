@@ -11,6 +11,6 @@
 namespace ballast {
 
 // Returns the script that runs command.shards shards on the scheduler command.emit.
-std::string job_script(const SweepCommand& command, const SweepPlan& plan);
+std::string job_script(const SweepCommand& command, const LoadedPlan& loaded);
 
 }  // namespace ballast

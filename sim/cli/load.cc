@@ -10,11 +10,25 @@
 #include "sim/scenario/settings.h"
 
 namespace ballast {
+namespace {
+
+// Ballast writes these scenarios with their recordings in place, so they may be of any size.
+bool is_written_by_ballast(const std::string& file) {
+  return file.ends_with("scenario.resolved.json") || file.ends_with("shrunk.json");
+}
+
+}  // namespace
+
+FileText read_scenario_file(const std::string& file) {
+  return read_file(file, is_written_by_ballast(file) ? result_file_bytes : usual_file_bytes);
+}
 
 std::optional<Scenario> load_text(const ScenarioOptions& options, const std::string& text,
                                   Problems& problems, std::vector<std::string>* varied_paths) {
   const std::size_t before = problems.count();
-  std::optional<Value> value = parse_json(text, options.file, problems);
+  std::optional<Value> value = is_written_by_ballast(options.file)
+                                   ? parse_json(text, options.file, problems)
+                                   : parse_limited_json(text, options.file, problems);
   if (!value) return std::nullopt;
   replace_program(*value, options.program, problems);  // first, so that --set reaches its options
   ScenarioEditor editor(std::move(*value), options.file, options.recordings);
@@ -38,7 +52,7 @@ ScenarioOptions without_changes(const ScenarioOptions& options) {
 
 Loaded load(const ScenarioOptions& options, std::vector<std::string>* varied_paths) {
   Loaded loaded;
-  const FileText file = read_file(options.file);
+  const FileText file = read_scenario_file(options.file);
   if (file.status != FileStatus::complete) {
     loaded.code =
         file.status == FileStatus::too_large ? ExitCode::invalid_scenario : ExitCode::no_input;
@@ -91,7 +105,7 @@ LoadedProfile load_profile(const std::string& word) {
     return loaded;
   }
   Problems problems;
-  const std::optional<Value> value = parse_json(file.text, word, problems);
+  const std::optional<Value> value = parse_limited_json(file.text, word, problems);
   if (value) loaded.profile = read_profile(*value, problems);
   if (loaded.profile && problems.empty()) return loaded;
   loaded.profile.reset();
@@ -100,17 +114,22 @@ LoadedProfile load_profile(const std::string& word) {
   return loaded;
 }
 
+std::vector<std::string> scenario_words(const ScenarioOptions& options) {
+  std::vector<std::string> words;
+  const auto add = [&](const char* option, const std::string& value) {
+    if (!value.empty()) words.insert(words.end(), {option, value});
+  };
+  for (const std::string& assignment : options.set) add("--set", assignment);
+  for (const std::string& assignment : options.varied) add("--set", assignment);
+  if (options.until) add("--until", to_text(*options.until));
+  add("--profile", options.profile);
+  add("--recordings", options.recordings);
+  add("--program", options.program);
+  return words;
+}
+
 std::string scenario_arguments(const ScenarioOptions& options) {
-  std::string text;
-  for (const std::string& assignment : options.set) text += " --set " + shell_quoted(assignment);
-  for (const std::string& assignment : options.varied) {
-    text += " --set " + shell_quoted(assignment);
-  }
-  if (options.until) text += " --until " + to_text(*options.until);
-  if (!options.profile.empty()) text += " --profile " + shell_quoted(options.profile);
-  if (!options.recordings.empty()) text += " --recordings " + shell_quoted(options.recordings);
-  if (!options.program.empty()) text += " --program " + shell_quoted(options.program);
-  return text;
+  return shell_arguments(scenario_words(options));
 }
 
 Scenario require_scenario(const ScenarioOptions& options, std::vector<std::string>* varied_paths) {

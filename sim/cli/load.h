@@ -7,6 +7,7 @@
 
 #include "sim/cli/options.h"
 #include "sim/fault/profile.h"
+#include "sim/scenario/read_file.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast {
@@ -27,6 +28,8 @@ ScenarioOptions without_changes(const ScenarioOptions& options);
 // of each varied setting, which the options may give by a short name.
 Loaded load(const ScenarioOptions& options, std::vector<std::string>* varied_paths = nullptr);
 
+FileText read_scenario_file(const std::string& file);
+
 // Like load(), from the text of the file. Adds the errors to `problems`.
 std::optional<Scenario> load_text(const ScenarioOptions& options, const std::string& text,
                                   Problems& problems,
@@ -46,7 +49,8 @@ struct LoadedProfile {
 };
 LoadedProfile load_profile(const std::string& word);
 
-// Formats the options besides the file for a shell, each with a leading space.
+// The options besides the file: as words, and for a shell, each with a leading space.
+std::vector<std::string> scenario_words(const ScenarioOptions& options);
 std::string scenario_arguments(const ScenarioOptions& options);
 
 // Like load() and load_profile(), but these throw InputError.

@@ -4,6 +4,7 @@
 #include "sim/base/embedded.h"
 #include "sim/base/json_writer.h"
 #include "sim/cli/commands.h"
+#include "sim/cli/consent.h"
 #include "sim/explore/invocation.h"
 #include "sim/report/output.h"
 
@@ -92,6 +93,7 @@ ExitCode execute_new(const Arguments& arguments) {
   const std::vector<OutputFile> files = starter_files(starter, folder, name);
   refuse_to_overwrite(files, starter, folder);
   write_files(files, {});
+  remember_consent({std::string(starter.program), folder});
 
   std::string text = name + ": registers, replicated by a small Raft\n";
   std::string json;
@@ -125,7 +127,8 @@ CommandSpec new_spec() {
   return {"new",
           "Write a node in your language, with a scenario that runs it",
           "Example:\n  ballast new node --language go mynode\n\n"
-          "No file is overwritten. sim/foreign/starters/README.md is the tutorial.",
+          "No file is overwritten. Ballast remembers that the new program may start.\n"
+          "sim/foreign/starters/README.md is the tutorial.",
           {{"KIND", "", "The thing to write", Occurs::once, starter_kinds},
            {"NAME", "", "Folder to write to; its last part names the node", Occurs::once},
            {"--language", "", "Language of the node; default python", Occurs::at_most_once,

@@ -14,9 +14,7 @@ std::string command_from(const std::vector<std::string>& words, const std::strin
   std::error_code ignored;
   const auto file = std::filesystem::path(directory) / words[0];
   if (words.size() == 1 && !std::filesystem::is_regular_file(file, ignored)) return words[0];
-  std::string command;
-  for (const std::string& word : words) command += " " + shell_quoted(word);
-  return command.substr(1);
+  return shell_arguments(words).substr(1);
 }
 
 foreign::Launch launch_from(const Arguments& arguments) {
@@ -127,7 +125,8 @@ CommandSpec node_spec() {
            {"--all", "", "Show every exchange, not only the first of each kind"},
            format_option,
            color_option},
-          execute_node};
+          execute_node,
+          ProgramUse::typed};
 }
 
 }  // namespace ballast

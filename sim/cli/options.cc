@@ -17,6 +17,7 @@ ScenarioOptions scenario_options(const Arguments& arguments, std::string file) {
                           arguments.duration("--until", Duration{1})};
   options.recordings = arguments.text("--recordings");
   options.program = arguments.text("--program");
+  options.allow_programs = arguments.has("--allow-programs");
   return options;
 }
 

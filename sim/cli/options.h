@@ -30,6 +30,7 @@ struct ScenarioOptions {
   std::string profile = {};
   std::string recordings = {};  // an additional folder from which recordings may be read
   std::string program = {};     // the value of --program
+  bool allow_programs = false;  // --allow-programs
 };
 
 std::vector<std::string> profile_names(std::string_view);
@@ -55,6 +56,8 @@ inline constexpr OptionSpec recordings_option{
     "--recordings", "DIR", "Also let scenarios read recordings below this directory"};
 inline constexpr OptionSpec program_option{
     "--program", "COMMAND", "Run this in place of the first program, or of the first algorithm"};
+inline constexpr OptionSpec allow_programs_option{
+    "--allow-programs", "", "Start the programs that the files name, without asking"};
 inline constexpr OptionSpec trace_option =
     choice_option<TraceLevel>("--trace", "Detail of the trace; default messages");
 inline constexpr OptionSpec trace_cap_option{
@@ -71,7 +74,7 @@ inline constexpr OptionSpec format_option =
 inline constexpr OptionSpec color_option =
     choice_option<ColorChoice>("--color", "When to use colour; default auto");
 
-// Reads --set, --until, --recordings and --program.
+// Reads --set, --until, --recordings, --program and --allow-programs.
 ScenarioOptions scenario_options(const Arguments& arguments, std::string file);
 SeedList seeds_of(const Arguments& arguments, std::string_view fallback = {});
 std::uint32_t jobs_of(const Arguments& arguments);  // 0 means one per processor

@@ -120,6 +120,7 @@ CommandSpec replay_spec() {
           "Exit code 4 if the run differs, or if its trace or its history was altered.",
           {{"PATH", "", "The directory of a run, or a repro.json", Occurs::once},
            program_option,
+           allow_programs_option,
            format_option,
            color_option},
           execute_replay};

@@ -1,6 +1,7 @@
 #include "sim/cli/rerun.h"
 
 #include "sim/base/text.h"
+#include "sim/cli/consent.h"
 #include "sim/cli/terminal.h"
 #include "sim/explore/invocation.h"
 
@@ -15,9 +16,10 @@ Rerun::Rerun(const Arguments& arguments)
   }
   named_ = find_run(arguments.text("RUN"), arguments);
   if (!named_.scenario) throw InputError{named_.errors, named_.code};
-  for (const std::string option : {"--from", "--until", "--recordings", "--program"}) {
+  for (const std::string option : {"--from", "--until", "--recordings"}) {
     if (arguments.has(option)) words_ += " " + option + " " + shell_quoted(arguments.text(option));
   }
+  words_ += consent_arguments(arguments);
 }
 
 RunOutcome Rerun::record(Recorder& recorder) {

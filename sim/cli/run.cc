@@ -2,6 +2,7 @@
 #include "sim/base/assert.h"
 #include "sim/base/wide.h"
 #include "sim/cli/commands.h"
+#include "sim/cli/consent.h"
 #include "sim/cli/interrupt.h"
 #include "sim/cli/load.h"
 #include "sim/cli/present.h"
@@ -96,8 +97,7 @@ ExitCode execute_run(const Arguments& arguments) {
   const std::string stem = stem_of(options.file);
   std::string name = "seed-" + std::to_string(scenario.seed);
   if (!loaded.changed.empty()) name += "-" + loaded.changed;
-  const bool in_results = out.empty();
-  ResultDirectory directory(in_results ? "results/" + stem + "/" + name : out,
+  ResultDirectory directory(out.empty() ? in_results(stem + "/" + name) : out,
                             {options.file, options.profile});
 
   const std::string again = own_command("run") + shell_quoted(options.file) + " --seed " +
@@ -110,16 +110,17 @@ ExitCode execute_run(const Arguments& arguments) {
   progress.erase();
   set_replay_command(nullptr);
   directory.commit(manifest_json(arguments.command_line(), wall_milliseconds() - begun));
-  if (in_results) point_at("results/latest", stem + "/" + name);
+  if (out.empty()) point_at("results/latest", stem + "/" + name);
 
   const std::string text =
       format == Format::json
           ? recorded.summary
-          : present(
-                scenario, recorded.outcome, recorded.story ? &*recorded.story : nullptr,
-                {options.file, directory.path(),
-                 own_command("replay") + shell_quoted(directory.path()), arguments.has("--quiet")},
-                paint);
+          : present(scenario, recorded.outcome, recorded.story ? &*recorded.story : nullptr,
+                    {options.file, directory.path(),
+                     own_command("replay") + shell_quoted(directory.path()) +
+                         consent_arguments(arguments),
+                     arguments.has("--quiet")},
+                    paint);
   if (!print(text)) return ExitCode::io_error;
   if (recorded.diverged) {
     complain("ballast: not deterministic: a second run with the same seed gave another result\n");
@@ -144,6 +145,7 @@ CommandSpec run_spec() {
            profile_option,
            recordings_option,
            program_option,
+           allow_programs_option,
            {"--seed", "N", "Use this seed instead of the scenario's"},
            trace_option,
            trace_cap_option,

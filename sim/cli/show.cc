@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "sim/cli/commands.h"
+#include "sim/cli/consent.h"
 #include "sim/cli/present.h"
 #include "sim/cli/rerun.h"
 #include "sim/explore/invocation.h"
@@ -166,7 +167,8 @@ std::string paging_command(const Arguments& arguments, const Excerpt& excerpt, b
   } else if (arguments.has("--limit")) {
     text += " --limit " + arguments.text("--limit");
   }
-  for (const std::string option : {"--node", "--trace", "--recordings", "--program"}) {
+  text += consent_arguments(arguments);
+  for (const std::string option : {"--node", "--trace", "--recordings"}) {
     for (const std::string& value : arguments.all(option))
       text += " " + option + " " + shell_quoted(value);
   }
@@ -244,6 +246,7 @@ CommandSpec show_spec() {
         shown_levels},
        recordings_option,
        program_option,
+       allow_programs_option,
        format_option,
        color_option},
       execute_show};

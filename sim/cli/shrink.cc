@@ -2,6 +2,7 @@
 #include <filesystem>
 
 #include "sim/cli/commands.h"
+#include "sim/cli/consent.h"
 #include "sim/cli/interrupt.h"
 #include "sim/cli/load.h"
 #include "sim/cli/sources.h"
@@ -22,7 +23,7 @@ std::string place_of(const std::string& input, const fs::path& out, bool is_scen
     return (out / "shrunk").string();
   }
   if (is_scenario) {
-    return "results/" + stem_of(input.substr(0, input.rfind('@'))) + "/shrunk/shrunk";
+    return in_results(stem_of(input.substr(0, input.rfind('@'))) + "/shrunk/shrunk");
   }
   const fs::path path(input);
   std::error_code ignored;
@@ -32,21 +33,22 @@ std::string place_of(const std::string& input, const fs::path& out, bool is_scen
 }
 
 // Lists the output files, each with the prefix that marks an existing file as safe to replace.
-std::vector<OutputFile> output_files(const std::string& place, const std::string& property,
-                                     const ShrunkFiles& files, const std::string& page) {
+std::vector<OutputFile> output_files(const std::string& place, const std::string& out,
+                                     const std::string& property, const ShrunkFiles& files,
+                                     const std::string& page) {
   const std::string repro = place + ".repro.json";
   std::error_code ignored;
   // A story beside an earlier repro.json may be about any property.
   const std::string story =
       fs::exists(repro, ignored) ? "# " : "# " + markdown(property) + " is violated\n";
-  return {{repro, files.repro, "{\n  \"format\": 1,\n  \"tool\": \"ballast "},
-          {place + ".json", files.scenario, "// Violates "},
-          {place + ".md", files.story, story},
-          {place + ".html", page, std::string(report_begins)}};
+  return {{repro, files.repro, "{\n  \"format\": 1,\n  \"tool\": \"ballast ", false},
+          {place + ".json", files.scenario, "// Violates ", place + ".json" == out},
+          {place + ".md", files.story, story, false},
+          {place + ".html", page, std::string(report_begins), false}};
 }
 
 std::string as_text(const Shrunk& shrunk, const ShrunkFiles& files, const std::string& place,
-                    const Painter& paint) {
+                    const Arguments& arguments, const Painter& paint) {
   const Violation& first = shrunk.outcome.violations.front();
   std::string text = files.scenario + "\n";
   text += paint(Color::green, "SHRUNK") + "  " + first.property + ": " +
@@ -59,7 +61,8 @@ std::string as_text(const Shrunk& shrunk, const ShrunkFiles& files, const std::s
           (shrunk.complete ? "nothing more can be removed" : "time ran out") + "\n";
   text += "  failure id   " + files.id + "\n  scenario     " + place + ".json\n  story        " +
           place + ".md\n  page         " + place + ".html\n  replay       " +
-          own_command("replay") + shell_quoted(place + ".repro.json") + "\n";
+          own_command("replay") + shell_quoted(place + ".repro.json") +
+          consent_arguments(arguments) + "\n";
   return text;
 }
 
@@ -111,9 +114,10 @@ ExitCode execute_shrink(const Arguments& arguments) {
              ", but violates " + outcome.violations.front().property + "\n");
     return ExitCode::diverged;
   }
-  const std::string place = place_of(path, arguments.text("--out"), !given.repro);
+  const std::string out = arguments.text("--out");
+  const std::string place = place_of(path, out, !given.repro);
   const std::string& property = outcome.violations.front().property;
-  for (const OutputFile& file : output_files(place, property, {}, {})) {
+  for (const OutputFile& file : output_files(place, out, property, {}, {})) {
     check_output(file, {path});
   }
   catch_interrupts();
@@ -129,14 +133,14 @@ ExitCode execute_shrink(const Arguments& arguments) {
   const PageRun full = page_run_of(given, path);
   const std::string page = run_page({&full, &files.page}, invocation());
   try {
-    write_files(output_files(place, property, files, page), {path});
+    write_files(output_files(place, out, property, files, page), {path});
   } catch (const OutputError&) {
     print(files.scenario);  // do not lose the result of a long search
     throw;
   }
   complain("ballast shrink: " + with_commas(wall_milliseconds() - begun) + " ms\n");
-  const std::string text =
-      format == Format::json ? as_json(shrunk, files, place) : as_text(shrunk, files, place, paint);
+  const std::string text = format == Format::json ? as_json(shrunk, files, place)
+                                                  : as_text(shrunk, files, place, arguments, paint);
   if (!print(text)) return ExitCode::io_error;
   return *interrupted() != 0 ? ExitCode::interrupted : ExitCode::held;
 }
@@ -157,6 +161,7 @@ CommandSpec shrink_spec() {
            {"--out", "PATH", "A directory or a .json file; default beside the input"},
            recordings_option,
            program_option,
+           allow_programs_option,
            jobs_option,
            format_option,
            color_option},

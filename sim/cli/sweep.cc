@@ -33,8 +33,7 @@ class SweepProgressLine final : public ProgressDisplay {
 
 // Returns the result directory to use without --out.
 std::string default_directory(const SweepCommand& command, const SweepPlan& plan) {
-  const std::string place = "results/" + plan.place;
-  return command.shard ? place + ".parts/" + command.shard->name() : place;
+  return in_results(command.shard ? plan.place + ".parts/" + command.shard->name() : plan.place);
 }
 
 // Returns the checkpoint for --resume, and tells the user whether one exists.
@@ -87,16 +86,16 @@ SweepPart record_with_progress(const SweepCommand& command, const LoadedPlan& lo
 
 ExitCode execute(const SweepCommand& command, const std::string& command_line) {
   const LoadedPlan loaded = load_plan(command);
-  const Corpus corpus = loaded.plan.corpus.empty() ? Corpus{} : load_corpus(loaded.plan.corpus);
+  const Corpus corpus =
+      loaded.plan.corpus.empty() ? Corpus{} : load_corpus(loaded.plan.corpus, loaded.scenarios);
   if (!corpus.errors.empty()) {
     throw InputError{corpus.errors,
                      corpus.unreadable ? ExitCode::no_input : ExitCode::invalid_scenario};
   }
-  if (command.emit)
-    return print(job_script(command, loaded.plan)) ? ExitCode::held : ExitCode::io_error;
-  const bool in_results = command.out.empty();
-  ResultDirectory directory(in_results ? default_directory(command, loaded.plan) : command.out,
-                            inputs_of(command, loaded.plan));
+  if (command.emit) return print(job_script(command, loaded)) ? ExitCode::held : ExitCode::io_error;
+  ResultDirectory directory(
+      command.out.empty() ? default_directory(command, loaded.plan) : command.out,
+      inputs_of(command, loaded.plan));
   catch_interrupts();
   const SweepPart part = record_with_progress(command, loaded, corpus, command_line, directory);
   if (const std::optional<Example>& first = part.totals.first_diverged;
@@ -105,9 +104,9 @@ ExitCode execute(const SweepCommand& command, const std::string& command_line) {
         why_not_deterministic(loaded.scenario(first->run % loaded.plan.cells.size(), first->seed)));
   }
   if (command.shard) return finish_shard(part, directory.path(), command);
-  if (in_results) point_at("results/latest", loaded.plan.place);
+  if (command.out.empty()) point_at("results/latest", loaded.plan.place);
   return show_sweep(SweepResult(part), directory.path(), command.format, command.quiet,
-                    Painter(command.color));
+                    Painter(command.color), command.consent);
 }
 
 }  // namespace ballast

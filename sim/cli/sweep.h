@@ -20,6 +20,7 @@ constexpr auto enumerators(JobScheduler) {
 struct SweepCommand {
   std::vector<std::string> files;
   ScenarioOptions scenario;  // changes to every file; `file` is unused
+  std::string consent;       // see consent_arguments()
   std::vector<GridAxis> grid;
   SeedList seeds;
   std::uint32_t jobs = 0;             // 0 means one per processor

@@ -5,6 +5,7 @@
 
 #include "sim/base/value.h"
 #include "sim/cli/commands.h"
+#include "sim/cli/consent.h"
 #include "sim/cli/sweep.h"
 
 namespace ballast {
@@ -118,6 +119,7 @@ ExitCode execute_sweep(const Arguments& arguments) {
   }
   c.scenario = scenario_options(arguments, "");
   c.scenario.profile = arguments.text("--profile");
+  c.consent = consent_arguments(arguments);
   c.seeds = seeds_of(arguments);
   c.jobs = jobs_of(arguments);
   c.time = arguments.duration("--for", Duration{1});
@@ -160,6 +162,7 @@ CommandSpec sweep_spec() {
        profile_option,
        recordings_option,
        program_option,
+       allow_programs_option,
        {"--seeds", "A..B", "A range (1..1000), one seed (7, 0x1f) or a list (1..10,99)",
         Occurs::once},
        {"--grid", "PATH=FROM:TO:STEP|A,B,C", "Also sweep over these values; may be repeated",

@@ -87,18 +87,25 @@ std::string measured(const SweepResult& result) {
   return text;
 }
 
-std::string corpus(const SweepPart& part, const Painter& paint) {
-  if (part.corpus.empty()) return {};
+std::string corpus(const SweepPart& part, const Painter& paint, const std::string& consent) {
+  std::uint64_t repeated = 0;
   std::uint64_t good = 0;
-  for (const CorpusCase& each : part.corpus) good += is_good(each.result);
-  std::string text = labelled("corpus", counted(part.corpus.size(), "earlier failure") +
-                                            " repeated: " + with_commas(good) + " as expected");
+  std::string text;
   for (const CorpusCase& each : part.corpus) {
+    if (each.result == CorpusResult::skipped) {
+      text += wrapped(visible(each.file) + ": " + in_words(each));
+      continue;
+    }
+    ++repeated;
+    good += is_good(each.result);
     if (is_good(each.result)) continue;
     text += wrapped(paint(Color::red, visible(each.file)) + ": " + in_words(each));
-    text += "    " + own_command("replay") + shell_quoted(each.file) + "\n";
+    text += "    " + own_command("replay") + shell_quoted(each.file) + consent + "\n";
   }
-  return text;
+  if (part.corpus.empty()) return {};
+  return labelled("corpus", counted(repeated, "earlier failure") +
+                                " repeated: " + with_commas(good) + " as expected") +
+         text;
 }
 
 // Counts the coverage goals that were reached, and lists the others.
@@ -165,7 +172,8 @@ std::string headline(const SweepResult& result, const Painter& paint) {
   return text;
 }
 
-std::string failures(const SweepResult& result, const std::string& results, const Painter& paint) {
+std::string failures(const SweepResult& result, const std::string& results, const Painter& paint,
+                     const std::string& consent) {
   std::string text;
   const SweepTotals& totals = result.totals();
   for (std::size_t i = 0; i < totals.written(); ++i) {
@@ -178,8 +186,8 @@ std::string failures(const SweepResult& result, const std::string& results, cons
                     std::to_string(kind.first.seed));
     text += wrapped("  " + kind.first.sentence);
     if (!kind.shrunk.empty()) text += wrapped("  smallest schedule found: " + kind.shrunk);
-    text +=
-        "    " + own_command("replay") + shell_quoted(results + "/" + failure_folder(kind)) + "\n";
+    text += "    " + own_command("replay") + shell_quoted(results + "/" + failure_folder(kind)) +
+            consent + "\n";
   }
   if (totals.written() < totals.kinds.size()) {
     text += "  and " + counted(totals.kinds.size() - totals.written(), "more kind") +
@@ -189,7 +197,7 @@ std::string failures(const SweepResult& result, const std::string& results, cons
 }
 
 std::string sweep_text(const SweepResult& result, const std::string& results, bool quiet,
-                       const Painter& paint) {
+                       const Painter& paint, const std::string& consent) {
   const SweepPlan& plan = result.plan();
   const CellTotals& sum = result.sum();
   std::string text;
@@ -201,7 +209,7 @@ std::string sweep_text(const SweepResult& result, const std::string& results, bo
             paint(Color::dim,
                   (single ? visible(plan.cells[0].file) + ", " : "") + "seeds " + plan.seeds) +
             "\n";
-    text += corpus(result.part(), paint);
+    text += corpus(result.part(), paint, consent);
     text += labelled("runs", with_commas(sum.runs()) + ": " + with_commas(sum.held) + " held, " +
                                  with_commas(sum.violated) + " violated, " +
                                  with_commas(sum.inconclusive) + " inconclusive");
@@ -223,7 +231,7 @@ std::string sweep_text(const SweepResult& result, const std::string& results, bo
     text += measured(result);
   }
   text += headline(result, paint);
-  text += failures(result, results, paint);
+  text += failures(result, results, paint, consent);
   if (sum.first_inconclusive) {
     text += wrapped("inconclusive: " + with_commas(sum.inconclusive) + ", first seed " +
                     std::to_string(sum.first_inconclusive->seed) + ": " +
@@ -275,9 +283,9 @@ std::string present_shard(const SweepPart& part, const std::string& results) {
 }
 
 ExitCode show_sweep(const SweepResult& result, const std::string& path, Format format, bool quiet,
-                    const Painter& paint) {
+                    const Painter& paint, const std::string& consent) {
   const std::string text =
-      format == Format::json ? sweep_json(result) : sweep_text(result, path, quiet, paint);
+      format == Format::json ? sweep_json(result) : sweep_text(result, path, quiet, paint, consent);
   add_step_summary(sweep_md(result));
   if (!print(text)) return ExitCode::io_error;
   // Annotations would corrupt JSON output.

@@ -43,7 +43,7 @@ class Planner {
 
  private:
   void add_file(const std::string& file) {
-    const FileText text = read_file(file);
+    const FileText text = read_scenario_file(file);
     if (text.status != FileStatus::complete) {
       error_.text += "ballast: " + text.why + "\n";
       const bool large = text.status == FileStatus::too_large;
@@ -113,7 +113,7 @@ class Planner {
     SweepCell cell;
     cell.file = options.file;
     cell.values = values;
-    cell.arguments = scenario_arguments(options);
+    cell.arguments = scenario_words(options);
     out_.add_cell(std::move(cell), std::move(scenario), std::move(profile));
   }
 
@@ -143,7 +143,8 @@ class Planner {
                        (seeds.size() <= longest ? seeds : to_hex(ballast::digest(seeds)));
     if (plan.single() && !changed_) return name;
     std::string all;
-    for (const SweepCell& cell : plan.cells) all += cell.file + cell.arguments + cell.digest;
+    for (const SweepCell& cell : plan.cells)
+      all += cell.file + shell_arguments(cell.arguments) + cell.digest;
     return name + "-" + to_hex(ballast::digest(all)).substr(0, 8);
   }
 

@@ -36,7 +36,11 @@ std::string remarks_on(const Scenario& scenario) {
     }
     if (const foreign::Program* program = program_of(group)) {
       text += "  " + visible(group.name) + ": " + visible(program->launch().command) +
-              " answers as " + program->hello().name + "\n";
+              (program->has_answered()
+                   ? " answers as " + program->hello().name
+                   : " was not started, so its options, operations and timers are not checked; "
+                     "--allow-programs starts it") +
+              "\n";
     }
     first += group.count;
   }
@@ -99,15 +103,16 @@ CommandSpec validate_spec() {
   return {"validate",
           "Check scenario files and report every error",
           "Example:\n  ballast validate scenarios/raft/*.json",
-          {files_option, recordings_option, program_option},
-          execute_validate};
+          {files_option, recordings_option, program_option, allow_programs_option},
+          execute_validate,
+          ProgramUse::if_allowed};
 }
 
 CommandSpec fingerprints_spec() {
   return {"fingerprints",
           "Run scenarios and show only their fingerprints",
           "Example:\n  ballast fingerprints scenarios/quick/*.json",
-          {files_option, recordings_option, program_option},
+          {files_option, recordings_option, program_option, allow_programs_option},
           execute_fingerprints};
 }
 

@@ -1,4 +1,4 @@
-// The rule of the only ProgramError that never becomes a violation. A machine without processes or
+// The rules of the ProgramErrors that never become a violation. A machine without processes or
 // descriptors to spare says nothing about the algorithm, so the error ends the command.
 #pragma once
 
@@ -7,5 +7,6 @@
 namespace ballast::foreign {
 
 constexpr std::string_view cannot_start = "the program cannot be started";
+constexpr std::string_view not_allowed = "you have not allowed this program to start";
 
 }  // namespace ballast::foreign

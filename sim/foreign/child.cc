@@ -12,12 +12,14 @@
 #include <array>
 #include <cerrno>
 #include <chrono>
+#include <cstdlib>
 #include <cstring>
 #include <system_error>
 
 #include "sim/base/escape.h"
 #include "sim/base/text.h"
 #include "sim/foreign/cannot_start.h"
+#include "sim/foreign/consent.h"
 
 namespace ballast::foreign {
 namespace {
@@ -49,9 +51,14 @@ int spawn(std::vector<std::string> words, std::vector<std::string> environment,
       posix_spawn_file_actions_adddup2(&actions, stream, target++);
     }
   }
-  for (int target = Child::first_inherited; const int each : inherited) {
-    posix_spawn_file_actions_adddup2(&actions, each, target++);
+  int unused = inherited.empty() ? STDERR_FILENO + 1 : Child::first_inherited;
+  for (const int each : inherited) posix_spawn_file_actions_adddup2(&actions, each, unused++);
+  for (int each = STDERR_FILENO + 1; each < std::min(unused, Child::first_inherited); ++each) {
+    posix_spawn_file_actions_addclose(&actions, each);
   }
+#ifndef __EMSCRIPTEN__
+  posix_spawn_file_actions_addclosefrom_np(&actions, unused);
+#endif
   posix_spawn_file_actions_addchdir_np(&actions, directory.c_str());
   posix_spawnattr_t attributes;
   posix_spawnattr_init(&attributes);
@@ -84,6 +91,10 @@ void add_variable(std::vector<std::string>& environment, std::string_view variab
     if (other.starts_with(name)) return;
   }
   environment.push_back(std::string(variable));
+}
+
+void pass_on_variable(std::vector<std::string>& environment, const std::string& name) {
+  if (const char* value = std::getenv(name.c_str())) add_variable(environment, name + "=" + value);
 }
 
 // Appends what a pipe holds. Returns false at its end.
@@ -182,10 +193,14 @@ void Child::open_pipe(Descriptor& reading, Descriptor& writing) {
 Child::Child(const Launch& launch, std::vector<std::string> environment,
              std::span<const int> inherited)
     : timeout_(launch.timeout) {
+  require_consent(launch);
   const std::vector<std::string> words = words_of(launch.command);
   // Python otherwise orders a set of strings differently in each process.
   add_variable(environment, "PYTHONHASHSEED=0");
-  for (char** each = environ; *each != nullptr; ++each) add_variable(environment, *each);
+  for (const std::string_view name : usual_environment) {
+    pass_on_variable(environment, std::string(name));
+  }
+  for (const std::string& name : launch.environment) pass_on_variable(environment, name);
   // A sweep with many jobs needs more than the usual 1,024 descriptors.
   if (rlimit files{}; getrlimit(RLIMIT_NOFILE, &files) == 0) {
     files.rlim_cur = std::max(files.rlim_cur, std::min<rlim_t>(files.rlim_max, 65'536));

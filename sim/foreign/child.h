@@ -26,13 +26,19 @@ std::string excerpt(std::string_view text);
 // Removes the first line from the text, and returns it without its newline.
 std::string_view take_line(std::string_view& text);
 
+// The variables of the simulator's environment that every program gets. Others may hold secrets,
+// and would make a run depend on the machine.
+inline constexpr std::string_view usual_environment[] = {"PATH", "HOME",   "TMPDIR",
+                                                         "LANG", "LC_ALL", "LC_CTYPE"};
+
 // How to start a program.
 struct Launch {
   std::string command;
   std::string directory = ".";
   Duration timeout{5'000'000'000};  // the real time that one answer may take
   std::string speaks = "ballast";
-  std::string options = "{}";  // JSON, for `hello`
+  std::string options = "{}";                 // JSON, for `hello`
+  std::vector<std::string> environment = {};  // names of variables, besides usual_environment
   friend bool operator==(const Launch&, const Launch&) = default;
 };
 
@@ -58,9 +64,10 @@ class Child {
  public:
   static constexpr int first_inherited = 100;
 
-  // `environment` adds to the simulator's, as "NAME=value". The child gets the `inherited`
-  // descriptors under the numbers from first_inherited on. REQUIRES that none of them has the
-  // number that an earlier one gets.
+  // Starts the program if the user allows it; see consent.h. `environment` sets further variables,
+  // as "NAME=value". Besides its standard streams the child gets only the `inherited` descriptors,
+  // under the numbers from first_inherited on. REQUIRES that none of them has the number that an
+  // earlier one gets.
   explicit Child(const Launch& launch, std::vector<std::string> environment = {},
                  std::span<const int> inherited = {});
   Child(const Child&) = delete;

@@ -154,7 +154,7 @@ class ProgramNode final : public Process {
       conversation_.expect_silence();
     } catch (const ProgramError& error) {
       conversation_.abandon();
-      if (error.rule == cannot_start) throw;
+      if (error.rule == cannot_start || error.rule == not_allowed) throw;
       failed_ = true;
       evidence_ = error.evidence;
       context.effects->broken_rule = error.rule;

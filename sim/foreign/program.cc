@@ -160,13 +160,27 @@ Program::Program(const Launch& launch, Listener* listener) : launch_(launch) {
   give_back(std::move(channel));
 }
 
+Program::Program(const Launch& launch) : launch_(launch), has_answered_(false) {
+  hello_.name = "program";
+  for (std::size_t i = 0; i < enumerators(Operation{}).size(); ++i) {
+    hello_.operations.push_back(static_cast<Operation>(i));
+  }
+  algorithm_ = algorithm_of(*this, timers_);
+}
+
 Program::~Program() = default;
+
+const Program& Program::unstarted(const Launch& launch) {
+  ProgramCache& cache = program_cache();
+  const std::lock_guard lock(cache.mutex);
+  return *cache.programs.emplace_back(new Program(launch));
+}
 
 const Program& Program::of(const Launch& launch, Listener* listener) {
   ProgramCache& cache = program_cache();
   const std::lock_guard lock(cache.mutex);
   for (const std::unique_ptr<Program>& known : cache.programs) {
-    if (known->launch_ == launch) return *known;
+    if (known->has_answered_ && known->launch_ == launch) return *known;
   }
   try {
     return *cache.programs.emplace_back(new Program(launch, listener));

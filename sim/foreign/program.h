@@ -54,8 +54,12 @@ class Program {
   // Starts and greets the program, once for each distinct launch. The result lasts until the
   // simulator ends. Throws ProgramError.
   static const Program& of(const Launch& launch, Listener* listener = nullptr);
+  // Stands for a program that may not start, so that the rest of its scenario can be validated. It
+  // takes any option and serves every operation.
+  static const Program& unstarted(const Launch& launch);
   ~Program();
 
+  bool has_answered() const { return has_answered_; }
   const Launch& launch() const { return launch_; }
   const Hello& hello() const { return hello_; }
   // The program as scenarios see it. Its configuration is a Settings.
@@ -68,6 +72,7 @@ class Program {
   void give_back(std::unique_ptr<Channel> channel) const;
 
  private:
+  explicit Program(const Launch& launch);
   Program(const Launch& launch, Listener* listener);
 
   Launch launch_;
@@ -75,6 +80,7 @@ class Program {
   std::vector<std::string_view> timers_;
   AlgorithmInfo algorithm_;
   std::uint64_t digest_ = 0;
+  bool has_answered_ = true;
 };
 
 // The configuration of a node that a program runs.

@@ -9,7 +9,8 @@ namespace ballast {
 namespace {
 
 std::optional<Value> tree_of(const std::string& path) {
-  const FileText file = read_file(path);
+  if (!link_error(path).empty()) return std::nullopt;
+  const FileText file = read_file(path, result_file_bytes);
   if (file.status != FileStatus::complete) return std::nullopt;
   Problems problems;
   return parse_json(file.text, path, problems);

@@ -20,7 +20,7 @@ namespace fs = std::filesystem;
 constexpr std::array<std::string_view, 2> evidence_files{"trace.jsonl", "history.jsonl"};
 
 std::optional<Value> document_in(const std::string& file) {
-  const FileText content = read_file(file);
+  const FileText content = read_file(file, result_file_bytes);
   if (content.status != FileStatus::complete) return std::nullopt;
   Problems problems;
   const std::optional<Value> value = parse_json(content.text, file, problems);
@@ -98,11 +98,12 @@ std::vector<Altered> find_altered(const std::string& directory) {
   });
   if (!any) return altered;
   const std::string resolved = "scenario.resolved.json";
-  const std::optional<Value> value = document_in(there(resolved));
+  std::optional<Value> value = document_in(there(resolved));
   if (!value) return altered;
   if (hides_program(*value, there("repro.json")))
     return {{resolved, value->find("nodes")->at.line}};
   Problems problems;
+  locate_programs(*value, there(resolved), problems);
   const std::optional<Scenario> scenario = read_scenario(*value, problems);
   if (!scenario || !problems.empty()) return altered;
   const fs::path place = fs::temp_directory_path(ignored) / "ballast-replay";

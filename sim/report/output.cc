@@ -17,6 +17,7 @@
 #include <utility>
 
 #include "sim/base/sort.h"
+#include "sim/scenario/read_file.h"
 
 namespace ballast {
 namespace {
@@ -81,6 +82,10 @@ bool begins_with(const std::string& path, std::string_view begins) {
   std::string start(begins.size(), '\0');
   in.read(start.data(), static_cast<std::streamsize>(start.size()));
   return in.gcount() == 0 || start == begins;
+}
+
+void refuse_link(const std::string& path) {
+  if (std::string link = link_error(path); !link.empty()) throw OutputError{true, link};
 }
 
 bool is_stream(const std::string& path) {
@@ -189,6 +194,12 @@ std::string followed(const std::string& path) {
   return text.size() > 1 && text.back() == '/' ? text.substr(0, text.size() - 1) : text;
 }
 
+std::string in_results(const std::string& place) {
+  fs::path path = "results";
+  for (const fs::path& name : fs::path(place)) refuse_link((path /= name).string());
+  return path.string();
+}
+
 std::string scratch_name(const std::string& place, unsigned number) {
   return fs::path(place).replace_filename(scratch_start(place)).string() + process_name() +
          (number > 1 ? "-" + std::to_string(number) : "");
@@ -239,7 +250,7 @@ std::vector<Leftover> leftovers_of(const std::string& place) {
   for (auto each = fs::directory_iterator(path.parent_path(), error);
        !error && each != fs::end(each); each.increment(error)) {
     const std::string name = each->path().filename().string();
-    if (!name.starts_with(start)) continue;
+    if (!name.starts_with(start) || !link_error(each->path().string()).empty()) continue;
     Leftover leftover{each->path().string(), Leftover::Maker::unknown};
     bool alive = false;
     const int lock = lock_file((each->path() / manifest_file).string(), alive);
@@ -259,6 +270,7 @@ void check_output(const OutputFile& file, const std::vector<std::string>& inputs
   const auto refuse = [&](const std::string& why) {
     throw OutputError{true, file.path + ": cannot write: " + why};
   };
+  if (!file.named_by_user) refuse_link(file.path);
   if (is_one_of(file.path, inputs)) refuse("the command reads this file; choose another name");
   if (is_stream(file.path)) return;
   const std::string place = followed(file.path);

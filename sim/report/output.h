@@ -26,6 +26,10 @@ std::string process_name();
 // Throws OutputError.
 std::string followed(const std::string& path);
 
+// Returns "results/PLACE", for output that the user has not named. Throws OutputError if a part of
+// PLACE is a symbolic link; results/ itself may be one.
+std::string in_results(const std::string& place);
+
 // This process's temporary name beside a destination. REQUIRES that the symbolic links in `place`
 // are resolved.
 std::string scratch_name(const std::string& place, unsigned number);
@@ -59,6 +63,8 @@ struct OutputFile {
   std::string text;
   // The prefix of all files of this kind. An existing file without it belongs to the user.
   std::string begins;
+  // False if Ballast has chosen the name. Such a file must not be a symbolic link.
+  bool named_by_user = true;
 };
 
 // Throws OutputError if the file cannot be written, is an input of the command, or belongs to the

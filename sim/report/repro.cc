@@ -108,11 +108,12 @@ std::string repro_json(const Scenario& scenario, const RunOutcome& outcome) {
   write_prefixes(w, outcome.prefixes, 512);
   std::string resolved = resolved_json(as_it_happened(scenario, outcome));
   resolved.pop_back();
-  for (std::size_t i = 0; (i = resolved.find('\n', i)) != std::string::npos;) {
-    resolved.insert(i + 1, "  ");
-    i += 3;
+  std::string indented;
+  for (const char c : resolved) {
+    indented += c;
+    if (c == '\n') indented += "  ";
   }
-  w.key("scenario").raw(resolved);
+  w.key("scenario").raw(indented);
   w.end_object();
   return out + "\n";
 }
@@ -121,14 +122,19 @@ std::optional<Repro> read_repro(const NamedText& repro, Problems& problems,
                                 const std::string& program) {
   const std::optional<Value> value = parse_json(repro.text, repro.name, problems);
   if (!value || !problems.empty()) return std::nullopt;
-  Document document(*value, problems);
+  return read_repro(*value, repro.name, problems, program);
+}
+
+std::optional<Repro> read_repro(const Value& repro, const std::string& file, Problems& problems,
+                                const std::string& program) {
+  Document document(repro, problems);
   Repro out;
   read_outcome(document, out);
   out.property = document.text("property");
   out.schema = document.number("fingerprint_schema");
   const Value* inner = document.member("scenario", Value::Kind::object);
   if (!document.good()) return std::nullopt;
-  std::optional<Scenario> scenario = read_recorded(*inner, repro.name, problems, program);
+  std::optional<Scenario> scenario = read_recorded(*inner, file, problems, program);
   if (!scenario) return std::nullopt;
   out.scenario = std::move(*scenario);
   return out;
@@ -161,16 +167,19 @@ Sources find_sources(const std::string& path) {
   if (fs::is_directory(path, ignored)) {
     const std::string folder = (fs::path(path) / "").string();
     files = {folder + "repro.json"};
-    if (!fs::exists(files[0], ignored)) {
+    if (!fs::exists(fs::symlink_status(files[0], ignored))) {
       files = {folder + "scenario.resolved.json", folder + "summary.json"};
     }
     if (fs::exists(folder + "runs.csv", ignored)) {
       return {{}, path + " is the result of a sweep; replay one of its failures/"};
     }
+    const bool is_result = fs::exists(fs::symlink_status(files[0], ignored));
+    if (std::string link = is_result ? link_error_inside(path) : ""; !link.empty())
+      return {{}, link};
   }
   Sources sources;
   for (const std::string& file : files) {
-    FileText content = read_file(file);
+    FileText content = read_file(file, result_file_bytes);
     if (content.status != FileStatus::complete) return {{}, content.why};
     sources.texts.push_back({file, std::move(content.text)});
   }

@@ -32,6 +32,8 @@ struct NamedText {
 };
 std::optional<Repro> read_repro(const NamedText& repro, Problems& problems,
                                 const std::string& program = {});
+std::optional<Repro> read_repro(const Value& repro, const std::string& file, Problems& problems,
+                                const std::string& program = {});
 std::optional<Repro> read_result(const NamedText& scenario, const NamedText& summary,
                                  Problems& problems, const std::string& program = {});
 

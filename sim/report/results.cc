@@ -53,7 +53,9 @@ OutputError cannot_create(const std::string& path, std::string_view why) {
 
 // Whether the manifest in a folder says that Ballast made it.
 bool is_marked(const fs::path& folder) {
-  const FileText text = read_file((folder / manifest_file).string());
+  const std::string file = (folder / manifest_file).string();
+  if (!link_error(file).empty()) return false;
+  const FileText text = read_file(file);
   Problems ignored;
   const std::optional<Value> manifest = parse_json(text.text, "", ignored);
   const Value* tool = manifest ? manifest->find("tool") : nullptr;
@@ -101,7 +103,8 @@ std::string foreign_among(const std::vector<std::string>& names, const fs::path&
     for (const std::string& inner : names_in(path)) {
       if (name == "plots" && !is_own_plot(path / inner)) return name + "/" + inner;
       if (name == "plots") continue;
-      if (fs::is_regular_file(path / inner, error)) return name + "/" + inner;
+      const fs::file_status failure = fs::symlink_status(path / inner, error);
+      if (fs::exists(failure) && !fs::is_directory(failure)) return name + "/" + inner;
       const std::string foreign = foreign_among(names_in(path / inner), path / inner);
       if (!foreign.empty()) return name + "/" + inner + "/" + foreign;
     }
@@ -436,9 +439,7 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
       story->at - last.packed().window_start() < result.outcome.ended - story->at;
   result.page = too_early ? page_run_around(scenario, story, {}, wanted)
                           : page_run(scenario, result.outcome, story, last);
-  // The files of a sweep must not depend on how each shard called the program.
-  const std::string program = prefix.empty() ? invocation() : own_path();
-  directory.write(prefix + "report.html", run_page({&result.page}, program));
+  directory.write(prefix + "report.html", run_page({&result.page}, invocation()));
   return result;
 }
 

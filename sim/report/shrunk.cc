@@ -24,11 +24,16 @@ std::string smallest(const Shrunk& shrunk, const std::string& place) {
     }
   }
   // A sweep names the files from their own folder, where a relative path misses the program.
-  const bool from_folder = place == "./shrunk" && !own_path().empty();
+  const bool from_folder = place == "./shrunk";
+  const bool by_name =
+      from_folder && invocation().find('/') != std::string::npos && !invocation().starts_with('/');
   const auto command = [&](const std::string& verb) {
-    return from_folder ? shell_quoted(own_path()) + " " + verb + " " : own_command(verb);
+    return by_name ? own_name() + " " + verb + " " : own_command(verb);
   };
-  if (from_folder) text += "\nIn the folder of this file:\n";
+  if (from_folder) {
+    text += "\nIn the folder of this file" + (by_name ? ", with " + own_name() + " in PATH" : "") +
+            ":\n";
+  }
   text += "\n```sh\n" + command("replay") + shell_quoted(place + ".repro.json") +
           "   # see it again, bit for bit\n";
   text += command("run") + shell_quoted(place + ".json") +
@@ -104,7 +109,7 @@ void record_shrunk(const Shrunk& shrunk, const PageRun& full, const ResultDirect
   directory.write(prefix + "shrunk.json", files.scenario);
   directory.write(prefix + "shrunk.repro.json", files.repro);
   directory.write(prefix + "violation.md", files.story);
-  directory.write(prefix + "report.html", run_page({&full, &files.page}, own_path()));
+  directory.write(prefix + "report.html", run_page({&full, &files.page}, invocation()));
 }
 
 }  // namespace ballast

@@ -154,7 +154,7 @@ class CrossValidator {
             closest(workload.target, names));
       return;
     }
-    check_operations(workload, *target);
+    if (!is_unstarted(*target)) check_operations(workload, *target);
     check_script(workload, *target);
     for (const Problem& each : prompt_problems(scenario_, places_.workload))
       wrong(each.at, each.sentence);
@@ -456,6 +456,7 @@ class CrossValidator {
     if (disturb.timer.empty()) return;
     std::vector<std::string> known;
     for (const NodeGroup& group : scenario_.groups) {
+      if (is_unstarted(group)) return;
       const auto process = group.algorithm->make(group.config);
       for (std::uint32_t timer = 0; timer < process->timer_count(); ++timer) {
         known.emplace_back(process->timer_name(timer));

@@ -137,7 +137,7 @@ class Embedder {
 
  private:
   static constexpr std::string_view azure_header = "TIMESTAMP,ContextTokens,GeneratedTokens";
-  // A replay reads the trace from the resolved scenario, which must stay below json_max_bytes.
+  // Every run of a sweep copies the trace, and every result holds it.
   static constexpr std::size_t most_trace_bytes = 16'000'000;
   static constexpr std::size_t request_bytes = 160;
   static constexpr std::size_t hash_bytes = 14;  // without the digits
@@ -152,7 +152,7 @@ class Embedder {
       has_content = has_content || c == '}';
       if (c != '\r') list += c;
     }
-    std::optional<Value> parsed = parse_json(list + "]", path_, problems_);
+    std::optional<Value> parsed = parse_limited_json(list + "]", path_, problems_);
     if (!parsed) return;
     std::size_t bytes = 0;
     for (Value& request : parsed->children) {

@@ -121,8 +121,8 @@ class Cursor {
 // Builds the tree from the parser's events.
 class Builder final : public JsonHandler {
  public:
-  Builder(std::string_view text, std::uint32_t source, Problems& problems)
-      : text_(text), cursor_(text, source), problems_(problems) {}
+  Builder(std::string_view text, std::uint32_t source, bool limited, Problems& problems)
+      : text_(text), cursor_(text, source), limited_(limited), problems_(problems) {}
 
   Value take_root() { return std::move(root_); }
 
@@ -166,7 +166,7 @@ class Builder final : public JsonHandler {
   Value* append(Value::Kind kind) {
     cursor_.skip_to_value();
     SIM_ASSERT(can_start(kind, cursor_.character()), "the cursor sees the token that was parsed");
-    if (++values_ > json_max_values) {
+    if (++values_ > json_max_values && limited_) {
       fail("more than " + with_commas(json_max_values) + " values in one document");
       return nullptr;
     }
@@ -227,6 +227,7 @@ class Builder final : public JsonHandler {
 
   std::string_view text_;
   Cursor cursor_;
+  bool limited_;
   Problems& problems_;
   Value root_;
   std::vector<Value*> open_;
@@ -329,8 +330,8 @@ bool Builder::parse_error(const JsonError& error) {
 }
 
 // Diagnoses input for which the parser has no good message. Empty if there is no such problem.
-std::string not_json(std::string_view text) {
-  if (text.size() > json_max_bytes) {
+std::string not_json(std::string_view text, bool limited) {
+  if (limited && text.size() > json_max_bytes) {
     return "the text is longer than " + std::to_string(json_max_bytes >> 20) + " MiB";
   }
   const std::string_view start = text.substr(0, 2);
@@ -338,13 +339,14 @@ std::string not_json(std::string_view text) {
   return {};
 }
 
-std::optional<Value> parse(std::string_view text, std::uint32_t source, Problems& problems) {
+std::optional<Value> parse(std::string_view text, std::uint32_t source, bool limited,
+                           Problems& problems) {
   const auto place = [&](std::size_t offset) {
     Cursor cursor(text, source);
     cursor.advance_to(offset);
     return cursor.at();
   };
-  if (const std::string why = not_json(text); !why.empty()) {
+  if (const std::string why = not_json(text, limited); !why.empty()) {
     problems.add({source, 1, 1}, why);
     return std::nullopt;
   }
@@ -358,7 +360,7 @@ std::optional<Value> parse(std::string_view text, std::uint32_t source, Problems
     problems.add({source, 1, 1}, "the text is empty; expected a JSON object");
     return std::nullopt;
   }
-  Builder builder(text, source, problems);
+  Builder builder(text, source, limited, problems);
   if (!parse_json_events(text, JsonComments::skipped, builder)) return std::nullopt;
   return builder.take_root();
 }
@@ -372,7 +374,7 @@ void move_to(Value& v, Position at) {
 // The value of an option: JSON if it is JSON, else a string.
 Value option_value(std::string_view text, Position at, Problems& problems) {
   Problems found;
-  std::optional<Value> parsed = parse(text, found.add_source("option"), found);
+  std::optional<Value> parsed = parse(text, found.add_source("option"), true, found);
   if (parsed) {
     for (const Problem& problem : found.sorted()) problems.add(at, problem.sentence);
   } else {
@@ -417,11 +419,20 @@ Value* child_of(Value& parent, std::string_view name, Position at, std::string& 
   return &parent.children.emplace_back(std::move(made));
 }
 
+// Errors quote no lines of a very long text, which would have to be copied.
+std::uint32_t source_of(std::string_view text, std::string_view name, Problems& problems) {
+  return problems.add_source(std::string(name), text.size() <= json_max_bytes ? text : "");
+}
+
 }  // namespace
 
 std::optional<Value> parse_json(std::string_view text, std::string_view name, Problems& problems) {
-  const bool shown = text.size() <= json_max_bytes;
-  return parse(text, problems.add_source(std::string(name), shown ? text : ""), problems);
+  return parse(text, source_of(text, name, problems), false, problems);
+}
+
+std::optional<Value> parse_limited_json(std::string_view text, std::string_view name,
+                                        Problems& problems) {
+  return parse(text, source_of(text, name, problems), true, problems);
 }
 
 bool set_value(Value& root, std::string_view assignment, Problems& problems,

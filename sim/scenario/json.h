@@ -13,15 +13,19 @@
 
 namespace ballast {
 
-// Limits of a document, against accidents and attacks. Real scenarios stay far below them.
+// Limits of a document that people write, against accidents and attacks. Real scenarios stay far
+// below them.
 constexpr std::size_t json_max_bytes = usual_file_bytes;
 constexpr std::size_t json_max_depth = 64;
 constexpr std::size_t json_max_values = 1'000'000;
 
-// Parses a document; `name` appears in errors. Returns nothing if the text is not JSON or exceeds a
-// limit. A duplicate key is reported, but the tree is still returned, with the first value, so that
-// validation can continue. The caller must therefore check problems.empty().
+// Parses a document; `name` appears in errors. Returns nothing if the text is not JSON or nests too
+// deeply. A duplicate key is reported, but the tree is still returned, with the first value, so
+// that validation can continue. The caller must therefore check problems.empty().
 std::optional<Value> parse_json(std::string_view text, std::string_view name, Problems& problems);
+// The same for a document that people write, which must also keep to the limits of size.
+std::optional<Value> parse_limited_json(std::string_view text, std::string_view name,
+                                        Problems& problems);
 
 // Applies an assignment such as "network.loss=0.1" to a tree. The value is JSON, or else a string
 // ("network.loss=2%"). Numbers in the path index lists, from 0. Missing objects are created.

@@ -1,14 +1,24 @@
 #include "sim/scenario/programs.h"
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
 
 #include "sim/base/escape.h"
+#include "sim/foreign/cannot_start.h"
+#include "sim/foreign/consent.h"
 #include "sim/foreign/maelstrom/bridge.h"
 #include "sim/foreign/maelstrom/options.h"
+#include "sim/scenario/json.h"
 
 namespace ballast {
 namespace {
+
+namespace fs = std::filesystem;
+
+// A result names a program's directory from the directory in which Ballast was started, so that the
+// result can move and serves in every checkout.
+constexpr std::string_view start_directory = "$PWD";
 
 // Two attempts at an answer must end before the watchdog of the command line ends the simulator.
 constexpr Limits answer_timeouts{1'000'000, 25'000'000'000};
@@ -26,23 +36,62 @@ void set_member(Value& object, const std::string& key, const std::string& text, 
 
 bool has_program(const Value& group) { return group.find("program") != nullptr; }
 
-// Empty if there is no such directory.
-std::string real_directory(const std::filesystem::path& path) {
+// The path from the current directory; empty if there is no such directory.
+std::string path_from_here(const fs::path& directory) {
   std::error_code ignored;
-  if (!std::filesystem::is_directory(path, ignored)) return {};
-  return std::filesystem::canonical(path, ignored).string();
+  if (!fs::is_directory(directory, ignored)) return {};
+  return fs::proximate(directory, ignored).string();
 }
 
-// A result may come from another checkout. The longest end of its path that exists below the
-// current directory then takes its place, or else the current directory if it has the same name.
-// Empty if there is none.
-std::string relocated(std::string path) {
-  const std::string name = "/" + path.substr(path.rfind('/') + 1);
-  while (!path.empty() && real_directory(path).empty()) {
+bool holds_program(const fs::path& directory, const std::string& command) try {
+  std::error_code ignored;
+  for (const std::string& word : foreign::words_of(command)) {
+    if (!word.starts_with('/') && fs::is_regular_file(directory / word, ignored)) return true;
+  }
+  return false;
+} catch (const foreign::ProgramError&) {
+  return false;  // read_program() reports the malformed command
+}
+
+// Finds the directory that a result from `file` has recorded. The result may be read elsewhere, so
+// this tries ever shorter ends of the path, below the current directory and below the folders
+// above the file. The first that holds a file of the command wins, or else the first that exists.
+std::string relocated(std::string path, const std::string& command, const std::string& file) {
+  std::error_code ignored;
+  std::vector<fs::path> bases{"."};
+  for (fs::path up = fs::weakly_canonical(fs::absolute(file, ignored), ignored);
+       up.has_relative_path();) {
+    up = up.parent_path();
+    bases.push_back(up);
+  }
+  std::string existing;
+  for (bool whole = true;; whole = false) {
+    for (const fs::path& base : bases) {
+      const std::string found = path_from_here(base / path);
+      if (!found.empty() && holds_program(found, command)) return found;
+      if (existing.empty() && (whole || !path.empty())) existing = found;
+    }
+    if (path.empty()) return existing;
     path.erase(0, std::min(path.find('/'), path.size() - 1) + 1);
   }
-  if (path.empty() && real_directory(".").ends_with(name)) path = ".";
-  return real_directory(path);
+}
+
+// The directory of a group's program, as a path from the current directory unless the file gives an
+// absolute one. Empty if there is no such directory.
+std::string directory_of(const Value& group, const std::string& file) {
+  const Value* given = group.find("directory");
+  const std::string path = given == nullptr ? "." : given->text;
+  const std::string& command = group.find("program")->text;
+  if ((path + "/").starts_with(std::string(start_directory) + "/")) {
+    return relocated(path.substr(std::min(start_directory.size() + 1, path.size())), command, file);
+  }
+  if (!path.starts_with('/')) return path_from_here(fs::path(file).parent_path() / path / ".");
+  return path_from_here(path).empty() ? relocated(path, command, file) : path;
+}
+
+std::string recorded_directory(const foreign::Launch& launch) {
+  if (launch.directory.starts_with('/')) return launch.directory;
+  return std::string(start_directory) + (launch.directory == "." ? "" : "/" + launch.directory);
 }
 
 std::vector<Value*> groups_in(Value& scenario) {
@@ -58,13 +107,86 @@ std::vector<Value*> groups_in(Value& scenario) {
 
 void locate_program(Value& group, const std::string& file, Problems& problems) {
   const Value* given = group.find("directory");
-  if (given != nullptr && (!given->is(Value::Kind::string) || given->text.starts_with('/'))) return;
+  if (given != nullptr && !given->is(Value::Kind::string)) return;
   const Position at = given == nullptr ? group.at : given->at;
-  const std::filesystem::path path =
-      std::filesystem::path(file).parent_path() / (given == nullptr ? "" : given->text);
-  const std::string directory = real_directory(path / ".");
-  if (directory.empty()) problems.add(at, "there is no directory " + in_quotes(path.string()));
+  const std::string directory = directory_of(group, file);
+  if (directory.empty()) {
+    problems.add(at, "there is no directory " + in_quotes(given == nullptr ? "." : given->text) +
+                         "; correct \"directory\", or name the program with --program");
+  }
   set_member(group, "directory", directory.empty() ? "." : directory, at);
+}
+
+// Writes the keys that say what is started.
+void write_launch(JsonWriter& w, const foreign::Launch& launch) {
+  const foreign::Launch usual;
+  w.member("program", launch.command).member("directory", recorded_directory(launch));
+  if (!launch.environment.empty()) write_json(w.key("environment"), launch.environment);
+  if (launch.speaks != usual.speaks) w.member("speaks", launch.speaks);
+  if (launch.timeout != usual.timeout) write_json(w.key("timeout"), launch.timeout);
+}
+
+void replace_launch(Value& group, const foreign::Launch& launch) {
+  std::erase_if(group.children, [](const Value& member) {
+    constexpr std::string_view keys[] = {"program", "directory", "environment", "speaks",
+                                         "timeout"};
+    return std::count(std::begin(keys), std::end(keys), member.key) > 0;
+  });
+  std::string json;
+  JsonWriter w(json);
+  write_launch(w.begin_object(), launch);
+  w.end_object();
+  Problems none;
+  Value members = *parse_json(json, "", none);
+  for (Value& member : members.children) {
+    member.at = member.key_at = group.at;
+    group.children.push_back(std::move(member));
+  }
+}
+
+// Finds the swept program that stands for the program of a recorded group: by the name of the
+// scenario, by the directory, and then by the name of the group and by the command. Returns null if
+// the group belongs to another program, whose directory exists here too.
+const foreign::Launch* counterpart(const Value& group, const std::string& scenario_name,
+                                   const std::string& file, const std::vector<Scenario>& swept) {
+  const std::string directory = directory_of(group, file);
+  const foreign::Launch* best = nullptr;
+  std::array<bool, 4> best_match{};
+  for (const Scenario& scenario : swept) {
+    for (const NodeGroup& candidate : scenario.groups) {
+      if (program_of(candidate) == nullptr) continue;
+      const foreign::Launch& launch = program_of(candidate)->launch();
+      std::error_code ignored;
+      const std::array match{
+          scenario.name == scenario_name, fs::equivalent(launch.directory, directory, ignored),
+          candidate.name == group.key, launch.command == group.find("program")->text};
+      if (!match[0] && !match[1] && !directory.empty()) continue;
+      if (best != nullptr && match <= best_match) continue;
+      best = &launch;
+      best_match = match;
+    }
+  }
+  return best;
+}
+
+bool is_variable_name(std::string_view name) {
+  const auto fits = [](char c) {
+    return c == '_' || (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z');
+  };
+  return !name.empty() && std::all_of(name.begin(), name.end(), fits);
+}
+
+void read_environment(const Value& group, ObjectReader& object, foreign::Launch& launch,
+                      Reader& r) {
+  object.may_have("environment", launch.environment);
+  const Reader::Level level = r.enter("environment");
+  for (std::size_t i = 0; i < launch.environment.size(); ++i) {
+    if (is_variable_name(launch.environment[i])) continue;
+    const Reader::Level element = r.enter(i);
+    r.wrong(group.find("environment")->children[i],
+            "the name of a variable without its value, such as \"PYTHONPATH\"");
+    object.fail();
+  }
 }
 
 std::vector<foreign::Settings*> all_settings(Scenario& scenario) {
@@ -98,7 +220,7 @@ void replace_program(Value& scenario, const std::string& command, Problems& prob
   }
   const Position at{problems.add_source("--program")};
   set_member(group, "program", command, at);
-  set_member(group, "directory", real_directory("."), at);
+  set_member(group, "directory", std::string(start_directory), at);
 }
 
 void locate_programs(Value& scenario, const std::string& file, Problems& problems) {
@@ -107,12 +229,28 @@ void locate_programs(Value& scenario, const std::string& file, Problems& problem
   }
 }
 
+std::string adopt_programs(Value& recorded, const std::string& file,
+                           const std::vector<Scenario>& swept) {
+  const std::string name = recorded.find("name") == nullptr ? "" : recorded.find("name")->text;
+  for (Value* group : groups_in(recorded)) {
+    if (!has_program(*group)) continue;
+    const foreign::Launch* launch = counterpart(*group, name, file, swept);
+    if (launch == nullptr) {
+      return "no scenario of this sweep has its program, " +
+             in_quotes(group->find("program")->text);
+    }
+    replace_launch(*group, *launch);
+  }
+  return {};
+}
+
 void read_program(const Value& value, ObjectReader& object, NodeGroup& group, Reader& r) {
   const Value& command = *value.find("program");
   foreign::Launch launch;
   bool check_determinism = false;
   object.must_have("program", launch.command);
   object.may_have("directory", launch.directory);
+  read_environment(value, object, launch, r);
   object.may_have("timeout", launch.timeout, answer_timeouts);
   object.may_have("check_determinism", check_determinism);
   if (const Value* speaks = object.take("speaks")) {
@@ -132,14 +270,6 @@ void read_program(const Value& value, ObjectReader& object, NodeGroup& group, Re
                             "line, or name a built-in \"algorithm\"");
     return object.fail();
   }
-  const std::string directory = relocated(launch.directory);
-  if (directory.empty()) {
-    r.error(command.at, std::string(r.path()) + ": there is no directory " +
-                            visible(launch.directory) +
-                            "; correct \"directory\", or name the program with --program");
-    return object.fail();
-  }
-  launch.directory = directory;
   Value options{Value::Kind::object};
   if (const Value* config = value.find("config")) foreign::merge_options(options, *config);
   launch.options = to_json(options);
@@ -152,8 +282,12 @@ void read_program(const Value& value, ObjectReader& object, NodeGroup& group, Re
   try {
     group.algorithm = &foreign::Program::of(launch).algorithm();
   } catch (const foreign::ProgramError& error) {
-    r.error(command.at, std::string(r.path()) + ": " + error.text());
-    return object.fail();
+    const bool refused = error.rule == foreign::not_allowed;
+    if (!refused || !foreign::is_consent_optional()) {
+      r.error(command.at, std::string(r.path()) + ": " + error.text());
+      return object.fail();
+    }
+    group.algorithm = &foreign::Program::unstarted(launch).algorithm();
   }
   group.config = group.algorithm->config.defaults;
   foreign::settings_of(group.config)->check_determinism = check_determinism;
@@ -190,11 +324,7 @@ void write_algorithm(JsonWriter& w, const NodeGroup& group) {
     w.member("algorithm", group.algorithm->name);
     return;
   }
-  const foreign::Launch& launch = settings->program->launch();
-  const foreign::Launch usual;
-  w.member("program", launch.command).member("directory", launch.directory);
-  if (launch.speaks != usual.speaks) w.member("speaks", launch.speaks);
-  if (launch.timeout != usual.timeout) write_json(w.key("timeout"), launch.timeout);
+  write_launch(w, settings->program->launch());
   if (settings->check_determinism) w.member("check_determinism", true);
 }
 
@@ -204,8 +334,13 @@ std::vector<FieldInfo> program_fields() {
                               "In place of an algorithm: the command that starts a program in any "
                               "language; see sim/foreign/README.md."),
           FieldInfo::optional("directory", type_info<std::string>(),
-                              "The program's working directory, relative to the scenario's file.",
+                              "The program's working directory, relative to the scenario's file; "
+                              "\"$PWD/node\" is relative to where Ballast is started.",
                               to_json(usual.directory)),
+          FieldInfo::optional("environment", type_info<std::vector<std::string>>(),
+                              "The names of your environment variables that the program gets, "
+                              "besides PATH, HOME, TMPDIR, LANG, LC_ALL and LC_CTYPE.",
+                              "[]"),
           FieldInfo::optional("speaks", TypeInfo::word(foreign::dialects()),
                               "The program's protocol.", to_json(usual.speaks)),
           FieldInfo::optional("timeout", type_info<Duration>(answer_timeouts),
@@ -221,6 +356,10 @@ const foreign::Program* program_of(const NodeGroup& group) {
   return settings == nullptr ? nullptr : settings->program;
 }
 
+bool is_unstarted(const NodeGroup& group) {
+  return program_of(group) != nullptr && !program_of(group)->has_answered();
+}
+
 std::string programs_digest(const Scenario& scenario) {
   Fingerprint all;
   for (const NodeGroup& group : scenario.groups) {
@@ -233,7 +372,7 @@ std::string identity_of(const Scenario& scenario) {
   std::string text = resolved_json(scenario);
   for (const NodeGroup& group : scenario.groups) {
     if (const foreign::Program* program = program_of(group)) {
-      const std::string member = "\"directory\": " + to_json(program->launch().directory);
+      const std::string member = "\"directory\": " + to_json(recorded_directory(program->launch()));
       text.erase(text.find(member), member.size());
     }
   }

@@ -14,9 +14,14 @@ bool names_program(const Value& scenario);
 
 // Applies --program, unless the command is empty.
 void replace_program(Value& scenario, const std::string& command, Problems& problems);
-// Makes the directory of each program absolute, for a scenario from `file`. Without this call,
-// programs are relative to the current directory.
+// Makes the directory of each program relative to the current directory, for a scenario from
+// `file`. Without this call, it is taken to be so.
 void locate_programs(Value& scenario, const std::string& file, Problems& problems);
+
+// Makes the recorded scenario of a corpus entry, from `file`, run the programs of the scenarios
+// that are being swept. Returns why it cannot; empty if it can, or has no program.
+std::string adopt_programs(Value& recorded, const std::string& file,
+                           const std::vector<Scenario>& swept);
 
 // Reads "program" and the keys that go with it, greets the program, and sets the group's algorithm
 // and default configuration. `object` reads `value`.
@@ -31,6 +36,8 @@ std::vector<FieldInfo> program_fields();
 
 // Null if the group runs a built-in algorithm.
 const foreign::Program* program_of(const NodeGroup& group);
+// Whether the group runs a program that was not allowed to start, so that nothing is known of it.
+bool is_unstarted(const NodeGroup& group);
 // A hash of the files of all programs, in hexadecimal; empty if the scenario has no program.
 std::string programs_digest(const Scenario& scenario);
 // The resolved scenario with that hash in place of the directories, which differ between machines.

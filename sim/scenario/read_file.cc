@@ -74,6 +74,23 @@ FileText read_file(const std::string& path, std::size_t most_bytes) {
   return out;
 }
 
+std::string link_error(const std::string& path) {
+  std::error_code ignored;
+  if (!std::filesystem::is_symlink(path, ignored)) return {};
+  return visible(path) +
+         " is a symbolic link, and Ballast follows no link among results; remove it";
+}
+
+std::string link_error_inside(const std::string& folder) {
+  std::error_code error;
+  for (std::filesystem::recursive_directory_iterator at(folder, error), end; !error && at != end;
+       at.increment(error)) {
+    if (std::string link = link_error(at->path().string()); !link.empty()) return link;
+  }
+  const bool is_missing = error == std::errc::no_such_file_or_directory;
+  return error && !is_missing ? visible(folder) + ": " + error.message() : "";
+}
+
 bool lies_below(const std::string& folder, const std::string& path) {
   namespace fs = std::filesystem;
   std::error_code error;

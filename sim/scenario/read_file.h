@@ -8,6 +8,8 @@ namespace ballast {
 
 // The maximum size of a scenario or a profile.
 constexpr std::size_t usual_file_bytes = std::size_t{16} << 20;
+// The maximum size of a file that Ballast has written, which holds the recordings of its scenario.
+constexpr std::size_t result_file_bytes = (std::size_t{1} << 31) - 1;
 
 enum class FileStatus { complete, missing, unreadable, too_large };
 
@@ -20,6 +22,11 @@ struct FileText {
   std::string why = {};
 };
 FileText read_file(const std::string& path, std::size_t most_bytes = usual_file_bytes);
+
+// A result, a part or a corpus may come from a stranger, so Ballast follows no symbolic link to a
+// name that it has chosen itself. Both return an error message if they find a link, else nothing.
+std::string link_error(const std::string& path);
+std::string link_error_inside(const std::string& folder);
 
 // Whether a file lies below a folder, after resolving symbolic links.
 bool lies_below(const std::string& folder, const std::string& path);

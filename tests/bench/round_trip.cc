@@ -10,6 +10,7 @@
 
 #include "sim/base/escape.h"
 #include "sim/foreign/child.h"
+#include "sim/foreign/consent.h"
 #include "sim/run/run.h"
 #include "sim/scenario/json.h"
 
@@ -98,6 +99,7 @@ void measure(const char* name, void (*way)(const std::string&), const std::strin
 
 int main(int argc, char** argv) {
   using namespace ballast;
+  foreign::allow_all_programs();
   if (argc > 1) {
     serve(STDIN_FILENO, STDOUT_FILENO);
     return 0;

@@ -176,7 +176,7 @@ class Consumers(Case):
         self.write("txn.json", json.dumps({**SMALL, "nodes": {"server": {
             "count": 2, "program": node, "speaks": "maelstrom",
             "config": {"workload": "txn-list-append"}}}}))
-        file = self.export("edn", "txn.json")
+        file = self.export("edn", "txn.json", "--allow-programs")
         self.assertRegex(file.read_text(), r":f :txn, :value \[\[:append \d")
         self.ballast("check", file, "--model", "list-append", code=1)
 

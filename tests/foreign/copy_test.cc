@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include "sim/foreign/consent.h"
 #include "sim/run/run.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/programs.h"
@@ -11,6 +12,7 @@ using namespace literals;
 
 // A world in the middle of the second life of tests/foreign/service.py.
 World world_after_restart(const std::string& flaw) {
+  foreign::allow_all_programs();
   Problems problems;
   Value tree = *parse_json(R"({"name": "copy",
       "nodes": {"server": {"program": "python3 -S service.py"}}, "disk": {"flush": "5ms"},

@@ -15,6 +15,7 @@ import unittest
 import wrong_answers as wrong
 
 BALLAST = str(pathlib.Path(sys.argv.pop(1)).resolve())
+os.environ["BALLAST_ALLOW_PROGRAMS"] = "1"
 HERE = pathlib.Path(__file__).resolve().parent
 SERVICE = shlex.quote(sys.executable) + " -S service.py"
 HELLO = {"protocol": 1, "name": "canned", "timers": ["tick"]}

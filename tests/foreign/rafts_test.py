@@ -90,6 +90,7 @@ class Rafts(unittest.TestCase):
 
 if __name__ == "__main__":
     BALLAST = os.path.abspath(sys.argv.pop(1))
+    os.environ["BALLAST_ALLOW_PROGRAMS"] = "1"
     for package, version in VERSIONS.items():
         if version not in subprocess.getoutput(f"dpkg-query --show {package}"):
             print(f"skipped: needs {package} {version}; on Debian 12: scripts/setup --rafts")

@@ -1,5 +1,6 @@
 """Runs right and wrong Maelstrom nodes: maelstrom_test.py BALLAST COMPILER [Runs|Sweeps]."""
 import json
+import os
 import pathlib
 import re
 import shlex
@@ -10,6 +11,7 @@ import tempfile
 import unittest
 
 BALLAST = str(pathlib.Path(sys.argv.pop(1)).resolve())
+os.environ["BALLAST_ALLOW_PROGRAMS"] = "1"
 COMPILER = sys.argv.pop(1)
 HERE = pathlib.Path(__file__).resolve().parent
 

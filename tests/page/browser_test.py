@@ -135,7 +135,7 @@ class Pages(PageCase):
                               "*boot*) cat boot;; *) cat fail;; esac; done\n")
         self.write("evil.json", json.dumps({"name": evil, "description": evil, "duration": "1s",
                                             "nodes": {"server": {"program": "sh node.sh"}}}))
-        self.show("evil.json", code=1)
+        self.show("evil.json", "--allow-programs", code=1)
         for selector in ("header", "h1", ".story", ".effects", ".state"):
             self.assertIn(evil, self.texts(selector)[0], selector)
         self.assertEqual(self.js("[document.images.length, document.scripts.length]"), [0, 3])

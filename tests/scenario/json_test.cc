@@ -19,7 +19,7 @@ const fs::path bad_files = fs::path(__FILE__).parent_path() / "bad";
 
 std::string problems_in(std::string_view text) {
   Problems problems;
-  parse_json(text, "test.json", problems);
+  parse_limited_json(text, "test.json", problems);
   return short_text(problems);
 }
 

@@ -82,7 +82,7 @@ jobs:
         run: |
           chmod +x ballast-simulator
           offset=$(((GITHUB_RUN_NUMBER - 1) * @seed_span@))
-          ./ballast-simulator sweep @nightly_arguments@ \
+          @consent@./ballast-simulator sweep @nightly_arguments@ \
             --shard ${{ matrix.shard }}/@count@ --out .ballast/part
       - uses: actions/upload-artifact@v4
         if: ${{ !cancelled() }}  # an unfinished shard may have found failures too

@@ -30,8 +30,8 @@ spec:
           command: [bash, -c]
           args:
             - |
-              exec ./ballast-simulator sweep @arguments@ --jobs 1 --shard auto/@count@ --resume \
-                --out @parts@/"index-$JOB_COMPLETION_INDEX"
+              @consent@exec ./ballast-simulator sweep @arguments@ --jobs 1 \
+                --shard auto/@count@ --resume --out @parts@/"index-$JOB_COMPLETION_INDEX"
           resources:
             requests: { cpu: '1', memory: 1Gi }
           volumeMounts:

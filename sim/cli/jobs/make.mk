@@ -10,4 +10,5 @@ merge: $(SHARDS:%=shard-%)
 	"$$BALLAST" merge @parts@ --out @out@
 
 $(SHARDS:%=shard-%): shard-%:
-	-"$$BALLAST" sweep @arguments@ --jobs 1 --shard $*/@count@ --resume --out @parts@/$*-of-@count@
+	-@consent@"$$BALLAST" sweep @arguments@ --jobs 1 --shard $*/@count@ --resume \
+	  --out @parts@/$*-of-@count@

@@ -5,7 +5,7 @@ set -euo pipefail
 export BALLAST=${BALLAST:-@program@} PARALLEL_SHELL=$BASH
 mkdir -p @parts@
 shard() {
-  "$BALLAST" sweep @arguments@ --jobs 1 --shard "$1/@count@" --resume \
+  @consent@"$BALLAST" sweep @arguments@ --jobs 1 --shard "$1/@count@" --resume \
     --out @parts@/"$1-of-@count@" >@parts@/"$1-of-@count@.log" 2>&1
 }
 export -f shard

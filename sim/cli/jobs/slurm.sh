@@ -12,7 +12,7 @@ ask+=(${BALLAST_SBATCH-})
 array=$(sbatch "${ask[@]}" --job-name=ballast --array=1-@count@ \
   --output=@logs@/%a-of-@count@.log <<'SHARD'
 #!/usr/bin/env bash
-exec "$BALLAST" sweep @arguments@ --jobs 1 --shard auto/@count@ --resume \
+@consent@exec "$BALLAST" sweep @arguments@ --jobs 1 --shard auto/@count@ --resume \
   --out @parts@/"$SLURM_ARRAY_TASK_ID"-of-@count@
 SHARD
 )

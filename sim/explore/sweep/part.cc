@@ -1,5 +1,7 @@
 #include "sim/explore/sweep/part.h"
 
+#include <algorithm>
+
 #include "sim/base/escape.h"
 #include "sim/base/read.h"
 #include "sim/base/wide.h"
@@ -13,6 +15,16 @@ namespace {
 bool is_name(std::string_view text) {
   return text.find('/') == std::string_view::npos &&
          text.find_first_not_of('.') != std::string_view::npos;
+}
+
+// Whether the words are options that change a scenario, each with its value. A command that Ballast
+// builds from an untrusted part.json must not allow programs or choose where to write.
+bool only_changes_scenario(const std::vector<std::string>& words) {
+  constexpr std::array options{"--set", "--until", "--profile", "--recordings", "--program"};
+  for (std::size_t i = 0; i < words.size(); i += 2) {
+    if (std::count(options.begin(), options.end(), words[i]) == 0) return false;
+  }
+  return words.size() % 2 == 0;
 }
 
 }  // namespace
@@ -40,6 +52,7 @@ std::optional<SweepPart> read_part(const std::string& text, const std::string& n
   }
   for (const SweepCell& cell : part.plan.cells) {
     if (cell.values.size() != part.plan.paths.size()) return refuse("a cell misses values");
+    if (!only_changes_scenario(cell.arguments)) return refuse("a cell has unknown arguments");
   }
   // The counts are untrusted, so add them in a type that cannot overflow.
   Wide runs = 0;

@@ -21,18 +21,19 @@ enum class CorpusResult : std::uint8_t {
   inconclusive,    // a fixed bug whose run is now inconclusive
   reproduced,      // a canary that fails as recorded, bit for bit
   same_violation,  // a canary that violates the same property with another trace
-  missed           // a canary that no longer violates its property
+  missed,          // a canary that no longer violates its property
+  skipped          // an entry for a program that the sweep does not have
 };
 constexpr auto enumerators(CorpusResult) {
-  return std::array<std::string_view, 6>{"held",       "regression",     "inconclusive",
-                                         "reproduced", "same_violation", "missed"};
+  return std::array<std::string_view, 7>{
+      "held", "regression", "inconclusive", "reproduced", "same_violation", "missed", "skipped"};
 }
 
 struct CorpusCase {
   std::string file;
   std::string property;  // the property that the entry records
   CorpusResult result = CorpusResult::held;
-  std::string sentence;  // the violation, or why the run is inconclusive
+  std::string sentence;  // the violation, or why the run is inconclusive or was skipped
   static constexpr auto fields = Fields{field("file", &CorpusCase::file).needed(),
                                         field("property", &CorpusCase::property).needed(),
                                         field("result", &CorpusCase::result).needed(),

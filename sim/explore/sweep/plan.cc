@@ -46,8 +46,9 @@ std::string label(const SweepPlan& plan, const SweepCell& cell) {
 }
 
 std::string run_command(const SweepCell& cell, std::uint64_t seed) {
-  return own_command("run") + shell_quoted(cell.file) + " --seed " + std::to_string(seed) +
-         visible(cell.arguments);  // may come from an untrusted part.json
+  const std::string file = cell.file.starts_with('-') ? "./" + cell.file : cell.file;
+  return own_command("run") + shell_quoted(file) + " --seed " + std::to_string(seed) +
+         shell_arguments(cell.arguments);
 }
 
 }  // namespace ballast

@@ -18,10 +18,10 @@ namespace ballast {
 // A cell is one scenario file at one point of the grid.
 struct SweepCell {
   std::string file;
-  std::vector<std::string> values;  // one for each path of the grid
-  std::string name;                 // of the scenario
-  std::string arguments;            // " --set ... --until ...": turns the file into this cell
-  std::string digest;               // of the resolved scenario and the profile
+  std::vector<std::string> values;     // one for each path of the grid
+  std::string name;                    // of the scenario
+  std::vector<std::string> arguments;  // "--set", "loss=2%", ...: turn the file into this cell
+  std::string digest;                  // of the resolved scenario and the profile
   std::optional<Verdict> expect;
   std::string profile;  // the profile of random faults as JSON; empty for none
 

@@ -76,7 +76,7 @@ std::size_t SweepResult::missed_goals() const {
 
 bool is_good(CorpusResult result) {
   return result == CorpusResult::held || result == CorpusResult::reproduced ||
-         result == CorpusResult::same_violation;
+         result == CorpusResult::same_violation || result == CorpusResult::skipped;
 }
 
 }  // namespace ballast

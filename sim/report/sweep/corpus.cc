@@ -8,6 +8,7 @@
 #include "sim/explore/invocation.h"
 #include "sim/report/names.h"
 #include "sim/scenario/json.h"
+#include "sim/scenario/programs.h"
 
 namespace ballast {
 namespace {
@@ -45,9 +46,24 @@ CorpusCase replay(const Corpus::Entry& entry, const volatile int* interrupted) {
   return {entry.file, entry.repro.property, judge(entry.repro, outcome), sentence};
 }
 
+void add_entry(const std::string& file, const std::string& text, const std::vector<Scenario>& swept,
+               Corpus& corpus) {
+  Problems problems;
+  std::optional<Value> value = parse_json(text, file, problems);
+  if (value && problems.empty()) {
+    for (Value& member : value->children) {
+      const std::string why = member.key == "scenario" ? adopt_programs(member, file, swept) : "";
+      if (!why.empty()) return corpus.skipped.push_back({file, {}, CorpusResult::skipped, why});
+    }
+    std::optional<Repro> repro = read_repro(*value, file, problems);
+    if (repro) corpus.entries.push_back({file, std::move(*repro)});
+  }
+  corpus.errors += problems.to_text();
+}
+
 }  // namespace
 
-Corpus load_corpus(const std::string& directory) {
+Corpus load_corpus(const std::string& directory, const std::vector<Scenario>& swept) {
   namespace fs = std::filesystem;
   Corpus corpus;
   std::vector<std::string> files;
@@ -64,22 +80,21 @@ Corpus load_corpus(const std::string& directory) {
   }
   sort_with(files);
   for (const std::string& file : files) {
-    FileText text = read_file(file);
-    if (text.status != FileStatus::complete) {
+    const std::string link = link_error(file);
+    const FileText text = link.empty() ? read_file(file, result_file_bytes)
+                                       : FileText{FileStatus::unreadable, {}, link};
+    if (text.status == FileStatus::complete) {
+      add_entry(file, text.text, swept, corpus);
+    } else {
       corpus.errors += "ballast: " + text.why + "\n";
       corpus.unreadable = true;
-      continue;
     }
-    Problems of_this;
-    std::optional<Repro> repro = read_repro({file, std::move(text.text)}, of_this);
-    corpus.errors += of_this.to_text();
-    if (repro) corpus.entries.push_back({file, std::move(*repro)});
   }
   return corpus;
 }
 
 std::vector<CorpusCase> replay_corpus(const Corpus& corpus, const volatile int* interrupted) {
-  std::vector<CorpusCase> cases;
+  std::vector<CorpusCase> cases = corpus.skipped;
   for (const Corpus::Entry& entry : corpus.entries) {
     if (*interrupted == 0) cases.push_back(replay(entry, interrupted));
   }

@@ -17,10 +17,12 @@ struct Corpus {
     Repro repro;
   };
   std::vector<Entry> entries;
+  std::vector<CorpusCase> skipped;
   std::string errors;       // empty if every entry was loaded
   bool unreadable = false;  // a file could not be read, as opposed to being invalid
 };
-Corpus load_corpus(const std::string& directory);
+// An entry never runs the program that it has recorded, but that of the `swept` scenarios.
+Corpus load_corpus(const std::string& directory, const std::vector<Scenario>& swept);
 
 // Replays each entry. An entry that expects a violation is a canary: it must violate the recorded
 // property, which shows that the check still works. Any other entry is a fixed bug and must hold.

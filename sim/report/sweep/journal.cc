@@ -16,7 +16,8 @@ constexpr std::string_view rows_file = "runs.csv";
 
 // The part in a folder, if there is one.
 std::optional<SweepPart> part_in(const std::string& folder) {
-  const FileText text = read_file(folder + "/" + std::string(part_file));
+  if (!link_error_inside(folder).empty()) return std::nullopt;
+  const FileText text = read_file(folder + "/" + std::string(part_file), result_file_bytes);
   if (text.status != FileStatus::complete) return std::nullopt;
   Problems ignored;
   return read_part(text.text, folder, ignored);

@@ -9,6 +9,9 @@ namespace {
 class Suite {
  public:
   void good(std::string_view group, std::string_view name) { add(group, name, "/>\n"); }
+  void skipped(std::string_view group, std::string_view name, std::string_view message) {
+    bad(group, name, "skipped", message, "");
+  }
   // In JUnit's terms, a violation is a failure and an inconclusive result is an error.
   void failure(std::string_view group, std::string_view name, std::string_view message,
                std::string_view text) {
@@ -92,7 +95,9 @@ std::string junit_xml(const SweepResult& result) {
   Suite suite;
   for (const CorpusCase& each : result.part().corpus) {
     const std::string again = own_command("replay") + shell_quoted(each.file);
-    if (is_good(each.result)) {
+    if (each.result == CorpusResult::skipped) {
+      suite.skipped("corpus", each.file, each.sentence);
+    } else if (is_good(each.result)) {
       suite.good("corpus", each.file);
     } else if (each.result == CorpusResult::regression) {
       suite.failure("corpus", each.file, in_words(each), again);

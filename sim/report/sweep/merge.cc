@@ -17,26 +17,20 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// Replaces each folder without a part.json by its subfolders that have one.
-std::vector<std::string> part_folders(const std::vector<std::string>& named) {
-  std::vector<std::string> folders;
+// The subfolders that have a part.json, unless the folder has one itself.
+std::vector<std::string> inner_parts(const std::string& folder) {
+  std::vector<std::string> inner;
   std::error_code error;
-  for (const std::string& each : named) {
-    std::vector<std::string> inner;
-    if (!fs::exists(fs::path(each) / part_file, error)) {
-      for (auto at = fs::directory_iterator(each, error); !error && at != fs::end(at);
-           at.increment(error)) {
-        const std::string name = at->path().filename().string();
-        // Skip the leftovers of killed processes.
-        if (name.find(".tmp-") != std::string::npos) continue;
-        if (fs::exists(at->path() / part_file, error)) inner.push_back(at->path().string());
-      }
-    }
-    if (inner.empty()) inner.push_back(each);
-    sort_with(inner);
-    folders.insert(folders.end(), inner.begin(), inner.end());
+  if (fs::exists(fs::path(folder) / part_file, error)) return inner;
+  for (auto at = fs::directory_iterator(folder, error); !error && at != fs::end(at);
+       at.increment(error)) {
+    const std::string name = at->path().filename().string();
+    // Skip the leftovers of killed processes.
+    if (name.find(".tmp-") != std::string::npos) continue;
+    if (fs::exists(at->path() / part_file, error)) inner.push_back(at->path().string());
   }
-  return folders;
+  sort_with(inner);
+  return inner;
 }
 
 // Reads parts and collects their errors.
@@ -44,11 +38,12 @@ class PartCollector {
  public:
   void add(const std::string& folder) {
     const std::string file = (fs::path(folder) / part_file).string();
-    const FileText text = read_file(file);
-    if (text.status != FileStatus::complete) {
-      wrong(text.why);
-      return;
-    }
+    std::error_code ignored;
+    const bool is_part = fs::exists(fs::symlink_status(file, ignored));
+    if (std::string link = is_part ? link_error_inside(folder) : ""; !link.empty())
+      return wrong(link);
+    const FileText text = read_file(file, result_file_bytes);
+    if (text.status != FileStatus::complete) return wrong(text.why);
     Problems problems;
     std::optional<SweepPart> part = read_part(text.text, file, problems);
     if (!part) {
@@ -247,7 +242,14 @@ std::string copy_failures(const std::vector<FoundPart>& parts, const SweepTotals
 
 FoundParts find_parts(const std::vector<std::string>& folders) {
   PartCollector found;
-  for (const std::string& folder : part_folders(folders)) found.add(folder);
+  for (const std::string& named : folders) {
+    const std::vector<std::string> inner = inner_parts(named);
+    if (inner.empty()) found.add(named);
+    for (const std::string& folder : inner) {
+      const std::string link = link_error(folder);
+      link.empty() ? found.add(folder) : found.wrong(link);
+    }
+  }
   found.check();
   return {found.parts(), found.problems()};
 }

@@ -55,6 +55,8 @@ std::string in_words(const CorpusCase& each) {
       return "a canary of " + each.property + ", reproduced bit for bit";
     case CorpusResult::same_violation:
       return "a canary of " + each.property + ", violated again in a different run";
+    case CorpusResult::skipped:
+      return "skipped: " + each.sentence;
     case CorpusResult::missed:
       return "a canary of " + each.property + " no longer violates it" +
              (each.sentence.empty() ? std::string(": it holds") : ": " + each.sentence);

@@ -1,0 +1,43 @@
+// The user's consent to start programs. Consent comes from the command line, from the variable
+// BALLAST_ALLOW_PROGRAMS, or from an answer on a terminal, and never from a file of a project.
+#pragma once
+
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "sim/cli/arguments.h"
+#include "sim/foreign/consent.h"
+
+namespace ballast {
+
+// While this object lives, it decides which programs start.
+class UserConsent final : public foreign::Consent {
+ public:
+  UserConsent();
+  UserConsent(const UserConsent&) = delete;
+  ~UserConsent();
+
+  // Reads --program and --allow-programs, if the command has them.
+  void read(const CommandSpec& command, const Arguments& arguments);
+
+  bool allows(const foreign::Launch& launch) override;
+  bool is_optional() const override { return use_ == ProgramUse::if_allowed; }
+
+ private:
+  std::mutex mutex_;
+  ProgramUse use_ = ProgramUse::asks;
+  bool allows_all_ = false;
+  // Each of these is a line of the file of allowed programs.
+  std::vector<std::string> allowed_;
+  std::vector<std::string> refused_;
+};
+
+// Allows a command in a folder from now on, in the user's configuration. Warns if that fails.
+void remember_consent(const foreign::Launch& launch);
+
+// Returns the options by which the user has allowed programs, each with a leading space, for a
+// printed command that runs the same programs. Such a command never goes into a file.
+std::string consent_arguments(const Arguments& arguments);
+
+}  // namespace ballast
