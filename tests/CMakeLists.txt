@@ -95,6 +95,8 @@ ballast_script_test(outputs
   ${Python3_EXECUTABLE} tests/cli/output_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(untrusted
   ${Python3_EXECUTABLE} tests/cli/untrusted_test.py $<TARGET_FILE:ballast>)
+ballast_script_test(verdicts
+  ${Python3_EXECUTABLE} tests/cli/verdict_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(sweeps
   ${Python3_EXECUTABLE} tests/cli/sweep_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(explain

@@ -153,6 +153,9 @@ class Policy {
   // Each endpoint's share of the hash ring in millionths; empty for a policy without a ring.
   virtual std::vector<std::uint64_t> ring_shares(std::span<const Host> hosts) const;
 
+  // Whether these options let the policy keep its rule.
+  virtual bool keeps_rule() const { return true; }
+
   // PolicyOf supplies these.
   virtual std::unique_ptr<Policy> clone() const = 0;
   virtual PickRule rule() const = 0;
@@ -173,7 +176,7 @@ class PolicyOf : public Policy {
   [[gnu::cold]] std::unique_ptr<Policy> clone() const final {
     return std::unique_ptr<Policy>(new Self(static_cast<const Self&>(*this)));
   }
-  PickRule rule() const final { return Self::rule; }
+  PickRule rule() const final { return keeps_rule() ? Self::rule : PickRule::nothing; }
   std::uint64_t digest() const final { return ballast::digest(static_cast<const Self&>(*this)); }
 
   O options;

@@ -9,12 +9,15 @@
 namespace ballast::locks {
 
 enum class ServiceGoal : std::uint8_t {
+  session_opened,
   sessions_inherited,
   master_deposed,
   old_epoch_refused,
   session_expired
 };
-inline constexpr std::array<GoalInfo, 4> service_goals{{
+inline constexpr std::array<GoalInfo, 5> service_goals{{
+    {"session_opened", "A client opened a session (2.8).",
+     "no session was opened; it needs a group of lock clients with requests"},
     {"sessions_inherited", "A new master took over open sessions (2.9)."},
     {"master_deposed", "A master found another master's word in the log."},
     {"old_epoch_refused", "A call of an earlier epoch was refused (2.9)."},

@@ -152,6 +152,7 @@ std::optional<Change> Service::append(std::uint64_t word, Step<Service>& step) {
 std::optional<Change> Service::learn(std::uint64_t word, Step<Service>& step) {
   const std::optional<Change> change = append(word, step);
   if (!change) return change;
+  if (change->kind == ChangeKind::open) step.reach(ServiceGoal::session_opened);
   const Duration delay = ends_session(change->kind) ? config_.delay() : Duration{};
   step.observe_ahead(CellChanged{database_.revision, config_.first_node, change->kind, change->key,
                                  change->session, change->value,

@@ -8,7 +8,7 @@
 
 namespace ballast::monitoring {
 namespace {
-const Register<Monitor, Hook::problem, Hook::connect> monitor_algorithm;
+const Register<Monitor, Hook::problem, Hook::goals, Hook::connect> monitor_algorithm;
 
 // Prometheus skips a rule that fails. A simulation ends instead, so that the mistake is seen.
 [[noreturn]] void fail(const Rule& rule, const QueryError& error) {
@@ -101,6 +101,7 @@ void Monitor::scrape(Step<Monitor>& step) {
 }
 
 void Monitor::end_round(Step<Monitor>& step) {
+  step.reach(Goal::round_ended);
   if (!open_) return;
   Round round = std::move(*open_);
   open_.reset();

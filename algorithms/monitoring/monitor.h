@@ -7,6 +7,7 @@
 
 #include "algorithms/monitoring/config.h"
 #include "algorithms/monitoring/messages.h"
+#include "sim/protocol/goal.h"
 #include "sim/protocol/step.h"
 
 namespace ballast::monitoring {
@@ -60,6 +61,10 @@ class Monitor : public Engine {
   static constexpr std::string_view summary =
       "Scrapes servers, evaluates rules and sends pages, like Prometheus with Alertmanager.";
   static constexpr std::array<Operation, 0> operations{};
+  enum class Goal : std::uint8_t { round_ended };
+  static constexpr std::array goals = {GoalInfo{
+      "round_ended", "A monitor scraped its targets and evaluated its rules.",
+      "no round of scrapes has ended; raise \"duration\", or lower the monitor's \"interval\""}};
   using Config = MonitorConfig;
   using Message = monitoring::Message;
   using Record = std::variant<Round, LogEntry, Checkpoint>;

@@ -59,6 +59,7 @@ void Store::on_write(const Write& write, Step<Store>& step) {
                             change.identity != cluster_.task(change.task).volume.identity;
   if (other_revision || other_volume || change.by_owner())
     return step.reach(Goal::stale_write_refused);
+  if (change.action == Action::assign) step.reach(Goal::task_assigned);
   if (change.action == Action::evict) step.reach(Goal::machine_evicted);
   if (change.action == Action::mark_ready && cluster_.machine(change.node).evicted()) {
     step.reach(Goal::evicted_machine_returned);

@@ -32,8 +32,15 @@ class Store {
   static constexpr std::string_view summary =
       "The desired and the observed state of a cluster; refuses stale writes and fenced attempts.";
   static constexpr std::array<Operation, 0> operations{};
-  enum class Goal : std::uint8_t { stale_write_refused, machine_evicted, evicted_machine_returned };
+  enum class Goal : std::uint8_t {
+    task_assigned,
+    stale_write_refused,
+    machine_evicted,
+    evicted_machine_returned
+  };
   static constexpr std::array goals = {
+      GoalInfo{"task_assigned", "A task was assigned to a worker.",
+               "no task was assigned; it needs \"services\" with tasks, a controller, and time"},
       GoalInfo{"stale_write_refused", "A controller's write was decided on an old state."},
       GoalInfo{"machine_evicted", "A machine was evicted."},
       GoalInfo{"evicted_machine_returned", "An evicted machine became ready again."}};

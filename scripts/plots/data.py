@@ -6,6 +6,8 @@ import os
 import re
 from dataclasses import dataclass, field, replace
 
+FEW_OPEN = 0.01  # every run ends with some open requests; a larger share may be a backlog
+
 UNITS = {"ns": 1e-9, "us": 1e-6, "ms": 1e-3, "s": 1.0, "m": 60.0, "h": 3600.0}
 
 
@@ -103,9 +105,14 @@ class Series:
         row = self.cell or self.runs[0]
         return float(row[name]) if row.get(name) else float("nan")
 
+    def backlog(self):
+        """Whether many requests were open at the end."""
+        return self.unfinished > FEW_OPEN
+
     def failures(self):
-        """"16.2 % failed"; empty without any."""
-        return f"{percent(self.failed)} failed" if self.failed else ""
+        """"16.2 % failed, 81 % open at the end"; empty without any."""
+        return ", ".join([f"{percent(self.failed)} failed"] * bool(self.failed) +
+                         [f"{percent(self.unfinished)} open at the end"] * self.backlog())
 
 
 @dataclass
@@ -229,7 +236,7 @@ def read_sweep(path):
             sent=sum(int(r["sent"]) for r in own), decisions=sum(int(r["decisions"]) for r in own),
             ok=sum(int(r["ok"]) for r in own), runs=own, cell=row, values=values,
             scenario=as_label(summary["cells"][int(row["cell"]) - 1]["scenario"]),
-            failed=share(row["failed_share"])))
+            failed=share(row["failed_share"]), unfinished=share(row["open_share"]) or 0.0))
         measure_cell(series[-1], summary["cells"][int(row["cell"]) - 1].get("figures", {}))
     odd = sum(run["verdict"] != "held" for run in runs)
     names = list(dict.fromkeys(as_label(cell["scenario"]) for cell in summary["cells"]))

@@ -35,7 +35,7 @@ def none_is_nan(value):
 
 
 def throughput(rows):
-    return total(rows, "ok") * 1e9 / max(1, total(rows, "sim_ns"))
+    return total(rows, "workload_ok") * 1e9 / max(1, total(rows, "workload_ns"))
 
 
 def of_runs(series, name):
@@ -88,16 +88,20 @@ def draw_latency(ax, lines, place):
 
 def latency_axes(lines, place):
     """The figure for latencies, with a panel of failure rates above if any request failed."""
-    if not any(s.failed for cells in lines.values() for s in cells):
+    if not any(s.failed or s.backlog() for cells in lines.values() for s in cells):
         return style.figure()
     fig, (upper, lower) = style.figure(2, 1, sharex=True, figsize=(7.2, 5.6),
                                        gridspec_kw={"height_ratios": (1, 3)})
     for i, cells in enumerate(lines.values()):
         upper.plot([place(s) for s in cells], [none_is_nan(s.failed) for s in cells],
                    color=style.COLOURS[i], marker=style.MARKERS[i])
+        if any(s.backlog() for s in cells):
+            upper.plot([place(s) for s in cells], [s.unfinished for s in cells], linestyle=":",
+                       color=style.COLOURS[i], marker=style.MARKERS[i], fillstyle="none")
     upper.yaxis.set_major_formatter(lambda v, _: f"{v * 100:.3g} %")
     upper.set_ylim(bottom=0)
-    upper.set_ylabel("failed")
+    dotted = any(s.backlog() for cells in lines.values() for s in cells)
+    upper.set_ylabel("failed; dotted:\nopen at the end" if dotted else "failed")
     return fig, lower
 
 

@@ -9,7 +9,7 @@ matplotlib.use("Agg")  # the default may need a display
 import matplotlib.pyplot as plt  # noqa: E402
 from matplotlib.ticker import FuncFormatter, LogLocator, MaxNLocator, NullFormatter  # noqa: E402
 
-from data import percent  # noqa: E402
+from data import FEW_OPEN, percent  # noqa: E402
 
 # Okabe and Ito (2008): told apart with any colour vision, and by marker without colours.
 COLOURS = ["#0072B2", "#D55E00", "#009E73", "#CC79A7", "#E69F00", "#56B4E9", "#000000", "#7F7F7F"]
@@ -17,7 +17,6 @@ MARKERS = ["o", "s", "^", "D", "v", "P", "X", "*"]
 MOST_LINES = len(COLOURS)
 LATENCY = "latency; failed requests count as their timeout"
 LATENCY_UPWARDS = LATENCY.replace(" count", "\ncount")  # beside an axis there is less room
-FEW_OPEN = 0.01  # every run ends with some open requests; a larger share may be a backlog
 DRAWN_BY = "ballast scripts/plot"
 
 

@@ -22,14 +22,14 @@ class Checks::Wiring final : public Subscriptions {
   Wiring(Checks& checks, const Checks* original, Range scope, Checker* checker, FactSet& facts)
       : checks_(checks), original_(original), scope_(scope), checker_(checker), facts_(facts) {}
 
-  void applies_after(const FactKind& kind) override { precondition = &kind; }
   void watch(WorldWatcher* watcher) override { checks_.watchers_.push_back(watcher); }
 
-  const FactKind* precondition = nullptr;
+  FactSet own_facts;
 
  private:
   void add(const FactKind& kind, Handler handler, Notable only) override {
     facts_.insert(kind);
+    own_facts.insert(kind);
     for (std::size_t g = scope_.first; g < scope_.end; ++g) {
       const std::size_t route = g * checks_.kinds_ + kind.index;
       if (checker_ == nullptr) {
@@ -121,9 +121,11 @@ void Checks::add_check(std::size_t check, Range scope, const Checks* original) {
     Checker& checker = checkers_.back().checker();
     checker.property_ = active.info.name;
     checker.violations_ = violations_.get();
+    checker.decisions_ = &active.decisions;
+    checkers_.back().check = check;
     Wiring wiring(*this, original, scope, &checker, active.facts);
     checker.subscribe(wiring);
-    if (wiring.precondition != nullptr) active.precondition = wiring.precondition;
+    active.own_facts |= wiring.own_facts;
     if (&factory == &factory_of<StateMatchesFacts>) {
       accounts_[scope.first] = static_cast<StateMatchesFacts*>(&checker);
     }
@@ -232,13 +234,27 @@ Figures Checks::measure(Time ended, EventId last) {
   return figures;
 }
 
-void Checks::finish(Time at, EventId last) {
+void Checks::finish(Time at, EventId last, bool random_faults) {
   guarded({nullptr, last, {}, at, {}, {}}, [&] {
     for (std::size_t g = 0; g < groups_.size(); ++g) {
       for (const Member& each : checkers_) {
-        if (each.scope.first == g) each.checker().finish(at, last);
+        if (each.scope.first != g) continue;
+        const Active& check = active_[each.check];
+        if (!random_faults || !check.info.judges_objectives) {
+          each.checker().finish(at, last);
+        } else if (stated(check.own_facts) > 0) {
+          each.checker().undecided(
+              "its objectives are for the scenario's own faults, and the run "
+              "has random ones too");
+        }
       }
     }
+  });
+}
+
+void Checks::cut_short(Time at, EventId last) {
+  guarded({nullptr, last, {}, at, {}, {}}, [&] {
+    for (const Member& each : checkers_) each.checker().cut_short(at, last);
   });
 }
 
@@ -251,10 +267,13 @@ void Checks::release() {
   trackers_.clear();
 }
 
-std::uint64_t Checks::heard(const Active& check) const {
-  if (check.precondition != nullptr && stated({check.precondition}) == 0) return 0;
-  return check.info.scope == CheckScope::group ? count(check.facts, server_groups_)
-                                               : stated(check.facts);
+std::uint64_t Checks::decided(const Active& check) const {
+  if (check.info.counts_decisions) return check.decisions.count;
+  // A check that hears nothing itself judges the state of its trackers.
+  bool hears = false;
+  check.own_facts.for_each_index([&](std::size_t) { hears = true; });
+  const FactSet& kinds = hears ? check.own_facts : check.facts;
+  return check.info.scope == CheckScope::group ? count(kinds, server_groups_) : stated(kinds);
 }
 
 std::uint64_t Checks::count(const FactSet& kinds, std::size_t groups) const {

@@ -72,7 +72,9 @@ class Checks {
   // Collects the reports of the meters. Call this once, before release().
   Figures measure(Time ended, EventId last);
 
-  void finish(Time at, EventId last);
+  // One of these ends the run. With `random_faults`, objectives stay undecided.
+  void finish(Time at, EventId last, bool random_faults = false);
+  void cut_short(Time at, EventId last);
   // Frees all listeners. Violations and counts stay.
   void release();
 
@@ -83,11 +85,12 @@ class Checks {
   struct Active {
     CheckInfo info;
     FactSet facts;
-    const FactKind* precondition = nullptr;  // see Subscriptions::applies_after()
+    FactSet own_facts = {};  // heard without a tracker
+    CheckDecisions decisions = {};
   };
   const std::vector<Active>& active() const { return active_; }
-  // The number of facts that the check has judged.
-  std::uint64_t heard(const Active& check) const;
+  // How much the check has decided; see CheckInfo::counts_decisions.
+  std::uint64_t decided(const Active& check) const;
   // The number of facts of these kinds that any node has stated.
   std::uint64_t stated(const FactSet& kinds) const { return count(kinds, groups_.size()); }
 
@@ -119,7 +122,8 @@ class Checks {
     std::unique_ptr<FactListener> listener;
     const ListenerFactory* factory = nullptr;
     Range scope;
-    FactSet facts = {};  // of a tracker
+    FactSet facts = {};     // of a tracker
+    std::size_t check = 0;  // of a checker: its index in active_
     Checker& checker() const { return static_cast<Checker&>(*listener); }
   };
 

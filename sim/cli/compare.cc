@@ -129,7 +129,7 @@ std::string ComparisonPrinter::open_as_text() const {
   bool many = false;
   for (std::size_t i = 0; i < result_.variants.size(); ++i) {
     const VariantTotals& each = result_.variants[i];
-    many |= each.open * 100 > each.invoked;
+    many |= is_backlog(each.open, each.invoked);
     text += of_value(i) + (each.invoked == 0 ? "-" : share_text(each.open, each.invoked)) + "\n";
   }
   return many ? text : "";
@@ -338,7 +338,7 @@ std::vector<std::string> chosen_measures(const Arguments& arguments,
 
 bool ends_in_warmup(const Scenario& scenario) {
   return scenario.workload && scenario.workload->inference &&
-         scenario.duration - scenario.workload->start <= scenario.workload->inference->warmup;
+         scenario.length() - scenario.workload->start <= scenario.workload->inference->warmup;
 }
 
 // Draws the saved comparison if `plot` is set, and says where the files are.

@@ -156,6 +156,8 @@ std::string measured_text(const FrontierProbe& probe, const std::vector<Requirem
   std::string text = probe.requests == 0
                          ? "no requests"
                          : share_text(probe.failed, probe.requests) + " of the requests failed";
+  if (probe.open > 0)
+    text += ", " + share_text(probe.open, probe.invoked) + " were open at the end";
   for (std::size_t i = 0; i < required.size(); ++i) {
     const FigureInfo& measure = required[i].measure;
     text += "; " + std::string(measure.name) + " " +
@@ -215,6 +217,7 @@ std::string as_json(const Frontier& frontier, const Range& range,
     w.end_object().key("probability_low").raw(decimal(interval.low, Bound::lower));
     w.key("probability_high").raw(decimal(interval.high, Bound::upper));
     w.member("requests", each.requests).member("failed", each.failed);
+    w.member("invoked", each.invoked).member("open", each.open);
     w.key("required").begin_array();
     for (std::size_t i = 0; i < required.size(); ++i) {
       const FigureInfo& measure = required[i].measure;

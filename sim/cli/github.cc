@@ -33,7 +33,7 @@ std::string github_annotations(const SweepResult& result) {
     if (result.verdict_of(cell) == SweepResult::FileVerdict::as_expected) continue;
     if (written++ >= most_annotations) break;
     text += annotation(cell.file, kind.property + " after " + kind.how,
-                       kind.first.sentence + "\n" + share(kind.runs, result.sum().runs()) + "\n" +
+                       kind.first.sentence + "\n" + share(kind, result.sum()) + "\n" +
                            run_command(cell, kind.first.seed));
   }
   return text;

@@ -39,7 +39,7 @@ std::optional<Scenario> load_text(const ScenarioOptions& options, const std::str
   }
   std::optional<Scenario> scenario = editor.scenario(problems);
   if (problems.count() != before) return std::nullopt;
-  if (scenario && options.until) scenario->end_at(*options.until);
+  if (scenario && options.until) scenario->until = options.until;
   if (varied_paths != nullptr) *varied_paths = std::move(paths);
   return scenario;
 }

@@ -76,12 +76,14 @@ std::string faults(const RunOutcome& outcome) {
 }
 
 std::string operations(const RunOutcome& outcome, const LatencyFigures& latency) {
-  const std::uint64_t milli = throughput_milli(outcome);
+  const std::uint64_t milli = outcome.throughput.milli();
   std::string text =
       share_text(latency.failed, latency.requests) + " failed: " + with_commas(outcome.ok) + " ok";
   if (outcome.fail > 0) text += ", " + with_commas(outcome.fail) + " refused";
   if (outcome.info > 0) text += ", " + with_commas(outcome.info) + " unanswered";
   if (outcome.open > 0) text += ", " + with_commas(outcome.open) + " open at the end";
+  if (is_backlog(outcome.open, outcome.invoked))
+    text += " (" + share_text(outcome.open, outcome.invoked) + ")";
   return text + "; " + fixed_point(static_cast<std::int64_t>((milli + 50) / 100), 1) + " ok/s";
 }
 
@@ -95,26 +97,30 @@ std::string in_words(const LatencyFigures& latency) {
 struct Judged {
   std::string something;
   std::string nothing;
+  std::vector<std::string> explained;  // those of the others that say why
 };
 Judged judged(const Scenario& scenario, const RunOutcome& outcome) {
+  const bool named = scenario.check.selects_safety_checks();
   const auto is_usual = [&](const CheckTally& tally) {
-    return !scenario.check.safety &&
-           std::any_of(checks().begin(), checks().end(),
-                       [&](const CheckInfo& check) { return check.name == tally.property; });
+    return !named && std::any_of(checks().begin(), checks().end(), [&](const CheckInfo& check) {
+      return check.name == tally.property;
+    });
   };
   Judged text;
-  std::size_t usual = 0;
   std::size_t speaking = 0;
   for (const CheckTally& tally : outcome.checks) {
-    if (is_usual(tally)) {
-      ++usual;
-      speaking += tally.heard > 0;
+    if (tally.decided == 0 && !tally.why_undecided.empty()) {
+      text.explained.push_back(tally.property + ": " + tally.why_undecided);
       continue;
     }
-    std::string& list = tally.heard > 0 ? text.something : text.nothing;
+    if (is_usual(tally)) {
+      speaking += tally.decided > 0;
+      continue;
+    }
+    std::string& list = tally.decided > 0 ? text.something : text.nothing;
     list += (list.empty() ? "" : ", ") + tally.property;
   }
-  if (usual > 0) {
+  if (speaking > 0) {
     text.something += (text.something.empty() ? "" : ", ") + std::to_string(speaking) +
                       (speaking == 1 ? " safety check" : " safety checks");
   }
@@ -191,9 +197,10 @@ std::string present(const Scenario& scenario, const RunOutcome& outcome, const S
           labelled("recovery", rounded(*outcome.recovery) + " from healing to the first answer");
     }
     text += measured(outcome.figures);
-    const auto [something, nothing] = judged(scenario, outcome);
+    const auto [something, nothing, explained] = judged(scenario, outcome);
     if (!something.empty()) text += wrap("  judged       ", something, 15);
     if (!nothing.empty()) text += wrap("  not judged   ", nothing, 15);
+    for (const std::string& each : explained) text += wrap("  not judged   ", each, 15);
   }
   text += verdict_line(scenario, outcome, paint) + "\n";
   if (outcome.verdict == Verdict::inconclusive) {

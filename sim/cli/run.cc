@@ -104,7 +104,7 @@ ExitCode execute_run(const Arguments& arguments) {
                             std::to_string(scenario.seed) + scenario_arguments(options);
   set_replay_command(again.c_str());
   catch_interrupts();
-  RunProgressLine progress(scenario.duration);
+  RunProgressLine progress(scenario.length());
   if (!arguments.has("--quiet")) recording.recording.progress = &progress;
   const RecordedRun recorded = record_run(scenario, recording, directory);
   progress.erase();

@@ -47,14 +47,14 @@ std::string cells(const SweepResult& result) {
   const SweepPlan& plan = result.plan();
   const std::size_t shown = std::min(plan.cells.size(), most_cells_shown);
   std::vector<std::vector<std::string>> rows{
-      {"", "runs", "held", "violated", "inconclusive", "failed", "ok/s", "p50", "p99"}};
+      {"", "runs", "held", "violated", "inconclusive", "failed", "open", "ok/s", "p50", "p99"}};
   for (std::size_t i = 0; i < shown; ++i) {
     const CellTotals& cell = result.totals().cells[i];
     const LatencyFigures latency = cell.latency();
     rows.push_back({visible(label(plan, plan.cells[i])), with_commas(cell.runs()),
                     with_commas(cell.held), with_commas(cell.violated),
-                    with_commas(cell.inconclusive), failed_share(latency), ok_per_second(cell),
-                    latency.requests == 0 ? "-" : rounded(latency.p50),
+                    with_commas(cell.inconclusive), failed_share(latency), open_share(cell),
+                    ok_per_second(cell), latency.requests == 0 ? "-" : rounded(latency.p50),
                     figure(latency.p99, cell.p99)});
   }
   std::string text = table(rows);
@@ -62,6 +62,11 @@ std::string cells(const SweepResult& result) {
     text += "  and " + with_commas(plan.cells.size() - shown) + " more in grid.csv\n";
   }
   if (result.sum().failures.count() > 0) text += "  " + std::string(failures_count) + "\n";
+  const std::vector<CellTotals>& all = result.totals().cells;
+  if (std::any_of(all.begin(), all.end(),
+                  [](const CellTotals& cell) { return is_backlog(cell.open, cell.invoked); })) {
+    text += "  the latencies omit most requests that were open at the end; many mean overload\n";
+  }
   return text;
 }
 
@@ -151,7 +156,7 @@ std::string headline(const SweepResult& result, const Painter& paint) {
       text = paint(Color::yellow, "INCONCLUSIVE");
       break;
   }
-  text += "  " + claim(result.sum());
+  text += "  " + claim(result);
   if (result.sum().violated > 0 && result.as_expected()) text += ", as expected";
   if (result.part().ended == SweepEnd::interrupted) {
     text += ", " + paint(Color::yellow, "INCOMPLETE: it was interrupted");
@@ -182,7 +187,7 @@ std::string failures(const SweepResult& result, const std::string& results, cons
     const std::string where =
         result.plan().single() ? "" : visible(label(result.plan(), cell)) + ", ";
     text += wrapped(paint(Color::bold, kind.property) + " after " + kind.how);
-    text += wrapped("  " + share(kind.runs, result.sum().runs()) + ", first " + where + "seed " +
+    text += wrapped("  " + share(kind, result.sum()) + ", first " + where + "seed " +
                     std::to_string(kind.first.seed));
     text += wrapped("  " + kind.first.sentence);
     if (!kind.shrunk.empty()) text += wrapped("  smallest schedule found: " + kind.shrunk);
@@ -232,11 +237,7 @@ std::string sweep_text(const SweepResult& result, const std::string& results, bo
   }
   text += headline(result, paint);
   text += failures(result, results, paint, consent);
-  if (sum.first_inconclusive) {
-    text += wrapped("inconclusive: " + with_commas(sum.inconclusive) + ", first seed " +
-                    std::to_string(sum.first_inconclusive->seed) + ": " +
-                    sum.first_inconclusive->sentence);
-  }
+  for (const std::string& each : reservations(result)) text += wrapped(visible(each));
   text += labelled("results", visible(results));
   text += labelled("page", visible(results) + "/report.html");
   const std::string plot = plot_command(results);

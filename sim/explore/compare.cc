@@ -77,7 +77,7 @@ Measured measure_run(const Scenario& scenario, const volatile int* interrupted) 
   m.invoked = outcome.invoked;
   m.open = outcome.open;
   m.figures = figures_of(all_requests(m.answered, m.failed),
-                         static_cast<std::int64_t>(throughput_milli(outcome)));
+                         static_cast<std::int64_t>(outcome.throughput.milli()));
   if (outcome.statistics) {
     m.settled = m.figures;
     constexpr std::array<Metric, 3> metrics{Metric::mean, Metric::p50, Metric::p99};

@@ -36,6 +36,7 @@ Forks::Forks(const Scenario& scenario, const RunOutcome& outcome, std::uint64_t 
   const Violation& first = outcome.violations.front();
   violation_ = std::clamp<std::uint64_t>(first.event.value, 1, again.counters.events);
   const Time enough = saturating_add(saturating_add(first.at, first.at - Time{}), {1'000'000'000});
+  scenario_.until.reset();
   scenario_.duration = std::max(scenario_.duration, enough - Time{});
 }
 

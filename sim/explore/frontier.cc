@@ -18,13 +18,19 @@ struct ProbedRun {
   std::uint64_t answered = 0;
   std::uint64_t failed = 0;
   Figures measures;
+  std::uint64_t invoked = 0;
+  std::uint64_t open = 0;
 };
 
 ProbedRun probe_run(const Scenario& scenario, const std::vector<Requirement>& required) {
   const RunOutcome outcome = run(scenario);
   ProbedRun probed{outcome.violations.empty() ? "" : outcome.violations.front().property,
-                   outcome.verdict == Verdict::inconclusive, outcome.latencies.count(),
-                   outcome.failures.count(), measures_of(outcome)};
+                   outcome.verdict == Verdict::inconclusive,
+                   outcome.latencies.count(),
+                   outcome.failures.count(),
+                   measures_of(outcome),
+                   outcome.invoked,
+                   outcome.open};
   for (const auto& [measure, at_least, bound] : required) {
     const Figure* got = probed.measures.find(measure.name);
     const bool met = !probed.inconclusive && got != nullptr &&
@@ -48,6 +54,8 @@ FrontierProbe probe_seeds(const Scenario& base, const std::vector<Requirement>& 
     const ProbedRun& each = runs[i];
     probe.requests += each.answered + each.failed;
     probe.failed += each.failed;
+    probe.invoked += each.invoked;
+    probe.open += each.open;
     for (std::size_t k = 0; k < required.size(); ++k) {
       if (const Figure* got = each.measures.find(required[k].measure.name)) {
         probe.measured[k].add(got->value);

@@ -40,6 +40,8 @@ struct FrontierProbe {
   std::vector<OverRuns> measured;                   // by requirement
   std::uint64_t requests = 0;                       // see sim/measure/latency.h
   std::uint64_t failed = 0;
+  std::uint64_t invoked = 0;
+  std::uint64_t open = 0;        // at the end of the runs
   std::uint64_t first_seed = 0;  // the first seed with a violation
 };
 

@@ -34,7 +34,7 @@ Figures measures_of(const RunOutcome& outcome) {
   add(mean_measure, static_cast<Wide>(latency.mean.ns));
   add(p50_measure, static_cast<Wide>(latency.p50.ns));
   add(p99_measure, static_cast<Wide>(latency.p99.ns));
-  add(throughput_measure, throughput_milli(outcome), 1000);
+  add(throughput_measure, outcome.throughput.milli(), 1000);
   return all;
 }
 

@@ -213,6 +213,7 @@ std::optional<Profile> find_profile(std::string_view name) {
 Scenario with_random_faults(const Scenario& scenario, const Profile& profile, std::uint64_t seed) {
   Scenario s = scenario;
   s.seed = seed;
+  s.has_random_faults = true;
   Stream random(seed, Purpose::swarm, 0);
   const bool other_options = profile.knobs.happens(random.next());
   const bool other_network = profile.network.happens(random.next());
@@ -229,7 +230,7 @@ Scenario with_random_faults(const Scenario& scenario, const Profile& profile, st
   context.servers = s.server_count();
   context.clients = s.client_count();
   context.inactivity_timeout = inactivity_timeout_of(s);
-  context.duration = s.duration;
+  context.duration = s.length();
   context.forgets = s.groups.front().algorithm->forgets;
   context.all_groups = has_connected_groups(s);
   for (const std::string_view timer : s.groups.front().algorithm->timers) {
@@ -244,6 +245,7 @@ Scenario with_random_faults(const Scenario& scenario, const Profile& profile, st
   if (s.workload && profile.liveness > 0 && !s.check.liveness && !s.check.excepts(Liveness::name)) {
     s.check.liveness = Liveness{};
     s.check.liveness->patience = profile.liveness;
+    s.check.liveness->optional = s.until || s.workload->is_finite();
     s.check.progress.reset();
   }
   return s;

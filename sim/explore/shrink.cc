@@ -254,6 +254,9 @@ void ShrinkSearch::fix_and_reduce() {
   result_.reproduced = make_explicit();
   if (!result_.reproduced) return;
   drop_checks();
+  if (result_.scenario.until) attempt_change([](Scenario& s) { s.until.reset(); });
+  if (result_.scenario.has_random_faults)
+    attempt_change([](Scenario& s) { s.has_random_faults = false; });
   truncate();
   script_operations();
   simplify_network();

@@ -119,6 +119,11 @@ struct Workload {
   Duration start;
   std::optional<Duration> stop;
   std::optional<InferenceWorkload> inference;
+  // Whether the requests come to an end of their own.
+  bool is_finite() const {
+    return script || stop || std::holds_alternative<Replay>(arrivals) ||
+           (inference && !inference->trace.empty());
+  }
   std::string problem() const {
     const auto* replay = std::get_if<Replay>(&arrivals);
     if (replay == nullptr) return {};

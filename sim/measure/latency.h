@@ -32,6 +32,11 @@ inline constexpr std::string_view failures_count =
 Histogram all_requests(const Histogram& answered, const Histogram& failed);
 LatencyFigures latency_figures(const Histogram& answered, const Histogram& failed);
 
+// Whether more than 1 % of the requests were open at the end. Every run ends with some open
+// requests, but with so many, the failed share and the latencies of the others may hide an
+// overload.
+inline bool is_backlog(std::uint64_t open, std::uint64_t invoked) { return open * 100 > invoked; }
+
 // Formats a share with three digits: "16.2 %". Never rounds to "0 %" or "100 %".
 std::string share_text(std::uint64_t part, std::uint64_t whole);
 // Formats a share for files: "0.162000000". With nine decimals, plots round to the same three

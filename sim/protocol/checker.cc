@@ -33,6 +33,10 @@ void Checker::raise(const HeardFact& heard, const Sentence& sentence,
       {std::string(property_), sentence, heard.event, heard.at, heard.node, std::move(witnesses)});
 }
 
+void Checker::undecided(const Sentence& why) const {
+  if (decisions_->why_undecided.empty()) decisions_->why_undecided = why.text();
+}
+
 std::span<const CheckInfo> checks() { return all_checks(); }
 std::span<const CheckExtension> check_extensions() { return all_check_extensions(); }
 

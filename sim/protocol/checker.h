@@ -41,8 +41,9 @@ struct Group {
   std::string name;
   std::vector<NodeId> nodes;  // ascending
   QuorumSystem quorums = {};
-  std::string_view algorithm = {};  // empty for the clients
-  std::string_view detector = {};   // the failure detector that runs beside it, if any
+  std::string_view algorithm = {};   // empty for the clients
+  std::string_view detector = {};    // the failure detector that runs beside it, if any
+  bool has_finite_workload = false;  // clients that may stop asking before the run ends
 
   bool is_quorum(Phase phase, const std::vector<NodeId>& some) const {
     return ballast::is_quorum(quorums, phase, nodes, some);
@@ -76,14 +77,23 @@ class FactListener {
   virtual void clock_changed(NodeId /*node*/, const ClockChange& /*change*/) {}
 };
 
+// The work of all checkers of one property.
+struct CheckDecisions {
+  std::uint64_t count = 0;
+  std::string why_undecided;
+};
+
 class Checker : public FactListener {
  public:
   // A fault begins or ceases to make the node slow or its clock wrong, which excuses missed
   // deadlines. A pause or a clock jump is reported once, when it is over, with `begins` false.
   virtual void impaired(NodeId /*node*/, bool /*begins*/, Time /*at*/) {}
 
-  // The run has ended without a violation.
+  // The run has reached its end without a violation.
   virtual void finish(Time /*at*/, EventId /*last*/) {}
+  // A budget, an interrupt or `until` has ended the run early. A check may still raise a violation
+  // of safety, but must accuse nobody of a missed deadline.
+  virtual void cut_short(Time /*at*/, EventId /*last*/) {}
 
  protected:
   // Reports a violation that came to light at `heard`. The witnesses are the earlier events whose
@@ -93,9 +103,15 @@ class Checker : public FactListener {
   [[gnu::cold]] void raise(const HeardFact& heard, const Sentence& sentence,
                            std::vector<EventId> witnesses) const;
 
+  // For a check with CheckInfo::counts_decisions: the property could have broken here.
+  void decided() const { ++decisions_->count; }
+  // Says at the end of a run what the check has left open, and what to change.
+  [[gnu::cold]] void undecided(const Sentence& why) const;
+
  private:
   friend class Checks;
   std::string_view property_;
+  CheckDecisions* decisions_ = nullptr;
   Violations* violations_ = nullptr;
 };
 
@@ -148,16 +164,13 @@ class Subscriptions {
   }
 
   // Returns the one tracker of class T in this scope. A tracker hears each fact before the
-  // checkers do. A tracker that builds on another one calls this before hear(). Reports count
-  // all facts of the tracker as judged by this check, or only the kinds Fs if any are named.
+  // checkers do. A tracker that builds on another one calls this before hear(). The story of a
+  // violation shows all facts of the tracker, or only the kinds Fs if any are named.
   template <class T, class... Fs>
   T* tracker() {
     const FactSet judged = facts<Fs...>();
     return static_cast<T*>(find_tracker(factory_of<T>, sizeof...(Fs) == 0 ? nullptr : &judged));
   }
-
-  // Reports say that the check has judged nothing unless a node has stated a fact of this kind.
-  virtual void applies_after(const FactKind& kind) = 0;
 
   // Asks for the calls of a WorldWatcher. This slows down every message, so a check should ask only
   // if Group::algorithm needs it.
@@ -202,6 +215,13 @@ struct CheckInfo {
   CheckScope scope = CheckScope::group;
   // If one fact breaks several properties, they are reported by rank, and then by name.
   int rank = 1000;
+  // A check counts towards a pass only if it has decided something. Usually each fact that it hears
+  // is a decision. A check that waits for a deadline or for a certain situation sets this member,
+  // and calls Checker::decided().
+  bool counts_decisions = false;
+  // The check judges objectives that the scenario states for its own faults. One that stays
+  // undecided makes the run inconclusive. Under random faults the check is not finished.
+  bool judges_objectives = false;
   const ListenerFactory* factory = nullptr;  // of a Checker; RegisterCheck sets it
 };
 

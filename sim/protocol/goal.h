@@ -2,7 +2,10 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string_view>
+
+#include "sim/protocol/request.h"
 
 namespace ballast {
 
@@ -11,6 +14,11 @@ namespace ballast {
 struct GoalInfo {
   std::string_view name;
   std::string_view doc;  // as a sentence
+  // If this is set, the goal is the algorithm's basic work. A run that misses it has given the
+  // algorithm nothing to do and is inconclusive; the text says so, and what to change.
+  std::string_view if_idle = {};
+  // A sweep whose workload lacks this operation is not expected to reach the goal.
+  std::optional<Operation> needs = {};
 };
 
 constexpr std::size_t most_goals = 64;

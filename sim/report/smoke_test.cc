@@ -99,7 +99,7 @@ std::optional<SmokeTest> talk(const foreign::Launch& launch, std::uint64_t nodes
   const RunOutcome outcome = run(with_listener(*scenario, conversation));
   result.verdict = outcome.verdict;
   for (const CheckTally& check : outcome.checks) {
-    if (check.heard > 0) result.checks.push_back(check.property);
+    if (check.decided > 0) result.checks.push_back(check.property);
   }
   if (!outcome.violations.empty()) {
     const Violation& first = outcome.violations.front();

@@ -66,7 +66,7 @@ void write_operations(JsonWriter& w, const RunOutcome& outcome) {
   w.member("invoked", outcome.invoked).member("ok", outcome.ok).member("fail", outcome.fail);
   w.member("info", outcome.info).member("open", outcome.open);
   w.key("ok_per_second");
-  w.raw(fixed_point(static_cast<std::int64_t>(throughput_milli(outcome)), 3));
+  w.raw(fixed_point(static_cast<std::int64_t>(outcome.throughput.milli()), 3));
   w.end_object();
   w.key("latency_ns").begin_object();
   w.member("count", latency.requests).member("failed", latency.failed);
@@ -185,7 +185,12 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
   }
   w.end_object();
   w.key("checks").begin_object();
-  for (const CheckTally& tally : outcome.checks) w.member(tally.property, tally.heard);
+  for (const CheckTally& tally : outcome.checks) w.member(tally.property, tally.decided);
+  w.end_object();
+  w.key("undecided").begin_object();
+  for (const CheckTally& tally : outcome.checks) {
+    if (!tally.why_undecided.empty()) w.member(tally.property, tally.why_undecided);
+  }
   w.end_object();
   if (trace != nullptr) {
     w.key("trace").begin_object().member("level", name_of(trace->level()));

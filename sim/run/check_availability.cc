@@ -39,7 +39,11 @@ class AvailabilityCheck final : public RunCheck {
           now, diagnose_stall(run_.world, since, limit_));
   }
 
-  void report() override { tally(quorum_.was_exercised()); }
+  void finish() override {
+    if (!quorum_.has_lasted(limit_)) undecided(quorum_.why_too_short(limit_));
+  }
+
+  void report() override { tally(quorum_.has_lasted(limit_)); }
 
  private:
   Duration limit_;

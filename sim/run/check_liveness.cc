@@ -86,7 +86,7 @@ class LivenessCheck final : public RunCheck {
   void extend(RunExtension& extension) override {
     run_.injector.freeze();
     core_ = choose_core(run_.scenario, run_.world, run_.observer.voters());
-    if (!core_.why_none.empty()) return cannot_judge(core_.why_none);
+    if (!core_.why_none.empty()) return undecided(core_.why_none);
     heal_core();
     healed_ = run_.world.now();
     run_.observer.metrics().stop_statistics();
@@ -94,11 +94,16 @@ class LivenessCheck final : public RunCheck {
     ProgressDeadline deadline(healed_, backlog_delivered_at(core_.nodes, run_.world), budget_,
                               !run_.scenario.network.loss.is_zero());
     const Wait wait = wait_for_answers(extension, deadline);
+    if (wait == Wait::answered) decided_ = answered_;
     if (wait == Wait::timed_out) judge_silence(deadline);
     if (wait != Wait::stopped && answered_ > 0) run_.outcome.recovery = first_answer_ - healed_;
   }
 
-  void report() override { tally(begun_); }
+  void finish() override {
+    if (decided_ == 0 && run_.outcome.cut_short) undecided(cut_short_at(), spec_.optional);
+  }
+
+  void report() override { tally(decided_); }
 
  private:
   enum class Wait : std::uint8_t { answered, timed_out, stopped };
@@ -177,17 +182,20 @@ class LivenessCheck final : public RunCheck {
     const std::uint64_t open = run_.observer.history().open();
     const bool waiting = open > 0 && asks_until_answered(*run_.scenario.workload);
     if (begun_ == 0 && !waiting) {
-      return cannot_judge("no operation was begun after the healing at " + to_text(healed_));
+      return undecided("no operation was begun after the healing at " + to_text(healed_) +
+                           "; let the workload go on after the duration",
+                       spec_.optional);
     }
     if (deadline.too_few(begun_)) {
-      return cannot_judge("too few operations were begun to rule out message loss");
+      return undecided("too few operations were begun to rule out message loss", spec_.optional);
     }
     if (!unanswered_ && !waiting) {
-      return cannot_judge("the latest operation was answered, but the clients began no other for " +
-                          to_text(deadline.silence()) + "; raise \"patience\" or the request rate");
+      return undecided("the latest operation was answered, but the clients began no other for " +
+                           to_text(deadline.silence()) + "; raise \"patience\" or the request rate",
+                       spec_.optional);
     }
     if (!has_quorums(core_, world, run_.observer.voters())) {
-      return cannot_judge("the voters changed, and too few of them can start");
+      return undecided("the voters changed, and too few of them can start");
     }
     if (const auto later = nodes_competed() ? answer_with_other_seeds(world) : std::nullopt) {
       const Duration rounded{(later->ns / 1'000'000'000 + 1) * 1'000'000'000};
@@ -195,6 +203,7 @@ class LivenessCheck final : public RunCheck {
                           ", but chance can end that: with another seed one is answered within " +
                           to_text(rounded));
     }
+    decided_ = 1;
     std::vector<NodeId> servers = core_.nodes;
     std::erase_if(servers, [&](NodeId node) { return node.value > servers_; });
     raise(Sentence("the core {} was healed at {} with all clients; of {} operations {}, {} were "
@@ -214,6 +223,7 @@ class LivenessCheck final : public RunCheck {
   LivelockDetector livelock_;
   std::uint64_t slowdown_ = first_slowdown;
   std::uint64_t contests_before_ = 0;  // at the last sign of progress
+  std::uint64_t decided_ = 0;
   Time healed_;
   // These four refer to the operations that began after the healing.
   std::uint64_t begun_ = 0;

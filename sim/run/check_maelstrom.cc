@@ -69,8 +69,10 @@ class MaelstromCheck final : public RunCheck {
                                         {}});
     } else if (!sentence.empty()) {
       cannot_judge(sentence.text());
+    } else if (is_eventual(options_.workload) && run_.outcome.cut_short) {
+      undecided(cut_short_at());
     } else if (is_eventual(options_.workload) && (updates_ == 0 || !reading_)) {
-      cannot_judge(reading_ ? "no update succeeded" : "the run ended without final reads");
+      undecided(reading_ ? "no update succeeded" : "the run ended without final reads");
     }
   }
 

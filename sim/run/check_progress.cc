@@ -81,27 +81,31 @@ class ProgressCheck final : public RunCheck {
 
   void finish() override {
     const std::optional<Time> healed = run_.injector.healed_at();
-    if (!healed) return cannot_judge("a fault had not ended when the run did");
-    if (first_.attempt == Time::max()) {
-      return cannot_judge("no operation began after the last fault ended at " + to_text(*healed));
-    }
     const Duration within = run_.scenario.check.progress->within;
     const Time deadline = saturating_add(first_.attempt, within);
-    if (first_.answer <= deadline) return;
-    if (deadline > run_.world.now()) {
-      return cannot_judge("the run ended at " + to_text(run_.world.now()) +
-                          ", before the deadline at " + to_text(deadline));
+    decided_ = healed && first_.answer != Time::max() && first_.answer <= deadline;
+    if (decided_) return;
+    if (run_.outcome.cut_short) return undecided(cut_short_at());
+    if (!healed) return undecided("a fault had not ended when the run did");
+    if (first_.attempt == Time::max()) {
+      return undecided("no operation began after the last fault ended at " + to_text(*healed));
     }
+    if (deadline > run_.world.now()) {
+      return undecided("the run ended at " + to_text(run_.world.now()) +
+                       ", before the deadline at " + to_text(deadline));
+    }
+    decided_ = true;
     raise(Sentence("the last fault ended at {}, but of the operations begun from {} on none was "
                    "answered within {}",
                    *healed, first_.attempt, within),
           deadline, StallEvidence{first_.attempt, diagnose_aftermath(run_, *healed)});
   }
 
-  void report() override { tally(first_.attempt != Time::max()); }
+  void report() override { tally(decided_); }
 
  private:
   FirstOperations first_;
+  bool decided_ = false;
 };
 
 }  // namespace

@@ -79,7 +79,7 @@ class RecoveryCheck final : public RunCheck {
     const Scenario& scenario = run_.scenario;
     run_.injector.freeze();
     const Core core = choose_core(scenario, run_.world, run_.observer.voters());
-    if (!core.why_none.empty()) return cannot_judge(core.why_none);
+    if (!core.why_none.empty()) return undecided(core.why_none);
     heal(with_reserves(core), scenario.server_count(), true, run_.world);
     run_.observer.metrics().stop_statistics();
     const Duration period = inactivity_timeout_of(scenario) * scenario.check.recovery->patience;
@@ -92,9 +92,10 @@ class RecoveryCheck final : public RunCheck {
     const std::uint64_t answered = run_.observer.history().ended(Completion::ok) - before;
     const std::uint64_t baseline = answered_without_faults(scenario, from, to);
     if (baseline == 0) {
-      return cannot_judge("without its faults the run answers nothing from " + to_text(from) +
-                          " to " + to_text(to));
+      return undecided("without its faults the run answers nothing from " + to_text(from) + " to " +
+                       to_text(to));
     }
+    decided_ = true;
     // The arrivals of the two runs differ, so allow four standard deviations of the difference of
     // two Poisson counts.
     const std::uint64_t wanted = scenario.check.recovery->share.of(baseline);
@@ -107,6 +108,12 @@ class RecoveryCheck final : public RunCheck {
           to, std::move(evidence));
   }
 
+  void finish() override {
+    if (!decided_ && run_.outcome.cut_short) undecided(cut_short_at());
+  }
+
+  void report() override { tally(decided_); }
+
  private:
   // Returns false if the run stops earlier.
   bool run_until(Time end, RunExtension& extension) {
@@ -116,6 +123,8 @@ class RecoveryCheck final : public RunCheck {
     run_.world.advance(end);
     return true;
   }
+
+  bool decided_ = false;
 };
 
 }  // namespace

@@ -29,7 +29,11 @@ class StableLeaderCheck final : public RunCheck {
           now, diagnose_leadership(run_.world, since, limit_, run_.observer.leadership(), tenure_));
   }
 
-  void report() override { tally(quorum_.was_exercised()); }
+  void finish() override {
+    if (!quorum_.has_lasted(limit_)) undecided(quorum_.why_too_short(limit_));
+  }
+
+  void report() override { tally(quorum_.has_lasted(limit_)); }
 
  private:
   Duration tenure_;

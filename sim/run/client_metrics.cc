@@ -1,11 +1,16 @@
 #include "sim/run/client_metrics.h"
 
+#include <algorithm>
+
 #include "sim/scenario/offered_load.h"
 
 namespace ballast {
 
 ClientMetrics::ClientMetrics(const Scenario& scenario, const HistoryRecorder& history, bool sampled)
-    : history_(history), first_client_(scenario.server_count() + 1), sampled_(sampled) {
+    : history_(history),
+      workload_(scenario.workload),
+      first_client_(scenario.server_count() + 1),
+      sampled_(sampled) {
   if (!scenario.statistics) return;
   const KnownMeans known = known_means(scenario);
   steady_.emplace(*scenario.statistics, known);
@@ -20,7 +25,14 @@ ClientMetrics::ClientMetrics(const Scenario& scenario, const HistoryRecorder& hi
 void ClientMetrics::record(const HistoryLine& line) {
   const ClientOperation& op = *line.operation;
   if (steady_ && measuring_) measure(line);
-  if (line.invocation) return occupancy_.enter(op.invoked);
+  OperationTally& tally = operations_[static_cast<std::size_t>(op.operation)];
+  if (line.invocation) {
+    ++tally.invoked;
+    first_invocation_ = std::min(first_invocation_, op.invoked);
+    return occupancy_.enter(op.invoked);
+  }
+  tally.ok += op.succeeded();
+  last_return_ = op.returned;
   const Duration waited = op.returned - op.invoked;
   occupancy_.leave(op.returned, waited);
   if (sampled_) interval_latencies_.record(history_.counted(op.outcome, waited));
@@ -35,6 +47,19 @@ void ClientMetrics::measure(const HistoryLine& line) {
     steady_->ended(op.number, op.outcome == Completion::ok,
                    history_.counted(op.outcome, op.returned - op.invoked));
   }
+}
+
+// A finite workload runs until its last request has ended, so that a backlog lowers the rate.
+Throughput ClientMetrics::throughput(Time now) const {
+  if (!workload_) return {};
+  const Time from = workload_->script ? first_invocation_ : Time{} + workload_->start;
+  Time to = now;
+  if (workload_->is_finite() && history_.open() == 0) {
+    const Time stop = workload_->stop && !workload_->script ? Time{} + *workload_->stop : Time{};
+    to = std::min(now, std::max(stop, last_return_));
+  }
+  if (to <= from) return {};
+  return {history_.ended(Completion::ok), static_cast<std::uint64_t>((to - from).ns)};
 }
 
 bool ClientMetrics::balances(Time at) const {

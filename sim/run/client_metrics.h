@@ -8,6 +8,7 @@
 #include "sim/load/history.h"
 #include "sim/measure/occupancy.h"
 #include "sim/measure/steady_state.h"
+#include "sim/run/run.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast {
@@ -21,6 +22,10 @@ class ClientMetrics {
   // Excludes later operations from the statistics, because a check is about to change the load.
   void stop_statistics() { measuring_ = false; }
 
+  const auto& operations() const { return operations_; }
+  // The throughput from the start of the workload to `now`, or to the end of a finite workload.
+  Throughput throughput(Time now) const;
+
   // Null unless the scenario asks for statistics.
   SteadyState* steady() { return steady_ ? &*steady_ : nullptr; }
   Histogram& interval_latencies() { return interval_latencies_; }
@@ -31,6 +36,10 @@ class ClientMetrics {
   void measure(const HistoryLine& line);
 
   const HistoryRecorder& history_;
+  const std::optional<Workload>& workload_;
+  decltype(RunOutcome::operations) operations_{};
+  Time first_invocation_ = Time::max();
+  Time last_return_;
   Occupancy occupancy_;
   std::optional<SteadyState> steady_;
   std::vector<Stream> works_;  // by client; empty without control variates

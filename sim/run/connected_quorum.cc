@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "sim/base/text.h"
+
 namespace ballast {
 namespace {
 
@@ -57,8 +59,15 @@ bool ConnectedQuorum::update(const RunContext& run) {
     invoked_before_ = invoked;
   }
   has_requests_ = invoked != invoked_before_;
-  exercised_ = exercised_ || (exists_ && has_requests_);
+  if (exists_ && (has_requests_ || !run.scenario.workload)) {
+    longest_ = std::max(longest_, run.world.now() - since_);
+  }
   return exists_;
+}
+
+std::string ConnectedQuorum::why_too_short(Duration limit) const {
+  return "the limit is " + to_text(limit) + ", but no connected quorum with requests lasted " +
+         "that long; raise \"duration\", or lower \"patience\"";
 }
 
 }  // namespace ballast

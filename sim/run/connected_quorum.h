@@ -18,8 +18,10 @@ class ConnectedQuorum {
   Time since() const { return since_; }
   // Whether a client has begun an operation since that change.
   bool has_requests() const { return has_requests_; }
-  // Whether a client has ever begun an operation while a connected quorum existed.
-  bool was_exercised() const { return exercised_; }
+  // Whether clients have had a connected quorum for longer than `limit` without a change. A check
+  // with that limit can fail only then.
+  bool has_lasted(Duration limit) const { return longest_ > limit; }
+  std::string why_too_short(Duration limit) const;
 
  private:
   std::uint64_t seen_changes_ = ~std::uint64_t{0};
@@ -27,7 +29,7 @@ class ConnectedQuorum {
   Time since_;
   bool exists_ = false;
   bool has_requests_ = false;
-  bool exercised_ = false;
+  Duration longest_;
 };
 
 }  // namespace ballast

@@ -11,12 +11,27 @@ namespace {
 std::vector<GoalTally> count_goals(const Scenario& scenario, const World& world) {
   std::vector<GoalTally> all;
   std::vector<const AlgorithmInfo*> seen;
+  const std::vector<Operation> asked =
+      scenario.workload ? operations_of(*scenario.workload) : std::vector<Operation>{};
   for (const NodeGroup& group : scenario.groups) {
     if (std::find(seen.begin(), seen.end(), group.algorithm) != seen.end()) continue;
     seen.push_back(group.algorithm);
+    const bool demanded =
+        !scenario.workload ||
+        std::any_of(scenario.groups.begin(), scenario.groups.end(), [&](const NodeGroup& other) {
+          return other.algorithm == group.algorithm && scenario.gets_workload(other);
+        });
+    const std::uint64_t open = group.algorithm->open_goals(group.config);
     for (std::size_t goal = 0; goal < group.algorithm->goals.size(); ++goal) {
-      GoalTally tally{group.algorithm->name, group.algorithm->goals[goal].name, 0,
-                      (group.algorithm->open_goals(group.config) >> goal & 1) != 0};
+      const GoalInfo& info = group.algorithm->goals[goal];
+      const bool lacks_operation =
+          demanded && info.needs && std::count(asked.begin(), asked.end(), *info.needs) == 0;
+      GoalTally tally{group.algorithm->name,
+                      info.name,
+                      0,
+                      (open >> goal & 1) != 0 && !lacks_operation,
+                      demanded,
+                      info.if_idle};
       for (std::uint32_t node = 1; node <= scenario.server_count(); ++node) {
         const auto& reached = world.reached({node});
         const bool its_own = world.process({node}).algorithm() == group.algorithm->name;
@@ -78,10 +93,13 @@ RunOutcome& RunOutcome::operator=(const RunOutcome& other) { return *this = RunO
 RunOutcome& RunOutcome::operator=(RunOutcome&&) noexcept = default;
 RunOutcome::~RunOutcome() = default;
 
-std::uint64_t throughput_milli(const RunOutcome& outcome) {
-  const auto elapsed = static_cast<std::uint64_t>(outcome.ended.ns);
-  if (elapsed == 0) return 0;
-  return static_cast<std::uint64_t>(static_cast<Wide>(outcome.ok) * 1'000'000'000'000 / elapsed);
+void RunOutcome::lack(std::string reason) {
+  reasons.push_back(std::move(reason));
+  ++lacks;
+}
+
+std::uint64_t Throughput::milli() const {
+  return ns == 0 ? 0 : static_cast<std::uint64_t>(static_cast<Wide>(ok) * 1'000'000'000'000 / ns);
 }
 
 }  // namespace ballast

@@ -22,6 +22,7 @@ class Runner final : public RunExtension {
         injector_(scenario.faults, scenario.named_groups(), scenario.seed),
         observer_(scenario, options, injector_),
         sampler_(context(), options.recorder),
+        until_(scenario.until ? Time{} + *scenario.until : Time::max()),
         reseed_at_(options.reseed ? options.reseed->after_event : never) {
     if (options.check) checks_ = make_run_checks(context());
     for (const auto& check : checks_) {
@@ -36,6 +37,8 @@ class Runner final : public RunExtension {
     reseed();
     stopped_ = observer_.has_violation(world_);
     run_duration();
+    outcome_.throughput = observer_.metrics().throughput(world_.now());
+    if (!stopped_ && !converged_ && scenario_.length() < scenario_.duration) stop_at_until();
     if (within_fault_model()) {
       for (const auto& check : checks_) {
         if (!stopped_ && observer_.violations().empty()) check->extend(*this);
@@ -46,7 +49,11 @@ class Runner final : public RunExtension {
   }
 
   Result step(Time limit) override {
-    if (!world_.step(limit)) return Result::idle;
+    if (!world_.step(std::min(limit, until_))) {
+      if (limit <= until_) return Result::idle;
+      stop_at_until();
+      return Result::stopped;
+    }
     stopped_ = observer_.has_violation(world_);
     if (world_.counters().events >= next_poll_) poll();
     return stopped_ ? Result::stopped : Result::executed;
@@ -59,7 +66,7 @@ class Runner final : public RunExtension {
 
   // Executes the events of the scenario's duration, pausing for each fault and each sample.
   void run_duration() {
-    const Time end = Time{} + scenario_.duration;
+    const Time end = Time{} + scenario_.length();
     while (!stopped_ && !converged_) {
       const Time pause = std::min({injector_.next_at(), sampler_.next_at(), end});
       if (!execute_until(pause - Duration{1})) continue;
@@ -99,10 +106,15 @@ class Runner final : public RunExtension {
     reseed();
     prefixes_.look(world_);
     if (options_.progress != nullptr) options_.progress->reached(world_.now(), events);
-    if (!stopped_) stopped_ = over_budget(events);
+    if (!stopped_) stopped_ = outcome_.cut_short = over_budget(events);
     converged_ = converged_ || (observer_.metrics().steady() != nullptr &&
                                 observer_.metrics().steady()->enough());
     next_poll_ = std::min({(events | 0xFF) + 1, scenario_.budget.events, reseed_at_});
+  }
+
+  void stop_at_until() {
+    world_.advance(until_);
+    stopped_ = outcome_.cut_short = true;
   }
 
   // Applies RunOptions::reseed once its event has been executed.
@@ -150,7 +162,7 @@ class Runner final : public RunExtension {
     sampler_.finish();
     outcome_.figures = observer_.measure(world_.now(), world_.last_event());
     if (options_.check && observer_.violations().empty()) {
-      observer_.finish(world_.now(), world_.last_event());
+      observer_.finish(world_.now(), world_.last_event(), outcome_.cut_short);
       for (const auto& check : checks_) check->finish();
     }
     ClientMetrics& metrics = observer_.metrics();
@@ -159,7 +171,8 @@ class Runner final : public RunExtension {
     observer_.report(outcome_);
     for (const auto& check : checks_) check->report();
     // A request that a violation or a budget cut short does not count as failed.
-    outcome_.failures = observer_.history().failures(stopped_ ? Time{} : world_.now());
+    const bool is_on_time = !stopped_ || world_.now() == until_;
+    outcome_.failures = observer_.history().failures(is_on_time ? world_.now() : Time{});
     outcome_.faults = injector_.fired();
     outcome_.prefixes = prefixes_.take();
     if (metrics.steady() != nullptr) outcome_.statistics = metrics.steady()->report();
@@ -176,9 +189,10 @@ class Runner final : public RunExtension {
   PrefixTaker prefixes_;
   std::vector<std::unique_ptr<RunCheck>> checks_;
   std::vector<RunCheck*> event_checks_;
+  const Time until_;
   std::uint64_t next_poll_ = 0;  // a number of events
   std::uint64_t reseed_at_;      // a number of events
-  bool stopped_ = false;         // by a violation, a budget or an interrupt
+  bool stopped_ = false;         // by a violation, or because the run is cut short
   bool converged_ = false;       // the statistics have reached the requested precision
 };
 

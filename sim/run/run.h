@@ -1,6 +1,7 @@
 // Runs a scenario: builds its world, executes its events, and judges the outcome.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -47,7 +48,8 @@ class Recorder : public Observer {
 
 struct CheckTally {
   std::string property;
-  std::uint64_t heard = 0;  // facts or operations judged; with 0, the check proves nothing
+  std::uint64_t decided = 0;  // facts, deadlines or operations; with 0, the check proves nothing
+  std::string why_undecided = {};  // what the check has left open, if it knows
 };
 
 // The number of times that any node reached a coverage goal.
@@ -55,7 +57,10 @@ struct GoalTally {
   std::string_view algorithm;
   std::string_view goal;
   std::uint64_t count = 0;
-  bool open = true;  // reachable with the options of this run
+  bool open = true;  // reachable with the options and operations of this run
+  // False for a service behind the workload's target. Few sweeps drive it to all its goals.
+  bool demanded = true;
+  std::string_view if_idle = {};  // see GoalInfo
 };
 
 // The fingerprint after every `interval` events, for finding where two runs diverge.
@@ -64,9 +69,33 @@ struct PrefixHashes {
   std::vector<std::uint64_t> hashes;
 };
 
+// The operations of one kind.
+struct OperationTally {
+  std::uint64_t invoked = 0;
+  std::uint64_t ok = 0;
+};
+
+// The successful operations of the workload, and the time in which it ran. Neither includes a
+// phase that a check adds after the duration.
+struct Throughput {
+  std::uint64_t ok = 0;
+  std::uint64_t ns = 0;
+
+  // In thousandths per second.
+  std::uint64_t milli() const;
+  void add(const Throughput& other) {
+    ok += other.ok;
+    ns += other.ns;
+  }
+  static constexpr auto fields =
+      Fields{field("ok", &Throughput::ok).needed(), field("ns", &Throughput::ns).needed()};
+};
+
 struct RunOutcome {
   Verdict verdict = Verdict::inconclusive;
   std::vector<std::string> reasons;    // why inconclusive
+  std::size_t lacks = 0;               // how many of the reasons were added by lack()
+  bool cut_short = false;              // by a budget, an interrupt or `until`
   std::vector<std::string> notes;      // such as waived liveness, or a load beyond capacity
   std::vector<Violation> violations;   // all raised by one event
   std::optional<StallEvidence> stall;  // set if the first violation is a lack of progress
@@ -78,9 +107,11 @@ struct RunOutcome {
   std::uint64_t ok = 0;
   std::uint64_t fail = 0;
   std::uint64_t info = 0;
-  std::uint64_t open = 0;  // when the run ended
-  Histogram latencies;     // of operations that returned ok
-  Histogram failures;      // of the other operations; see sim/measure/latency.h
+  std::uint64_t open = 0;                                                    // when the run ended
+  std::array<OperationTally, enumerators(Operation{}).size()> operations{};  // by kind
+  Throughput throughput;
+  Histogram latencies;  // of operations that returned ok
+  Histogram failures;   // of the other operations; see sim/measure/latency.h
   // The time without a leader before each election; see Leadership::without().
   Histogram leaderless;
   std::uint64_t elections = 0;
@@ -106,6 +137,12 @@ struct RunOutcome {
 
   // Whether the verdict is the one that the scenario expects; true if it expects none.
   bool as_expected = true;
+
+  // Makes the run inconclusive for work that it has not shown, and that other seeds may show.
+  void lack(std::string reason);
+  // Whether the run is inconclusive for such reasons alone. A sweep counts a starved run, but may
+  // hold in spite of it.
+  bool is_starved() const { return verdict == Verdict::inconclusive && lacks == reasons.size(); }
 
   // Defined out of line, so that they are compiled once.
   RunOutcome();
@@ -146,8 +183,5 @@ Scenario as_it_happened(const Scenario& scenario, const RunOutcome& outcome);
 
 // The world of a scenario, ready to boot: for tests and tools that drive it themselves.
 World build_world(const Scenario& scenario);
-
-// Operations that returned ok per second of simulated time, in thousandths.
-std::uint64_t throughput_milli(const RunOutcome& outcome);
 
 }  // namespace ballast

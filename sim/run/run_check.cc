@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "sim/base/text.h"
+
 namespace ballast {
 
 void RunCheck::raise(const Sentence& sentence, Time at, StallEvidence stall) {
@@ -14,8 +16,18 @@ void RunCheck::cannot_judge(const std::string& reason) {
   run_.outcome.reasons.push_back(std::string(property_) + ": " + reason);
 }
 
-void RunCheck::tally(std::uint64_t judged) {
-  run_.outcome.checks.push_back({std::string(property_), judged});
+void RunCheck::undecided(const std::string& reason, bool optional) {
+  if (!why_undecided_.empty()) return;
+  why_undecided_ = reason;
+  if (!optional) run_.outcome.lack(std::string(property_) + ": " + reason);
+}
+
+std::string RunCheck::cut_short_at() const {
+  return "the run was cut short at " + to_text(run_.world.now());
+}
+
+void RunCheck::tally(std::uint64_t decided) {
+  run_.outcome.checks.push_back({std::string(property_), decided, why_undecided_});
 }
 
 std::vector<std::unique_ptr<RunCheck>> make_run_checks(const RunContext& run) {

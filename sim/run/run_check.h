@@ -29,7 +29,7 @@ class RunExtension {
   enum class Result : std::uint8_t {
     executed,
     idle,    // no event is due by the limit
-    stopped  // the event violated a property or exhausted a budget
+    stopped  // the event violated a property, or the run is cut short
   };
   virtual Result step(Time limit) = 0;
 
@@ -50,11 +50,11 @@ class RunCheck : public OperationListener {
   virtual bool watches_events() const { return false; }
   virtual void after_event() {}
 
-  // Runs a further phase after the duration. The runner skips this after a violation, an exhausted
-  // budget, or a fault outside the fault model.
+  // Runs a further phase after the duration. The runner skips this after a violation, a fault
+  // outside the fault model, or if the run was cut short.
   virtual void extend(RunExtension& /*extension*/) {}
 
-  // Judges a run that has ended without a violation.
+  // Judges a run that has ended without a violation, even if it was cut short.
   virtual void finish() {}
 
   // Calls tally(), however the run has ended.
@@ -63,15 +63,21 @@ class RunCheck : public OperationListener {
  protected:
   // Reports a lack of progress that became a violation at `at`.
   void raise(const Sentence& sentence, Time at, StallEvidence stall);
-  // Makes the run inconclusive.
+  // Makes the run inconclusive, and a sweep with it.
   void cannot_judge(const std::string& reason);
-  // Records how much the check has judged.
-  void tally(std::uint64_t judged);
+  // The run has given the check nothing to judge. The run is starved (see RunOutcome), unless the
+  // check is optional. The first reason counts.
+  void undecided(const std::string& reason, bool optional = false);
+  // The reason for that if the run was cut short.
+  std::string cut_short_at() const;
+  // Records how much the check has decided.
+  void tally(std::uint64_t decided);
 
   const RunContext run_;
 
  private:
   std::string_view property_;
+  std::string why_undecided_;
 };
 
 // Creates the checks that the scenario asks for.

@@ -38,6 +38,7 @@ std::vector<CheckInfo> wanted_checks(const Scenario& scenario, const RunOptions&
 RunObserver::RunObserver(const Scenario& scenario, const RunOptions& options,
                          FaultInjector& injector)
     : recorder_(options.recorder),
+      has_random_faults_(scenario.has_random_faults),
       injector_(injector),
       checks_(scenario.node_groups(), scenario.groups.size(), wanted_checks(scenario, options),
               meters()),
@@ -53,6 +54,7 @@ RunObserver::RunObserver(const Scenario& scenario, const RunOptions& options,
     if (history_.keeps() && scenario.groups[g].name == scenario.workload->target) target_ = g;
   }
   group_of_.insert(group_of_.end(), scenario.client_count(), clients_);
+  executed_.resize(group_of_.size());
 }
 
 OccurrenceMask RunObserver::wants() const {
@@ -91,6 +93,7 @@ OccurrenceMask RunObserver::wants() const {
     decided_[group] = std::max(decided_[group], decided->slot.value);
     if (group == target_) log_.decide(*decided);
   } else if (kind.executes_command) {
+    decided_[group] = std::max(decided_[group], ++executed_[seen.node.value]);
     if (group == target_) log_.execute(kind.executed(*seen.fact));
   } else if (seen.fact->is<Routed>()) {
     ++routed_;
@@ -182,13 +185,14 @@ void RunObserver::record(const HistoryLine& line) {
 void RunObserver::crashed(const Occurrence& seen) {
   leadership_.crashed(seen.node, seen.at);
   injector_.crashed(seen.node);
+  executed_[seen.node.value] = 0;
   for (const ClientOperation& op : history_.crashed(seen.node, seen.at)) {
     record({false, &op, seen.event});
   }
 }
 
-void RunObserver::finish(Time at, EventId last) {
-  checks_.finish(at, last);
+void RunObserver::finish(Time at, EventId last, bool cut_short) {
+  cut_short ? checks_.cut_short(at, last) : checks_.finish(at, last, has_random_faults_);
   checks_.release();
 }
 
@@ -201,8 +205,13 @@ std::uint64_t RunObserver::decisions() const {
 void RunObserver::report(RunOutcome& outcome) const {
   outcome.violations = checks_.violations().all();
   for (const Checks::Active& check : checks_.active()) {
-    outcome.checks.push_back({std::string(check.info.name), checks_.heard(check)});
+    const std::string& why = check.decisions.why_undecided;
+    outcome.checks.push_back({std::string(check.info.name), checks_.decided(check), why});
+    if (check.info.judges_objectives && !has_random_faults_ && !why.empty()) {
+      outcome.lack(std::string(check.info.name) + ": " + why);
+    }
   }
+  outcome.operations = metrics_.operations();
   outcome.invoked = history_.invoked();
   outcome.ok = history_.ended(Completion::ok);
   outcome.fail = history_.ended(Completion::fail);

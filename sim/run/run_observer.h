@@ -47,7 +47,7 @@ class RunObserver final : public Observer {
   }
   Figures measure(Time ended, EventId last) { return checks_.measure(ended, last); }
   // Finishes the safety checks and frees them: judging a long history needs as much memory again.
-  void finish(Time at, EventId last);
+  void finish(Time at, EventId last, bool cut_short);
   // Copies the violations and the counts into the outcome.
   void report(RunOutcome& outcome) const;
 
@@ -82,6 +82,7 @@ class RunObserver final : public Observer {
   void crashed(const Occurrence& seen);
 
   Recorder* recorder_;
+  bool has_random_faults_;
   FaultInjector& injector_;
   Checks checks_;
   // The nodes that have stated facts or booted since the last comparison: usually one or none.
@@ -108,6 +109,8 @@ class RunObserver final : public Observer {
   mutable bool sees_messages_ = false;  // as of the last wants()
 
   std::vector<std::uint64_t> decided_;  // the highest slot, by group
+  // For an algorithm without slots: the commands that each node has executed in its present life.
+  std::vector<std::uint64_t> executed_;
   std::uint64_t elections_ = 0;
   std::uint64_t routed_ = 0;
 };

@@ -7,7 +7,7 @@ namespace ballast {
 Sampler::Sampler(const RunContext& run, Recorder* recorder)
     : run_(run),
       recorder_(recorder),
-      interval_{std::max<std::int64_t>(1'000'000, run.scenario.duration.ns / 100)},
+      interval_{std::max<std::int64_t>(1'000'000, run.scenario.length().ns / 100)},
       next_at_(recorder == nullptr ? Time::max() : Time{} + interval_) {}
 
 void Sampler::take() {

@@ -8,17 +8,33 @@
 namespace ballast {
 namespace {
 
-void judge_faults(RunOutcome& outcome) {
+// Under random faults, a run may fail to do even its most basic work by chance.
+void doubt(const Scenario& scenario, std::string reason, RunOutcome& outcome) {
+  scenario.has_random_faults ? outcome.lack(std::move(reason))
+                             : outcome.reasons.push_back(std::move(reason));
+}
+
+void judge_faults(const Scenario& scenario, RunOutcome& outcome) {
   const bool any_fired = std::any_of(outcome.faults.begin(), outcome.faults.end(),
                                      [](const FiredFault& fault) { return fault.fired; });
   for (const FiredFault& fault : outcome.faults) {
     // A fault that a bound suppressed is acceptable, as long as some other fault fired.
     if (fault.fired || fault.fault.optional || (any_fired && !fault.why.empty())) continue;
-    outcome.reasons.push_back(
-        "the fault \"" + std::string(name_of(fault.fault.action)) + "\" due at " +
-        to_text(fault.fault.at) + " never fired: " +
-        (fault.why.empty() ? "its trigger or selector never matched" : fault.why));
+    doubt(scenario,
+          "the fault \"" + std::string(name_of(fault.fault.action)) + "\" due at " +
+              to_text(fault.fault.at) + " never fired: " +
+              (fault.why.empty() ? "its trigger or selector never matched" : fault.why),
+          outcome);
   }
+  const auto too_late = static_cast<std::uint64_t>(
+      std::count_if(scenario.faults.begin(), scenario.faults.end(), [&](const Fault& fault) {
+        return !fault.optional && fault.at > Time{} + scenario.length();
+      }));
+  if (too_late == 0 || !outcome.violations.empty()) return;
+  const std::string text =
+      "the run was cut short at " + to_text(Time{} + scenario.length()) + ", before ";
+  if (any_fired) return outcome.notes.push_back(text + with_commas(too_late) + " of its faults");
+  doubt(scenario, text + "its first fault", outcome);
 }
 
 bool serves_clients(const Scenario& scenario) {
@@ -36,7 +52,7 @@ std::string idleness(const Scenario& scenario, const RunOutcome& outcome) {
            "names its checks, as in \"check\": [\"election_safety\"]";
   }
   for (const CheckTally& tally : outcome.checks) {
-    if (tally.heard == 0)
+    if (tally.decided == 0)
       return "no operation was asked for, and " + tally.property + " judged nothing";
   }
   return {};
@@ -54,10 +70,48 @@ std::string without_answers(const Scenario& scenario, const RunOutcome& outcome)
   return text;
 }
 
+// A store that fails every read is linearizable, whatever it does with the writes.
+void judge_operations(const Workload& workload, RunOutcome& outcome) {
+  for (const Operation operation : operations_of(workload)) {
+    const OperationTally& tally = outcome.operations[static_cast<std::size_t>(operation)];
+    if (tally.ok > 0) continue;
+    const std::string name(name_of(operation));
+    outcome.lack(tally.invoked > 0
+                     ? "no " + name + " succeeded, of " + with_commas(tally.invoked) +
+                           " that were asked for"
+                     : "no " + name + " was asked for; raise its weight, the rate or the duration");
+  }
+}
+
+void judge_services(RunOutcome& outcome) {
+  for (const GoalTally& goal : outcome.goals) {
+    if (goal.count > 0 || goal.if_idle.empty()) continue;
+    outcome.lack(std::string(goal.algorithm) + " had nothing to do: " + std::string(goal.if_idle));
+  }
+}
+
+void judge_checks(const Scenario& scenario, RunOutcome& outcome) {
+  std::string reasons;
+  for (const CheckTally& tally : outcome.checks) {
+    if (tally.decided > 0) return;
+    if (!tally.why_undecided.empty()) reasons += "; " + tally.property + ": " + tally.why_undecided;
+  }
+  const bool named = scenario.check.selects_safety_checks();
+  // A job has no result that could be wrong, so a plain queue has shown its work by serving jobs.
+  if (!named && scenario.workload &&
+      operations_of(*scenario.workload) == std::vector{Operation::work})
+    return;
+  if (reasons.empty()) {
+    reasons = named ? "; name checks that concern these algorithms, or leave out \"check\""
+                    : "; the nodes must state facts that a check judges, for longer";
+  }
+  outcome.lack("no check decided anything" + reasons);
+}
+
 }  // namespace
 
 void judge_work(const Scenario& scenario, bool checked, RunOutcome& outcome) {
-  judge_faults(outcome);
+  judge_faults(scenario, outcome);
   if (outcome.statistics && !outcome.statistics->converged) {
     outcome.reasons.push_back(outcome.statistics->shortfall());
   }
@@ -66,13 +120,20 @@ void judge_work(const Scenario& scenario, bool checked, RunOutcome& outcome) {
   // Split votes also help to explain a violation.
   const std::string split = leaderless ? split_votes(scenario) : "";
   if (!split.empty() && !outcome.violations.empty()) outcome.notes.push_back("no leader: " + split);
-  if (!outcome.reasons.empty()) return;
+  if (outcome.reasons.size() > outcome.lacks) return;
   const std::string idle =
       scenario.workload ? without_answers(scenario, outcome) : idleness(scenario, outcome);
   for (const std::string& reason : {no_leader, idle}) {
-    if (!reason.empty()) outcome.reasons.push_back(reason);
+    if (!reason.empty()) doubt(scenario, reason, outcome);
   }
-  if (!checked && outcome.reasons.empty()) outcome.reasons.push_back("nothing was checked");
+  if (!no_leader.empty() || !idle.empty() || !outcome.violations.empty()) return;
+  if (scenario.workload) judge_operations(*scenario.workload, outcome);
+  judge_services(outcome);
+  if (!checked) {
+    outcome.reasons.push_back("nothing was checked");
+  } else if (outcome.reasons.empty()) {
+    judge_checks(scenario, outcome);
+  }
 }
 
 }  // namespace ballast

@@ -251,17 +251,9 @@ void add_workload(Page& page, const Scenario& s) {
   page.close();
 }
 
-// Naming every safety check is the same as the default.
-bool names_all(const CheckSpec& check) {
-  return std::all_of(checks().begin(), checks().end(), [&](const CheckInfo& info) {
-    return check.excepts(info.name) ||
-           std::find(check.safety->begin(), check.safety->end(), info.name) != check.safety->end();
-  });
-}
-
 void add_checks(Page& page, const Scenario& s) {
   CheckSpec check = s.check;
-  if (check.safety && names_all(check)) check.safety.reset();
+  if (!check.selects_safety_checks()) check.safety.reset();
   const auto usual = usual_linearizable(s);
   if (!check.safety && usual) {
     const bool is_usual = check.linearizable && check.linearizable->model == usual->model &&
@@ -310,6 +302,7 @@ std::string minimal_json(const Scenario& s, const std::vector<std::string>& rema
   page.member_unless_usual("description", s.description, usual.description);
   page.member("seed", to_json(s.seed));
   page.member("duration", to_json(s.duration));
+  page.member_unless_usual("until", s.until, usual.until);
   page.member_unless_usual("ties", s.ties, usual.ties);
   page.open("nodes");
   for (const NodeGroup& group : s.groups) page.member(group.name, on_one_line(group_tree(group)));
@@ -329,6 +322,7 @@ std::string minimal_json(const Scenario& s, const std::vector<std::string>& rema
     for (const Fault& each : s.faults) faults.push_back(brief_fault(each, s.server_count()));
     page.list("faults", faults);
   }
+  page.member_unless_usual("has_random_faults", s.has_random_faults, usual.has_random_faults);
   add_checks(page, s);
   if (s.expect) {
     page.member("expect", on_one_line(differing(tree(*s.expect), tree(ExpectSpec{}))));

@@ -42,24 +42,23 @@ std::vector<Group> Scenario::node_groups() const {
     all.back().algorithm = group.algorithm->name;
     if (detector.algorithm != nullptr) all.back().detector = detector.algorithm->name;
   }
-  if (workload) add("client", workload->clients);
+  if (workload) {
+    add("client", workload->clients);
+    all.back().has_finite_workload = workload->is_finite();
+  }
   return all;
 }
 
-namespace {
-
-bool gets_workload(const Scenario& s, const NodeGroup& group) {
-  if (!s.workload) return false;
-  for (const NodeGroup& target : s.groups) {
+bool Scenario::gets_workload(const NodeGroup& group) const {
+  if (!workload) return false;
+  for (const NodeGroup& target : groups) {
     // The default target is the first group.
-    if (!s.workload->target.empty() && target.name != s.workload->target) continue;
+    if (!workload->target.empty() && target.name != workload->target) continue;
     return &target == &group ||
            std::count(target.members.begin(), target.members.end(), group.name) > 0;
   }
   return false;
 }
-
-}  // namespace
 
 Peers Scenario::peers_of(const NodeGroup& own) const {
   std::vector<Group> all = node_groups();
@@ -69,7 +68,7 @@ Peers Scenario::peers_of(const NodeGroup& own) const {
     if (&group == &own) peers.own_index = i;
     peers.groups.push_back({group.name, std::move(all[i].nodes), group.algorithm, &group.config});
     peers.groups.back().drift_ppm = group.clock.value_or(clock).drift_ppm;
-    peers.groups.back().gets_workload = gets_workload(*this, group);
+    peers.groups.back().gets_workload = gets_workload(group);
   }
   return peers;
 }
@@ -96,6 +95,12 @@ bool CheckSpec::excepts(std::string_view name) const {
   return std::find(except.begin(), except.end(), name) != except.end();
 }
 
+bool CheckSpec::selects_safety_checks() const {
+  return safety && std::any_of(checks().begin(), checks().end(), [&](const CheckInfo& info) {
+           return !excepts(info.name) && std::count(safety->begin(), safety->end(), info.name) == 0;
+         });
+}
+
 const std::any& NodeGroup::config_of(NodeId node) const {
   const std::any* best = &config;
   for (const NodeVariant& variant : variants) {
@@ -104,6 +109,22 @@ const std::any& NodeGroup::config_of(NodeId node) const {
     }
   }
   return *best;
+}
+
+std::vector<Operation> operations_of(const Workload& workload) {
+  auto weights = workload.operations.weights();
+  if (workload.script) {
+    weights.fill(0);
+    for (const ScriptedOperation& each : *workload.script) {
+      const Operation operation = each.command().operation;
+      if (operation != Operation::administer) weights[static_cast<std::size_t>(operation)] = 1;
+    }
+  }
+  std::vector<Operation> asked;
+  for (std::size_t i = 0; i < weights.size(); ++i) {
+    if (weights[i] != 0) asked.push_back(static_cast<Operation>(i));
+  }
+  return asked;
 }
 
 bool asks_until_answered(const Workload& workload) {

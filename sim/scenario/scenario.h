@@ -221,6 +221,7 @@ struct Liveness {
   std::uint32_t patience = 50;
   std::uint32_t operations = 3;
   Outsiders outsiders = Outsiders::declared;
+  bool optional = false;
   static constexpr std::string_view name = "liveness";
   static constexpr std::string_view doc =
       "At the end of the duration, faults stop and a random core is healed: at least a quorum of "
@@ -238,7 +239,10 @@ struct Liveness {
       field("outsiders", &Liveness::outsiders,
             "Whether nodes outside the core may disrupt it over their remaining links: yes "
             "(meddle), no (cut_off), or only if the algorithms declare that they tolerate "
-            "disruptive servers (declared). Raft without PreVote and CheckQuorum does not.")};
+            "disruptive servers (declared). Raft without PreVote and CheckQuorum does not."),
+      field("optional", &Liveness::optional,
+            "Whether a run may hold although this check had nothing to judge. A sweep that adds "
+            "the check sets this if the workload or the run ends early.")};
 };
 
 struct Availability {
@@ -311,6 +315,8 @@ struct CheckSpec {
   std::optional<StableLeader> stable_leader;
   std::optional<Recovery> recovery;
   bool excepts(std::string_view name) const;
+  // Whether `safety` leaves a check out. Naming every check is the same as naming none.
+  bool selects_safety_checks() const;
   bool while_faults_stand() const { return availability || stable_leader; }
 };
 
@@ -349,6 +355,8 @@ struct Scenario {
   std::string description;
   std::uint64_t seed = 1;
   Duration duration{10'000'000'000};
+  // Cuts the run short, also in a check that goes on after the duration.
+  std::optional<Duration> until;
   Ties ties = Ties::fifo;
   std::vector<NodeGroup> groups;
   DetectorSpec detector;
@@ -357,6 +365,7 @@ struct Scenario {
   ClockSpec clock;
   std::optional<Workload> workload;
   std::vector<Fault> faults;
+  bool has_random_faults = false;  // a profile has added to `faults`
   CheckSpec check;
   std::optional<ExpectSpec> expect;
   std::optional<StatisticsSpec> statistics;
@@ -373,16 +382,22 @@ struct Scenario {
   // Nodes are numbered group after group in the order of the file, then the clients.
   std::uint32_t server_count() const;
   std::uint32_t client_count() const { return workload ? workload->clients : 0; }
+  // The duration, or `until` if that comes first.
+  Duration length() const { return until && *until < duration ? *until : duration; }
   // Shortens the run to `end`, and drops the faults and scripted operations that begin later.
   void end_at(Duration end);
   // The groups with their nodes; the clients are the last, named "client".
   std::vector<Group> node_groups() const;
   // The groups, followed by the zones: all names that a selector can use.
   std::vector<Group> named_groups() const;
+  // Whether one of `groups` is the workload's target, or among the members of the target.
+  bool gets_workload(const NodeGroup& group) const;
   // The groups of servers as seen from `own`, which is one of `groups`.
   Peers peers_of(const NodeGroup& own) const;
 };
 
+// The kinds of operations that the clients ask for, each once, in the order of Operation.
+std::vector<Operation> operations_of(const Workload& workload);
 // Whether clients retry a request without limit until it times out.
 bool asks_until_answered(const Workload& workload);
 // The longest inactivity timeout of the scenario's algorithms.

@@ -108,6 +108,10 @@ TypeInfo scenario_info() {
        field_info("seed", usual.seed, "The seed of all random choices."),
        FieldInfo::optional("duration", type_info<Duration>({1, Limits{}.max}),
                            "How long the run lasts, in simulated time.", to_json(usual.duration)),
+       FieldInfo::optional("until", type_info<std::optional<Duration>>({1, Limits{}.max}),
+                           "Cuts the run short at this time, as --until does. Such a run is "
+                           "accused of no missed deadline.",
+                           "null"),
        field_info("ties", usual.ties,
                   "The order of events at one instant: as they were scheduled, or shuffled by the "
                   "seed."),
@@ -124,6 +128,9 @@ TypeInfo scenario_info() {
            "workload", type_info<Workload>(),
            "The clients and their requests. Without a workload there are no clients."),
        FieldInfo::optional("faults", type_info<std::vector<Fault>>(), "The fault schedule."),
+       field_info("has_random_faults", usual.has_random_faults,
+                  "Marks a scenario to which a profile has added faults. Objectives for the "
+                  "scenario's own faults are then not judged. This key adds no faults."),
        FieldInfo::optional(
            "check", TypeInfo::list_of(check_info()),
            "The properties to check. If no safety check is named, all of them run. The entry "

@@ -214,6 +214,7 @@ std::optional<Scenario> read_scenario(const Value& value, Problems& problems) {
   object.may_have("description", s.description);
   object.may_have("seed", s.seed);
   object.may_have("duration", s.duration, any_duration);
+  object.may_have("until", s.until, any_duration);
   object.may_have("ties", s.ties);
   bool nodes_known = false;
   const Value* nodes = object.take("nodes");
@@ -236,6 +237,7 @@ std::optional<Scenario> read_scenario(const Value& value, Problems& problems) {
     const Reader::Level level = r.enter("faults");
     if (!read_faults(*faults, s.faults, r)) object.fail();
   }
+  object.may_have("has_random_faults", s.has_random_faults);
   if (const Value* check = object.take("check")) {
     const Reader::Level level = r.enter("check");
     if (!read_checks(*check, s.check, r)) object.fail();
@@ -341,18 +343,7 @@ void write_member(JsonWriter& w, std::string_view key, const T& v) {
 std::optional<Linearizable> usual_linearizable(const Scenario& scenario) {
   if (!scenario.workload || scenario.check.excepts(Linearizable::name)) return std::nullopt;
   const Workload& workload = *scenario.workload;
-  std::vector<Operation> asked;
-  if (workload.script) {
-    for (const ScriptedOperation& each : *workload.script) {
-      const Operation operation = each.command().operation;
-      if (operation != Operation::administer) asked.push_back(operation);
-    }
-  } else {
-    const auto weights = workload.operations.weights();
-    for (std::size_t i = 0; i < weights.size(); ++i) {
-      if (weights[i] != 0) asked.push_back(static_cast<Operation>(i));
-    }
-  }
+  const std::vector<Operation> asked = operations_of(workload);
   for (const NodeGroup& group : scenario.groups) {
     if (group.name != workload.target) continue;
     std::any config = group.config;
@@ -376,6 +367,7 @@ std::string resolved_json(const Scenario& s) {
   w.member("description", std::string_view(s.description));
   w.member("seed", s.seed);
   write_member(w, "duration", s.duration);
+  if (s.until) write_member(w, "until", *s.until);
   write_member(w, "ties", s.ties);
   w.key("nodes").begin_object();
   for (const NodeGroup& group : s.groups) write_group(w, group);
@@ -390,6 +382,7 @@ std::string resolved_json(const Scenario& s) {
   write_member(w, "clock", s.clock);
   if (s.workload) write_member(w, "workload", *s.workload);
   write_member(w, "faults", s.faults);
+  if (s.has_random_faults) w.member("has_random_faults", true);
   write_checks(w, s.check);
   if (s.expect) write_member(w, "expect", *s.expect);
   if (s.statistics) write_member(w, "statistics", *s.statistics);

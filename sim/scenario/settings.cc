@@ -14,10 +14,11 @@ namespace ballast {
 namespace {
 
 // The keys of a scenario. A test compares this list with scenario_info(), which is slow to build.
-constexpr std::array<std::string_view, 17> top_level_keys{
-    "$schema",          "name",       "description", "seed",  "duration", "ties",   "nodes",
-    "failure_detector", "network",    "disk",        "clock", "workload", "faults", "check",
-    "expect",           "statistics", "budget"};
+constexpr std::array<std::string_view, 19> top_level_keys{
+    "$schema",  "name",   "description",       "seed",    "duration", "until",
+    "ties",     "nodes",  "failure_detector",  "network", "disk",     "clock",
+    "workload", "faults", "has_random_faults", "check",   "expect",   "statistics",
+    "budget"};
 
 constexpr std::size_t most_listed_paths = 10;
 

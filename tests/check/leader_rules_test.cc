@@ -73,7 +73,7 @@ TEST_CASE("a check has judged only its own facts, not all that its trackers hear
   Checks checks = checks_for(group, {"commit_monotonic", "leader_term_durable"});
   const auto heard_after = [&](const Fact& fact) {
     checks.hear(0, {&fact, {1}, {}, {}, n1, {1}});
-    return std::pair(checks.heard(checks.active()[0]), checks.heard(checks.active()[1]));
+    return std::pair(checks.decided(checks.active()[0]), checks.decided(checks.active()[1]));
   };
   using Counts = std::pair<std::uint64_t, std::uint64_t>;
   CHECK(heard_after(appended(1, 1)) == Counts{0, 0});

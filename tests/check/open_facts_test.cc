@@ -109,9 +109,9 @@ TEST_CASE("checks: the scope is one group of servers, or all groups with the cli
     lease(all, node);
   }
   CHECK(each.violations().empty());
-  CHECK(each.heard(each.active().front()) == 2);
+  CHECK(each.decided(each.active().front()) == 2);
   CHECK(all.violations().all().size() == 3);
-  CHECK(all.heard(all.active().front()) == 4);
+  CHECK(all.decided(all.active().front()) == 4);
 }
 
 TEST_CASE("checks: a tracker filters facts, and a copy has trackers of its own") {

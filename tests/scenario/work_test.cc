@@ -95,7 +95,7 @@ TEST_CASE("the checks of the whole run report how much they judged") {
       { "progress": { "within": "1s" } }, { "availability": {} }])");
   const auto heard = [&](std::string_view property) {
     for (const CheckTally& tally : run(scenario).checks) {
-      if (tally.property == property) return tally.heard;
+      if (tally.property == property) return tally.decided;
     }
     FAIL("not among the checks");
     return std::uint64_t{0};

@@ -108,6 +108,7 @@ class Conservation final : public Checker {
 
   void record(const Ended& ended, BalancerState& state, const HeardFact& heard) {
     Admission* admission = state.admissions.find(ended.ticket);
+    decided();
     const char* wrong = mistake(ended, admission, state);
     if (wrong != nullptr) return report_ending(ended, admission, wrong, heard);
     admission->ended = true;
@@ -160,6 +161,7 @@ const RegisterCheck<Conservation> conservation_check({
                "timed out or lost.",
     .source = "a request is never created or destroyed on the way",
     .rank = 410,
+    .counts_decisions = true,
 });
 
 }  // namespace

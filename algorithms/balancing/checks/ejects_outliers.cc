@@ -12,7 +12,6 @@ class EjectsOutliers final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     to.hear<EjectionRuleSet, HealthSet, Admitted, Routed, Ended>(this);
-    to.applies_after(FactKind::of<EjectionRuleSet>());
   }
 
   void on(const EjectionRuleSet& rule, const HeardFact& heard) {
@@ -66,6 +65,7 @@ class EjectsOutliers final : public Checker {
     admission->ended = true;
     known.admissions.drop_ended();
     if (!node || known.down > 0) return;
+    decided();
 
     Endpoint& endpoint = known.endpoints[node];
     if (ended.ending == Ending::completed) {
@@ -90,6 +90,7 @@ const RegisterCheck<EjectsOutliers> ejects_outliers_check({
                "Judges balancers without retries, hedging and a panic threshold.",
     .source = "Envoy, outlier detection: consecutive 5xx",
     .rank = 450,
+    .counts_decisions = true,
 });
 
 }  // namespace

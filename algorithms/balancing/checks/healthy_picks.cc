@@ -15,6 +15,7 @@ class HealthyPicks final : public Checker {
   void crashed(NodeId node, Time /*at*/) override { down_[node] = {}; }
 
   void on(const Routed& routed, const HeardFact& heard) {
+    decided();
     const Down& down = down_[heard.node][routed.endpoint];
     if (!down.event) return;
     raise(heard,
@@ -36,6 +37,7 @@ const RegisterCheck<HealthyPicks> healthy_picks_check({
     .summary = "A balancer never picks an endpoint that it considers down.",
     .source = "nginx, HAProxy and Envoy alike",
     .rank = 420,
+    .counts_decisions = true,
 });
 
 }  // namespace

@@ -82,6 +82,7 @@ class PicksLeastLoaded final : public Checker {
     state.leave(*admission, heard.event);  // a retry leaves its previous endpoint
     admission->endpoint = state.number(routed.endpoint);
     Endpoint& picked = state.endpoints[admission->endpoint - 1];
+    decided();
     if (picked.active > 0) judge(picked, routed, state, heard);
     ++picked.active;
     picked.changed = heard.event;
@@ -110,6 +111,7 @@ const RegisterCheck<PicksLeastLoaded> picks_least_loaded_check({
     .summary = "The policy least_loaded picks an endpoint with the fewest outstanding requests.",
     .source = "nginx, least_conn",
     .rank = 440,
+    .counts_decisions = true,
 });
 
 }  // namespace

@@ -187,6 +187,7 @@ class WeightsHonoured final : public Checker {
     if (!ledger.period_begun) ledger.begin_period();
     Share& share = ledger.share(routed.endpoint);
     if (!share.up) return;  // healthy_picks reports this
+    decided();
     ++ledger.picks;
     ++share.picks;
     // Only the picked endpoint can get ahead. The others are judged every few rounds, which keeps
@@ -202,6 +203,7 @@ class WeightsHonoured final : public Checker {
       if (!judge_all(ledgers_[node], {nullptr, last, {}, at, node, {}})) return;
     }
   }
+  void cut_short(Time at, EventId last) override { finish(at, last); }
 
  private:
   // Returns false if it has reported a violation.
@@ -250,6 +252,7 @@ const RegisterCheck<WeightsHonoured> weights_honoured_check({
     .summary = "Endpoints are picked in proportion to their weights, within the policy's bound.",
     .source = "nginx, ngx_http_upstream_round_robin.c",
     .rank = 430,
+    .counts_decisions = true,
 });
 
 }  // namespace

@@ -45,6 +45,9 @@ struct SmoothWeightedRoundRobin final : PolicyOf<SmoothWeightedRoundRobin, Optio
   static constexpr auto fields = Fields{field("turns", &SmoothWeightedRoundRobin::turns),
                                         field("peers", &SmoothWeightedRoundRobin::peers)};
 
+  // With max_fails the policy skips endpoints and lowers their weights, and states no fact of it.
+  bool keeps_rule() const override { return options.max_fails == 0; }
+
   void changed(const Change& change) override {
     weights.clear();
     for (const Host& host : change.hosts) weights.push_back(host.weight);

@@ -24,6 +24,8 @@ class OwnIncarnation final : public Checker {
 
   void on(const Believes& fact, const HeardFact& heard) {
     StatedBelief& highest = highest_[fact.member];
+    // Every member is known to have reached the first incarnation.
+    if (fact.member != heard.node && fact.belief.incarnation > Belief{}.incarnation) decided();
     if (fact.belief.incarnation <= highest.belief.incarnation) return;
     if (fact.member == heard.node) {
       highest = {fact.belief, heard.event};
@@ -46,6 +48,7 @@ class OverrideOrder final : public Checker {
 
   void on(const Believes& fact, const HeardFact& heard) {
     StatedBelief& held = held_[heard.node][fact.member];
+    if (held.event) decided();
     if (fact.belief < (fact.revocable ? Belief{held.belief.incarnation} : held.belief)) {
       raise(heard,
             Sentence("{}, although it already knew it as {}", marks(fact, heard), held.belief),
@@ -63,6 +66,7 @@ class ProbedFirst final : public Checker {
   void subscribe(Subscriptions& to) override { to.hear<Believes, ProbeEnded>(this); }
 
   void on(const ProbeEnded& probe, const HeardFact&) {
+    decided();
     if (!probe.answered) missed_[probe.member].push_back(probe.incarnation);
   }
 
@@ -83,6 +87,7 @@ const RegisterCheck<OwnIncarnation> incarnation_check({
     .summary = "No failure detector names an incarnation that the member itself has not reached.",
     .source = "Das, Gupta and Motivala 2002, section 4.2",
     .scope = CheckScope::all_groups,
+    .counts_decisions = true,
 });
 const RegisterCheck<OverrideOrder> order_check({
     .name = "detector_order",
@@ -90,6 +95,7 @@ const RegisterCheck<OverrideOrder> order_check({
         "Within one life, a node's belief about a member never goes back in the override order.",
     .source = "Das, Gupta and Motivala 2002, section 4.2",
     .scope = CheckScope::all_groups,
+    .counts_decisions = true,
 });
 const RegisterCheck<ProbedFirst> probed_first_check({
     .name = "detector_probed_first",
@@ -97,6 +103,7 @@ const RegisterCheck<ProbedFirst> probed_first_check({
         "SWIM accuses an incarnation only after it has missed a whole probe, direct and indirect.",
     .source = "Das, Gupta and Motivala 2002, sections 3.1 and 4.2",
     .scope = CheckScope::all_groups,
+    .counts_decisions = true,
 });
 
 }  // namespace

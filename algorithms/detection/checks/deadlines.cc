@@ -54,7 +54,11 @@ class Completeness final : public DeadlineCheck {
   std::optional<Sentence> overdue(NodeId observer, NodeId member, Time now) const override {
     const Truth::Pair& view = truth_->pair(observer, member);
     const Time crashed = truth_->node(member).down_since;
-    if (crashed == Truth::never || view.belief->status == Status::failed) return std::nullopt;
+    if (crashed == Truth::never) return std::nullopt;
+    if (view.belief->status == Status::failed) {
+      decided();
+      return std::nullopt;
+    }
     const Truth::Node& node = truth_->node(observer);
     const Duration bound = node.guarantees.detects_within;
     const Time since =
@@ -68,7 +72,6 @@ class Completeness final : public DeadlineCheck {
 class TimelyRecovery final : public DeadlineCheck {
   std::optional<Sentence> overdue(NodeId observer, NodeId member, Time now) const override {
     const Truth::Pair& view = truth_->pair(observer, member);
-    if (view.belief->status == Status::alive) return std::nullopt;
     // A member that does not list the observer owes it no sign of life.
     if (!truth_->pair(member, observer).belief) return std::nullopt;
     const Truth::Node& a = truth_->node(observer);
@@ -76,7 +79,12 @@ class TimelyRecovery final : public DeadlineCheck {
     const Duration bound = std::max(a.guarantees.recovers_within, b.guarantees.recovers_within);
     const Time calm =
         std::max({a.healthy_since, b.healthy_since, truth_->connected_since(observer, member)});
-    if (!has_passed(bound, std::max(calm, view.not_alive_since), now)) return std::nullopt;
+    if (!has_passed(bound, calm, now)) return std::nullopt;
+    if (view.belief->status == Status::alive) {
+      if (observer != member) decided();
+      return std::nullopt;
+    }
+    if (!has_passed(bound, view.not_alive_since, now)) return std::nullopt;
     return Sentence(
         "both have been healthy and connected since {} and recovery should take at most {}", calm,
         bound);
@@ -87,15 +95,16 @@ class OwnPause final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     truth_ = to.tracker<Truth>();
-    to.hear<Believes>(this);
+    to.hear<Believes, Watching>(this);
+  }
+
+  void on(const Watching&, const HeardFact& heard) {
+    if (ends_long_pause(heard)) decided();
   }
 
   void on(const Believes& fact, const HeardFact& heard) {
-    if (fact.belief.status == Status::alive || !truth_->covers(heard.node)) return;
+    if (fact.belief.status == Status::alive || !ends_long_pause(heard)) return;
     const Truth::Node& node = truth_->node(heard.node);
-    const Duration noticed = node.guarantees.notices_pause;
-    if (noticed == Duration{} || heard.at != node.resumed_at) return;
-    if (!has_passed(noticed, node.paused_at, heard.at)) return;
     raise(heard,
           Sentence("{} marks {} as {} the moment it resumes, although it was itself paused for {}",
                    heard.node, fact.member, fact.belief.status, heard.at - node.paused_at)
@@ -103,6 +112,14 @@ class OwnPause final : public Checker {
   }
 
  private:
+  bool ends_long_pause(const HeardFact& heard) const {
+    if (!truth_->covers(heard.node)) return false;
+    const Truth::Node& node = truth_->node(heard.node);
+    const Duration noticed = node.guarantees.notices_pause;
+    return noticed != Duration{} && heard.at == node.resumed_at &&
+           has_passed(noticed, node.paused_at, heard.at);
+  }
+
   const Truth* truth_ = nullptr;
 };
 
@@ -112,12 +129,14 @@ const RegisterCheck<Completeness> completeness_check({
     .source =
         "Chandra and Toueg 1996, strong completeness; Das, Gupta and Motivala 2002, section 4.3",
     .scope = CheckScope::all_groups,
+    .counts_decisions = true,
 });
 const RegisterCheck<TimelyRecovery> recovery_check({
     .name = "detector_recovery",
     .summary = "A healthy node withdraws its accusation of a healthy, connected member within a "
                "bounded time.",
     .scope = CheckScope::all_groups,
+    .counts_decisions = true,
 });
 const RegisterCheck<OwnPause> own_pause_check({
     .name = "detector_own_pause",
@@ -125,6 +144,7 @@ const RegisterCheck<OwnPause> own_pause_check({
                "its peers.",
     .source = "Cassandra, max_local_pause_in_ms",
     .scope = CheckScope::all_groups,
+    .counts_decisions = true,
 });
 
 }  // namespace

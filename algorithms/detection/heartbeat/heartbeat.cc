@@ -82,6 +82,7 @@ void Heartbeat::beat(Step<Heartbeat>& step) {
   const Duration late = std::max(step.now() - beat_due_, Duration{});
   const std::int64_t intervals = late / interval + 1;
   own_.sequence += static_cast<std::uint64_t>(intervals);
+  if (own_.sequence > 1 && step.members().size() > 1) step.reach(Goal::interval_passed);
   step.broadcast(own_);
   beat_due_ = step.now() + interval * intervals - late;
   step.set_timer(Timer::beat, beat_due_ - step.now());

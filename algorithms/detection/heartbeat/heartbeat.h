@@ -50,7 +50,13 @@ struct Outdated {
 enum class Timer : std::uint8_t { beat, deadline };
 constexpr auto enumerators(Timer) { return std::array<std::string_view, 2>{"beat", "deadline"}; }
 
-enum class Goal : std::uint8_t { declared_failed, verdict_revoked, restart_seen, stale_heartbeat };
+enum class Goal : std::uint8_t {
+  interval_passed,
+  declared_failed,
+  verdict_revoked,
+  restart_seen,
+  stale_heartbeat
+};
 
 class Heartbeat {
  public:
@@ -59,7 +65,10 @@ class Heartbeat {
       "Heartbeat failure detection: a fixed timeout, phi accrual as in "
       "Akka or Cassandra, or NFD-E (Chen, Toueg and Aguilera 2002).";
   static constexpr std::array<Operation, 0> operations = {};
-  static constexpr std::array<GoalInfo, 4> goals{{
+  static constexpr std::array<GoalInfo, 5> goals{{
+      {"interval_passed", "A node watched other members for a whole interval.",
+       "no member was watched for a whole interval; it needs two members, and a duration of two "
+       "intervals"},
       {"declared_failed", "A node declared a silent member failed."},
       {"verdict_revoked", "A heartbeat came from an incarnation that was declared failed."},
       {"restart_seen", "A heartbeat came from a new incarnation."},

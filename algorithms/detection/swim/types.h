@@ -46,6 +46,7 @@ enum class Timer : std::uint8_t { period, deadline };
 constexpr auto enumerators(Timer) { return std::array<std::string_view, 2>{"period", "deadline"}; }
 
 enum class Goal : std::uint8_t {
+  probe_ended,
   indirect_ack,
   suspicion_confirmed,
   suspicion_expired,
@@ -54,7 +55,9 @@ enum class Goal : std::uint8_t {
   sender_corrected,
   probes_slowed
 };
-inline constexpr std::array<GoalInfo, 7> goals{{
+inline constexpr std::array<GoalInfo, 8> goals{{
+    {"probe_ended", "A probe of a member came to its end.",
+     "no probe has ended; it needs two members, and a duration of two probe intervals"},
     {"indirect_ack", "A helper relayed the ack that saved a member from suspicion."},
     {"suspicion_confirmed", "Another accuser shortened a suspicion (Lifeguard)."},
     {"suspicion_expired", "A node declared a suspect failed."},

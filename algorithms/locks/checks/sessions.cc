@@ -58,6 +58,7 @@ class GracePeriod final : public Checker {
   void on(const SessionChanged& change, const HeardFact& heard) {
     const std::optional<Time> since = std::exchange(jeopardy_[heard.node], std::nullopt);
     if (change.state == SessionState::jeopardy) jeopardy_[heard.node] = heard.at;
+    if (since || change.state == SessionState::expired) decided();
     if (change.state != SessionState::expired) return;
     if (cells_->of_client(heard.node).end_of(change.session) != nullptr) return;
     if (since && heard.at - *since >= change.grace) return;
@@ -81,6 +82,7 @@ const RegisterCheck<GracePeriod> grace_period_check({
     .source = "Burrows 2006, sections 2.8 and 2.9",
     .scope = CheckScope::all_groups,
     .rank = 821,
+    .counts_decisions = true,
 });
 
 // A revoked session is exempt from lease_order, so the revocation needs a reason.
@@ -106,6 +108,7 @@ class SessionHealth final : public Checker {
 
   void on(const CellChanged& change, const HeardFact& heard) {
     if (change.kind != ChangeKind::revoke) return;
+    decided();
     const CellHistory& cell = cells_->of(change);
     const NodeId client = cell.client_of(change.session);
     if (failed_until_[{cell.master(), client}] >= cell.election().at) return;
@@ -128,6 +131,7 @@ const RegisterCheck<SessionHealth> session_health_check({
     .source = "Consul's manual, Sessions",
     .scope = CheckScope::all_groups,
     .rank = 822,
+    .counts_decisions = true,
 });
 
 }  // namespace

@@ -118,6 +118,7 @@ class PageDelivered final : public Checker {
     to.hear<Paged, RulesEvaluated>(this);
   }
   void on(const Paged& paged, const HeardFact& heard) {
+    decided();
     told_until_[{heard.node, digest(paged.alert)}] =
         paged.news == News::resolved ? heard.at : Time::max();
   }
@@ -152,7 +153,8 @@ const RegisterCheck<PageDelivered> page_delivered(
      .summary = "An active alert is paged within its group's wait, the monitor's turn and a retry, "
                 "while the monitor reaches the pager.",
      .source = "Alertmanager, High availability",
-     .scope = CheckScope::all_groups});
+     .scope = CheckScope::all_groups,
+     .counts_decisions = true});
 
 class PageOnce final : public Checker {
  public:

@@ -46,6 +46,9 @@ class FaultAlerted final : public Checker {
     for (const auto& [key, expected] : expected_)
       judge(expected, {nullptr, last, {}, at, key.first, {}});
   }
+  void cut_short(Time at, EventId) override {
+    if (!expected_.empty()) undecided(Sentence("the run was cut short at {}", at));
+  }
 
  private:
   void judge(const AlertExpected& expected, const HeardFact& end) const {
@@ -54,8 +57,9 @@ class FaultAlerted final : public Checker {
       if (e.fault == expected.fault && (!node || e.node == node || e.peer == node))
         return judge(expected, e, end);
     }
-    raise(end, Sentence("{} is expected after a {} fault, but no such fault happened",
-                        expected.alert, expected.fault));
+    undecided(Sentence(
+        "{} is expected after a {} fault, but no such fault happened; add one to \"faults\"",
+        expected.alert, expected.fault));
   }
 
   void judge(AlertExpected expected, const Truth::Episode& fault, const HeardFact& end) const {
@@ -77,7 +81,12 @@ class FaultAlerted final : public Checker {
                      {first->event, told.event});
       }
     }
-    if ((first ? first->at : end.at) <= deadline) return;
+    if (first == nullptr && end.at <= deadline) {
+      return undecided(Sentence("{} is due by {}, but the run ended at {}; raise \"duration\"",
+                                expected.alert, deadline, end.at));
+    }
+    decided();
+    if (first != nullptr && first->at <= deadline) return;
     Sentence late("{} was not paged within {} of the {} fault at {}", expected.alert,
                   expected.within, fault.fault, fault.began);
     if (first) late += Sentence(", but at {}", first->at);
@@ -92,7 +101,9 @@ const RegisterCheck<FaultAlerted> fault_alerted(
     {.name = "fault_alerted",
      .summary = "Each fault that a pager's `expect` names is paged in time, and once.",
      .source = "Beyer et al., The Site Reliability Workbook, chapter 5",
-     .scope = CheckScope::all_groups});
+     .scope = CheckScope::all_groups,
+     .counts_decisions = true,
+     .judges_objectives = true});
 
 constexpr FigureInfo time_to_alert{
     "time_to_alert", FigureUnit::duration,

@@ -108,7 +108,9 @@ class ShardFencing final : public Checker {
     Floor& newest = by_key_[served.key.value];
     if (served.epoch > newest.epoch) newest = {served.epoch, heard.node, heard.event};
     const Floor& floor = by_session_[session_of(served.request)];
-    if (floor.sequence != served.request.sequence || served.epoch >= floor.epoch) return;
+    if (floor.sequence != served.request.sequence) return;
+    decided();
+    if (served.epoch >= floor.epoch) return;
     raise(heard,
           Sentence("{} answered {} for key {} in epoch {}, but {} had answered in epoch {} before "
                    "that request began",
@@ -139,6 +141,7 @@ const RegisterCheck<ShardFencing> shard_fencing_check({
                "earlier one.",
     .source = "Lin et al. 2008 (PacificA), Primary Invariant",
     .scope = CheckScope::all_groups,
+    .counts_decisions = true,
 });
 
 }  // namespace

@@ -62,6 +62,7 @@ class ShardsBalanced final : public Checker {
 
   void on(const PlacementSettled& settled, const HeardFact& heard) {
     if (!settled.balanced) return;
+    decided();
     FlatMap<NodeId, std::uint64_t> loads;
     for (const Shard& shard : layout_->shards()) {
       for (const NodeId server : shard.replicas) loads[server] += shard.weight;
@@ -102,6 +103,7 @@ const RegisterCheck<ShardsBalanced> shards_balanced_check({
                "servers and keep the replicas apart.",
     .source = "Ghemawat et al. 2003 (GFS), 4.3",
     .scope = CheckScope::all_groups,
+    .counts_decisions = true,
 });
 
 }  // namespace

@@ -58,14 +58,22 @@ class Reconciled final : public Checker, WorldWatcher {
     const bool verdict =
         change.action == Action::mark_unknown || change.action == Action::mark_ready;
     if (change.by_owner() || (verdict && has_detector_)) disturb(heard.at);
-    if (!is_due(heard.at)) return;
+    if (const std::optional<Time> due = deadline(); !due || heard.at <= *due) return;
     raise(heard,
           Sentence("the cluster still changes, although nothing has disturbed it since {}: {}",
                    calm_since_, change));
   }
 
   void finish(Time at, EventId last) override {
-    if (!is_due(at)) return;
+    if (!store_) return;
+    const std::optional<Time> due = deadline();
+    if (!due) return undecided("a fault had not ended, or the store or every controller was down");
+    if (at <= *due) {
+      return undecided(Sentence(
+          "the cluster must have settled by {}, but the run ended at {}; raise \"duration\"", *due,
+          at));
+    }
+    decided();
     const Sentence wrong = first_difference();
     if (wrong.empty()) return;
     raise({nullptr, last, {}, at, store_, {}},
@@ -79,17 +87,18 @@ class Reconciled final : public Checker, WorldWatcher {
     return ledger_->policy.budget(ledger_->cluster, machine.zone);
   }
 
-  bool is_due(Time now) const {
+  // Nothing while the cluster cannot be expected to settle.
+  std::optional<Time> deadline() const {
     bool controlled = false;
     for (const NodeId node : controllers_) controlled |= !is_down(node);
     Duration bound = ledger_->policy.settles_within;
     if (!controlled || is_down(store_) || faults_ != 0 || !paused_.empty() || bound.ns == 0)
-      return false;
+      return std::nullopt;
     for (const Machine& machine : ledger_->cluster.machines) {
       if (machine.unknown())
         bound += budget(machine).value_or(Duration{}) + ledger_->policy.monitor_period;
     }
-    return now - calm_since_ > bound;
+    return saturating_add(calm_since_, bound);
   }
 
   Sentence first_difference() const {
@@ -147,7 +156,8 @@ const RegisterCheck<Reconciled> reconciled_check(
      .summary = "Within a bound after the last fault, the observed state of a cluster equals the "
                 "desired one, and nothing is written any more.",
      .source = "Sun et al. 2024 (Anvil), eventually stable reconciliation",
-     .scope = CheckScope::all_groups});
+     .scope = CheckScope::all_groups,
+     .counts_decisions = true});
 
 }  // namespace
 }  // namespace ballast::recovery

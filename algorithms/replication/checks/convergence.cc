@@ -52,7 +52,9 @@ class ReplicasConverge final : public Checker {
       const Copies::Copy here = key.on(heard.node);
       const Copies::Copy there = key.on(exchange.peer);
       const bool at_rest = std::max(here.stored, there.stored) < std::min(own.begun, reverse);
-      if (!at_rest || here.siblings == there.siblings) continue;
+      if (!at_rest) continue;
+      decided();
+      if (here.siblings == there.siblings) continue;
       return raise(heard,
                    Sentence("key {} still differs after anti-entropy in both directions: {} last "
                             "stored {}, and {} {}",
@@ -78,6 +80,7 @@ const RegisterCheck<ReplicasConverge> replicas_converge_check({
                "replicas hold the same versions of it.",
     .source = "DeCandia et al. 2007 (Dynamo), 4.7",
     .scope = CheckScope::all_groups,
+    .counts_decisions = true,
 });
 
 constexpr FigureInfo divergent_keys{

@@ -47,7 +47,7 @@ inline constexpr std::array<GoalInfo, 7> replica_goals{{
     {"diverged", "A follower removed entries that its source lacked."},
     {"rejoined", "A replica returned to the in-sync set."},
     {"fell_back", "A semi-synchronous primary stopped waiting for its backups."},
-    {"dirty_read", "A CRAQ node asked the tail before it answered a read."},
+    {"dirty_read", "A CRAQ node asked the tail before it answered a read.", {}, Operation::read},
     {"ineligible", "A member of the in-sync set restarted, and may have lost unflushed entries."},
 }};
 

@@ -27,8 +27,8 @@ enum class StoreGoal : std::uint8_t {
   range_repaired
 };
 inline constexpr std::array<GoalInfo, 4> store_goals{{
-    {"siblings_read", "A read found concurrent versions."},
-    {"read_repaired", "A read updated a replica that was behind."},
+    {"siblings_read", "A read found concurrent versions.", {}, Operation::read},
+    {"read_repaired", "A read updated a replica that was behind.", {}, Operation::read},
     {"hint_delivered", "A replica received a write that it had missed from a hint."},
     {"range_repaired", "A replica received a write that it had missed through anti-entropy."},
 }};

@@ -59,7 +59,8 @@ std::optional<SweepPart> read_part(const std::string& text, const std::string& n
   Wide violated = 0;
   for (const CellTotals& cell : part.totals.cells) {
     if ((cell.violated > 0) != cell.first_violated.has_value() ||
-        (cell.inconclusive > 0) != cell.first_inconclusive.has_value()) {
+        (cell.inconclusive > cell.starved) != cell.first_inconclusive.has_value() ||
+        (cell.starved > 0) != cell.first_starved.has_value() || cell.starved > cell.inconclusive) {
       return refuse("the counts of a cell do not match its examples");
     }
     runs += Wide{cell.held} + cell.violated + cell.inconclusive;

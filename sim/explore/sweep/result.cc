@@ -21,7 +21,7 @@ SweepResult::FileVerdict SweepResult::verdict_of(const SweepCell& cell) const {
 
 Verdict SweepResult::verdict() const {
   Verdict verdict = Verdict::held;
-  if (sum_.inconclusive > 0 || sum_.held + sum_.violated == 0 || too_few() || missed_goals() > 0) {
+  if (doubt() || sum_.judged() == 0 || too_few() || missed_goals() > 0) {
     verdict = Verdict::inconclusive;
   }
   for (const CorpusCase& each : part_.corpus) {
@@ -31,11 +31,20 @@ Verdict SweepResult::verdict() const {
   return sum_.violated > 0 ? Verdict::violated : verdict;
 }
 
+std::optional<Example> SweepResult::doubt() const {
+  std::optional<Example> first;
+  for (const CellTotals& cell : totals().cells) {
+    if (cell.doubt() && (!first || cell.doubt()->run < first->run)) first = cell.doubt();
+  }
+  return first;
+}
+
 SweepResult::FileVerdict SweepResult::judge_file(std::string_view name) const {
   CellTotals all;
   bool to_violate = false;
-  std::uint64_t shown = 0;    // expected violations
-  std::uint64_t unclear = 0;  // unexpected inconclusive runs
+  std::uint64_t shown = 0;  // expected violations
+  bool doubted = false;
+  bool unclear = false;  // unexpectedly so
   for (std::size_t i = 0; i < plan().cells.size(); ++i) {
     if (plan().cells[i].file != name) continue;
     const std::optional<Verdict>& expected = plan().cells[i].expect;
@@ -44,18 +53,18 @@ SweepResult::FileVerdict SweepResult::judge_file(std::string_view name) const {
     all.violated += cell.violated;
     all.inconclusive += cell.inconclusive;
     if (expected == Verdict::violated) shown += cell.as_expected;
-    if (expected != Verdict::inconclusive) unclear += cell.inconclusive;
+    doubted = doubted || cell.doubt();
+    unclear = unclear || (cell.doubt() && expected != Verdict::inconclusive);
     to_violate = to_violate || expected == Verdict::violated;
   }
   if (plan().expect_violation) {
     if (all.violated > 0) return FileVerdict::as_expected;
-    return all.held > 0 && all.inconclusive == 0 ? FileVerdict::held_instead
-                                                 : FileVerdict::inconclusive;
+    return all.held > 0 && !doubted ? FileVerdict::held_instead : FileVerdict::inconclusive;
   }
   if (all.violated > shown) return FileVerdict::violated;
   if (shown > 0) return FileVerdict::as_expected;
   if (to_violate && all.held > 0) return FileVerdict::held_instead;
-  return all.runs() == 0 || unclear > 0 ? FileVerdict::inconclusive : FileVerdict::as_expected;
+  return all.runs() == 0 || unclear ? FileVerdict::inconclusive : FileVerdict::as_expected;
 }
 
 bool SweepResult::as_expected() const {
@@ -70,8 +79,9 @@ std::size_t SweepResult::missed_goals() const {
   for (std::size_t i = 0; i < plan().cells.size(); ++i) {
     if (!plan().cells[i].profile.empty()) add_goals(asked, part_.totals.cells[i].goals);
   }
-  return static_cast<std::size_t>(std::count_if(
-      asked.begin(), asked.end(), [](const GoalTotal& goal) { return goal.is_missed(); }));
+  return static_cast<std::size_t>(
+      std::count_if(asked.begin(), asked.end(),
+                    [](const GoalTotal& goal) { return goal.demanded && goal.is_missed(); }));
 }
 
 bool is_good(CorpusResult result) {

@@ -19,11 +19,13 @@ class SweepResult {
   const SweepTotals& totals() const { return part_.totals; }
   const CellTotals& sum() const { return sum_; }
 
-  // The sweep is violated if any run is. Otherwise it is inconclusive if any run is, if it has too
-  // few runs, or if it missed a goal.
+  // The sweep is violated if any run is. Otherwise it is inconclusive if it has a doubt, if it has
+  // too few runs, or if it missed a goal.
   Verdict verdict() const;
-  // Counts the coverage goals that no run with random faults reached. Cells with only hand-written
-  // faults are not expected to reach every goal.
+  // The first of the cells' doubts; see CellTotals::doubt().
+  std::optional<Example> doubt() const;
+  // Counts the demanded coverage goals that no run with random faults reached. Cells with only
+  // hand-written faults are not expected to reach every goal.
   std::size_t missed_goals() const;
   bool too_few() const { return sum_.runs() < plan().min_runs; }
 

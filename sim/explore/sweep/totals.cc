@@ -61,7 +61,7 @@ const std::string_view row_columns =
     "seed,verdict,property,failure,events,sim_ns,ok,fail,info,open,failed_share,mean_ns,p50_ns,"
     "p99_ns,p999_ns,max_ns,sent,dropped,duplicated,crashes,records_lost,elections,decisions,routed,"
     "faults,recovery_ns,"
-    "elected_ns,followed_ns,term,led_since_ns,fingerprint";
+    "elected_ns,followed_ns,term,led_since_ns,workload_ok,workload_ns,fingerprint";
 
 SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
                    const Scenario& scenario, const RunOutcome& outcome, bool random_faults) {
@@ -78,10 +78,17 @@ SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
     row.sentence = first.sentence.text(scenario.server_count());
   } else if (outcome.verdict == Verdict::inconclusive) {
     row.sentence = outcome.reasons.front();
+    row.starved = outcome.is_starved();
+  }
+  for (const CheckTally& check : outcome.checks) {
+    if (check.decided == 0 && !check.why_undecided.empty()) row.undecided.push_back(check);
   }
   row.events = outcome.counters.events;
   row.sim_ns = static_cast<std::uint64_t>(outcome.ended.ns);
+  row.invoked = outcome.invoked;
   row.ok = outcome.ok;
+  row.open = outcome.open;
+  row.workload = outcome.throughput;
   row.elections = outcome.elections;
   row.crashes = outcome.counters.crashes;
   row.dropped = outcome.counters.all_dropped();
@@ -114,6 +121,7 @@ SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
     row.csv += ",,,";
   }
   row.csv += "," + (outcome.led_since ? std::to_string(outcome.led_since->ns) : "");
+  row.csv += "," + std::to_string(row.workload.ok) + "," + std::to_string(row.workload.ns);
   row.csv += "," + to_hex(outcome.fingerprint);
   enter_figures(plan, outcome.figures, row);
   row.csv += "\n";
@@ -132,6 +140,7 @@ void add_goals(std::vector<GoalTotal>& sum, const std::vector<GoalTotal>& more) 
     known->runs += each.runs;
     known->count += each.count;
     known->open += each.open;
+    known->demanded = known->demanded || each.demanded;
   }
 }
 
@@ -146,13 +155,17 @@ void CellTotals::add(const SweepRow& row) {
       break;
     case Verdict::inconclusive:
       ++inconclusive;
-      keep_first(first_inconclusive, example_of(row));
+      starved += row.starved;
+      keep_first(row.starved ? first_starved : first_inconclusive, example_of(row));
       break;
   }
   as_expected += row.as_expected;
   events += row.events;
   sim_ns += row.sim_ns;
+  invoked += row.invoked;
   ok += row.ok;
+  open += row.open;
+  workload.add(row.workload);
   elections += row.elections;
   crashes += row.crashes;
   dropped += row.dropped;
@@ -162,10 +175,14 @@ void CellTotals::add(const SweepRow& row) {
   leaderless.add(row.leaderless);
   if (row.recovery) recoveries.record(*row.recovery);
   add_latencies(row);
+  for (const CheckTally& each : row.undecided) {
+    add_undecided({each.property, 1, {row.run, row.seed, each.why_undecided, {}}});
+  }
   add_figures(figures, row.figures);
   if (goals.empty()) {
     for (const GoalTally& each : row.goals) {
-      goals.push_back({std::string(each.algorithm), std::string(each.goal), 0, 0, 0});
+      goals.push_back(
+          {std::string(each.algorithm), std::string(each.goal), 0, 0, 0, each.demanded});
     }
   }
   for (std::size_t i = 0; i < row.goals.size(); ++i) {
@@ -177,29 +194,46 @@ void CellTotals::add(const SweepRow& row) {
 
 void CellTotals::add_latencies(const SweepRow& row) {
   const LatencyFigures latency = latency_figures(row.latencies, row.failures);
-  if (latency.requests == 0 || row.sim_ns == 0) return;
+  if (latency.requests == 0 || row.workload.ns == 0) return;
   const auto ns = [](Duration d) { return static_cast<std::uint64_t>(d.ns); };
   mean.add(ns(latency.mean));
   p50.add(ns(latency.p50));
   p99.add(ns(latency.p99));
-  constexpr Wide thousand_seconds = Wide{1'000} * 1'000'000'000;
-  throughput.add(static_cast<std::uint64_t>(thousand_seconds * row.ok / row.sim_ns));
+  throughput.add(row.workload.milli());
+}
+
+void CellTotals::add_undecided(const UndecidedTotal& more) {
+  const auto place =
+      std::find_if(undecided.begin(), undecided.end(),
+                   [&](const UndecidedTotal& each) { return each.check >= more.check; });
+  if (place == undecided.end() || place->check != more.check) {
+    undecided.insert(place, more);
+    return;
+  }
+  place->runs += more.runs;
+  if (more.first.run < place->first.run) place->first = more.first;
 }
 
 void CellTotals::add(const CellTotals& other) {
   held += other.held;
   violated += other.violated;
   inconclusive += other.inconclusive;
+  starved += other.starved;
   as_expected += other.as_expected;
   events += other.events;
   sim_ns += other.sim_ns;
+  invoked += other.invoked;
   ok += other.ok;
+  open += other.open;
+  workload.add(other.workload);
   elections += other.elections;
   crashes += other.crashes;
   dropped += other.dropped;
   faults += other.faults;
   keep_first(first_violated, other.first_violated);
   keep_first(first_inconclusive, other.first_inconclusive);
+  keep_first(first_starved, other.first_starved);
+  for (const UndecidedTotal& each : other.undecided) add_undecided(each);
   latencies.add(other.latencies);
   failures.add(other.failures);
   leaderless.add(other.leaderless);

@@ -26,11 +26,15 @@ struct SweepRow {
   std::string sentence;     // the violation, or why the run is inconclusive
   std::string csv;          // the row from the column `seed` on, with a newline
   bool as_expected = true;  // by the scenario
+  bool starved = false;     // see RunOutcome::is_starved()
   bool repeated = false;
   bool diverged = false;  // the repetition had another outcome
   std::uint64_t events = 0;
   std::uint64_t sim_ns = 0;
+  std::uint64_t invoked = 0;
   std::uint64_t ok = 0;
+  std::uint64_t open = 0;  // at the end of a run
+  Throughput workload;
   std::uint64_t elections = 0;
   std::uint64_t crashes = 0;
   std::uint64_t dropped = 0;
@@ -40,7 +44,8 @@ struct SweepRow {
   Histogram leaderless;
   std::optional<Duration> recovery;
   std::vector<GoalTally> goals;
-  std::vector<OverRuns> figures;  // as in SweepPlan::figures; each holds one value or none
+  std::vector<CheckTally> undecided;  // the checks that decided nothing, and say why
+  std::vector<OverRuns> figures;      // as in SweepPlan::figures; each holds one value or none
 };
 // `random_faults` says whether the nemesis generated the faults.
 SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
@@ -67,36 +72,55 @@ struct GoalTotal {
   std::uint64_t runs = 0;   // runs that reached the goal
   std::uint64_t count = 0;  // times reached, over all runs
   std::uint64_t open = 0;   // runs whose options made the goal reachable
+  bool demanded = true;     // see GoalTally
   bool is_missed() const { return count == 0 && open > 0; }
-  static constexpr auto fields =
-      Fields{field("algorithm", &GoalTotal::algorithm).needed(),
-             field("goal", &GoalTotal::goal).needed(), field("runs", &GoalTotal::runs).needed(),
-             field("count", &GoalTotal::count).needed(), field("open", &GoalTotal::open).needed()};
+  static constexpr auto fields = Fields{field("algorithm", &GoalTotal::algorithm).needed(),
+                                        field("goal", &GoalTotal::goal).needed(),
+                                        field("runs", &GoalTotal::runs).needed(),
+                                        field("count", &GoalTotal::count).needed(),
+                                        field("open", &GoalTotal::open).needed(),
+                                        field("demanded", &GoalTotal::demanded).needed()};
 };
 // Adds `more` to `sum`, matching the goals by algorithm and name.
 void add_goals(std::vector<GoalTotal>& sum, const std::vector<GoalTotal>& more);
+
+// A check that decided nothing in some runs, and the reason in the first of them.
+struct UndecidedTotal {
+  std::string check;
+  std::uint64_t runs = 0;
+  Example first;
+  static constexpr auto fields = Fields{field("check", &UndecidedTotal::check).needed(),
+                                        field("runs", &UndecidedTotal::runs).needed(),
+                                        field("first", &UndecidedTotal::first).needed()};
+};
 
 struct CellTotals {
   std::uint64_t held = 0;
   std::uint64_t violated = 0;
   std::uint64_t inconclusive = 0;
+  std::uint64_t starved = 0;      // of the inconclusive runs
   std::uint64_t as_expected = 0;  // runs with the verdict that their scenario expects
   std::uint64_t events = 0;
   std::uint64_t sim_ns = 0;
+  std::uint64_t invoked = 0;
   std::uint64_t ok = 0;
+  std::uint64_t open = 0;  // at the end of a run
+  Throughput workload;
   std::uint64_t elections = 0;
   std::uint64_t crashes = 0;
   std::uint64_t dropped = 0;
   std::uint64_t faults = 0;
   std::optional<Example> first_violated;
-  std::optional<Example> first_inconclusive;
-  Histogram latencies;   // of all operations that returned ok
-  Histogram failures;    // of the other operations; see sim/measure/latency.h
-  Histogram leaderless;  // periods without a leader
-  Histogram recoveries;  // from healing to the first answer in the liveness check
+  std::optional<Example> first_inconclusive;  // of those that were not starved
+  std::optional<Example> first_starved;
+  std::vector<UndecidedTotal> undecided;  // sorted by check
+  Histogram latencies;                    // of all operations that returned ok
+  Histogram failures;                     // of the other operations; see sim/measure/latency.h
+  Histogram leaderless;                   // periods without a leader
+  Histogram recoveries;                   // from healing to the first answer in the liveness check
   std::vector<GoalTotal> goals;
   // The variation between the runs that had requests. Latencies are in nanoseconds; throughput is
-  // in successful operations per 1,000 s of simulated time.
+  // in successful operations per 1,000 s of the workload.
   OverRuns mean;
   OverRuns p50;
   OverRuns p99;
@@ -104,6 +128,12 @@ struct CellTotals {
   std::vector<OverRuns> figures;  // as in SweepPlan::figures; empty before the first run
 
   std::uint64_t runs() const { return held + violated + inconclusive; }
+  std::uint64_t judged() const { return held + violated; }
+  // The first run that keeps this cell from a pass without being violated; nothing if there is
+  // none. A starved run is one only if no run has shown the work that it lacks.
+  const std::optional<Example>& doubt() const {
+    return first_inconclusive || judged() > 0 ? first_inconclusive : first_starved;
+  }
   OverRuns figure(std::size_t i) const { return i < figures.size() ? figures[i] : OverRuns{}; }
   // Pools the operations of all runs.
   LatencyFigures latency() const { return latency_figures(latencies, failures); }
@@ -114,16 +144,22 @@ struct CellTotals {
       Fields{field("held", &CellTotals::held).needed(),
              field("violated", &CellTotals::violated).needed(),
              field("inconclusive", &CellTotals::inconclusive).needed(),
+             field("starved", &CellTotals::starved).needed(),
              field("as_expected", &CellTotals::as_expected).needed(),
              field("events", &CellTotals::events).needed(),
              field("sim_ns", &CellTotals::sim_ns).needed(),
+             field("invoked", &CellTotals::invoked).needed(),
              field("ok", &CellTotals::ok).needed(),
+             field("open", &CellTotals::open).needed(),
+             field("workload", &CellTotals::workload).needed(),
              field("elections", &CellTotals::elections).needed(),
              field("crashes", &CellTotals::crashes).needed(),
              field("dropped", &CellTotals::dropped).needed(),
              field("faults", &CellTotals::faults).needed(),
              field("first_violated", &CellTotals::first_violated).needed(),
              field("first_inconclusive", &CellTotals::first_inconclusive).needed(),
+             field("first_starved", &CellTotals::first_starved).needed(),
+             field("undecided", &CellTotals::undecided).needed(),
              field("latencies", &CellTotals::latencies).needed(),
              field("failures", &CellTotals::failures).needed(),
              field("leaderless", &CellTotals::leaderless).needed(),
@@ -137,6 +173,7 @@ struct CellTotals {
 
  private:
   void add_latencies(const SweepRow& row);
+  void add_undecided(const UndecidedTotal& more);
 };
 
 // A distinct failure: all violated runs with one cause. `how`, `cell` and `shrunk` describe the

@@ -23,7 +23,7 @@ std::string_view text_after(std::string_view text, std::string_view label) {
 }  // namespace
 
 void SymptomCollector::begin(const Scenario& scenario, const World&) {
-  limit_ = Time{} + scenario.duration;
+  limit_ = Time{} + scenario.length();
   telemetry_.servers = scenario.server_count();
   for (const Group& group : scenario.node_groups()) {
     for (std::size_t i = 0; i < group.nodes.size(); ++i) telemetry_.jobs.push_back(group.name);

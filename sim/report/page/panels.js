@@ -43,6 +43,7 @@ export function headPanel(view) {
   }
   const { operations, latency_ns: latency } = summary;
   const figures = `${commas(operations.ok)} of ${counted(operations.invoked, "operation")} ok` +
+    (operations.open > 0 ? `, ${commas(operations.open)} open at the end` : "") +
     (latency?.count > 0 ? `; p50 ${duration(latency.p50)}, p99 ${duration(latency.p99)}` : "");
   const sentence = story?.sentence ?? summary.violations[0]?.sentence ??
     (operations.invoked > 0 ? figures : `${counted(summary.messages.sent, "message")} sent`);

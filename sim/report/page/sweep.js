@@ -26,6 +26,7 @@ function gridTable(cells) {
   }
   const measures = [["runs", "runs", commas], ["violated", "violated", commas, "bad"],
     ["inconclusive", "inconclusive", commas], ["failed_share", "requests failed", percent, "bad"],
+    ["open_share", "open at the end", percent, "bad"],
     ["ok_per_second", "ok/s", String, ""], ["p50_ns", "p50", duration, ""],
     ["p99_ns", "p99", duration, ""], ["recovery_p50_ns", "recovery p50", duration, ""],
     ["recovery_p99_ns", "recovery p99", duration, ""],
@@ -63,6 +64,7 @@ export function sweepPanel({ sweep, grid, recoveries }) {
   const notes = [!sweep.complete && "The sweep is not complete.",
     sweep.runs < sweep.min_runs && `A verdict needs ${counted(sweep.min_runs, "run")}.`,
     sweep.diverged > 0 && `${counted(sweep.diverged, "run")} differed when repeated.`,
+    ...sweep.reservations.map((text) => `${text[0].toUpperCase()}${text.slice(1)}.`),
     missed.length > 0 &&
       `Goals never reached: ${missed.map((each) => `${each.algorithm}.${each.goal}`).join(", ")}.`];
   return [

@@ -1,5 +1,6 @@
 #include "sim/report/sweep/corpus.h"
 
+#include <algorithm>
 #include <filesystem>
 
 #include "sim/base/assert.h"
@@ -28,7 +29,12 @@ CorpusResult judge(const Repro& repro, const RunOutcome& outcome) {
     case Verdict::inconclusive:
       break;
   }
-  return CorpusResult::inconclusive;
+  // A shrunk failure may end too soon to show other work than that of its own check.
+  const bool tested =
+      std::any_of(outcome.checks.begin(), outcome.checks.end(), [&](const CheckTally& check) {
+        return check.property == repro.property && check.decided > 0;
+      });
+  return outcome.is_starved() && tested ? CorpusResult::held : CorpusResult::inconclusive;
 }
 
 CorpusCase replay(const Corpus::Entry& entry, const volatile int* interrupted) {

@@ -21,7 +21,7 @@ void write_kinds(JsonWriter& w, const SweepResult& result) {
   for (std::size_t i = 0; i < totals.kinds.size(); ++i) {
     const FailureKind& kind = totals.kinds[i];
     const SweepCell& cell = result.plan().cells[static_cast<std::size_t>(kind.cell)];
-    const Interval interval = failure_probability(kind.runs, result.sum().runs());
+    const Interval interval = failure_probability(kind.runs, result.sum().judged());
     w.begin_object().member("id", std::string_view(kind.id));
     w.member("property", std::string_view(kind.property)).member("how", std::string_view(kind.how));
     w.member("runs", kind.runs);
@@ -54,8 +54,8 @@ std::string cells_md(const SweepResult& result) {
   const SweepPlan& plan = result.plan();
   std::string text =
       "| | runs | held | violated | inconclusive | failure probability (95 %) | failed requests | "
-      "ok/s | p99 |";
-  std::string rule = "\n|---|---:|---:|---:|---:|---:|---:|---:|---:|";
+      "open at the end | ok/s | p99 |";
+  std::string rule = "\n|---|---:|---:|---:|---:|---:|---:|---:|---:|---:|";
   for (const SweepFigure& each : plan.figures) {
     text += " " + markdown(each.name) + " |";
     rule += "---:|";
@@ -67,10 +67,9 @@ std::string cells_md(const SweepResult& result) {
     const LatencyFigures latency = cell.latency();
     text += "| " + markdown(cell_name(plan, plan.cells[i])) + " | " + with_commas(cell.runs()) +
             " | " + with_commas(cell.held) + " | " + with_commas(cell.violated) + " | " +
-            with_commas(cell.inconclusive) + " | " +
-            rate_column(cell.violated, cell.held + cell.violated) + " | " + failed_share(latency) +
-            " | " + ok_per_second(cell) + " | " +
-            (latency.requests == 0 ? "-" : rounded(latency.p99)) + " |";
+            with_commas(cell.inconclusive) + " | " + rate_column(cell.violated, cell.judged()) +
+            " | " + failed_share(latency) + " | " + open_share(cell) + " | " + ok_per_second(cell) +
+            " | " + (latency.requests == 0 ? "-" : rounded(latency.p99)) + " |";
     for (std::size_t k = 0; k < plan.figures.size(); ++k) {
       text += " " + figure_words(plan.figures[k].unit, cell.figure(k)) + " |";
     }
@@ -100,7 +99,7 @@ std::string failures_md(const SweepResult& result) {
     const FailureKind& kind = totals.kinds[i];
     const SweepCell& cell = result.plan().cells[static_cast<std::size_t>(kind.cell)];
     text += "\n### " + markdown(kind.property) + " after " + markdown(kind.how) + "\n\n";
-    text += share(kind.runs, result.sum().runs()) + ". " + markdown(kind.first.sentence) + "\n\n";
+    text += share(kind, result.sum()) + ". " + markdown(kind.first.sentence) + "\n\n";
     if (!kind.shrunk.empty()) {
       text += "Smallest schedule found: " + markdown(kind.shrunk) + "\n\n";
     }
@@ -176,13 +175,15 @@ std::string sweep_json(const SweepResult& result) {
   w.member("ended", name_of(result.part().ended));
   w.member("verdict", name_of(result.verdict()));
   w.member("expect_violation", plan.expect_violation);
-  w.member("claim", std::string_view(claim(sum)));
+  w.member("claim", std::string_view(claim(result)));
   w.member("runs", sum.runs()).member("held", sum.held);
   w.member("violated", sum.violated).member("inconclusive", sum.inconclusive);
+  w.member("starved", sum.starved).key("reservations");
+  write_json(w, reservations(result));
   w.member("min_runs", plan.min_runs);
   w.member("made_twice", result.totals().repeated);
   w.member("diverged", result.totals().diverged);
-  w.member("events", sum.events).member("ok", sum.ok);
+  w.member("events", sum.events).member("ok", sum.ok).member("open", sum.open);
   w.member("elections", sum.elections).member("crashes", sum.crashes);
   w.member("dropped", sum.dropped).member("faults", sum.faults);
   w.key("cells").begin_array();
@@ -220,7 +221,7 @@ std::string grid_csv(const SweepResult& result) {
       "runs,held,violated,inconclusive,failure_at_least,failure_at_most,events,sim_ns,ok,"
       "ok_per_second,ok_per_second_half,failed_share,mean_ns,mean_half_ns,p50_ns,p50_half_ns,"
       "p99_ns,p99_half_ns,p999_ns,max_ns,elections,crashes,dropped,faults,recovered,"
-      "recovery_p50_ns,recovery_p99_ns,digest";
+      "recovery_p50_ns,recovery_p99_ns,open_share,digest";
   for (const auto& [name, unit] : plan.figures) {
     text += "," + figure_key(name, unit) + "," + figure_key(name, unit, "_half");
   }
@@ -228,7 +229,7 @@ std::string grid_csv(const SweepResult& result) {
   for (std::size_t i = 0; i < plan.cells.size(); ++i) {
     const SweepCell& cell = plan.cells[i];
     const CellTotals& totals = result.totals().cells[i];
-    const Interval rate = failure_probability(totals.violated, totals.held + totals.violated);
+    const Interval rate = failure_probability(totals.violated, totals.judged());
     text += std::to_string(i + 1) + "," + csv_field(cell.file) + ",";
     for (const std::string& value : cell.values) text += csv_field(value) + ",";
     for (const std::uint64_t number :
@@ -250,7 +251,8 @@ std::string grid_csv(const SweepResult& result) {
       text += ",";
       if (recoveries.count() > 0) text += std::to_string(recoveries.quantile(share).ns);
     }
-    text += "," + cell.digest + figure_columns_of(plan, totals) + "\n";
+    text += "," + share_decimal(totals.open, totals.invoked) + "," + cell.digest +
+            figure_columns_of(plan, totals) + "\n";
   }
   return text;
 }
@@ -260,7 +262,7 @@ std::string sweep_md(const SweepResult& result) {
   std::transform(word.begin(), word.end(), word.begin(), [](char c) {
     return c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
   });
-  std::string text = "## " + word + ": " + claim(result.sum()) + "\n\n";
+  std::string text = "## " + word + ": " + markdown(claim(result)) + "\n\n";
   const std::string less = shortfall(result.part());
   if (!less.empty()) text += "Runs completed: " + less + ".\n\n";
   if (result.too_few()) {
@@ -276,6 +278,7 @@ std::string sweep_md(const SweepResult& result) {
     text += "- " + markdown(each.file) + ": " + markdown(in_words(each)) + "\n";
   }
   if (!result.part().corpus.empty()) text += "\n";
+  for (const std::string& each : reservations(result)) text += markdown(each) + ".\n\n";
   text += cells_md(result) + goals_md(result) + failures_md(result);
   return text + "\nSeeds " + result.plan().seeds + "; exercised: " + exercised(result.sum()) +
          ".\n";

@@ -81,9 +81,8 @@ void add_cell(const SweepResult& result, std::size_t i, Suite& suite) {
   if (verdict == SweepResult::FileVerdict::as_expected && to_violate) {
     return suite.good(cell.file, name);
   }
-  if (totals.inconclusive > 0) {
-    return suite.error(cell.file, name, of_runs(totals),
-                       of_example(cell, *totals.first_inconclusive));
+  if (totals.doubt()) {
+    return suite.error(cell.file, name, of_runs(totals), of_example(cell, *totals.doubt()));
   }
   if (totals.runs() == 0) return suite.error(cell.file, name, "no run was made", "");
   suite.good(cell.file, name);

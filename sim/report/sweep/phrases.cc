@@ -1,28 +1,85 @@
 #include "sim/report/sweep/phrases.h"
 
+#include <algorithm>
+
+#include "sim/base/escape.h"
 #include "sim/base/text.h"
 #include "sim/explore/interval.h"
 #include "sim/report/quantities.h"
 
 namespace ballast {
 
-std::string claim(const CellTotals& totals) {
-  const std::uint64_t judged = totals.held + totals.violated;
-  const Interval interval = failure_probability(totals.violated, judged);
-  if (judged == 0) return "no run came to a verdict";
-  if (totals.violated == 0) {
-    return "0 violations in " + counted(judged, "run") + ": failure probability < " +
-           percent(interval.high, Bound::upper) + " (95 %)";
-  }
-  return with_commas(totals.violated) + " of " + counted(judged, "run") + ": failure probability " +
-         percent(interval.low, Bound::lower) + " to " + percent(interval.high, Bound::upper) +
-         " (95 %)";
+namespace {
+
+std::string claim_of_runs(const SweepResult& result) {
+  const CellTotals& totals = result.sum();
+  if (totals.judged() == 0) return "no run came to a verdict";
+  const Interval interval = failure_probability(totals.violated, totals.judged());
+  const std::vector<SweepCell>& cells = result.plan().cells;
+  const bool has_profile = std::any_of(cells.begin(), cells.end(),
+                                       [](const SweepCell& cell) { return !cell.profile.empty(); });
+  const std::string bound = percent(interval.high, Bound::upper) + " (95 %) of a run " +
+                            (has_profile ? "under this profile" : "with these faults");
+  const std::string runs = counted(totals.judged(), "run") + ": failure probability ";
+  if (totals.violated == 0) return "0 violations in " + runs + "< " + bound;
+  return with_commas(totals.violated) + " of " + runs + percent(interval.low, Bound::lower) +
+         " to " + bound;
 }
 
-std::string share(std::uint64_t runs, std::uint64_t of) {
-  const Interval interval = failure_probability(runs, of);
-  return with_commas(runs) + " of " + counted(of, "run") + " (95 % interval " +
+std::string runs_like(std::uint64_t runs, const Example& first) {
+  return with_commas(runs) + ", first seed " + std::to_string(first.seed) + ": " + first.sentence;
+}
+
+}  // namespace
+
+std::string claim(const SweepResult& result) {
+  std::string entries;
+  for (const CorpusCase& each : result.part().corpus) {
+    if (is_good(each.result)) continue;
+    entries +=
+        "the corpus entry " + visible(each.file) +
+        (each.result == CorpusResult::regression ? " violates a property; " : " is inconclusive; ");
+  }
+  if (entries.empty()) return claim_of_runs(result);
+  return entries + with_commas(result.sum().violated) + " of " +
+         counted(result.sum().judged(), "new run") + " violated";
+}
+
+std::string share(const FailureKind& kind, const CellTotals& all) {
+  const Interval interval = failure_probability(kind.runs, all.judged());
+  return with_commas(kind.runs) + " of " + counted(all.judged(), "run") + " (95 % interval " +
          percent(interval.low, Bound::lower) + " to " + percent(interval.high, Bound::upper) + ")";
+}
+
+std::vector<std::string> reservations(const SweepResult& result) {
+  const CellTotals& sum = result.sum();
+  std::vector<std::string> all;
+  for (const CellTotals& cell : result.totals().cells) {
+    for (const UndecidedTotal& each : cell.undecided) {
+      const std::string opening = "no run judged " + each.check;
+      const auto repeats = [&](const std::string& other) {
+        return other.starts_with(opening + ";");
+      };
+      if (each.runs < cell.runs() || std::any_of(all.begin(), all.end(), repeats)) continue;
+      all.push_back(opening + "; seed " + std::to_string(each.first.seed) + ": " +
+                    each.first.sentence);
+    }
+  }
+  if (sum.first_inconclusive) {
+    all.push_back("inconclusive: " +
+                  runs_like(sum.inconclusive - sum.starved, *sum.first_inconclusive));
+  }
+  if (sum.first_starved) {
+    const std::optional<Example> doubt = result.doubt();
+    const bool matters = doubt && !sum.first_inconclusive;
+    all.push_back((matters ? "inconclusive: " : "too little work for a verdict: ") +
+                  runs_like(sum.starved, matters ? *doubt : *sum.first_starved));
+  }
+  return all;
+}
+
+std::string open_share(const CellTotals& totals) {
+  return totals.invoked == 0 ? "-" : share_text(totals.open, totals.invoked);
 }
 
 std::string failed_share(const LatencyFigures& latency) {
@@ -32,15 +89,15 @@ std::string failed_share(const LatencyFigures& latency) {
 std::string exercised(const CellTotals& totals) {
   const std::uint64_t failed = totals.failures.count();
   return with_commas(totals.events) + " events, " + with_commas(totals.ok) + " operations ok (" +
-         share_text(failed, failed + totals.ok) + " failed), " + with_commas(totals.elections) +
-         " elections, " + with_commas(totals.crashes) + " crashes, " + with_commas(totals.dropped) +
-         " drops, " + with_commas(totals.faults) + " faults fired";
+         share_text(failed, failed + totals.ok) + " failed" +
+         (totals.open == 0 ? "" : ", " + open_share(totals) + " open at the end") + "), " +
+         with_commas(totals.elections) + " elections, " + with_commas(totals.crashes) +
+         " crashes, " + with_commas(totals.dropped) + " drops, " + with_commas(totals.faults) +
+         " faults fired";
 }
 
 std::string ok_per_second(const CellTotals& totals) {
-  if (totals.sim_ns == 0) return "0.0";
-  const Wide tenths = static_cast<Wide>(totals.ok) * 10'000'000'000 / totals.sim_ns;
-  return fixed_point(static_cast<std::int64_t>(tenths), 1);
+  return fixed_point(static_cast<std::int64_t>((totals.workload.milli() + 50) / 100), 1);
 }
 
 std::string in_words(const CorpusCase& each) {

@@ -49,6 +49,7 @@ class InferenceMeter final : public Meter {
     for (const Group& group : groups) {
       if (group.algorithm == "inference_server") servers_ += group.nodes.size();
       node_count_ += static_cast<std::uint32_t>(group.nodes.size());
+      is_finite_ = is_finite_ || group.has_finite_workload;
     }
   }
 
@@ -65,6 +66,7 @@ class InferenceMeter final : public Meter {
     if (!node.is_client) return;
     while (node.open.size() <= f.request.session) node.open.emplace_back();
     node.open[f.request.session] = {heard.at, Time::max(), f.expected};
+    ++unanswered_;
   }
   void on(const FirstTokenSeen& f, const HeardFact& heard) {
     if (Open* open = find(f.request)) open->first = heard.at;
@@ -73,6 +75,8 @@ class InferenceMeter final : public Meter {
     Open* found = find(f.request);
     if (found == nullptr) return;
     const Open open = std::exchange(*found, {});
+    --unanswered_;
+    last_return_ = heard.at;
     if (heard.at < objective_.from) return;
     if (f.outcome != Completion::ok)
       return record(open, std::max(heard.at, saturating_add(open.sent, objective_.timeout)));
@@ -95,6 +99,8 @@ class InferenceMeter final : public Meter {
   void crashed(NodeId node, Time at) override { close(nodes_[node], at); }
 
   void report(Figures& out, Time ended) override {
+    // Rates refer to the time in which the workload ran.
+    if (is_finite_ && unanswered_ == 0) ended = last_return_;
     if (ended <= objective_.from) return;
     for (std::uint32_t node = 1; node <= node_count_; ++node) close(nodes_[NodeId{node}], ended);
     const auto span = static_cast<Wide>((ended - objective_.from).ns);
@@ -166,6 +172,9 @@ class InferenceMeter final : public Meter {
   ObjectiveSet objective_;
   PerNode<Node> nodes_;
   std::uint32_t node_count_ = 0;
+  bool is_finite_ = false;
+  std::uint64_t unanswered_ = 0;
+  Time last_return_;
   std::uint64_t servers_ = 0;
   Histogram first_, between_, whole_;
   std::uint64_t good_ = 0, tokens_ = 0, prompt_tokens_ = 0, cached_tokens_ = 0;

@@ -19,7 +19,6 @@ class LeaderTermDurable final : public Checker {
     to.tracker<NodeLogs, Appended>();  // the first entry of a term is notable
     to.hear<TermStarted, VoteGranted, Elected>(this);
     to.hear_notable<Appended>(this);
-    to.applies_after(FactKind::of<VoteGranted>());
   }
 
   // A fact is heard only when the records before it are durable, and so is the term that it names.
@@ -35,6 +34,7 @@ class LeaderTermDurable final : public Checker {
   void on(const Appended& appended, const HeardFact& heard) {
     const auto votes = votes_.find(appended.term);
     if (votes == votes_.end()) return;  // a single voter, or an initial log
+    decided();
     for (const Vote& vote : votes->second) {
       if (durable_[vote.candidate] >= appended.term) return;
     }
@@ -62,6 +62,7 @@ const RegisterCheck<LeaderTermDurable> leader_term_durable_check({
     .summary = "No log holds an entry of a term before that term is on its leader's disk.",
     .source = "Ongaro and Ousterhout 2014, Figure 2, persistent state; sofa-jraft PR 1245",
     .rank = 195,
+    .counts_decisions = true,
 });
 
 }  // namespace
