@@ -23,7 +23,7 @@ ballast_take(hot for_every_event "^report/(trace|series|recording|page/packed_tr
 ballast_take(hot for_every_seed "^scenario/json[.]" "^explore/random_faults[.]")
 ballast_take(hot cold "^(scenario|explore|report|cli|history/explanations)/" "maelstrom"
   "^base/(json_schema|type_info|problems|distribution_json)[.]" "^(fault|load)/.*_json[.]"
-  "^foreign/(program|child)[.]" "^run/watchdog[.]")
+  "^foreign/(program|child|last_words)[.]" "^run/watchdog[.]")
 
 # Code that does most of its work a few times in each run, or only after a violation.
 ballast_take(hot warm "^fault/" "^kernel/(topology|world_building)[.]"

@@ -20,6 +20,7 @@
 #include "sim/base/text.h"
 #include "sim/foreign/cannot_start.h"
 #include "sim/foreign/consent.h"
+#include "sim/foreign/last_words.h"
 
 namespace ballast::foreign {
 namespace {
@@ -103,24 +104,6 @@ bool read_pipe(int pipe, std::string& out) {
   const ssize_t count = ::read(pipe, piece.data(), piece.size());
   if (count > 0) out.append(piece.data(), static_cast<std::size_t>(count));
   return count > 0 || (count < 0 && errno == EINTR);
-}
-
-// The line that says why a program died. Python and C say it last; Go, Rust, JavaScript, Java and
-// the sanitizers go on with stack traces or advice.
-std::string last_words(std::string_view log) {
-  std::string_view last;
-  while (!log.empty()) {
-    const std::string_view line = take_line(log);
-    if (line.starts_with("    at ") || line.starts_with("\tat ")) break;
-    if (line.starts_with("thread '") && line.find(" panicked at ") != std::string_view::npos) {
-      return excerpt(line) + (line.ends_with(':') ? " " + excerpt(take_line(log)) : "");
-    }
-    if (!line.empty()) last = line;
-    for (const std::string_view opening : {"panic: ", "fatal error: ", "SUMMARY: "}) {
-      if (line.starts_with(opening)) return excerpt(line);
-    }
-  }
-  return excerpt(last);
 }
 
 // Measures real time from its first use, so that a prompt answer costs no clock reading.

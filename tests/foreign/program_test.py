@@ -181,10 +181,17 @@ class Mistakes(Case):
                 self.ballast("validate mine/s.json", 65, part)
 
     def test_the_last_words_of_each_language(self):
+        for sample in (HERE / "last_words.txt").read_text().split("\n=== ")[1:]:
+            words, log = sample.split("\n", 1)
+            with self.subTest(words):
+                self.canned(log.replace("\\t", "\t").encode(), on_boot="cat answer >&2; exit 2")
+                self.play(1)
+                said = json.loads(self.result("summary.json"))["violations"][0]["sentence"]
+                self.assertEqual(" ".join(said.split()),
+                                 "the program ended with exit code 2: " + words)
+
+    def test_the_ways_to_end(self):
         for log, end, part in [
-                ("log\npanic: boom\n\ngoroutine 1:\nmain()", "exit 2", "code 2: panic: boom"),
-                ("thread 'main' panicked at a.rs:1:2:\nboom\nnote: run", "exit 101", "1:2: boom"),
-                ("a.js:1\n^\n\nError: boom\n    at f\n\nNode.js v18", "exit 1", "1: Error: boom"),
                 ("log\nAssertion failed.", "kill -9 $$", "signal (Killed): Assertion failed."),
                 ("", "sleep 99 & exit 3", "exit code 3, and wrote nothing")]:
             with self.subTest(part):
