@@ -51,6 +51,46 @@ TEST_CASE("JSON Lines, EDN maps, and an EDN vector or list give the same history
   CHECK(words(read("(" + edn + ")")) == expected);
 }
 
+TEST_CASE("a completion may not contradict its invocation") {
+  const auto pair = [](std::string_view invocation, std::string_view completion) {
+    return "{:process 0 :type :invoke " + std::string(invocation) + "}\n{:process 0 " +
+           std::string(completion) + "}";
+  };
+  const auto refused = [](std::string_view text, const char* part, ReadOptions options = {}) {
+    const std::string said = errors(text, options);
+    CHECK_MESSAGE(said.find(part) != std::string::npos, said);
+  };
+  for (const std::string type : {":type :ok", ":type :fail", ":type :info"}) {
+    refused(pair(":f :read :key 1", type + " :key 2"), "another \"key\"");
+  }
+  refused(pair(":f :read :client 1", ":type :ok :client 2"), "another \"client\"");
+  refused(pair(":f :read :session 1", ":type :ok :session 2"), "another \"session\"");
+  refused(pair(":f :read", ":type :ok :key 2"), "invoked one without a key");
+  read(pair(":f :read :key 1 :client 1 :session 1", ":type :ok :value 5"));
+
+  ReadOptions independent;
+  independent.partition = Partition::value;
+  refused(pair(":f :read :value [1 nil]", ":type :ok :value [2 5]"), "on key 2, but", independent);
+  refused("0\t:invoke\t:write\t[1 5]\n0\t:fail\t:write\t[2 5]\n", "on key 2, but", independent);
+  read(pair(":f :write :value [1 5]", ":type :info :value [:timeout 3]"), independent);
+
+  ReadOptions cas;
+  cas.model = Model::cas_register;
+  refused(pair(":f :cas :value [1 0 5]", ":type :ok :value [2 0 5]"), "on key 2, but", cas);
+
+  ReadOptions set;
+  set.model = Model::set;
+  refused(pair(":f :add :value 1", ":type :ok :value 2"), "completes a different add", set);
+}
+
+TEST_CASE("without processes, a completion belongs to the invocation with its key") {
+  CHECK(words(read(R"({"type":"invoke","f":"read","key":1}
+{"type":"invoke","f":"read","key":2}
+{"type":"ok","f":"read","key":2,"value":6}
+{"type":"ok","f":"read","key":1,"value":5}
+)")) == "0 1: read -> 5 1..4; 1 2: read -> 6 2..3");
+}
+
 TEST_CASE("the full parser reads the lines that the fast scanner rejects") {
   const History history = read(R"({"f":"wr\u0069te","type":"invoke","process":0,"value":"a\nb"}
 {"f":"write","type":"ok","process":0,"value":"a\nb","extra":{"deep":[1,{"x":1.5}]}}

@@ -14,6 +14,13 @@ bool can_be_refused(Action action) {
   return action == Action::cas || action == Action::dequeue || action == Action::acquire;
 }
 
+// Whether the value of a completion is the argument. An add to a counter may return the sum.
+bool repeats_argument(Action action, Model model) {
+  return action == Action::cas || action == Action::write || action == Action::enqueue ||
+         action == Action::append || action == Action::transfer ||
+         (action == Action::add && model != Model::counter);
+}
+
 bool is_integer(Word w) { return w > -Values::most_integer && w < Values::most_integer; }
 
 }  // namespace
@@ -76,25 +83,29 @@ Word HistoryBuilder::owner_of(const ParsedLine& line) {
   return history_.values.list(std::array{line.client, line.session});
 }
 
-// Takes the key off a value of jepsen.independent. A cas may also be [key, from, to].
+// The key by which the line is partitioned, or nil. A cas may also be [key, from, to].
+Word HistoryBuilder::key_named(const ParsedLine& line, Action action) const {
+  if (options_.partition == Partition::none) return nil;
+  const std::size_t size = line.value.is_list ? line.value.list.size() : 0;
+  if (action == Action::cas && size == 3) return line.has_key ? line.key : line.value.list[0];
+  if (options_.partition == Partition::value) return size == 2 ? line.value.list[0] : nil;
+  return line.has_key ? line.key : nil;
+}
+
+// Takes the key off `value`, a copy of the line's value, as jepsen.independent has it.
 std::uint32_t HistoryBuilder::object_of(const ParsedLine& line, ParsedValue& value, Action action) {
-  Word key = nil;
+  const Word key = key_named(line, action);
   if (action == Action::cas && value.is_list && value.list.size() == 3) {
-    key = line.has_key ? line.key : value.list[0];
-    if (options_.partition == Partition::none) key = nil;
     value.list.erase(value.list.begin());
   } else if (options_.partition == Partition::value) {
     if (!value.is_list || value.list.size() != 2) {
       complain(line, "the value is not [key, value], as --partition value expects");
     } else {
-      key = value.list[0];
       const Word rest = value.list[1];
       value.is_list = Values::is_list(rest);
       value.word = rest;
       value.list = value.is_list ? history_.values.elements(rest) : std::vector<Word>{};
     }
-  } else if (options_.partition == Partition::key && line.has_key) {
-    key = line.key;
   }
   const std::uint32_t object = objects_.number(key);
   if (object == history_.objects.size()) {
@@ -115,9 +126,7 @@ bool HistoryBuilder::has_key_in_value(const ParsedLine& line,
 // Whether the completion has a different argument than the invocation.
 bool HistoryBuilder::returns_another(const ParsedLine& line, const RecordedOperation& operation) {
   const bool is_cas = operation.action == Action::cas;
-  if (!is_cas && operation.action != Action::write && operation.action != Action::enqueue) {
-    return false;
-  }
+  if (!repeats_argument(operation.action, options_.model)) return false;
   scratch_ = line.value;
   const bool has_key =
       options_.partition == Partition::value || (is_cas && scratch_.list.size() == 3);
@@ -254,7 +263,16 @@ void HistoryBuilder::end(const ParsedLine& line, std::uint32_t index, std::uint3
     complain(line, who(line) + " completes " + in_quotes(line.f) + ", but it had invoked " +
                        in_quotes(name_of(operation.action)) + " in line " + std::to_string(began));
   }
-  if (line.type == "ok" && returns_another(line, operation)) {
+  // The value of an info may be anything, such as the error.
+  const Word key = line.type == "info" ? nil : key_named(line, operation.action);
+  const Word invoked = objects_.word(operation.object);
+  if (key != nil && key != invoked) {
+    complain(line,
+             who(line) + " completes an operation on key " + history_.values.say(key) +
+                 ", but it had invoked one " +
+                 (invoked == nil ? "without a key" : "on key " + history_.values.say(invoked)) +
+                 " in line " + std::to_string(began));
+  } else if (line.type == "ok" && returns_another(line, operation)) {
     complain(line, who(line) + " completes a different " + std::string(name_of(operation.action)) +
                        " than it had invoked in line " + std::to_string(began) +
                        "; leave out a value that is only an answer");

@@ -27,6 +27,7 @@ class HistoryBuilder final : public OperationReader {
   void remark(const ParsedLine& line) override;
   Word owner_of(const ParsedLine& line);
   bool has_key_in_value(const ParsedLine& line, const RecordedOperation& operation) const;
+  Word key_named(const ParsedLine& line, Action action) const;
   bool returns_another(const ParsedLine& line, const RecordedOperation& operation);
   bool set_argument(const ParsedLine& line, RecordedOperation& operation);
   bool set_accesses(const ParsedLine& line, RecordedOperation& operation);

@@ -24,6 +24,13 @@ void ParsedLine::clear() {
   micro_ops = std::move(kept_micros);
 }
 
+std::string_view OperationReader::Labels::clash_with(const Labels& other) const {
+  const auto differ = [](Word a, Word b) { return a != nil && b != nil && a != b; };
+  if (differ(key, other.key)) return "key";
+  if (differ(client, other.client)) return "client";
+  return differ(session, other.session) ? "session" : "";
+}
+
 void OperationReader::complain(const ParsedLine& line, std::string sentence,
                                std::string_view meant) {
   problems_.add({source_, line.number, line.column}, std::move(sentence), std::string(meant));
@@ -153,7 +160,8 @@ void OperationReader::add_nameless(const ParsedLine& line) {
   named.process = line.type == "invoke" ? nil : find_invocation(line);
   if (named.process == nil) named.process = next_process_++;
   if (line.type == "invoke") {
-    anonymous_open_.push_back({named.process, std::string(line.f), line.value, line.micro_ops});
+    anonymous_open_.push_back(
+        {named.process, std::string(line.f), line.value, line.micro_ops, Labels::of(line)});
     // The line's string views are about to dangle.
     for (ParsedMicro& micro : anonymous_open_.back().micro_ops)
       micro.f = is_read(micro.f) ? "r" : "w";
@@ -166,6 +174,7 @@ Word OperationReader::find_invocation(const ParsedLine& line) {
   const auto same = [](Word asked, Word answer) { return asked == nil || asked == answer; };
   const auto answers = [&](const Invocation& question) {
     if (!line.f.empty() && question.f != line.f) return false;
+    if (!question.labels.clash_with(Labels::of(line)).empty()) return false;
     if (transactional()) {
       return std::equal(
           question.micro_ops.begin(), question.micro_ops.end(), line.micro_ops.begin(),
@@ -228,7 +237,8 @@ void OperationReader::invoke(const ParsedLine& line, Open& open) {
     return complain(line, who(line) + " has two operations open; the other began in line " +
                               std::to_string(open.line));
   }
-  open = {begin(line, time_of(line)), false, line.number, time_of(line)};
+  open = {
+      begin(line, time_of(line)), false, line.number, time_of(line), long_ago, Labels::of(line)};
 }
 
 void OperationReader::complete(const ParsedLine& line, Open& open) {
@@ -243,6 +253,11 @@ void OperationReader::complete(const ParsedLine& line, Open& open) {
   if (time_of(line) < was.invoked) {
     complain(line, "the operation of " + who(line) + " ends before it began, in line " +
                        std::to_string(was.line));
+  }
+  if (const std::string_view member = was.labels.clash_with(Labels::of(line)); !member.empty()) {
+    return complain(line, who(line) + " completes an operation with another " + quoted(member) +
+                              " than it had invoked in line " + std::to_string(was.line) +
+                              "; repeat it, or leave it out");
   }
   end(line, was.operation, was.line);
 }

@@ -105,12 +105,22 @@ class OperationReader {
   std::uint32_t source_;
 
  private:
+  // The members that a completion may repeat, but not change. Those that a line lacks are nil.
+  struct Labels {
+    Word key = nil;
+    Word client = nil;
+    Word session = nil;
+    static Labels of(const ParsedLine& line) { return {line.key, line.client, line.session}; }
+    // The first member in which both have different values, or an empty string.
+    std::string_view clash_with(const Labels& other) const;
+  };
   struct Open {
     std::uint32_t operation = never;  // the one that is open
     bool retired = false;
     std::uint32_t line = 0;  // where it began or was retired
     Time invoked;
     Time free = long_ago;  // when the last one had ended
+    Labels labels = {};
   };
   struct Place {
     std::uint32_t line = 0;
@@ -123,6 +133,7 @@ class OperationReader {
     std::string f;
     ParsedValue value;
     std::vector<ParsedMicro> micro_ops;
+    Labels labels;
   };
   static constexpr Time long_ago{std::numeric_limits<std::int64_t>::min()};
 
