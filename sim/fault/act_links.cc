@@ -23,7 +23,8 @@ void add_links(std::vector<Link>& links, const std::vector<NodeId>& from,
   }
 }
 
-// The selected links, sorted and without duplicates.
+// The selected links, sorted and without duplicates. A routed pair is left out if one of its hops
+// is selected, because its messages meet the fault there.
 std::vector<Link> links_of(const OnLinks& on, const World& world) {
   const std::vector<NodeId> all = all_nodes(world);
   std::vector<Link> links;
@@ -35,7 +36,14 @@ std::vector<Link> links_of(const OnLinks& on, const World& world) {
   }
   sort_with(links);
   links.erase(std::unique(links.begin(), links.end()), links.end());
-  return links;
+  const auto is_selected = [&](NodeId here, NodeId next) {
+    return std::binary_search(links.begin(), links.end(), Link{here, next});
+  };
+  std::vector<Link> kept;
+  for (const Link& link : links) {
+    if (!world.network().any_hop(link.from, link.to, is_selected)) kept.push_back(link);
+  }
+  return kept;
 }
 
 // Begins and ends the clogs that are due at `elapsed`. Returns the delay until the next change.

@@ -14,7 +14,8 @@
 
 namespace ballast {
 
-// Selects directed links. The default is every link, including those of clients.
+// Selects directed links. The default is every link, including those of clients. A fault acts on a
+// routed message at each selected hop; if only the pair itself is selected, once from end to end.
 struct OnLinks {
   std::optional<Selector> nodes;
   std::optional<Selector> from;

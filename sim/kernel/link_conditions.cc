@@ -14,12 +14,6 @@ namespace ballast {
 
 namespace {
 
-// The draws of one condition for one message: each kind of decision has a word of its own.
-std::uint64_t word(const ImpairedLink::Imposed& imposed, std::uint64_t number,
-                   std::uint64_t which) {
-  return draw(imposed.key, number * 4 + which);
-}
-
 // x * factor, or the greatest duration.
 Duration times(Duration x, const Ratio& factor) {
   const Wide product = static_cast<Wide>(x.ns) * factor.numerator / factor.denominator;
@@ -35,60 +29,77 @@ Duration transmission(std::uint64_t bytes, const Rate& rate) {
   return {static_cast<std::int64_t>(std::min(ns, most))};
 }
 
-// Advances the loss chain over all messages of the link, including those that a cut or another
-// condition dropped. Other faults therefore do not affect the chain.
-void run_chain(ImpairedLink::Imposed& imposed, const condition::Loss& loss, std::uint64_t number) {
-  for (; imposed.next <= number; ++imposed.next) {
-    const bool first = imposed.next == imposed.first;
-    if (!first && loss.correlation.happens(word(imposed, imposed.next, 0))) continue;
-    imposed.bad = loss.rate.happens(word(imposed, imposed.next, 1));
-  }
+void add_arrival(Passage& passage, Time at) {
+  if (passage.arrivals < Passage::most) passage.at[passage.arrivals++] = at;
 }
 
-// A message passing through the conditions of its link. Each act() applies one kind of condition
+// A message passing through the conditions of one link. Each act() applies one kind of condition
 // and returns whether it affected the message.
 struct Transit {
-  std::uint64_t number = 0;  // on its link
+  std::uint64_t number = 0;  // among the messages of its sender to its receiver
+  std::uint64_t flow = 0;    // on a hop, tells the routed pairs apart; else 0
   Time now;
   std::uint64_t bytes = 0;
   const Network& network;
-  NodeId from;
+  NodeId from;  // of the link
   NodeId to;
   Passage& passage;
-  Duration wait{};              // before it gets on the wire
-  std::vector<Time> late = {};  // replays
+  std::vector<Time>& late;  // replays
+  // For each copy, its arrival less its delay on this link.
+  std::array<Time, Passage::most> entered{now, now, now, now};
+  Duration wait{};     // until it has left the link's queues
+  Duration sending{};  // the part of `wait` in which it is being sent
 
   void lose(DropReason reason) {
     passage.arrivals = 0;
     passage.reason = reason;
   }
-  void arrive(Time at) {
-    if (passage.arrivals < Passage::most) passage.at[passage.arrivals++] = at;
+
+  // The condition's random word number `which` for this message: each kind of decision has its own.
+  std::uint64_t drawn(const ImpairedLink::Imposed& imposed, std::uint64_t which) const {
+    return draw(imposed.key ^ flow, number * 4 + which);
+  }
+  // The loss chain advances with every message of the link, including those that a cut or another
+  // condition dropped. Other faults therefore do not affect the chain.
+  void advance_chain(ImpairedLink::Imposed& imposed, const condition::Loss& loss) const {
+    if (imposed.bad.has_value() && loss.correlation.happens(drawn(imposed, 0))) return;
+    imposed.bad = loss.rate.happens(drawn(imposed, 1));
+  }
+  void pass(ImpairedLink& link) {
+    for (ImpairedLink::Imposed& imposed : link.imposed) {
+      std::visit(
+          [&](const auto& held) {
+            using Condition = std::remove_cvref_t<decltype(held)>;
+            if constexpr (std::is_same_v<Condition, condition::Loss>) advance_chain(imposed, held);
+            if (passage.arrivals == 0 || !act(imposed, held)) return;
+            passage.acted = static_cast<std::uint16_t>(passage.acted | condition_bit<Condition>());
+          },
+          imposed.condition);
+    }
   }
 
-  // The condition's random word number `which` for this message.
-  std::uint64_t drawn(const ImpairedLink::Imposed& imposed, std::uint64_t which) const {
-    return word(imposed, number, which);
-  }
   bool act(const ImpairedLink::Imposed& imposed, const condition::Delay& delay) {
     for (std::size_t i = 0; i < passage.arrivals; ++i) {
-      const Duration span = times(passage.at[i] - now, delay.factor);
-      passage.at[i] = saturating_add(saturating_add(now, span), delay.add.at(drawn(imposed, i)));
+      const Duration span = times(passage.at[i] - entered[i], delay.factor);
+      passage.at[i] =
+          saturating_add(saturating_add(entered[i], span), delay.add.at(drawn(imposed, i)));
     }
     return true;
   }
   bool act(const ImpairedLink::Imposed& imposed, const condition::Loss&) {
-    if (imposed.bad) lose(DropReason::lost);
-    return imposed.bad;
+    if (*imposed.bad) lose(DropReason::lost);
+    return *imposed.bad;
   }
   bool act(const ImpairedLink::Imposed& imposed, const condition::Duplicate& duplicate) {
     if (!duplicate.rate.happens(drawn(imposed, 0))) return false;
-    arrive(saturating_add(now, network.copy_delay(from, to, drawn(imposed, 1))));
+    if (passage.arrivals < Passage::most) entered[passage.arrivals] = entered[0];
+    add_arrival(passage,
+                saturating_add(entered[0], network.copy_delay(from, to, drawn(imposed, 1))));
     return true;
   }
   bool act(const ImpairedLink::Imposed& imposed, const condition::Replay& replay) {
     if (!replay.rate.happens(drawn(imposed, 0))) return false;
-    late.push_back(saturating_add(now, replay.hold.at(drawn(imposed, 1))));
+    late.push_back(saturating_add(entered[0], replay.hold.at(drawn(imposed, 1))));
     return true;
   }
   bool act(const ImpairedLink::Imposed& imposed, const condition::Reorder& reorder) {
@@ -123,6 +134,7 @@ struct Transit {
     }
     const Time begun = std::max(imposed.free, ready);
     imposed.free = saturating_add(begun, transmission(bytes, link.rate));
+    sending += imposed.free - begun;
     queue.push(imposed.free);
     wait = imposed.free - now;
     return true;
@@ -154,7 +166,6 @@ LinkConditionId Network::impose(NodeId from, NodeId to, Time now, LinkCondition 
   imposed.number = next_condition_++;
   imposed.since = now;
   imposed.key = condition_key(impaired, condition, from, to, now);
-  imposed.first = imposed.next = used.count;
   if (std::holds_alternative<condition::Clog>(condition)) ++impaired.clogs;
   imposed.condition = std::move(condition);
   impaired.imposed.push_back(std::move(imposed));
@@ -186,49 +197,74 @@ LinkCondition Network::lift(const LinkConditionId& id) {
   return condition;
 }
 
+bool Network::is_route_clogged(NodeId from, NodeId to) const {
+  const auto has_clog = [this](NodeId here, NodeId next) {
+    return link(here, next).impaired && impaired_.find(index(here, next))->clogs > 0;
+  };
+  return has_clog(from, to) || any_hop(from, to, has_clog);
+}
+
 void Network::hold_back(NodeId from, NodeId to, std::uint32_t arrival) {
+  if (link(from, to).routed) return held_on_routes_.push_back({from, to, arrival});
   impaired_[index(from, to)].held.push_back(arrival);
 }
 
 std::vector<std::uint32_t> Network::released(NodeId from, NodeId to) {
   ImpairedLink& impaired = impaired_[index(from, to)];
   if (impaired.clogs > 0) return {};
-  return std::exchange(impaired.held, {});
+  std::vector<std::uint32_t> arrivals = std::exchange(impaired.held, {});
+  for (const RoutedArrival& held : std::exchange(held_on_routes_, {})) {
+    if (is_clogged(held.from, held.to)) {
+      held_on_routes_.push_back(held);
+    } else {
+      arrivals.push_back(held.arrival);
+    }
+  }
+  return arrivals;
 }
 
 Duration Network::copy_delay(NodeId from, NodeId to, std::uint64_t word) const {
   if (!link(from, to).routed) return profile(from, to).latency.at(word);
-  Duration sum;
-  for (NodeId here = from; here != to;) {
-    const NodeId next = link(here, to).via;
-    sum = saturating_add(Time{} + sum, profile(here, next).latency.at(word)) - Time{};
+  Time sum;
+  for_each_hop(from, to, [&](NodeId here, NodeId next) {
+    sum = saturating_add(sum, profile(here, next).latency.at(word));
     word = mix(word);
-    here = next;
-  }
-  return sum;
+  });
+  return sum - Time{};
 }
 
+// A routed message joins the bandwidth queues of all its hops when it is sent. A place that was
+// reserved for a later time would keep the link idle while other messages wait.
 void Network::impair(NodeId from, NodeId to, std::uint64_t number, Time now, std::uint64_t bytes,
                      bool fifo, Passage& passage) {
-  Transit transit{number, now, bytes, *this, from, to, passage};
-  for (ImpairedLink::Imposed& imposed : impaired_[index(from, to)].imposed) {
-    std::visit(
-        [&](const auto& held) {
-          using Condition = std::remove_cvref_t<decltype(held)>;
-          if constexpr (std::is_same_v<Condition, condition::Loss>) {
-            run_chain(imposed, held, number);
-          }
-          if (passage.arrivals == 0 || !transit.act(imposed, held)) return;
-          passage.acted = static_cast<std::uint16_t>(passage.acted | condition_bit<Condition>());
-        },
-        imposed.condition);
+  std::vector<Time> late;
+  Time dequeued = now;
+  const auto pass = [&](Transit& transit) {
+    transit.pass(impaired_[index(transit.from, transit.to)]);
+    dequeued = std::max(saturating_add(dequeued, transit.sending), now + transit.wait);
+  };
+  std::uint64_t hop = 0;
+  for_each_hop(from, to, [&](NodeId here, NodeId next) {
+    ++hop;
+    if (!link(here, next).impaired) return;
+    Transit transit{number, mix(entity(from, to)), now, bytes, *this, here, next, passage, late};
+    const Duration delay =
+        profile(here, next).latency.at(hop_word(Purpose::hop_delay, from, to, hop, number));
+    for (std::size_t i = 0; i < passage.arrivals; ++i) {
+      transit.entered[i] = std::max(now, passage.at[i] - delay);
+    }
+    pass(transit);
+  });
+  if (link(from, to).impaired) {
+    Transit transit{number, 0, now, bytes, *this, from, to, passage, late};
+    pass(transit);
   }
   if (passage.arrivals == 0) return;
   for (std::size_t i = 0; i < passage.arrivals; ++i) {
-    passage.at[i] = saturating_add(passage.at[i], transit.wait);
+    passage.at[i] = saturating_add(passage.at[i], dequeued - now);
     if (fifo) keep_order(link(from, to), passage.at[i]);
   }
-  for (const Time at : transit.late) transit.arrive(at);
+  for (const Time at : late) add_arrival(passage, at);
 }
 
 bool acts(const LinkCondition& condition) {

@@ -3,12 +3,13 @@
 // are keyed by seed, kind, link, start time and message number, so removing one condition leaves
 // all other draws unchanged.
 //
-// A condition applies to all messages from one node to another, on any route. A node's messages to
-// itself use no link.
+// A routed message meets the conditions of each hop in turn, and then those of its own pair of
+// nodes. A node's messages to itself use no link.
 #pragma once
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <type_traits>
 #include <variant>
@@ -174,15 +175,13 @@ struct ImpairedLink {
     Time since;
     std::uint64_t key = 0;  // of its streams
     LinkCondition condition;
-    bool bad = false;         // Loss: the state of the chain
-    std::uint64_t first = 0;  // the number of the first affected message
-    std::uint64_t next = 0;   // Loss: the first message that the chain has not seen
+    std::optional<bool> bad;  // Loss: the state of the chain, from the first message on
     Time free;                // Bandwidth: when the link becomes idle
     Ring<Time> departures;    // Bandwidth: when each queued message leaves
   };
   std::vector<Imposed> imposed;
   std::uint32_t clogs = 0;
-  std::vector<std::uint32_t> held;  // event slots of the clogged arrivals, in order
+  std::vector<std::uint32_t> held;  // event slots of the clogged direct arrivals, in order
 };
 
 }  // namespace ballast

@@ -45,16 +45,29 @@ void Network::heal(NodeId from, NodeId to) {
 }
 
 bool Network::is_route_cut(NodeId from, NodeId to) const {
-  const Link& direct = link(from, to);
-  if (direct.cuts > 0) return true;
-  if (!direct.routed) return false;
-  for (NodeId here = from; here != to;) {
-    const NodeId next = link(here, to).via;
-    if (!next) return false;  // unreachable, but not because of a cut
-    if (link(here, next).cuts > 0) return true;
-    here = next;
+  const auto has_cut = [this](NodeId here, NodeId next) { return link(here, next).cuts > 0; };
+  return has_cut(from, to) || any_hop(from, to, has_cut);
+}
+
+// The routes to one node form a tree, so each node's answer is that of its next hop.
+std::vector<std::pair<NodeId, NodeId>> Network::routed_over(NodeId here, NodeId next) const {
+  std::vector<std::pair<NodeId, NodeId>> pairs;
+  if (link(here, next).routed || !link(here, next).via) return pairs;
+  for (NodeId to{1}; to.value <= nodes_; to = to.next()) {
+    if (link(here, to).via != next) continue;
+    std::vector<std::optional<bool>> passes(nodes_ + 1);
+    passes[0] = passes[to.value] = false;
+    passes[here.value] = true;
+    for (NodeId from{1}; from.value <= nodes_; from = from.next()) {
+      NodeId known = from;
+      while (!passes[known.value].has_value()) known = link(known, to).via;
+      for (NodeId on = from; on != known; on = link(on, to).via) {
+        passes[on.value] = passes[known.value];
+      }
+      if (*passes[from.value] && link(from, to).routed) pairs.emplace_back(from, to);
+    }
   }
-  return false;
+  return pairs;
 }
 
 // Arrival times must differ, because events of the same instant may be shuffled.
@@ -69,7 +82,7 @@ Passage Network::send_slow(NodeId from, NodeId to, Time now, std::uint64_t bytes
   bool fifo = profiles_[used.profile].fifo;
   Passage passage = used.routed ? send_along_route(from, to, number, now, fifo)
                                 : send_directly(from, to, used, number, now);
-  if (used.impaired && passage.arrivals > 0) {
+  if (may_meet_conditions(from, to)) {
     impair(from, to, number, now, bytes, fifo, passage);
   } else if (fifo) {
     for (std::size_t i = 0; i < passage.arrivals; ++i) keep_order(used, passage.at[i]);
@@ -104,26 +117,18 @@ Passage Network::send_along_route(NodeId from, NodeId to, std::uint64_t number, 
   Passage passage{1, DropReason::lost, 0, {now, now}, 0};
   bool duplicated = false;
   fifo = true;
-  // Each pair and hop has its own stream, so other traffic on a hop does not affect the draws.
-  std::uint64_t where = mix(entity(from, to));
-  for (NodeId here = from; here != to;) {
-    const NodeId next = link(here, to).via;
+  std::uint64_t hop = 0;
+  const auto word = [&](Purpose purpose) { return hop_word(purpose, from, to, hop, number); };
+  const bool lost = any_hop(from, to, [&](NodeId here, NodeId next) {
     const LinkProfile& behaviour = profile(here, next);
-    here = next;
-    ++where;
-    if (behaviour.loss.happens(draw(stream_key(seed_, Purpose::loss, where), number))) {
-      return {0, DropReason::lost, 0, {}, 0};
-    }
-    duplicated |=
-        behaviour.duplicate.happens(draw(stream_key(seed_, Purpose::duplicate, where), number));
+    ++hop;
+    duplicated |= behaviour.duplicate.happens(word(Purpose::duplicate));
     fifo &= behaviour.fifo;
-    const Duration delay =
-        behaviour.latency.at(draw(stream_key(seed_, Purpose::hop_delay, where), number));
-    passage.at[0] = saturating_add(passage.at[0], delay);
-    const Duration copy_delay =
-        behaviour.latency.at(draw(stream_key(seed_, Purpose::copy_delay, where), number));
-    passage.at[1] = saturating_add(passage.at[1], copy_delay);
-  }
+    passage.at[0] = saturating_add(passage.at[0], behaviour.latency.at(word(Purpose::hop_delay)));
+    passage.at[1] = saturating_add(passage.at[1], behaviour.latency.at(word(Purpose::copy_delay)));
+    return behaviour.loss.happens(word(Purpose::loss));
+  });
+  if (lost) return {0, DropReason::lost, 0, {}, 0};
   passage.arrivals = duplicated ? 2 : 1;
   return passage;
 }

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "sim/base/describe.h"
@@ -48,8 +49,9 @@ struct Passage {
   std::uint64_t damage = 0;  // if not 0, the random word to pass to corrupt_message()
 };
 
-// The state of all directed links between `nodes` nodes. A value. The fate of the i-th message of a
-// link depends on the seed, the link, i and the conditions of the link alone.
+// The state of all directed links between `nodes` nodes. A value. The draws for the i-th message
+// from one node to another depend on the seed, the two nodes and i alone. Routes are fixed, and
+// belong to the network: a node that is down or paused still passes messages on.
 class Network {
  public:
   Network() = default;
@@ -71,6 +73,29 @@ class Network {
   // Sends messages from `from` to `to` along the route instead of the direct link.
   void use_route(NodeId from, NodeId to) { link(from, to).routed = true; }
 
+  // Calls `test(here, next)` for each hop of a routed pair until it returns true. A pair that has a
+  // link, or no path, has no hops.
+  template <class Test>
+  bool any_hop(NodeId from, NodeId to, Test&& test) const {
+    if (!link(from, to).routed || !link(from, to).via) return false;
+    for (NodeId here = from; here != to;) {
+      const NodeId next = link(here, to).via;
+      if (test(here, next)) return true;
+      here = next;
+    }
+    return false;
+  }
+  // Calls `visit(here, next)` for each hop of a routed pair.
+  template <class Visit>
+  void for_each_hop(NodeId from, NodeId to, Visit&& visit) const {
+    any_hop(from, to, [&](NodeId here, NodeId next) {
+      visit(here, next);
+      return false;
+    });
+  }
+  // The routed pairs that have this link as a hop.
+  std::vector<std::pair<NodeId, NodeId>> routed_over(NodeId here, NodeId next) const;
+
   // Cuts are counted: a link carries nothing until it is healed as often as it was cut.
   void cut(NodeId from, NodeId to) {
     ++link(from, to).cuts;
@@ -89,15 +114,20 @@ class Network {
   bool is_impaired(NodeId from, NodeId to) const {
     return impairments_ > 0 && link(from, to).impaired;
   }
+  // False if no condition can act on a message from `from` to `to`.
+  bool may_meet_conditions(NodeId from, NodeId to) const {
+    return impairments_ > 0 && (link(from, to).impaired || link(from, to).routed);
+  }
   std::vector<LinkConditionId> conditions(NodeId from, NodeId to) const;
   // When a fifo link will have delivered its backlog. No new message arrives earlier.
   Time last_arrival(NodeId from, NodeId to) const { return link(from, to).last_arrival; }
   // The number of active cuts of the direct link.
   std::uint32_t cuts(NodeId from, NodeId to) const { return link(from, to).cuts; }
+  // Whether any link on the route is clogged.
   bool is_clogged(NodeId from, NodeId to) const {
-    return is_impaired(from, to) && impaired_.find(index(from, to))->clogs > 0;
+    return may_meet_conditions(from, to) && is_route_clogged(from, to);
   }
-  // Holds an arrival, identified by the caller's number, until the link is unclogged.
+  // Holds an arrival, identified by the caller's number, until its whole route is unclogged.
   void hold_back(NodeId from, NodeId to, std::uint32_t arrival);
   std::vector<std::uint32_t> released(NodeId from, NodeId to);
 
@@ -142,6 +172,11 @@ class Network {
     bool impaired = false;  // it has conditions
     bool has_key = false;
   };
+  struct RoutedArrival {
+    NodeId from;
+    NodeId to;
+    std::uint32_t arrival = 0;
+  };
   // A profile with precomputed properties.
   struct Behaviour : LinkProfile {
     explicit Behaviour(LinkProfile profile);
@@ -166,13 +201,20 @@ class Network {
     return link.delay_key;
   }
   bool is_route_cut(NodeId from, NodeId to) const;
+  bool is_route_clogged(NodeId from, NodeId to) const;
+  // Each pair and hop has its own streams, so other traffic on a hop does not affect the draws.
+  // Hops count from 1.
+  std::uint64_t hop_word(Purpose purpose, NodeId from, NodeId to, std::uint64_t hop,
+                         std::uint64_t number) const {
+    return draw(stream_key(seed_, purpose, mix(entity(from, to)) + hop), number);
+  }
   Passage send_slow(NodeId from, NodeId to, Time now, std::uint64_t bytes);
   Passage send_directly(NodeId from, NodeId to, Link& used, std::uint64_t number, Time now) const;
   Passage send_along_route(NodeId from, NodeId to, std::uint64_t number, Time now, bool& fifo);
   static void keep_order(Link& link, Time& arrival);
   std::uint64_t condition_key(const ImpairedLink& link, const LinkCondition& condition, NodeId from,
                               NodeId to, Time now) const;
-  // Applies the link's conditions, and then its fifo order, to a passage.
+  // Applies the conditions of the route, and then its fifo order, to a passage.
   void impair(NodeId from, NodeId to, std::uint64_t number, Time now, std::uint64_t bytes,
               bool fifo, Passage& passage);
 
@@ -184,6 +226,7 @@ class Network {
   std::uint64_t impairments_ = 0;  // links that are impaired
   std::uint64_t next_condition_ = 1;
   FlatMap<std::uint64_t, ImpairedLink> impaired_;  // by index of the link
+  std::vector<RoutedArrival> held_on_routes_;      // clogged, in order
 };
 
 }  // namespace ballast

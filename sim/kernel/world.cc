@@ -383,7 +383,7 @@ void World::state(NodeId id, const Effects& effects, std::size_t facts, EventId 
       return;
     }
   }
-  const bool impaired = network_.is_impaired(from, outgoing.to);
+  const bool impaired = network_.may_meet_conditions(from, outgoing.to);
   const std::uint64_t bytes = impaired ? pool.bytes_of(outgoing.payload.slot) : 0;
   Passage passage = network_.send(from, outgoing.to, now_, bytes);
   if (passage.acted != 0) count_conditions(passage.acted);

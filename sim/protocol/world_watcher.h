@@ -20,7 +20,7 @@ class WorldWatcher {
   virtual void paused(NodeId /*node*/, bool /*begins*/, Time /*at*/) {}
   // A fault of the node's processor, disk or clock. A clock jump begins and ends at once.
   virtual void node_fault(NodeId /*node*/, bool /*begins*/, Time /*at*/) {}
-  // A cut or any other fault of a directed link.
+  // A cut or any other fault of a directed link; repeated for each pair that is routed over it.
   virtual void link_fault(NodeId /*from*/, NodeId /*to*/, bool /*begins*/, Time /*at*/) {}
   // `arrives` is when the last copy of the message is due, or nothing if the network has lost it.
   // A link fault may still drop the message or hold it back on arrival.

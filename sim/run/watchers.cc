@@ -13,8 +13,15 @@ std::optional<Time> last_arrival(const Passage& passage) {
   return *std::max_element(passage.at.begin(), passage.at.begin() + passage.arrivals);
 }
 
+void notify_link(WorldWatcher& watcher, const Occurrence& seen, bool begins, const World& world) {
+  watcher.link_fault(seen.node, seen.peer, begins, seen.at);
+  for (const auto& [from, to] : world.network().routed_over(seen.node, seen.peer)) {
+    watcher.link_fault(from, to, begins, seen.at);
+  }
+}
+
 // Ignores the occurrences for which a watcher has no function.
-void notify(WorldWatcher& watcher, const Occurrence& seen) {
+void notify(WorldWatcher& watcher, const Occurrence& seen, const World& world) {
   const bool begins = seen.what == OccurrenceKind::paused || seen.what == OccurrenceKind::cut ||
                       seen.what == OccurrenceKind::imposed;
   switch (seen.what) {
@@ -29,7 +36,7 @@ void notify(WorldWatcher& watcher, const Occurrence& seen) {
     case OccurrenceKind::healed:
     case OccurrenceKind::imposed:
     case OccurrenceKind::lifted:
-      return seen.peer ? watcher.link_fault(seen.node, seen.peer, begins, seen.at)
+      return seen.peer ? notify_link(watcher, seen, begins, world)
                        : watcher.node_fault(seen.node, begins, seen.at);
     case OccurrenceKind::clock_set:
       watcher.node_fault(seen.node, true, seen.at);
@@ -59,7 +66,7 @@ void notify_impairment(Checks& checks, std::size_t group, const Occurrence& seen
 
 void notify_checks(Checks& checks, std::size_t group, const Occurrence& seen, const World& world) {
   checks.guarded({nullptr, seen.event, seen.cause, seen.at, seen.node, seen.life}, [&] {
-    for (WorldWatcher* watcher : checks.watchers()) notify(*watcher, seen);
+    for (WorldWatcher* watcher : checks.watchers()) notify(*watcher, seen, world);
     if ((impairing & mask_of(seen.what)) != 0) {
       notify_impairment(checks, group, seen, world);
     } else if (seen.what == OccurrenceKind::crashed) {

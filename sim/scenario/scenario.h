@@ -146,7 +146,8 @@ struct NetworkSpec {
           "Whether links deliver in sending order; otherwise random delays can reorder messages."),
       field("topology", &NetworkSpec::topology,
             "The graph of links. Pairs without a link are routed along the shortest path. Clients "
-            "are linked to all nodes."),
+            "are linked to all nodes. A fault of a link also acts on the messages routed over it. "
+            "Routes never change, and a node that is down or paused still passes messages on."),
       field("zones", &NetworkSpec::zones, "Groups of nodes at the same location."),
       field("zone_latency", &NetworkSpec::zone_latency, "Delays between and within zones."),
       field("links", &NetworkSpec::links, "Links with their own settings."),

@@ -213,4 +213,89 @@ TEST_CASE("a large ring routes every pair") {
   }
 }
 
+namespace {
+
+constexpr NodeId n1{1}, n2{2}, n3{3}, n4{4};
+using Pairs = std::vector<std::pair<NodeId, NodeId>>;
+
+// n1 - n2 - n3 - n4, with a condition on the link in the middle.
+Network line_with(LinkCondition condition) {
+  Network network = laid_out(TreeGraph{1}, 4);
+  network.impose(n2, n3, {}, std::move(condition));
+  return network;
+}
+
+Passage across(LinkCondition condition) { return line_with(std::move(condition)).send(n1, n4, {}); }
+
+}  // namespace
+
+TEST_CASE("each condition of a link acts on the messages that are routed over it") {
+  constexpr Ratio all{1, 1};
+  CHECK(across(condition::Loss{all, {}}).arrivals == 0);
+  CHECK(line_with(condition::Loss{all, {}}).send(n4, n1, {}).arrivals == 1);
+  CHECK(across(condition::Delay{Distribution::constant(7_ms), {5, 1}}).at[0] == Time{} + 14_ms);
+  const Passage twice = across(condition::Duplicate{all});
+  CHECK(twice.arrivals == 2);
+  CHECK(twice.at[1] == Time{} + 3_ms);
+  CHECK(across(condition::Replay{all, Distribution::constant(1_s)}).at[1] == Time{} + 1002_ms);
+  CHECK(across(condition::Reorder{all, 1_s}).at[0] > Time{} + 3_ms);
+  CHECK(across(condition::Corrupt{all, true}).reason == DropReason::corrupted);
+  CHECK(across(condition::Corrupt{all, false}).damage != 0);
+}
+
+TEST_CASE("all traffic over a link shares its bandwidth") {
+  const condition::Bandwidth slow{{1000, 1_s}, 3};
+  Network network = line_with(slow);
+  CHECK(network.send(n1, n4, {}, 100).at[0] == Time{} + 103_ms);
+  CHECK(network.send(n2, n3, {}, 100).at[0] == Time{} + 201_ms);
+  CHECK(network.send(n2, n4, {}, 100).at[0] == Time{} + 302_ms);
+  CHECK(network.send(n1, n3, {}, 100).reason == DropReason::overflow);
+
+  Network both = line_with(slow);
+  both.impose(n3, n4, {}, slow);
+  CHECK(both.send(n1, n4, {}, 100).at[0] == Time{} + 203_ms);
+  CHECK(both.send(n1, n4, {}, 100).at[0] == Time{} + 303_ms);
+}
+
+TEST_CASE("routed messages wait, in order, until no hop is clogged") {
+  Network network = laid_out(TreeGraph{1}, 4);
+  const LinkConditionId last = network.impose(n3, n4, {}, condition::Clog{});
+  CHECK(network.is_clogged(n1, n4));
+  CHECK(!network.is_clogged(n1, n3));
+  network.hold_back(n1, n4, 7);
+  const LinkConditionId first = network.impose(n1, n2, {}, condition::Clog{});
+  network.hold_back(n1, n4, 8);
+  network.hold_back(n2, n4, 9);
+  network.lift(last);
+  CHECK(network.released(n3, n4) == std::vector<std::uint32_t>{9});
+  network.lift(first);
+  CHECK(network.released(n1, n2) == std::vector<std::uint32_t>{7, 8});
+}
+
+TEST_CASE("the draws on a hop depend neither on other conditions nor on other traffic") {
+  const condition::Loss half{{1, 2}, {}};
+  Network alone = line_with(half);
+  Network crowded = line_with(half);
+  crowded.impose(n1, n2, {}, condition::Corrupt{{1, 2}, true});
+  int lost = 0, differently = 0;
+  for (int i = 0; i < 400; ++i) {
+    const Passage expected = alone.send(n1, n4, {});
+    differently += crowded.send(n2, n4, {}).arrivals != expected.arrivals;
+    const Passage passage = crowded.send(n1, n4, {});
+    if (passage.reason != DropReason::corrupted) CHECK(passage.arrivals == expected.arrivals);
+    lost += expected.arrivals == 0;
+  }
+  CHECK((lost > 150 && lost < 250));
+  CHECK((differently > 150 && differently < 250));
+}
+
+TEST_CASE("a link knows the pairs that are routed over it") {
+  const Network line = laid_out(TreeGraph{1}, 4, 1);
+  CHECK(line.routed_over(n2, n3) == Pairs{{n1, n3}, {n1, n4}, {n2, n4}});
+  CHECK(line.routed_over(n2, n1) == Pairs{{n3, n1}, {n4, n1}});
+  CHECK(line.routed_over(n1, n3).empty());
+  CHECK(line.routed_over(n1, {5}).empty());
+  CHECK(laid_out(FullMesh{}, 4).routed_over(n2, n3).empty());
+}
+
 }  // namespace topology_test
