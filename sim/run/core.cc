@@ -36,6 +36,21 @@ std::string why_no_core(const NodeGroup& group, const std::vector<NodeId>& able,
          "\" have kept their state: too few to recover the others";
 }
 
+// Adds the reserves through which nodes of the core reach each other, and then their routers.
+void add_routers(Core& core, const Network& network) {
+  const auto add = [&](NodeId, NodeId router) {
+    for (std::vector<NodeId>& reserve : core.reserves) {
+      if (std::erase(reserve, router) > 0) core.nodes.push_back(router);
+    }
+  };
+  for (std::size_t i = 0; i < core.nodes.size(); ++i) {
+    for (std::size_t j = 0; j < i; ++j) {
+      network.for_each_hop(core.nodes[i], core.nodes[j], add);
+      network.for_each_hop(core.nodes[j], core.nodes[i], add);
+    }
+  }
+}
+
 }  // namespace
 
 Core choose_core(const Scenario& scenario, const World& world,
@@ -76,6 +91,7 @@ bool widen(Core& core, const World& world, const std::vector<Electorate>& voters
       reserve.erase(reserve.begin());
     }
   }
+  add_routers(core, world.network());
   sort_ascending(core.nodes);
   return core.nodes.size() > before;
 }
@@ -105,7 +121,10 @@ void heal(const std::vector<NodeId>& core, std::uint32_t servers, bool may_disru
   }
   for (const NodeId from : core) {
     for (const NodeId to : core) {
-      if (from != to) world.mend(from, to);
+      if (from == to) continue;
+      world.mend(from, to);
+      // A router that cannot start stays outside the core.
+      world.network().for_each_hop(from, to, [&](NodeId a, NodeId b) { world.mend(a, b); });
     }
   }
   // A server outside the core may be the legitimate leader, so clients must reach it.

@@ -27,7 +27,8 @@ std::vector<Electorate> electorates(const Scenario& scenario);
 Core choose_core(const Scenario& scenario, const World& world,
                  const std::vector<Electorate>& voters);
 
-// Adds reserves until the core holds a quorum of the current voters. Returns whether it added any.
+// Adds reserves until the core holds a quorum of the current voters, and the nodes on the routes
+// within it. Returns whether it added any.
 bool widen(Core& core, const World& world, const std::vector<Electorate>& voters);
 
 // Whether the core holds a quorum of the current voters of every group.
