@@ -1,7 +1,6 @@
 #include "algorithms/monitoring/monitor.h"
 
 #include <algorithm>
-#include <stdexcept>
 #include <utility>
 
 #include "sim/protocol/register.h"
@@ -10,13 +9,15 @@ namespace ballast::monitoring {
 namespace {
 const Register<Monitor, Hook::problem, Hook::goals, Hook::connect> monitor_algorithm;
 
-// Prometheus skips a rule that fails. A simulation ends instead, so that the mistake is seen.
+// Prometheus marks a rule that fails as unhealthy and skips it. A simulation ends instead, because
+// a run without one of its rules does not test the scenario.
 [[noreturn]] void fail(const Rule& rule, const QueryError& error) {
   std::string labels;
   JsonWriter w(labels);
   write_json(w, error.labels);
-  throw std::runtime_error("in the rule " + rule.alert + rule.record + ", " +
-                           std::string(error.problem) + " " + labels);
+  throw WrongSetting{"in the rule " + rule.alert + rule.record + ", " + std::string(error.problem) +
+                     " " + labels + "; Prometheus refuses this evaluation too, so change the " +
+                     "rule's \"expr\" or \"labels\""};
 }
 }  // namespace
 

@@ -20,6 +20,12 @@ inline void ensure(bool condition, std::string_view sentence) {
   if (!condition) throw BrokenRule{sentence};
 }
 
+// The exception that a handler throws when a setting turns out to be wrong, and no validation could
+// have known. The run ends as inconclusive. The sentence names the setting and what to change.
+struct WrongSetting {
+  std::string sentence;
+};
+
 // The type and message of the current exception: "std::out_of_range: map::at". Call only in a catch
 // clause.
 std::string exception_in_words();

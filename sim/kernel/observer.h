@@ -80,6 +80,7 @@ struct Occurrence {
   const Fact* fact = nullptr;            // stated
   std::string_view sentence;             // broke_rule, imposed, lifted, damaged
   std::string_view evidence;             // broke_rule: see Effects::evidence
+  bool wrong_setting = false;            // broke_rule: see Effects::wrong_setting
   Duration step;                         // clock_set
   const LinkCondition* condition = nullptr;  // imposed, lifted: of a link
   // persisted: the number of new records; crashed: the number of lost records; damaged, refused:

@@ -216,6 +216,7 @@ void World::start(NodeId id) {
       Occurrence seen = occurrence(OccurrenceKind::broke_rule, id, step);
       const std::string sentence = std::string(effects_.broken_rule) + effects_.detail;
       seen.evidence = effects_.evidence;
+      seen.wrong_setting = effects_.wrong_setting;
       seen.sentence = sentence;
       seen.state = state_;
       show(seen);

@@ -64,6 +64,7 @@ struct Effects {
   std::string detail;
   // Ends the sentence, but does not identify the failure. Must last until the node's next step.
   std::string_view evidence;
+  bool wrong_setting = false;  // the scenario broke the rule, and not the algorithm
 
   void clear() {
     timers.clear();
@@ -76,6 +77,7 @@ struct Effects {
     if (broken_rule.empty()) return;
     broken_rule = evidence = {};
     detail.clear();
+    wrong_setting = false;
   }
 };
 

@@ -9,6 +9,9 @@
 namespace ballast {
 namespace {
 
+// A wrong setting stops the run as a violation does, but is reported as a reason for no verdict.
+constexpr const char* wrong_setting = "wrong_setting";
+
 constexpr OccurrenceMask changing =
     mask_of(OccurrenceKind::cut) | mask_of(OccurrenceKind::healed) |
     mask_of(OccurrenceKind::crashed) | mask_of(OccurrenceKind::booted) |
@@ -129,7 +132,8 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
     // As a C string, the rule becomes the pattern that identifies the failure.
     Sentence sentence(std::string(seen.sentence).c_str());
     sentence += std::string(seen.evidence);
-    checks_.violations().raise({"ensure", sentence, seen.event, seen.at, seen.node, {seen.event}});
+    const char* property = seen.wrong_setting ? wrong_setting : "ensure";
+    checks_.violations().raise({property, sentence, seen.event, seen.at, seen.node, {seen.event}});
   }
 }
 
@@ -203,7 +207,13 @@ std::uint64_t RunObserver::decisions() const {
 }
 
 void RunObserver::report(RunOutcome& outcome) const {
-  outcome.violations = checks_.violations().all();
+  for (const Violation& violation : checks_.violations().all()) {
+    if (violation.property == wrong_setting) {
+      outcome.reasons.push_back(violation.sentence.text());
+    } else {
+      outcome.violations.push_back(violation);
+    }
+  }
   for (const Checks::Active& check : checks_.active()) {
     const std::string& why = check.decisions.why_undecided;
     outcome.checks.push_back({std::string(check.info.name), checks_.decided(check), why});

@@ -113,14 +113,23 @@ class Runs(Case):
                 ({"expr": "errors / calls"}, 'read "errors", "calls", which no target exports'),
                 ({"expr": "up % 2"}, '"%" at character 4 is not supported'),
                 ({"expr": "max_over_time(up[5m:1m])"}, "subquery"),
-                ({"labels": {"a": "{{ $value }}"}}, "holds a template"),
+                ({"labels": {"a": "{{ $value }}"}}, "holds a template")]:
+            self.simulate("crash", pager={}, rules=[{"alert": "A", "expr": "up", **rule}],
+                          error=error)
+
+    def test_a_rule_that_cannot_be_evaluated_accuses_nobody(self):
+        expect = {"expect": [{"fault": "crash", "alert": "A", "within": "1s"}]}
+        for rule, error in [
                 ({"expr": "up / on (job) up"}, 'rule A, an operator finds several partners'),
                 ({"expr": "up / on () sum(up)"}, "needs group_left"),
                 ({"expr": "sum(abs({__name__=~'messages.*'}))"}, "several results"),
                 ({"labels": {"instance": "x"}}, "several alerts"),
                 ({"alert": "", "record": "a", "labels": {"instance": "x"}}, "several results")]:
-            self.simulate("crash", pager={}, rules=[{"alert": "A", "expr": "up", **rule}],
-                          error=error)
+            self.simulate("crash", pager={} if "record" in rule else expect, error=error,
+                          rules=[{"alert": "A", "expr": "up", **rule}])
+            summary = (self.out / "summary.json").read_text()
+            self.assertEqual(json.loads(summary)["verdict"], "inconclusive")
+            self.assertNotIn("threw", summary)
 
     def test_rules_as_people_write_them(self):
         names = ["PrometheusTargetIsMissingBriefly", "PrometheusTargetIsMissingForLong"]
