@@ -123,6 +123,10 @@ ballast_script_test(foreign_histories
   ${Python3_EXECUTABLE} tests/cli/foreign_histories_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(programs
   ${Python3_EXECUTABLE} tests/foreign/program_test.py $<TARGET_FILE:ballast>)
+ballast_script_test(senseless_answers
+  ${Python3_EXECUTABLE} tests/foreign/senseless_test.py $<TARGET_FILE:ballast>)
+# Sanitizers need more address space than this test allows.
+set_tests_properties(senseless_answers PROPERTIES LABELS heavy)
 ballast_script_test(program_schema
   ${Python3_EXECUTABLE} tests/foreign/schema_test.py $<TARGET_FILE:ballast>)
 set(monitoring ${Python3_EXECUTABLE} tests/monitoring/runs_test.py $<TARGET_FILE:ballast>)

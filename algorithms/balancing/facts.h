@@ -14,7 +14,8 @@ struct WeightSet {
   std::uint64_t weight = 1;
   static constexpr std::string_view name = "weight_set";
   static constexpr auto fields =
-      Fields{field("endpoint", &WeightSet::endpoint), field("weight", &WeightSet::weight)};
+      Fields{field("endpoint", &WeightSet::endpoint),
+             field("weight", &WeightSet::weight).at_least(1).at_most(UINT32_MAX)};
 };
 
 // The balancer now considers an endpoint up, or down.

@@ -10,8 +10,13 @@ namespace {
 
 using Kind = Value::Kind;
 
-// Checks keep tables by log index, slot and revision. A huge number would exhaust the memory.
+// Checks add and subtract the positions, times and durations of facts. These bounds leave them
+// room.
 constexpr std::uint64_t last_position = 10'000'000;
+constexpr std::int64_t last_time = 4'000'000'000'000'000'000;
+constexpr std::int64_t longest_duration = 100'000'000'000'000'000;
+// Each node has a slot for each timer.
+constexpr std::size_t most_timers = 1'000;
 // From a millisecond to a day. Durations are multiples of the patience, and must not overflow.
 constexpr Limits patiences{1'000'000, 86'400'000'000'000};
 
@@ -92,7 +97,8 @@ class FactFields final : public FieldSource {
   FactFields(ObjectReader& object, std::uint32_t node_count, Reader& r)
       : object_(object), node_count_(node_count), r_(r) {}
 
-  std::uint64_t next(std::string_view name, const FieldType& type) override {
+  std::uint64_t next(const FieldSpec& field, const FieldType& type) override {
+    const std::string_view name = field.name;
     const Value* v = take(name);
     if (v == nullptr) return 0;
     const Reader::Level level = r_.enter(name);
@@ -112,12 +118,19 @@ class FactFields final : public FieldSource {
       case FieldType::Kind::position:
         bounds.max = last_position;
         break;
+      case FieldType::Kind::time:
+        bounds = {-last_time, last_time};
+        break;
+      case FieldType::Kind::duration:
+        bounds = {0, longest_duration};
+        break;
       case FieldType::Kind::number:
-        if (name == "revision") bounds.max = last_position;
         if (type.max != UINT64_MAX || (name != "value" && name != "content")) break;
         if (v->is(Value::Kind::string)) return digest_of_text(v->text);
         bounds.min = INT64_MIN;
     }
+    if (field.limits.min != Limits{}.min) bounds.min = field.limits.min;
+    if (field.limits.max != Limits{}.max) bounds.max = static_cast<std::uint64_t>(field.limits.max);
     WideSigned number = 0;
     return read_integer(*v, number, r_, bounds) ? static_cast<std::uint64_t>(number) : 0;
   }
@@ -193,9 +206,15 @@ class EffectReader {
     object_.finish();
     if (to == nullptr) return;
     const Reader::Level level = r_.enter("to");
+    std::uint32_t receivers = 0;
     for (const Value& each : to->is(Kind::array) ? std::span(to->children) : std::span(to, 1)) {
       NodeId node;
       if (!read(each, node, r_, nodes_from(1))) continue;
+      // Each receiver gets a copy, so a long list would multiply the body.
+      if (++receivers > speaker_.node_count) {
+        r_.error({}, "to lists more nodes than the scenario has; name each receiver once");
+        return;
+      }
       if (ahead) {
         step_.send_ahead(node, message);
       } else {
@@ -351,6 +370,10 @@ std::string quoted_effect(std::string_view line, std::size_t index) {
   object.may_have("summary", hello.summary);
   for (const Value& timer : list_in(object, "timers", r)) {
     const Reader::Level level = r.enter("timers");
+    if (hello.timers.size() == most_timers) {
+      r.error({}, "timers has more than " + std::to_string(most_timers) + " names");
+      break;
+    }
     std::string name;
     if (!read_name(timer, &name, r, {})) continue;
     if (std::count(hello.timers.begin(), hello.timers.end(), name) > 0) {

@@ -3,6 +3,7 @@
 #include "sim/foreign/answer.h"
 #include "sim/foreign/cannot_start.h"
 #include "sim/foreign/conversation.h"
+#include "sim/protocol/prompt.h"
 
 namespace ballast::foreign {
 namespace {
@@ -81,7 +82,7 @@ class ProgramNode final : public Process {
       JsonWriter w = begin_event("reply", context);
       write_reply(w.member("from", from.value), pools.answers()[payload.slot]);
       ask(w, context);
-    } else {
+    } else if (pools[payload].message_type() != typeid(ReplyBegun)) {  // no event for first tokens
       context.effects->broken_rule =
           "a built-in algorithm sends a program only requests and replies";
     }

@@ -82,7 +82,7 @@ struct Appended {
   ValueDigest value;
   static constexpr std::string_view name = "appended";
   static constexpr auto fields =
-      Fields{field("index", &Appended::index), field("term", &Appended::term),
+      Fields{field("index", &Appended::index).at_least(1), field("term", &Appended::term),
              field("value", &Appended::value)};
 };
 
@@ -121,9 +121,9 @@ struct SnapshotInstalled {
   Term term;
   std::uint64_t content = 0;
   static constexpr std::string_view name = "snapshot_installed";
-  static constexpr auto fields =
-      Fields{field("index", &SnapshotInstalled::index), field("term", &SnapshotInstalled::term),
-             field("content", &SnapshotInstalled::content)};
+  static constexpr auto fields = Fields{field("index", &SnapshotInstalled::index).at_least(1),
+                                        field("term", &SnapshotInstalled::term),
+                                        field("content", &SnapshotInstalled::content)};
 };
 
 // The node uses the membership that an entry of its log defines. Index 0 is the initial membership.

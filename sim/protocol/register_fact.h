@@ -9,6 +9,9 @@
 //         Fields{field("transaction", &Voted::transaction), field("yes", &Voted::yes)};
 //   };
 //   const RegisterFact<Voted> voted_fact({.summary = "A participant has voted."});
+//
+// A program can state any fact, with any values that the fields allow. If a check relies on a
+// bound, give it with at_least() or at_most(); never size a table by a value.
 #pragma once
 
 #include <array>

@@ -20,8 +20,9 @@ class DecidedLog {
  public:
   void decide(const Decided& decided) {
     const std::uint64_t slot = decided.slot.value;
+    ++decisions_;
     if (slot - 1 >= values_.size()) {
-      if (slot == 0 || slot > values_.size() + most_ahead) return;
+      if (slot == 0 || slot > decisions_ + most_ahead) return;
       values_.extend_to(slot);
     }
     if (values_[slot - 1] == 0) values_[slot - 1] = decided.value.value;
@@ -42,8 +43,9 @@ class DecidedLog {
   void assign_slots(std::deque<ClientOperation>& operations) const;
 
  private:
-  static constexpr std::uint64_t most_ahead = 1'000'000;  // the largest gap of undecided slots
-  ThinVector<std::uint64_t> values_;                      // by slot, or in the order of execution
+  static constexpr std::uint64_t most_ahead = 100'000;  // of a slot before the count of decisions
+  ThinVector<std::uint64_t> values_;                    // by slot, or in the order of execution
+  std::uint64_t decisions_ = 0;
   DigestSet executed_;
 };
 

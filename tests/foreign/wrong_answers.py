@@ -25,6 +25,7 @@ HELLOS = [
     ({"summary": 1}, "summary is 1"),
     ({"timers": "tick"}, "expected a list"),
     ({"timers": [""]}, "expected a name"),
+    ({"timers": [f"t{i}" for i in range(1001)]}, "more than 1000 names"),
     ({"timers": ["a", "a"]}, '"a" twice'),
     ({"operations": ["raed"]}, 'did you mean "read"'),
     ({"patience": 400}, "patience is 400"),
@@ -76,6 +77,7 @@ EFFECTS = [
 # Only the run can tell that these are wrong.
 EFFECTS_IN_CONTEXT = [
     ({**SEND, "to": [1, 9]}, "to is 9; expected a whole number from 1 to 1"),
+    ({**SEND, "to": [1, 1]}, "name each receiver once"),
     ({**TIMER, "timer": "tik"}, 'did you mean "tick"'),
     ({**TIMER, "after": 5, "most": 4}, "most is 4"),
     ({**REPLY, "request": [9, 0, 1]}, "request is 9"),
@@ -84,7 +86,10 @@ EFFECTS_IN_CONTEXT = [
     ({"do": "fail", "sentence": "two {} leaders"}, "the program reports: two {} leaders"),
 ]
 FACTS = [
-    ({"cell_changed": {"revision": 10**15}}, "revision"),
+    ({"weight_set": {"endpoint": 1, "weight": 0}}, "weight is 0; expected a whole number from 1"),
+    ({"appended": {"index": 0, "term": 1, "value": 1}}, "fact.appended.index is 0"),
+    ({"admitted": {"ticket": 1, "request": [1, 0, 1], "deadline": -1}}, "deadline is -1"),
+    ({"rules_evaluated": {"at": -2**63}}, "fact.rules_evaluated.at is"),
     ({"electd": {"term": 1}}, 'did you mean "elected"'),
     ({"elected": 1}, "expected an object"),
     ({"elected": {}}, 'missing key "term" in fact.elected'),

@@ -3,8 +3,8 @@
 namespace ballast::locks {
 
 bool CellHistory::add(const Entry& entry) {
-  if (entry.revision < log_.size()) return false;
-  while (log_.size() <= entry.revision) log_.push_back(entry);
+  if (log_.size() > 0 && entry.revision <= log_.end()[-1].first) return false;
+  log_[entry.revision] = entry;
   if (entry.kind == ChangeKind::elect) {
     election_ = entry;
   } else if (ends_session(entry.kind)) {
@@ -33,9 +33,7 @@ void CellHistory::release(const Entry& entry) {
   }
 }
 
-const CellHistory::Entry* CellHistory::at(Revision revision) const {
-  return revision < log_.size() && log_[revision].revision == revision ? &log_[revision] : nullptr;
-}
+const CellHistory::Entry* CellHistory::at(Revision revision) const { return log_.find(revision); }
 
 NodeId CellHistory::master() const { return {static_cast<std::uint32_t>(election_.key.value)}; }
 

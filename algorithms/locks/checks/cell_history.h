@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "algorithms/locks/checks/leases.h"
+#include "sim/protocol/tracking/per_node.h"
 
 namespace ballast::locks {
 
@@ -42,7 +43,7 @@ class CellHistory {
   void release(const Entry& entry);
   std::size_t versions_up_to(KeyId key, Revision revision);
 
-  std::vector<Entry> log_;  // by revision
+  FlatMap<Revision, Entry> log_;
   Entry election_;
   FlatMap<SessionId, Revision> ends_;
   FlatMap<KeyId, Key> keys_;

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "algorithms/locks/facts.h"
+#include "sim/base/flat_map.h"
 #include "sim/protocol/checker.h"
-#include "sim/protocol/tracking/per_node.h"
 
 namespace ballast::locks {
 
@@ -40,7 +40,7 @@ class Leases final : public FactListener {
   };
   Rates rates(NodeId node, Time since) const;
 
-  PerNode<Terms> terms_;
+  FlatMap<NodeId, Terms> terms_;  // a change of a cell may name any number as a client
   std::vector<Changed> changes_;
 };
 

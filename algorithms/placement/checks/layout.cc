@@ -42,20 +42,21 @@ Notable Layout::on(const ShardPlaced& placed, const HeardFact& heard) {
     if (shard.first <= before.last) predecessor_ = before.epoch;
   }
   map_.put(shard);
-  if (versions_.size() > shard.epoch.value) return Notable::yes;
-  versions_.resize(shard.epoch.value + 1);
-  versions_.back() = {shard, heard.event};
+  if (versions_.size() == 0 || versions_.end()[-1].first < shard.epoch) {
+    versions_[shard.epoch] = {shard, heard.event};
+  }
   return Notable::yes;
 }
 
 void Layout::on(const ShardCopied& copied, const HeardFact& heard) {
   if (copied.complete && version(copied.epoch).shard.learner == heard.node) {
-    versions_[copied.epoch.value].copied = true;
+    versions_[copied.epoch].copied = true;
   }
 }
 
 Layout::Version Layout::version(Epoch epoch) const {
-  return epoch.value < versions_.size() ? versions_[epoch.value] : Version{};
+  const Version* found = versions_.find(epoch);
+  return found != nullptr ? *found : Version{};
 }
 
 Member Layout::member(NodeId server) const {

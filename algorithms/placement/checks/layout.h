@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "algorithms/placement/facts.h"
+#include "sim/base/flat_map.h"
 #include "sim/protocol/checker.h"
 
 namespace ballast::placement {
@@ -59,7 +60,7 @@ class Layout final : public FactListener {
   // The node that stated the latest edit first. None once that node restates an older edit.
   NodeId editor_;
   ShardMap map_;
-  std::vector<Version> versions_;  // by epoch
+  FlatMap<Epoch, Version> versions_;
   Epoch predecessor_;
   std::vector<Known> servers_;  // by node number
   std::vector<Member> boots_;
