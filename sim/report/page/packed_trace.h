@@ -5,8 +5,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include "sim/base/json_writer.h"
@@ -62,6 +64,9 @@ class PackedTrace {
 
   std::string nodes_ = "[]";  // as JSON
   std::vector<Kind> kinds_;
+  // A program may give each of its messages another type.
+  std::map<std::tuple<OccurrenceKind, std::string, std::string_view>, std::size_t, std::less<>>
+      kind_numbers_;
   std::string records_;
   std::vector<PackedTexts> fields_;  // by kind
   std::vector<PackedTexts> states_;  // by node
