@@ -1,0 +1,174 @@
+"""The skeletons: how the groups of each area are wired together.
+
+An area adds its groups to a plan and returns the workload that suits it. A duration or a number in
+a skeleton only replaces the default as the middle of the range that draw.py draws from.
+"""
+OPERATIONS = {"register": ("read", "write", "cas"), "kv": ("read", "write", "cas", "delete"),
+              "counter": ("read", "add"), "queue": ("enqueue", "dequeue"),
+              "lock": ("acquire", "release")}
+LOGS = ("raft", "multi_paxos", "viewstamped_replication", "epaxos")
+FAST_LOCKS = {"lease": "1200ms", "grace": "2s", "master_timeout": "600ms", "lock_delay": "500ms"}
+
+
+class Plan:
+    """The groups of a scenario, and the least duration in seconds that they need."""
+
+    def __init__(self, dice):
+        self.dice, self.groups, self.seconds = dice, {}, 3
+        self.load = None  # the workload, if the groups serve clients
+        self.watched = False  # whether the groups need a failure_detector
+
+    def add(self, algorithm, counts=(1,), members=None, **config):
+        """Adds a group and returns its name."""
+        name = f"{algorithm}_{len(self.groups) + 1}"
+        self.groups[name] = {"count": self.dice.choice(counts), "algorithm": algorithm,
+                             "config": config, **({"members": members} if members else {})}
+        return name
+
+    def has(self, algorithm):
+        return any(group["algorithm"] == algorithm for group in self.groups.values())
+
+    def lasts(self, seconds):
+        self.seconds = max(self.seconds, seconds)
+
+    def maybe(self, share=0.5):
+        return self.dice.random() < share
+
+
+def workload(target, operations, **more):
+    return {"target": target, "operations": dict.fromkeys(operations, 1), **more}
+
+
+def log(plan):
+    machine = plan.dice.choice(list(OPERATIONS))
+    group = plan.add(plan.dice.choice(("raft", *LOGS)), (1, 2, 3, 3, 3, 4, 5, 7), machine=machine)
+    return workload(group, OPERATIONS[machine])
+
+
+def one_value(plan):
+    return workload(plan.add(plan.dice.choice(("paxos", "fast_paxos")), range(1, 8)), ["propose"])
+
+
+def examples(plan):
+    return workload(plan.add(plan.dice.choice(("echo", "two_phase_commit")), range(2, 6)), ["work"])
+
+
+def balancing(plan):
+    pools = [plan.add("endpoint", range(1, 7)) for _ in range(plan.dice.randint(1, 2))]
+    return workload(plan.add("balancer", (1, 1, 2, 3), pools), ["work"])
+
+
+def inference(plan):
+    plan.lasts(8)
+    decode = {}
+    if plan.maybe(0.3):
+        pool = plan.add("inference_server", (1, 2))
+        decode["decode_pool"] = plan.add("balancer", members=[pool]) if plan.maybe() else pool
+    servers = plan.add("inference_server", range(1, 5), **decode)
+    return workload(plan.add("balancer", (1, 1, 2), [servers], timeout="10s"), ["work"],
+                    inference={"answer": 40})
+
+
+def detection(plan):
+    plan.lasts(40)
+    plan.add(plan.dice.choice(("heartbeat", "swim")), range(2, 10))
+
+
+def lock_agents(plan, counts, **config):
+    plan.lasts(8)
+    store = plan.add(plan.dice.choice(LOGS), (1, 3, 3))
+    cell = plan.add("lock_service", (1, 2, 3), store=store, **FAST_LOCKS)
+    return plan.add("lock_client", counts, cell=cell, **config)
+
+
+def lock_of_primary(plan):
+    return {"lock": lock_agents(plan, (1, 2), hold_limit="1s")} if plan.maybe(0.3) else {}
+
+
+def replication(plan):
+    replicas = plan.add("replica", range(2, 6), **lock_of_primary(plan))
+    plan.add("replica_monitor", (1, 3, 3))
+    return workload(replicas, OPERATIONS["register"])
+
+
+def quorums(plan):
+    return workload(plan.add("quorum_store", range(3, 7)), ("read", "write", "delete"))
+
+
+def placement(plan):
+    servers = plan.add("shard_server", range(3, 8))
+    lock = lock_of_primary(plan)
+    directory = plan.add("shard_directory", (2, 3) if lock else (1,), shards=4, **lock)
+    if plan.maybe(0.3):
+        plan.watched = True
+        plan.add("cluster_store", machines=servers)
+        plan.add("controller", directory=directory, monitor_period="200ms", grace="1s",
+                 startup_grace="1s", toleration="1s", eviction_interval="500ms")
+    return workload(servers, OPERATIONS["register"], keys=20)
+
+
+def job(plan):
+    resource = {"resource": plan.add("fenced_resource")} if plan.maybe(0.7) else {}
+    return {"step_time": "10ms", **resource}
+
+
+def locks(plan):
+    operations = plan.dice.choice((("work", "read", "write"), ("acquire", "release")))
+    return workload(lock_agents(plan, (1, 2, 3), job=job(plan)), operations, start="1s")
+
+
+def redlock(plan):
+    plan.lasts(20)
+    servers = plan.add("redlock_server", (1, 3, 5))
+    return workload(plan.add("redlock", (1, 2, 3), servers=servers, ttl="2s", job=job(plan)),
+                    ["work"])
+
+
+def recovery(plan):
+    plan.lasts(600)
+    plan.add("cluster_store", machines=plan.add("worker", range(2, 8)), services=[{"tasks": 3}])
+    plan.add("controller", (1, 1, 2))
+
+
+def monitoring(plan):
+    """Watches the groups that the plan has so far."""
+    plan.lasts(15)
+    targets = {"targets": plan.dice.sample(list(plan.groups), 1)} if plan.maybe(0.3) else {}
+    watchdog = {"watchdog": "Watchdog", "watchdog_timeout": "10s"} if plan.maybe() else {}
+    rules = [{"alert": "InstanceDown", "expr": "up == 0", "for": "2s", "labels": {"team": "a"},
+              "keep_firing_for": f"{plan.dice.randint(0, 3)}s",
+              "annotations": {"summary": "down"}},
+             {"alert": "Watchdog", "expr": "vector(1)"},
+             {"record": "job:up", "expr": "avg by (job) (up)"},
+             {"alert": "JobDown", "expr": "job:up < 0.5"},
+             {"alert": "Errors", "expr": "rate(responses_total{outcome!='ok'}[5s]) > 0"}]
+    plan.add("monitor", (1, 2, 3), receiver=plan.add("pager", **watchdog), interval="1s",
+             peer_timeout="1s", retry_interval="1s", rules=rules[:plan.dice.randint(2, 5)],
+             route={"group_wait": "1s", "group_interval": "2s", "repeat_interval": "4s"}, **targets)
+
+
+AREAS = (log, log, log, one_value, examples, balancing, balancing, inference, detection,
+         replication, quorums, placement, locks, redlock, recovery)
+
+
+def wire(plan):
+    """Adds one area, and sometimes a proxy, a second area or monitors."""
+    load = plan.dice.choice(AREAS)(plan)
+    if load and plan.maybe(0.2):
+        proxy = "balancer" if "work" in load["operations"] and plan.maybe() else "relay"
+        load["target"] = plan.add(proxy, (1, 2), [load["target"]])
+    if plan.maybe(0.15):
+        second = plan.dice.choice(AREAS)(plan)
+        load = load or second
+    if plan.maybe(0.12):
+        monitoring(plan)
+    plan.load = load
+
+
+def plan_with(dice, algorithms):
+    """A plan that has these algorithms, unless no skeleton uses them."""
+    for _ in range(100):
+        wire(plan := Plan(dice))
+        if all(map(plan.has, algorithms)):
+            break
+    return plan

@@ -1,0 +1,68 @@
+"""The options that are never drawn, and the checks that some options cannot pass by design.
+
+A false accusation does not belong here: mend the check that makes it.
+"""
+import fnmatch
+import functools
+import json
+import re
+
+# Patterns of paths. A pattern also excludes everything below its option.
+EXCLUDED = {
+    "selects a mutant": ["*.bug"],
+    "gives up safety, to show what goes wrong": [
+        "*.unsafe_quorums", "*.excuse_clock_faults", "two_phase_commit.heuristic_abort"],
+    "lies outside the fault model: disks forget or lie, or damage goes unnoticed": [
+        "faults.wipe", "faults.rollback", "faults.lying_disk", "faults.bit_rot",
+        "faults.misdirected_write", "faults.crash.torn=undetected", "faults.corrupt.detected"],
+    "states a demand of the user, which correct code need not meet": [
+        "check", "expect", "pager.expect"],
+    "runs a program, which is not known to be correct": [
+        "nodes.program", "nodes.directory", "nodes.speaks", "nodes.timeout",
+        "nodes.check_determinism"],
+    "belongs to the file or to this script": ["$schema", "description", "budget.megabytes"],
+}
+
+
+@functools.cache
+def is_excluded(path):
+    return any(fnmatch.fnmatchcase(path, pattern + below) for patterns in EXCLUDED.values()
+               for pattern in patterns for below in ("", "[.=]*"))
+
+
+def configs(scenario, *algorithms):
+    """The options of each group and variant that runs one of these algorithms."""
+    return [group["config"] | each["config"] for group in scenario["nodes"].values()
+            if group["algorithm"] in algorithms for each in (group, *group.get("variants", ()))]
+
+
+def waived(scenario, plain_run):
+    """The checks that the scenario cannot pass by design."""
+    # Redlock has no fencing token, so a slow holder writes after its lock has expired.
+    if any(config["job"].get("resource") for config in configs(scenario, "redlock")):
+        yield "exclusive_writes"
+    # Lease reads rely on clocks, which the default profile changes too.
+    logs = configs(scenario, "raft", "multi_paxos", "viewstamped_replication")
+    if any("lease" in config or config.get("reads") == "lease" for config in logs):
+        if plain_run or re.search("clock|drift", json.dumps(scenario)):
+            yield "linearizable"
+    # Healing ends no illness and no drain of an endpoint. A service that fails without random
+    # faults, because it is overloaded or its timeouts are too short, fails after healing too.
+    if plain_run:
+        periods = [period for config in configs(scenario, "endpoint")
+                   for period in (*config.get("illnesses", ()), config.get("drain", {"for": 0}))]
+        done = plain_run["operations"]
+        if any("for" not in period for period in periods) or done["ok"] < 0.8 * done["invoked"]:
+            yield "liveness"
+
+
+def checks(scenario, plain_run=None):
+    """The member `check` for a run, or for a sweep after the run with the summary `plain_run`."""
+    off = list(waived(scenario, plain_run))
+    result = [{"except": name} for name in off]
+    # The default search takes up to a minute for a counter or a queue with many open operations.
+    asked = scenario.get("workload", {}).get("operations", ())
+    for operation, model in (("add", "counter"), ("enqueue", "queue")):
+        if operation in asked and "linearizable" not in off:
+            result.append({"linearizable": {"model": model, "budget": 20_000}})
+    return result
