@@ -133,6 +133,11 @@ set(monitoring ${Python3_EXECUTABLE} tests/monitoring/runs_test.py $<TARGET_FILE
 ballast_script_test(monitoring_runs ${monitoring} Runs)
 ballast_script_test(monitoring_promtool ${monitoring} Promtool)
 set_tests_properties(monitoring_promtool PROPERTIES LABELS "heavy;long")
+ballast_script_test(nightly
+  ${Python3_EXECUTABLE} tests/nightly/nightly_test.py $<TARGET_FILE:ballast>)
+ballast_script_test(innocent_covers ${Python3_EXECUTABLE} scripts/innocent --cover --jobs 1
+  --ballast $<TARGET_FILE:ballast> --out ${CMAKE_CURRENT_BINARY_DIR}/innocent)
+set_tests_properties(nightly innocent_covers PROPERTIES LABELS heavy)
 ballast_script_test(cases
   ${Python3_EXECUTABLE} tests/cases/cases_test.py $<TARGET_FILE:ballast>)
 set(maelstrom ${Python3_EXECUTABLE} tests/maelstrom/maelstrom_test.py $<TARGET_FILE:ballast>

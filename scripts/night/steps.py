@@ -1,0 +1,281 @@
+"""The steps of a night. The docstring of a step is its line in `scripts/nightly --list`."""
+import dataclasses
+import json
+import pathlib
+import random
+import re
+import shutil
+import subprocess
+
+from night.runner import Failed, Skipped, Step, meaning
+
+MINUTE = 60
+SEEDS = 1_000_000  # of each night
+NOT_SWEPT = (
+    "curves/*", "oracles/*", "paper/*",  # measurements, which other steps and tests judge
+    "inference/formula.json",  # a measurement too; random overload makes a run take minutes
+    "foreign/*",  # their programs must be built first
+    "two_phase_commit/three_shards.json",  # holds in a run; a sweep shows that the protocol blocks
+)
+SLOW_EVENTS_PER_SECOND = 200_000
+ENOUGH_RUNS = 2000  # a sweep of this size must reach its coverage goals
+
+
+@dataclasses.dataclass
+class Night:
+    ballast: pathlib.Path
+    out: pathlib.Path
+    first: int  # seed
+    jobs: int
+
+    def program(self, name):
+        """A program of the tests, from the build that holds Ballast."""
+        path = self.ballast.parent / "tests" / name
+        if not path.exists():
+            raise Skipped(f"{path} is not built")
+        return path
+
+
+STEPS = []
+
+
+def step(cost, weight=0, programs=()):
+    def register(work):
+        STEPS.append(Step(work.__name__, work, cost, weight, programs))
+        return work
+    return register
+
+
+def install(job, tools):
+    if job.call("scripts/setup", tools) != 0:
+        raise Skipped(f"scripts/setup {tools} could not install its tools")
+
+
+def was_too_short(out):
+    """Whether a sweep under random faults ran out of time before it could reach its goals."""
+    summary = json.loads((out / "summary.json").read_text("utf-8"))
+    return ("--profile" in summary["cells"][0]["arguments"] and summary["runs"] < ENOUGH_RUNS
+            and any(goal["open"] and not goal["count"] for goal in summary["goals"]))
+
+
+def sweep(night, job, scenario, seconds, *more):
+    """Sweeps for so long. Returns False if the sweep was too short to reach its coverage goals."""
+    out = night.out / f"{scenario.parent.name}_{scenario.stem}"
+    shutil.rmtree(out, ignore_errors=True)
+    code = job.call(night.ballast, "sweep", scenario, "--for", f"{seconds:.3f}s", "--out", out,
+                    "--seeds", f"{night.first}..{night.first + SEEDS - 1}", "--jobs", night.jobs,
+                    "--shrink", f"{min(seconds, 10):.3f}s", *more, within=seconds + 2 * MINUTE)
+    if code != 0 and not (code == 2 and was_too_short(out)):
+        raise Failed(meaning(code))
+    shutil.rmtree(out)
+    return code == 0
+
+
+@step(10, weight=6)
+def sweeps(night, job):
+    """the shipped scenarios that must hold, with fresh seeds"""
+    scenarios = [path for path in sorted(pathlib.Path("scenarios").glob("*/*.json"))
+                 if not any(map(path.match, NOT_SWEPT))
+                 and re.search(r'"verdict":\s*"held"', path.read_text("utf-8"))]
+    random.Random(night.first).shuffle(scenarios)  # short nights take different ones
+    held, failures = [], []
+    for done, scenario in enumerate(scenarios):
+        if job.left() <= 0:
+            break
+        try:
+            held.append(sweep(night, job, scenario, max(job.left() / (len(scenarios) - done), 0.3)))
+        except Failed as failure:
+            failures.append(f"{scenario}: {failure}")
+    remark = (f"{sum(held)} of {len(scenarios)} scenarios held, "
+              f"{held.count(False)} more had too little time for their goals")
+    if failures or not any(held):
+        raise Failed("\n  ".join([remark, *failures]))
+    return remark
+
+
+@step(4 * MINUTE, weight=1)
+def platform(night, job):
+    """the whole platform under random faults"""
+    scenario = pathlib.Path("scenarios/platform/platform.json")
+    if not sweep(night, job, scenario, job.left(), "--profile", "default"):
+        raise Failed("inconclusive: too little time to reach the coverage goals")
+
+
+@step(10, weight=3)
+def mutants(night, job):
+    """sweeps must find each mutant without hints: in one trial, then in most of 21"""
+    listed = json.loads(subprocess.run([night.ballast, "bugs", "list", "--format", "json"],
+                                       stdout=subprocess.PIPE, check=True, timeout=MINUTE).stdout)
+    random.Random(night.first).shuffle(listed)
+    found = {1: 0, 21: 0}
+    for trials, shrink in ((1, 0), (21, 10)):
+        for mutant in listed:
+            # A trial may need ten times the events of its class; a harmless mutant needs all 10^7.
+            rarity = 4 if mutant["equivalent"] else int(mutant["class"][1])
+            seconds = 10 ** min(4 + rarity, 7) / SLOW_EVENTS_PER_SECOND
+            longest = seconds * trials / min(trials, night.jobs) + shrink
+            if longest < job.left() and (rarity < 4 or trials > 1):
+                job.run(night.ballast, "bugs", "run", mutant["id"], "--trials", trials,
+                        "--jobs", night.jobs, *(("--shrink", f"{shrink}s") if shrink else ()))
+                found[trials] += 1
+    if not found[1]:
+        raise Failed("no mutant ran")
+    return f"of {len(listed)} mutants, {found[1]} ran once and {found[21]} ran 21 times"
+
+
+@step(10, weight=2)
+def correct(night, job):
+    """the scenarios of the mutants must accuse no correct algorithm"""
+    def work(events):
+        # No mutant is found in one event, so the exit code is 1, and only the JSON tells.
+        begin = job.log.stat().st_size
+        code = job.call(night.ballast, "bugs", "run", "--trials", 1, "--budget", 1,
+                        "--correct", events, "--jobs", night.jobs, "--format", "json")
+        accused = re.findall(rb'"accused": *(\d+)', job.log.read_bytes()[begin:])
+        if code not in (0, 1) or not accused:
+            raise Failed(f"bugs run: {meaning(code)}")
+        if any(map(int, accused)):
+            raise Failed("a correct algorithm was accused")
+    return f"{job.grow(work, 10_000):,} events of each scenario"
+
+
+@step(15, weight=1, programs=("test_history",))
+def histories(night, job):
+    """the checkers of histories against the plain search"""
+    program = night.program("test_history")
+    size = job.grow(lambda size: job.run(program, BALLAST_FUZZ=size), 3000)
+    return f"{size:,} histories of each kind"
+
+
+@step(15, weight=1, programs=("test_measure",))
+def statistics(night, job):
+    """intervals must have their stated coverage"""
+    program = night.program("test_measure")
+    size = job.grow(lambda size: job.run(program, BALLAST_COVERAGE=size), 40, most=1000)
+    return f"{size:,} replications"
+
+
+@step(10, weight=6)
+def configurations(night, job):
+    """random configurations of correct code must accuse nobody"""
+    job.run("scripts/innocent", "--for", f"{job.left():.1f}s", "--first", night.first, "--jobs",
+            night.jobs, "--ballast", night.ballast, "--out", night.out / "configurations")
+    return job.log.read_text("utf-8").splitlines()[-1]
+
+
+@step(2 * MINUTE)
+def parallel(night, job):
+    """a sweep in shards on GNU parallel must equal one process, byte for byte"""
+    job.call("scripts/setup", "--scale")  # may install only one of the engines
+    job.run("tests/scale/parallel_test.sh", night.ballast)
+
+
+@step(3 * MINUTE)
+def slurm(night, job):
+    """the same on Slurm"""
+    job.call("scripts/setup", "--scale")
+    job.run("tests/scale/slurm_test.sh", night.ballast)
+
+
+@step(2 * MINUTE)
+def clojure(night, job):
+    """Clojure must read an exported history"""
+    install(job, "--clojure")
+    job.run("tests/cli/formats_test.py", night.ballast, "Clojure")
+
+
+@step(2 * MINUTE)
+def collector(night, job):
+    """the OpenTelemetry Collector must accept exported spans"""
+    install(job, "--collector")
+    job.run("tests/cli/formats_test.py", night.ballast, "Collector")
+
+
+@step(20)
+def shiviz(night, job):
+    """ShiViz must read an exported log, if $SHIVIZ names a checkout"""
+    job.run("tests/cli/formats_test.py", night.ballast, "ShiViz")
+
+
+@step(2 * MINUTE)
+def page(night, job):
+    """the page of a million records must open and move fast"""
+    install(job, "--browser")
+    job.run("tests/page/browser_test.py", night.ballast, "Speed")
+
+
+@step(3 * MINUTE)
+def diagnosis(night, job):
+    """diagnosis must beat the plain methods"""
+    job.run("scripts/diagnosis", night.ballast)
+
+
+@step(10 * MINUTE)
+def routers(night, job):
+    """the pictures and console blocks of scenarios/curves/inference.md"""
+    install(job, "--plot")
+    job.run("scripts/inference_pictures.py", "--ballast", night.ballast,
+            "--out", night.out / "routers")
+    job.run("python3", "tests/docs/run_blocks.py", night.ballast, "scenarios/curves/inference.md")
+
+
+@step(20 * MINUTE)
+def paper(night, job):
+    """published numbers, with the trials of the papers"""
+    job.run("scripts/paper", "--full", "--ballast", night.ballast, "--out", night.out / "paper.md")
+
+
+@step(46 * MINUTE, programs=("test_oracles",))
+def oracles(night, job):
+    """queues must match theory to 0.1 %"""
+    job.run(night.program("test_oracles"), BALLAST_ORACLES="full",
+            BALLAST_ORACLE_TABLE=night.out / "oracles.md")
+
+
+@step(10 * MINUTE, programs=("bench",))
+def benchmarks(night, job):
+    """every benchmark must run to its end; the log has the figures"""
+    for source in sorted(pathlib.Path("tests/bench").glob("*.cc")):
+        job.run(night.program(f"bench_{source.stem}"))
+
+
+@step(40 * MINUTE)
+def builds(_, job):
+    """other optimisation levels, and all checks of the sanitizers"""
+    job.run("scripts/test", "--nightly")
+
+
+@step(10 * MINUTE)
+def subdirectory(night, job):
+    """Ballast as a subdirectory of a user's project"""
+    night.program("CTestTestfile.cmake")
+    job.run("tests/project/project_test.py", night.ballast.parent, BALLAST_SUBDIRECTORY="full")
+
+
+@step(20 * MINUTE)
+def includes(night, job):
+    """each file must compile alone"""
+    install(job, "--test")
+    job.run("cmake", "--preset", "dev")
+    job.run("ninja", "-C", "build/dev", "-j", night.jobs, "all")
+
+
+@step(20 * MINUTE)
+def aarch64(night, job):
+    """64-bit Arm must give the same fingerprints"""
+    install(job, "--aarch64")
+    job.run("cmake", "--preset", "aarch64")
+    job.run("ninja", "-C", "build/aarch64", "-j", night.jobs)
+    golden = "tests/golden/fingerprints.txt"
+    job.run("bash", "-o", "pipefail", "-c",
+            f"cut -d ' ' -f 2 {golden} | xargs qemu-aarch64 -L /usr/aarch64-linux-gnu "
+            f"build/aarch64/ballast fingerprints | diff {golden} -")
+
+
+@step(15 * MINUTE)
+def playground(night, job):
+    """WebAssembly in Chromium must give the same fingerprints"""
+    install(job, "--browser")
+    install(job, "--playground")
+    job.run("scripts/playground", "--out", night.out / "playground.html")
+    job.run("tests/playground/playground_test.py", night.out / "playground.html", night.ballast)
