@@ -36,4 +36,20 @@ void write_fields(JsonWriter& w, std::initializer_list<FieldToWrite> fields) {
   for (const FieldToWrite& each : fields) each.write(w.key(each.spec->name), each.value);
 }
 
+ChangedFields changed_fields(std::initializer_list<FieldToWrite> a,
+                             std::initializer_list<const void*> b) {
+  ChangedFields changed;
+  const auto* other = b.begin();
+  for (const FieldToWrite& field : a) {
+    const auto json = [&](const void* value) {
+      std::string text;
+      JsonWriter w(text);
+      field.write(w, value);
+      return text;
+    };
+    if (json(field.value) != json(*other++)) changed.push_back(field.spec);
+  }
+  return changed;
+}
+
 }  // namespace ballast

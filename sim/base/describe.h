@@ -281,4 +281,22 @@ std::string to_json(const T& v, JsonWriter::Style style = JsonWriter::Style::com
   return out;
 }
 
+// --- Comparing ---------------------------------------------------------------------------------
+
+using ChangedFields = std::vector<const FieldSpec*>;
+ChangedFields changed_fields(std::initializer_list<FieldToWrite> a,
+                             std::initializer_list<const void*> b);
+template <class T, class... At>
+ChangedFields changed_fields([[maybe_unused]] const T& a, [[maybe_unused]] const T& b,
+                             [[maybe_unused]] const FieldList<At...>& list) {
+  return changed_fields({FieldToWrite{&(list.At::value), &(a.*member_at<T, At>),
+                                      &write_erased<typename At::Type>}...},
+                        {&(b.*member_at<T, At>)...});
+}
+// The fields whose JSON differs between two structs.
+template <Described T>
+[[gnu::cold]] ChangedFields changed_fields(const T& a, const T& b) {
+  return changed_fields(a, b, T::fields);
+}
+
 }  // namespace ballast

@@ -22,6 +22,7 @@ struct FieldSpec {
   std::string_view doc;
   Limits limits = {};
   bool required = false;
+  bool is_group_wide = false;
 };
 
 // Describes a member of type T in struct S.
@@ -46,6 +47,12 @@ struct Field : FieldSpec {
   constexpr Field needed() const {
     Field f = *this;
     f.required = true;
+    return f;
+  }
+  // All nodes of a group must agree on this option, so a variant cannot change it.
+  constexpr Field group_wide() const {
+    Field f = *this;
+    f.is_group_wide = true;
     return f;
   }
 };

@@ -157,6 +157,7 @@ TypeInfo object_info(std::string_view name, std::string_view doc,
     FieldInfo& f = info.fields.emplace_back();
     f.name = each.spec->name;
     f.doc = each.spec->doc;
+    if (each.spec->is_group_wide) f.doc += " The same for the whole group.";
     f.is_required = each.spec->required;
     f.type = each.describe(each.default_value, each.spec->limits);
     JsonWriter w(f.default_json);

@@ -222,6 +222,8 @@ struct ConfigSpec {
   // value}.
   bool (*read_body)(const NamedBody& named, std::any& config, Reader& r) = nullptr;
   void (*write)(JsonWriter& w, const std::any& config) = nullptr;
+  ChangedFields (*changed)(const std::any& a, const std::any& b) =
+      [](const std::any&, const std::any&) { return ChangedFields{}; };
 };
 
 template <Described Config>
@@ -237,6 +239,9 @@ template <Described Config>
   };
   spec.write = [](JsonWriter& w, const std::any& config) {
     write_json(w, *std::any_cast<Config>(&config));
+  };
+  spec.changed = [](const std::any& a, const std::any& b) {
+    return changed_fields(*std::any_cast<Config>(&a), *std::any_cast<Config>(&b));
   };
   return spec;
 }

@@ -44,8 +44,13 @@ struct PeerGroup {
 struct Peers {
   std::vector<PeerGroup> groups;
   std::size_t own_index = 0;
+  // The following are set for Hook::notes only.
+  bool has_detector = false;                // the scenario has a failure_detector
+  bool has_prompts = false;                 // the workload sends prompts
+  std::vector<Operation> never_asked = {};  // no client or group asks the own group for these
 
   const PeerGroup& own() const { return groups[own_index]; }
+  bool may_be_asked(Operation operation) const;
   // Null if no group has this name.
   const PeerGroup* find(std::string_view name) const;
 };

@@ -17,6 +17,7 @@
 #include "sim/base/type_info.h"
 #include "sim/protocol/goal.h"
 #include "sim/protocol/hosted.h"
+#include "sim/protocol/notes.h"
 #include "sim/protocol/peers.h"
 #include "sim/protocol/quorum.h"
 
@@ -79,6 +80,15 @@ enum class Hook : std::uint8_t {
   // bool Config::use_prompts(const SharedPrompts&): receives the content of the workload's prompts
   // (prompt.h), or null for a workload without prompts. Returns whether P can serve that workload.
   use_prompts,
+  // void Config::notes(const Peers&, Notes) const: names the options that have no effect, given the
+  // other options and groups (notes.h). Runs after connect().
+  notes,
+};
+
+// A member of P::State that holds a single number, truth value or word.
+struct StateScalar {
+  std::string_view name;
+  std::vector<std::string_view> words = {};  // of an enumeration
 };
 
 // An algorithm as scenarios see it. The functions call the hooks of the same name, or their
@@ -108,6 +118,11 @@ struct AlgorithmInfo {
   std::string (*connect)(std::any& config, const Peers& peers) = nullptr;  // null without the hook
   bool detects = false;  // has Hook::has_declared_failed
   bool (*use_prompts)(std::any& config, const SharedPrompts&) = nullptr;  // null without the hook
+  void (*notes)(const std::any& config, const Peers& peers, Notes notes) = nullptr;  // likewise
+  // The following are known from the types of P. A program has no types, and keeps these defaults.
+  bool writes = true;                               // the Record is not NoRecord
+  std::span<const std::string_view> messages = {};  // the names of P::Message
+  std::vector<StateScalar> (*state_scalars)() = nullptr;
 };
 
 // Something that an algorithm lets users choose by name, such as a policy: for `list` and
@@ -161,7 +176,11 @@ class Register {
             has<Hook::remembers>,
             has<Hook::connect> ? &connect : nullptr,
             has<Hook::has_declared_failed>,
-            has<Hook::use_prompts> ? &use_prompts : nullptr};
+            has<Hook::use_prompts> ? &use_prompts : nullptr,
+            has<Hook::notes> ? &notes : nullptr,
+            !std::same_as<typename P::Record, std::variant<NoRecord>>,
+            names_of(Type<typename P::Message>{}),
+            &state_scalars};
   }
 
  private:
@@ -196,6 +215,7 @@ class Register {
     check_hook<Hook::connect, requires { &Config::connect; }>();
     check_hook<Hook::has_declared_failed, requires { &P::has_declared_failed; }>();
     check_hook<Hook::use_prompts, requires { &Config::use_prompts; }>();
+    check_hook<Hook::notes, requires { &Config::notes; }>();
     // clang-format on
   }
 
@@ -252,6 +272,29 @@ class Register {
     if constexpr (has<Hook::use_prompts>)
       return std::any_cast<Config>(&config)->use_prompts(prompts);
     return false;
+  }
+  static void notes(const std::any& config, const Peers& peers, Notes out) {
+    if constexpr (has<Hook::notes>) typed(config).notes(peers, std::move(out));
+  }
+  template <class T>
+  static std::span<const std::string_view> names_of(Type<T>) {
+    return alternative_names<T>;
+  }
+  template <class... Ts>
+  static std::span<const std::string_view> names_of(Type<std::variant<Ts...>>) {
+    return alternative_names<Ts...>;
+  }
+  [[gnu::cold]] static std::vector<StateScalar> state_scalars() {
+    std::vector<StateScalar> all;
+    P::State::fields.each([&]<class S, class T>(const Field<S, T>& field) {
+      if constexpr (NamedEnum<T>) {
+        static constexpr auto words = enumerators(T{});
+        all.push_back({field.name, {words.begin(), words.end()}});
+      } else if constexpr (!Described<T> && !requires(T list) { list.emplace_back(); }) {
+        all.push_back({field.name});
+      }
+    });
+    return all;
   }
   static std::string advice(Operation operation) {
     if constexpr (has<Hook::advice>) return Config::advice(operation);

@@ -207,7 +207,7 @@ class Step {
 //   P::summary     one sentence for people, with the source
 //   P::operations  the requests it serves
 //   P::Config      described options (describe.h), with defaults
-//   P::Message, P::Record   std::variant of named, described structs
+//   P::Message, P::Record   std::variant of named, described structs; see also NoRecord
 //   P::Timer       an enumeration with its words
 //   P::goals       optional: situations that sweeps should reach, GoalInfo (goal.h)
 //   P::State, state()       the described state that traces and searches can see
@@ -229,6 +229,12 @@ concept Protocol = std::copyable<P> && Described<typename P::Config> &&
   node.on_message(from, message, step);
   node.on_timer(timer, step);
   node.on_request(request, step);
+};
+
+// An algorithm that keeps nothing on disk has the Record std::variant<NoRecord>.
+struct NoRecord {
+  static constexpr std::string_view name = "NoRecord";
+  static constexpr auto fields = Fields{};
 };
 
 }  // namespace ballast

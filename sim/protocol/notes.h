@@ -1,0 +1,51 @@
+// Notes tell the user about settings that have no effect. The owner of some options names those
+// that the other options leave unused:
+//
+//   void Config::notes(const Peers&, Notes notes) const {
+//     if (!lease) notes.unused({"drift_ppm"}, "only a lease relies on clocks");
+//   }
+//
+// An option that has its default gets no note, so a resolved scenario has the notes of its source.
+#pragma once
+
+#include <initializer_list>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "sim/base/describe.h"
+
+namespace ballast {
+
+// A sentence about a setting: "detector.margin", "has no effect: ...".
+struct Note {
+  std::string setting;
+  std::string predicate;
+  bool operator==(const Note&) const = default;
+};
+
+// Adds notes on one struct of options to a list.
+class Notes {
+ public:
+  // `changed` holds the options that differ from their defaults. REQUIRES that `out` outlives this.
+  explicit Notes(std::vector<Note>& out, ChangedFields changed = {});
+
+  // Notes each of these options that differs from its default. `why` also names a remedy, if any.
+  void unused(std::initializer_list<std::string_view> options, std::string_view why) const;
+  // Notes a setting whatever its value.
+  void add(std::string_view setting, std::string predicate) const;
+
+  // The notes on a struct within these options, such as "detector" or "illnesses.0".
+  template <Described T>
+  Notes within(std::string_view name, const T& given, const T& usual = {}) const {
+    return within(name, changed_fields(given, usual));
+  }
+  Notes within(std::string_view name, ChangedFields changed) const;
+
+ private:
+  std::vector<Note>* out_;
+  ChangedFields changed_;
+  std::string path_;  // empty, or ends in a dot
+};
+
+}  // namespace ballast
