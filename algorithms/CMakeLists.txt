@@ -11,7 +11,7 @@ endforeach()
 configure_file(bugs.cc.in bugs.cc @ONLY)
 
 # Files with these names take no part in the events of a correct algorithm.
-ballast_take(hot cold "/(mutants|config)[.]cc$" "^monitoring/parser[.]")
+ballast_take(hot cold "/(mutants|config|notes)[.]cc$" "^monitoring/parser[.]")
 
 # The services around consensus are optimised for size, which compiles faster.
 set(services "detection|replication|placement|locks|monitoring|recovery")

@@ -38,6 +38,8 @@ Balancer::Balancer(Config config)
       policy_(balancing::make_policy(config_.policy)),
       budget_(config_.retry_budget) {
   SIM_ASSERT(policy_, "the name of a policy is checked when it is read");
+  // Each step of a ramp is a change, which would disturb a policy that cannot follow it.
+  if (policy_->weighing() != balancing::Weighing::current) config_.slow_start.reset();
   if (config_.rate_limit) rate_limit_.emplace(*config_.rate_limit);
   if (config_.breaker) breaker_.emplace(*config_.breaker);
   if (config_.throttle) throttle_.emplace(*config_.throttle);

@@ -42,6 +42,8 @@
 #include "sim/base/slab.h"
 #include "sim/protocol/goal.h"
 #include "sim/protocol/mutant.h"
+#include "sim/protocol/notes.h"
+#include "sim/protocol/peers.h"
 #include "sim/protocol/step.h"
 
 namespace ballast {
@@ -106,6 +108,7 @@ struct BalancerConfig {
   bool can_reach(std::size_t goal) const {
     return retries > 0 || static_cast<BalancerGoal>(goal) != BalancerGoal::request_retried;
   }
+  void notes(const Peers& peers, Notes notes) const;
 
   static constexpr std::string_view name = "balancer";
   static constexpr auto fields = Fields{

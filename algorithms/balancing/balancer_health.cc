@@ -31,7 +31,8 @@ void Balancer::on_start(Step<Balancer>& step) {
   starting_.resize(members_.size());
   // Checks cannot verify the policy's rule if a hedged request is at two endpoints, if slow start
   // changes the weights, or if reselection uses up a turn without a request.
-  const bool is_unchecked = config_.hedge || config_.slow_start || config_.reselections > 0;
+  const bool is_unchecked =
+      config_.hedge || config_.slow_start || (config_.reselections > 0 && config_.retries > 0);
   step.observe(PolicySet{is_unchecked ? PickRule::nothing : policy_->rule()});
   for (std::size_t i = 0; i < members_.size(); ++i) {
     Member& member = members_[i];

@@ -22,6 +22,8 @@
 #include "algorithms/balancing/stopwatch.h"
 #include "sim/base/distribution.h"
 #include "sim/base/ring.h"
+#include "sim/protocol/notes.h"
+#include "sim/protocol/peers.h"
 #include "sim/protocol/step.h"
 
 namespace ballast {
@@ -82,6 +84,7 @@ struct ReportOptions {
   ReportWhen when = ReportWhen::with_answers;
   Duration interval{1'000'000'000};
   Duration window{1'000'000'000};
+  void notes(Notes notes) const;
   static constexpr std::string_view name = "reports";
   static constexpr auto fields =
       Fields{field("when", &ReportOptions::when,
@@ -138,6 +141,7 @@ struct EndpointConfig {
   std::uint64_t capacity() const;
   // How long a request takes at speed 1, by its Command::work.
   Duration service_of(std::uint64_t work) const;
+  void notes(const Peers& peers, Notes notes) const;
 
   static constexpr std::string_view name = "endpoint";
   static constexpr auto fields = Fields{

@@ -21,6 +21,7 @@
 #include "algorithms/balancing/facts.h"
 #include "algorithms/balancing/load_report.h"
 #include "sim/protocol/prompt.h"
+#include "sim/protocol/step.h"
 
 namespace ballast::balancing {
 
@@ -148,10 +149,6 @@ using Message =
                  AskLoad, LoadReport, Generate, FirstToken, AskEngine, EngineReport>;
 
 // Balancers and endpoints persist nothing.
-struct NothingDurable {
-  static constexpr std::string_view name = "NothingDurable";
-  static constexpr auto fields = Fields{};
-};
-using Record = std::variant<NothingDurable>;
+using Record = std::variant<NoRecord>;
 
 }  // namespace ballast::balancing

@@ -29,6 +29,8 @@ void Policy::finished(const Finish&) {}
 void Policy::reported(std::uint32_t, const LoadReport&, Time) {}
 std::string Policy::misfit(std::size_t, std::uint64_t) const { return {}; }
 std::vector<std::uint64_t> Policy::ring_shares(std::span<const Host>) const { return {}; }
+Weighing Policy::weighing() const { return Weighing::current; }
+void Policy::notes(Notes) const {}
 
 void register_policy(const PolicyEntry& entry) {
   register_entry({"policy", entry.name, entry.summary, entry.source, entry.options});
@@ -41,6 +43,13 @@ void register_policy(const PolicyEntry& entry) {
 std::unique_ptr<Policy> make_policy(const PolicyChoice& choice) {
   const PolicyEntry* entry = find_policy(choice.text);
   return entry == nullptr ? nullptr : entry->make(choice.options);
+}
+
+void note_policy(const PolicyChoice& choice, const Notes& notes) {
+  if (!choice.options.has_value()) return;
+  const ConfigSpec spec = find_policy(choice.text)->options();
+  make_policy(choice)->notes(
+      notes.within("policy." + choice.text, spec.changed(choice.options, spec.defaults)));
 }
 
 std::vector<std::string_view> policy_names() {

@@ -35,6 +35,7 @@
 #include "sim/base/read.h"
 #include "sim/base/type_info.h"
 #include "sim/protocol/fact.h"
+#include "sim/protocol/notes.h"
 #include "sim/protocol/prompt.h"
 
 namespace ballast::balancing {
@@ -136,6 +137,10 @@ struct Finish {
   bool cancelled = false;  // another copy of the request was answered first
 };
 
+// The weights that a policy reads: none, the configured ones of the hosts, or the current ones of
+// the candidates, which slow start lowers.
+enum class Weighing : std::uint8_t { none, configured, current };
+
 // The interface between a balancer and its policy.
 class Policy {
  public:
@@ -152,6 +157,10 @@ class Policy {
   virtual std::string misfit(std::size_t endpoints, std::uint64_t weight) const;
   // Each endpoint's share of the hash ring in millionths; empty for a policy without a ring.
   virtual std::vector<std::uint64_t> ring_shares(std::span<const Host> hosts) const;
+  // The default is `current`. With another value, slow start is off and unused weights get a note.
+  virtual Weighing weighing() const;
+  // Names the options of the policy that its other options leave unused (sim/protocol/notes.h).
+  virtual void notes(Notes notes) const;
 
   // Whether these options let the policy keep its rule.
   virtual bool keeps_rule() const { return true; }
@@ -196,6 +205,8 @@ inline void fold(Fingerprint& f, const ClonePtr<Policy>& policy) { f.fold(policy
 
 // A new policy of this name and these options; null if there is none of this name.
 std::unique_ptr<Policy> make_policy(const PolicyChoice& choice);
+// Adds the notes of a policy to those of the options in which it is the option "policy".
+void note_policy(const PolicyChoice& choice, const Notes& notes);
 // The names of all policies, sorted.
 std::vector<std::string_view> policy_names();
 

@@ -12,9 +12,9 @@ namespace ballast {
 namespace {
 
 const Register<Balancer, Hook::inactivity_timeout, Hook::misfit_with, Hook::goals, Hook::can_reach,
-               Hook::use_prompts>
+               Hook::use_prompts, Hook::notes>
     registered_balancer;
-const Register<Endpoint, Hook::problem, Hook::capacity> registered_endpoint;
+const Register<Endpoint, Hook::problem, Hook::capacity, Hook::notes> registered_endpoint;
 
 // Lists each endpoint's share of the hash ring, or only the extremes if there are many endpoints.
 std::string ring_remark(const std::any& given, std::span<const NodeId> endpoints) {

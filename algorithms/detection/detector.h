@@ -16,6 +16,7 @@
 #include "sim/base/ring.h"
 #include "sim/base/time.h"
 #include "sim/base/wide.h"
+#include "sim/protocol/notes.h"
 
 namespace ballast::detection {
 
@@ -42,6 +43,9 @@ struct DetectorOptions {
   static DetectorOptions every(Duration interval);
   // The silence that leads to a suspicion after a long series of punctual heartbeats.
   Duration usual_timeout() const;
+  // Names the options of the other methods; or all but the interval, if the verdicts of the
+  // scenario's failure_detector replace those of this detector.
+  void notes(Notes notes, bool is_replaced) const;
 
   static constexpr std::string_view name = "detector";
   static constexpr auto fields = Fields{

@@ -139,6 +139,17 @@ std::string ClientConfig::connect(const Peers& peers) {
   return drift_misfit(peers, *group, service.max_drift);
 }
 
+void ClientConfig::notes(const Peers& peers, Notes notes) const {
+  const auto needs = [&](Operation operation, std::initializer_list<std::string_view> options) {
+    if (peers.may_be_asked(operation)) return;
+    notes.unused(options,
+                 "the workload does not ask for the operation " + std::string(name_of(operation)));
+  };
+  needs(Operation::work, {"job", "readers"});
+  needs(Operation::write, {"ephemeral"});
+  needs(Operation::acquire, {"hold_limit"});
+}
+
 std::string RedlockConfig::connect(const Peers& peers) {
   const PeerGroup* group = peers.find(servers);
   if (group == nullptr || group->options<RedisServer::Config>() == nullptr) {
@@ -149,6 +160,11 @@ std::string RedlockConfig::connect(const Peers& peers) {
   const std::string problem = job.connect(peers, servers);
   if (!problem.empty() || !excuse_clock_faults) return problem;
   return drift_misfit(peers, *group, max_drift);
+}
+
+void ServiceConfig::notes(const Peers& peers, Notes notes) const {
+  if (style != Style::consul || !peers.has_detector)
+    notes.unused({"health_check"}, "health checks need the style consul and a failure_detector");
 }
 
 }  // namespace ballast::locks

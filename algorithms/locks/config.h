@@ -11,6 +11,7 @@
 #include "sim/base/random.h"
 #include "sim/base/ratio.h"
 #include "sim/protocol/mutant.h"
+#include "sim/protocol/notes.h"
 #include "sim/protocol/peers.h"
 #include "sim/protocol/request.h"
 
@@ -69,37 +70,45 @@ struct ServiceConfig {
   Duration inactivity_timeout() const;
   void vary(Stream& random, Duration round_trip);
   std::string connect(const Peers& peers);
+  void notes(const Peers& peers, Notes notes) const;
 
   static constexpr std::string_view name = "lock_service";
   static constexpr auto fields = Fields{
       field("store", &ServiceConfig::store,
             "The consensus group that keeps the cell's log. The group must serve linearizable read "
-            "and cas, and nobody else may write to it."),
+            "and cas, and nobody else may write to it.")
+          .group_wide(),
       field("style", &ServiceConfig::style,
             "How sessions are renewed. chubby: the master holds a KeepAlive back until a sixth of "
             "the lease is left. zookeeper: clients ping three times per lease. consul: clients "
-            "renew twice per lease, and a session ends after twice the lease."),
+            "renew twice per lease, and a session ends after twice the lease.")
+          .group_wide(),
       field("lease", &ServiceConfig::lease,
             "The session lease: ZooKeeper's session timeout, Consul's TTL.")
+          .group_wide()
           .at_least(12 * one_millisecond)
           .at_most(one_day),
       field("grace", &ServiceConfig::grace,
             "How long a client in jeopardy looks for a master before it gives up its session.")
+          .group_wide()
           .at_most(one_day),
       field("lock_delay", &ServiceConfig::lock_delay,
             "How long a lock stays blocked after its holder's session has expired. By default 60s "
             "for chubby, 0s for zookeeper and 15s for consul.")
+          .group_wide()
           .at_most(one_day),
       field("cache", &ServiceConfig::cache,
             "How clients cache files. invalidate (default for chubby): a write waits until all "
             "copies are dropped. watch (zookeeper): a write fires one-shot watches and does not "
-            "wait, so reads may be stale. none (consul): every read asks the master."),
+            "wait, so reads may be stale. none (consul): every read asks the master.")
+          .group_wide(),
       field("health_check", &ServiceConfig::health_check,
             "consul: a session also ends when the scenario's failure_detector, if there is one, "
             "declares its client failed. This is Consul's check serfHealth."),
       field("max_drift", &ServiceConfig::max_drift,
             "How much slower a client's clock may run than the master's. Clients shorten their "
-            "leases by this share."),
+            "leases by this share.")
+          .group_wide(),
       field("master_timeout", &ServiceConfig::master_timeout,
             "A standby takes over after one to one and a half times this long without a heartbeat. "
             "The master sends four heartbeats in this time.")
@@ -161,6 +170,7 @@ struct ClientConfig {
   }
   bool can_reach(std::size_t goal) const;
   std::string connect(const Peers& peers);
+  void notes(const Peers& peers, Notes notes) const;
 
   static constexpr std::string_view name = "lock_client";
   static constexpr auto fields = Fields{
@@ -170,10 +180,12 @@ struct ClientConfig {
             "The share of jobs that take their lock in shared mode and only read the resource."),
       field("ephemeral", &ClientConfig::ephemeral,
             "Whether the files that this client writes are deleted when its session ends, "
-            "like ZooKeeper's ephemeral nodes and Consul's behavior \"delete\"."),
+            "like ZooKeeper's ephemeral nodes and Consul's behavior \"delete\".")
+          .group_wide(),
       field("hold_limit", &ClientConfig::hold_limit,
             "Releases a lock that was taken with acquire if its owner has not repeated the "
             "acquire for this long; null for never.")
+          .group_wide()
           .at_least(one_millisecond)
           .at_most(one_day),
       field("excuse_clock_faults", &ClientConfig::excuse_clock_faults, excuse_help),

@@ -190,10 +190,4 @@ struct Ack {
 
 using Message = std::variant<KeepAlive, Call, Reply, Heartbeat, Fetch, Access, RedisCommand, Ack>;
 
-// The Record of the algorithms that keep nothing on disk.
-struct NoRecord {
-  static constexpr std::string_view name = "NoRecord";
-  static constexpr auto fields = Fields{};
-};
-
 }  // namespace ballast::locks

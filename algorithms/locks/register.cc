@@ -8,9 +8,11 @@
 namespace ballast::locks {
 namespace {
 
-const Register<Service, Hook::inactivity_timeout, Hook::vary, Hook::connect, Hook::goals>
+const Register<Service, Hook::inactivity_timeout, Hook::vary, Hook::connect, Hook::goals,
+               Hook::notes>
     registered_service;
-const Register<LockClient, Hook::linearizable, Hook::connect, Hook::goals, Hook::can_reach>
+const Register<LockClient, Hook::linearizable, Hook::connect, Hook::goals, Hook::can_reach,
+               Hook::notes>
     registered_client;
 const Register<Resource, Hook::goals> registered_resource;
 const Register<Redlock, Hook::inactivity_timeout, Hook::connect> registered_redlock;

@@ -151,8 +151,6 @@ std::string MonitorConfig::problem() const {
 }
 
 std::string MonitorConfig::connect(const Peers& peers) {
-  if (targets != peers.own().options<MonitorConfig>()->targets)
-    return "targets must be the same for all monitors of a group";
   if (std::string why = find_targets(*this, peers); !why.empty()) return why;
   monitors = peers.own().nodes;
   Words pagers;

@@ -9,6 +9,7 @@
 #include "algorithms/monitoring/facts.h"
 #include "algorithms/monitoring/query.h"
 #include "sim/protocol/mutant.h"
+#include "sim/protocol/notes.h"
 #include "sim/protocol/peers.h"
 
 namespace ballast::monitoring {
@@ -133,12 +134,18 @@ struct PagerConfig {
   Duration watchdog_timeout = 300_s;
   std::vector<Expectation> expect;
   std::string connect(const Peers& peers);
+  void notes(const Peers&, Notes notes) const {
+    if (watchdog.empty()) notes.unused({"watchdog_timeout"}, "no watchdog is named");
+  }
+
   static constexpr std::string_view name = "pager";
   static constexpr auto fields = Fields{
       field("watchdog", &PagerConfig::watchdog,
-            "An alert that always fires. The pager raises DeadMansSwitch when it stops."),
+            "An alert that always fires. The pager raises DeadMansSwitch when it stops.")
+          .group_wide(),
       period("watchdog_timeout", &PagerConfig::watchdog_timeout,
-             "How long the watchdog alert may stay away."),
+             "How long the watchdog alert may stay away.")
+          .group_wide(),
       field("expect", &PagerConfig::expect, "The pages that the check fault_alerted demands.")};
 };
 
@@ -170,10 +177,13 @@ struct MonitorConfig {
 
   std::string problem() const;
   std::string connect(const Peers& peers);
+  void notes(const Peers& peers, Notes notes) const;
+
   static constexpr std::string_view name = "monitor";
   static constexpr auto fields = Fields{
       field("targets", &MonitorConfig::targets,
-            "The groups to scrape; by default all but monitors and pagers."),
+            "The groups to scrape; by default all but monitors and pagers.")
+          .group_wide(),
       field("target_labels", &MonitorConfig::target_labels,
             "Labels besides job and instance, such as a zone."),
       period("interval", &MonitorConfig::interval, "The time between scrapes and evaluations."),

@@ -203,4 +203,28 @@ Names exported_metrics() {
   return names;
 }
 
+bool can_export(const AlgorithmInfo& algorithm, const Labels& target,
+                std::span<const Matcher> matchers) {
+  if (algorithm.state_scalars == nullptr) return true;  // a program has any state and facts
+  const auto selects = [&](const Labels& series) { return matches(matchers, series.with(target)); };
+  if (selects(Labels::metric("up"))) return true;
+  for (const Sample& sample : Exporter::initial_samples()) {
+    if (selects(sample.labels)) return true;
+  }
+  for (const FactKind* kind : fact_kinds()) {
+    if (selects(Labels::metric("facts_total").with("fact", kind->name))) return true;
+  }
+  // A member that is not an enumeration may hold any word.
+  std::vector<Matcher> any_word(matchers.begin(), matchers.end());
+  std::erase_if(any_word, [](const Matcher& m) { return m.label == "value"; });
+  for (const StateScalar& member : algorithm.state_scalars()) {
+    const Labels gauge = Labels::metric(std::string(state_prefix) + std::string(member.name));
+    if (member.words.empty() && matches(any_word, gauge.with(target))) return true;
+    for (const std::string_view word : member.words) {
+      if (selects(gauge.with("value", word))) return true;
+    }
+  }
+  return false;
+}
+
 }  // namespace ballast::monitoring

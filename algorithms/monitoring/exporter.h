@@ -2,6 +2,7 @@
 #pragma once
 
 #include "algorithms/monitoring/series.h"
+#include "sim/protocol/register.h"
 
 namespace ballast::monitoring {
 
@@ -10,5 +11,9 @@ constexpr std::string_view state_prefix = "state_";
 
 // The names of all other metrics of a target.
 Names exported_metrics();
+
+// Whether a node of this algorithm with these labels can export a series that the matchers select.
+bool can_export(const AlgorithmInfo& algorithm, const Labels& target,
+                std::span<const Matcher> matchers);
 
 }  // namespace ballast::monitoring

@@ -7,7 +7,7 @@
 
 namespace ballast::monitoring {
 namespace {
-const Register<Monitor, Hook::problem, Hook::goals, Hook::connect> monitor_algorithm;
+const Register<Monitor, Hook::problem, Hook::goals, Hook::connect, Hook::notes> monitor_algorithm;
 
 // Prometheus marks a rule that fails as unhealthy and skips it. A simulation ends instead, because
 // a run without one of its rules does not test the scenario.

@@ -83,7 +83,7 @@ class Pager {
   std::set<std::uint64_t> seen_;
 };
 
-const Register<Pager, Hook::connect> pager_algorithm;
+const Register<Pager, Hook::connect, Hook::notes> pager_algorithm;
 
 }  // namespace
 

@@ -100,4 +100,19 @@ std::string ServerConfig::connect(const Peers& peers) {
   return {};
 }
 
+void DirectoryConfig::notes(const Peers& peers, Notes notes) const {
+  if (sharding != Sharding::range) notes.unused({"range_width"}, "sharding is not range");
+  if (!splits() && !balances())
+    notes.unused({"load_window"}, "no shard splits, and the placement is not least_loaded");
+  const std::string why =
+      "the placement is " + std::string(name_of(placement)) + "; this option is for ";
+  if (placement != Scheme::consistent_hashing)
+    notes.unused({"virtual_nodes"}, why + "consistent_hashing");
+  if (placement != Scheme::random && placement != Scheme::copysets)
+    notes.unused({"scatter_width"}, why + "random and copysets");
+  if (!balances()) notes.unused({"requests_per_weight"}, why + "least_loaded");
+  detector.notes(notes.within("detector", detector, DirectoryConfig{}.detector),
+                 peers.has_detector);
+}
+
 }  // namespace ballast::placement

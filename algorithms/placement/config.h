@@ -13,6 +13,7 @@
 #include "sim/base/random.h"
 #include "sim/base/rate.h"
 #include "sim/protocol/mutant.h"
+#include "sim/protocol/notes.h"
 #include "sim/protocol/peers.h"
 #include "sim/protocol/quorum.h"
 
@@ -70,45 +71,57 @@ struct DirectoryConfig {
   void vary(Stream& random, Duration round_trip);
   bool can_reach(std::size_t goal) const;
   std::string connect(const Peers& peers);
+  void notes(const Peers& peers, Notes notes) const;
 
   static constexpr std::string_view name = "shard_directory";
   static constexpr auto fields = Fields{
       field("sharding", &DirectoryConfig::sharding,
-            "How keys map to shards: by their hash, or in ordered ranges that can split."),
+            "How keys map to shards: by their hash, or in ordered ranges that can split.")
+          .group_wide(),
       field("shards", &DirectoryConfig::shards, "The initial number of shards.")
+          .group_wide()
           .at_least(1)
           .at_most(most_shards),
       field("range_width", &DirectoryConfig::range_width,
             "range: the number of keys in each initial shard. The last shard takes all the rest.")
+          .group_wide()
           .at_least(1)
           .at_most(400'000),
       field("split_keys", &DirectoryConfig::split_keys,
             "range: a shard that stores more keys than this splits in the middle; null for never.")
+          .group_wide()
           .at_least(1),
       field("split_load", &DirectoryConfig::split_load,
             "range: a shard with a higher request rate splits into halves of equal load; null for "
-            "never."),
+            "never.")
+          .group_wide(),
       field("load_window", &DirectoryConfig::load_window,
             "How often a primary reports the size and the load of its shards.")
+          .group_wide()
           .at_least(1'000'000)
           .at_most(detection::one_hour),
       field("placement", &DirectoryConfig::placement,
             "How shards map to servers. consistent_hashing: the next servers on a ring. "
             "rendezvous: the highest hashes of shard and server. modulo: the shard's hash modulo "
             "the number of servers. random: any servers, never rebalanced. copysets: one of a few "
-            "fixed sets. least_loaded: replicas move until the load is even."),
+            "fixed sets. least_loaded: replicas move until the load is even.")
+          .group_wide(),
       field("replicas", &DirectoryConfig::replicas, "The number of copies of each shard.")
+          .group_wide()
           .at_least(1)
           .at_most(Replicas::capacity),
       field("zone_aware", &DirectoryConfig::zone_aware,
-            "Whether the replicas of a shard spread over zones. They always spread over machines."),
+            "Whether the replicas of a shard spread over zones. They always spread over machines.")
+          .group_wide(),
       field("virtual_nodes", &DirectoryConfig::virtual_nodes,
             "consistent_hashing: the number of points that each server has on the ring.")
+          .group_wide()
           .at_least(1)
           .at_most(1'000),
       field("scatter_width", &DirectoryConfig::scatter_width,
             "random, copysets: the number of servers that may hold the other copies of a primary's "
             "shards. null means all servers for random, and replicas - 1 for copysets.")
+          .group_wide()
           .at_least(1)
           .at_most(1'000),
       field(
@@ -117,16 +130,19 @@ struct DirectoryConfig {
           .at_least(1),
       field("spares", &DirectoryConfig::spares,
             "The last so many servers start without data. The fault administer, sent to the "
-            "directory, adds a server (add_voter) or drains it (remove)."),
+            "directory, adds a server (add_voter) or drains it (remove).")
+          .group_wide(),
       field("max_moves", &DirectoryConfig::max_moves,
             "The number of shards that may be copied at the same time.")
           .at_least(1),
       field("detector", &DirectoryConfig::detector,
             "The heartbeats of the servers, and the rule for marking a server down. A "
-            "failure_detector in the scenario replaces that rule."),
+            "failure_detector in the scenario replaces that rule.")
+          .group_wide(),
       field("lock", &DirectoryConfig::lock,
             "A group of lock_client, through which the directory's nodes compete for a lock. The "
-            "holder is active, and the others are standbys. Empty for a directory of one node."),
+            "holder is active, and the others are standbys. Empty for a directory of one node.")
+          .group_wide(),
       field("bug", &DirectoryConfig::bug,
             "Runs a mutant with this bug; none runs the correct directory.")};
 };

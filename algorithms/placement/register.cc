@@ -8,7 +8,7 @@ namespace ballast::placement {
 namespace {
 
 const Register<Directory, Hook::inactivity_timeout, Hook::vary, Hook::goals, Hook::can_reach,
-               Hook::connect>
+               Hook::connect, Hook::notes>
     registered_directory;
 const Register<Server, Hook::inactivity_timeout, Hook::vary, Hook::quorums, Hook::goals,
                Hook::connect>

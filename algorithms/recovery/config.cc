@@ -145,4 +145,18 @@ std::string ControllerConfig::connect(const Peers& peers) {
   return {};
 }
 
+void WorkerConfig::notes(const Peers&, Notes notes) const {
+  bool crashes = false;
+  for (const Service& service : services) crashes = crashes || !service.crashes_after.empty();
+  if (!crashes)
+    notes.unused({"backoff", "max_backoff", "backoff_reset"},
+                 "no service has crashes_after, so no task restarts");
+}
+
+void ControllerConfig::notes(const Peers&, Notes notes) const {
+  if (!has_leases)
+    notes.unused({"grace", "startup_grace"},
+                 "the machines do not run worker, so they have no leases");
+}
+
 }  // namespace ballast::recovery

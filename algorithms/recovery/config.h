@@ -9,6 +9,7 @@
 
 #include "algorithms/recovery/cluster.h"
 #include "sim/protocol/mutant.h"
+#include "sim/protocol/notes.h"
 #include "sim/protocol/peers.h"
 
 namespace ballast::recovery {
@@ -87,11 +88,14 @@ struct StoreConfig {
   static constexpr auto fields = Fields{
       field("machines", &StoreConfig::machines,
             "The group that the controller watches. A group that does not run worker takes no "
-            "tasks, and needs the scenario's failure_detector."),
+            "tasks, and needs the scenario's failure_detector.")
+          .group_wide(),
       field("zones", &StoreConfig::zones,
-            "The zone of each machine, in order. A short list repeats. Empty for a single zone."),
+            "The zone of each machine, in order. A short list repeats. Empty for a single zone.")
+          .group_wide(),
       field("services", &StoreConfig::services,
-            "The desired state. Tasks are numbered from 1, service after service."),
+            "The desired state. Tasks are numbered from 1, service after service.")
+          .group_wide(),
       field("bug", &StoreConfig::bug, "Runs a mutant with this bug.")};
 };
 
@@ -112,6 +116,7 @@ struct WorkerConfig {
   }
   Duration inactivity_timeout() const { return renewal(); }
   std::string connect(const Peers& peers);
+  void notes(const Peers& peers, Notes notes) const;
 
   static constexpr std::string_view name = "worker";
   static constexpr auto fields = Fields{
@@ -156,6 +161,7 @@ struct ControllerConfig {
 
   Duration inactivity_timeout() const { return grace + toleration; }
   std::string connect(const Peers& peers);
+  void notes(const Peers& peers, Notes notes) const;
 
   static constexpr std::string_view name = "controller";
   static constexpr auto fields = Fields{

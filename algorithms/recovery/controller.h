@@ -33,7 +33,7 @@ class Controller {
   static constexpr std::array<Operation, 0> operations{};
   using Config = ControllerConfig;
   using Message = recovery::Message;
-  using Record = Store::Record;  // never written
+  using Record = std::variant<NoRecord>;
   using Timer = ControllerTimer;
   using State = KnownRevision;
 

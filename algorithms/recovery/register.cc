@@ -8,8 +8,9 @@ namespace ballast::recovery {
 namespace {
 
 const Register<Store, Hook::goals, Hook::connect> registered_store;
-const Register<Worker, Hook::inactivity_timeout, Hook::connect> registered_worker;
-const Register<Controller, Hook::inactivity_timeout, Hook::connect> registered_controller;
+const Register<Worker, Hook::inactivity_timeout, Hook::connect, Hook::notes> registered_worker;
+const Register<Controller, Hook::inactivity_timeout, Hook::connect, Hook::notes>
+    registered_controller;
 
 }  // namespace
 }  // namespace ballast::recovery

@@ -14,7 +14,7 @@
 namespace ballast {
 namespace relay {
 
-struct Nothing {  // a relay has no messages and no records
+struct Nothing {  // a relay has no messages
   static constexpr std::string_view name = "Nothing";
   static constexpr auto fields = Fields{};
 };
@@ -56,7 +56,7 @@ class Relay {
       Operation::dequeue, Operation::acquire, Operation::release, Operation::administer};
   using Config = relay::Config;
   using Message = std::variant<relay::Nothing>;
-  using Record = std::variant<relay::Nothing>;
+  using Record = std::variant<NoRecord>;
   using Timer = relay::Timer;
   using State = relay::State;
 

@@ -54,4 +54,11 @@ bool InferenceConfig::use_prompts(const SharedPrompts& given) {
   return prompts != nullptr;
 }
 
+void InferenceConfig::notes(const Peers&, Notes notes) const {
+  if (decode_pool.empty()) notes.unused({"transfer_token"}, "the server has no decode_pool");
+  if (step && prompt_token && running_request && blocks && (transfer_token || decode_pool.empty()))
+    notes.unused({"preset"}, "other options replace all its values");
+  if (reports) reports->notes(notes.within("reports", *reports));
+}
+
 }  // namespace ballast::balancing

@@ -3,6 +3,8 @@
 
 #include "algorithms/balancing/endpoint.h"
 #include "sim/protocol/mutant.h"
+#include "sim/protocol/notes.h"
+#include "sim/protocol/peers.h"
 #include "sim/protocol/register.h"
 
 namespace ballast::balancing {
@@ -46,6 +48,7 @@ struct InferenceConfig {
   std::string problem() const;
   std::string connect(const Peers& peers);
   bool use_prompts(const SharedPrompts& given);
+  void notes(const Peers& peers, Notes notes) const;
 
   static constexpr std::string_view name = "inference_server";
   static constexpr auto fields = Fields{

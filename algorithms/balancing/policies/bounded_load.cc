@@ -67,6 +67,12 @@ struct BoundedLoad final : PolicyOf<BoundedLoad, Options> {
   }
   void finished(const Finish&) override { --active; }
 
+  Weighing weighing() const override { return Weighing::configured; }
+  void notes(Notes notes) const override {
+    if (options.dialect != Dialect::envoy)
+      notes.unused({"min_ring_size"}, "this option is for the dialect envoy");
+  }
+
   const Candidate& pick(const Pick& p) override {
     const Candidate& picked = options.dialect == Dialect::envoy ? envoy(p) : haproxy(p);
     ++active;

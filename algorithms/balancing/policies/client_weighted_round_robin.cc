@@ -75,6 +75,8 @@ struct ClientWeightedRoundRobin final : PolicyOf<ClientWeightedRoundRobin, Optio
     at.last = now;
   }
 
+  Weighing weighing() const override { return Weighing::none; }
+
   const Candidate& pick(const Pick& p) override {
     if (!fresh || p.now - updated >= options.update) update(p);
     const Candidate& picked = *p.candidates.find(schedule.take());

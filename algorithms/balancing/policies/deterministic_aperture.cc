@@ -65,6 +65,8 @@ struct DeterministicAperture final : PolicyOf<DeterministicAperture, Options> {
     }
   }
 
+  Weighing weighing() const override { return Weighing::none; }
+
   // The second draw excludes the first endpoint.
   const Candidate& pick(const Pick& p) override {
     const Slice& first = at(p.choose(width));

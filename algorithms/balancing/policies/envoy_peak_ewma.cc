@@ -55,6 +55,8 @@ struct EnvoyPeakEwma final : PolicyOf<EnvoyPeakEwma, Options> {
     waiting.push_back({f.endpoint, f.now, (f.latency.ns < longest ? f.latency.ns : longest) << 8});
   }
 
+  Weighing weighing() const override { return Weighing::none; }
+
   const Candidate& pick(const Pick& p) override {
     if (p.now - aggregated >= options.aggregation) aggregate(p.now);
     const auto [a, b] = two_distinct(p);

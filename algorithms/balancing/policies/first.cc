@@ -24,6 +24,8 @@ struct First final : PolicyOf<First, Options> {
   static constexpr PickRule rule = PickRule::nothing;
   static constexpr auto fields = Fields{};
 
+  Weighing weighing() const override { return Weighing::none; }
+
   const Candidate& pick(const Pick& p) override {
     const Candidate* fewest = &p.candidates.front();
     for (const Candidate& candidate : p.candidates) {

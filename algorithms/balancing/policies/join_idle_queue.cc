@@ -50,6 +50,8 @@ struct JoinIdleQueue final : PolicyOf<JoinIdleQueue, Options> {
     if (report.in_flight == 0 && options.idle == Idle::reported) join(endpoint);
   }
 
+  Weighing weighing() const override { return Weighing::none; }
+
   const Candidate& pick(const Pick& p) override {
     const Candidate* picked = nullptr;
     while (!queue.empty() && picked == nullptr) {

@@ -16,6 +16,8 @@ struct JumpHash final : PolicyOf<JumpHash> {
   static constexpr PickRule rule = PickRule::nothing;
   static constexpr auto fields = Fields{};
 
+  Weighing weighing() const override { return Weighing::none; }
+
   const Candidate& pick(const Pick& p) override {
     return p.candidates[jump_hash(xx_hash(KeyBytes(p.key).view()), p.candidates.size())];
   }

@@ -14,6 +14,8 @@ struct LeastLoaded final : PolicyOf<LeastLoaded> {
   static constexpr PickRule rule = PickRule::fewest_active;
   static constexpr auto fields = Fields{};
 
+  Weighing weighing() const override { return Weighing::none; }
+
   const Candidate& pick(const Pick& p) override {
     std::uint32_t fewest = p.candidates.front().active;
     std::uint64_t equals = 0;

@@ -54,6 +54,10 @@ struct LeastRequest final : PolicyOf<LeastRequest, Options> {
     for (const Candidate& candidate : all) schedule.add(candidate.endpoint, wait(candidate));
   }
 
+  void notes(Notes notes) const override {
+    if (options.full_scan) notes.unused({"choices", "replacement"}, "full_scan draws no sample");
+  }
+
   const Candidate& pick(const Pick& p) override {
     if (weighted) return next_due(p);
     if (options.full_scan) return scan(p);

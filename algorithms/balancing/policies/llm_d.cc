@@ -49,6 +49,8 @@ struct LlmD final : PolicyOf<LlmD, Options> {
     change.poll(options.refresh);
   }
 
+  Weighing weighing() const override { return Weighing::none; }
+
   const Candidate& pick(const Pick& p) override {
     const std::uint32_t tokens = std::min(p.prompt().tokens, options.max_prefix) / block * block;
     std::uint32_t shortest = ~std::uint32_t{0};

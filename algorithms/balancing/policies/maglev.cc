@@ -54,6 +54,8 @@ struct Maglev final : PolicyOf<Maglev, Options> {
     for (std::uint32_t& slot : endpoints) slot = by_name[slot].second;
   }
 
+  Weighing weighing() const override { return Weighing::configured; }
+
   const Candidate& pick(const Pick& p) override {
     std::uint64_t hash = xx_hash(KeyBytes(p.key).view());
     if (p.attempt > 0) hash ^= ~std::uint64_t{0} - p.attempt + 1;

@@ -34,6 +34,8 @@ struct MapHash final : PolicyOf<MapHash> {
     }
   }
 
+  Weighing weighing() const override { return Weighing::configured; }
+
   const Candidate& pick(const Pick& p) override {
     const std::uint32_t hash = full_avalanche(sdbm_hash(KeyBytes(p.key).view()));
     return *p.candidates.find(map[hash % map.size()]);

@@ -13,6 +13,8 @@ struct P2c final : PolicyOf<P2c> {
   static constexpr PickRule rule = PickRule::nothing;
   static constexpr auto fields = Fields{};
 
+  Weighing weighing() const override { return Weighing::none; }
+
   const Candidate& pick(const Pick& p) override {
     const auto [a, b] = two_distinct(p);
     return b.active < a.active ? b : a;

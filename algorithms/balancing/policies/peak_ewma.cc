@@ -46,6 +46,8 @@ struct PeakEwma final : PolicyOf<PeakEwma, Options> {
     metrics[f.endpoint].observe(rtt, f.now, options.decay);
   }
 
+  Weighing weighing() const override { return Weighing::none; }
+
   const Candidate& pick(const Pick& p) override {
     const auto [a, b] = two_distinct(p);
     const Wide cost_a = cost(a, p.now);

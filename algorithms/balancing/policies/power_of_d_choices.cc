@@ -51,6 +51,11 @@ struct PowerOfDChoices final : PolicyOf<PowerOfDChoices, Options> {
     if (options.load == Load::reported) told[endpoint] = report.in_flight;
   }
 
+  Weighing weighing() const override { return Weighing::none; }
+  void notes(Notes notes) const override {
+    if (options.choices == 1) notes.unused({"load"}, "a single choice is compared with nothing");
+  }
+
   const Candidate& pick(const Pick& p) override {
     const Candidate* best = nullptr;
     sampler.draw(p, p.candidates.size(), options.choices, options.replacement,

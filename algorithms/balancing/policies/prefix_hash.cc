@@ -38,6 +38,8 @@ struct PrefixHash final : PolicyOf<PrefixHash, Options> {
 
   void changed(const Change& change) override { ring = even_ring(change, 256); }
 
+  Weighing weighing() const override { return Weighing::none; }
+
   const Candidate& pick(const Pick& p) override {
     std::uint64_t total = 1;
     std::uint32_t fewest = p.candidates.front().active;

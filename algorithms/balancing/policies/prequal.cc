@@ -106,6 +106,8 @@ struct Prequal final : PolicyOf<Prequal, Options> {
     pool.push_back({endpoint, report.in_flight, report.latency, now, 0});
   }
 
+  Weighing weighing() const override { return Weighing::none; }
+
   const Candidate& pick(const Pick& p) override {
     probe(p);
     prepare(p);

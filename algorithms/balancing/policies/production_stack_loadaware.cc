@@ -37,6 +37,8 @@ struct LoadAware final : PolicyOf<LoadAware, Options> {
     change.poll({1'000'000'000});  // only for the sizes of the caches
   }
 
+  Weighing weighing() const override { return Weighing::none; }
+
   const Candidate& pick(const Pick& p) override {
     const std::uint64_t servers = p.candidates.size();
     const std::uint32_t tokens = p.prompt().tokens;

@@ -11,6 +11,8 @@ struct Random final : PolicyOf<Random> {
   static constexpr PickRule rule = PickRule::chance;
   static constexpr auto fields = Fields{};
 
+  Weighing weighing() const override { return Weighing::none; }
+
   const Candidate& pick(const Pick& p) override {
     return p.candidates[p.choose(p.candidates.size())];
   }

@@ -58,6 +58,8 @@ struct RandomAperture final : PolicyOf<RandomAperture, Options> {
   }
   void finished(const Finish& f) override { adjust(-1, f.now); }
 
+  Weighing weighing() const override { return Weighing::none; }
+
   const Candidate& pick(const Pick& p) override {
     adjust(1, p.now);
     const std::uint64_t n = std::min<std::uint64_t>(aperture, order.size());

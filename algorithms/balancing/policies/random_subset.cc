@@ -50,6 +50,9 @@ struct RandomSubset final : PolicyOf<RandomSubset, Options> {
   void reported(std::uint32_t endpoint, const LoadReport& report, Time now) override {
     part.policy().reported(endpoint, report, now);
   }
+  Weighing weighing() const override { return make_policy(options.policy)->weighing(); }
+  void notes(Notes notes) const override { note_policy(options.policy, notes); }
+
   const Candidate& pick(const Pick& p) override { return part.pick(p); }
 };
 

@@ -78,6 +78,15 @@ struct RingHashPolicy final : PolicyOf<RingHashPolicy, Options> {
                                  haproxy ? Owner::nearest : Owner::next);
   }
 
+  Weighing weighing() const override {
+    return options.dialect == Dialect::nginx ? Weighing::current : Weighing::configured;
+  }
+  void notes(Notes notes) const override {
+    if (options.dialect == Dialect::envoy) return;
+    notes.unused({"min_ring_size", "max_ring_size", "hash_function"},
+                 "this option is for the dialect envoy");
+  }
+
   const Candidate& pick(const Pick& p) override {
     const KeyBytes key(p.key);
     switch (options.dialect) {

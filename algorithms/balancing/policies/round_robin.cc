@@ -26,6 +26,8 @@ struct RoundRobin final : PolicyOf<RoundRobin, Options> {
   std::uint32_t next = options.random_start ? undecided : 0;
   static constexpr auto fields = Fields{field("next", &RoundRobin::next)};
 
+  Weighing weighing() const override { return Weighing::none; }
+
   const Candidate& pick(const Pick& p) override {
     if (next == undecided) next = p.candidates[p.choose(p.candidates.size())].endpoint;
     const std::size_t turn = p.candidates.from(next);

@@ -18,6 +18,8 @@ struct SessionAffinity final : PolicyOf<SessionAffinity> {
 
   void changed(const Change& change) override { ring = even_ring(change, 160); }
 
+  Weighing weighing() const override { return Weighing::none; }
+
   const Candidate& pick(const Pick& p) override {
     const std::uint64_t session = p.inference ? p.prompt().session : p.key;
     return *p.candidates.find(ring[ring.at_or_after(mix(session))].endpoint);

@@ -59,6 +59,8 @@ struct SglangCacheAware final : PolicyOf<SglangCacheAware, Options> {
 
   void changed(const Change& change) override { tree.changed(change); }
 
+  Weighing weighing() const override { return Weighing::none; }
+
   const Candidate& pick(const Pick& p) override {
     const Candidate* shortest = &p.candidates.front();
     std::uint32_t most = 0;

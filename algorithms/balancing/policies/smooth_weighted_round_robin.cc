@@ -54,6 +54,10 @@ struct SmoothWeightedRoundRobin final : PolicyOf<SmoothWeightedRoundRobin, Optio
     if (options.max_fails > 0) peers.resize(change.hosts.size());
   }
 
+  void notes(Notes notes) const override {
+    if (options.max_fails == 0) notes.unused({"fail_timeout"}, "max_fails is 0");
+  }
+
   const Candidate& pick(const Pick& p) override {
     if (options.max_fails == 0) return turns.pick(p.candidates);
     const Candidate* picked = usable_pick(p);

@@ -60,6 +60,8 @@ struct TensorRtLlm final : PolicyOf<TensorRtLlm, Options> {
     }
   }
 
+  Weighing weighing() const override { return Weighing::none; }
+
   const Candidate& pick(const Pick& p) override {
     std::uint64_t requests = 0;
     for (const Candidate& each : p.candidates) {

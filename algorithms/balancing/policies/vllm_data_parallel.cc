@@ -26,6 +26,8 @@ struct VllmDataParallel final : PolicyOf<VllmDataParallel, Options> {
 
   void changed(const Change& change) override { change.poll(options.refresh); }
 
+  Weighing weighing() const override { return Weighing::none; }
+
   const Candidate& pick(const Pick& p) override {
     const Candidate* best = nullptr;
     std::uint64_t least = 0;

@@ -82,6 +82,9 @@ struct ZoneAware final : PolicyOf<ZoneAware, Options> {
     all.policy().reported(endpoint, report, now);
   }
 
+  Weighing weighing() const override { return make_policy(options.policy)->weighing(); }
+  void notes(Notes notes) const override { note_policy(options.policy, notes); }
+
   const Candidate& pick(const Pick& p) override {
     if (!active) {
       const Candidate& picked = all.pick(p);

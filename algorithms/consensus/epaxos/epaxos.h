@@ -136,7 +136,8 @@ struct Config {
   static constexpr std::string_view name = "epaxos";
   static constexpr auto fields = Fields{
       field("fast_quorum", &Config::fast_quorum,
-            "How many replicas must pre-accept a command unchanged for the fast path."),
+            "How many replicas must pre-accept a command unchanged for the fast path.")
+          .group_wide(),
       field("resend_interval", &Config::resend_interval,
             "The delay before an unanswered message is repeated; it doubles up to 16 times this "
             "value. A leader with a majority waits at most two intervals for a fast quorum.")
@@ -146,7 +147,7 @@ struct Config {
             "range. An instance waits one or two periods, or up to nine while its owner still "
             "sends messages. The wait doubles with each ballot.")
           .at_least(1'000'000),
-      field("machine", &Config::machine, "The state machine that the commands drive."),
+      field("machine", &Config::machine, "The state machine that the commands drive.").group_wide(),
       field("bug", &Config::bug, "The mutant to run; none for the correct algorithm.")};
 };
 

@@ -10,6 +10,8 @@
 #include "sim/base/time.h"
 #include "sim/protocol/fact_ids.h"
 #include "sim/protocol/mutant.h"
+#include "sim/protocol/notes.h"
+#include "sim/protocol/peers.h"
 #include "sim/protocol/quorum.h"
 
 namespace ballast::fast_paxos {
@@ -50,25 +52,33 @@ struct Config {
   std::uint64_t turn() const { return recovery == Recovery::uncoordinated ? 3 : 2; }
   bool is_fast(const Ballot& ballot) const { return ballot.round % turn() != 0; }
   std::uint32_t fast_quorum_of(std::size_t members) const;
+  void notes(const Peers&, Notes notes) const {
+    if (quorums == QuorumSystem{} && fast_quorum == 0)
+      notes.unused({"unsafe_quorums"}, "the default quorums always intersect");
+    if (fast_turns == 0) notes.unused({"fast_quorum"}, "fast_turns is 0, so no round is fast");
+  }
 
   static constexpr std::string_view name = "fast_paxos";
   static constexpr auto fields = Fields{
       field("recovery", &Config::recovery,
             "How to recover from a collision: the coordinator picks a value for the next round, "
-            "each acceptor picks one, or a new round starts with phase 1. All members must use the "
-            "same method."),
+            "each acceptor picks one, or a new round starts with phase 1.")
+          .group_wide(),
       field("fast_turns", &Config::fast_turns,
             "How many turns (consecutive rounds of one coordinator) may begin with a fast round; "
             "all later rounds are classic. A coordinator never begins two fast rounds in a row. "
             "With 0, all rounds are classic.")
           .at_most(1'000'000),
-      field("quorums", &Config::quorums, "The quorums of classic rounds, for phase 1 and phase 2."),
+      field("quorums", &Config::quorums, "The quorums of classic rounds, for phase 1 and phase 2.")
+          .group_wide(),
       field("fast_quorum", &Config::fast_quorum,
             "The size of a fast quorum. 0 selects the smallest size that the Quorum Requirement "
             "allows: three quarters, rounded up, if classic quorums are majorities.")
+          .group_wide()
           .at_least(0),
       field("unsafe_quorums", &Config::unsafe_quorums,
-            "Allows quorums that do not intersect, to show what goes wrong."),
+            "Allows quorums that do not intersect, to show what goes wrong.")
+          .group_wide(),
       field("retransmit", &Config::retransmit,
             "How long a coordinator waits for a quorum before it repeats its request. It abandons "
             "a fast round after two such waits.")

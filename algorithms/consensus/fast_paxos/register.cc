@@ -7,7 +7,7 @@ namespace ballast {
 namespace {
 
 const Register<FastPaxos, Hook::inactivity_timeout, Hook::vary, Hook::quorums, Hook::unsafe_quorums,
-               Hook::misfit, Hook::goals, Hook::can_reach, Hook::account>
+               Hook::misfit, Hook::goals, Hook::can_reach, Hook::account, Hook::notes>
     registered_fast_paxos;
 
 }  // namespace

@@ -10,6 +10,8 @@
 #include "sim/base/random.h"
 #include "sim/base/time.h"
 #include "sim/protocol/mutant.h"
+#include "sim/protocol/notes.h"
+#include "sim/protocol/peers.h"
 #include "sim/protocol/quorum.h"
 
 namespace ballast::multi_paxos {
@@ -40,6 +42,10 @@ struct Config {
   Duration inactivity_timeout() const { return election_timeout.max; }
   // Draws other options for one run of a sweep.
   void vary(Stream& random, Duration round_trip);
+  void notes(const Peers&, Notes notes) const {
+    if (quorums == QuorumSystem{}) notes.unused({"unsafe_quorums"}, "majorities always intersect");
+    if (!lease) notes.unused({"drift_ppm"}, "lease is null, and only a lease relies on clocks");
+  }
 
   static constexpr std::string_view name = "multi_paxos";
   static constexpr auto fields = Fields{
@@ -52,6 +58,7 @@ struct Config {
           .at_least(1'000'000),
       field("window", &Config::window,
             "How many slots a leader may propose beyond its last executed slot (PMMC, WINDOW).")
+          .group_wide()
           .at_least(1)
           .at_most(1'000'000),
       field("checkpoint_every", &Config::checkpoint_every,
@@ -62,6 +69,7 @@ struct Config {
             "How long acceptors ignore other candidates after a heartbeat, so that the leader can "
             "answer reads locally (PML 5.3); null disables leases. Clocks must not jump, and their "
             "rates must differ by at most drift_ppm.")
+          .group_wide()
           .at_least(1'000'000),
       field("drift_ppm", &Config::drift_ppm,
             "The assumed maximum difference between clock rates, in parts per million.")
@@ -69,13 +77,16 @@ struct Config {
       field("voters", &Config::voters,
             "How many members start as voters, counted from the first; 0 for all. The others learn "
             "decisions and can become voters later.")
+          .group_wide()
           .at_most(Configuration::most),
       field("quorums", &Config::quorums,
             "The quorums that elect a leader (phase 1) and that decide (phase 2). Every phase-1 "
-            "quorum must intersect every phase-2 quorum. Membership changes need majorities."),
+            "quorum must intersect every phase-2 quorum. Membership changes need majorities.")
+          .group_wide(),
       field("unsafe_quorums", &Config::unsafe_quorums,
-            "Allows quorums that do not intersect, to show what goes wrong."),
-      field("machine", &Config::machine, "The state machine that the log drives."),
+            "Allows quorums that do not intersect, to show what goes wrong.")
+          .group_wide(),
+      field("machine", &Config::machine, "The state machine that the log drives.").group_wide(),
       field("bug", &Config::bug,
             "Runs a mutant with this bug; none runs the algorithm as published.")};
 };

@@ -9,7 +9,7 @@ namespace {
 
 const Register<MultiPaxos, Hook::problem, Hook::inactivity_timeout, Hook::vary, Hook::serves,
                Hook::advice, Hook::quorums, Hook::unsafe_quorums, Hook::goals, Hook::can_reach,
-               Hook::account>
+               Hook::account, Hook::notes>
     registered_multi_paxos;
 
 }  // namespace

@@ -7,6 +7,8 @@
 #include "sim/base/random.h"
 #include "sim/base/time.h"
 #include "sim/protocol/mutant.h"
+#include "sim/protocol/notes.h"
+#include "sim/protocol/peers.h"
 #include "sim/protocol/quorum.h"
 
 namespace ballast::paxos {
@@ -26,6 +28,9 @@ struct Config {
   Duration inactivity_timeout() const { return inquire.max; }
   // Draws other timings for one run of a sweep.
   void vary(Stream& random, Duration round_trip);
+  void notes(const Peers&, Notes notes) const {
+    if (quorums == QuorumSystem{}) notes.unused({"unsafe_quorums"}, "majorities always intersect");
+  }
 
   static constexpr std::string_view name = "paxos";
   static constexpr auto fields = Fields{
@@ -47,9 +52,11 @@ struct Config {
           .at_most(3'600'000'000'000),
       field("quorums", &Config::quorums,
             "The quorums for prepare requests (phase 1) and accept requests (phase 2). Every "
-            "phase-1 quorum must intersect every phase-2 quorum."),
+            "phase-1 quorum must intersect every phase-2 quorum.")
+          .group_wide(),
       field("unsafe_quorums", &Config::unsafe_quorums,
-            "Allows quorums that do not intersect, to show what goes wrong."),
+            "Allows quorums that do not intersect, to show what goes wrong.")
+          .group_wide(),
       field("bug", &Config::bug,
             "Runs a mutant with this bug; none runs the algorithm as published.")};
 };

@@ -7,7 +7,7 @@ namespace ballast {
 namespace {
 
 const Register<Paxos, Hook::inactivity_timeout, Hook::vary, Hook::quorums, Hook::unsafe_quorums,
-               Hook::goals, Hook::account>
+               Hook::goals, Hook::account, Hook::notes>
     registered_paxos;
 
 }  // namespace

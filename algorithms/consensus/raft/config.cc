@@ -105,4 +105,14 @@ void Config::vary(Stream& random, Duration round_trip) {
   if (random.below(2) == 0 && reads != Reads::log) follower_reads = true;
 }
 
+void Config::notes(const Peers& peers, Notes notes) const {
+  if (quorums == QuorumSystem{}) notes.unused({"unsafe_quorums"}, "majorities always intersect");
+  if (!peers.may_be_asked(Operation::read))
+    notes.unused({"follower_reads"}, "the clients do not read");
+  if (reads != Reads::lease) notes.unused({"clock_drift"}, "only reads: lease relies on clocks");
+  if (snapshot_after == 0)
+    notes.unused({"snapshot_chunk"}, "snapshot_after is 0, so no node takes a snapshot");
+  if (initial_log == 0) notes.unused({"initial_keys"}, "initial_log is 0");
+}
+
 }  // namespace ballast::raft

@@ -14,6 +14,8 @@
 #include "sim/base/ratio.h"
 #include "sim/protocol/goal.h"
 #include "sim/protocol/mutant.h"
+#include "sim/protocol/notes.h"
+#include "sim/protocol/peers.h"
 #include "sim/protocol/quorum.h"
 
 namespace ballast::raft {
@@ -230,6 +232,7 @@ struct Config {
 
   // Draws random options for one run of a sweep.
   void vary(Stream& random, Duration round_trip);
+  void notes(const Peers& peers, Notes notes) const;
 
   static constexpr std::string_view name = "raft";
   static constexpr auto fields = Fields{
@@ -268,7 +271,8 @@ struct Config {
       field("reads", &Config::reads,
             "How reads are served: through the log; at a read_index that a round of heartbeats "
             "confirms (dissertation 6.4); or under a lease (6.4.1). Leases assume that no clock "
-            "jumps, stops or drifts by more than clock_drift."),
+            "jumps, stops or drifts by more than clock_drift.")
+          .group_wide(),
       field("follower_reads", &Config::follower_reads,
             "Whether followers answer reads, at a read index that they ask their leader for "
             "(dissertation 6.4)."),
@@ -287,15 +291,18 @@ struct Config {
       field("voters", &Config::voters,
             "The number of initial voters, counted from the first member; 0 for all. The other "
             "members wait to be added (dissertation 4).")
+          .group_wide()
           .at_most(63),
       field("initial_log", &Config::initial_log,
             "The number of entries in each voter's log when the run begins, as after a restart of "
             "the whole group. The first leader commits them. The entries change no value that "
             "clients can see.")
+          .group_wide()
           .at_most(1'000'000),
       field("initial_keys", &Config::initial_keys,
             "The number of keys that the entries of initial_log write, in turn. More keys make "
             "snapshots larger.")
+          .group_wide()
           .at_least(1)
           .at_most(1'000'000),
       field("parallel_writes", &Config::parallel_writes,
@@ -305,10 +312,12 @@ struct Config {
       field("quorums", &Config::quorums,
             "The quorums that elect a leader (phase 1) and that commit (phase 2). Every election "
             "quorum must intersect every other quorum of both phases. Only majorities support "
-            "membership changes."),
+            "membership changes.")
+          .group_wide(),
       field("unsafe_quorums", &Config::unsafe_quorums,
-            "Allows quorums that do not intersect, to show the consequences."),
-      field("machine", &Config::machine, "The state machine that the log drives (8)."),
+            "Allows quorums that do not intersect, to show the consequences.")
+          .group_wide(),
+      field("machine", &Config::machine, "The state machine that the log drives (8).").group_wide(),
       field("bug", &Config::bug, "The mutant to run; none for the algorithm as published.")};
 };
 

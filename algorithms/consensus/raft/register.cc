@@ -8,7 +8,8 @@ namespace {
 
 const Register<Raft, Hook::problem, Hook::inactivity_timeout, Hook::vary,
                Hook::tolerates_disruptive_servers, Hook::serves, Hook::advice, Hook::quorums,
-               Hook::unsafe_quorums, Hook::misfit, Hook::goals, Hook::can_reach, Hook::account>
+               Hook::unsafe_quorums, Hook::misfit, Hook::goals, Hook::can_reach, Hook::account,
+               Hook::notes>
     registered;
 
 }  // namespace

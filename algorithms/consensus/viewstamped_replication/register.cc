@@ -8,7 +8,7 @@ namespace {
 
 const Register<ViewstampedReplication, Hook::problem, Hook::inactivity_timeout, Hook::vary,
                Hook::serves, Hook::advice, Hook::goals, Hook::can_reach, Hook::account,
-               Hook::remembers>
+               Hook::remembers, Hook::notes>
     registered_viewstamped_replication;
 
 }  // namespace

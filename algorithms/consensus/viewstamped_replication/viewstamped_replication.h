@@ -51,6 +51,8 @@
 #include "sim/base/random.h"
 #include "sim/protocol/goal.h"
 #include "sim/protocol/mutant.h"
+#include "sim/protocol/notes.h"
+#include "sim/protocol/peers.h"
 #include "sim/protocol/quorum.h"
 #include "sim/protocol/step.h"
 
@@ -123,6 +125,9 @@ struct Config {
   }
 
   void vary(Stream& random, Duration round_trip);
+  void notes(const Peers&, Notes notes) const {
+    if (!lease) notes.unused({"drift_ppm"}, "lease is null, and only a lease relies on clocks");
+  }
 
   static constexpr std::string_view name = "viewstamped_replication";
   static constexpr auto fields = Fields{
@@ -146,11 +151,12 @@ struct Config {
             "How long backups refuse view changes after a Commit, so that the primary can answer "
             "reads locally (6.3); null for no leases. Clocks must not jump, and their rates must "
             "differ by at most drift_ppm.")
+          .group_wide()
           .at_least(1'000'000),
       field("drift_ppm", &Config::drift_ppm,
             "The assumed bound on the difference between two clock rates, in parts per million.")
           .at_most(900'000),
-      field("machine", &Config::machine, "The state machine that the log drives."),
+      field("machine", &Config::machine, "The state machine that the log drives.").group_wide(),
       field("bug", &Config::bug, "The mutant to run; none for the correct algorithm.")};
 };
 

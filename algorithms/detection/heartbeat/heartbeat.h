@@ -11,6 +11,8 @@
 #include "algorithms/detection/facts.h"
 #include "sim/protocol/goal.h"
 #include "sim/protocol/mutant.h"
+#include "sim/protocol/notes.h"
+#include "sim/protocol/peers.h"
 #include "sim/protocol/step.h"
 
 namespace ballast::detection::heartbeat {
@@ -24,6 +26,9 @@ struct Config {
   Duration inactivity_timeout() const;
   // Draws other timings for one run of a sweep.
   void vary(Stream& random, Duration round_trip);
+  void notes(const Peers&, Notes notes) const {
+    detector.notes(notes.within("detector", detector), false);
+  }
 
   static constexpr std::string_view name = "heartbeat";
   static constexpr auto fields =
@@ -76,7 +81,7 @@ class Heartbeat {
   }};
   using Config = heartbeat::Config;
   using Message = std::variant<Beat, Outdated>;
-  using Record = std::variant<Beat>;  // never written
+  using Record = std::variant<NoRecord>;
   using Timer = heartbeat::Timer;
   using State = Beat;
 

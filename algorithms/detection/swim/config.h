@@ -4,6 +4,8 @@
 #include "algorithms/detection/detector.h"
 #include "sim/base/random.h"
 #include "sim/protocol/mutant.h"
+#include "sim/protocol/notes.h"
+#include "sim/protocol/peers.h"
 
 namespace ballast::detection::swim {
 
@@ -43,6 +45,7 @@ struct Config {
   // Draws other tuning options for one run of a sweep.
   void vary(Stream& random, Duration round_trip);
   bool can_reach(std::size_t goal) const;
+  void notes(const Peers& peers, Notes notes) const;
 
   static constexpr std::string_view name = "swim";
   static constexpr auto fields = Fields{

@@ -28,7 +28,7 @@ class Swim {
   using Config = swim::Config;
   using Message = std::variant<Packet>;
   using State = swim::State;
-  using Record = std::variant<State>;  // never written
+  using Record = std::variant<NoRecord>;
   using Timer = swim::Timer;
 
   explicit Swim(const Config& config) : membership_(config) {}

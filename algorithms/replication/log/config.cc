@@ -84,4 +84,19 @@ std::string MonitorConfig::connect(const Peers& peers) {
   return {};
 }
 
+void ReplicaConfig::notes(const Peers& peers, Notes notes) const {
+  const std::string why = "the scheme is " + std::string(name_of(scheme)) + "; ";
+  if (scheme == Scheme::craq)
+    notes.unused({"local_reads"}, why + "all members answer reads anyway");
+  if (scheme != Scheme::semi_synchronous)
+    notes.unused({"semi_sync_timeout"}, why + "only semi_synchronous falls back");
+  if (!waits_for_all() || is_chain())
+    notes.unused(
+        {"min_insync_replicas"},
+        why + "only synchronous and in_sync_replicas let writes wait for so many replicas");
+  if (!waits_for_all())
+    notes.unused({"max_lag", "unclean_election"}, why + "it has no in-sync set");
+  detector.notes(notes.within("detector", detector, ReplicaConfig{}.detector), peers.has_detector);
+}
+
 }  // namespace ballast::replication

@@ -12,6 +12,7 @@
 #include "sim/base/random.h"
 #include "sim/protocol/goal.h"
 #include "sim/protocol/mutant.h"
+#include "sim/protocol/notes.h"
 #include "sim/protocol/peers.h"
 #include "sim/protocol/quorum.h"
 #include "sim/protocol/request.h"
@@ -93,22 +94,27 @@ struct ReplicaConfig {
   void vary(Stream& random, Duration round_trip);
   bool can_reach(std::size_t goal) const;
   std::string connect(const Peers& peers);
+  void notes(const Peers& peers, Notes notes) const;
 
   static constexpr std::string_view name = "replica";
   static constexpr auto fields = Fields{
       field("scheme", &ReplicaConfig::scheme,
             "How writes reach the replicas, and when they are acknowledged. The first three are "
-            "forms of primary-backup."),
+            "forms of primary-backup.")
+          .group_wide(),
       field("local_reads", &ReplicaConfig::local_reads,
             "The primary, or the tail of a chain, answers reads without the log. A deposed replica "
-            "may then return stale values. With craq, all members always do so."),
+            "may then return stale values. With craq, all members always do so.")
+          .group_wide(),
       field("semi_sync_timeout", &ReplicaConfig::semi_sync_timeout,
             "semi_synchronous: the wait for a backup after which the primary continues "
             "asynchronously; null for never.")
+          .group_wide()
           .at_most(detection::one_hour),
       field("min_insync_replicas", &ReplicaConfig::min_insync_replicas,
             "synchronous, in_sync_replicas: writes wait while fewer replicas are in sync, the "
             "primary included.")
+          .group_wide()
           .at_least(1),
       field("max_lag", &ReplicaConfig::max_lag,
             "A follower that is behind for this long leaves the in-sync set (Kafka's "
@@ -117,21 +123,25 @@ struct ReplicaConfig {
           .at_most(detection::one_hour),
       field("unclean_election", &ReplicaConfig::unclean_election,
             "Promotes a replica that is not in sync if all others are suspected. This loses "
-            "acknowledged writes."),
+            "acknowledged writes.")
+          .group_wide(),
       field("flush_interval", &ReplicaConfig::flush_interval,
             "synchronous, in_sync_replicas: replicas acknowledge entries from memory and flush "
             "them this often, as Kafka's do. Writes may be lost if the whole in-sync set crashes. "
             "With null, replicas flush first.")
+          .group_wide()
           .at_most(detection::one_hour),
       field("window", &ReplicaConfig::window,
             "The maximum number of unacknowledged entries per follower.")
           .at_least(1)
           .at_most(10'000),
       field("detector", &ReplicaConfig::detector,
-            "How the monitors detect failed replicas. Its interval also paces retransmissions."),
+            "How the monitors detect failed replicas. Its interval also paces retransmissions.")
+          .group_wide(),
       field("lock", &ReplicaConfig::lock,
             "A group of lock_client nodes. If set, the primary renews a lock, and a fail-over "
-            "begins when a backup gets it."),
+            "begins when a backup gets it.")
+          .group_wide(),
       field("bug", &ReplicaConfig::bug,
             "Runs a mutant with this bug; none runs the correct replica.")};
 };

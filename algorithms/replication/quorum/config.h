@@ -10,6 +10,8 @@
 #include "sim/base/describe.h"
 #include "sim/protocol/goal.h"
 #include "sim/protocol/mutant.h"
+#include "sim/protocol/notes.h"
+#include "sim/protocol/peers.h"
 #include "sim/protocol/quorum.h"
 #include "sim/protocol/request.h"
 
@@ -71,15 +73,24 @@ struct StoreConfig {
         return hinted_handoff;
     }
   }
+  void notes(const Peers&, Notes notes) const {
+    if (r == n && w == n)
+      notes.unused({"ask_all"}, "r and w equal n, so every request goes to all replicas");
+  }
 
   static constexpr std::string_view name = "quorum_store";
   static constexpr auto fields = Fields{
-      field("n", &StoreConfig::n, "The number of replicas of each key.").at_least(1),
-      field("r", &StoreConfig::r, "The number of replicas that must answer a read.").at_least(1),
-      field("w", &StoreConfig::w, "The number of replicas that must store a write.").at_least(1),
+      field("n", &StoreConfig::n, "The number of replicas of each key.").group_wide().at_least(1),
+      field("r", &StoreConfig::r, "The number of replicas that must answer a read.")
+          .group_wide()
+          .at_least(1),
+      field("w", &StoreConfig::w, "The number of replicas that must store a write.")
+          .group_wide()
+          .at_least(1),
       field("conflicts", &StoreConfig::conflicts,
             "With vector_clocks, a write reads first and replaces only what it saw. With "
-            "last_write_wins, the highest timestamp replaces all others."),
+            "last_write_wins, the highest timestamp replaces all others.")
+          .group_wide(),
       field("ask_all", &StoreConfig::ask_all,
             "Sends each request to all n replicas; otherwise to r or w random ones."),
       field("read_repair", &StoreConfig::read_repair,

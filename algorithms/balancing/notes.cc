@@ -1,0 +1,81 @@
+// Finds the options of balancers and endpoints that have no effect.
+#include <algorithm>
+
+#include "algorithms/balancing/balancer.h"
+#include "algorithms/balancing/endpoint.h"
+
+namespace ballast::balancing {
+namespace {
+
+void note_weights(const BalancerConfig& config, const Notes& notes) {
+  const Weighing weighing = make_policy(config.policy)->weighing();
+  if (weighing == Weighing::current) return;
+  const std::string policy = "the policy " + config.policy.text;
+  if (weighing == Weighing::configured) {
+    return notes.unused({"slow_start"}, policy + " keeps to the configured weights");
+  }
+  notes.unused({"weights", "slow_start"},
+               policy + " ignores weights; smooth_weighted_round_robin and least_request use them");
+}
+
+void note_retries(const BalancerConfig& config, const Notes& notes) {
+  if (config.retries == 0) {
+    notes.unused({"backoff"}, "retries is 0");
+  } else if (const std::optional<BackOff>& backoff = config.backoff;
+             backoff && config.retries == 1) {
+    notes.within("backoff", *backoff)
+        .unused({"multiplier", "max"}, "retries is 1, and the first retry waits for base");
+  }
+  if (config.retries == 0 && !config.hedge) {
+    notes.unused({"retry_budget", "independent_attempts", "reselections"},
+                 "a request has only one attempt; set retries or hedge");
+  }
+  if (config.per_try_timeout > config.timeout)
+    notes.unused({"per_try_timeout"}, "timeout ends the request earlier");
+  if (config.hedge && config.hedge->delay > config.timeout) {
+    notes.add("hedge.delay", "exceeds timeout, so only a failure sends a copy");
+  }
+}
+
+void note_outlier(const OutlierOptions& outlier, const Notes& notes) {
+  if (outlier.deviations.is_zero()) notes.unused({"min_requests"}, "deviations is 0");
+  if (!outlier.failure_share.is_zero()) return;
+  notes.unused({"failure_min_requests"}, "failure_share is 0");
+  if (outlier.deviations.is_zero())
+    notes.unused({"min_endpoints"}, "deviations and failure_share are 0");
+}
+
+}  // namespace
+
+void BalancerConfig::notes(const Peers& peers, Notes notes) const {
+  note_policy(policy, notes);
+  note_weights(*this, notes);
+  note_retries(*this, notes);
+  if (outlier) note_outlier(*outlier, notes.within("outlier", *outlier));
+  if (peers.has_detector)
+    notes.unused({"probe_failures"}, "the scenario's failure_detector judges the endpoints");
+  if (peers.has_prompts)
+    notes.unused({"priority_levels", "independent_attempts"},
+                 "this option is for plain jobs, and the workload sends prompts");
+}
+
+void ReportOptions::notes(Notes notes) const {
+  if (when != ReportWhen::periodic) notes.unused({"interval"}, "when is not periodic");
+}
+
+void EndpointConfig::notes(const Peers&, Notes notes) const {
+  if (!kinds.empty()) notes.unused({"service"}, "each of the kinds has its own service time");
+  if (discipline == Discipline::processor_sharing) {
+    notes.unused({"max_wait"}, "no request waits under processor_sharing");
+  } else if (queue_limit == 0) {
+    notes.unused({"max_wait", "discipline"}, "queue_limit is 0, so no request waits");
+  }
+  for (std::size_t i = 0; i < illnesses.size(); ++i) {
+    if (illnesses[i].kind == Illness::slow) continue;
+    notes.within("illnesses." + std::to_string(i), illnesses[i])
+        .unused({"factor"}, "the kind is not slow");
+  }
+  if (reports) reports->notes(notes.within("reports", *reports));
+}
+
+}  // namespace ballast::balancing
