@@ -91,6 +91,8 @@ ballast_script_test(command_line
   ${Python3_EXECUTABLE} tests/cli/command_line_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(inputs
   ${Python3_EXECUTABLE} tests/cli/input_test.py $<TARGET_FILE:ballast>)
+ballast_script_test(notes
+  ${Python3_EXECUTABLE} tests/cli/notes_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(outputs
   ${Python3_EXECUTABLE} tests/cli/output_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(untrusted

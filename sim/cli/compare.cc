@@ -17,6 +17,7 @@
 #include "sim/report/results.h"
 #include "sim/report/statistics.h"
 #include "sim/run/figures.h"
+#include "sim/scenario/notes.h"
 
 namespace ballast {
 namespace {
@@ -389,9 +390,12 @@ ExitCode execute_compare(const Arguments& arguments) {
   const PairedComparison result = compare_variants(variants, seeds, confidence, trials);
   if (*interrupted() != 0) return ExitCode::interrupted;
 
+  std::vector<LabelledNotes> notes;
+  for (std::size_t v = 0; v < variants.size(); ++v)
+    notes.push_back({axis.values[v], notes_of(variants[v])});
+  std::vector<std::string> warnings = distinct_notes(notes);
   // Warn about the first run of each variant that did not end as expected.
   ExitCode code = ExitCode::held;
-  std::vector<std::string> warnings;
   for (std::size_t v = 0; v < variants.size(); ++v) {
     if (ends_in_warmup(variants[v])) {
       warnings.push_back(axis.values[v] +

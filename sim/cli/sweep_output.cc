@@ -10,6 +10,7 @@
 #include "sim/report/sweep/files.h"
 #include "sim/report/sweep/phrases.h"
 #include "sim/run/figures.h"
+#include "sim/scenario/notes.h"
 
 namespace ballast {
 namespace {
@@ -143,6 +144,14 @@ std::string recovery(const SweepResult& result) {
                                   " runs");
 }
 
+std::string cell_notes(const SweepPlan& plan) {
+  std::vector<LabelledNotes> all;
+  for (const SweepCell& cell : plan.cells) all.push_back({label(plan, cell), cell.notes});
+  std::string text;
+  for (const std::string& note : distinct_notes(all)) text += wrap("  note         ", note, 15);
+  return text;
+}
+
 std::string headline(const SweepResult& result, const Painter& paint) {
   std::string text;
   switch (result.verdict()) {
@@ -233,7 +242,7 @@ std::string sweep_text(const SweepResult& result, const std::string& results, bo
                                             " DIFFERENT: not deterministic, first seed " +
                                             std::to_string(result.totals().first_diverged->seed)));
     if (!single) text += cells(result);
-    text += measured(result);
+    text += measured(result) + cell_notes(plan);
   }
   text += headline(result, paint);
   text += failures(result, results, paint, consent);

@@ -1,4 +1,4 @@
-// `ballast validate` and `ballast fingerprints`: one line for each scenario file.
+// `ballast validate` and `ballast fingerprints`: one line for each scenario file, and its notes.
 #include <algorithm>
 #include <utility>
 
@@ -9,6 +9,7 @@
 #include "sim/protocol/remarks.h"
 #include "sim/run/elections.h"
 #include "sim/run/run.h"
+#include "sim/scenario/notes.h"
 #include "sim/scenario/offered_load.h"
 #include "sim/scenario/programs.h"
 
@@ -60,15 +61,14 @@ ExitCode execute_validate(const Arguments& arguments) {
     if (!loaded.scenario) {
       complain(loaded.errors);
     } else {
-      const std::string offered = load_of(*loaded.scenario);
-      std::string text = visible(file) + ": ok";
-      std::string_view joint = ", but ";
-      for (const std::string& doubt :
-           {overload_warning(*loaded.scenario), votes_will_split(*loaded.scenario)}) {
-        if (!doubt.empty()) text += std::string(std::exchange(joint, "; and ")) + doubt;
-      }
-      if (joint == ", but " && !offered.empty()) text += "; " + offered;
-      if (!print(text + "\n" + remarks_on(*loaded.scenario))) return ExitCode::io_error;
+      const Scenario& scenario = *loaded.scenario;
+      const std::string offered = overload_warning(scenario).empty() ? load_of(scenario) : "";
+      std::string text = visible(file) + ": ok" + (offered.empty() ? "" : "; " + offered) + "\n";
+      std::vector<std::string> notes = notes_of(scenario);
+      if (std::string split = votes_will_split(scenario); !split.empty())
+        notes.push_back(std::move(split));
+      for (const std::string& note : notes) text += "  note: " + visible(note) + "\n";
+      if (!print(text + remarks_on(scenario))) return ExitCode::io_error;
     }
     code = both(code, loaded.code);
   }

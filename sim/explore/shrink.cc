@@ -109,6 +109,7 @@ ShrinkSearch::ShrinkSearch(const Scenario& failing, const RunOutcome& outcome,
       trials_(options.jobs, options.milliseconds, options.interrupted),
       cause_(cause_of(failing, outcome)) {
   result_.scenario = failing;
+  result_.scenario.notes.clear();  // the search may remove the settings that they name
   result_.outcome = outcome;
   result_.before = size_of(failing);
   result_.before.operations = outcome.invoked;

@@ -5,7 +5,7 @@
 
 namespace ballast {
 
-Notes::Notes(std::vector<Note>& out, ChangedFields changed)
+Notes::Notes(std::vector<SettingNote>& out, ChangedFields changed)
     : out_(&out), changed_(std::move(changed)) {}
 
 void Notes::unused(std::initializer_list<std::string_view> options, std::string_view why) const {

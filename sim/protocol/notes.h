@@ -18,17 +18,17 @@
 namespace ballast {
 
 // A sentence about a setting: "detector.margin", "has no effect: ...".
-struct Note {
+struct SettingNote {
   std::string setting;
   std::string predicate;
-  bool operator==(const Note&) const = default;
+  bool operator==(const SettingNote&) const = default;
 };
 
 // Adds notes on one struct of options to a list.
 class Notes {
  public:
   // `changed` holds the options that differ from their defaults. REQUIRES that `out` outlives this.
-  explicit Notes(std::vector<Note>& out, ChangedFields changed = {});
+  explicit Notes(std::vector<SettingNote>& out, ChangedFields changed = {});
 
   // Notes each of these options that differs from its default. `why` also names a remedy, if any.
   void unused(std::initializer_list<std::string_view> options, std::string_view why) const;
@@ -43,7 +43,7 @@ class Notes {
   Notes within(std::string_view name, ChangedFields changed) const;
 
  private:
-  std::vector<Note>* out_;
+  std::vector<SettingNote>* out_;
   ChangedFields changed_;
   std::string path_;  // empty, or ends in a dot
 };

@@ -96,23 +96,10 @@ void set_members(const Scenario& s, const std::vector<Group>& groups, World& wor
   }
 }
 
-std::vector<NodeId> nodes_of(const Selector& selector, const std::vector<Group>& groups) {
-  std::vector<NodeId> nodes;
-  for (const Selector::Part& part : selector.parts) {
-    if (part.node) nodes.push_back(part.node);
-    for (const Group& group : groups) {
-      if (!part.node && group.name == part.group) {
-        nodes.insert(nodes.end(), group.nodes.begin(), group.nodes.end());
-      }
-    }
-  }
-  return nodes;
-}
-
 void apply_zones(const NetworkSpec& spec, const std::vector<Group>& groups, Network& network) {
   const auto zone = [&](const std::string& name) {
     for (const ZoneSpec& each : spec.zones) {
-      if (each.zone == name) return nodes_of(each.nodes, groups);
+      if (each.zone == name) return named_nodes(each.nodes, groups);
     }
     return std::vector<NodeId>{};
   };
@@ -146,8 +133,8 @@ void apply_links(const NetworkSpec& spec, const std::vector<Group>& groups, Netw
       }
       network.use_profile(from, to, number->second);
     };
-    for (const NodeId from : nodes_of(link.from, groups)) {
-      for (const NodeId to : nodes_of(link.to, groups)) {
+    for (const NodeId from : named_nodes(link.from, groups)) {
+      for (const NodeId to : named_nodes(link.to, groups)) {
         if (from == to) continue;
         change(from, to);
         if (link.both_ways) change(to, from);

@@ -78,11 +78,6 @@ class MaelstromCheck final : public RunCheck {
 
   void report() override {
     if (options_.workload != maelstrom::WorkloadKind::lin_kv) tally(succeeded_);
-    const Workload& workload = *run_.scenario.workload;
-    if (workload.script || workload.clients >= servers_) return;
-    run_.outcome.notes.push_back(
-        "a client keeps to one node, so some nodes may get no requests: set workload.clients to " +
-        std::to_string(servers_) + " or more");
   }
 
  private:

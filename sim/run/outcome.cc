@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "sim/run/work.h"
-#include "sim/scenario/offered_load.h"
+#include "sim/scenario/notes.h"
 
 namespace ballast {
 namespace {
@@ -53,8 +53,8 @@ void conclude(const Scenario& scenario, const World& world, bool checked, RunOut
   }
   outcome.goals = count_goals(scenario, world);
   judge_work(scenario, checked, outcome);
-  const std::string overload = overload_warning(scenario);
-  if (!overload.empty()) outcome.notes.push_back(overload);
+  const std::vector<std::string> on_settings = notes_of(scenario);
+  outcome.notes.insert(outcome.notes.begin(), on_settings.begin(), on_settings.end());
   outcome.verdict = !outcome.violations.empty() ? Verdict::violated
                     : !outcome.reasons.empty()  ? Verdict::inconclusive
                                                 : Verdict::held;

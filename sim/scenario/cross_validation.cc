@@ -100,9 +100,16 @@ class CrossValidator {
       }
       const bool itself =
           std::find(group.members.begin(), group.members.end(), group.name) != group.members.end();
-      const std::string problem =
-          group.algorithm->misfit(group.config, members, members - (itself ? 1 : 0));
-      if (!problem.empty()) wrong(group.at, "nodes." + group.name + ".config." + problem);
+      const auto fits = [&](const std::any& config, const std::string& path) {
+        const std::string problem =
+            group.algorithm->misfit(config, members, members - (itself ? 1 : 0));
+        if (!problem.empty()) wrong(group.at, "nodes." + group.name + path + problem);
+        return problem.empty();
+      };
+      if (!fits(group.config, ".config.")) continue;
+      for (std::size_t i = 0; i < group.variants.size(); ++i) {
+        fits(group.variants[i].config, ".variants." + std::to_string(i) + ".config.");
+      }
     }
   }
 
@@ -211,18 +218,23 @@ class CrossValidator {
   void check_operations(Workload& workload, const NodeGroup& target) {
     const AlgorithmInfo& algorithm = *target.algorithm;
     const auto serves = [&](Operation o) { return algorithm.serves(target.config, o); };
+    const OperationMix usual{
+        serves(Operation::read),    serves(Operation::write),   0,
+        serves(Operation::propose), serves(Operation::work),    serves(Operation::delete_),
+        serves(Operation::add),     serves(Operation::enqueue), serves(Operation::dequeue),
+        serves(Operation::acquire), serves(Operation::release)};
     if (workload.operations.total() == 0) {
-      workload.operations = {
-          serves(Operation::read),    serves(Operation::write),   0,
-          serves(Operation::propose), serves(Operation::work),    serves(Operation::delete_),
-          serves(Operation::add),     serves(Operation::enqueue), serves(Operation::dequeue),
-          serves(Operation::acquire), serves(Operation::release)};
+      workload.operations = usual;
       if (workload.operations.total() == 0) {
         wrong(places_.workload, "the workload asks " + in_quotes(workload.target) + ", but " +
                                     std::string(algorithm.name) + " serves no requests");
       }
     }
-    if (workload.script) return;  // a script ignores the weights
+    if (workload.script) {
+      if (workload.operations.weights() == usual.weights()) return;
+      return scenario_.notes.push_back(
+          "workload.operations has no effect: the script lists every request");
+    }
     const auto weights = workload.operations.weights();
     for (std::size_t i = 0; i < weights.size(); ++i) {
       if (weights[i] != 0) {
@@ -353,17 +365,7 @@ class CrossValidator {
 
   // The nodes that a selector without roles names.
   std::vector<NodeId> members_of(const Selector& selector) const {
-    std::vector<NodeId> all;
-    for (const Selector::Part& part : selector.parts) {
-      if (part.node) {
-        all.push_back(part.node);
-        continue;
-      }
-      for (const Group& group : scenario_.named_groups()) {
-        if (group.name == part.group) all.insert(all.end(), group.nodes.begin(), group.nodes.end());
-      }
-    }
-    return all;
+    return named_nodes(selector, scenario_.named_groups());
   }
 
   void check_fault(Fault& fault) {

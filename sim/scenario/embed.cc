@@ -86,6 +86,8 @@ class Embedder {
   Embedder(const std::string& file, Problems& problems, const std::string& also)
       : folder_(file.substr(0, file.rfind('/') + 1)), also_(also), problems_(problems) {}
 
+  const std::vector<std::string>& notes() const { return notes_; }
+
   void replay(Value& v) {
     const std::string text = load(v);
     const std::vector<CsvRow> rows = rows_of(text);
@@ -243,6 +245,9 @@ class Embedder {
                     "more than " + std::to_string(most_csv_rows) + " rows, which is the limit");
     } else if (has_needed) {
       source_ = problems_.add_source(path_, text);
+      for (std::size_t i = 0; i < columns.size(); ++i) {
+        if (columns[i] == nullptr) note_skipped(rows[0].cells[i]);
+      }
       return columns;
     } else if (any) {
       const std::string name(needed);
@@ -255,6 +260,14 @@ class Embedder {
                     "the first line names no known column; expected " + one_of(headings));
     }
     return {};
+  }
+
+  void note_skipped(std::string_view heading) {
+    const std::string note =
+        "the column " + in_quotes(heading) + " of " +
+        in_quotes(path_.substr(path_.rfind('/') + 1)) +
+        " has no effect: a recording has at, at_ns, service, service_ns and key";
+    if (std::find(notes_.begin(), notes_.end(), note) == notes_.end()) notes_.push_back(note);
   }
 
   bool fits(const CsvRow& row, std::size_t columns) {
@@ -291,6 +304,7 @@ class Embedder {
   std::string path_;  // of the file that is read
   Problems& problems_;
   std::uint32_t source_ = 0;
+  std::vector<std::string> notes_;
 };
 
 Value* member(Value* object, std::string_view key) {
@@ -313,14 +327,15 @@ void embed_everywhere(Value& v, Embedder& embedder) {
 
 }  // namespace
 
-void embed_recordings(Value& scenario, const std::string& file, Problems& problems,
-                      const std::string& also) {
+std::vector<std::string> embed_recordings(Value& scenario, const std::string& file,
+                                          Problems& problems, const std::string& also) {
   Embedder embedder(file, problems, also);
   Value* replay = member(member(member(&scenario, "workload"), "arrivals"), "replay");
   if (replay != nullptr && replay->is(Value::Kind::string)) embedder.replay(*replay);
   Value* trace = member(member(member(&scenario, "workload"), "inference"), "trace");
   if (trace != nullptr && trace->is(Value::Kind::string)) embedder.trace(*trace);
   embed_everywhere(scenario, embedder);
+  return embedder.notes();
 }
 
 }  // namespace ballast

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "sim/base/problems.h"
 #include "sim/base/value.h"
@@ -15,8 +16,9 @@ constexpr std::size_t most_csv_rows = 200'000;
 // any distribution. Names are relative to the folder of the scenario `file`. An untrusted scenario
 // must not read arbitrary files, so they must lie below that folder or below `also`. An unreadable
 // file is reported at its name in the scenario; other errors have a line and column in the file.
-// Errors quote a file's lines only if it has the columns of a recording.
-void embed_recordings(Value& scenario, const std::string& file, Problems& problems,
-                      const std::string& also = {});
+// Errors quote a file's lines only if it has the columns of a recording. Returns notes on the
+// columns that were skipped.
+std::vector<std::string> embed_recordings(Value& scenario, const std::string& file,
+                                          Problems& problems, const std::string& also = {});
 
 }  // namespace ballast

@@ -85,6 +85,13 @@ std::string apply_load(Scenario& scenario) {
   const Wide wanted = capacity * 1'000'000 / (Wide{workload.operations.work} * workload.fan_out) *
                       workload.operations.total() * load.numerator / load.denominator;
   const Wide mean = mean_rate(workload.arrivals);
+  const bool has_usual_rate = std::visit(
+      [&]<class Law>(const Law&) { return mean == mean_rate(Law{}); }, workload.arrivals);
+  // The two rates of bursts still give their proportion.
+  if (!has_usual_rate && !std::holds_alternative<Bursts>(workload.arrivals)) {
+    scenario.notes.push_back(
+        "the rate of workload.arrivals has no effect: workload.load replaces it");
+  }
   const auto set = [](Rate& rate, Wide billionths) {
     constexpr Duration billion_seconds{std::int64_t{1'000'000'000} * 1'000'000'000};
     rate = Rate{static_cast<std::uint64_t>(std::min<Wide>(billionths, ~std::uint64_t{0})),

@@ -307,6 +307,10 @@ bool fit_to_maelstrom(Scenario& scenario, Position checks, Reader& r) {
                                    std::to_string(group.count) + "}");
     }
     Workload& workload = *scenario.workload;
+    if (workload.retry_after && workload.retry_after != Workload{}.retry_after) {
+      scenario.notes.push_back(
+          "workload.retry_after has no effect: a client of Maelstrom sends each request once");
+    }
     workload.retry_after.reset();
     if (options->workload == maelstrom::WorkloadKind::lin_kv) {
       if (workload.operations.total() == 0 && !workload.script)

@@ -77,14 +77,7 @@ std::vector<Group> Scenario::named_groups() const {
   const std::vector<Group> own = node_groups();
   std::vector<Group> all = own;
   for (const ZoneSpec& zone : network.zones) {
-    std::vector<NodeId> nodes;
-    for (const Selector::Part& part : zone.nodes.parts) {
-      if (part.node) nodes.push_back(part.node);
-      for (const Group& group : own) {
-        if (part.node || group.name != part.group) continue;
-        nodes.insert(nodes.end(), group.nodes.begin(), group.nodes.end());
-      }
-    }
+    std::vector<NodeId> nodes = named_nodes(zone.nodes, own);
     sort_ascending(nodes);
     all.push_back({zone.zone, std::move(nodes)});
   }
@@ -127,6 +120,18 @@ std::vector<Operation> operations_of(const Workload& workload) {
   return asked;
 }
 
+std::vector<NodeId> named_nodes(const Selector& selector, const std::vector<Group>& groups) {
+  std::vector<NodeId> nodes;
+  for (const Selector::Part& part : selector.parts) {
+    if (part.node) nodes.push_back(part.node);
+    for (const Group& group : groups) {
+      if (!part.node && group.name == part.group)
+        nodes.insert(nodes.end(), group.nodes.begin(), group.nodes.end());
+    }
+  }
+  return nodes;
+}
+
 bool asks_until_answered(const Workload& workload) {
   return workload.retry_after && !workload.retry_budget && workload.operations.work == 0;
 }
@@ -136,6 +141,9 @@ Duration inactivity_timeout_of(const Scenario& scenario) {
   Duration longest{1};
   for (const NodeGroup& group : scenario.groups) {
     longest = std::max(longest, group.algorithm->inactivity_timeout(group.config));
+    for (const NodeVariant& variant : group.variants) {
+      longest = std::max(longest, group.algorithm->inactivity_timeout(variant.config));
+    }
   }
   if (const auto& [detector, config] = scenario.detector; detector != nullptr) {
     longest = std::max(longest, detector->inactivity_timeout(config));

@@ -371,6 +371,8 @@ struct Scenario {
   std::optional<ExpectSpec> expect;
   std::optional<StatisticsSpec> statistics;
   BudgetSpec budget;
+  // Sentences on settings that have no effect, found when the scenario was read; see notes_of().
+  std::vector<std::string> notes;
 
   // Defined out of line, so that they are compiled once.
   Scenario();
@@ -399,6 +401,8 @@ struct Scenario {
 
 // The kinds of operations that the clients ask for, each once, in the order of Operation.
 std::vector<Operation> operations_of(const Workload& workload);
+// The nodes that a selector names by number or by one of these groups. Roles add none.
+std::vector<NodeId> named_nodes(const Selector& selector, const std::vector<Group>& groups);
 // Whether clients retry a request without limit until it times out.
 bool asks_until_answered(const Workload& workload);
 // The longest inactivity timeout of the scenario's algorithms.

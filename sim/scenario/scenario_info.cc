@@ -107,7 +107,9 @@ TypeInfo scenario_info() {
        FieldInfo::optional("description", TypeInfo::of(Kind::text), "The purpose of the scenario."),
        field_info("seed", usual.seed, "The seed of all random choices."),
        FieldInfo::optional("duration", type_info<Duration>({1, Limits{}.max}),
-                           "How long the run lasts, in simulated time.", to_json(usual.duration)),
+                           "How long the run lasts, in simulated time. If it is left out, a longer "
+                           "recording in the workload is played to its end.",
+                           to_json(usual.duration)),
        FieldInfo::optional("until", type_info<std::optional<Duration>>({1, Limits{}.max}),
                            "Cuts the run short at this time, as --until does. Such a run is "
                            "accused of no missed deadline.",

@@ -2,8 +2,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/foreign/maelstrom/judge.h"
 #include "sim/protocol/checker.h"
 #include "sim/scenario/cross_validation.h"
+#include "sim/scenario/notes.h"
 #include "sim/scenario/offered_load.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/scenario.h"
@@ -32,6 +34,23 @@ std::vector<std::string_view> check_names() {
   return names;
 }
 
+// Reports each option that the whole group must share, and that the JSON of a variant changes.
+bool keeps_group_wide_options(const Value& v, const NodeVariant& variant, const NodeGroup& group,
+                              Reader& r) {
+  bool good = true;
+  for (const FieldSpec* field : group.algorithm->config.changed(variant.config, group.config)) {
+    if (!field->is_group_wide) continue;
+    const Value* member = v.find(field->name);
+    const Reader::Level level = r.enter(field->name);
+    good = r.error(member != nullptr ? member->key_at : v.at,
+                   std::string(r.path()) +
+                       " must be the same on all nodes of the group, so a variant cannot change "
+                       "it; set it in nodes." +
+                       group.name + ".config");
+  }
+  return good;
+}
+
 // A variant says what differs from the group's configuration.
 bool read_variants(const Value& v, NodeGroup& group, Reader& r) {
   if (!v.is(Value::Kind::array)) return r.wrong(v, "a list of variants");
@@ -44,7 +63,10 @@ bool read_variants(const Value& v, NodeGroup& group, Reader& r) {
     object.must_have("nodes", variant.nodes);
     if (const Value* config = object.take("config")) {
       const Reader::Level level = r.enter("config");
-      if (!group.algorithm->config.read(*config, variant.config, r)) object.fail();
+      if (!group.algorithm->config.read(*config, variant.config, r) ||
+          !keeps_group_wide_options(*config, variant, group, r)) {
+        object.fail();
+      }
     } else {
       object.missing("config");
     }
@@ -187,6 +209,17 @@ bool read_checks(const Value& v, CheckSpec& check, Reader& r) {
   return good;
 }
 
+// A run can violate a check, a rule of the algorithm itself, or the rules of a Maelstrom workload.
+bool is_property(const Value& expect, std::string_view name, Reader& r) {
+  std::vector<std::string_view> names = check_names();
+  names.insert(names.end(), {"ensure", maelstrom::property});
+  if (std::find(names.begin(), names.end(), name) != names.end()) return true;
+  const Reader::Level level = r.enter("expect");
+  const Reader::Level member = r.enter("property");
+  const Value* property = expect.find("property");
+  return r.unknown(property != nullptr ? property->at : expect.at, name, names);
+}
+
 // Keeps the readable faults even if others have errors, so that cross-validation covers them.
 bool read_faults(const Value& v, std::vector<Fault>& faults, Reader& r) {
   if (!v.is(Value::Kind::array)) return r.wrong(v, "a list of faults");
@@ -233,6 +266,9 @@ std::optional<Scenario> read_scenario(const Value& value, Problems& problems) {
   object.may_have("disk", s.disk);
   object.may_have("clock", s.clock);
   object.may_have("workload", s.workload);
+  if (s.workload && value.find("duration") == nullptr) {
+    s.duration = std::max(s.duration, end_of_recording(*s.workload));
+  }
   if (const Value* faults = object.take("faults")) {
     const Reader::Level level = r.enter("faults");
     if (!read_faults(*faults, s.faults, r)) object.fail();
@@ -243,6 +279,8 @@ std::optional<Scenario> read_scenario(const Value& value, Problems& problems) {
     if (!read_checks(*check, s.check, r)) object.fail();
   }
   object.may_have("expect", s.expect);
+  if (s.expect && s.expect->property && !is_property(*value.find("expect"), *s.expect->property, r))
+    object.fail();
   object.may_have("statistics", s.statistics);
   object.may_have("budget", s.budget);
   if (s.statistics && !s.workload && value.find("workload") == nullptr) {
@@ -266,6 +304,7 @@ std::optional<Scenario> read_scenario(const Value& value, Problems& problems) {
   if (!s.check.safety && !s.check.linearizable) {
     s.check.linearizable = usual_linearizable(s);
   }
+  find_notes(s);
   return s;
 }
 

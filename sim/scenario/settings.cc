@@ -111,9 +111,11 @@ ScenarioEditor::ScenarioEditor(Value tree, std::string file, std::string recordi
       recordings_(std::move(recordings)) {}
 
 std::optional<Scenario> ScenarioEditor::read_tree(Value tree, Problems& problems) const {
-  embed_recordings(tree, file_, problems, recordings_);
+  const std::vector<std::string> notes = embed_recordings(tree, file_, problems, recordings_);
   locate_programs(tree, file_, problems);
-  return read_scenario(tree, problems);
+  std::optional<Scenario> scenario = read_scenario(tree, problems);
+  if (scenario) scenario->notes.insert(scenario->notes.end(), notes.begin(), notes.end());
+  return scenario;
 }
 
 // Returns nothing if the tree has errors.

@@ -233,7 +233,7 @@ TEST_CASE("a retry picks again if the endpoint had the request before, as often 
 }
 
 TEST_CASE("a balancer with reselection promises no pick rule") {
-  CHECK(BalancerBench(R"({"reselections": 1})").started.fact<PolicySet>().rule ==
+  CHECK(BalancerBench(R"({"reselections": 1, "retries": 1})").started.fact<PolicySet>().rule ==
         PickRule::nothing);
 }
 

@@ -377,7 +377,7 @@ class Malformed(Case):
           "nodes": { "endpoint": { "algorithm": "endpoint", "config": { "service": "10ms" } } },
           "workload": { "arrivals": { "poisson": "150/s" } } }""", encoding="utf-8")
         said = "the load is 1.50: 150.0 jobs a second are asked for and 100.0 can be done"
-        self.assertIn(f"busy.json: ok, but {said}", self.ballast("validate", "busy.json").stdout)
+        self.assertIn(f"ok\n  note: {said}", self.ballast("validate", "busy.json").stdout)
         shown = " ".join(self.ballast("run", "busy.json", "--out", "busy").stdout.split())
         self.assertIn(said, shown)
         self.assertIn("HELD", shown)

@@ -180,7 +180,7 @@ class NothingToCompare(Case):
         same["nodes"]["server"]["config"] = {"election_timeout": ["300ms", "300ms"]}
         (self.folder / "raft.json").write_text(json.dumps(same))
         said = self.ballast("validate", "raft.json").stdout
-        self.assertEqual(said, "raft.json: ok, but all five election timeouts are 300 ms\n")
+        self.assertEqual(said, "raft.json: ok\n  note: all five election timeouts are 300 ms\n")
         run = self.ballast("run", "raft.json", code=2).stdout
         self.assertIn("INCONCLUSIVE: no leader: all five election timeouts are 300 ms", run)
         self.assertNotIn("no elections, decisions or crashes", run)

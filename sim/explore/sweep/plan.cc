@@ -6,6 +6,7 @@
 #include "sim/base/text.h"
 #include "sim/explore/invocation.h"
 #include "sim/explore/random_faults.h"
+#include "sim/scenario/notes.h"
 #include "sim/scenario/programs.h"
 
 namespace ballast {
@@ -14,6 +15,7 @@ void LoadedPlan::add_cell(SweepCell cell, Scenario scenario, std::optional<Profi
   // The seed in the file must not affect the digest: a sweep uses its own seeds.
   scenario.seed = seeds[0];
   cell.name = scenario.name;
+  cell.notes = notes_of(scenario);
   if (profile) cell.profile = to_json(*profile);
   cell.digest = to_hex(digest(identity_of(scenario) + cell.profile));
   if (scenario.expect) cell.expect = scenario.expect->verdict;

@@ -23,7 +23,8 @@ struct SweepCell {
   std::vector<std::string> arguments;  // "--set", "loss=2%", ...: turn the file into this cell
   std::string digest;                  // of the resolved scenario and the profile
   std::optional<Verdict> expect;
-  std::string profile;  // the profile of random faults as JSON; empty for none
+  std::string profile;                  // the profile of random faults as JSON; empty for none
+  std::vector<std::string> notes = {};  // on the settings of the scenario
 
   static constexpr auto fields = Fields{field("file", &SweepCell::file).needed(),
                                         field("values", &SweepCell::values).needed(),
@@ -31,7 +32,8 @@ struct SweepCell {
                                         field("arguments", &SweepCell::arguments).needed(),
                                         field("digest", &SweepCell::digest).needed(),
                                         field("expect", &SweepCell::expect).needed(),
-                                        field("profile", &SweepCell::profile).needed()};
+                                        field("profile", &SweepCell::profile).needed(),
+                                        field("notes", &SweepCell::notes)};
   friend bool operator==(const SweepCell&, const SweepCell&) = default;
 };
 

@@ -1,0 +1,511 @@
+#include "sim/scenario/notes.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "sim/base/text.h"
+#include "sim/foreign/maelstrom/options.h"
+#include "sim/scenario/offered_load.h"
+#include "sim/scenario/programs.h"
+
+namespace ballast {
+namespace {
+
+template <class List, class T>
+bool lists(const List& list, const T& item) {
+  return std::find(list.begin(), list.end(), item) != list.end();
+}
+
+// "a, b, c and 7 more"
+std::string first_few(const std::vector<std::string>& items) {
+  constexpr std::size_t most = 6;
+  std::string text;
+  for (std::size_t i = 0; i < std::min(items.size(), most); ++i) {
+    text += (i == 0 ? "" : ", ") + items[i];
+  }
+  return items.size() <= most ? text : text + " and " + with_commas(items.size() - most) + " more";
+}
+
+// --- Algorithms ----------------------------------------------------------------------------------
+
+bool asks_for(const Workload& workload, Operation operation) {
+  if (!workload.script)
+    return workload.operations.weights()[static_cast<std::size_t>(operation)] > 0;
+  return std::any_of(
+      workload.script->begin(), workload.script->end(),
+      [&](const ScriptedOperation& each) { return each.command().operation == operation; });
+}
+
+// Whether another group may call this one, because it names it in its members or in an option.
+bool is_named_by_another(const Scenario& s, const NodeGroup& group) {
+  return std::any_of(s.groups.begin(), s.groups.end(), [&](const NodeGroup& other) {
+    if (&other == &group) return false;
+    std::string options;
+    JsonWriter w(options);
+    other.algorithm->config.write(w.begin_array(), other.config);
+    for (const NodeVariant& variant : other.variants)
+      other.algorithm->config.write(w, variant.config);
+    w.end_array();
+    return lists(other.members, group.name) || program_of(other) != nullptr ||
+           options.find(to_json(group.name)) != std::string::npos;
+  });
+}
+
+// An algorithm with Hook::connect may also find its callers by their type.
+bool is_never_called(const Scenario& s, const NodeGroup& group) {
+  return s.workload && s.workload->target != group.name && !group.algorithm->operations.empty() &&
+         group.algorithm->connect == nullptr && group.members == std::vector{group.name} &&
+         !is_named_by_another(s, group);
+}
+
+Peers peers_for_notes(const Scenario& s, const NodeGroup& group) {
+  Peers peers = s.peers_of(group);
+  peers.has_detector = s.detector.algorithm != nullptr;
+  peers.has_prompts = s.workload && s.workload->inference;
+  if (!peers.own().gets_workload || is_named_by_another(s, group)) return peers;
+  for (const Operation operation : group.algorithm->operations) {
+    // A fault may send administer.
+    if (operation != Operation::administer && !asks_for(*s.workload, operation))
+      peers.never_asked.push_back(operation);
+  }
+  return peers;
+}
+
+std::vector<SettingNote> notes_on(const AlgorithmInfo& algorithm, std::any config,
+                                  const Peers& peers) {
+  std::vector<SettingNote> found;
+  if (algorithm.notes == nullptr) return found;
+  if (algorithm.connect != nullptr) algorithm.connect(config, peers);
+  algorithm.notes(config, peers,
+                  Notes(found, algorithm.config.changed(config, algorithm.config.defaults)));
+  return found;
+}
+
+// A variant inherits the options of its group. An option of the group thus gets a note only if no
+// variant uses it either, and a variant gets notes only on the options that it changes.
+void note_options(const Scenario& s, const NodeGroup& group, const Notes& notes) {
+  const AlgorithmInfo& algorithm = *group.algorithm;
+  const Peers peers = peers_for_notes(s, group);
+  std::vector<SettingNote> common = notes_on(algorithm, group.config, peers);
+  for (std::size_t i = 0; i < group.variants.size(); ++i) {
+    const std::string variant = "variants." + std::to_string(i);
+    const std::any& config = group.variants[i].config;
+    const ChangedFields changed = algorithm.config.changed(config, group.config);
+    const auto changes = [&](const SettingNote& note) {
+      const std::string option = note.setting.substr(0, note.setting.find('.'));
+      return std::any_of(changed.begin(), changed.end(),
+                         [&](const FieldSpec* field) { return field->name == option; });
+    };
+    const std::vector<SettingNote> own = notes_on(algorithm, config, peers);
+    for (const SettingNote& note : own) {
+      if (changes(note)) notes.add(variant + ".config." + note.setting, note.predicate);
+    }
+    std::erase_if(common, [&](const SettingNote& note) {
+      return std::none_of(own.begin(), own.end(),
+                          [&](const SettingNote& other) { return other.setting == note.setting; });
+    });
+    if (changed.empty() && program_of(group) == nullptr) {
+      notes.add(variant, "has no effect: its options are those of the group");
+    }
+  }
+  for (const SettingNote& note : common) notes.add("config." + note.setting, note.predicate);
+}
+
+void note_groups(const Scenario& s, const Notes& notes) {
+  bool uses_common_disk = false;
+  for (const NodeGroup& group : s.groups) {
+    const AlgorithmInfo& algorithm = *group.algorithm;
+    const Notes own = notes.within("nodes." + group.name, {});
+    note_options(s, group, own);
+    uses_common_disk = uses_common_disk || (algorithm.writes && !group.disk);
+    if (group.disk && !algorithm.writes) {
+      own.within("disk", *group.disk)
+          .unused({"flush"}, std::string(algorithm.name) + " keeps nothing on disk");
+    }
+    if (is_never_called(s, group)) {
+      notes.add("nodes." + group.name,
+                "gets no requests: workload.target is " + in_quotes(s.workload->target) +
+                    ", and no group names this one in its members or options");
+    }
+  }
+  if (!uses_common_disk)
+    notes.within("disk", s.disk).unused({"flush"}, "no group writes to this disk");
+  if (const AlgorithmInfo* detector = s.detector.algorithm) {
+    const Notes own = notes.within("failure_detector." + std::string(detector->name), {});
+    for (const SettingNote& note :
+         notes_on(*detector, s.detector.config, s.peers_of(s.groups.front()))) {
+      own.add(note.setting, note.predicate);
+    }
+  }
+}
+
+// --- The workload --------------------------------------------------------------------------------
+
+bool has_trace(const Workload& workload) {
+  return workload.inference && !workload.inference->trace.empty();
+}
+
+// The requests that clients play at recorded times.
+struct RecordedRequests {
+  std::string_view setting;  // empty if the workload has no recording
+  std::size_t size = 0;
+  const Workload* workload = nullptr;
+
+  static RecordedRequests of(const Workload& workload) {
+    if (workload.script) return {};
+    if (has_trace(workload))
+      return {"workload.inference.trace", workload.inference->trace.size(), &workload};
+    const auto* replay = std::get_if<Replay>(&workload.arrivals);
+    if (replay == nullptr) return {};
+    return {"workload.arrivals.replay", replay->requests.size(), &workload};
+  }
+  // The times do not decrease.
+  Time time_of(std::size_t i) const {
+    const Duration at =
+        has_trace(*workload)
+            ? Duration{static_cast<std::int64_t>(workload->inference->trace[i].timestamp) *
+                       1'000'000}
+            : std::get<Replay>(workload->arrivals).requests[i].at;
+    return saturating_add(Time{} + workload->start, at);
+  }
+  // The number of requests that are due before `stop` and no later than `end`.
+  std::size_t played_by(Time end) const {
+    std::size_t played = size;
+    const auto is_late = [&](Time at) {
+      return at > end || (workload->stop && at >= Time{} + *workload->stop);
+    };
+    while (played > 0 && is_late(time_of(played - 1))) --played;
+    return played;
+  }
+};
+
+std::string unplayed_requests(const Scenario& s) {
+  const RecordedRequests recording =
+      s.workload ? RecordedRequests::of(*s.workload) : RecordedRequests{};
+  const std::size_t played = recording.played_by(Time{} + s.duration);
+  if (played == recording.size) return {};
+  const bool is_stopped = played == recording.played_by(Time::max());
+  return std::string(recording.setting) + " is cut short: " + with_commas(recording.size - played) +
+         " of its " + with_commas(recording.size) + " requests are not played, because " +
+         (is_stopped ? "workload.stop is " + to_text(*s.workload->stop)
+                     : "the run ends at " + to_text(s.duration)) +
+         " and the last request is due at " +
+         to_text(recording.time_of(recording.size - 1) - Time{});
+}
+
+void note_inference(const InferenceWorkload& inference, const Notes& notes) {
+  if (!inference.trace.empty()) {
+    notes.unused({"system_prompt", "prompt", "answer", "turns", "think", "context"},
+                 "the trace gives every request");
+  } else if (inference.turns.distribution == Distribution::constant({1})) {
+    notes.unused({"think", "context"}, "a session has only one turn");
+  }
+  if (std::all_of(inference.trace.begin(), inference.trace.end(),
+                  [](const TracedPrompt& each) { return each.hash_ids.empty(); })) {
+    notes.unused({"trace_block"}, "no request of a trace has hash_ids");
+  }
+}
+
+void note_keys(const Workload& workload, const Notes& notes) {
+  const auto* replay = std::get_if<Replay>(&workload.arrivals);
+  const auto has_key = [](const ReplayedRequest& each) { return each.key.has_value(); };
+  if (workload.operations.propose == workload.operations.total()) {
+    notes.unused({"keys", "popularity"}, "propose takes no key");
+  } else if (workload.keys == 1) {
+    notes.unused({"popularity"}, "keys is 1");
+  } else if (replay != nullptr &&
+             std::all_of(replay->requests.begin(), replay->requests.end(), has_key)) {
+    notes.unused({"popularity"}, "every replayed request has its key");
+  }
+}
+
+void note_workload(const Scenario& s, const Notes& scenario_notes) {
+  const Workload& workload = *s.workload;
+  const Notes notes = scenario_notes.within("workload", workload);
+  if (workload.script) {
+    notes.unused({"arrivals", "popularity", "stop"}, "the script lists every request");
+    if (!workload.inference) notes.unused({"start"}, "the script lists every request");
+  } else if (has_trace(workload)) {
+    notes.unused({"arrivals"}, "inference.trace gives the time of every request");
+  } else {
+    note_keys(workload, notes);
+  }
+  if (maelstrom::options_of(s.groups.front().config) && !workload.script &&
+      workload.clients < s.server_count()) {
+    notes.add("clients",
+              "is below the number of nodes: a client keeps to one node, so some nodes may get no "
+              "requests; set workload.clients to " +
+                  std::to_string(s.server_count()) + " or more");
+  }
+  if (workload.inference)
+    note_inference(*workload.inference, notes.within("inference", *workload.inference));
+  if (!asks_for(workload, Operation::read))
+    notes.unused({"spread_reads"}, "the clients do not read");
+  const bool only_jobs =
+      !workload.script && workload.operations.work == workload.operations.total();
+  if (!asks_for(workload, Operation::work)) {
+    notes.unused({"attempts"},
+                 "this option is for jobs, and the clients do not ask for the operation work");
+    if (workload.fan_out > 1)
+      notes.add("fan_out", "splits no request: the clients do not ask for the operation work");
+  } else if (!workload.retry_after) {
+    notes.unused({"attempts"}, "retry_after is null, so no client retries");
+  }
+  if (!workload.retry_after) {
+    notes.unused({"retry_budget"}, "retry_after is null, so no client retries");
+  } else if (only_jobs && workload.attempts == 1) {
+    notes.unused({"retry_after", "retry_budget"}, "a job is retried only if attempts is above 1");
+  } else if (*workload.retry_after >= workload.timeout) {
+    notes.unused({"retry_after", "retry_budget"}, "a client gives up at its timeout of " +
+                                                      to_text(workload.timeout) +
+                                                      ", before the first retry");
+  }
+}
+
+// --- The network ---------------------------------------------------------------------------------
+
+// Zones without any latency are only names for selectors, unless no fault or link uses them.
+bool zones_are_selected(const Scenario& s) {
+  bool selected = false;
+  const auto look = [&](const Selector& selector) {
+    for (const Selector::Part& part : selector.parts) {
+      for (const ZoneSpec& zone : s.network.zones) selected = selected || zone.zone == part.group;
+    }
+  };
+  for (const LinkSpec& link : s.network.links) {
+    look(link.from);
+    look(link.to);
+  }
+  for (Fault fault : s.faults) {
+    for_each_selector(fault.action, look);
+    if (fault.when && fault.when->node) look(*fault.when->node);
+  }
+  return selected;
+}
+
+void note_zones(const Scenario& s, const Notes& notes) {
+  const NetworkSpec& network = s.network;
+  if (network.zones.empty() || (network.zone_latency.empty() && zones_are_selected(s))) return;
+  const std::string instead =
+      std::string("; messages there take network.latency") +
+      (network.links.empty() && std::holds_alternative<FullMesh>(network.topology)
+           ? ""
+           : ", unless a link has its own");
+  std::vector<std::vector<std::string>> pairs;
+  for (std::size_t i = network.zone_latency.size(); i-- > 0;) {
+    const auto [a, b] =
+        std::minmax(network.zone_latency[i].zones[0], network.zone_latency[i].zones[1]);
+    if (lists(pairs, std::vector{a, b})) {
+      notes.add("zone_latency." + std::to_string(i),
+                "has no effect: a later entry names the same zones");
+    }
+    pairs.push_back({a, b});
+  }
+  std::vector<std::string> missing;
+  std::vector<bool> is_placed(s.server_count() + s.client_count() + 1);
+  const std::vector<Group> groups = s.node_groups();
+  for (std::size_t i = 0; i < network.zones.size(); ++i) {
+    for (const NodeId node : named_nodes(network.zones[i].nodes, groups))
+      is_placed[node.value] = true;
+    for (std::size_t j = 0; j < i; ++j) {
+      const auto [a, b] = std::minmax(network.zones[i].zone, network.zones[j].zone);
+      if (!lists(pairs, std::vector{a, b}))
+        missing.push_back("between " + in_quotes(a) + " and " + in_quotes(b));
+    }
+  }
+  if (!missing.empty()) notes.add("zone_latency", "has no entry " + first_few(missing) + instead);
+  std::vector<std::string> outside;
+  for (std::uint32_t node = 1; node < is_placed.size(); ++node) {
+    if (is_placed[node]) continue;
+    outside.push_back(node <= s.server_count() ? to_text(NodeId{node})
+                                               : "c" + std::to_string(node - s.server_count()));
+  }
+  if (!outside.empty()) notes.add("zones", "has no zone for " + first_few(outside) + instead);
+}
+
+void note_messages(const Scenario& s, const Notes& notes) {
+  std::vector<std::string_view> known{Request::name, Answer::name, ReplyBegun::name};
+  const auto add = [&](const AlgorithmInfo& algorithm) {
+    known.insert(known.end(), algorithm.messages.begin(), algorithm.messages.end());
+  };
+  for (const NodeGroup& group : s.groups) {
+    if (program_of(group) != nullptr) return;  // a program names its messages as it sends them
+    add(*group.algorithm);
+  }
+  if (s.detector.algorithm != nullptr) add(*s.detector.algorithm);
+  for (std::size_t i = 0; i < s.network.messages.size(); ++i) {
+    const std::string& name = s.network.messages[i].message;
+    if (lists(known, name)) continue;
+    const std::string_view meant = closest(name, known);
+    notes.add("messages." + std::to_string(i),
+              "has no effect: no node sends a message " + in_quotes(name) +
+                  (meant.empty() ? "" : "; did you mean " + in_quotes(meant) + "?"));
+  }
+}
+
+void note_network(const Scenario& s, const Notes& notes) {
+  note_zones(s, notes);
+  note_messages(s, notes);
+  for (std::size_t i = 0; i < s.network.links.size(); ++i) {
+    const LinkSpec& link = s.network.links[i];
+    if (link.latency || link.loss || link.duplicate || link.fifo) continue;
+    notes.add("links." + std::to_string(i),
+              "has no effect: it sets none of latency, loss, duplicate and fifo");
+  }
+}
+
+// --- Faults --------------------------------------------------------------------------------------
+
+using DiskFaults = FaultKinds<SlowDisk, DiskStall, WriteError, DiskFull, LyingDisk, BitRot,
+                              MisdirectedWrite, CrashAtWrite>;
+
+// Explains why a fault cannot act; returns an empty string if it may.
+class IdleFault {
+ public:
+  explicit IdleFault(const Scenario& s) : s_(s) {}
+
+  std::string why(const FaultAction& action) const {
+    return action.visit([&](const auto& each) { return of(each); });
+  }
+
+ private:
+  template <class T>
+  std::string of(const T& fault) const {
+    if constexpr (requires { fault.acts(); }) {
+      return fault.acts() ? "" : "its options leave every message as it is";
+    } else if constexpr (DiskFaults::index_of<T> < DiskFaults::names.size()) {
+      return may_hit(fault.nodes, [](const NodeGroup& group) { return group.algorithm->writes; })
+                 ? ""
+                 : "its nodes keep nothing on disk";
+    } else {
+      return {};
+    }
+  }
+  std::string of(const ClockJump& jump) const { return jump.by == Duration{} ? "by is 0" : ""; }
+  std::string of(const ClockStrobe& strobe) const {
+    return strobe.by == Duration{} ? "by is 0" : "";
+  }
+  std::string of(const LateTimers& timers) const {
+    return timers.late == Distribution{} ? "late is 0" : "";
+  }
+
+  std::string of(const Administer& order) const {
+    const auto has_operator = [](const NodeGroup& group) {
+      return group.algorithm->serves(group.config, Operation::administer);
+    };
+    return may_hit(order.nodes, has_operator) ? ""
+                                              : "its nodes do not serve the operation administer";
+  }
+
+  std::string of(const RateChange& change) const {
+    if (!may_hit_client(change.clients)) return "it names no client";
+    const Workload& workload = *s_.workload;
+    if (workload.script) return "workload.script fixes the time of every request";
+    if (const std::string_view recording = RecordedRequests::of(workload).setting;
+        !recording.empty()) {
+      return std::string(recording) + " fixes the time of every request";
+    }
+    const auto* closed = std::get_if<Closed>(&workload.arrivals);
+    if (closed != nullptr && closed->think == Distribution{})
+      return "in a closed loop it scales the think time, which is 0";
+    return {};
+  }
+
+  std::string of(const DoubleSubmit& twice) const {
+    if (!may_hit_client(twice.clients)) return "it names no client";
+    if (maelstrom::options_of(s_.groups.front().config))
+      return "a client of Maelstrom sends each request once";
+    return twice.share.is_zero() ? "share is 0" : "";
+  }
+
+  static bool has_role(const Selector& selector) {
+    return std::any_of(selector.parts.begin(), selector.parts.end(),
+                       [](const Selector::Part& part) { return !part.node && part.group.empty(); });
+  }
+
+  // Whether the selector may pick a server of a group with this quality. A role may pick any
+  // server.
+  bool may_hit(const Selector& selector, bool (*has_quality)(const NodeGroup&)) const {
+    const std::vector<NodeId> named = named_nodes(selector, groups_);
+    for (std::size_t i = 0; i < s_.groups.size(); ++i) {
+      const auto is_inside = [&](NodeId node) {
+        return node >= groups_[i].nodes.front() && node <= groups_[i].nodes.back();
+      };
+      if (has_quality(s_.groups[i]) &&
+          (has_role(selector) || std::any_of(named.begin(), named.end(), is_inside)))
+        return true;
+    }
+    return false;
+  }
+
+  bool may_hit_client(const Selector& selector) const {
+    const std::vector<NodeId> named = named_nodes(selector, groups_);
+    const auto is_client = [&](NodeId node) { return node.value > s_.server_count(); };
+    return s_.workload &&
+           (has_role(selector) || std::any_of(named.begin(), named.end(), is_client));
+  }
+
+  const Scenario& s_;
+  const std::vector<Group> groups_ = s_.named_groups();
+};
+
+void note_faults(const Scenario& s, const Notes& notes) {
+  const IdleFault idle(s);
+  for (std::size_t i = 0; i < s.faults.size(); ++i) {
+    const FaultAction& action = s.faults[i].action;
+    const std::string why = idle.why(action);
+    if (!why.empty())
+      notes.add("faults." + std::to_string(i) + "." + std::string(name_of(action)),
+                "has no effect: " + why);
+  }
+}
+
+}  // namespace
+
+void find_notes(Scenario& scenario) {
+  std::vector<SettingNote> found;
+  const Notes notes(found);
+  note_groups(scenario, notes);
+  note_network(scenario, notes.within("network", {}));
+  if (scenario.workload) note_workload(scenario, notes);
+  note_faults(scenario, notes);
+  if (scenario.expect && scenario.expect->verdict != Verdict::violated) {
+    notes.within("expect", *scenario.expect)
+        .unused({"property"}, "the expected verdict is not violated");
+  }
+  for (const SettingNote& note : found)
+    scenario.notes.push_back(note.setting + " " + note.predicate);
+}
+
+std::vector<std::string> notes_of(const Scenario& scenario) {
+  std::vector<std::string> all = scenario.notes;
+  for (const std::string& note : {unplayed_requests(scenario), overload_warning(scenario)}) {
+    if (!note.empty()) all.push_back(note);
+  }
+  return all;
+}
+
+std::vector<std::string> distinct_notes(std::span<const LabelledNotes> scenarios) {
+  std::vector<std::string> distinct;
+  std::map<std::string, std::vector<std::string>> labels;  // by note
+  for (const LabelledNotes& each : scenarios) {
+    for (const std::string& note : each.notes) {
+      if (labels[note].empty()) distinct.push_back(note);
+      labels[note].push_back(each.label);
+    }
+  }
+  for (std::string& note : distinct) {
+    if (labels[note].size() < scenarios.size()) note = first_few(labels[note]) + ": " + note;
+  }
+  return distinct;
+}
+
+Duration end_of_recording(const Workload& workload) {
+  const RecordedRequests recording = RecordedRequests::of(workload);
+  const std::size_t played = recording.played_by(Time::max());
+  if (played == 0) return {};
+  return saturating_add(recording.time_of(played - 1), workload.timeout) - Time{};
+}
+
+}  // namespace ballast

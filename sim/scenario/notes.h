@@ -1,0 +1,32 @@
+// Finds the settings of a scenario that have no effect. Algorithms name their own through
+// Hook::notes.
+#pragma once
+
+#include <span>
+#include <string>
+#include <vector>
+
+#include "sim/scenario/scenario.h"
+
+namespace ballast {
+
+// Adds to Scenario::notes. REQUIRES a scenario that has passed cross-validation.
+void find_notes(Scenario& scenario);
+
+// Scenario::notes, followed by the notes that depend on the duration and the rate. Commands change
+// these two after a scenario is read.
+std::vector<std::string> notes_of(const Scenario& scenario);
+
+// The notes of several scenarios, such as the cells of a grid.
+struct LabelledNotes {
+  std::string label;
+  std::vector<std::string> notes;
+};
+// Each note once. A note that only some scenarios have begins with their labels.
+std::vector<std::string> distinct_notes(std::span<const LabelledNotes> scenarios);
+
+// The time by which every request of the workload's recording has been answered or has timed out;
+// 0 without a recording.
+Duration end_of_recording(const Workload& workload);
+
+}  // namespace ballast
