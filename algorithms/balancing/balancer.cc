@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "sim/base/assert.h"
+#include "sim/protocol/register.h"
 
 namespace ballast {
 
@@ -19,6 +20,28 @@ using balancing::ForwardUrgent;
 using balancing::LoadReport;
 using balancing::ProbeReply;
 using balancing::Refused;
+
+// An autoscaler needs an interval and a start-up to replace an endpoint. Ten timeouts allow for
+// that.
+Duration balancing::BalancerConfig::inactivity_timeout() const {
+  return autoscale ? std::max(timeout, autoscale->interval / 10 + autoscale->start_up / 10)
+                   : timeout;
+}
+
+Duration balancing::BalancerConfig::longest_round_trip() const {
+  const Duration attempt = per_try_timeout == Duration{} ? timeout : per_try_timeout;
+  const Duration probes = std::min(probe_interval, timeout) * probe_failures;
+  return std::min({timeout, attempt, probes == Duration{} ? timeout : probes});
+}
+
+std::string balancing::BalancerConfig::misfit_member(const AlgorithmInfo& member) {
+  const bool is_endpoint =
+      member.name != Balancer::name &&
+      std::count(member.messages.begin(), member.messages.end(), Probe::name) > 0;
+  return is_endpoint
+             ? ""
+             : "a balancer needs endpoint or inference_server; a relay can stand before any group";
+}
 
 std::string balancing::BalancerConfig::misfit_with(std::size_t endpoints) const {
   if (endpoints == 0) return "policy has no endpoint to pick: members names no group but its own";

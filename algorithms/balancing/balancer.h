@@ -103,7 +103,9 @@ struct BalancerConfig {
     prompts = given;
     return true;
   }
-  Duration inactivity_timeout() const { return timeout; }
+  Duration inactivity_timeout() const;
+  Duration longest_round_trip() const;
+  static std::string misfit_member(const AlgorithmInfo& member);
   std::string misfit_with(std::size_t endpoints) const;
   bool can_reach(std::size_t goal) const {
     return retries > 0 || static_cast<BalancerGoal>(goal) != BalancerGoal::request_retried;

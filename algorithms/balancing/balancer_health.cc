@@ -236,7 +236,7 @@ void Balancer::measure() {
 }
 
 // Kubernetes' horizontal pod autoscaler: ceil(in use * measured / target), unless the two are close
-// to each other.
+// to each other. As in a ReplicaSet, other endpoints replace those that are down.
 std::uint64_t Balancer::endpoints_wanted() {
   const balancing::AutoscaleOptions& options = *config_.autoscale;
   measure();
@@ -245,13 +245,14 @@ std::uint64_t Balancer::endpoints_wanted() {
   const Wide aim = static_cast<Wide>(span) * options.target.numerator;
   busy_ = 0;
   scaled_ = now_;
-  const Wide full = aim * std::max<std::uint64_t>(in_use_, 1);
+  std::uint64_t down = 0;
+  for (std::size_t i = 0; i < in_use_; ++i) down += members_[i].down;
+  const Wide full = aim * std::max<std::uint64_t>(in_use_ - down, 1);
   const Wide off = load > full ? load - full : full - load;
-  if (off * options.tolerance.denominator <= full * options.tolerance.numerator) return in_use_;
-  const Wide wanted = (load + aim - 1) / aim;
-  const std::uint64_t most = members_.size();
-  return static_cast<std::uint64_t>(
-      std::clamp<Wide>(wanted, std::min<std::uint64_t>(options.min, most), most));
+  const bool is_close = off * options.tolerance.denominator <= full * options.tolerance.numerator;
+  if (is_close && down < in_use_) return in_use_;
+  const Wide wanted = std::max<Wide>((load + aim - 1) / aim, options.min) + down;
+  return static_cast<std::uint64_t>(std::min<Wide>(wanted, members_.size()));
 }
 
 void Balancer::scale(Step<Balancer>& step) {

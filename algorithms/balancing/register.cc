@@ -12,7 +12,7 @@ namespace ballast {
 namespace {
 
 const Register<Balancer, Hook::inactivity_timeout, Hook::misfit_with, Hook::goals, Hook::can_reach,
-               Hook::use_prompts, Hook::notes>
+               Hook::use_prompts, Hook::notes, Hook::misfit_member, Hook::longest_round_trip>
     registered_balancer;
 const Register<Endpoint, Hook::problem, Hook::capacity, Hook::notes> registered_endpoint;
 

@@ -65,7 +65,8 @@ std::string StoreConfig::connect(const Peers& peers) {
       return "machines must name the only group of workers, but " + in_quotes(other.name) +
              " would get no tasks";
   }
-  if (!services.empty() && group->options<WorkerConfig>() == nullptr) {
+  has_workers = group->options<WorkerConfig>() != nullptr;
+  if (!services.empty() && !has_workers) {
     return "machines must name a group that runs worker, or services must be empty";
   }
   orders.clear();

@@ -81,6 +81,7 @@ struct StoreConfig {
   // Set by connect().
   std::vector<NodeId> controllers;
   std::vector<Order> orders;
+  bool has_workers = false;
 
   std::string connect(const Peers& peers);
 

@@ -13,7 +13,10 @@ void Store::on_recover(const Record& record) {
   renewals_.resize(cluster_.machines.size());
 }
 
-void Store::on_start(Step<Store>& step) { await_order(step); }
+void Store::on_start(Step<Store>& step) {
+  if (!config_.has_workers) step.reach(Goal::cluster_managed);
+  await_order(step);
+}
 
 void Store::await_order(Step<Store>& step) const {
   if (next_order_ >= config_.orders.size()) return;
@@ -59,7 +62,7 @@ void Store::on_write(const Write& write, Step<Store>& step) {
                             change.identity != cluster_.task(change.task).volume.identity;
   if (other_revision || other_volume || change.by_owner())
     return step.reach(Goal::stale_write_refused);
-  if (change.action == Action::assign) step.reach(Goal::task_assigned);
+  if (change.action == Action::assign) step.reach(Goal::cluster_managed);
   if (change.action == Action::evict) step.reach(Goal::machine_evicted);
   if (change.action == Action::mark_ready && cluster_.machine(change.node).evicted()) {
     step.reach(Goal::evicted_machine_returned);

@@ -33,13 +33,13 @@ class Store {
       "The desired and the observed state of a cluster; refuses stale writes and fenced attempts.";
   static constexpr std::array<Operation, 0> operations{};
   enum class Goal : std::uint8_t {
-    task_assigned,
+    cluster_managed,
     stale_write_refused,
     machine_evicted,
     evicted_machine_returned
   };
   static constexpr std::array goals = {
-      GoalInfo{"task_assigned", "A task was assigned to a worker.",
+      GoalInfo{"cluster_managed", "A task was assigned to a worker, or the machines are another service.",
                "no task was assigned; it needs \"services\" with tasks, a controller, and time"},
       GoalInfo{"stale_write_refused", "A controller's write was decided on an old state."},
       GoalInfo{"machine_evicted", "A machine was evicted."},

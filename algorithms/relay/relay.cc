@@ -54,6 +54,7 @@ class Relay {
       Operation::read,    Operation::write,   Operation::cas,     Operation::propose,
       Operation::work,    Operation::delete_, Operation::add,     Operation::enqueue,
       Operation::dequeue, Operation::acquire, Operation::release, Operation::administer};
+  static constexpr bool forwards = true;
   using Config = relay::Config;
   using Message = std::variant<relay::Nothing>;
   using Record = std::variant<NoRecord>;
@@ -102,7 +103,7 @@ class Relay {
 };
 
 namespace {
-const Register<Relay> registered;
+const Register<Relay, Hook::forwards> registered;
 }
 
 }  // namespace ballast

@@ -19,8 +19,9 @@ EXCLUDED = {
         "check", "expect", "pager.expect"],
     "runs a program, which is not known to be correct": [
         "nodes.program", "nodes.directory", "nodes.speaks", "nodes.timeout",
-        "nodes.check_determinism"],
-    "belongs to the file or to this script": ["$schema", "description", "budget.megabytes"],
+        "nodes.check_determinism", "nodes.environment"],
+    "belongs to the file or to this script": [
+        "$schema", "description", "budget.megabytes", "has_random_faults"],
 }
 
 

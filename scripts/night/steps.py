@@ -55,6 +55,7 @@ def was_too_short(out):
     """Whether a sweep under random faults ran out of time before it could reach its goals."""
     summary = json.loads((out / "summary.json").read_text("utf-8"))
     return ("--profile" in summary["cells"][0]["arguments"] and summary["runs"] < ENOUGH_RUNS
+            and summary["inconclusive"] == summary["starved"] and summary["diverged"] == 0
             and any(goal["open"] and not goal["count"] for goal in summary["goals"]))
 
 
@@ -161,6 +162,12 @@ def configurations(night, job):
     job.run("scripts/innocent", "--for", f"{job.left():.1f}s", "--first", night.first, "--jobs",
             night.jobs, "--ballast", night.ballast, "--out", night.out / "configurations")
     return job.log.read_text("utf-8").splitlines()[-1]
+
+
+@step(3 * MINUTE)
+def answers(night, job):
+    """no answer of a program may end the simulator, in more rounds than scripts/test has"""
+    job.run("python3", "tests/foreign/senseless_test.py", night.ballast, BALLAST_SENSELESS_ROUNDS=4)
 
 
 @step(2 * MINUTE)

@@ -72,7 +72,7 @@ class Checks {
   // Collects the reports of the meters. Call this once, before release().
   Figures measure(Time ended, EventId last);
 
-  // One of these ends the run. With `random_faults`, objectives stay undecided.
+  // Call either function when the run ends. With `random_faults`, objectives stay undecided.
   void finish(Time at, EventId last, bool random_faults = false);
   void cut_short(Time at, EventId last);
   // Frees all listeners. Violations and counts stay.

@@ -96,8 +96,15 @@ void vary_network(Scenario& s, Stream& random) {
       shortest = std::min(shortest, group.algorithm->inactivity_timeout(group.config));
     }
   }
-  const auto timeout = static_cast<std::uint64_t>(shortest.ns);
-  const std::uint64_t longest = std::max<std::uint64_t>(timeout / 20, 2'000);
+  Duration slowest = shortest / 20;
+  for (const NodeGroup& group : s.groups) {
+    if (group.algorithm->longest_round_trip == nullptr) continue;
+    slowest = std::min(slowest, group.algorithm->longest_round_trip(group.config) / 4);
+    for (const NodeVariant& variant : group.variants) {
+      slowest = std::min(slowest, group.algorithm->longest_round_trip(variant.config) / 4);
+    }
+  }
+  const auto longest = static_cast<std::uint64_t>(std::max<std::int64_t>(slowest.ns, 2'000));
   const auto least = static_cast<std::int64_t>(log_uniform(random, 1'000, longest));
   const auto most =
       static_cast<std::int64_t>(log_uniform(random, static_cast<std::uint64_t>(least), longest));

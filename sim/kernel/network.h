@@ -93,6 +93,9 @@ class Network {
       return false;
     });
   }
+  bool has_path(NodeId from, NodeId to) const {
+    return !link(from, to).routed || link(from, to).via;
+  }
   // The routed pairs that have this link as a hop.
   std::vector<std::pair<NodeId, NodeId>> routed_over(NodeId here, NodeId next) const;
 

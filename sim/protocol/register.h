@@ -83,6 +83,15 @@ enum class Hook : std::uint8_t {
   // void Config::notes(const Peers&, Notes) const: names the options that have no effect, given the
   // other options and groups (notes.h). Runs after connect().
   notes,
+  // static constexpr bool P::forwards = true: the node passes requests on to its members, so it
+  // serves and promises only what they do.
+  forwards,
+  // static std::string Config::misfit_member(const AlgorithmInfo&): why a node of this algorithm
+  // cannot be a member; empty if it can.
+  misfit_member,
+  // Duration Config::longest_round_trip() const: the slowest answer that the node still accepts,
+  // if that is much less than its inactivity timeout. Sweeps keep the network faster than this.
+  longest_round_trip,
 };
 
 // A member of P::State that holds a single number, truth value or word.
@@ -123,6 +132,9 @@ struct AlgorithmInfo {
   bool writes = true;                               // the Record is not NoRecord
   std::span<const std::string_view> messages = {};  // the names of P::Message
   std::vector<StateScalar> (*state_scalars)() = nullptr;
+  bool forwards = false;
+  std::string (*misfit_member)(const AlgorithmInfo& member) = nullptr;  // null without the hook
+  Duration (*longest_round_trip)(const std::any& config) = nullptr;     // likewise
 };
 
 // Something that an algorithm lets users choose by name, such as a policy: for `list` and
@@ -180,7 +192,10 @@ class Register {
             has<Hook::notes> ? &notes : nullptr,
             !std::same_as<typename P::Record, std::variant<NoRecord>>,
             names_of(Type<typename P::Message>{}),
-            &state_scalars};
+            &state_scalars,
+            has<Hook::forwards>,
+            has<Hook::misfit_member> ? &misfit_member : nullptr,
+            has<Hook::longest_round_trip> ? &longest_round_trip : nullptr};
   }
 
  private:
@@ -216,6 +231,9 @@ class Register {
     check_hook<Hook::has_declared_failed, requires { &P::has_declared_failed; }>();
     check_hook<Hook::use_prompts, requires { &Config::use_prompts; }>();
     check_hook<Hook::notes, requires { &Config::notes; }>();
+    check_hook<Hook::forwards, requires { P::forwards; }>();
+    check_hook<Hook::misfit_member, requires { &Config::misfit_member; }>();
+    check_hook<Hook::longest_round_trip, requires { &Config::longest_round_trip; }>();
     // clang-format on
   }
 
@@ -295,6 +313,14 @@ class Register {
       }
     });
     return all;
+  }
+  static std::string misfit_member(const AlgorithmInfo& member) {
+    if constexpr (has<Hook::misfit_member>) return Config::misfit_member(member);
+    return {};
+  }
+  static Duration longest_round_trip(const std::any& config) {
+    if constexpr (has<Hook::longest_round_trip>) return typed(config).longest_round_trip();
+    return {};
   }
   static std::string advice(Operation operation) {
     if constexpr (has<Hook::advice>) return Config::advice(operation);

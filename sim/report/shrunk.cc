@@ -25,15 +25,12 @@ std::string smallest(const Shrunk& shrunk, const std::string& place) {
   }
   // A sweep names the files from their own folder, where a relative path misses the program.
   const bool from_folder = place == "./shrunk";
-  const bool by_name =
-      from_folder && invocation().find('/') != std::string::npos && !invocation().starts_with('/');
+  const bool is_relative =
+      invocation().find('/') != std::string::npos && !invocation().starts_with('/');
   const auto command = [&](const std::string& verb) {
-    return by_name ? own_name() + " " + verb + " " : own_command(verb);
+    return (from_folder && is_relative ? "\"$OLDPWD\"/" : "") + own_command(verb);
   };
-  if (from_folder) {
-    text += "\nIn the folder of this file" + (by_name ? ", with " + own_name() + " in PATH" : "") +
-            ":\n";
-  }
+  if (from_folder) text += "\nAfter `cd` to the folder of this file:\n";
   text += "\n```sh\n" + command("replay") + shell_quoted(place + ".repro.json") +
           "   # see it again, bit for bit\n";
   text += command("run") + shell_quoted(place + ".json") +

@@ -1,6 +1,7 @@
 // Availability: while a connected quorum exists, operations keep succeeding, even during faults.
 #include <algorithm>
 
+#include "sim/base/text.h"
 #include "sim/run/connected_quorum.h"
 #include "sim/run/run_check.h"
 
@@ -20,6 +21,7 @@ class AvailabilityCheck final : public RunCheck {
     if (line.invocation) {
       waiting_since_ = std::min(waiting_since_, op.invoked);
     } else if (op.succeeded()) {
+      answers_ += quorum_.exists();
       waiting_since_ = run_.observer.history().open() > 0 ? op.returned : Time::max();
     }
   }
@@ -39,15 +41,27 @@ class AvailabilityCheck final : public RunCheck {
           now, diagnose_stall(run_.world, since, limit_));
   }
 
+  // Each answer under a connected quorum has met a deadline. A few requests are always under way at
+  // the end, but a silence of a tenth of the limit may be the beginning of a violation.
   void finish() override {
-    if (!quorum_.has_lasted(limit_)) undecided(quorum_.why_too_short(limit_));
+    const Time since =
+        std::max({quorum_.since(), run_.observer.history().last_ok(), waiting_since_});
+    if (quorum_.exists() && since < run_.world.now() - limit_ / 10) {
+      answers_ = 0;
+      undecided("no operation was answered after " + to_text(since) +
+                ", but the run ended before the limit of " + to_text(limit_) +
+                "; raise \"duration\", or lower \"patience\"");
+    } else if (answers_ == 0) {
+      undecided("no operation was answered while a quorum was connected");
+    }
   }
 
-  void report() override { tally(quorum_.has_lasted(limit_)); }
+  void report() override { tally(answers_); }
 
  private:
   Duration limit_;
   ConnectedQuorum quorum_;
+  std::uint64_t answers_ = 0;
   // Time::max() from an answer that leaves no operation open, until the next request.
   Time waiting_since_ = Time::max();
 };

@@ -197,6 +197,11 @@ class LivenessCheck final : public RunCheck {
     if (!has_quorums(core_, world, run_.observer.voters())) {
       return undecided("the voters changed, and too few of them can start");
     }
+    for (const NodeId node : core_.nodes) {
+      if (node.value > servers_ || world.network().has_path(core_.nodes.front(), node)) continue;
+      return undecided("network.topology has no path between " + to_text(core_.nodes.front()) +
+                       " and " + to_text(node));
+    }
     if (const auto later = nodes_competed() ? answer_with_other_seeds(world) : std::nullopt) {
       const Duration rounded{(later->ns / 1'000'000'000 + 1) * 1'000'000'000};
       return cannot_judge("no operation was answered for " + to_text(deadline.silence()) +

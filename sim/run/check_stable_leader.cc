@@ -1,6 +1,7 @@
 // Stable leader: while a connected quorum exists, some leader stays in office for a minimum tenure.
 #include <algorithm>
 
+#include "sim/base/text.h"
 #include "sim/run/connected_quorum.h"
 #include "sim/run/run_check.h"
 
@@ -30,10 +31,13 @@ class StableLeaderCheck final : public RunCheck {
   }
 
   void finish() override {
-    if (!quorum_.has_lasted(limit_)) undecided(quorum_.why_too_short(limit_));
+    if (last_stable_ != Time{}) return;
+    undecided("no leader was in office for " + to_text(tenure_) +
+              ", but no connected quorum lasted for the limit of " + to_text(limit_) +
+              "; raise \"duration\", or lower \"lasts\" or \"patience\"");
   }
 
-  void report() override { tally(quorum_.has_lasted(limit_)); }
+  void report() override { tally(last_stable_ != Time{}); }
 
  private:
   Duration tenure_;

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <vector>
 
-#include "sim/base/text.h"
-
 namespace ballast {
 namespace {
 
@@ -59,15 +57,7 @@ bool ConnectedQuorum::update(const RunContext& run) {
     invoked_before_ = invoked;
   }
   has_requests_ = invoked != invoked_before_;
-  if (exists_ && (has_requests_ || !run.scenario.workload)) {
-    longest_ = std::max(longest_, run.world.now() - since_);
-  }
   return exists_;
-}
-
-std::string ConnectedQuorum::why_too_short(Duration limit) const {
-  return "the limit is " + to_text(limit) + ", but no connected quorum with requests lasted " +
-         "that long; raise \"duration\", or lower \"patience\"";
 }
 
 }  // namespace ballast

@@ -18,10 +18,8 @@ class ConnectedQuorum {
   Time since() const { return since_; }
   // Whether a client has begun an operation since that change.
   bool has_requests() const { return has_requests_; }
-  // Whether clients have had a connected quorum for longer than `limit` without a change. A check
-  // with that limit can fail only then.
-  bool has_lasted(Duration limit) const { return longest_ > limit; }
-  std::string why_too_short(Duration limit) const;
+  // As of the last update().
+  bool exists() const { return exists_; }
 
  private:
   std::uint64_t seen_changes_ = ~std::uint64_t{0};
@@ -29,7 +27,6 @@ class ConnectedQuorum {
   Time since_;
   bool exists_ = false;
   bool has_requests_ = false;
-  Duration longest_;
 };
 
 }  // namespace ballast

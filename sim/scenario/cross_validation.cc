@@ -21,6 +21,7 @@ class CrossValidator {
   bool check() {
     check_groups();
     check_quorums();
+    check_members();
     if (good_) check_peers();
     good_ = fit_to_maelstrom(scenario_, places_.check, r_) && good_;
     check_workload();
@@ -113,6 +114,24 @@ class CrossValidator {
     }
   }
 
+  void check_members() {
+    for (const NodeGroup& group : scenario_.groups) {
+      const std::string setting = "nodes." + group.name + ".members";
+      if (scenario_.serving_groups(group).empty()) {
+        wrong(group.at, setting + " must name a group that answers the requests");
+      }
+      if (group.algorithm->misfit_member == nullptr) continue;
+      for (const NodeGroup& other : scenario_.groups) {
+        const bool is_member =
+            std::count(group.members.begin(), group.members.end(), other.name) > 0;
+        if (!is_member || (&other == &group && group.count == 1)) continue;
+        const std::string why = group.algorithm->misfit_member(*other.algorithm);
+        if (!why.empty())
+          wrong(group.at, setting + " names " + in_quotes(other.name) + ", but " + why);
+      }
+    }
+  }
+
   void check_peers() {
     for (const NodeGroup& group : scenario_.groups) {
       if (group.algorithm->connect == nullptr) continue;
@@ -161,8 +180,10 @@ class CrossValidator {
             closest(workload.target, names));
       return;
     }
-    if (!is_unstarted(*target)) check_operations(workload, *target);
-    check_script(workload, *target);
+    for (const NodeGroup* group : scenario_.serving_groups(*target)) {
+      if (!is_unstarted(*group)) check_operations(workload, *group);
+      check_script(workload, *group);
+    }
     for (const Problem& each : prompt_problems(scenario_, places_.workload))
       wrong(each.at, each.sentence);
     const auto rate_is_zero = [](const auto& arrivals) {

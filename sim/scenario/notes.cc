@@ -30,11 +30,7 @@ std::string first_few(const std::vector<std::string>& items) {
 // --- Algorithms ----------------------------------------------------------------------------------
 
 bool asks_for(const Workload& workload, Operation operation) {
-  if (!workload.script)
-    return workload.operations.weights()[static_cast<std::size_t>(operation)] > 0;
-  return std::any_of(
-      workload.script->begin(), workload.script->end(),
-      [&](const ScriptedOperation& each) { return each.command().operation == operation; });
+  return lists(operations_of(workload), operation);
 }
 
 // Whether another group may call this one, because it names it in its members or in an option.
@@ -183,13 +179,13 @@ struct RecordedRequests {
 std::string unplayed_requests(const Scenario& s) {
   const RecordedRequests recording =
       s.workload ? RecordedRequests::of(*s.workload) : RecordedRequests{};
-  const std::size_t played = recording.played_by(Time{} + s.duration);
+  const std::size_t played = recording.played_by(Time{} + s.length());
   if (played == recording.size) return {};
   const bool is_stopped = played == recording.played_by(Time::max());
   return std::string(recording.setting) + " is cut short: " + with_commas(recording.size - played) +
          " of its " + with_commas(recording.size) + " requests are not played, because " +
          (is_stopped ? "workload.stop is " + to_text(*s.workload->stop)
-                     : "the run ends at " + to_text(s.duration)) +
+                     : "the run ends at " + to_text(s.length())) +
          " and the last request is due at " +
          to_text(recording.time_of(recording.size - 1) - Time{});
 }

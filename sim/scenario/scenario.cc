@@ -60,6 +60,22 @@ bool Scenario::gets_workload(const NodeGroup& group) const {
   return false;
 }
 
+std::vector<const NodeGroup*> Scenario::serving_groups(const NodeGroup& asked) const {
+  std::vector<const NodeGroup*> reached{&asked};
+  for (std::size_t i = 0; i < reached.size(); ++i) {
+    if (!reached[i]->algorithm->forwards) continue;
+    for (const NodeGroup& group : groups) {
+      const std::vector<std::string>& members = reached[i]->members;
+      if (std::count(members.begin(), members.end(), group.name) > 0 &&
+          std::count(reached.begin(), reached.end(), &group) == 0) {
+        reached.push_back(&group);
+      }
+    }
+  }
+  std::erase_if(reached, [](const NodeGroup* group) { return group->algorithm->forwards; });
+  return reached;
+}
+
 Peers Scenario::peers_of(const NodeGroup& own) const {
   std::vector<Group> all = node_groups();
   Peers peers;

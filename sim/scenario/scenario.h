@@ -395,6 +395,9 @@ struct Scenario {
   std::vector<Group> named_groups() const;
   // Whether one of `groups` is the workload's target, or among the members of the target.
   bool gets_workload(const NodeGroup& group) const;
+  // The groups that answer the requests for one of `groups`: the group itself or, if it forwards
+  // them, the groups behind it.
+  std::vector<const NodeGroup*> serving_groups(const NodeGroup& asked) const;
   // The groups of servers as seen from `own`, which is one of `groups`.
   Peers peers_of(const NodeGroup& own) const;
 };

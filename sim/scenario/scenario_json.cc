@@ -383,12 +383,14 @@ std::optional<Linearizable> usual_linearizable(const Scenario& scenario) {
   if (!scenario.workload || scenario.check.excepts(Linearizable::name)) return std::nullopt;
   const Workload& workload = *scenario.workload;
   const std::vector<Operation> asked = operations_of(workload);
-  for (const NodeGroup& group : scenario.groups) {
-    if (group.name != workload.target) continue;
-    std::any config = group.config;
-    if (group.algorithm->connect) group.algorithm->connect(config, scenario.peers_of(group));
-    for (const Operation operation : asked) {
-      if (!group.algorithm->linearizable(config, operation)) return std::nullopt;
+  for (const NodeGroup& target : scenario.groups) {
+    if (target.name != workload.target) continue;
+    for (const NodeGroup* group : scenario.serving_groups(target)) {
+      std::any config = group->config;
+      if (group->algorithm->connect) group->algorithm->connect(config, scenario.peers_of(*group));
+      for (const Operation operation : asked) {
+        if (!group->algorithm->linearizable(config, operation)) return std::nullopt;
+      }
     }
   }
   const std::optional<ModelOption> model = model_that_knows(asked);

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Holds every file of tests/cases to its exit code in expected.tsv. usage: cases_test.py BALLAST"""
+import os
 import pathlib
 import subprocess
 import sys
@@ -18,6 +19,7 @@ def exit_code(ballast, name, arguments, folder):
         if verb != "check":
             command += ["--out", "results"]
     return subprocess.run(command, cwd=folder, stdin=subprocess.DEVNULL, capture_output=True,
+                          env={**os.environ, "BALLAST_ALLOW_PROGRAMS": "1"},
                           check=False, timeout=300).returncode
 
 

@@ -78,7 +78,9 @@ TEST_CASE("a check has judged only its own facts, not all that its trackers hear
   using Counts = std::pair<std::uint64_t, std::uint64_t>;
   CHECK(heard_after(appended(1, 1)) == Counts{0, 0});
   CHECK(heard_after(committed(1, 1)) == Counts{1, 0});
-  CHECK(heard_after(VoteGranted{Term{2}, n2}) == Counts{1, 2});
+  CHECK(heard_after(VoteGranted{Term{2}, n2}) == Counts{1, 0});
+  CHECK(heard_after(TermStarted{Term{2}}) == Counts{1, 0});
+  CHECK(heard_after(appended(2, 2)) == Counts{1, 1});
 }
 
 TEST_CASE("max one reconfiguration: a change begins only after the previous one is committed") {

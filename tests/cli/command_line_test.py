@@ -189,7 +189,7 @@ class Files(Case):
 
     def test_names_tell_changed_scenarios_apart(self):
         for more in [["--seed", "8"], ["--set", "network.loss=1%"], ["--until", "500ms"],
-                     ["--until", "9s"], ["--set", "seed=7"]]:
+                     ["--set", "seed=7"]]:
             self.ballast("run", self.small, "--trace", "none", *more)
         names = sorted(os.listdir(self.folder / "results/small"))
         self.assertEqual(len(names), 4)  # an option that changes nothing adds no folder

@@ -221,7 +221,8 @@ class Verdicts(SweepCase):
                        check=True, capture_output=True, env={**os.environ, **PLAIN})
         story, = self.folder.glob("out/failures/*/violation.md")
         command, = [line for line in story.read_text().splitlines() if "# see it again" in line]
-        subprocess.run(command, shell=True, cwd=story.parent, check=True, capture_output=True)
+        subprocess.run(f"cd {story.parent} && {command}", shell=True, cwd=self.folder, check=True,
+                       capture_output=True)
 
     def test_a_sweep_that_holds_states_its_bound(self):
         shown = self.sweep(self.small, "--seeds", "1..100")

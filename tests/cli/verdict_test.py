@@ -41,7 +41,7 @@ while read -r e; do
   case $e in
     *'"event":"boot"'*) echo "{\\"effects\\":$facts}" ;;
     *'"event":"request"'*)
-      echo "{\\"effects\\":[{\\"do\\":\\"reply\\",\\"request\\":$id,\\"outcome\\":\\"$outcome\\"}]}" ;;
+      printf '{"effects":[{"do":"reply","request":%s,"outcome":"%s"}]}\\n' "$id" $outcome ;;
     *) echo '{}' ;;
   esac
 done
@@ -93,10 +93,10 @@ class NoFalsePass(Case):
         self.play(RESIZE, 1, "VIOLATED reconciled", duration="15m")
         self.play(RESIZE, 0, "not judged reconciled", check=[])
         self.play(PAGED, 2, "Down of n2 is due by 140.000 s", duration="50s")
-        for check in ("availability", "stable_leader"):
-            self.play(RAFT, 2, "the limit is 15s", check=[check])
-            self.play(RAFT, 0, check=[{check: {"patience": 5, **(
-                {"lasts": 2} if check == "stable_leader" else {})}}])
+        self.play(RAFT, 2, "the limit of 15s", check=["stable_leader"])
+        self.play(RAFT, 0, check=["stable_leader", "availability"], duration="4s")
+        deaf = [{"at": "1s", "loss": {"rate": "100%"}}]
+        self.play(RAFT, 2, "the limit of 15s", check=["availability"], duration="4s", faults=deaf)
 
     def test_a_named_check_must_decide_something(self):
         self.play(RAFT, 2, "no check decided anything", check=["fencing", "shard_ownership"])
@@ -173,6 +173,26 @@ class NoFalseAccusation(Case):
             "balancer": {"algorithm": "balancer", "members": ["well", "ill"],
                          "config": {"policy": policy}},
             "well": {"algorithm": "endpoint"}, "ill": {"algorithm": "endpoint", "config": ill}}}, 0)
+
+    def test_a_proxy_promises_and_serves_only_what_its_members_do(self):
+        def behind(proxy, algorithm, **group):
+            return {"proxy": {"algorithm": proxy, "members": ["back"]},
+                    "back": {"count": 3, "algorithm": algorithm, **group}}
+
+        lossy = behind("relay", "quorum_store", config={"r": 1, "w": 1})
+        self.sweep(RAFT, 20, (0, 2), " 0 violated", nodes=lossy)
+        self.play(RAFT, 65, "does not serve", nodes=lossy, workload={"operations": {"add": 1}})
+        self.play(RAFT, 65, "must name a group", nodes={"a": {"count": 2, "algorithm": "relay"}})
+        for algorithm in ("raft", "echo", "balancer"):
+            self.play(RAFT, 65, "a balancer needs endpoint", nodes=behind("balancer", algorithm))
+
+    def test_a_sweep_demands_no_progress_that_the_scenario_rules_out(self):
+        for config in ({"per_try_timeout": "30ms"}, {"autoscale": {}},
+                       {"autoscale": {"start_up": "5m"}}):
+            self.sweep(RAFT, 40, (0, 2), " 0 violated", nodes={
+                "balancer": {"algorithm": "balancer", "members": ["e"], "config": config},
+                "e": {"count": 6, "algorithm": "endpoint", "config": {"service": "1ms"}}})
+        self.sweep(RAFT, 20, (0, 2), " 0 violated", network={"topology": {"random": 0.5}})
 
     def test_an_expected_page_belongs_to_the_faults_of_the_scenario(self):
         self.play(PAGED, 0)

@@ -19,6 +19,7 @@ import tempfile
 import unittest
 
 BALLAST = str(pathlib.Path(sys.argv.pop(1)).resolve())
+os.environ["BALLAST_ALLOW_PROGRAMS"] = "1"
 HERE = pathlib.Path(__file__).resolve().parent
 SCENARIOS = HERE.parents[1] / "scenarios"
 FOLDER = pathlib.Path(tempfile.mkdtemp())

@@ -126,7 +126,7 @@ class Node(Case):
         result = self.talk(old='event["journal"]', new="[]", code=1)
         (self.folder / "again.json").write_text(json.dumps(result["scenario"]), encoding="utf-8")
         self.assertIn("VIOLATED  " + result["property"],
-                      self.call(BALLAST, "run", "again.json", code=1).stdout)
+                      self.call(BALLAST, "run", "again.json", "--allow-programs", code=1).stdout)
 
     def test_a_node_that_serves_nobody_does_not_hold(self):
         result = self.talk(old="self.on_request(event)", new="pass", code=2)

@@ -68,7 +68,7 @@ class Behaviour(unittest.TestCase):
         self.assertEqual(run.column("returned"), [first + 10 * ALONE, second])
         self.assertEqual(run["between_tokens_mean_ns"], ALONE)
         self.assertAlmostEqual(run["cache_hit_rate"], 1024 / 12_000, 5)
-        self.assertAlmostEqual(run["busy_share"], 2 * run["request_mean_ns"] / 100e9, 5)
+        self.assertAlmostEqual(run["busy_share"], 2 * run["request_mean_ns"] / second, 5)
 
     def test_every_time_equals_that_of_a_plain_server(self):
         preemptions = 0

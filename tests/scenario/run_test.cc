@@ -224,7 +224,7 @@ TEST_CASE("a rule that is broken at boot ends the run there") {
 
 TEST_CASE("a history that no register explains is a violation of linearizability") {
   Scenario s = scenario(Manner::forgetful);
-  CHECK(judged(s) == "held");
+  CHECK(starts_with(judged(s), "inconclusive; no check decided anything"));
   s.check.linearizable.emplace();
   CHECK(starts_with(judged(s), "violated; linearizable: key "));
 }
@@ -413,7 +413,8 @@ TEST_CASE("faults at the very beginning and at the very end act") {
 TEST_CASE("client facts that a server states do not enter the history") {
   Scenario s = scenario(Manner::posing);
   const RunOutcome outcome = run(s);
-  CHECK(outcome.verdict == Verdict::held);
+  CHECK(outcome.violations.empty());
+  CHECK(outcome.ok > 0);
   CHECK(outcome.ok + outcome.open == outcome.invoked);
 }
 

@@ -91,14 +91,15 @@ class Reconciled final : public Checker, WorldWatcher {
   std::optional<Time> deadline() const {
     bool controlled = false;
     for (const NodeId node : controllers_) controlled |= !is_down(node);
-    Duration bound = ledger_->policy.settles_within;
+    const Duration bound = ledger_->policy.settles_within;
     if (!controlled || is_down(store_) || faults_ != 0 || !paused_.empty() || bound.ns == 0)
       return std::nullopt;
+    Time due = saturating_add(calm_since_, bound);
     for (const Machine& machine : ledger_->cluster.machines) {
-      if (machine.unknown())
-        bound += budget(machine).value_or(Duration{}) + ledger_->policy.monitor_period;
+      if (!machine.unknown()) continue;
+      due = saturating_add(due, budget(machine).value_or(Duration{}) + ledger_->policy.monitor_period);
     }
-    return saturating_add(calm_since_, bound);
+    return due;
   }
 
   Sentence first_difference() const {
