@@ -39,7 +39,8 @@ class Store {
     evicted_machine_returned
   };
   static constexpr std::array goals = {
-      GoalInfo{"cluster_managed", "A task was assigned to a worker, or the machines are another service.",
+      GoalInfo{"cluster_managed",
+               "A task was assigned to a worker, or the machines are another service.",
                "no task was assigned; it needs \"services\" with tasks, a controller, and time"},
       GoalInfo{"stale_write_refused", "A controller's write was decided on an old state."},
       GoalInfo{"machine_evicted", "A machine was evicted."},

@@ -66,7 +66,8 @@ std::string cells(const SweepResult& result) {
   const std::vector<CellTotals>& all = result.totals().cells;
   if (std::any_of(all.begin(), all.end(),
                   [](const CellTotals& cell) { return is_backlog(cell.open, cell.invoked); })) {
-    text += "  the latencies omit most requests that were open at the end; many mean overload\n";
+    text +=
+        "  the latencies omit most open requests; a large share of them is a sign of overload\n";
   }
   return text;
 }

@@ -1,12 +1,10 @@
 #include "sim/scenario/cross_validation.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
-#include "sim/check/linearizable.h"
 #include "sim/scenario/programs.h"
-#include "sim/scenario/prompt_problems.h"
+#include "sim/scenario/workload_problems.h"
 
 namespace ballast {
 namespace {
@@ -180,87 +178,8 @@ class CrossValidator {
             closest(workload.target, names));
       return;
     }
-    for (const NodeGroup* group : scenario_.serving_groups(*target)) {
-      if (!is_unstarted(*group)) check_operations(workload, *group);
-      check_script(workload, *group);
-    }
-    for (const Problem& each : prompt_problems(scenario_, places_.workload))
-      wrong(each.at, each.sentence);
-    const auto rate_is_zero = [](const auto& arrivals) {
-      if constexpr (requires { arrivals.rate; }) return arrivals.rate.is_zero();
-      return false;
-    };
-    if (std::visit(rate_is_zero, workload.arrivals)) {
-      wrong(places_.workload, "workload.arrivals has a rate of 0; leave the workload out instead");
-    }
-  }
-
-  void check_script(const Workload& workload, const NodeGroup& target) {
-    if (!workload.script) return;
-    for (const ScriptedOperation& each : *workload.script) {
-      check_served("workload.script", each.command().operation, target);
-      if (each.client > workload.clients) {
-        wrong(places_.workload, "workload.script names client " + std::to_string(each.client) +
-                                    "; the workload has " + std::to_string(workload.clients));
-      }
-      if (each.at > Time{} + scenario_.duration) {
-        wrong(places_.workload, "an operation of workload.script begins at " +
-                                    to_text(each.at - Time{}) + ", after the end of the run at " +
-                                    to_text(scenario_.duration));
-      }
-    }
-  }
-
-  // Checks that the target serves the operation, and that the linearizability model supports it.
-  void check_served(std::string_view who, Operation operation, const NodeGroup& target) {
-    const AlgorithmInfo& algorithm = *target.algorithm;
-    if (!algorithm.serves(target.config, operation)) {
-      std::vector<std::string_view> served;
-      for (const Operation each : algorithm.operations) {
-        if (algorithm.serves(target.config, each)) served.push_back(name_of(each));
-      }
-      const std::string advice = algorithm.advice(operation);
-      return wrong(places_.workload,
-                   std::string(who) + " asks for " + in_quotes(name_of(operation)) + ", which " +
-                       std::string(algorithm.name) + " does not serve; it serves " +
-                       (served.empty() ? "nothing" : one_of(served)) +
-                       (advice.empty() ? "" : "; " + advice));
-    }
-    if (!scenario_.check.linearizable) return;
-    const ModelOption judged = scenario_.check.linearizable->model;
-    const auto model = model_that_knows(std::array{operation});
-    if (knows(model_of(judged), operation) || !model) return;
-    wrong(places_.check, "linearizable judges by the model " + in_quotes(name_of(judged)) +
-                             ", which does not know " + in_quotes(name_of(operation)) + " of " +
-                             std::string(who) + "; the model " + in_quotes(name_of(*model)) +
-                             " does");
-  }
-
-  void check_operations(Workload& workload, const NodeGroup& target) {
-    const AlgorithmInfo& algorithm = *target.algorithm;
-    const auto serves = [&](Operation o) { return algorithm.serves(target.config, o); };
-    const OperationMix usual{
-        serves(Operation::read),    serves(Operation::write),   0,
-        serves(Operation::propose), serves(Operation::work),    serves(Operation::delete_),
-        serves(Operation::add),     serves(Operation::enqueue), serves(Operation::dequeue),
-        serves(Operation::acquire), serves(Operation::release)};
-    if (workload.operations.total() == 0) {
-      workload.operations = usual;
-      if (workload.operations.total() == 0) {
-        wrong(places_.workload, "the workload asks " + in_quotes(workload.target) + ", but " +
-                                    std::string(algorithm.name) + " serves no requests");
-      }
-    }
-    if (workload.script) {
-      if (workload.operations.weights() == usual.weights()) return;
-      return scenario_.notes.push_back(
-          "workload.operations has no effect: the script lists every request");
-    }
-    const auto weights = workload.operations.weights();
-    for (std::size_t i = 0; i < weights.size(); ++i) {
-      if (weights[i] != 0) {
-        check_served("workload.operations", static_cast<Operation>(i), target);
-      }
+    for (Problem& each : workload_problems(scenario_, *target, places_)) {
+      wrong(each.at, std::move(each.sentence));
     }
   }
 

@@ -97,7 +97,8 @@ class Reconciled final : public Checker, WorldWatcher {
     Time due = saturating_add(calm_since_, bound);
     for (const Machine& machine : ledger_->cluster.machines) {
       if (!machine.unknown()) continue;
-      due = saturating_add(due, budget(machine).value_or(Duration{}) + ledger_->policy.monitor_period);
+      const Duration wait = budget(machine).value_or(Duration{}) + ledger_->policy.monitor_period;
+      due = saturating_add(due, wait);
     }
     return due;
   }

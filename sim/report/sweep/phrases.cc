@@ -19,7 +19,7 @@ std::string claim_of_runs(const SweepResult& result) {
   const bool has_profile = std::any_of(cells.begin(), cells.end(),
                                        [](const SweepCell& cell) { return !cell.profile.empty(); });
   const std::string bound = percent(interval.high, Bound::upper) + " (95 %) of a run " +
-                            (has_profile ? "under this profile" : "with these faults");
+                            (has_profile ? "under this profile" : "of this scenario");
   const std::string runs = counted(totals.judged(), "run") + ": failure probability ";
   if (totals.violated == 0) return "0 violations in " + runs + "< " + bound;
   return with_commas(totals.violated) + " of " + runs + percent(interval.low, Bound::lower) +

@@ -1,0 +1,154 @@
+#include "sim/scenario/workload_problems.h"
+
+#include <array>
+#include <utility>
+
+#include "sim/check/linearizable.h"
+#include "sim/scenario/programs.h"
+
+namespace ballast {
+namespace {
+
+OperationMix usual_operations(const NodeGroup& group) {
+  const auto serves = [&](Operation o) { return group.algorithm->serves(group.config, o); };
+  return {serves(Operation::read),    serves(Operation::write),   0,
+          serves(Operation::propose), serves(Operation::work),    serves(Operation::delete_),
+          serves(Operation::add),     serves(Operation::enqueue), serves(Operation::dequeue),
+          serves(Operation::acquire), serves(Operation::release)};
+}
+
+class WorkloadValidator {
+ public:
+  WorkloadValidator(Scenario& scenario, const Places& places)
+      : scenario_(scenario), workload_(*scenario.workload), places_(places) {}
+
+  std::vector<Problem> check(const NodeGroup& target) {
+    const std::vector<const NodeGroup*> serving = scenario_.serving_groups(target);
+    if (!serving.empty() && !is_unstarted(*serving.front())) choose_operations(*serving.front());
+    for (const NodeGroup* group : serving) check_operations(*group);
+    check_script();
+    check_prompts();
+    const auto rate_is_zero = [](const auto& arrivals) {
+      if constexpr (requires { arrivals.rate; }) return arrivals.rate.is_zero();
+      return false;
+    };
+    if (std::visit(rate_is_zero, workload_.arrivals)) {
+      wrong("workload.arrivals has a rate of 0; leave the workload out instead");
+    }
+    return std::move(problems_);
+  }
+
+ private:
+  void wrong(Position at, std::string sentence) { problems_.push_back({at, std::move(sentence)}); }
+  void wrong(std::string sentence) { wrong(places_.workload, std::move(sentence)); }
+
+  void choose_operations(const NodeGroup& group) {
+    const OperationMix usual = usual_operations(group);
+    if (workload_.operations.total() == 0) {
+      workload_.operations = usual;
+      if (usual.total() > 0) return;
+      wrong("the workload asks " + in_quotes(workload_.target) + ", but " +
+            std::string(group.algorithm->name) + " serves no requests");
+    } else if (workload_.script && workload_.operations.weights() != usual.weights()) {
+      scenario_.notes.push_back(
+          "workload.operations has no effect: the script lists every request");
+    }
+  }
+
+  void check_operations(const NodeGroup& group) {
+    if (workload_.script) {
+      for (const ScriptedOperation& each : *workload_.script) {
+        check_served("workload.script", each.command().operation, group);
+      }
+      return;
+    }
+    if (is_unstarted(group)) return;
+    const auto weights = workload_.operations.weights();
+    for (std::size_t i = 0; i < weights.size(); ++i) {
+      if (weights[i] != 0) check_served("workload.operations", static_cast<Operation>(i), group);
+    }
+  }
+
+  // Checks that the group serves the operation, and that the linearizability model supports it.
+  void check_served(std::string_view who, Operation operation, const NodeGroup& group) {
+    const AlgorithmInfo& algorithm = *group.algorithm;
+    if (!algorithm.serves(group.config, operation)) {
+      std::vector<std::string_view> served;
+      for (const Operation each : algorithm.operations) {
+        if (algorithm.serves(group.config, each)) served.push_back(name_of(each));
+      }
+      const std::string advice = algorithm.advice(operation);
+      return wrong(std::string(who) + " asks for " + in_quotes(name_of(operation)) + ", which " +
+                   std::string(algorithm.name) + " does not serve; it serves " +
+                   (served.empty() ? "nothing" : one_of(served)) +
+                   (advice.empty() ? "" : "; " + advice));
+    }
+    if (!scenario_.check.linearizable) return;
+    const ModelOption judged = scenario_.check.linearizable->model;
+    const auto model = model_that_knows(std::array{operation});
+    if (knows(model_of(judged), operation) || !model) return;
+    wrong(places_.check, "linearizable judges by the model " + in_quotes(name_of(judged)) +
+                             ", which does not know " + in_quotes(name_of(operation)) + " of " +
+                             std::string(who) + "; the model " + in_quotes(name_of(*model)) +
+                             " does");
+  }
+
+  void check_script() {
+    if (!workload_.script) return;
+    for (const ScriptedOperation& each : *workload_.script) {
+      if (each.client > workload_.clients) {
+        wrong("workload.script names client " + std::to_string(each.client) +
+              "; the workload has " + std::to_string(workload_.clients));
+      }
+      if (each.at > Time{} + scenario_.duration) {
+        wrong("an operation of workload.script begins at " + to_text(each.at - Time{}) +
+              ", after the end of the run at " + to_text(scenario_.duration));
+      }
+    }
+  }
+
+  bool is_sent_prompts(const NodeGroup& group) const {
+    if (group.name == workload_.target) return true;
+    for (const NodeGroup& sender : scenario_.groups) {
+      for (const std::string& member : sender.members) {
+        if (member == group.name && sender.algorithm->use_prompts != nullptr) return true;
+      }
+    }
+    return false;
+  }
+
+  void check_prompts() {
+    if (workload_.inference && workload_.fan_out > 1) {
+      wrong("workload.inference needs a fan_out of 1");
+    }
+    for (const NodeGroup& group : scenario_.groups) {
+      const std::string runs =
+          "nodes." + group.name + " runs " + std::string(group.algorithm->name);
+      if (group.algorithm->use_prompts != nullptr) {
+        std::any config = group.config;
+        if (workload_.inference || group.algorithm->use_prompts(config, nullptr)) continue;
+        wrong(group.at, runs +
+                            ", which needs prompts; give the workload \"inference\": "
+                            "{\"prompt\": 500, \"answer\": 200}");
+      } else if (workload_.inference && is_sent_prompts(group)) {
+        wrong(group.at, runs +
+                            ", which cannot serve the prompts of workload.inference; see "
+                            "\"ballast list algorithms\"");
+      }
+    }
+  }
+
+  Scenario& scenario_;
+  Workload& workload_;
+  const Places& places_;
+  std::vector<Problem> problems_;
+};
+
+}  // namespace
+
+std::vector<Problem> workload_problems(Scenario& scenario, const NodeGroup& target,
+                                       const Places& places) {
+  return WorkloadValidator(scenario, places).check(target);
+}
+
+}  // namespace ballast

@@ -1,0 +1,14 @@
+// Checks the workload against the nodes that answer it: its operations, its script, and its prompts
+// (Hook::use_prompts).
+#pragma once
+
+#include "sim/scenario/cross_validation.h"
+
+namespace ballast {
+
+// Also gives a workload without operations those that the nodes serve. REQUIRES a workload that
+// asks `target`.
+std::vector<Problem> workload_problems(Scenario& scenario, const NodeGroup& target,
+                                       const Places& places);
+
+}  // namespace ballast
