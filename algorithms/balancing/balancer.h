@@ -108,6 +108,9 @@ struct BalancerConfig {
   static std::string misfit_member(const AlgorithmInfo& member);
   std::string misfit_with(std::size_t endpoints) const;
   bool can_reach(std::size_t goal) const {
+    // In a panic, all endpoints count as up.
+    if (static_cast<BalancerGoal>(goal) == BalancerGoal::nobody_up)
+      return panic_threshold.is_zero();
     return retries > 0 || static_cast<BalancerGoal>(goal) != BalancerGoal::request_retried;
   }
   void notes(const Peers& peers, Notes notes) const;

@@ -164,6 +164,7 @@ void Endpoint::on_timer(Timer timer, Step<Endpoint>& step) {
 // --- Work ----------------------------------------------------------------------------------------
 
 void Endpoint::take(Job& job, Step<Endpoint>& step) {
+  step.reach(Goal::job_arrived);
   if (metered_) {
     job.arrived = now_;
     job.in_flight = static_cast<std::uint32_t>(in_flight() + 1);

@@ -22,6 +22,7 @@
 #include "algorithms/balancing/stopwatch.h"
 #include "sim/base/distribution.h"
 #include "sim/base/ring.h"
+#include "sim/protocol/goal.h"
 #include "sim/protocol/notes.h"
 #include "sim/protocol/peers.h"
 #include "sim/protocol/step.h"
@@ -207,6 +208,10 @@ class Endpoint {
   static constexpr std::string_view summary =
       "A server behind a balancer: one queue, a service-time law, a limit of concurrency.";
   static constexpr std::array operations{Operation::work};
+  enum class Goal : std::uint8_t { job_arrived };
+  static constexpr std::array goals = {GoalInfo{
+      "job_arrived", "A job arrived at an endpoint.",
+      "no job arrived at any endpoint; it needs a workload, or a balancer that routes to it"}};
 
   explicit Endpoint(Config config);
 

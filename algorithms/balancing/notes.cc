@@ -3,6 +3,8 @@
 
 #include "algorithms/balancing/balancer.h"
 #include "algorithms/balancing/endpoint.h"
+#include "sim/base/mean.h"
+#include "sim/base/text.h"
 
 namespace ballast::balancing {
 namespace {
@@ -45,12 +47,30 @@ void note_outlier(const OutlierOptions& outlier, const Notes& notes) {
     notes.unused({"min_endpoints"}, "deviations and failure_share are 0");
 }
 
+// Such a balancer fails most requests, and nothing else in the output would name the cause.
+void note_short_timeout(const BalancerConfig& config, const Peers& peers, const Notes& notes) {
+  const std::string is = "is " + to_text(config.timeout);
+  if (peers.has_prompts && config.timeout == BalancerConfig{}.timeout) {
+    return notes.add("timeout", is + " for a whole answer; a language model often needs longer");
+  }
+  std::optional<Duration> fastest;
+  for (const PeerGroup& group : peers.groups) {
+    const auto* endpoint = group.options<EndpointConfig>();
+    if (endpoint == nullptr) continue;
+    if (!endpoint->kinds.empty()) return;
+    fastest = std::min(fastest.value_or(Duration::max()), mean_of(endpoint->service));
+  }
+  if (fastest > config.timeout)
+    notes.add("timeout", is + ", less than the mean service time of every endpoint");
+}
+
 }  // namespace
 
 void BalancerConfig::notes(const Peers& peers, Notes notes) const {
   note_policy(policy, notes);
   note_weights(*this, notes);
   note_retries(*this, notes);
+  note_short_timeout(*this, peers, notes);
   if (outlier) note_outlier(*outlier, notes.within("outlier", *outlier));
   if (peers.has_detector)
     notes.unused({"probe_failures"}, "the scenario's failure_detector judges the endpoints");
@@ -63,7 +83,7 @@ void ReportOptions::notes(Notes notes) const {
   if (when != ReportWhen::periodic) notes.unused({"interval"}, "when is not periodic");
 }
 
-void EndpointConfig::notes(const Peers&, Notes notes) const {
+void EndpointConfig::notes(const Peers& peers, Notes notes) const {
   if (!kinds.empty()) notes.unused({"service"}, "each of the kinds has its own service time");
   if (discipline == Discipline::processor_sharing) {
     notes.unused({"max_wait"}, "no request waits under processor_sharing");
@@ -71,10 +91,12 @@ void EndpointConfig::notes(const Peers&, Notes notes) const {
     notes.unused({"max_wait", "discipline"}, "queue_limit is 0, so no request waits");
   }
   for (std::size_t i = 0; i < illnesses.size(); ++i) {
+    const std::string illness = "illnesses." + std::to_string(i);
+    notes.unless_before(illness, illnesses[i].from, peers.duration);
     if (illnesses[i].kind == Illness::slow) continue;
-    notes.within("illnesses." + std::to_string(i), illnesses[i])
-        .unused({"factor"}, "the kind is not slow");
+    notes.within(illness, illnesses[i]).unused({"factor"}, "the kind is not slow");
   }
+  if (drain) notes.unless_before("drain", drain->from, peers.duration);
   if (reports) reports->notes(notes.within("reports", *reports));
 }
 

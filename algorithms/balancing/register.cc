@@ -14,7 +14,8 @@ namespace {
 const Register<Balancer, Hook::inactivity_timeout, Hook::misfit_with, Hook::goals, Hook::can_reach,
                Hook::use_prompts, Hook::notes, Hook::misfit_member, Hook::longest_round_trip>
     registered_balancer;
-const Register<Endpoint, Hook::problem, Hook::capacity, Hook::notes> registered_endpoint;
+const Register<Endpoint, Hook::problem, Hook::capacity, Hook::notes, Hook::goals>
+    registered_endpoint;
 
 // Lists each endpoint's share of the hash ring, or only the extremes if there are many endpoints.
 std::string ring_remark(const std::any& given, std::span<const NodeId> endpoints) {

@@ -92,6 +92,7 @@ void MonitorConfig::notes(const Peers& peers, Notes notes) const {
     notes.unused({"scrape_timeout"}, "a scrape waits for at most half of the interval");
   }
   if (monitors.size() == 1) notes.unused({"peer_timeout"}, "the group has only one monitor");
+  if (pager && rules.empty()) notes.add("rules", "is empty, so nothing is paged");
   if (!pager) notes.unused({"route", "retry_interval"}, "no group runs pager, so nothing is paged");
 }
 

@@ -146,6 +146,15 @@ std::string ControllerConfig::connect(const Peers& peers) {
   return {};
 }
 
+void StoreConfig::notes(const Peers& peers, Notes notes) const {
+  for (std::size_t i = 0; i < services.size(); ++i) {
+    for (std::size_t j = 0; j < services[i].updates.size(); ++j) {
+      notes.unless_before("services." + std::to_string(i) + ".updates." + std::to_string(j),
+                          services[i].updates[j].at, peers.duration);
+    }
+  }
+}
+
 void WorkerConfig::notes(const Peers&, Notes notes) const {
   bool crashes = false;
   for (const Service& service : services) crashes = crashes || !service.crashes_after.empty();

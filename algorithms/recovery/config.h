@@ -84,6 +84,7 @@ struct StoreConfig {
   bool has_workers = false;
 
   std::string connect(const Peers& peers);
+  void notes(const Peers& peers, Notes notes) const;
 
   static constexpr std::string_view name = "cluster_store";
   static constexpr auto fields = Fields{
@@ -170,33 +171,41 @@ struct ControllerConfig {
             "How often the controller reads the leases and asks the failure_detector, if any. Must "
             "exceed a round trip to the store.")
           .at_least(shortest_ns)
-          .at_most(longest_ns),
+          .at_most(longest_ns)
+          .group_wide(),
       field("grace", &ControllerConfig::grace,
             "A machine is unknown if no renewal was seen for longer than this.")
           .at_least(shortest_ns)
-          .at_most(longest_ns),
+          .at_most(longest_ns)
+          .group_wide(),
       field("startup_grace", &ControllerConfig::startup_grace,
             "The same for a machine that has not yet renewed its lease.")
           .at_least(shortest_ns)
-          .at_most(longest_ns),
+          .at_most(longest_ns)
+          .group_wide(),
       field("toleration", &ControllerConfig::toleration,
             "How long a machine is unknown before it is evicted.")
           .at_least(0)
-          .at_most(longest_ns),
+          .at_most(longest_ns)
+          .group_wide(),
       field("eviction_interval", &ControllerConfig::eviction_interval,
             "The least time between the evictions of two machines of one zone.")
           .at_least(shortest_ns)
-          .at_most(longest_ns),
+          .at_most(longest_ns)
+          .group_wide(),
       field("slow_eviction_interval", &ControllerConfig::slow_eviction_interval,
             "The same in a large, unhealthy zone. A small, unhealthy zone has no evictions.")
           .at_least(shortest_ns)
-          .at_most(longest_ns),
+          .at_most(longest_ns)
+          .group_wide(),
       field("unhealthy_percent", &ControllerConfig::unhealthy_percent,
             "A zone is unhealthy if this share of its machines is unknown: at least three, but not "
             "all.")
-          .at_most(100),
+          .at_most(100)
+          .group_wide(),
       field("large_zone", &ControllerConfig::large_zone,
-            "A zone with more machines than this is large."),
+            "A zone with more machines than this is large.")
+          .group_wide(),
       field("directory", &ControllerConfig::directory,
             "A group that serves administer, such as a shard_directory. The controller removes "
             "evicted machines from it, and adds them when they return. Empty for none."),

@@ -7,7 +7,7 @@
 namespace ballast::recovery {
 namespace {
 
-const Register<Store, Hook::goals, Hook::connect> registered_store;
+const Register<Store, Hook::goals, Hook::connect, Hook::notes> registered_store;
 const Register<Worker, Hook::inactivity_timeout, Hook::connect, Hook::notes> registered_worker;
 const Register<Controller, Hook::inactivity_timeout, Hook::connect, Hook::notes>
     registered_controller;

@@ -133,10 +133,21 @@ ExitCode code_of(history::Holds answer) {
   return ExitCode::inconclusive;
 }
 
+// A store that fails every read is consistent, whatever it does with the writes.
+bool only_writes_succeeded(const history::History& history) {
+  return history.failed_reads > 0 &&
+         std::all_of(history.operations.begin(), history.operations.end(),
+                     [](const history::RecordedOperation& each) {
+                       return !each.known() || each.action == history::Action::write ||
+                              each.action == history::Action::append;
+                     });
+}
+
 // A history without a successful operation must not pass: the path may be wrong, or the clients may
 // never have connected.
-ExitCode say_nothing_to_judge(const std::string& file, Format format, std::size_t operations) {
-  const std::string why = file + " has no operation that " +
+ExitCode say_nothing_to_judge(const std::string& file, Format format, std::size_t operations,
+                              std::string_view kind = "operation") {
+  const std::string why = file + " has no " + std::string(kind) + " that " +
                           (operations == 0 ? "may have happened" : "succeeded") +
                           ": nothing was judged";
   std::string shown = "unknown: " + why + "\n";
@@ -263,6 +274,9 @@ ExitCode execute(const CheckCommand& command, const std::string&) {
                   });
   if (!succeeded && worst_of(all) == history::Holds::yes) {
     return say_nothing_to_judge(file, command.format, read->operations.size());
+  }
+  if (only_writes_succeeded(*read) && worst_of(all) == history::Holds::yes) {
+    return say_nothing_to_judge(file, command.format, read->operations.size(), "read");
   }
   if (!command.html.empty()) write_files({page_file(command, history::as_html(page))}, {file});
   std::string shown = command.format == Format::json ? in_json(all) : "";

@@ -186,6 +186,11 @@ std::string present(const Scenario& scenario, const RunOutcome& outcome, const S
     if (outcome.invoked > 0) text += labelled("operations", operations(outcome, latency));
     if (latency.requests > 0) text += labelled("latency", in_words(latency));
     if (latency.failed > 0) text += labelled("", std::string(failures_count));
+    if (const std::uint64_t ended = outcome.fail + outcome.info; latency.failed > ended) {
+      text +=
+          labelled("", "the failures include " + counted(latency.failed - ended, "open request") +
+                           " older than the slowest answer");
+    }
     if (outcome.statistics) {
       std::string_view label = "  statistics   ";
       for (const std::string& each : in_words(*outcome.statistics)) {

@@ -217,6 +217,11 @@ std::optional<Profile> find_profile(std::string_view name) {
   return std::nullopt;
 }
 
+bool adds_liveness(const Profile& profile, const Scenario& s) {
+  return s.workload && profile.liveness > 0 && !s.check.liveness &&
+         !s.check.excepts(Liveness::name);
+}
+
 Scenario with_random_faults(const Scenario& scenario, const Profile& profile, std::uint64_t seed) {
   Scenario s = scenario;
   s.seed = seed;
@@ -249,7 +254,7 @@ Scenario with_random_faults(const Scenario& scenario, const Profile& profile, st
   if (!s.workload && profile.liveness > 0 && s.groups.front().algorithm->operations.empty()) {
     add_quiet_period(s, scenario.faults.size());
   }
-  if (s.workload && profile.liveness > 0 && !s.check.liveness && !s.check.excepts(Liveness::name)) {
+  if (adds_liveness(profile, s)) {
     s.check.liveness = Liveness{};
     s.check.liveness->patience = profile.liveness;
     s.check.liveness->optional = s.until || s.workload->is_finite();

@@ -22,4 +22,7 @@ std::optional<Profile> find_profile(std::string_view name);
 // check in place of the progress check, because random faults need not end.
 Scenario with_random_faults(const Scenario& scenario, const Profile& profile, std::uint64_t seed);
 
+// Whether with_random_faults() adds the check liveness, which then replaces the check progress.
+bool adds_liveness(const Profile& profile, const Scenario& scenario);
+
 }  // namespace ballast

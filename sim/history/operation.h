@@ -104,7 +104,8 @@ struct History {
   // the default. Objects without an entry start empty.
   std::vector<Word> initial;
   std::vector<Remark> remarks;
-  std::uint32_t events = 0;  // calls and returns
+  std::uint32_t events = 0;        // calls and returns
+  std::uint32_t failed_reads = 0;  // they are not among the operations
   TimeUnit unit = TimeUnit::nanosecond;
   bool one_instant = false;  // all times are equal, so all operations overlap
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/base/text.h"
+
 namespace ballast {
 
 Notes::Notes(std::vector<SettingNote>& out, ChangedFields changed)
@@ -13,6 +15,12 @@ void Notes::unused(std::initializer_list<std::string_view> options, std::string_
     if (std::count(options.begin(), options.end(), field->name) == 0) continue;
     add(field->name, "has no effect: " + std::string(why));
   }
+}
+
+void Notes::unless_before(std::string_view setting, Duration at, Duration duration) const {
+  if (at < duration) return;
+  add(setting,
+      "has no effect: it begins at " + to_text(at) + ", and the duration is " + to_text(duration));
 }
 
 void Notes::add(std::string_view setting, std::string predicate) const {

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "sim/base/describe.h"
+#include "sim/base/time.h"
 
 namespace ballast {
 
@@ -32,6 +33,8 @@ class Notes {
 
   // Notes each of these options that differs from its default. `why` also names a remedy, if any.
   void unused(std::initializer_list<std::string_view> options, std::string_view why) const;
+  // Notes a setting that begins at `at`, if the scenario's duration is over by then.
+  void unless_before(std::string_view setting, Duration at, Duration duration) const;
   // Notes a setting whatever its value.
   void add(std::string_view setting, std::string predicate) const;
 

@@ -45,6 +45,7 @@ struct Peers {
   std::vector<PeerGroup> groups;
   std::size_t own_index = 0;
   // The following are set for Hook::notes only.
+  Duration duration = Duration::max();      // of the scenario
   bool has_detector = false;                // the scenario has a failure_detector
   bool has_prompts = false;                 // the workload sends prompts
   std::vector<Operation> never_asked = {};  // no client or group asks the own group for these

@@ -183,7 +183,7 @@ class LivenessCheck final : public RunCheck {
     const bool waiting = open > 0 && asks_until_answered(*run_.scenario.workload);
     if (begun_ == 0 && !waiting) {
       return undecided("no operation was begun after the healing at " + to_text(healed_) +
-                           "; let the workload go on after the duration",
+                           "; this check needs arrivals without a script or a stop",
                        spec_.optional);
     }
     if (deadline.too_few(begun_)) {

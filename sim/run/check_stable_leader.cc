@@ -23,7 +23,7 @@ class StableLeaderCheck final : public RunCheck {
     const Time elected = run_.observer.leadership().since();
     if (elected < now && now - elected >= tenure_) last_stable_ = now;
     const Time since = std::max(quorum_.since(), last_stable_);
-    if (now - since <= limit_) return;
+    if (now - since <= limit_ || is_leaderless()) return;
     raise(Sentence("a quorum of the voters has been up and connected since {}, but no leader was "
                    "in office for {} after {}; there were {} elections in the run",
                    quorum_.since(), tenure_, since, run_.observer.elections()),
@@ -32,14 +32,19 @@ class StableLeaderCheck final : public RunCheck {
 
   void finish() override {
     if (last_stable_ != Time{}) return;
-    undecided("no leader was in office for " + to_text(tenure_) +
-              ", but no connected quorum lasted for the limit of " + to_text(limit_) +
+    if (is_leaderless()) return undecided("the nodes answer without electing a leader");
+    undecided("the run ended before a leader was in office for " + to_text(tenure_) +
+              ", and before a connected quorum had lasted for the limit of " + to_text(limit_) +
               "; raise \"duration\", or lower \"lasts\" or \"patience\"");
   }
 
   void report() override { tally(last_stable_ != Time{}); }
 
  private:
+  bool is_leaderless() const {
+    return run_.observer.elections() == 0 && run_.observer.history().ended(Completion::ok) > 0;
+  }
+
   Duration tenure_;
   Duration limit_;
   ConnectedQuorum quorum_;

@@ -1,47 +1,53 @@
 #include "sim/run/connected_quorum.h"
 
 #include <algorithm>
+#include <span>
 #include <vector>
 
 namespace ballast {
 namespace {
 
-// Searches by backtracking for a fully connected quorum of at least `least` nodes that contains
-// `chosen`. Groups are small.
-bool extends(const std::vector<NodeId>& candidates, std::size_t from, std::vector<NodeId>& chosen,
-             std::size_t least, const Electorate& voters, const Network& network) {
-  if (chosen.size() >= least && voters.can_go_on(chosen)) return true;
-  const std::size_t missing = least > chosen.size() ? least - chosen.size() : 1;
-  for (std::size_t i = from; i + missing <= candidates.size(); ++i) {
-    const NodeId node = candidates[i];
-    const bool fits = std::all_of(chosen.begin(), chosen.end(), [&](NodeId other) {
-      return !network.is_cut(node, other) && !network.is_cut(other, node);
-    });
-    if (!fits) continue;
-    chosen.push_back(node);
-    if (extends(candidates, i + 1, chosen, least, voters, network)) return true;
-    chosen.pop_back();
-  }
-  return false;
+bool are_connected(NodeId a, NodeId b, const Network& network) {
+  return !network.is_cut(a, b) && !network.is_cut(b, a);
 }
 
-bool has_connected_quorum(const Scenario& scenario, const World& world, const Electorate& voters) {
-  const NodeGroup& group = scenario.groups.front();
+bool has_quorums(const std::vector<NodeId>& nodes, std::span<const Electorate> voters) {
+  return std::all_of(voters.begin(), voters.end(),
+                     [&](const Electorate& group) { return group.can_go_on(nodes); });
+}
+
+// Searches by backtracking for fully connected quorums among the nodes. The first `chosen` of them
+// are fixed, and connected to all others.
+bool holds_connected_quorums(std::vector<NodeId> nodes, std::size_t chosen,
+                             std::span<const Electorate> voters, const Network& network) {
+  if (!has_quorums(nodes, voters)) return false;
+  for (; chosen < nodes.size(); ++chosen) {
+    const NodeId next = nodes[chosen];
+    const auto is_apart = [&](NodeId other) {
+      return other != next && !are_connected(next, other, network);
+    };
+    if (std::none_of(nodes.begin(), nodes.end(), is_apart)) continue;
+    std::vector<NodeId> with_next = nodes;
+    std::erase_if(with_next, is_apart);
+    std::erase(nodes, next);
+    return holds_connected_quorums(std::move(with_next), chosen + 1, voters, network) ||
+           holds_connected_quorums(std::move(nodes), chosen, voters, network);
+  }
+  return true;
+}
+
+bool has_connected_quorum(const Scenario& scenario, const World& world,
+                          std::span<const Electorate> voters) {
   const auto works = [&](NodeId node) {
     return world.is_up(node) && !world.is_paused(node) && world.process(node).remembers();
   };
-  const Network& network = world.network();
   for (std::uint32_t c = scenario.server_count() + 1; c <= world.node_count(); ++c) {
-    const NodeId client{c};
-    if (!works(client)) continue;
-    std::vector<NodeId> candidates;
-    for (std::uint32_t n = 1; n <= group.count; ++n) {
-      const bool reached = !network.is_cut(client, {n}) && !network.is_cut({n}, client);
-      if (works({n}) && reached) candidates.push_back({n});
+    if (!works({c})) continue;
+    std::vector<NodeId> reached;
+    for (std::uint32_t n = 1; n <= scenario.server_count(); ++n) {
+      if (works({n}) && are_connected({c}, {n}, world.network())) reached.push_back({n});
     }
-    std::vector<NodeId> chosen;
-    if (!voters.can_go_on(candidates)) continue;
-    if (extends(candidates, 0, chosen, voters.fewest(), voters, network)) return true;
+    if (holds_connected_quorums(std::move(reached), 0, voters, world.network())) return true;
   }
   return false;
 }
@@ -52,7 +58,9 @@ bool ConnectedQuorum::update(const RunContext& run) {
   const std::uint64_t invoked = run.observer.history().invoked();
   if (run.observer.changes() != seen_changes_) {
     seen_changes_ = run.observer.changes();
-    exists_ = has_connected_quorum(run.scenario, run.world, run.observer.voters().front());
+    const std::span voters(run.observer.voters());  // the clients come last
+    exists_ =
+        has_connected_quorum(run.scenario, run.world, voters.first(run.scenario.groups.size()));
     since_ = run.world.now();
     invoked_before_ = invoked;
   }

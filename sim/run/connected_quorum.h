@@ -7,8 +7,8 @@
 
 namespace ballast {
 
-// A connected quorum is a quorum of the first group's voters that are up, are not paused, and can
-// exchange messages with each other and with one client.
+// A connected quorum is a quorum of the voters of each group. Its nodes are up, are not paused, and
+// can exchange messages with each other and with one client.
 class ConnectedQuorum {
  public:
   // Returns whether a connected quorum exists. Call this after every event.

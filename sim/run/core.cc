@@ -36,6 +36,15 @@ std::string why_no_core(const NodeGroup& group, const std::vector<NodeId>& able,
          "\" have kept their state: too few to recover the others";
 }
 
+// Whether requests are forwarded to the group by nodes that cannot tell which members work.
+bool is_asked_blindly(const Scenario& scenario, const NodeGroup& group) {
+  return scenario.detector.algorithm == nullptr &&
+         std::any_of(scenario.groups.begin(), scenario.groups.end(), [&](const NodeGroup& other) {
+           return other.algorithm->forwards &&
+                  std::count(other.members.begin(), other.members.end(), group.name) > 0;
+         });
+}
+
 // Adds the reserves through which nodes of the core reach each other, and then their routers.
 void add_routers(Core& core, const Network& network) {
   const auto add = [&](NodeId, NodeId router) {
@@ -66,7 +75,12 @@ Core choose_core(const Scenario& scenario, const World& world,
     }
     core.why_none = why_no_core(group, able, world, voters[g]);
     if (!core.why_none.empty()) return core;
-    const std::size_t fewest = voters[g].fewest();
+    const std::size_t fewest = is_asked_blindly(scenario, group) ? group.count : voters[g].fewest();
+    if (able.size() < fewest) {
+      core.why_none = "a node of " + in_quotes(group.name) +
+                      " has a damaged disk, and without a failure_detector it still gets requests";
+      return core;
+    }
     const std::size_t size = fewest + random.below(able.size() - fewest + 1);
     for (std::size_t i = 0; i < size; ++i) {
       std::swap(able[i], able[i + random.below(able.size() - i)]);

@@ -16,16 +16,17 @@ std::vector<GoalTally> count_goals(const Scenario& scenario, const World& world)
   for (const NodeGroup& group : scenario.groups) {
     if (std::find(seen.begin(), seen.end(), group.algorithm) != seen.end()) continue;
     seen.push_back(group.algorithm);
-    const bool demanded =
-        !scenario.workload ||
+    const bool is_asked =
         std::any_of(scenario.groups.begin(), scenario.groups.end(), [&](const NodeGroup& other) {
           return other.algorithm == group.algorithm && scenario.gets_workload(other);
         });
+    // The few requests of a script, or of a workload that stops, cannot reach every goal.
+    const bool demanded = !scenario.workload || (is_asked && !scenario.workload->is_finite());
     const std::uint64_t open = group.algorithm->open_goals(group.config);
     for (std::size_t goal = 0; goal < group.algorithm->goals.size(); ++goal) {
       const GoalInfo& info = group.algorithm->goals[goal];
       const bool lacks_operation =
-          demanded && info.needs && std::count(asked.begin(), asked.end(), *info.needs) == 0;
+          is_asked && info.needs && std::count(asked.begin(), asked.end(), *info.needs) == 0;
       GoalTally tally{group.algorithm->name,
                       info.name,
                       0,

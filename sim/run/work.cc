@@ -76,10 +76,14 @@ void judge_operations(const Workload& workload, RunOutcome& outcome) {
     const OperationTally& tally = outcome.operations[static_cast<std::size_t>(operation)];
     if (tally.ok > 0) continue;
     const std::string name(name_of(operation));
-    outcome.lack(tally.invoked > 0
-                     ? "no " + name + " succeeded, of " + with_commas(tally.invoked) +
-                           " that were asked for"
-                     : "no " + name + " was asked for; raise its weight, the rate or the duration");
+    if (tally.invoked > 0) {
+      outcome.lack("no " + name + " succeeded, of " + with_commas(tally.invoked) + " asked for");
+    } else if (outcome.cut_short) {
+      outcome.lack("no " + name + " was asked for before the run was cut short at " +
+                   to_text(outcome.ended));
+    } else {
+      outcome.lack("no " + name + " was asked for; raise its weight, the rate or the duration");
+    }
   }
 }
 
@@ -90,20 +94,34 @@ void judge_services(RunOutcome& outcome) {
   }
 }
 
+// A check that the user has named, and that says why it could not decide, needs another run.
+void judge_named_checks(const std::vector<std::string>& names, RunOutcome& outcome) {
+  for (const CheckTally& tally : outcome.checks) {
+    if (tally.decided > 0 || tally.why_undecided.empty()) continue;
+    if (std::count(names.begin(), names.end(), tally.property) == 0) continue;
+    outcome.lack(tally.property + ": " + tally.why_undecided);
+  }
+}
+
 void judge_checks(const Scenario& scenario, RunOutcome& outcome) {
+  const bool named = scenario.check.selects_safety_checks();
+  if (std::any_of(outcome.checks.begin(), outcome.checks.end(),
+                  [](const CheckTally& tally) { return tally.decided > 0; })) {
+    // Random faults may keep a check from deciding in every run, such as one of objectives.
+    if (named && !scenario.has_random_faults) judge_named_checks(*scenario.check.safety, outcome);
+    return;
+  }
   std::string reasons;
   for (const CheckTally& tally : outcome.checks) {
-    if (tally.decided > 0) return;
     if (!tally.why_undecided.empty()) reasons += "; " + tally.property + ": " + tally.why_undecided;
   }
-  const bool named = scenario.check.selects_safety_checks();
   // A job has no result that could be wrong, so a plain queue has shown its work by serving jobs.
   if (!named && scenario.workload &&
       operations_of(*scenario.workload) == std::vector{Operation::work})
     return;
   if (reasons.empty()) {
     reasons = named ? "; name checks that concern these algorithms, or leave out \"check\""
-                    : "; the nodes must state facts that a check judges, for longer";
+                    : "; the nodes stated no fact that a check judges";
   }
   outcome.lack("no check decided anything" + reasons);
 }

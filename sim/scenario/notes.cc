@@ -57,6 +57,7 @@ bool is_never_called(const Scenario& s, const NodeGroup& group) {
 
 Peers peers_for_notes(const Scenario& s, const NodeGroup& group) {
   Peers peers = s.peers_of(group);
+  peers.duration = s.duration;
   peers.has_detector = s.detector.algorithm != nullptr;
   peers.has_prompts = s.workload && s.workload->inference;
   if (!peers.own().gets_workload || is_named_by_another(s, group)) return peers;
@@ -361,8 +362,9 @@ class IdleFault {
  public:
   explicit IdleFault(const Scenario& s) : s_(s) {}
 
-  std::string why(const FaultAction& action) const {
-    return action.visit([&](const auto& each) { return of(each); });
+  std::string why(const Fault& fault) {
+    begins_ = fault.at;
+    return fault.action.visit([&](const auto& each) { return of(each); });
   }
 
  private:
@@ -397,6 +399,8 @@ class IdleFault {
   std::string of(const RateChange& change) const {
     if (!may_hit_client(change.clients)) return "it names no client";
     const Workload& workload = *s_.workload;
+    if (workload.stop && begins_ >= Time{} + *workload.stop)
+      return "the workload has stopped by then";
     if (workload.script) return "workload.script fixes the time of every request";
     if (const std::string_view recording = RecordedRequests::of(workload).setting;
         !recording.empty()) {
@@ -444,13 +448,14 @@ class IdleFault {
 
   const Scenario& s_;
   const std::vector<Group> groups_ = s_.named_groups();
+  Time begins_;  // at the earliest
 };
 
 void note_faults(const Scenario& s, const Notes& notes) {
-  const IdleFault idle(s);
+  IdleFault idle(s);
   for (std::size_t i = 0; i < s.faults.size(); ++i) {
     const FaultAction& action = s.faults[i].action;
-    const std::string why = idle.why(action);
+    const std::string why = idle.why(s.faults[i]);
     if (!why.empty())
       notes.add("faults." + std::to_string(i) + "." + std::string(name_of(action)),
                 "has no effect: " + why);

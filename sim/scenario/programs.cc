@@ -82,6 +82,8 @@ std::string directory_of(const Value& group, const std::string& file) {
   const Value* given = group.find("directory");
   const std::string path = given == nullptr ? "." : given->text;
   const std::string& command = group.find("program")->text;
+  // A typed program, whose position has no line, runs here and never beside a stranger's file.
+  if (path == start_directory && given->at.line == 0) return ".";
   if ((path + "/").starts_with(std::string(start_directory) + "/")) {
     return relocated(path.substr(std::min(start_directory.size() + 1, path.size())), command, file);
   }
@@ -145,7 +147,7 @@ void replace_launch(Value& group, const foreign::Launch& launch) {
 }
 
 // Finds the swept program that stands for the program of a recorded group: by the name of the
-// scenario, by the directory, and then by the name of the group and by the command. Returns null if
+// scenario, or by the directory and the command; the name of the group breaks ties. Returns null if
 // the group belongs to another program, whose directory exists here too.
 const foreign::Launch* counterpart(const Value& group, const std::string& scenario_name,
                                    const std::string& file, const std::vector<Scenario>& swept) {
@@ -160,7 +162,7 @@ const foreign::Launch* counterpart(const Value& group, const std::string& scenar
       const std::array match{
           scenario.name == scenario_name, fs::equivalent(launch.directory, directory, ignored),
           candidate.name == group.key, launch.command == group.find("program")->text};
-      if (!match[0] && !match[1] && !directory.empty()) continue;
+      if (!match[0] && !(match[1] && match[3]) && !directory.empty()) continue;
       if (best != nullptr && match <= best_match) continue;
       best = &launch;
       best_match = match;
@@ -237,7 +239,7 @@ std::string adopt_programs(Value& recorded, const std::string& file,
     const foreign::Launch* launch = counterpart(*group, name, file, swept);
     if (launch == nullptr) {
       return "no scenario of this sweep has its program, " +
-             in_quotes(group->find("program")->text);
+             in_quotes(group->find("program")->text) + " in " + visible(directory_of(*group, file));
     }
     replace_launch(*group, *launch);
   }

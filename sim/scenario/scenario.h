@@ -250,7 +250,7 @@ struct Availability {
   std::uint32_t patience = 50;
   static constexpr std::string_view name = "availability";
   static constexpr std::string_view doc =
-      "Liveness during faults: while a quorum of the first group's voters is up, and its members "
+      "Liveness during faults: while a quorum of each group's voters is up, and its members "
       "and some client all reach each other, the time between answered operations stays within a "
       "limit.";
   static constexpr auto fields =
@@ -265,7 +265,7 @@ struct StableLeader {
   std::uint32_t patience = 50;
   static constexpr std::string_view name = "stable_leader";
   static constexpr std::string_view doc =
-      "Liveness during faults: while a quorum of the first group's voters is up, and its members "
+      "Liveness during faults: while a quorum of each group's voters is up, and its members "
       "and some client all reach each other, the time without a stable leader stays within a "
       "limit.";
   static constexpr auto fields =

@@ -208,6 +208,10 @@ class Check(Case):
             report = json.loads(self.check(text, "--format", "json", code=2).stdout)
             self.assertEqual((report["verdict"], report["operations"]), ("unknown", 0))
         self.assertIn("nothing was judged", self.check("", model="list-append", code=2).stdout)
+        written = failed.replace('"fail"', '"ok"')
+        self.check(written)
+        unread = written + failed.replace('"write","value":1', '"read"')
+        self.assertIn("has no read that succeeded", self.check(unread, code=2).stdout)
 
     def test_what_cannot_be_read_says_what_to_do(self):
         for begin, advice in ((b"\x1f\x8b\x08\x00", "unpack it with gzip -d"),

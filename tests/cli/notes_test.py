@@ -62,7 +62,7 @@ BALANCER = changed(cluster("balancer", 1, b={"algorithm": "endpoint", "count": 4
 INFERENCE = changed(cluster("inference_server", 1), {
     "workload.inference": {"answer": 10}, "workload.arrivals.poisson": "10/s", "faults": []})
 ROUTER = changed(BALANCER, {"nodes.b": {"algorithm": "inference_server", "count": 4},
-                            "workload.inference": {"answer": 10}})
+                            "workload.inference": {"answer": 10}, ".timeout": "1m"})
 DETECTOR = {"name": "x", "duration": "20s", "faults": [{"at": "3s", "crash": 1, "for": "9s"}]}
 HEARTBEAT = changed(DETECTOR, {"nodes.a": {"algorithm": "heartbeat", "count": 3}})
 SWIM = changed(DETECTOR, {"nodes.a": {"algorithm": "swim", "count": 5}})
@@ -159,6 +159,7 @@ UNUSED = [
     (cluster("paxos"), {}, {"workload.keys": 5, ".unsafe_quorums": True}),
     (ENDPOINT, {}, {"workload.retry_after": "1ms", "workload.retry_budget": "1%",
                     "disk.flush": "1s", "nodes.a.disk.flush": "1s"}),
+    (ENDPOINT, {".illnesses": []}, {".illnesses.0": {"kind": "slow", "from": "50s"}}),
     (RAFT, {"expect.verdict": "held"}, {"expect.property": "agreement"}),
     (RAFT, {"network.links": []}, {"network.links.0": {"from": 1, "to": 2}}),
     (RAFT, {"network.messages": []},
@@ -173,6 +174,7 @@ UNUSED = [
 IDLE_FAULTS = [
     (RAFT, SCRIPT, {"rate": 10}), (RAFT, REPLAY, {"rate": 10}), (INFERENCE, TRACE, {"rate": 10}),
     (RAFT, {"workload.arrivals": {"closed": 1}}, {"rate": 10}),
+    (RAFT, {"workload.start": "0s", "workload.stop": "100ms"}, {"rate": 10}),
     (RAFT, {}, {"rate": {"clients": 2}}), (RAFT, {}, {"double_submit": 0}),
     (STORE, {}, {"administer": {"nodes": 2, "what": "remove", "who": 3}}),
     (BALANCER, {}, {"slow_disk": "b"}), (BALANCER, {}, {"disk_full": "all"}),
@@ -220,6 +222,16 @@ class NotesAreTrue(NotesCase):
         given = changed(BALANCER, {".per_try_timeout": "2s"})
         self.assertEqual(self.noted(given), [full(".per_try_timeout")])
         self.assertEqual(self.history(given), self.history(BALANCER))
+
+    def test_a_setting_that_spoils_the_run_or_comes_too_late_has_a_note(self):
+        late = {"tasks": 1, "updates": [{"at": "5h", "tasks": 2}]}
+        for scenario, settings, setting in [
+                (BALANCER, {"nodes.b.config.service": "2s"}, ".timeout"),
+                (ROUTER, {".timeout": "1s"}, ".timeout"), (PAGED, {".rules": []}, ".rules"),
+                (ENDPOINT, {".drain": {"from": "3s"}}, ".drain"),
+                (WORKERS, {"nodes.store.config.services": [late]},
+                 "nodes.store.config.services.0.updates.0")]:
+            self.assertIn(full(setting), self.noted(changed(scenario, settings)))
 
     def test_a_noted_fault_leaves_the_history_as_it_is(self):
         for scenario, settings, fault in IDLE_FAULTS:
@@ -373,7 +385,8 @@ class Recordings(NotesCase):
 
 class Variants(NotesCase):
     def error(self, scenario, config):
-        scenario = changed(scenario, {"nodes.a.variants": [{"nodes": 1, "config": config}]})
+        first = 8 if scenario is CONTROLLER else 1
+        scenario = changed(scenario, {"nodes.a.variants": [{"nodes": first, "config": config}]})
         return self.ballast("validate", self.file(scenario), code=65).stderr
 
     def test_a_variant_cannot_change_an_option_of_the_whole_group(self):
@@ -382,7 +395,8 @@ class Variants(NotesCase):
                 (cluster("multi_paxos"), "lease", "100ms"),
                 (cluster("epaxos"), "machine", "counter"),
                 (cluster("fast_paxos"), "recovery", "uncoordinated"),
-                (REPLICA, "scheme", "chain"), (SHARDS, "shards", 3)]:
+                (REPLICA, "scheme", "chain"), (SHARDS, "shards", 3),
+                (CONTROLLER, "toleration", "2s"), (CONTROLLER, "unhealthy_percent", 100)]:
             with self.subTest(option=option):
                 self.assertRegex(self.error(scenario, {option: value}),
                                  rf"x.json:1:\d+: .*config.{option} must be the same on all nodes")

@@ -194,7 +194,6 @@ class Corpus(Case):
         self.entry = self.here / "tests/corpus/lost.repro.json"
         self.entry.parent.mkdir(parents=True)
         shutil.copy(self.here / "found/repro.json", self.entry)
-        self.cell([WRITE])  # only the corpus reads
 
     def test_an_entry_tests_the_checkout_that_is_swept(self):
         shutil.copytree(self.here, self.top / "mended")
@@ -211,8 +210,15 @@ class Corpus(Case):
 
     def test_an_entry_of_another_program_is_skipped(self):
         shutil.copytree(self.here / "node", self.here / "lock")
-        self.cell([WRITE], name="lock", folder="lock")
+        (self.here / "lock/forgets").unlink()
+        self.cell(name="lock", folder="lock")
         self.ballast(self.SWEEP.replace("node/", "lock/"), 0, "skipped")
+
+    def test_an_entry_of_another_program_in_the_same_folder_is_skipped(self):
+        shutil.copy(self.here / "node/cell.sh", self.here / "node/other.sh")
+        (self.here / "node/forgets").unlink()
+        self.cell(name="other", program="sh other.sh")
+        self.ballast(self.SWEEP, 0, "skipped")
 
     def test_an_entry_is_no_link(self):
         self.entry.unlink()
@@ -237,6 +243,13 @@ class Results(Case):
         self.ballast("replay . --allow-programs", 0, "bit for bit", cwd=folder)
         self.ballast("run shrunk.json --allow-programs --out ../../../again", 0, "VIOLATED",
                      cwd=folder)
+
+    def test_a_typed_program_never_runs_beside_the_result(self):
+        self.failure()
+        shutil.copytree(self.here / "found", self.here / "node/report")
+        self.ballast("run node/report/scenario.resolved.json --program 'sh cell.sh' "
+                     "--allow-programs", 65)
+        self.assertFalse(self.has_started())
 
     def test_links_in_a_result_are_refused(self):
         self.double_vote()
@@ -290,6 +303,10 @@ class Results(Case):
 
         forge(arguments=["--allow-programs", "--quiet"])
         self.ballast("merge parts --out merged", 2, "unknown arguments")
+        forge(arguments=["--program", "touch forged"])
+        self.ballast("merge parts --out merged", 1)
+        for name in ("summary.json", "summary.md", "junit.xml", "report.html"):
+            self.assertNotIn("touch forged", (self.here / "merged" / name).read_text())
         forge(arguments=["--set", "a; touch forged"], file="--allow-programs")
         self.ballast("merge parts --out merged", 1)
         again = json.loads((self.here / "merged/summary.json").read_text())["failures"][0]["again"]

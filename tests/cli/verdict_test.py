@@ -92,6 +92,8 @@ class NoFalsePass(Case):
         self.assertEqual(self.summary()["checks"], {"reconciled": 0})
         self.play(RESIZE, 1, "VIOLATED reconciled", duration="15m")
         self.play(RESIZE, 0, "not judged reconciled", check=[])
+        self.play(RESIZE, 0, "reconciled: the run was cut short", check=[], options="--until 200s")
+        self.play(RESIZE, 2, "INCONCLUSIVE: reconciled", check=["reconciled", "attempt_fencing"])
         self.play(PAGED, 2, "Down of n2 is due by 140.000 s", duration="50s")
         self.play(RAFT, 2, "the limit of 15s", check=["stable_leader"])
         self.play(RAFT, 0, check=["stable_leader", "availability"], duration="4s")
@@ -113,7 +115,10 @@ class NoFalsePass(Case):
         for algorithm in ("swim", "heartbeat"):
             nodes = {"member": {"count": 5, "algorithm": algorithm}}
             self.play({"nodes": nodes}, 2, f"{algorithm} had nothing to do", duration="1ms")
+            self.play({"nodes": nodes}, 2, "had nothing to do", network={"loss": "100%"})
             self.play({"nodes": nodes}, 0)
+            self.play({"nodes": nodes}, 0, "not judged detector_completeness",
+                      faults=[{"at": "9990ms", "crash": 1}])
         monitor = {"algorithm": "monitor", "config": {"interval": "1m"}}
         self.play(RAFT, 2, "monitor had nothing to do", nodes={**RAFT["nodes"], "m": monitor})
         empty = copy.deepcopy(RESIZE)
@@ -127,6 +132,23 @@ class NoFalsePass(Case):
         self.sweep(sink, 5, 2, "no run came to a verdict", "no read succeeded")
         self.sweep(sink, 5, 2, options="--profile none")
         self.play(RAFT, 0, workload={"script": [{"at": "1s", "cas": {"expected": 5, "value": 6}}]})
+
+    def test_a_history_is_a_test_only_if_a_read_could_see_a_write(self):
+        forgetful = {"nodes": {"server": self.stand_in(serves="read write")}, "duration": "2s",
+                     "check": ["linearizable"]}
+        read, write = {"at": "1s", "read": 0}, {"at": "1500ms", "write": 1}
+        for workload in ({"operations": {"write": 1}}, {"operations": {"read": 1}},
+                         {"keys": 1_000_000, "operations": {"read": 1, "write": 1}},
+                         {"script": [read, write]}):
+            self.play(forgetful, 2, "no read succeeded after a write", workload=workload)
+        self.play(forgetful, 1, workload={"script": [write, {**read, "at": "1900ms"}]})
+
+    def test_a_balancer_that_passes_no_job_on_is_no_plain_queue(self):
+        server = self.stand_in(serves="work")
+        jobs = {"workload": {"operations": {"work": 1}}}
+        self.play(jobs, 0, nodes={"server": server})
+        self.play(jobs, 2, "endpoint had nothing to do",
+                  nodes={"b": {**server, "members": ["e"]}, "e": {"algorithm": "endpoint"}})
 
     def test_a_stand_in_that_does_nothing_useful_passes_in_no_area(self):
         watching = {"detects_within": "1h", "recovers_within": "1h", "max_delay": "1s"}
@@ -194,6 +216,20 @@ class NoFalseAccusation(Case):
                 "e": {"count": 6, "algorithm": "endpoint", "config": {"service": "1ms"}}})
         self.sweep(RAFT, 20, (0, 2), " 0 violated", network={"topology": {"random": 0.5}})
 
+    def test_progress_behind_a_proxy_needs_a_quorum_of_its_members(self):
+        for proxy, algorithm in (("relay", "raft"), ("balancer", "endpoint")):
+            nodes = {"proxy": {"algorithm": proxy, "members": ["back"]},
+                     "back": {"count": 3, "algorithm": algorithm}}
+            self.play(RAFT, 0, nodes=nodes, duration="3m", check=["availability"],
+                      faults=[{"at": "2s", "crash": "back"}])
+        self.sweep(RAFT, 30, (0, 2), " 0 violated", nodes={
+            "relay": {"algorithm": "relay", "members": ["server"], "config": {"pick": "client"}},
+            **RAFT["nodes"]})
+
+    def test_an_algorithm_without_leaders_owes_no_stable_one(self):
+        self.play(RAFT, 2, "without electing a leader", duration="60s", check=["stable_leader"],
+                  nodes={"server": {"count": 3, "algorithm": "epaxos"}})
+
     def test_an_expected_page_belongs_to_the_faults_of_the_scenario(self):
         self.play(PAGED, 0)
         self.sweep(PAGED, 8, (0, 2), " 0 violated", "no run judged fault_alerted",
@@ -231,6 +267,8 @@ class NoFalseAccusation(Case):
         script = [{"at": f"{295 + 5 * i}ms", "client": i, "propose": i} for i in (1, 2, 3)]
         self.sweep(paxos, 300, 0, workload={"clients": 3, "script": script})
         self.sweep(paxos, 300, 0, workload={"clients": 3, "stop": "1s"})
+        self.sweep(RAFT, 50, 0, "check.progress is not judged", check=[{"progress": "1s"}],
+                   workload={"script": [{"at": "1s", "write": 1}, {"at": "2s", "read": 0}]})
         self.sweep(paxos, 5, 2, "no operation was begun", check=["liveness"],
                    workload={"clients": 3, "script": script})
 
@@ -238,6 +276,9 @@ class NoFalseAccusation(Case):
         scenario = shipped("quick/raft_five_nodes")
         scenario["workload"]["operations"] = {"write": 1}
         self.assertNotIn("raft.read", self.sweep(scenario, 30, (0, 2)))
+        panics = {"algorithm": "balancer", "members": ["e"], "config": {"panic_threshold": "50%"}}
+        self.assertNotIn("nobody_up", self.sweep(RAFT, 5, (0, 2), nodes={
+            "balancer": panics, "e": {"count": 3, "algorithm": "endpoint"}}))
         self.sweep(shipped("locks/chubby"), 20, 0, "never reached: raft.")
 
 
@@ -268,7 +309,7 @@ class Figures(Case):
                  "nodes": {"e": {"algorithm": "endpoint", "config": {"service": "10ms"}}}}
         self.assertRegex(self.play(queue, 0), r"open at the end \(80\.\d %\)")
         self.assertRegex(self.sweep(queue, 1, 0, options="--profile none --grid rate=50/s,500/s"),
-                         r"failed open .* 80\.\d % .* mean overload")
+                         r"failed open .* 80\.\d % .* sign of overload")
         self.assertRegex((self.folder / "out/summary.md").read_text(), r"\| 80\.\d % \|")
         self.assertRegex(self.ballast("compare s.json --vary rate=50/s,500/s --seeds 1..2", 0),
                          r"still open at the end .* 500/s 80\.\d %")

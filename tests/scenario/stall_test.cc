@@ -15,7 +15,7 @@ namespace {
 
 const std::string cut_off = R"({ "at": "1s", "partition": [[1], [2]] })";
 const std::string slow_disk = R"({ "at": "1s", "slow_disk": { "nodes": 2, "flush": "1h" } })";
-const std::string coordinator_down = R"({ "at": "1s", "crash": 2 })";
+const std::string participant_down = R"({ "at": "1s", "crash": 2 })";
 const std::string harmless_drift = R"({ "at": "1s", "clock_drift": { "nodes": 2, "ppm": 10 } })";
 
 // Clients call n1, which forwards their requests to the coordinator n2.
@@ -24,6 +24,25 @@ Scenario coordinated(const std::string& faults) {
     "nodes": { "front": { "count": 1, "algorithm": "relay", "members": ["coordinator"] },
                "coordinator": { "count": 1, "algorithm": "raft" } },
     "workload": { "clients": 1, "arrivals": { "poisson": "20/s" }, "operations": { "write": 1 } },
+    "check": [ { "availability": { "patience": 2 } } ], "faults": [)" +
+                       faults + "]}");
+}
+
+// Two-phase commit blocks without n2, although a quorum is left.
+Scenario blocking(const std::string& faults) {
+  return scenario_from(R"({ "name": "blocking", "duration": "6s",
+    "nodes": { "server": { "count": 3, "algorithm": "two_phase_commit" } },
+    "workload": { "clients": 1, "arrivals": { "poisson": "20/s" } },
+    "check": [ { "availability": { "patience": 2 } } ], "faults": [)" +
+                       faults + "]}");
+}
+
+// The relay n1 forwards all requests of the client to n4, and the other endpoints are idle.
+Scenario pinned(const std::string& faults) {
+  return scenario_from(R"({ "name": "pinned", "duration": "8s",
+    "nodes": { "front": { "algorithm": "relay", "members": ["e"], "config": { "pick": "client" } },
+               "e": { "count": 3, "algorithm": "endpoint" } },
+    "workload": { "clients": 1, "arrivals": { "poisson": "20/s" }, "attempts": 100 },
     "check": [ { "availability": { "patience": 2 } } ], "faults": [)" +
                        faults + "]}");
 }
@@ -51,11 +70,11 @@ void check_story_has(const std::string& story, std::initializer_list<std::string
 
 TEST_CASE("stall: the diagnosis names the blocking fault and ignores a harmless one") {
   const auto with = [](const std::string& fault) {
-    return diagnosis_of(coordinated(fault + "," + harmless_drift));
+    return diagnosis_of(blocking(fault + "," + harmless_drift));
   };
   CHECK(with(cut_off) == blocked_by(Obstacle::cut));
   CHECK(with(slow_disk) == blocked_by(Obstacle::disk));
-  CHECK(with(coordinator_down) == blocked_by(Obstacle::crash));
+  CHECK(with(participant_down) == blocked_by(Obstacle::crash));
   CHECK(with(R"({ "at": "1s", "pause": 2 })") == blocked_by(Obstacle::pause));
   CHECK(with(R"({ "at": "1s", "loss": "100%" })") == blocked_by(Obstacle::link));
 }
@@ -68,11 +87,11 @@ TEST_CASE("stall: no fault is blamed if the stall ends by itself, or if no repai
   CHECK(diagnosis_of(slow) == Diagnosis{Diagnosis::Kind::stuck});
 }
 
-TEST_CASE("stall: a cut-off coordinator does not shrink into a slow disk") {
-  const Scenario both = coordinated(cut_off + "," + slow_disk);
+TEST_CASE("stall: a cut-off participant does not shrink into a slow disk") {
+  const Scenario both = blocking(cut_off + "," + slow_disk);
   const RunOutcome outcome = run(both);
   // The slow disk alone violates the same property, and the search tries that candidate first.
-  const Scenario disk_only = coordinated(slow_disk);
+  const Scenario disk_only = blocking(slow_disk);
   REQUIRE(run(disk_only).violations.at(0).property == outcome.violations.at(0).property);
   const Shrunk shrunk = shrink(both, outcome, {1, 0, nullptr, true});
   REQUIRE(shrunk.scenario.faults.size() == 1);
@@ -134,16 +153,18 @@ TEST_CASE("stall: leaders that slow disks unseat do not shrink into lossy links"
 }
 
 TEST_CASE("stall: the story says what is broken, since when, and what a request waits for") {
-  check_story_has(stall_story_of(coordinated(cut_off)),
-                  {"The cause is cut links", "n1 has been cut off from n2 since 1.000 s",
-                   "The oldest unanswered request is", "from n1 to n2 was dropped (cut)",
-                   "During the stall, Request from n1 to n2 was dropped", "fault: partition",
-                   "more like it", "- n2: "});
+  check_story_has(
+      stall_story_of(pinned(R"({ "at": "1s", "partition": [[1], [4]] })")),
+      {"The cause is cut links", "n1 has been cut off from n4 since 1.000 s",
+       "The oldest unanswered request is", "from n1 to n4 was dropped (cut)",
+       "During the stall, Request from n1 to n4 was dropped", "fault: partition", "- n4: "});
+  check_story_has(stall_story_of(coordinated(R"({ "at": "1s", "loss": "100%" })")),
+                  {"more like it"});
   check_story_has(stall_story_of(coordinated(slow_disk)),
                   {"The disk of n2 has been slow since 1.000 s", "waits for the disk of n2"});
-  const std::string healed_cut = R"({ "at": "500ms", "partition": [[1], [2]], "for": "100ms" })";
-  const std::string down = stall_story_of(coordinated(healed_cut + "," + coordinator_down));
-  check_story_has(down, {"n2 has been down since 1.000 s", "was dropped (down)"});
+  const std::string healed_cut = R"({ "at": "500ms", "partition": [[1], [4]], "for": "100ms" })";
+  const std::string down = stall_story_of(pinned(healed_cut + R"(, { "at": "1s", "crash": 4 })"));
+  check_story_has(down, {"n4 has been down since 1.000 s", "was dropped (down)"});
   CHECK(down.find("cut off") == std::string::npos);
 }
 

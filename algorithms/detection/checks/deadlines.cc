@@ -63,7 +63,10 @@ class Completeness final : public DeadlineCheck {
     const Duration bound = node.guarantees.detects_within;
     const Time since =
         std::max({crashed, view.last_arrival, view.not_failed_since, node.healthy_since});
-    if (!has_passed(bound, since, now)) return std::nullopt;
+    if (!has_passed(bound, since, now)) {
+      undecided("no crash lasted until it was detected or overdue; raise \"duration\"");
+      return std::nullopt;
+    }
     return Sentence("{} crashed at {} and detection should take at most {}", member, crashed,
                     bound);
   }

@@ -51,6 +51,7 @@ void Heartbeat::on_message(NodeId from, const Message& message, Step<Heartbeat>&
   const bool restarted = beat.incarnation != peer.latest.incarnation;
   const bool was_failed = peer.failed;
   peer = {beat, restarted ? 1 : peer.heartbeats + 1};
+  if (beat.sequence > 1) step.reach(Goal::heartbeat_heard);
   if (restarted) detector_.watch(from, step.now());
   detector_.heard(from, step.now(), beat.sequence);
   if (restarted || was_failed) {
@@ -82,7 +83,6 @@ void Heartbeat::beat(Step<Heartbeat>& step) {
   const Duration late = std::max(step.now() - beat_due_, Duration{});
   const std::int64_t intervals = late / interval + 1;
   own_.sequence += static_cast<std::uint64_t>(intervals);
-  if (own_.sequence > 1 && step.members().size() > 1) step.reach(Goal::interval_passed);
   step.broadcast(own_);
   beat_due_ = step.now() + interval * intervals - late;
   step.set_timer(Timer::beat, beat_due_ - step.now());

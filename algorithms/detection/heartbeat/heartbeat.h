@@ -56,7 +56,7 @@ enum class Timer : std::uint8_t { beat, deadline };
 constexpr auto enumerators(Timer) { return std::array<std::string_view, 2>{"beat", "deadline"}; }
 
 enum class Goal : std::uint8_t {
-  interval_passed,
+  heartbeat_heard,
   declared_failed,
   verdict_revoked,
   restart_seen,
@@ -71,9 +71,9 @@ class Heartbeat {
       "Akka or Cassandra, or NFD-E (Chen, Toueg and Aguilera 2002).";
   static constexpr std::array<Operation, 0> operations = {};
   static constexpr std::array<GoalInfo, 5> goals{{
-      {"interval_passed", "A node watched other members for a whole interval.",
-       "no member was watched for a whole interval; it needs two members, and a duration of two "
-       "intervals"},
+      {"heartbeat_heard", "A node heard a heartbeat from a member's second interval or later.",
+       "no member was heard after its first interval; it needs two members that reach each other, "
+       "and a duration of two intervals"},
       {"declared_failed", "A node declared a silent member failed."},
       {"verdict_revoked", "A heartbeat came from an incarnation that was declared failed."},
       {"restart_seen", "A heartbeat came from a new incarnation."},

@@ -65,7 +65,7 @@ void Membership::on_ack(NodeId from, std::uint64_t sequence, Host& host) {
 
 void Membership::end_probe(Host& host) {
   if (!probe_.target) return;
-  host.reach(Goal::probe_ended);
+  if (probe_.answered) host.reach(Goal::probe_answered);
   host.observe(ProbeEnded{probe_.target, probe_.incarnation, probe_.answered});
   if (probe_.answered) return change_health(-1);
   // If not even the nacks arrive, the fault is probably here.

@@ -46,7 +46,7 @@ enum class Timer : std::uint8_t { period, deadline };
 constexpr auto enumerators(Timer) { return std::array<std::string_view, 2>{"period", "deadline"}; }
 
 enum class Goal : std::uint8_t {
-  probe_ended,
+  probe_answered,
   indirect_ack,
   suspicion_confirmed,
   suspicion_expired,
@@ -56,8 +56,9 @@ enum class Goal : std::uint8_t {
   probes_slowed
 };
 inline constexpr std::array<GoalInfo, 8> goals{{
-    {"probe_ended", "A probe of a member came to its end.",
-     "no probe has ended; it needs two members, and a duration of two probe intervals"},
+    {"probe_answered", "A probe of a member ended with an answer.",
+     "no probe has ended with an answer; it needs two members that reach each other, and a "
+     "duration of two probe intervals"},
     {"indirect_ack", "A helper relayed the ack that saved a member from suspicion."},
     {"suspicion_confirmed", "Another accuser shortened a suspicion (Lifeguard)."},
     {"suspicion_expired", "A node declared a suspect failed."},

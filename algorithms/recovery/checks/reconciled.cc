@@ -79,6 +79,9 @@ class Reconciled final : public Checker, WorldWatcher {
     raise({nullptr, last, {}, at, store_, {}},
           Sentence("nothing has disturbed the cluster since {}, but {}", calm_since_, wrong));
   }
+  void cut_short(Time at, EventId) override {
+    if (store_) undecided(Sentence("the run was cut short at {}", at));
+  }
 
  private:
   void disturb(Time at) { calm_since_ = std::max(calm_since_, at); }

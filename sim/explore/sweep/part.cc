@@ -18,7 +18,8 @@ bool is_name(std::string_view text) {
 }
 
 // Whether the words are options that change a scenario, each with its value. A command that Ballast
-// builds from an untrusted part.json must not allow programs or choose where to write.
+// builds from an untrusted part.json must not allow programs or choose where to write; see also
+// printed_arguments().
 bool only_changes_scenario(const std::vector<std::string>& words) {
   constexpr std::array options{"--set", "--until", "--profile", "--recordings", "--program"};
   for (std::size_t i = 0; i < words.size(); i += 2) {

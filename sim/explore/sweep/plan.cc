@@ -16,6 +16,10 @@ void LoadedPlan::add_cell(SweepCell cell, Scenario scenario, std::optional<Profi
   scenario.seed = seeds[0];
   cell.name = scenario.name;
   cell.notes = notes_of(scenario);
+  if (profile && scenario.check.progress && adds_liveness(*profile, scenario)) {
+    cell.notes.push_back(
+        "check.progress is not judged under random faults; liveness takes its place");
+  }
   if (profile) cell.profile = to_json(*profile);
   cell.digest = to_hex(digest(identity_of(scenario) + cell.profile));
   if (scenario.expect) cell.expect = scenario.expect->verdict;
@@ -47,10 +51,19 @@ std::string label(const SweepPlan& plan, const SweepCell& cell) {
   return text;
 }
 
+std::string printed_arguments(const SweepCell& cell) {
+  std::string text;
+  for (std::size_t i = 0; i + 1 < cell.arguments.size(); i += 2) {
+    text += cell.arguments[i] == "--program" ? " --program \"${PROGRAM:?}\""
+                                             : shell_arguments({&cell.arguments[i], 2});
+  }
+  return text;
+}
+
 std::string run_command(const SweepCell& cell, std::uint64_t seed) {
   const std::string file = cell.file.starts_with('-') ? "./" + cell.file : cell.file;
   return own_command("run") + shell_quoted(file) + " --seed " + std::to_string(seed) +
-         shell_arguments(cell.arguments);
+         printed_arguments(cell);
 }
 
 }  // namespace ballast

@@ -157,6 +157,10 @@ struct LoadedPlan {
 // files or no grid.
 std::string label(const SweepPlan& plan, const SweepCell& cell);
 
+// The cell's arguments for a shell, each with a leading space. --program is consent, and a cell may
+// come from a stranger's part, so the reader must give the command in the variable PROGRAM.
+std::string printed_arguments(const SweepCell& cell);
+
 // Returns the command that repeats one run: "ballast run FILE --seed N ...".
 std::string run_command(const SweepCell& cell, std::uint64_t seed);
 

@@ -286,6 +286,7 @@ void HistoryBuilder::end(const ParsedLine& line, std::uint32_t index, std::uint3
       operation.outcome = Observed::refused;
     } else {
       absent_[index] = true;
+      history_.failed_reads += operation.action == Action::read;
     }
   }
 }

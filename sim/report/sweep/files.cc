@@ -191,7 +191,7 @@ std::string sweep_json(const SweepResult& result) {
     const SweepCell& cell = plan.cells[i];
     w.begin_object().member("file", std::string_view(cell.file));
     w.member("scenario", std::string_view(cell.name));
-    w.member("arguments", shell_arguments(cell.arguments));
+    w.member("arguments", printed_arguments(cell));
     w.member("digest", std::string_view(cell.digest)).key("expected");
     write_json(w, cell.expect);
     write_cell_figures(w, plan, result.totals().cells[i]);

@@ -91,9 +91,9 @@ std::string exercised(const CellTotals& totals) {
   return with_commas(totals.events) + " events, " + with_commas(totals.ok) + " operations ok (" +
          share_text(failed, failed + totals.ok) + " failed" +
          (totals.open == 0 ? "" : ", " + open_share(totals) + " open at the end") + "), " +
-         with_commas(totals.elections) + " elections, " + with_commas(totals.crashes) +
-         " crashes, " + with_commas(totals.dropped) + " drops, " + with_commas(totals.faults) +
-         " faults fired";
+         counted(totals.elections, "election") + ", " + with_commas(totals.crashes) +
+         (totals.crashes == 1 ? " crash, " : " crashes, ") + counted(totals.dropped, "drop") +
+         ", " + counted(totals.faults, "fault") + " fired";
 }
 
 std::string ok_per_second(const CellTotals& totals) {
