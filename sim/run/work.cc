@@ -103,7 +103,22 @@ void judge_named_checks(const std::vector<std::string>& names, RunOutcome& outco
   }
 }
 
+// Returns why `linearizable` is undecided, if no safety check has decided anything either. A store
+// that merely answers satisfies the checks of progress.
+std::string why_store_is_untested(const RunOutcome& outcome) {
+  std::string why;
+  for (const CheckTally& tally : outcome.checks) {
+    if (tally.property == Linearizable::name && tally.decided == 0) why = tally.why_undecided;
+    const auto is_it = [&](const CheckInfo& check) { return check.name == tally.property; };
+    if (tally.decided > 0 && std::any_of(checks().begin(), checks().end(), is_it)) return {};
+  }
+  return why;
+}
+
 void judge_checks(const Scenario& scenario, RunOutcome& outcome) {
+  if (const std::string why = why_store_is_untested(outcome); !why.empty()) {
+    return outcome.lack("linearizable: " + why);
+  }
   const bool named = scenario.check.selects_safety_checks();
   if (std::any_of(outcome.checks.begin(), outcome.checks.end(),
                   [](const CheckTally& tally) { return tally.decided > 0; })) {

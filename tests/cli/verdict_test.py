@@ -141,6 +141,7 @@ class NoFalsePass(Case):
                          {"keys": 1_000_000, "operations": {"read": 1, "write": 1}},
                          {"script": [read, write]}):
             self.play(forgetful, 2, "no read succeeded after a write", workload=workload)
+        self.sweep(forgetful, 5, 2, "no run came", workload={"operations": {"write": 1}})
         self.play(forgetful, 1, workload={"script": [write, {**read, "at": "1900ms"}]})
 
     def test_a_balancer_that_passes_no_job_on_is_no_plain_queue(self):
