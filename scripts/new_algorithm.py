@@ -56,7 +56,7 @@ def algorithm(name):
 def project(name):
     """Returns the files of a project, by their paths."""
     values = {"name": name, "simulator": f"{name}_sim", "count": "2", "shards": "1, 2",
-              "seed_span": "10000", "nightly_arguments":
+              "consent": "", "seed_span": "10000", "nightly_arguments":
               f'scenarios/{name}.json --seeds "$((offset + 1))..$((offset + 10000))"'}
 
     def filled(template):
