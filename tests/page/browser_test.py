@@ -140,7 +140,7 @@ class Pages(PageCase):
             self.assertIn(evil, self.texts(selector)[0], selector)
         self.assertEqual(self.js("[document.images.length, document.scripts.length]"), [0, 3])
         self.ballast("sweep", "evil.json", "--seeds", "1..1", "--profile", "none", "--out", "sweep",
-                     code=1)
+                     "--allow-programs", code=1)
         self.open("sweep/report.html")
         self.assertIn(evil, self.texts("table")[0])
         self.assertEqual(self.js("[document.images.length, document.scripts.length]"), [0, 2])

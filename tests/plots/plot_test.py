@@ -262,7 +262,7 @@ class Numbers(unittest.TestCase):
 
     def test_a_hockey_stick_has_a_line_for_each_policy_in_the_order_of_load(self):
         def cell(load, policy, ok, p50):
-            run = {"ok": str(ok), "sim_ns": "2000000000", "p50_ns": str(p50),
+            run = {"workload_ok": str(ok), "workload_ns": "2000000000", "p50_ns": str(p50),
                    "p99_ns": str(2 * p50)}
             return data.Series("", [], [], runs=[run], values={
                 "workload.arrivals.poisson": load, "policy": policy})
@@ -281,7 +281,7 @@ class Numbers(unittest.TestCase):
     def test_what_failed_is_drawn_above_the_latencies_and_named(self):
         def cell(load, failed, p99):
             row = {"p50_ns": "1000000", "p99_ns": str(p99), "failed_share": str(failed)}
-            runs = [{**row, "ok": "10", "sim_ns": "1000000000", "verdict": "held",
+            runs = [{**row, "workload_ok": "10", "workload_ns": "1000000000", "verdict": "held",
                      "p99_ns": str(p99 // k)}
                     for k in (1, 2)]
             return data.Series("", [], [], runs=runs, cell=row, failed=failed, values={
