@@ -101,9 +101,9 @@ void PackedTrace::see(const Occurrence& seen, const World& world, bool in_window
 
 std::size_t PackedTrace::kind_of(OccurrenceKind what, std::string_view name,
                                  std::string_view outcome) {
-  const auto known = kind_numbers_.find(std::tuple(what, name, outcome));
-  if (known != kind_numbers_.end()) return known->second;
-  kind_numbers_.emplace(std::tuple(what, name, outcome), kinds_.size());
+  const auto [known, is_new] =
+      kind_numbers_.try_emplace({what, std::string(name), outcome}, kinds_.size());
+  if (!is_new) return known->second;
   kinds_.push_back({what, std::string(name), outcome});
   fields_.emplace_back();
   return kinds_.size() - 1;

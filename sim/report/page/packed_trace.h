@@ -65,8 +65,7 @@ class PackedTrace {
   std::string nodes_ = "[]";  // as JSON
   std::vector<Kind> kinds_;
   // A program may give each of its messages another type.
-  std::map<std::tuple<OccurrenceKind, std::string, std::string_view>, std::size_t, std::less<>>
-      kind_numbers_;
+  std::map<std::tuple<OccurrenceKind, std::string, std::string_view>, std::size_t> kind_numbers_;
   std::string records_;
   std::vector<PackedTexts> fields_;  // by kind
   std::vector<PackedTexts> states_;  // by node
