@@ -30,8 +30,10 @@ Duration balancing::BalancerConfig::inactivity_timeout() const {
 
 Duration balancing::BalancerConfig::longest_round_trip() const {
   const Duration attempt = per_try_timeout == Duration{} ? timeout : per_try_timeout;
-  const Duration probes = std::min(probe_interval, timeout) * probe_failures;
-  return std::min({timeout, attempt, probes == Duration{} ? timeout : probes});
+  const Duration longest = std::min(timeout, attempt);
+  const Wide probes = static_cast<Wide>(probe_interval.ns) * probe_failures;
+  if (probes == 0 || probes >= static_cast<Wide>(longest.ns)) return longest;
+  return {static_cast<std::int64_t>(probes)};
 }
 
 std::string balancing::BalancerConfig::misfit_member(const AlgorithmInfo& member) {
