@@ -8,6 +8,7 @@
 #include "sim/foreign/maelstrom/options.h"
 #include "sim/scenario/offered_load.h"
 #include "sim/scenario/programs.h"
+#include "sim/protocol/prompt.h"
 
 namespace ballast {
 namespace {
