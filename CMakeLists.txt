@@ -70,8 +70,6 @@ if(BALLAST_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Debug")
   target_compile_definitions(ballast_flags INTERFACE _GLIBCXX_ASSERTIONS)
 endif()
 
-include(sim/cmake/gcc_build_time.cmake)
-
 # The largest translation unit needs 1.6 GB, so Ninja must not start more than the memory holds.
 if(PROJECT_IS_TOP_LEVEL AND CMAKE_UNITY_BUILD)
   cmake_host_system_information(RESULT megabytes QUERY TOTAL_PHYSICAL_MEMORY)
@@ -102,43 +100,33 @@ function(ballast_precompile library header)
   target_precompile_headers(${library} PRIVATE ${header} ${ARGN})
 endfunction()
 ballast_precompile(ballast_hot sim/protocol/precompiled.h)
-ballast_precompile(ballast_warm sim/protocol/precompiled.h)
-target_compile_options(ballast_warm PUBLIC $<$<CONFIG:Release,>:-Os>)
 ballast_precompile(ballast_cold sim/protocol/precompiled.h <filesystem> <fstream> <chrono>)
 # GCC compiles -Og about as fast as -O0, and the code runs much faster.
 set(barely_optimised $<IF:$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Debug>>>,-Og,-O0>)
 # A browser must download the code, so there its size matters more than the time to compile it.
 target_compile_options(ballast_cold PUBLIC $<IF:$<PLATFORM_ID:Emscripten>,-Os,${barely_optimised}>)
-target_compile_options(ballast_cold PUBLIC ${useless_when_cold})
 
-# ballast_compile(TARGET KIND [UNIT...]) compiles a target as ballast_hot (optimised for speed),
-# ballast_warm (for size: compiles faster) or ballast_cold (barely: compiles fastest), with several
-# files in one translation unit. Each UNIT is a regular expression, and the first that matches a
-# path counts. Files with the same text in its first parentheses are compiled together; "()" joins
-# all that match. Other files are compiled alone.
-# See sim/decisions/0012-build-time.md.
+# ballast_compile(TARGET KIND [PATTERN]) compiles a target as ballast_hot (-O2) or as ballast_cold
+# (barely optimised). The files of a folder whose paths match the pattern are one translation unit;
+# other files are compiled alone. See sim/decisions/0012-build-time.md.
 function(ballast_compile target kind)
   target_link_libraries(${target} PRIVATE ${kind})
   target_precompile_headers(${target} REUSE_FROM ${kind})
   set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
   get_target_property(sources ${target} SOURCES)
   list(FILTER sources EXCLUDE REGEX "^/|${BALLAST_ALONE}")
+  if(ARGN)
+    list(FILTER sources INCLUDE REGEX "${ARGN}")
+  endif()
   foreach(source IN LISTS sources)
-    set(rule 0)
-    foreach(pattern IN LISTS ARGN)
-      math(EXPR rule "${rule} + 1")
-      if(source MATCHES "${pattern}")
-        string(MAKE_C_IDENTIFIER "${CMAKE_MATCH_1}_${rule}" unit)
-        set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${unit})
-        break()
-      endif()
-    endforeach()
+    get_filename_component(folder ${source} DIRECTORY)
+    string(MAKE_C_IDENTIFIER "${folder}" unit)
+    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${unit})
   endforeach()
 endfunction()
 
-# ballast_take(FROM TO PATTERN...) moves the paths that match a pattern from one list to another.
-function(ballast_take from to)
-  list(JOIN ARGN "|" pattern)
+# ballast_take(FROM TO PATTERN) moves the paths that match a pattern from one list to another.
+function(ballast_take from to pattern)
   set(taken ${${from}})
   list(FILTER taken INCLUDE REGEX ${pattern})
   list(FILTER ${from} EXCLUDE REGEX ${pattern})
@@ -152,9 +140,9 @@ add_subdirectory(algorithms)
 if(CMAKE_SYSTEM_NAME STREQUAL "Linux")
   set(CMAKE_CXX_ARCHIVE_FINISH "")  # ar has written the index; ranlib would copy the archive again
 endif()
-# The fastest objects come first, because the linker keeps the first copy of an inline function.
+# The optimised objects come first, because the linker keeps the first copy of an inline function.
 add_library(ballast_archive STATIC)
-foreach(part kernel sim algorithms sim_warm algorithms_warm algorithms_cold sim_cold)
+foreach(part sim algorithms algorithms_cold sim_cold)
   target_sources(ballast_archive PRIVATE $<TARGET_OBJECTS:ballast_${part}>)
 endforeach()
 

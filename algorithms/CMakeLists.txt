@@ -11,27 +11,12 @@ endforeach()
 configure_file(bugs.cc.in bugs.cc @ONLY)
 
 # Files with these names take no part in the events of a correct algorithm.
-ballast_take(hot cold "/(mutants|config|notes)[.]cc$" "^monitoring/parser[.]")
+ballast_take(hot cold "/(mutants|config|notes)[.]cc$")
 
-# The services around consensus are optimised for size, which compiles faster.
-set(services "detection|replication|placement|locks|monitoring|recovery")
-ballast_take(hot warm "^(${services})/")
-
-# The shipped algorithms are compiled in units of a few seconds each. In any other folder each
-# file is compiled alone, so that its names clash with none.
-set(protocols "raft|paxos|multi_paxos|fast_paxos|epaxos|viewstamped_replication")
-set(shipped "(consensus/(${protocols})|balancing|${services})")
+# A shipped folder is one translation unit. In any other folder each file is compiled alone, so that
+# its names clash with none.
+set(shipped "^(consensus|balancing|detection|replication|placement|locks|monitoring|recovery)/")
 add_library(ballast_algorithms OBJECT ${hot})
-ballast_compile(ballast_algorithms ballast_hot
-  "^(balancing/policies)/[a-m]" "^(balancing/policies)/"
-  "^(balancing)/(checks/|inference/|admission|hashing|load_meter|policy)"
-  "^(consensus)/(${protocols})/checks/"
-  "^()(consensus/(machine|replica)[.]|consensus/(fast_)?paxos/|relay/)" "^${shipped}/")
-add_library(ballast_algorithms_warm OBJECT ${warm})
-ballast_compile(ballast_algorithms_warm ballast_warm
-  "^()(locks|placement|replication)/(.*/)?checks/"
-  "^()(${shipped}/(.*/)?checks/|monitoring/(query|pattern|facts)[.])"
-  "^()(detection|recovery)/" "^${shipped}/")
+ballast_compile(ballast_algorithms ballast_hot ${shipped})
 add_library(ballast_algorithms_cold OBJECT ${cold} ${CMAKE_CURRENT_BINARY_DIR}/bugs.cc)
-ballast_compile(ballast_algorithms_cold ballast_cold
-  "^(consensus)/(${protocols})/" "^()(locks|placement|replication|detection)/" "^()${shipped}/")
+ballast_compile(ballast_algorithms_cold ballast_cold ${shipped})

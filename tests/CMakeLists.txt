@@ -31,8 +31,14 @@ foreach(file IN LISTS BALLAST_TEST_FILES)
 endforeach()
 # A folder is one translation unit: give a file whose names may clash a namespace of its own.
 foreach(folder IN LISTS folders)
-  ballast_compile(test_${folder} ballast_cold "^algorithms/(raft)_"
-    "^algorithms/()(balanc|endpoint|policy)" "^([a-z]+)/.*_test[.]cc")
+  ballast_compile(test_${folder} ballast_cold "_test[.]cc$")
+endforeach()
+# These tests have helpers whose names clash with those of the other algorithms.
+ballast_take(BALLAST_TEST_FILES raft "^algorithms/raft_")
+ballast_take(BALLAST_TEST_FILES balancing "^algorithms/(balanc|endpoint|policy)")
+foreach(unit raft balancing)
+  list(FILTER ${unit} EXCLUDE REGEX "${BALLAST_ALONE}")
+  set_source_files_properties(${${unit}} PROPERTIES UNITY_GROUP ${unit})
 endforeach()
 
 # The default sweep finds every mutant that is not rare, and accuses no correct algorithm.
@@ -219,7 +225,7 @@ add_custom_command(OUTPUT ${newcomer}
   DEPENDS ${PROJECT_SOURCE_DIR}/scripts/new_algorithm.py
     ${PROJECT_SOURCE_DIR}/algorithms/example/echo.cc)
 ballast_add_simulator(ballast_with_newcomer ${newcomer} support/broken_algorithms.cc)
-ballast_compile(ballast_with_newcomer ballast_cold)
+ballast_compile(ballast_with_newcomer ballast_cold "_test[.]cc$")
 add_test(NAME new_algorithm COMMAND ballast_with_newcomer list algorithms
   WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 set_tests_properties(new_algorithm PROPERTIES PASS_REGULAR_EXPRESSION "newcomer")

@@ -10,9 +10,6 @@ ALLOWED = {
     ("floating point", "sim/base/json_parser.cc"):
         "names the parser's number type; the values are read from their text",
     ("width", "sim/base/json_parser.cc"): "the parser's number type, as above",
-    ("width", "sim/protocol/precompiled.h"): "instantiates the literals of <string>",
-    ("closure", "sim/base/sort.h"): "a comparison, which no world holds",
-    ("closure", "sim/base/sort.cc"): "a comparison, as above",
     ("thread", "sim/explore/trials.cc"): "runs independent trials in parallel",
     ("file", "sim/explore/invocation.cc"): "finds the program and the plotting script",
     ("global", "sim/explore/invocation.cc"): "the name of the program, which no run reads",

@@ -5,7 +5,16 @@ import re
 import subprocess
 
 # The targets that can influence an event. The code in ballast_sim_cold reads options and reports.
-TARGETS = ["kernel", "sim", "sim_warm", "algorithms", "algorithms_warm", "algorithms_cold"]
+TARGETS = ["sim", "algorithms", "algorithms_cold"]
+# The symbols that the translation unit of a folder may need for its work around the runs.
+ALLOWED = {
+    "explore": r"exp|lgamma|log|log10|log1p|pow|std::(chrono|thread)::.*",  # intervals, and jobs
+    "explore_sweep": r"std::(chrono|thread)::.*",  # jobs and their time limit
+    "foreign": r"getenv|std::(chrono|locale)::.*",  # the start and the timeout of a program
+    "foreign_maelstrom": r"std::locale::.*",
+    "report": r"gmtime_r|std::(chrono|locale)::.*",  # the manifest
+    "run": r"std::thread::.*",  # the watchdog
+}
 
 LIBM = ("log log2 log10 log1p exp exp2 expm1 pow sin cos sincos tan asin acos atan atan2 sinh cosh "
         "tanh asinh acosh atanh cbrt hypot lgamma tgamma erf erfc fma")
@@ -36,10 +45,12 @@ def findings(paths):
     """(object, symbol, why) for each forbidden symbol that one of the objects needs."""
     for path in paths:
         nm = subprocess.run(["nm", "-C", "-u", path], capture_output=True, text=True, check=True)
+        unit = re.search(r"unity_(\w+)_cxx", path)
+        allowed = ALLOWED.get(unit[1], "") if unit else ""
         for line in nm.stdout.splitlines():
             symbol = line.split(maxsplit=1)[-1].split("@")[0]
             for pattern, why in FORBIDDEN:
-                if re.fullmatch(pattern, symbol):
+                if re.fullmatch(pattern, symbol) and not re.fullmatch(allowed, symbol):
                     yield path, symbol, why
 
 

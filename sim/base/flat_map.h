@@ -6,9 +6,9 @@
 #include <compare>
 #include <cstddef>
 #include <utility>
+#include <vector>
 
 #include "sim/base/describe.h"
-#include "sim/base/thin_vector.h"
 
 namespace ballast {
 
@@ -32,10 +32,10 @@ class FlatMap {
   }
 
   std::size_t size() const { return elements_.size(); }
-  const Element* begin() const { return elements_.begin(); }
-  const Element* end() const { return elements_.end(); }
-  Element* begin() { return elements_.begin(); }
-  Element* end() { return elements_.end(); }
+  const Element* begin() const { return elements_.data(); }
+  const Element* end() const { return begin() + size(); }
+  Element* begin() { return elements_.data(); }
+  Element* end() { return begin() + size(); }
   bool operator==(const FlatMap& other) const {
     return std::equal(begin(), end(), other.begin(), other.end(),
                       [](const Element& a, const Element& b) {
@@ -63,15 +63,10 @@ class FlatMap {
     return first;
   }
   [[gnu::noinline]] Value& insert(std::ptrdiff_t index, const Key& key) {
-    Element added{key, Value{}};
-    Element* at = &elements_.emplace_back(Element{key, Value{}});
-    for (Element* const place = begin() + index; at != place; --at)
-      reconstruct(*at, std::move(at[-1]));
-    reconstruct(*at, std::move(added));
-    return at->second;
+    return elements_.insert(elements_.begin() + index, Element{key, Value{}})->second;
   }
 
-  ThinVector<Element> elements_;
+  std::vector<Element> elements_;
 };
 
 template <class Key, class Value>

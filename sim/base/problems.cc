@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "sim/base/escape.h"
-#include "sim/base/sort.h"
 #include "sim/base/text.h"
 
 namespace ballast {
@@ -115,7 +114,7 @@ void Problems::add(Position at, std::string sentence, std::string suggestion) {
 
 std::vector<Problem> Problems::sorted() const {
   std::vector<Problem> all = problems_;
-  sort_with(all);
+  std::stable_sort(all.begin(), all.end());
   return all;
 }
 

@@ -2,9 +2,9 @@
 #pragma once
 
 #include <cstddef>
+#include <memory>
 #include <utility>
-
-#include "sim/base/thin_vector.h"
+#include <vector>
 
 namespace ballast {
 
@@ -28,8 +28,8 @@ class Ring {
   // Appends a default-constructed element, for the caller to fill in.
   [[gnu::always_inline]] T& push() {
     T& cell = next();
-    reconstruct(cell);
-    return cell;
+    std::destroy_at(&cell);
+    return *std::construct_at(&cell);
   }
   void pop() {
     first_ = (first_ + 1) & mask_;
@@ -45,14 +45,14 @@ class Ring {
     return cells_[(first_ + size_++) & mask_];
   }
   [[gnu::noinline]] void grow() {
-    ThinVector<T> larger(cells_.empty() ? 16 : cells_.size() * 2);
+    std::vector<T> larger(cells_.empty() ? 16 : cells_.size() * 2);
     for (std::size_t i = 0; i < size_; ++i) larger[i] = std::move((*this)[i]);
     cells_.swap(larger);
     mask_ = cells_.size() - 1;
     first_ = 0;
   }
 
-  ThinVector<T> cells_;                 // the size is a power of two
+  std::vector<T> cells_;                // the size is a power of two
   std::size_t mask_ = ~std::size_t{0};  // cells_.size() - 1
   std::size_t first_ = 0;
   std::size_t size_ = 0;

@@ -3,8 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
-
-#include "sim/base/thin_vector.h"
+#include <vector>
 
 namespace ballast {
 
@@ -31,11 +30,11 @@ class Slab {
   static constexpr std::size_t chunk_size = 64;
   [[gnu::noinline]] void grow() {
     chunks_.emplace_back(chunk_size);
-    free_.extend_to(chunks_.size() * chunk_size);
+    free_.resize(chunks_.size() * chunk_size);
   }
 
-  ThinVector<ThinVector<T>> chunks_;
-  ThinVector<std::uint32_t> free_;  // a stack of free_count_ indexes, with room for all elements
+  std::vector<std::vector<T>> chunks_;
+  std::vector<std::uint32_t> free_;  // a stack of free_count_ indexes, with room for all elements
   std::uint32_t free_count_ = 0;
   std::uint32_t size_ = 0;
 };

@@ -51,13 +51,4 @@ void sort_ascending(std::vector<std::uint64_t>& values) { std::sort(values.begin
 
 void sort_ascending(std::vector<NodeId>& nodes) { std::sort(nodes.begin(), nodes.end()); }
 
-std::vector<SortEntry> detail::sorted_indexes(
-    std::size_t size, const std::function<bool(std::uint32_t, std::uint32_t)>& less) {
-  std::vector<SortEntry> order(size);
-  for (std::uint32_t i = 0; i < size; ++i) order[i].index = i;
-  std::stable_sort(order.begin(), order.end(),
-                   [&](const SortEntry& a, const SortEntry& b) { return less(a.index, b.index); });
-  return order;
-}
-
 }  // namespace ballast

@@ -1,9 +1,7 @@
-// Sorting functions that are compiled once. Each instantiation of std::sort or std::stable_sort
-// takes the compiler a tenth of a second or more.
+// A radix sort for the millions of operations of a history, and shorthands for std::sort.
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -32,10 +30,6 @@ void sort_ascending(std::vector<std::uint64_t>& values);
 void sort_ascending(std::vector<NodeId>& nodes);
 
 namespace detail {
-// The indexes below `size`, sorted stably by `less`.
-std::vector<SortEntry> sorted_indexes(
-    std::size_t size, const std::function<bool(std::uint32_t, std::uint32_t)>& less);
-
 // Moves items[order[i].index] to items[i], one cycle of the permutation at a time.
 template <class Items>
 void permute(Items& items, std::vector<SortEntry>& order) {
@@ -57,15 +51,6 @@ void sort_by(Items&& items, Key key) {
   std::vector<SortEntry> order(items.size());
   for (std::uint32_t i = 0; i < order.size(); ++i) order[i] = {sort_key(key(items[i])), i};
   sort_ascending(order);
-  detail::permute(items, order);
-}
-
-// Sorts stably by `less(a, b)`. Each comparison is an indirect call, so prefer sort_by().
-template <class Items, class Less = std::less<>>
-void sort_with(Items& items, Less less = {}) {
-  if (items.size() < 2) return;
-  std::vector<SortEntry> order = detail::sorted_indexes(
-      items.size(), [&](std::uint32_t a, std::uint32_t b) { return less(items[a], items[b]); });
   detail::permute(items, order);
 }
 

@@ -4,6 +4,7 @@
 #include <numeric>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace ballast {
 namespace {
@@ -148,11 +149,11 @@ void Checks::lay_out_routes() {
   std::vector<std::uint32_t> starts(routes_.size() * lists + 1);
   for (const Subscribed& each : subscribed_) ++starts[each.list];
   std::partial_sum(starts.begin(), starts.end(), starts.begin());
-  handlers_.extend_to(subscribed_.size());
+  handlers_.resize(subscribed_.size());
   for (std::size_t i = subscribed_.size(); i-- > 0;) {
     handlers_[--starts[subscribed_[i].list]] = subscribed_[i].handler;
   }
-  const Handler* const all = handlers_.begin();
+  const Handler* const all = handlers_.data();
   for (std::size_t i = 0; i < routes_.size(); ++i) {
     const std::uint32_t* at = &starts[i * lists];
     if (at[0] != at[lists]) routes_[i] = {0, all + at[0], all + at[1], all + at[2], all + at[3]};

@@ -9,7 +9,6 @@
 #include <string_view>
 #include <vector>
 
-#include "sim/base/thin_vector.h"
 #include "sim/check/state_matches_facts.h"
 #include "sim/protocol/checker.h"
 #include "sim/protocol/meter.h"
@@ -146,8 +145,8 @@ class Checks {
   std::vector<Member> meters_;
   std::vector<WorldWatcher*> watchers_;
   std::vector<Route> routes_;                 // by group, then by kind
-  ThinVector<Handler> handlers_;              // one block, so that a fact touches little memory
-  ThinVector<Subscribed> subscribed_;         // until lay_out_routes()
+  std::vector<Handler> handlers_;             // one block, so that a fact touches little memory
+  std::vector<Subscribed> subscribed_;        // until lay_out_routes()
   std::vector<StateMatchesFacts*> accounts_;  // by group
 };
 

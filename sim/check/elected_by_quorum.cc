@@ -1,8 +1,8 @@
+#include <algorithm>
 #include <map>
 #include <utility>
 #include <vector>
 
-#include "sim/base/sort.h"
 #include "sim/check/electorate.h"
 #include "sim/protocol/checker.h"
 
@@ -47,7 +47,7 @@ class ElectedByQuorum final : public Checker {
       if (event != heard.event) witnesses.push_back(event);
     }
     if (voters_.is_quorum(Phase::one, voters, heard.node)) return;
-    sort_with(witnesses);
+    std::stable_sort(witnesses.begin(), witnesses.end());
     raise(heard,
           Sentence("{} became leader of term {} at {}, but {} voted for it in that term, which is "
                    "no quorum",

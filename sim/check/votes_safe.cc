@@ -135,7 +135,7 @@ class VotesSafe final : public Checker {
   void report(const Sentence& sentence, std::vector<EventId> witnesses,
               const HeardFact& heard) const {
     std::erase(witnesses, heard.event);
-    sort_with(witnesses);
+    std::stable_sort(witnesses.begin(), witnesses.end());
     raise(heard, sentence, std::move(witnesses));
   }
 

@@ -3,7 +3,6 @@
 #include <filesystem>
 
 #include "sim/base/problems.h"
-#include "sim/base/sort.h"
 #include "sim/check/checks.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/load.h"
@@ -204,7 +203,8 @@ std::vector<Entry> scenario_entries() {
     };
     entries.push_back({visible(file), text("name"), text("description") + "\n"});
   }
-  sort_with(entries, [](const Entry& a, const Entry& b) { return a.name < b.name; });
+  std::stable_sort(entries.begin(), entries.end(),
+                   [](const Entry& a, const Entry& b) { return a.name < b.name; });
   return entries;
 }
 

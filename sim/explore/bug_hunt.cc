@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "sim/base/sort.h"
 #include "sim/explore/random_faults.h"
 
 namespace ballast {
@@ -46,7 +45,7 @@ HuntTrial hunt(const Scenario& base, const Profile& profile, std::uint64_t first
 }
 
 std::uint64_t percentile(std::vector<std::uint64_t> values, std::size_t percent) {
-  sort_with(values);
+  std::stable_sort(values.begin(), values.end());
   return values[std::min(values.size() - 1, values.size() * percent / 100)];
 }
 

@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <iterator>
 
-#include "sim/base/sort.h"
 #include "sim/fault/act.h"
 
 namespace ballast {
@@ -34,7 +33,7 @@ std::vector<Link> links_of(const OnLinks& on, const World& world) {
   } else {
     add_links(links, on.from ? nodes_of(*on.from) : all, on.to ? nodes_of(*on.to) : all);
   }
-  sort_with(links);
+  std::stable_sort(links.begin(), links.end());
   links.erase(std::unique(links.begin(), links.end()), links.end());
   const auto is_selected = [&](NodeId here, NodeId next) {
     return std::binary_search(links.begin(), links.end(), Link{here, next});

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "sim/base/sort.h"
-
 namespace ballast {
 namespace {
 
@@ -474,7 +472,7 @@ std::vector<Family> swarm(const Profile& profile, std::uint64_t seed) {
   }
   if (has_triggered && profile.triggered.happens(random.next()))
     families.push_back(Family::triggered);
-  sort_with(families);
+  std::stable_sort(families.begin(), families.end());
   return families;
 }
 
@@ -488,7 +486,8 @@ std::vector<Fault> nemesis(const Profile& profile, const NemesisContext& context
     all.insert(all.end(), std::make_move_iterator(faults.begin()),
                std::make_move_iterator(faults.end()));
   }
-  sort_by(all, [](const Fault& each) { return each.at.ns; });
+  std::stable_sort(all.begin(), all.end(),
+                   [](const Fault& a, const Fault& b) { return a.at.ns < b.at.ns; });
   return all;
 }
 

@@ -1,5 +1,7 @@
 #include "sim/foreign/node.h"
 
+#include <vector>
+
 #include "sim/foreign/answer.h"
 #include "sim/foreign/cannot_start.h"
 #include "sim/foreign/conversation.h"
@@ -101,7 +103,8 @@ class ProgramNode final : public Process {
   }
   std::uint64_t journal_size() const override { return dropped_ + journal_.size(); }
   void drop_before(std::uint64_t record) override {
-    journal_.erase_front(record - dropped_);
+    journal_.erase(journal_.begin(),
+                   journal_.begin() + static_cast<std::ptrdiff_t>(record - dropped_));
     dropped_ = record;
   }
   std::uint64_t first_record() const override { return dropped_; }
@@ -168,7 +171,7 @@ class ProgramNode final : public Process {
   std::string options_;
   std::string groups_;
   Conversation conversation_;
-  ThinVector<Item> journal_;  // from record number dropped_ on
+  std::vector<Item> journal_;  // from record number dropped_ on
   std::uint64_t dropped_ = 0;
   std::uint32_t message_type_ = 0;
   Time booted_;  // on the monotonic clock

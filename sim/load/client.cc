@@ -4,8 +4,6 @@
 #include <type_traits>
 #include <utility>
 
-#include "sim/base/sort.h"
-
 namespace ballast {
 
 Client::Client(ClientSettings settings)
@@ -22,7 +20,8 @@ Client::Client(ClientSettings settings)
     for (const ScriptedOperation& each : *workload.script) {
       if (each.client == settings_.number + 1) script_.push_back(each);
     }
-    sort_by(script_, [](const auto& each) { return each.at.ns; });
+    std::stable_sort(script_.begin(), script_.end(),
+                     [](const auto& a, const auto& b) { return a.at.ns < b.at.ns; });
     settings_.workload.script->clear();  // only this client's part is needed
     return;
   }
@@ -58,7 +57,8 @@ void Client::take_replay(Replay& replay) {
   for (const ReplayedRequest& each : all) {
     if (each.service) times.push_back(*each.service);
   }
-  sort_by(times, [](const auto& each) { return each.ns; });
+  std::stable_sort(times.begin(), times.end(),
+                   [](const auto& a, const auto& b) { return a.ns < b.ns; });
   for (std::size_t i = settings_.number; i < all.size(); i += settings_.workload.clients) {
     Replayed mine{all[i].at, all[i].key, std::nullopt};
     if (all[i].service) {

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
-#include "sim/base/thin_vector.h"
 #include "sim/base/time.h"
 #include "sim/protocol/fact.h"
 #include "sim/protocol/payload.h"
@@ -14,18 +14,18 @@ namespace ballast {
 
 // Appends a fact. Constructs it in place to avoid a store-forwarding stall.
 template <class F>
-[[gnu::always_inline]] inline void append(ThinVector<Fact>& facts, const F& fact) {
+[[gnu::always_inline]] inline void append(std::vector<Fact>& facts, const F& fact) {
   FactKind::of<F>();  // throws before an unset fact is added
   facts.emplace_back().assign(fact);
 }
-inline void append(ThinVector<Fact>& facts, const Fact& fact) { facts.emplace_back(fact); }
+inline void append(std::vector<Fact>& facts, const Fact& fact) { facts.emplace_back(fact); }
 
 struct Outgoing {
   NodeId to;
   PayloadRef payload;
 };
 
-[[gnu::always_inline]] inline void append(ThinVector<Outgoing>& sends, NodeId to,
+[[gnu::always_inline]] inline void append(std::vector<Outgoing>& sends, NodeId to,
                                           PayloadRef payload) {
   Outgoing& last = sends.emplace_back();
   last.to = to;
@@ -44,19 +44,19 @@ struct TimerChange {
 // Facts and messages, in this order, leave when the records of this and all earlier steps of the
 // node are durable.
 struct Effects {
-  ThinVector<TimerChange> timers;
-  ThinVector<Fact> facts;
-  ThinVector<Outgoing> sends;
+  std::vector<TimerChange> timers;
+  std::vector<Fact> facts;
+  std::vector<Outgoing> sends;
   // Effects that do not wait for a flush; see send_ahead().
-  ThinVector<Fact> facts_ahead;
-  ThinVector<Outgoing> ahead;
+  std::vector<Fact> facts_ahead;
+  std::vector<Outgoing> ahead;
   std::uint64_t record_bytes = 0;  // written by this step
   std::uint64_t records = 0;       // how many
   // The position, from 1, of the step's last record that replaces the journal; 0 if none does.
   std::uint64_t replacing = 0;
-  std::uint64_t records_digest = 0;        // of all of them, in order
-  ThinVector<std::uint32_t> facts_before;  // each record: how many facts were stated by then
-  std::uint64_t reached = 0;               // goals, a bit for each; no event ever depends on them
+  std::uint64_t records_digest = 0;         // of all of them, in order
+  std::vector<std::uint32_t> facts_before;  // each record: how many facts were stated by then
+  std::uint64_t reached = 0;                // goals, a bit for each; no event ever depends on them
   // The rule that the step broke, a sentence with static storage: of a failed ensure(), or that a
   // handler throws nothing. Empty for none.
   std::string_view broken_rule;

@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "sim/base/corrupt.h"
 #include "sim/protocol/mutant.h"
@@ -68,7 +69,7 @@ class Hosted final : public Process {
   }
   std::uint64_t journal_size() const override { return dropped_ + journal_.size(); }
   void drop_before(std::uint64_t record) override {
-    journal_.erase_front(record - dropped_);
+    journal_.erase(journal_.begin(), place(record));
     dropped_ = record;
   }
   std::uint64_t first_record() const override { return dropped_; }
@@ -81,7 +82,7 @@ class Hosted final : public Process {
     return corrupt_record(*place(index), draws);
   }
   [[gnu::cold]] void overwrite_record(std::uint64_t onto, std::uint64_t from) override {
-    reconstruct(*place(onto), typename P::Record(*place(from)));
+    *place(onto) = *place(from);
   }
 
   bool remembers() const override {
@@ -140,13 +141,13 @@ class Hosted final : public Process {
     }
   }
 
-  typename P::Record* place(std::uint64_t record) {
+  auto place(std::uint64_t record) {
     return journal_.begin() + static_cast<std::ptrdiff_t>(record - dropped_);
   }
 
   typename P::Config config_;
   NodeOf<P> node_;
-  ThinVector<typename P::Record> journal_;  // from record number dropped_ on
+  std::vector<typename P::Record> journal_;  // from record number dropped_ on
   std::uint64_t dropped_ = 0;
   std::uint32_t message_type_ = 0;
 };

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <typeindex>
 #include <utility>
+#include <vector>
 
 #include "sim/base/assert.h"
 #include "sim/base/clone_ptr.h"
@@ -127,7 +128,7 @@ class Pool final : public AnyPool {
     std::uint64_t bytes = 0;
     std::uint32_t references = 0;
   };
-  // Like reconstruct(), but the constructor of a user's message may throw.
+  // Constructs the message in place. The constructor of a user's message may throw.
   template <class... Arguments>
   [[gnu::always_inline]] static void store(Cell& cell, Arguments&&... arguments) {
     cell.message.~Message();
@@ -188,7 +189,7 @@ class Pools {
  private:
   std::uint32_t index_of(std::type_index type, std::unique_ptr<AnyPool> (*make)());
 
-  ThinVector<ClonePtr<AnyPool>> pools_;
+  std::vector<ClonePtr<AnyPool>> pools_;
 };
 
 }  // namespace ballast

@@ -8,6 +8,7 @@
 #include <span>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "sim/base/random.h"
 #include "sim/protocol/account.h"
@@ -43,7 +44,7 @@ class Step {
   using Record = typename P::Record;
   using Timer = typename P::Timer;
 
-  Step(StepContext& context, std::uint32_t message_type, ThinVector<Record>& journal)
+  Step(StepContext& context, std::uint32_t message_type, std::vector<Record>& journal)
       : context_(context), message_type_(message_type), journal_(journal) {}
   Step(const Step&) = delete;
   Step& operator=(const Step&) = delete;
@@ -189,7 +190,7 @@ class Step {
   Pool<Message>& pool() { return context_.pools->template typed<Message>(message_type_); }
   template <class Sent, class M>
   [[gnu::always_inline]] void send(NodeId to, std::uint32_t type, Pool<Sent>& of_type, M&& message,
-                                   ThinVector<Outgoing>& way) {
+                                   std::vector<Outgoing>& way) {
     ensure(to && to.value <= context_.node_count, "a message is sent to a node that exists");
     const PayloadRef payload{type, of_type.put(std::forward<M>(message), 1)};
     append(way, to, payload);
@@ -197,7 +198,7 @@ class Step {
 
   StepContext& context_;
   std::uint32_t message_type_;
-  ThinVector<Record>& journal_;
+  std::vector<Record>& journal_;
 };
 
 // An algorithm is a copyable value with five handlers. The same state and the same input always

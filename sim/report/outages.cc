@@ -1,6 +1,6 @@
 #include "sim/report/outages.h"
 
-#include "sim/base/sort.h"
+#include <algorithm>
 
 namespace ballast {
 namespace {
@@ -67,8 +67,8 @@ Sentence OutageLog::take_links(std::vector<const Outage*>& links) {
     if (link->peer == node) from.push_back(link->node);
   }
   std::erase_if(links, [&](const Outage* link) { return touches(link, node); });
-  sort_with(to);
-  sort_with(from);
+  std::stable_sort(to.begin(), to.end());
+  std::stable_sort(from.begin(), from.end());
   const bool cut = first.what == OccurrenceKind::cut;
   if (cut && to == from) return {"{} has been cut off from {} since {}", node, to, first.from};
   const Sentence which = to == from     ? Sentence("of {} with {}", node, to)

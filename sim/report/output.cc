@@ -16,7 +16,6 @@
 #include <system_error>
 #include <utility>
 
-#include "sim/base/sort.h"
 #include "sim/scenario/read_file.h"
 
 namespace ballast {
@@ -262,7 +261,8 @@ std::vector<Leftover> leftovers_of(const std::string& place) {
     }
     found.push_back(std::move(leftover));
   }
-  sort_with(found, [](const Leftover& a, const Leftover& b) { return a.path < b.path; });
+  std::stable_sort(found.begin(), found.end(),
+                   [](const Leftover& a, const Leftover& b) { return a.path < b.path; });
   return found;
 }
 

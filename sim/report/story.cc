@@ -5,7 +5,6 @@
 #include <map>
 #include <set>
 
-#include "sim/base/sort.h"
 #include "sim/check/checks.h"
 #include "sim/foreign/maelstrom/judge.h"
 #include "sim/report/json_text.h"
@@ -395,7 +394,7 @@ class Telling {
     // Among equal weights, prefer the events closest to the violation.
     std::vector<std::pair<int, std::uint64_t>> ranked;
     for (const auto& [number, weight] : weights_) ranked.emplace_back(weight, number);
-    sort_with(ranked, std::greater<>());
+    std::stable_sort(ranked.begin(), ranked.end(), std::greater<>());
     std::vector<StoryRow> faults = fault_rows();
     const std::size_t room = StoryTeller::most_rows - faults.size();
     if (ranked.size() > room) {

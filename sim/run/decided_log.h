@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <deque>
 #include <span>
+#include <vector>
 
-#include "sim/base/thin_vector.h"
 #include "sim/check/client_operation.h"
 #include "sim/protocol/fact.h"
 #include "sim/protocol/request.h"
@@ -23,7 +23,7 @@ class DecidedLog {
     ++decisions_;
     if (slot - 1 >= values_.size()) {
       if (slot == 0 || slot > decisions_ + most_ahead) return;
-      values_.extend_to(slot);
+      values_.resize(slot);
     }
     if (values_[slot - 1] == 0) values_[slot - 1] = decided.value.value;
   }
@@ -37,14 +37,14 @@ class DecidedLog {
   }
 
   // The digests of the decided values; 0 for a slot that is undecided.
-  std::span<const std::uint64_t> values() const { return {values_.begin(), values_.size()}; }
+  std::span<const std::uint64_t> values() const { return values_; }
 
   // Sets ClientOperation::slot. A request that was decided twice took effect the first time.
   void assign_slots(std::deque<ClientOperation>& operations) const;
 
  private:
   static constexpr std::uint64_t most_ahead = 100'000;  // of a slot before the count of decisions
-  ThinVector<std::uint64_t> values_;                    // by slot, or in the order of execution
+  std::vector<std::uint64_t> values_;                   // by slot, or in the order of execution
   std::uint64_t decisions_ = 0;
   DigestSet executed_;
 };

@@ -87,7 +87,7 @@ class RunObserver final : public Observer {
   Checks checks_;
   // The nodes that have stated facts or booted since the last comparison: usually one or none.
   NodeId last_speaker_;
-  ThinVector<NodeId> earlier_speakers_;
+  std::vector<NodeId> earlier_speakers_;
 
   HistoryRecorder history_;
   ClientMetrics metrics_;

@@ -220,7 +220,7 @@ class Bench {
     Result& result = done.result;
     Effects effects;
     StepContext context{self_, members_, now_, &choices, &pools_, &effects};
-    ThinVector<Record> written;
+    std::vector<Record> written;
     Step<P> step(context, message_type_, written);
     try {
       handler(node, step);

@@ -11,7 +11,8 @@ namespace ballast::balancing {
 namespace {
 
 void sort_by_hash(std::vector<RingPoint>& points) {
-  sort_by(points, [](const RingPoint& each) { return each.hash; });
+  std::stable_sort(points.begin(), points.end(),
+                   [](const RingPoint& a, const RingPoint& b) { return a.hash < b.hash; });
 }
 
 }  // namespace

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "algorithms/consensus/epaxos/epaxos.h"
-#include "sim/base/sort.h"
 
 namespace ballast {
 
@@ -216,7 +215,7 @@ void Epaxos::try_to_execute(const Instance& root, std::vector<Instance>& ready, 
 // "For each strongly connected component, in inverse topological order, ... execute every
 // un-executed command in increasing sequence number order."
 void Epaxos::order_cycle(std::vector<Instance>& cycle) const {
-  sort_with(cycle, [&](const Instance& a, const Instance& b) {
+  std::stable_sort(cycle.begin(), cycle.end(), [&](const Instance& a, const Instance& b) {
     const std::uint64_t first = cells_.at(a).entry.attributes.seq;
     const std::uint64_t second = cells_.at(b).entry.attributes.seq;
     return first != second ? first < second : a < b;

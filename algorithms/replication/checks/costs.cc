@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "algorithms/replication/checks/preceding_writes.h"
-#include "sim/base/sort.h"
 #include "sim/protocol/meter.h"
 #include "sim/protocol/tracking/node_logs.h"
 
@@ -105,7 +104,7 @@ class CostMeter final : public Meter, public WorldWatcher {
     waiting_since_.reset();
   }
   static Duration median(std::vector<Duration>& all) {
-    sort_with(all);
+    std::stable_sort(all.begin(), all.end());
     return all[all.size() / 2];
   }
 

@@ -4,7 +4,6 @@
 #include <charconv>
 
 #include "sim/base/read.h"
-#include "sim/base/sort.h"
 #include "sim/base/text.h"
 #include "sim/explore/cause.h"
 #include "sim/run/figures.h"
@@ -279,7 +278,9 @@ void SweepTotals::add(const SweepTotals& other) {
     if (kind.first.run < known->first.run) *known = kind;
     known->runs = runs;
   }
-  sort_by(kinds, [](const FailureKind& each) { return each.first.run; });
+  std::stable_sort(kinds.begin(), kinds.end(), [](const FailureKind& a, const FailureKind& b) {
+    return a.first.run < b.first.run;
+  });
   places_.clear();
 }
 

@@ -2,9 +2,9 @@
 #pragma once
 
 #include <cstddef>
+#include <vector>
 
 #include "sim/base/ids.h"
-#include "sim/base/thin_vector.h"
 
 namespace ballast {
 
@@ -21,12 +21,12 @@ class PerNode {
   [[gnu::cold, gnu::noinline]] T& grow_to(NodeId node) {
     // Small groups allocate only once.
     size_ = (node.value | 7) + 1;
-    elements_.extend_to(size_);
+    elements_.resize(size_);
     return elements_[node.value];
   }
 
   std::uint32_t size_ = 0;  // saves the division in elements_.size()
-  ThinVector<T> elements_;
+  std::vector<T> elements_;
 };
 
 }  // namespace ballast

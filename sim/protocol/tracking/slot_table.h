@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <map>
 #include <utility>
+#include <vector>
 
-#include "sim/base/thin_vector.h"
 #include "sim/protocol/fact.h"
 
 namespace ballast {
@@ -27,7 +27,7 @@ class SlotTable {
 
   [[gnu::noinline]] T& elsewhere(Slot slot) {
     if (newest_size_ == 0) {  // the first use
-      newest_.extend_to(newest_size_ = chunk_size);
+      newest_.resize(newest_size_ = chunk_size);
       return (*this)[slot];
     }
     const std::uint64_t chunk = slot.value / chunk_size;
@@ -42,11 +42,11 @@ class SlotTable {
     return newest_[slot.value % chunk_size];
   }
 
-  std::uint64_t newest_first_ = 0;   // the slot of newest_[0]
-  std::uint64_t newest_size_ = 0;    // saves the division in newest_.size()
-  ThinVector<T> newest_;             // the chunk that most lookups hit
-  ThinVector<ThinVector<T>> older_;  // the chunks before it, from slot 0
-  std::map<Slot, T> sparse_;         // slots beyond it
+  std::uint64_t newest_first_ = 0;     // the slot of newest_[0]
+  std::uint64_t newest_size_ = 0;      // saves the division in newest_.size()
+  std::vector<T> newest_;              // the chunk that most lookups hit
+  std::vector<std::vector<T>> older_;  // the chunks before it, from slot 0
+  std::map<Slot, T> sparse_;           // slots beyond it
 };
 
 }  // namespace ballast

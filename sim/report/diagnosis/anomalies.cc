@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "sim/base/fixed_math.h"
-#include "sim/base/sort.h"
 
 namespace ballast::diagnosis {
 namespace {
@@ -56,7 +55,7 @@ class AnomalySearch {
     }
     for (auto& each : peers_) {
       std::vector<std::int64_t>& values = each.second.values;
-      sort_with(values);
+      std::stable_sort(values.begin(), values.end());
     }
   }
 
@@ -64,7 +63,7 @@ class AnomalySearch {
     Baseline own;
     add_calm_values(metric, own);
     std::vector<std::int64_t>& values = own.values;
-    sort_with(values);
+    std::stable_sort(values.begin(), values.end());
     const bool has_history = onset_ >= 5 && values.size() >= 5;
     const Baseline& usual = has_history ? own : peers_.at(peer_key(metric));
     if (usual.values.empty() && metric.signal == Signal::transit_time) return {};

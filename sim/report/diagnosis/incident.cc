@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "sim/base/sort.h"
-
 namespace ballast::diagnosis {
 
 Objective Objective::usual(const Telemetry& telemetry) {
@@ -19,7 +17,7 @@ Objective Objective::usual(const Telemetry& telemetry) {
   }
   if (first_success.ns < telemetry.end.ns / 5) objective.from = first_success;
   std::erase(slowest, 0);
-  sort_with(slowest);
+  std::stable_sort(slowest.begin(), slowest.end());
   const std::int64_t exact =
       slowest.empty() ? telemetry.interval.ns : 3 * slowest[slowest.size() / 4];
   std::int64_t unit = 1;  // two digits are enough

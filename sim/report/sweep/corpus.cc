@@ -5,7 +5,6 @@
 
 #include "sim/base/assert.h"
 #include "sim/base/escape.h"
-#include "sim/base/sort.h"
 #include "sim/explore/invocation.h"
 #include "sim/report/names.h"
 #include "sim/scenario/json.h"
@@ -84,7 +83,7 @@ Corpus load_corpus(const std::string& directory, const std::vector<Scenario>& sw
     corpus.unreadable = true;
     return corpus;
   }
-  sort_with(files);
+  std::stable_sort(files.begin(), files.end());
   for (const std::string& file : files) {
     const std::string link = link_error(file);
     const FileText text = link.empty() ? read_file(file, result_file_bytes)

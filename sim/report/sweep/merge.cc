@@ -6,7 +6,6 @@
 #include <fstream>
 #include <map>
 
-#include "sim/base/sort.h"
 #include "sim/base/text.h"
 #include "sim/report/sweep/files.h"
 #include "sim/report/sweep/phrases.h"
@@ -29,7 +28,7 @@ std::vector<std::string> inner_parts(const std::string& folder) {
     if (name.find(".tmp-") != std::string::npos) continue;
     if (fs::exists(at->path() / part_file, error)) inner.push_back(at->path().string());
   }
-  sort_with(inner);
+  std::stable_sort(inner.begin(), inner.end());
   return inner;
 }
 
@@ -57,7 +56,9 @@ class PartCollector {
   // Checks that the parts share one plan and hold every shard exactly once.
   void check() {
     if (parts_.empty()) return;
-    sort_by(parts_, [](const FoundPart& each) { return each.part.shard.index; });
+    std::stable_sort(parts_.begin(), parts_.end(), [](const FoundPart& a, const FoundPart& b) {
+      return a.part.shard.index < b.part.shard.index;
+    });
     const FoundPart& first = parts_.front();
     for (const FoundPart& each : parts_) compare(first, each);
     const std::uint64_t count = first.part.shard.count;

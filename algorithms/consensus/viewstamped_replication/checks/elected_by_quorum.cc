@@ -1,8 +1,8 @@
+#include <algorithm>
 #include <map>
 #include <vector>
 
 #include "algorithms/consensus/viewstamped_replication/facts.h"
-#include "sim/base/sort.h"
 #include "sim/protocol/checker.h"
 
 namespace ballast {
@@ -32,7 +32,7 @@ class ElectedByQuorum final : public Checker {
       if (event != heard.event) witnesses.push_back(event);
     }
     if (group_.is_quorum(Phase::one, voters)) return;
-    sort_with(witnesses);
+    std::stable_sort(witnesses.begin(), witnesses.end());
     raise(heard,
           Sentence("{} became leader of term {} at {}, but {} voted for it in that term, which is "
                    "no quorum",
