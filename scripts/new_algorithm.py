@@ -31,7 +31,7 @@ def known_names():
         if path.suffix in (".h", ".cc"):
             text = path.read_text(encoding="utf-8")
             taken |= set(re.findall(r'\bname = "(\w+)"', text))
-            taken |= set(re.findall(r"\bnamespace (\w+)", text))
+            taken |= set(re.findall(r"\bnamespace (?:ballast::)?(\w+)", text))
     return taken
 
 
@@ -40,7 +40,7 @@ def algorithm(name):
     pascal = "".join(word.capitalize() for word in name.split("_"))
     changes = [
         (r"\A(//[^\n]*\n)+", OPENING.format(name=name)),
-        (r"\bnamespace echo\b", f"namespace {name}"),
+        (r"\bnamespace ballast::echo\b", f"namespace ballast::{name}"),
         (r"\becho::", f"{name}::"),
         (r"\bEchoNode\b", f"{pascal}Node"),
         (r'name = "echo"', f'name = "{name}"'),

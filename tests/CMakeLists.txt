@@ -89,8 +89,9 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT BALLAST_SANITIZE)
   ballast_script_test(tidy_symbols ${tidy} --symbols ${PROJECT_BINARY_DIR})
 endif()
 
-ballast_script_test(hooks ${Python3_EXECUTABLE} tests/protocol/hooks_test.py ${CMAKE_CXX_COMPILER})
-set_tests_properties(hooks PROPERTIES LABELS "source;long")
+ballast_script_test(contract
+  ${Python3_EXECUTABLE} tests/protocol/contract_test.py ${CMAKE_CXX_COMPILER})
+set_tests_properties(contract PROPERTIES LABELS "source;long")
 ballast_script_test(schema
   ${Python3_EXECUTABLE} tests/support/validate_schema.py $<TARGET_FILE:ballast>)
 ballast_script_test(command_line

@@ -1,11 +1,9 @@
 #include "algorithms/balancing/balancer.h"
 
 #include <algorithm>
-#include <numeric>
 #include <utility>
 
 #include "sim/base/assert.h"
-#include "sim/protocol/register.h"
 
 namespace ballast {
 
@@ -21,43 +19,6 @@ using balancing::LoadReport;
 using balancing::ProbeReply;
 using balancing::Refused;
 
-// An autoscaler needs an interval and a start-up to replace an endpoint. Ten timeouts allow for
-// that.
-Duration balancing::BalancerConfig::inactivity_timeout() const {
-  return autoscale ? std::max(timeout, autoscale->interval / 10 + autoscale->start_up / 10)
-                   : timeout;
-}
-
-Duration balancing::BalancerConfig::longest_round_trip() const {
-  const Duration attempt = per_try_timeout == Duration{} ? timeout : per_try_timeout;
-  const Duration longest = std::min(timeout, attempt);
-  const Wide probes = static_cast<Wide>(probe_interval.ns) * probe_failures;
-  if (probes == 0 || probes >= static_cast<Wide>(longest.ns)) return longest;
-  return {static_cast<std::int64_t>(probes)};
-}
-
-std::string balancing::BalancerConfig::misfit_member(const AlgorithmInfo& member) {
-  const bool is_endpoint =
-      member.name != Balancer::name &&
-      std::count(member.messages.begin(), member.messages.end(), Probe::name) > 0;
-  return is_endpoint
-             ? ""
-             : "a balancer needs endpoint or inference_server; a relay can stand before any group";
-}
-
-std::string balancing::BalancerConfig::misfit_with(std::size_t endpoints) const {
-  if (endpoints == 0) return "policy has no endpoint to pick: members names no group but its own";
-  if (!weights.empty() && weights.size() != endpoints) {
-    return "weights has " + std::to_string(weights.size()) + " weights for " +
-           std::to_string(endpoints) + " endpoints";
-  }
-  const std::uint64_t weight =
-      weights.empty() ? endpoints
-                      : std::accumulate(weights.begin(), weights.end(), std::uint64_t{0});
-  const std::string problem = make_policy(policy)->misfit(endpoints, weight);
-  return problem.empty() ? "" : "policy." + problem;
-}
-
 Balancer::Balancer(Config config)
     : config_(std::move(config)),
       policy_(balancing::make_policy(config_.policy)),
@@ -70,10 +31,6 @@ Balancer::Balancer(Config config)
   if (config_.throttle) throttle_.emplace(*config_.throttle);
   if (config_.limiter) limiter_.emplace(*config_.limiter);
 }
-
-Balancer::~Balancer() = default;
-
-std::unique_ptr<Balancer> Balancer::clone() const { return std::make_unique<Balancer>(*this); }
 
 void Balancer::on_message(NodeId from, const Message& message, Step<Balancer>& step) {
   now_ = clock_.read(step.now());

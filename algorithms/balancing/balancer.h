@@ -40,10 +40,9 @@
 #include "sim/base/clone_ptr.h"
 #include "sim/base/ring.h"
 #include "sim/base/slab.h"
+#include "sim/protocol/config.h"
 #include "sim/protocol/goal.h"
 #include "sim/protocol/mutant.h"
-#include "sim/protocol/notes.h"
-#include "sim/protocol/peers.h"
 #include "sim/protocol/step.h"
 
 namespace ballast {
@@ -72,7 +71,7 @@ inline constexpr std::array<GoalInfo, 7> balancer_goals{{
 
 using BalancerBug = MutantOption<struct BalancerBugTag>;  // names a class of mutants.cc
 
-struct BalancerConfig {
+struct BalancerConfig : AlgorithmConfig {
   PolicyChoice policy{"round_robin"};
   std::vector<std::uint64_t> weights;
   Duration timeout{1'000'000'000};
@@ -99,21 +98,17 @@ struct BalancerConfig {
   std::uint32_t priority_levels = 1;
   std::shared_ptr<const PromptSource> prompts = {};
 
-  bool use_prompts(const std::shared_ptr<const PromptSource>& given) {
-    prompts = given;
-    return true;
-  }
-  Duration inactivity_timeout() const;
-  Duration longest_round_trip() const;
-  static std::string misfit_member(const AlgorithmInfo& member);
-  std::string misfit_with(std::size_t endpoints) const;
-  bool can_reach(std::size_t goal) const {
+  Traits traits() const override;
+  std::string validate(const Peers& peers) const override;
+  std::string connect(const Peers& peers) override;
+  std::string summary(const Peers& peers) const override;
+  bool can_reach(std::size_t goal) const override {
     // In a panic, all endpoints count as up.
     if (static_cast<BalancerGoal>(goal) == BalancerGoal::nobody_up)
       return panic_threshold.is_zero();
     return retries > 0 || static_cast<BalancerGoal>(goal) != BalancerGoal::request_retried;
   }
-  void notes(const Peers& peers, Notes notes) const;
+  void notes(const Peers& peers, Notes notes) const override;
 
   static constexpr std::string_view name = "balancer";
   static constexpr auto fields = Fields{
@@ -190,19 +185,13 @@ struct BalancerConfig {
 // probe: the next round of probes is due. timeout: the oldest request may have waited too long.
 // alarm: an attempt timed out, or a retry or a hedged copy is due. sweep: of the outlier detector.
 // scale: the autoscaler looks at the load.
-enum class BalancerTimer : std::uint8_t { probe, timeout, alarm, sweep, scale };
-constexpr auto enumerators(BalancerTimer) {
-  return std::array<std::string_view, 5>{"probe", "timeout", "alarm", "sweep", "scale"};
-}
+BALLAST_ENUM(BalancerTimer, probe, timeout, alarm, sweep, scale);
 
 struct EndpointView {
   NodeId node;
   bool up = true;
   std::uint32_t active = 0;  // requests that were sent to it and have not ended
-  static constexpr std::string_view name = "EndpointView";
-  static constexpr auto fields =
-      Fields{field("node", &EndpointView::node), field("up", &EndpointView::up),
-             field("active", &EndpointView::active)};
+  BALLAST_DESCRIBE(EndpointView, node, up, active);
 };
 struct BalancerState {
   std::uint64_t admitted = 0;  // in this life
@@ -212,21 +201,16 @@ struct BalancerState {
   std::uint64_t policy = 0;  // digest of its state
   std::uint64_t limit = 0;   // the concurrency limit, if there is a limiter
   bool broken = false;       // the circuit breaker is not closed
-  static constexpr std::string_view name = "balancer";
-  static constexpr auto fields = Fields{
-      field("admitted", &BalancerState::admitted), field("in_flight", &BalancerState::in_flight),
-      field("round", &BalancerState::round),       field("endpoints", &BalancerState::endpoints),
-      field("policy", &BalancerState::policy),     field("limit", &BalancerState::limit),
-      field("broken", &BalancerState::broken)};
+  BALLAST_DESCRIBE_AS("balancer", BalancerState, admitted, in_flight, round, endpoints, policy,
+                      limit, broken);
 };
 
 }  // namespace balancing
 
-class Balancer {
+class Balancer : public WithMutants<Balancer> {
  public:
   using Config = balancing::BalancerConfig;
   using Message = balancing::Message;
-  using Record = balancing::Record;
   using Timer = balancing::BalancerTimer;
   using State = balancing::BalancerState;
 
@@ -238,11 +222,7 @@ class Balancer {
 
   // REQUIRES config.policy is one that read() accepts.
   explicit Balancer(Config config);
-  virtual ~Balancer();
-  static std::unique_ptr<Balancer> make(const Config& config);
-  virtual std::unique_ptr<Balancer> clone() const;
 
-  void on_recover(const Record&) {}  // a balancer persists nothing
   void on_start(Step<Balancer>& step);
   void on_message(NodeId from, const Message& message, Step<Balancer>& step);
   void on_timer(Timer timer, Step<Balancer>& step);

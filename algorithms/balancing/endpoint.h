@@ -22,9 +22,9 @@
 #include "algorithms/balancing/stopwatch.h"
 #include "sim/base/distribution.h"
 #include "sim/base/ring.h"
+#include "sim/protocol/algorithm.h"
+#include "sim/protocol/config.h"
 #include "sim/protocol/goal.h"
-#include "sim/protocol/notes.h"
-#include "sim/protocol/peers.h"
 #include "sim/protocol/step.h"
 
 namespace ballast {
@@ -33,19 +33,13 @@ namespace balancing {
 
 // The queueing discipline. With processor sharing there is no queue: all requests share the servers
 // evenly.
-enum class Discipline : std::uint8_t { fifo, lifo, priority, processor_sharing };
-constexpr auto enumerators(Discipline) {
-  return std::array<std::string_view, 4>{"fifo", "lifo", "priority", "processor_sharing"};
-}
+BALLAST_ENUM(Discipline, fifo, lifo, priority, processor_sharing);
 
 // Gray failures: the endpoint misbehaves but still answers probes.
 //   black_hole  fails every request at once, so that it looks idle and attracts more
 //   zombie      works on every request, and then fails it
 //   slow        takes `factor` times as long for new requests
-enum class Illness : std::uint8_t { black_hole, zombie, slow };
-constexpr auto enumerators(Illness) {
-  return std::array<std::string_view, 3>{"black_hole", "zombie", "slow"};
-}
+BALLAST_ENUM(Illness, black_hole, zombie, slow);
 
 struct IllnessOptions {
   Illness kind = Illness::black_hole;
@@ -77,10 +71,7 @@ struct DrainOptions {
 };
 
 // When an endpoint sends load reports: see the field `when` below.
-enum class ReportWhen : std::uint8_t { with_answers, periodic, idle };
-constexpr auto enumerators(ReportWhen) {
-  return std::array<std::string_view, 3>{"with_answers", "periodic", "idle"};
-}
+BALLAST_ENUM(ReportWhen, with_answers, periodic, idle);
 struct ReportOptions {
   ReportWhen when = ReportWhen::with_answers;
   Duration interval{1'000'000'000};
@@ -125,7 +116,7 @@ struct MidwayOptions {
                  .at_most(1'000'000)};
 };
 
-struct EndpointConfig {
+struct EndpointConfig : AlgorithmConfig {
   Distribution service = Distribution::exponential({10'000'000});
   Ratio speed{1, 1};
   std::uint32_t concurrency = 1;
@@ -138,11 +129,13 @@ struct EndpointConfig {
   std::optional<Duration> max_wait;
   std::optional<MidwayOptions> midway;
 
-  std::string problem() const;
+  std::string problem() const override;
+  Traits traits() const override { return {.capacity = capacity()}; }
+  // The jobs that the endpoint can do, in thousandths per second.
   std::uint64_t capacity() const;
   // How long a request takes at speed 1, by its Command::work.
   Duration service_of(std::uint64_t work) const;
-  void notes(const Peers& peers, Notes notes) const;
+  void notes(const Peers& peers, Notes notes) const override;
 
   static constexpr std::string_view name = "endpoint";
   static constexpr auto fields = Fields{
@@ -181,26 +174,20 @@ struct EndpointConfig {
 
 // done: the earliest task ends. report: a periodic report is due. expire: the oldest queued request
 // may have exceeded max_wait.
-enum class EndpointTimer : std::uint8_t { done, report, expire };
-constexpr auto enumerators(EndpointTimer) {
-  return std::array<std::string_view, 3>{"done", "report", "expire"};
-}
+BALLAST_ENUM(EndpointTimer, done, report, expire);
 
 struct EndpointState {
   std::uint64_t waiting = 0;
   std::uint64_t in_progress = 0;
-  static constexpr std::string_view name = "endpoint";
-  static constexpr auto fields = Fields{field("waiting", &EndpointState::waiting),
-                                        field("in_progress", &EndpointState::in_progress)};
+  BALLAST_DESCRIBE_AS("endpoint", EndpointState, waiting, in_progress);
 };
 
 }  // namespace balancing
 
-class Endpoint {
+class Endpoint : public Algorithm {
  public:
   using Config = balancing::EndpointConfig;
   using Message = balancing::Message;
-  using Record = balancing::Record;
   using Timer = balancing::EndpointTimer;
   using State = balancing::EndpointState;
 
@@ -215,7 +202,6 @@ class Endpoint {
 
   explicit Endpoint(Config config);
 
-  void on_recover(const Record&) {}  // an endpoint persists nothing
   void on_start(Step<Endpoint>& step);
   void on_message(NodeId from, const Message& message, Step<Endpoint>& step);
   void on_timer(Timer timer, Step<Endpoint>& step);

@@ -22,16 +22,13 @@ struct WeightSet {
 struct HealthSet {
   NodeId endpoint;
   bool up = true;
-  static constexpr std::string_view name = "health_set";
-  static constexpr auto fields =
-      Fields{field("endpoint", &HealthSet::endpoint), field("up", &HealthSet::up)};
+  BALLAST_DESCRIBE_AS("health_set", HealthSet, endpoint, up);
 };
 
 // While all endpoints are up, the balancer ejects one whose requests fail this often in a row.
 struct EjectionRuleSet {
   std::uint32_t consecutive = 0;
-  static constexpr std::string_view name = "ejection_rule_set";
-  static constexpr auto fields = Fields{field("consecutive", &EjectionRuleSet::consecutive)};
+  BALLAST_DESCRIBE_AS("ejection_rule_set", EjectionRuleSet, consecutive);
 };
 
 // The balancer has admitted a request and will end it within a deadline.
@@ -39,10 +36,7 @@ struct Admitted {
   Ticket ticket;
   RequestId request;
   Duration deadline;  // by the balancer's clock
-  static constexpr std::string_view name = "admitted";
-  static constexpr auto fields =
-      Fields{field("ticket", &Admitted::ticket), field("request", &Admitted::request),
-             field("deadline", &Admitted::deadline)};
+  BALLAST_DESCRIBE_AS("admitted", Admitted, ticket, request, deadline);
 };
 
 }  // namespace ballast

@@ -3,7 +3,6 @@
 
 #include <compare>
 #include <cstdint>
-#include <string_view>
 
 #include "sim/base/describe.h"
 
@@ -17,11 +16,7 @@ struct LoadReport {
   std::uint64_t rate = 0;         // requests that succeeded, in thousandths per second
   std::uint64_t errors = 0;       // requests that failed, in thousandths per second
   friend constexpr auto operator<=>(const LoadReport&, const LoadReport&) = default;
-  static constexpr std::string_view name = "LoadReport";
-  static constexpr auto fields =
-      Fields{field("in_flight", &LoadReport::in_flight), field("latency", &LoadReport::latency),
-             field("utilization", &LoadReport::utilization), field("rate", &LoadReport::rate),
-             field("errors", &LoadReport::errors)};
+  BALLAST_DESCRIBE(LoadReport, in_flight, latency, utilization, rate, errors);
 };
 
 // The metrics of an inference server.
@@ -31,10 +26,7 @@ struct EngineReport {
   std::uint32_t used = 0;      // tokens of KV cache that requests hold
   std::uint32_t capacity = 0;  // tokens of KV cache
   friend constexpr auto operator<=>(const EngineReport&, const EngineReport&) = default;
-  static constexpr std::string_view name = "EngineReport";
-  static constexpr auto fields =
-      Fields{field("waiting", &EngineReport::waiting), field("running", &EngineReport::running),
-             field("used", &EngineReport::used), field("capacity", &EngineReport::capacity)};
+  BALLAST_DESCRIBE(EngineReport, waiting, running, used, capacity);
 };
 
 }  // namespace ballast::balancing

@@ -15,7 +15,6 @@
 
 #include <compare>
 #include <cstdint>
-#include <string_view>
 #include <variant>
 
 #include "algorithms/balancing/facts.h"
@@ -32,42 +31,33 @@ struct Forward {
   RequestId request;
   std::uint64_t work = 0;  // the size of the request: see Command::work
   friend constexpr auto operator<=>(const Forward&, const Forward&) = default;
-  static constexpr std::string_view name = "Forward";
-  static constexpr auto fields =
-      Fields{field("ticket", &Forward::ticket), field("request", &Forward::request),
-             field("work", &Forward::work)};
+  BALLAST_DESCRIBE(Forward, ticket, request, work);
 };
 
 struct Done {
   Ticket ticket;
   RequestId request;
   friend constexpr auto operator<=>(const Done&, const Done&) = default;
-  static constexpr std::string_view name = "Done";
-  static constexpr auto fields =
-      Fields{field("ticket", &Done::ticket), field("request", &Done::request)};
+  BALLAST_DESCRIBE(Done, ticket, request);
 };
 
 struct Refused {  // the queue is full: nothing was done, and nothing will be
   Ticket ticket;
   RequestId request;
   friend constexpr auto operator<=>(const Refused&, const Refused&) = default;
-  static constexpr std::string_view name = "Refused";
-  static constexpr auto fields =
-      Fields{field("ticket", &Refused::ticket), field("request", &Refused::request)};
+  BALLAST_DESCRIBE(Refused, ticket, request);
 };
 
 struct Probe {
   std::uint64_t round = 0;
   friend constexpr auto operator<=>(const Probe&, const Probe&) = default;
-  static constexpr std::string_view name = "Probe";
-  static constexpr auto fields = Fields{field("round", &Probe::round)};
+  BALLAST_DESCRIBE(Probe, round);
 };
 
 struct ProbeReply {
   std::uint64_t round = 0;
   friend constexpr auto operator<=>(const ProbeReply&, const ProbeReply&) = default;
-  static constexpr std::string_view name = "ProbeReply";
-  static constexpr auto fields = Fields{field("round", &ProbeReply::round)};
+  BALLAST_DESCRIBE(ProbeReply, round);
 };
 
 // A Forward with a priority: 0 is the most urgent.
@@ -77,41 +67,32 @@ struct ForwardUrgent {
   std::uint64_t work = 0;
   std::uint64_t priority = 0;
   friend constexpr auto operator<=>(const ForwardUrgent&, const ForwardUrgent&) = default;
-  static constexpr std::string_view name = "ForwardUrgent";
-  static constexpr auto fields =
-      Fields{field("ticket", &ForwardUrgent::ticket), field("request", &ForwardUrgent::request),
-             field("work", &ForwardUrgent::work), field("priority", &ForwardUrgent::priority)};
+  BALLAST_DESCRIBE(ForwardUrgent, ticket, request, work, priority);
 };
 
 struct Failed {  // the endpoint accepted the request and failed it
   Ticket ticket;
   RequestId request;
   friend constexpr auto operator<=>(const Failed&, const Failed&) = default;
-  static constexpr std::string_view name = "Failed";
-  static constexpr auto fields =
-      Fields{field("ticket", &Failed::ticket), field("request", &Failed::request)};
+  BALLAST_DESCRIBE(Failed, ticket, request);
 };
 
 struct Cancel {  // the balancer no longer needs an answer
   Ticket ticket;
   RequestId request;
   friend constexpr auto operator<=>(const Cancel&, const Cancel&) = default;
-  static constexpr std::string_view name = "Cancel";
-  static constexpr auto fields =
-      Fields{field("ticket", &Cancel::ticket), field("request", &Cancel::request)};
+  BALLAST_DESCRIBE(Cancel, ticket, request);
 };
 
 struct Draining {  // answers a Probe: the endpoint is up but wants no new requests
   std::uint64_t round = 0;
   friend constexpr auto operator<=>(const Draining&, const Draining&) = default;
-  static constexpr std::string_view name = "Draining";
-  static constexpr auto fields = Fields{field("round", &Draining::round)};
+  BALLAST_DESCRIBE(Draining, round);
 };
 
 struct AskLoad {
   friend constexpr auto operator<=>(const AskLoad&, const AskLoad&) = default;
-  static constexpr std::string_view name = "AskLoad";
-  static constexpr auto fields = Fields{};
+  BALLAST_DESCRIBE(AskLoad);
 };
 
 // A Forward with a prompt.
@@ -120,10 +101,7 @@ struct Generate {
   RequestId request;
   Prompt prompt;
   friend constexpr auto operator<=>(const Generate&, const Generate&) = default;
-  static constexpr std::string_view name = "Generate";
-  static constexpr auto fields =
-      Fields{field("ticket", &Generate::ticket), field("request", &Generate::request),
-             field("prompt", &Generate::prompt)};
+  BALLAST_DESCRIBE(Generate, ticket, request, prompt);
 };
 
 // The answer to a Generate has begun.
@@ -131,24 +109,18 @@ struct FirstToken {
   Ticket ticket;
   RequestId request;
   friend constexpr auto operator<=>(const FirstToken&, const FirstToken&) = default;
-  static constexpr std::string_view name = "FirstToken";
-  static constexpr auto fields =
-      Fields{field("ticket", &FirstToken::ticket), field("request", &FirstToken::request)};
+  BALLAST_DESCRIBE(FirstToken, ticket, request);
 };
 
 // Asks an inference server for an EngineReport.
 struct AskEngine {
   friend constexpr auto operator<=>(const AskEngine&, const AskEngine&) = default;
-  static constexpr std::string_view name = "AskEngine";
-  static constexpr auto fields = Fields{};
+  BALLAST_DESCRIBE(AskEngine);
 };
 
 // Balancers and endpoints share one message type, as nodes that talk to each other must.
 using Message =
     std::variant<Forward, Done, Refused, Probe, ProbeReply, ForwardUrgent, Failed, Cancel, Draining,
                  AskLoad, LoadReport, Generate, FirstToken, AskEngine, EngineReport>;
-
-// Balancers and endpoints persist nothing.
-using Record = std::variant<NoRecord>;
 
 }  // namespace ballast::balancing

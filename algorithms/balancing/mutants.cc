@@ -64,8 +64,4 @@ const RegisterMutant<LaterEjectionsAreLate> later_ejections_are_late("later_ejec
 }  // namespace
 }  // namespace balancing
 
-std::unique_ptr<Balancer> Balancer::make(const Config& config) {
-  return config.bug.make<Balancer>(config);
-}
-
 }  // namespace ballast

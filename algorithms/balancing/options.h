@@ -1,7 +1,6 @@
 // Options of a balancer that work with any policy. All are off by default.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -20,10 +19,7 @@ inline constexpr std::int64_t second_ns = 1'000'000'000;
 // Retry n waits for min(base * multiplier^(n - 1), max), changed by the jitter to
 //   none          exactly that                 full    anything from 0 to that
 //   proportional  from 0.8 to 1.2 of it        equal   from a half of it to all of it
-enum class Jitter : std::uint8_t { none, full, equal, proportional };
-constexpr auto enumerators(Jitter) {
-  return std::array<std::string_view, 4>{"none", "full", "equal", "proportional"};
-}
+BALLAST_ENUM(Jitter, none, full, equal, proportional);
 struct BackOff {
   Duration base{25'000'000};
   std::uint32_t multiplier = 2;
@@ -227,10 +223,7 @@ using LimiterOptions = std::variant<limit::Aimd, limit::Vegas, limit::Gradient>;
 //                 fewer than ten endpoints is ejected
 //   one_at_least  as within_share, but the first one always may be: always_eject_one_host of Envoy
 //                 since 1.31
-enum class EjectionRule : std::uint8_t { below_share, within_share, one_at_least };
-constexpr auto enumerators(EjectionRule) {
-  return std::array<std::string_view, 3>{"below_share", "within_share", "one_at_least"};
-}
+BALLAST_ENUM(EjectionRule, below_share, within_share, one_at_least);
 
 struct OutlierOptions {
   std::uint32_t consecutive = 5;

@@ -31,13 +31,15 @@ bool serves(MachineKind kind, Operation operation) {
   return std::find(served.begin(), served.end(), operation) != served.end();
 }
 
-std::string machine_for(Operation operation) {
+Support support_by(MachineKind kind, Operation operation) {
+  if (serves(kind, operation)) return {};
   constexpr auto names = enumerators(MachineKind{});
   for (std::size_t i = 0; i < names.size(); ++i) {
     if (!serves(static_cast<MachineKind>(i), operation)) continue;
-    return "with \"machine\": \"" + std::string(names[i]) + "\" it would";
+    return {.served = false,
+            .advice = "with \"machine\": \"" + std::string(names[i]) + "\" it would"};
   }
-  return {};
+  return {.served = false};
 }
 
 Command idle_command(MachineKind kind, std::uint64_t key) {

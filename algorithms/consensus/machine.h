@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "sim/base/flat_map.h"
+#include "sim/protocol/config.h"
 #include "sim/protocol/request.h"
 
 namespace ballast {
@@ -22,16 +23,12 @@ namespace ballast {
 //   counter   counters: add, read
 //   queue     queues: enqueue, dequeue
 //   lock      locks: acquire, release
-enum class MachineKind : std::uint8_t { register_, kv, counter, queue, lock };
-constexpr auto enumerators(MachineKind) {
-  return std::array<std::string_view, 5>{"register", "kv", "counter", "queue", "lock"};
-}
+BALLAST_ENUM(MachineKind, register_, kv, counter, queue, lock);
 
 std::span<const Operation> operations_of(MachineKind kind);
 bool serves(MachineKind kind, Operation operation);
-// A hint for error messages that names the value of the option `machine` which serves an operation.
-// Empty if no machine does.
-std::string machine_for(Operation operation);
+// The advice names the value of the option `machine` that serves the operation.
+Support support_by(MachineKind kind, Operation operation);
 // A command that creates the key in a new machine and has no effect that clients can see: the
 // register or counter stays 0, the queue empty, the lock free.
 Command idle_command(MachineKind kind, std::uint64_t key);
@@ -45,9 +42,7 @@ struct SessionKey {
   NodeId client;
   std::uint32_t session = 0;
   friend constexpr auto operator<=>(const SessionKey&, const SessionKey&) = default;
-  static constexpr std::string_view name = "SessionKey";
-  static constexpr auto fields =
-      Fields{field("client", &SessionKey::client), field("session", &SessionKey::session)};
+  BALLAST_DESCRIBE(SessionKey, client, session);
 };
 constexpr SessionKey session_of(const RequestId& id) { return {id.client, id.session}; }
 
@@ -62,9 +57,7 @@ class StateMachine {
     std::uint64_t sequence = 0;
     Response response;
     friend bool operator==(const Session&, const Session&) = default;
-    static constexpr std::string_view name = "Session";
-    static constexpr auto fields =
-        Fields{field("sequence", &Session::sequence), field("response", &Session::response)};
+    BALLAST_DESCRIBE(Session, sequence, response);
   };
 
   explicit StateMachine(MachineKind kind = MachineKind::register_);
@@ -100,34 +93,28 @@ class StateMachine {
   struct Registers {
     FlatMap<std::uint64_t, std::int64_t> values;  // 0: never written, or deleted
     friend bool operator==(const Registers&, const Registers&) = default;
-    static constexpr std::string_view name = "registers";
-    static constexpr auto fields = Fields{field("values", &Registers::values)};
+    BALLAST_DESCRIBE_AS("registers", Registers, values);
   };
   struct Counters {
     FlatMap<std::uint64_t, std::int64_t> sums;
     friend bool operator==(const Counters&, const Counters&) = default;
-    static constexpr std::string_view name = "counters";
-    static constexpr auto fields = Fields{field("sums", &Counters::sums)};
+    BALLAST_DESCRIBE_AS("counters", Counters, sums);
   };
   struct Queues {
     FlatMap<std::uint64_t, std::vector<std::int64_t>> items;  // oldest first
     friend bool operator==(const Queues&, const Queues&) = default;
-    static constexpr std::string_view name = "queues";
-    static constexpr auto fields = Fields{field("items", &Queues::items)};
+    BALLAST_DESCRIBE_AS("queues", Queues, items);
   };
   struct Lock {
     std::optional<SessionKey> holder;
     std::int64_t token = 0;  // the latest fencing token; each grant increments it
     friend bool operator==(const Lock&, const Lock&) = default;
-    static constexpr std::string_view name = "Lock";
-    static constexpr auto fields =
-        Fields{field("holder", &Lock::holder), field("token", &Lock::token)};
+    BALLAST_DESCRIBE(Lock, holder, token);
   };
   struct Locks {
     FlatMap<std::uint64_t, Lock> locks;
     friend bool operator==(const Locks&, const Locks&) = default;
-    static constexpr std::string_view name = "locks";
-    static constexpr auto fields = Fields{field("locks", &Locks::locks)};
+    BALLAST_DESCRIBE_AS("locks", Locks, locks);
   };
   using Content = std::variant<Registers, Counters, Queues, Locks>;
 

@@ -4,7 +4,6 @@
 // Each method is a rule for the deadline of the next heartbeat; see Detector::allowed_silence().
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <string_view>
@@ -20,10 +19,7 @@
 
 namespace ballast::detection {
 
-enum class Method : std::uint8_t { fixed_timeout, phi_akka, phi_cassandra, nfd_e };
-constexpr auto enumerators(Method) {
-  return std::array<std::string_view, 4>{"fixed_timeout", "phi_akka", "phi_cassandra", "nfd_e"};
-}
+BALLAST_ENUM(Method, fixed_timeout, phi_akka, phi_cassandra, nfd_e);
 
 // The upper limit of every duration among the options, in nanoseconds.
 inline constexpr std::int64_t one_hour = 3'600'000'000'000;

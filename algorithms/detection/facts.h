@@ -1,22 +1,17 @@
 // The facts of failure detectors. The checks and the meter in checks/ hear them.
 #pragma once
 
-#include <array>
 #include <compare>
 #include <cstdint>
-#include <string_view>
 
 #include "sim/base/describe.h"
 #include "sim/base/ids.h"
 #include "sim/base/time.h"
-#include "sim/protocol/sentence.h"
+#include "sim/protocol/checking/sentence.h"
 
 namespace ballast::detection {
 
-enum class Status : std::uint8_t { alive, suspected, failed };
-constexpr auto enumerators(Status) {
-  return std::array<std::string_view, 3>{"alive", "suspected", "failed"};
-}
+BALLAST_ENUM(Status, alive, suspected, failed);
 
 // An opinion about a member. Every member starts at incarnation 1, and only the member itself
 // raises that number. The comparison is SWIM's override order: the greater belief wins.
@@ -24,9 +19,7 @@ struct Belief {
   std::uint32_t incarnation = 1;
   Status status = Status::alive;
   friend constexpr auto operator<=>(const Belief&, const Belief&) = default;
-  static constexpr std::string_view name = "belief";
-  static constexpr auto fields =
-      Fields{field("incarnation", &Belief::incarnation), field("status", &Belief::status)};
+  BALLAST_DESCRIBE_AS("belief", Belief, incarnation, status);
 };
 // "suspected at incarnation 3"
 Sentence in_words(const Belief& belief);
@@ -41,10 +34,7 @@ struct Believes {
   Belief belief;
   // Whether a sign of life from the same incarnation can take the verdict back.
   bool revocable = false;
-  static constexpr std::string_view name = "believes";
-  static constexpr auto fields =
-      Fields{field("member", &Believes::member), field("belief", &Believes::belief),
-             field("revocable", &Believes::revocable)};
+  BALLAST_DESCRIBE_AS("believes", Believes, member, belief, revocable);
 };
 
 // A period of the node's detector has begun. The durations are its guarantees, on its own clock.
@@ -53,11 +43,8 @@ struct Watching {
   Duration recovers_within;  // a live member is believed alive again,
   Duration max_delay;        // provided that no message takes longer than this
   Duration notices_pause;    // a longer pause of this node is not blamed on others; 0 for never
-  static constexpr std::string_view name = "watching";
-  static constexpr auto fields = Fields{field("detects_within", &Watching::detects_within),
-                                        field("recovers_within", &Watching::recovers_within),
-                                        field("max_delay", &Watching::max_delay),
-                                        field("notices_pause", &Watching::notices_pause)};
+  BALLAST_DESCRIBE_AS("watching", Watching, detects_within, recovers_within, max_delay,
+                      notices_pause);
 };
 
 // SWIM: a probe has ended, including its indirect part.
@@ -65,10 +52,7 @@ struct ProbeEnded {
   NodeId member;
   std::uint32_t incarnation = 1;
   bool answered = false;
-  static constexpr std::string_view name = "probe_ended";
-  static constexpr auto fields =
-      Fields{field("member", &ProbeEnded::member), field("incarnation", &ProbeEnded::incarnation),
-             field("answered", &ProbeEnded::answered)};
+  BALLAST_DESCRIBE_AS("probe_ended", ProbeEnded, member, incarnation, answered);
 };
 
 }  // namespace ballast::detection

@@ -7,12 +7,8 @@
 namespace ballast::detection {
 namespace {
 
-const Register<heartbeat::Heartbeat, Hook::inactivity_timeout, Hook::vary, Hook::goals,
-               Hook::has_declared_failed, Hook::notes>
-    registered_heartbeat;
-const Register<swim::Swim, Hook::problem, Hook::inactivity_timeout, Hook::vary, Hook::goals,
-               Hook::can_reach, Hook::has_declared_failed, Hook::notes>
-    registered_swim;
+const Register<heartbeat::Heartbeat> registered_heartbeat;
+const Register<swim::Swim> registered_swim;
 
 }  // namespace
 }  // namespace ballast::detection

@@ -1,81 +1,63 @@
 // The smallest useful algorithm, meant to be copied. A node that receives a request asks a member
 // to echo it, and answers the client when the echo arrives. A retry timer handles lost messages,
-// and the journal handles crashes. sim/protocol/step.h documents Step; two_phase_commit.cc is the
-// next example.
+// and the journal handles crashes. sim/protocol/algorithm.h and step.h are the manual;
+// two_phase_commit.cc is the next example.
 #include <algorithm>
-#include <array>
-#include <variant>
-#include <vector>
 
 #include "sim/protocol/register.h"
 
-namespace ballast {
-namespace echo {
+namespace ballast::echo {
 
-// Messages, records and options are plain structs. Each one lists its fields once; traces, hashing,
-// the configuration reader and `ballast describe` all work from that list.
+// Messages and records are plain structs. One line describes each of them, for traces and hashing.
 struct Ask {
   Request request;
-  static constexpr std::string_view name = "Ask";
-  static constexpr auto fields = Fields{field("request", &Ask::request)};
+  BALLAST_DESCRIBE(Ask, request);
 };
 struct Echo {
   Request request;
-  static constexpr std::string_view name = "Echo";
-  static constexpr auto fields = Fields{field("request", &Echo::request)};
+  BALLAST_DESCRIBE(Echo, request);
 };
-
 struct Taken {  // the node has accepted the request
   Request request;
-  static constexpr std::string_view name = "Taken";
-  static constexpr auto fields = Fields{field("request", &Taken::request)};
+  BALLAST_DESCRIBE(Taken, request);
 };
 struct Answered {  // the node has answered the request
   RequestId request;
-  static constexpr std::string_view name = "Answered";
-  static constexpr auto fields = Fields{field("request", &Answered::request)};
+  BALLAST_DESCRIBE(Answered, request);
 };
+struct State {  // the part of a node that traces show
+  std::vector<Request> open;
+  BALLAST_DESCRIBE(State, open);
+};
+BALLAST_ENUM(Timer, retry);
 
-enum class Timer : std::uint8_t { retry };
-constexpr auto enumerators(Timer) { return std::array<std::string_view, 1>{"retry"}; }
-
-struct Config {
+// Each option has a default, and a help text for `ballast describe`.
+struct Config : AlgorithmConfig {
   DurationRange retry = {{50'000'000}, {100'000'000}};
   static constexpr std::string_view name = "echo";
   static constexpr auto fields =
-      Fields{field("retry", &Config::retry,
-                   "How long a node waits for an echo before it asks the next member.")
-                 .at_least(1'000)};
+      Fields{field("retry", &Config::retry, "How long a node waits for an echo.").at_least(1'000)};
 };
 
-struct State {  // the part of a node that traces show
-  std::vector<Request> open;
-  static constexpr std::string_view name = "State";
-  static constexpr auto fields = Fields{field("open", &State::open)};
-};
-
-}  // namespace echo
-
-// An algorithm is a copyable class with five handlers. A handler never blocks. Its Step is its only
+// An algorithm is a copyable class with handlers. A handler never blocks. Its Step is its only
 // access to the clock, the network, the disk and random numbers.
-class EchoNode {
+class EchoNode : public Algorithm {
  public:
   static constexpr std::string_view name = "echo";
   static constexpr std::string_view summary = "An example to copy: a member echoes each request.";
   static constexpr std::array operations = {Operation::work};
   using Config = echo::Config;
-  using Message = std::variant<echo::Ask, echo::Echo>;
-  using Record = std::variant<echo::Taken, echo::Answered>;
+  using Message = std::variant<Ask, Echo>;
+  using Record = std::variant<Taken, Answered>;
   using Timer = echo::Timer;
-  using State = echo::State;
 
   explicit EchoNode(const Config& config) : config_(config) {}
 
   // A crash resets every field. The host then replays the journal, record by record. This handler
   // has no Step, because a node must not act before it has recovered.
   void on_recover(const Record& record) {
-    if (const auto* taken = std::get_if<echo::Taken>(&record)) open_.push_back(taken->request);
-    if (const auto* answered = std::get_if<echo::Answered>(&record)) close(answered->request);
+    if (const auto* taken = std::get_if<Taken>(&record)) open_.push_back(taken->request);
+    if (const auto* answered = std::get_if<Answered>(&record)) close(answered->request);
   }
 
   // Runs after each recovery, and at the first boot. Timers do not survive a crash.
@@ -90,31 +72,26 @@ class EchoNode {
     open_.push_back(request);
     // The journal survives a crash. The host holds back this step's messages and facts until the
     // record is durable, and drops them if the node crashes first.
-    step.persist(echo::Taken{request});
+    step.persist(Taken{request});
     // A fact tells checks, traces and metrics what has happened.
     step.observe(Proposed{{digest(request.command)}});
     ask(step);
   }
 
   void on_message(NodeId from, const Message& message, Step<EchoNode>& step) {
-    if (const auto* asked = std::get_if<echo::Ask>(&message)) {
-      step.send(from, echo::Echo{asked->request});
-    } else if (const auto* echoed = std::get_if<echo::Echo>(&message)) {
+    if (const auto* asked = std::get_if<Ask>(&message)) {
+      step.send(from, Echo{asked->request});
+    } else if (const auto* echoed = std::get_if<Echo>(&message)) {
       // Messages can be late or duplicated, so the request may have been answered already.
       if (!close(echoed->request.id)) return;
-      step.persist(echo::Answered{echoed->request.id});
+      step.persist(Answered{echoed->request.id});
       const auto value = static_cast<std::int64_t>(echoed->request.command.work);
       step.reply(echoed->request.id, {Outcome::ok, value, {}});
       if (open_.empty()) step.cancel_timer(Timer::retry);
     }
   }
 
-  void on_timer(Timer timer, Step<EchoNode>& step) {
-    switch (timer) {
-      case Timer::retry:
-        return ask(step);
-    }
-  }
+  void on_timer(Timer, Step<EchoNode>& step) { ask(step); }
 
   State state() const { return {open_}; }
 
@@ -123,7 +100,7 @@ class EchoNode {
   // timeout from the configured range.
   void ask(Step<EchoNode>& step) {
     const NodeId member = step.members()[step.choose(step.members().size())];
-    for (const Request& request : open_) step.send(member, echo::Ask{request});
+    for (const Request& request : open_) step.send(member, Ask{request});
     step.set_timer(Timer::retry, config_.retry);
   }
 
@@ -136,8 +113,6 @@ class EchoNode {
 };
 
 // This line registers the algorithm: `ballast list` shows it, and scenarios can name it.
-namespace {
 const Register<EchoNode> registered;
-}
 
-}  // namespace ballast
+}  // namespace ballast::echo

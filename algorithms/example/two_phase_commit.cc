@@ -17,7 +17,7 @@
 #include <variant>
 #include <vector>
 
-#include "sim/protocol/checker.h"
+#include "sim/protocol/checking/checker.h"
 #include "sim/protocol/register.h"
 #include "sim/protocol/register_fact.h"
 
@@ -27,9 +27,7 @@ struct Transaction {
   NodeId coordinator;
   std::uint64_t number = 0;
   friend constexpr auto operator<=>(const Transaction&, const Transaction&) = default;
-  static constexpr std::string_view name = "Transaction";
-  static constexpr auto fields = Fields{field("coordinator", &Transaction::coordinator),
-                                        field("number", &Transaction::number)};
+  BALLAST_DESCRIBE(Transaction, coordinator, number);
 };
 
 // Lets a Sentence mention a transaction. The story of a violation then shows the facts about it.
@@ -43,9 +41,7 @@ Sentence in_words(const Transaction& txn) {
 struct TxnBegun {
   Transaction txn;
   std::uint64_t participants = 0;
-  static constexpr std::string_view name = "txn_begun";
-  static constexpr auto fields =
-      Fields{field("txn", &TxnBegun::txn), field("participants", &TxnBegun::participants)};
+  BALLAST_DESCRIBE_AS("txn_begun", TxnBegun, txn, participants);
 };
 const RegisterFact<TxnBegun> begun_fact({
     .summary = "A coordinator has asked the participants of a transaction for their votes.",
@@ -54,8 +50,7 @@ const RegisterFact<TxnBegun> begun_fact({
 
 struct TxnPrepared {
   Transaction txn;
-  static constexpr std::string_view name = "txn_prepared";
-  static constexpr auto fields = Fields{field("txn", &TxnPrepared::txn)};
+  BALLAST_DESCRIBE_AS("txn_prepared", TxnPrepared, txn);
 };
 const RegisterFact<TxnPrepared> prepared_fact({
     .summary = "A participant has voted yes, and holds its lock until it knows the decision.",
@@ -65,9 +60,7 @@ const RegisterFact<TxnPrepared> prepared_fact({
 struct TxnDecided {
   Transaction txn;
   bool commit = false;
-  static constexpr std::string_view name = "txn_decided";
-  static constexpr auto fields =
-      Fields{field("txn", &TxnDecided::txn), field("commit", &TxnDecided::commit)};
+  BALLAST_DESCRIBE_AS("txn_decided", TxnDecided, txn, commit);
 };
 const RegisterFact<TxnDecided> decided_fact({
     .summary = "A participant has committed or aborted a transaction.",
@@ -79,34 +72,27 @@ const RegisterFact<TxnDecided> decided_fact({
 
 struct Prepare {
   Transaction txn;
-  static constexpr std::string_view name = "Prepare";
-  static constexpr auto fields = Fields{field("txn", &Prepare::txn)};
+  BALLAST_DESCRIBE(Prepare, txn);
 };
 struct Vote {
   Transaction txn;
   bool yes = false;
-  static constexpr std::string_view name = "Vote";
-  static constexpr auto fields = Fields{field("txn", &Vote::txn), field("yes", &Vote::yes)};
+  BALLAST_DESCRIBE(Vote, txn, yes);
 };
 struct Decision {
   Transaction txn;
   bool commit = false;
-  static constexpr std::string_view name = "Decision";
-  static constexpr auto fields =
-      Fields{field("txn", &Decision::txn), field("commit", &Decision::commit)};
+  BALLAST_DESCRIBE(Decision, txn, commit);
 };
 
-enum class Timer : std::uint8_t { votes_missing, in_doubt };
-constexpr auto enumerators(Timer) {
-  return std::array<std::string_view, 2>{"votes_missing", "in_doubt"};
-}
+BALLAST_ENUM(Timer, votes_missing, in_doubt);
 
-struct Config {
+struct Config : AlgorithmConfig {
   std::uint32_t participants = 2;
   Duration timeout{200'000'000};
   bool heuristic_abort = false;
   // A hook: sweeps scale their faults, and their wait for progress, to this time.
-  Duration inactivity_timeout() const { return timeout; }
+  Traits traits() const override { return {.inactivity_timeout = timeout}; }
   static constexpr std::string_view name = "two_phase_commit";
   static constexpr auto fields = Fields{
       field("participants", &Config::participants,
@@ -121,11 +107,10 @@ struct Config {
 
 struct State {
   std::optional<Transaction> locked_by;
-  static constexpr std::string_view name = "State";
-  static constexpr auto fields = Fields{field("locked_by", &State::locked_by)};
+  BALLAST_DESCRIBE(State, locked_by);
 };
 
-class Shard {
+class Shard : public Algorithm {
  public:
   static constexpr std::string_view name = "two_phase_commit";
   static constexpr std::string_view summary =
@@ -252,7 +237,7 @@ class Shard {
   std::vector<NodeId> yet_to_vote_;
 };
 
-const Register<Shard, Hook::inactivity_timeout> registered;
+const Register<Shard> registered;
 
 // --- The check. It hears the facts of all nodes, and knows nothing else about the protocol. ------
 

@@ -2,16 +2,13 @@
 #pragma once
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
-#include <string_view>
 
 #include "sim/protocol/step.h"
 
 namespace ballast::locks {
 
-enum class Timer : std::uint8_t { alarm };
-constexpr auto enumerators(Timer) { return std::array<std::string_view, 1>{"alarm"}; }
+BALLAST_ENUM(Timer, alarm);
 
 // The owner asks is_due() for each new deadline, and for all deadlines after the timer has fired.
 class Alarm {

@@ -8,11 +8,6 @@ namespace ballast::locks {
 // Out of line, so that the mutants share one copy.
 [[gnu::noinline]] LockClient::LockClient(const Config& config) : config_(config) {}
 [[gnu::cold]] LockClient::LockClient(const LockClient&) = default;
-[[gnu::noinline]] LockClient::~LockClient() = default;
-
-std::unique_ptr<LockClient> LockClient::clone() const {
-  return std::make_unique<LockClient>(*this);
-}
 
 LockClient::State LockClient::state() const {
   State state{session_.id, session_.state, session_.master};

@@ -24,7 +24,7 @@
 
 namespace ballast::locks {
 
-class LockClient {
+class LockClient : public WithMutants<LockClient> {
  public:
   static constexpr std::string_view name = "lock_client";
   static constexpr std::string_view summary =
@@ -35,27 +35,19 @@ class LockClient {
   static constexpr auto goals = client_goals;
   using Config = ClientConfig;
   using Message = locks::Message;
-  using Record = std::variant<NoRecord>;
   using Timer = locks::Timer;
   struct State {
     SessionId session;
     SessionState status = SessionState::expired;
     NodeId master;
     std::uint64_t locks_held = 0;
-    static constexpr std::string_view name = "State";
-    static constexpr auto fields =
-        Fields{field("session", &State::session), field("status", &State::status),
-               field("master", &State::master), field("locks_held", &State::locks_held)};
+    BALLAST_DESCRIBE(State, session, status, master, locks_held);
   };
 
   explicit LockClient(const Config& config);
   LockClient(const LockClient&);
   LockClient& operator=(const LockClient&) = default;
-  virtual ~LockClient();
-  static std::unique_ptr<LockClient> make(const Config& config);
-  virtual std::unique_ptr<LockClient> clone() const;
 
-  void on_recover(const Record&) {}
   void on_start(Step<LockClient>& step);
   void on_message(NodeId from, const Message& message, Step<LockClient>& step);
   void on_timer(Timer, Step<LockClient>& step);

@@ -56,8 +56,8 @@ Caching ServiceConfig::caching() const {
 }
 
 // Random faults should last about a lease, but the wait for progress must outlast the lock-delay.
-Duration ServiceConfig::inactivity_timeout() const {
-  return std::max({lifetime(), master_timeout, delay() / 20});
+Traits ServiceConfig::traits() const {
+  return {.inactivity_timeout = std::max({lifetime(), master_timeout, delay() / 20})};
 }
 
 // Draws each time between a quarter of its value and its value. A reply takes up to three round
@@ -81,7 +81,7 @@ std::string ServiceConfig::connect(const Peers& peers) {
     return "store must name a group that serves read and cas, such as one of raft or multi_paxos";
   }
   for (const Operation operation : {Operation::read, Operation::cas}) {
-    if (group->algorithm->linearizable(*group->config, operation)) continue;
+    if (group->support(operation).linearizable) continue;
     return "store must name a group that promises linearizability, such as one of raft or "
            "multi_paxos";
   }

@@ -1,7 +1,6 @@
 // The options of the lock service and of its clients. The defaults are those of the Chubby paper.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -10,9 +9,8 @@
 
 #include "sim/base/random.h"
 #include "sim/base/ratio.h"
+#include "sim/protocol/config.h"
 #include "sim/protocol/mutant.h"
-#include "sim/protocol/notes.h"
-#include "sim/protocol/peers.h"
 #include "sim/protocol/request.h"
 
 namespace ballast::locks {
@@ -30,19 +28,13 @@ Duration less_drift(Duration time, Ratio drift);
 inline constexpr std::int64_t true_rate = 1'000'000'000;
 bool falls_behind(std::int64_t rate, std::int64_t other_rate, Ratio max_drift);
 
-enum class Style : std::uint8_t { chubby, zookeeper, consul };
-constexpr auto enumerators(Style) {
-  return std::array<std::string_view, 3>{"chubby", "zookeeper", "consul"};
-}
+BALLAST_ENUM(Style, chubby, zookeeper, consul);
 
-enum class Caching : std::uint8_t { none, invalidate, watch };
-constexpr auto enumerators(Caching) {
-  return std::array<std::string_view, 3>{"none", "invalidate", "watch"};
-}
+BALLAST_ENUM(Caching, none, invalidate, watch);
 
 using ServiceBug = MutantOption<struct ServiceBugTag>;  // names a class of mutants.cc
 
-struct ServiceConfig {
+struct ServiceConfig : AlgorithmConfig {
   std::string store = "store";
   Style style = Style::chubby;
   Duration lease{12'000'000'000};
@@ -67,10 +59,10 @@ struct ServiceConfig {
   // The time after which a client repeats an unanswered message.
   Duration retry() const { return lease / 12; }
 
-  Duration inactivity_timeout() const;
-  void vary(Stream& random, Duration round_trip);
-  std::string connect(const Peers& peers);
-  void notes(const Peers& peers, Notes notes) const;
+  Traits traits() const override;
+  void vary(Stream& random, Duration round_trip) override;
+  std::string connect(const Peers& peers) override;
+  void notes(const Peers& peers, Notes notes) const override;
 
   static constexpr std::string_view name = "lock_service";
   static constexpr auto fields = Fields{
@@ -151,7 +143,7 @@ inline constexpr std::string_view excuse_help =
 
 using ClientBug = MutantOption<struct ClientBugTag>;  // names a class of mutants.cc
 
-struct ClientConfig {
+struct ClientConfig : AlgorithmConfig {
   std::string cell = "cell";
   JobConfig job;
   Ratio readers;
@@ -164,13 +156,13 @@ struct ClientConfig {
   ServiceConfig service;
 
   // A cache relies on clocks, ephemeral files vanish, and locks expire with their session.
-  bool linearizable(Operation operation) const {
+  Support support(Operation operation) const override {
     const bool on_file = operation == Operation::read || operation == Operation::write;
-    return on_file && !ephemeral && service.caching() == Caching::none;
+    return {.linearizable = on_file && !ephemeral && service.caching() == Caching::none};
   }
-  bool can_reach(std::size_t goal) const;
-  std::string connect(const Peers& peers);
-  void notes(const Peers& peers, Notes notes) const;
+  bool can_reach(std::size_t goal) const override;
+  std::string connect(const Peers& peers) override;
+  void notes(const Peers& peers, Notes notes) const override;
 
   static constexpr std::string_view name = "lock_client";
   static constexpr auto fields = Fields{

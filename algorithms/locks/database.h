@@ -2,11 +2,9 @@
 // changes. The master decides on the changes; the database only applies them.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <string_view>
 #include <vector>
 
 #include "algorithms/locks/messages.h"
@@ -25,24 +23,8 @@ namespace ballast::locks {
 //   release         the session neither holds the lock nor waits for it
 //   write           the file `key` gets a value; with a session, the file is ephemeral
 //   remove          the file is deleted
-enum class ChangeKind : std::uint8_t {
-  elect,
-  open,
-  expire,
-  revoke,
-  enqueue,
-  enqueue_shared,
-  grant,
-  grant_shared,
-  release,
-  write,
-  remove
-};
-constexpr auto enumerators(ChangeKind) {
-  return std::array<std::string_view, 11>{"elect",   "open",           "expire", "revoke",
-                                          "enqueue", "enqueue_shared", "grant",  "grant_shared",
-                                          "release", "write",          "remove"};
-}
+BALLAST_ENUM(ChangeKind, elect, open, expire, revoke, enqueue, enqueue_shared, grant, grant_shared,
+             release, write, remove);
 constexpr bool ends_session(ChangeKind kind) {
   return kind == ChangeKind::expire || kind == ChangeKind::revoke;
 }

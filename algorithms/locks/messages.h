@@ -2,13 +2,11 @@
 // talk to each other.
 #pragma once
 
-#include <array>
 #include <cstdint>
-#include <string_view>
 #include <variant>
 #include <vector>
 
-#include "sim/protocol/sentence.h"
+#include "sim/protocol/checking/sentence.h"
 
 namespace ballast::locks {
 
@@ -28,28 +26,11 @@ struct KeepAlive {
   bool urgent = false;  // the master must not hold this KeepAlive back
   Revision epoch = 0;
   std::uint64_t last_event = 0;  // of that epoch
-  static constexpr std::string_view name = "KeepAlive";
-  static constexpr auto fields =
-      Fields{field("session", &KeepAlive::session),      field("nonce", &KeepAlive::nonce),
-             field("number", &KeepAlive::number),        field("sent", &KeepAlive::sent),
-             field("urgent", &KeepAlive::urgent),        field("epoch", &KeepAlive::epoch),
-             field("last_event", &KeepAlive::last_event)};
+  BALLAST_DESCRIBE(KeepAlive, session, nonce, number, sent, urgent, epoch, last_event);
 };
 
 // A busy lock queues the callers of `lock` and `lock_shared`, and refuses the caller of `try_lock`.
-enum class Method : std::uint8_t {
-  read,
-  write,
-  write_ephemeral,
-  lock,
-  lock_shared,
-  try_lock,
-  unlock
-};
-constexpr auto enumerators(Method) {
-  return std::array<std::string_view, 7>{"read",        "write",    "write_ephemeral", "lock",
-                                         "lock_shared", "try_lock", "unlock"};
-}
+BALLAST_ENUM(Method, read, write, write_ephemeral, lock, lock_shared, try_lock, unlock);
 
 // A session has at most one open call for each key. Numbers rise; a retry repeats its number.
 struct Call {
@@ -60,12 +41,7 @@ struct Call {
   KeyId key;
   std::int64_t value = 0;
   RequestId request;  // of a write, which may be retried through another session
-  static constexpr std::string_view name = "Call";
-  static constexpr auto fields =
-      Fields{field("session", &Call::session), field("epoch", &Call::epoch),
-             field("number", &Call::number),   field("method", &Call::method),
-             field("key", &Call::key),         field("value", &Call::value),
-             field("request", &Call::request)};
+  BALLAST_DESCRIBE(Call, session, epoch, number, method, key, value, request);
 };
 
 // The session lasts at least `length`, on the master's clock, from the sending of a KeepAlive.
@@ -73,26 +49,17 @@ struct Lease {
   std::uint64_t keep_alive = 0;  // its number; 0 if this master has answered none
   Time sent;
   Duration length;
-  static constexpr std::string_view name = "Lease";
-  static constexpr auto fields =
-      Fields{field("keep_alive", &Lease::keep_alive), field("sent", &Lease::sent),
-             field("length", &Lease::length)};
+  BALLAST_DESCRIBE(Lease, keep_alive, sent, length);
 };
 
-enum class EventKind : std::uint8_t { master_failed_over, file_changed, lock_acquired };
-constexpr auto enumerators(EventKind) {
-  return std::array<std::string_view, 3>{"master_failed_over", "file_changed", "lock_acquired"};
-}
+BALLAST_ENUM(EventKind, master_failed_over, file_changed, lock_acquired);
 
 struct Event {
   std::uint64_t number = 0;  // from 1 in each session and epoch
   EventKind kind = EventKind::master_failed_over;
   KeyId key;
   Time raised;  // on the master's clock
-  static constexpr std::string_view name = "Event";
-  static constexpr auto fields =
-      Fields{field("number", &Event::number), field("kind", &Event::kind),
-             field("key", &Event::key), field("raised", &Event::raised)};
+  BALLAST_DESCRIBE(Event, number, kind, key, raised);
 };
 
 struct Result {
@@ -103,12 +70,7 @@ struct Result {
   SessionId holder;  // of the lock; the caller, if it is one of several
   Revision token = 0;
   Revision as_of = 0;
-  static constexpr std::string_view name = "Result";
-  static constexpr auto fields =
-      Fields{field("call", &Result::call),     field("key", &Result::key),
-             field("value", &Result::value),   field("cacheable", &Result::cacheable),
-             field("holder", &Result::holder), field("token", &Result::token),
-             field("as_of", &Result::as_of)};
+  BALLAST_DESCRIBE(Result, call, key, value, cacheable, holder, token, as_of);
 };
 
 // The master's only message to a client. Every reply repeats the lease and all unacknowledged
@@ -122,12 +84,7 @@ struct Reply {
   std::uint64_t last_event = 0;
   std::vector<Event> events = {};
   Result result = {};
-  static constexpr std::string_view name = "Reply";
-  static constexpr auto fields =
-      Fields{field("session", &Reply::session), field("nonce", &Reply::nonce),
-             field("epoch", &Reply::epoch),     field("expired", &Reply::expired),
-             field("lease", &Reply::lease),     field("last_event", &Reply::last_event),
-             field("events", &Reply::events),   field("result", &Reply::result)};
+  BALLAST_DESCRIBE(Reply, session, nonce, epoch, expired, lease, last_event, events, result);
 };
 
 // --- Within a cell ------------------------------------------------------------------------------
@@ -136,16 +93,13 @@ struct Reply {
 struct Heartbeat {
   Revision after = 0;
   std::vector<std::uint64_t> words;
-  static constexpr std::string_view name = "Heartbeat";
-  static constexpr auto fields =
-      Fields{field("after", &Heartbeat::after), field("words", &Heartbeat::words)};
+  BALLAST_DESCRIBE(Heartbeat, after, words);
 };
 
 // A standby asks for the words that it has missed.
 struct Fetch {
   Revision after = 0;
-  static constexpr std::string_view name = "Fetch";
-  static constexpr auto fields = Fields{field("after", &Fetch::after)};
+  BALLAST_DESCRIBE(Fetch, after);
 };
 
 // --- To the resource and to Redlock's servers ---------------------------------------------------
@@ -158,11 +112,7 @@ struct Access {
   std::uint64_t section = 0;  // identifies the critical section
   std::uint32_t number = 0;
   bool shared = false;  // a read under a shared lock; otherwise a write
-  static constexpr std::string_view name = "Access";
-  static constexpr auto fields =
-      Fields{field("key", &Access::key), field("token", &Access::token),
-             field("section", &Access::section), field("number", &Access::number),
-             field("shared", &Access::shared)};
+  BALLAST_DESCRIBE(Access, key, token, section, number, shared);
 };
 
 // With a time to live: "SET key value NX PX ttl". Without: deletes the key if it has this value.
@@ -170,10 +120,7 @@ struct RedisCommand {
   KeyId key;
   std::uint64_t value = 0;
   Duration ttl;
-  static constexpr std::string_view name = "RedisCommand";
-  static constexpr auto fields =
-      Fields{field("key", &RedisCommand::key), field("value", &RedisCommand::value),
-             field("ttl", &RedisCommand::ttl)};
+  BALLAST_DESCRIBE(RedisCommand, key, value, ttl);
 };
 
 // Answers an Access or, with number 0, a SET.
@@ -182,10 +129,7 @@ struct Ack {
   std::uint64_t section = 0;
   std::uint32_t number = 0;
   bool accepted = false;
-  static constexpr std::string_view name = "Ack";
-  static constexpr auto fields =
-      Fields{field("key", &Ack::key), field("section", &Ack::section),
-             field("number", &Ack::number), field("accepted", &Ack::accepted)};
+  BALLAST_DESCRIBE(Ack, key, section, number, accepted);
 };
 
 using Message = std::variant<KeepAlive, Call, Reply, Heartbeat, Fetch, Access, RedisCommand, Ack>;

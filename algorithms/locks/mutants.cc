@@ -280,20 +280,4 @@ const RegisterMutant<DeleteWithoutCompare> delete_without_compare("delete_withou
 
 }  // namespace
 
-std::unique_ptr<Service> Service::make(const Config& config) {
-  return config.bug.make<Service>(config);
-}
-
-std::unique_ptr<LockClient> LockClient::make(const Config& config) {
-  return config.bug.make<LockClient>(config);
-}
-
-std::unique_ptr<Resource> Resource::make(const Config& config) {
-  return config.bug.make<Resource>(config);
-}
-
-std::unique_ptr<RedisServer> RedisServer::make(const Config& config) {
-  return config.bug.make<RedisServer>(config);
-}
-
 }  // namespace ballast::locks

@@ -6,10 +6,6 @@ namespace ballast::locks {
 
 // --- The server ---------------------------------------------------------------------------------
 
-std::unique_ptr<RedisServer> RedisServer::clone() const {
-  return std::make_unique<RedisServer>(*this);
-}
-
 RedisServer::State RedisServer::state() const {
   State state;
   for (const auto& [key, entry] : entries_) state.keys += entry.value != 0;

@@ -14,6 +14,8 @@
 
 #include "algorithms/locks/alarm.h"
 #include "algorithms/locks/facts.h"
+#include "sim/protocol/algorithm.h"
+#include "sim/protocol/config.h"
 #include "sim/protocol/mutant.h"
 
 namespace ballast::locks {
@@ -21,12 +23,11 @@ namespace ballast::locks {
 using RedisBug = MutantOption<struct RedisBugTag>;  // names a class of mutants.cc
 
 // Keeps keys with a time to live, in memory only.
-class RedisServer {
+class RedisServer : public WithMutants<RedisServer> {
  public:
   static constexpr std::string_view name = "redlock_server";
   static constexpr std::string_view summary = "An independent Redis server for redlock.";
-  static constexpr std::array<Operation, 0> operations{};
-  struct Config {
+  struct Config : AlgorithmConfig {
     RedisBug bug = {};
     static constexpr std::string_view name = "redlock_server";
     static constexpr auto fields =
@@ -35,27 +36,20 @@ class RedisServer {
   // The longest time to live so far: the server stays away for this long after a restart.
   struct RestartDelay {
     Duration ttl;
-    static constexpr std::string_view name = "RestartDelay";
-    static constexpr auto fields = Fields{field("ttl", &RestartDelay::ttl)};
+    BALLAST_DESCRIBE(RestartDelay, ttl);
   };
   using Message = locks::Message;
   using Record = std::variant<RestartDelay>;
-  using Timer = locks::Timer;
   struct State {
     std::uint64_t keys = 0;
-    static constexpr std::string_view name = "State";
-    static constexpr auto fields = Fields{field("keys", &State::keys)};
+    BALLAST_DESCRIBE(State, keys);
   };
 
   explicit RedisServer(const Config&) {}
-  virtual ~RedisServer() = default;
-  static std::unique_ptr<RedisServer> make(const Config& config);
-  virtual std::unique_ptr<RedisServer> clone() const;
 
   virtual void on_recover(const Record& record);
   void on_start(Step<RedisServer>& step);
   void on_message(NodeId from, const Message& message, Step<RedisServer>& step);
-  void on_timer(Timer, Step<RedisServer>&) {}
   void on_request(const Request& request, Step<RedisServer>& step);
   State state() const;
 
@@ -71,7 +65,7 @@ class RedisServer {
   Time available_at_;
 };
 
-struct RedlockConfig {
+struct RedlockConfig : AlgorithmConfig {
   std::string servers = "redis";
   Duration ttl{10'000'000'000};
   Ratio max_drift{1, 100};
@@ -80,8 +74,8 @@ struct RedlockConfig {
   // Set by connect().
   std::vector<NodeId> server_nodes;
 
-  Duration inactivity_timeout() const { return ttl; }
-  std::string connect(const Peers& peers);
+  Traits traits() const override { return {.inactivity_timeout = ttl}; }
+  std::string connect(const Peers& peers) override;
 
   static constexpr std::string_view name = "redlock";
   static constexpr auto fields =
@@ -98,7 +92,7 @@ struct RedlockConfig {
 };
 
 // Runs the same jobs as LockClient, one at a time.
-class Redlock {
+class Redlock : public Algorithm {
  public:
   static constexpr std::string_view name = "redlock";
   static constexpr std::string_view summary =
@@ -107,20 +101,15 @@ class Redlock {
   static constexpr std::array operations = {Operation::work};
   using Config = RedlockConfig;
   using Message = locks::Message;
-  using Record = std::variant<NoRecord>;
   using Timer = locks::Timer;
   struct State {
     bool holds = false;
     std::uint64_t jobs = 0;
-    static constexpr std::string_view name = "State";
-    static constexpr auto fields =
-        Fields{field("holds", &State::holds), field("jobs", &State::jobs)};
+    BALLAST_DESCRIBE(State, holds, jobs);
   };
 
   explicit Redlock(const Config& config) : config_(config) {}
 
-  void on_recover(const Record&) {}
-  void on_start(Step<Redlock>&) {}
   void on_message(NodeId from, const Message& message, Step<Redlock>& step);
   void on_timer(Timer, Step<Redlock>& step);
   void on_request(const Request& request, Step<Redlock>& step);

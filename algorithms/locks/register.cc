@@ -8,14 +8,10 @@
 namespace ballast::locks {
 namespace {
 
-const Register<Service, Hook::inactivity_timeout, Hook::vary, Hook::connect, Hook::goals,
-               Hook::notes>
-    registered_service;
-const Register<LockClient, Hook::linearizable, Hook::connect, Hook::goals, Hook::can_reach,
-               Hook::notes>
-    registered_client;
-const Register<Resource, Hook::goals> registered_resource;
-const Register<Redlock, Hook::inactivity_timeout, Hook::connect> registered_redlock;
+const Register<Service> registered_service;
+const Register<LockClient> registered_client;
+const Register<Resource> registered_resource;
+const Register<Redlock> registered_redlock;
 const Register<RedisServer> registered_redis;
 
 }  // namespace

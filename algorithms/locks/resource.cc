@@ -2,8 +2,6 @@
 
 namespace ballast::locks {
 
-std::unique_ptr<Resource> Resource::clone() const { return std::make_unique<Resource>(*this); }
-
 void Resource::on_recover(const Record& record) {
   const Fence& fence = std::get<Fence>(record);
   state_.highest[fence.key.value] = fence.token;

@@ -2,7 +2,6 @@
 // that it has accepted (the sequencers of the Chubby paper, 2.4).
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <memory>
 #include <string_view>
@@ -11,20 +10,20 @@
 #include "algorithms/locks/alarm.h"
 #include "algorithms/locks/facts.h"
 #include "algorithms/locks/goals.h"
+#include "sim/protocol/config.h"
 #include "sim/protocol/mutant.h"
 
 namespace ballast::locks {
 
 using ResourceBug = MutantOption<struct ResourceBugTag>;  // names a class of mutants.cc
 
-class Resource {
+class Resource : public WithMutants<Resource> {
  public:
   static constexpr std::string_view name = "fenced_resource";
   static constexpr std::string_view summary =
       "A resource behind a lock, which refuses writes with an old fencing token (Burrows 2006).";
-  static constexpr std::array<Operation, 0> operations{};
   static constexpr auto goals = resource_goals;
-  struct Config {
+  struct Config : AlgorithmConfig {
     ResourceBug bug = {};
     static constexpr std::string_view name = "fenced_resource";
     static constexpr auto fields =
@@ -33,27 +32,20 @@ class Resource {
   struct Fence {
     KeyId key;
     Revision token = 0;
-    static constexpr std::string_view name = "Fence";
-    static constexpr auto fields = Fields{field("key", &Fence::key), field("token", &Fence::token)};
+    BALLAST_DESCRIBE(Fence, key, token);
   };
   using Message = locks::Message;
   using Record = std::variant<Fence>;
-  using Timer = locks::Timer;
   struct State {
     FlatMap<std::uint64_t, Revision> highest;  // by key
-    static constexpr std::string_view name = "State";
-    static constexpr auto fields = Fields{field("highest", &State::highest)};
+    BALLAST_DESCRIBE(State, highest);
   };
 
   explicit Resource(const Config&) {}
-  virtual ~Resource() = default;
-  static std::unique_ptr<Resource> make(const Config& config);
-  virtual std::unique_ptr<Resource> clone() const;
 
   virtual void on_recover(const Record& record);
   void on_start(Step<Resource>& step);
   void on_message(NodeId from, const Message& message, Step<Resource>& step);
-  void on_timer(Timer, Step<Resource>&) {}
   void on_request(const Request& request, Step<Resource>& step);
   State state() const { return state_; }
 

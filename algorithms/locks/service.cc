@@ -9,9 +9,6 @@ namespace ballast::locks {
 // Out of line, so that the mutants share one copy.
 [[gnu::noinline]] Service::Service(const Config& config) : config_(config) {}
 [[gnu::cold]] Service::Service(const Service&) = default;
-[[gnu::noinline]] Service::~Service() = default;
-
-std::unique_ptr<Service> Service::clone() const { return std::make_unique<Service>(*this); }
 
 Service::State Service::state() const {
   return {master_.has_value(), database_.epoch, database_.revision, database_.sessions.size()};

@@ -12,7 +12,6 @@
 // service.cc has the log and the election; master.cc has sessions, locks and files.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -31,18 +30,15 @@ namespace ballast::locks {
 struct LogWord {
   Revision revision = 0;
   std::uint64_t word = 0;
-  static constexpr std::string_view name = "LogWord";
-  static constexpr auto fields =
-      Fields{field("revision", &LogWord::revision), field("word", &LogWord::word)};
+  BALLAST_DESCRIBE(LogWord, revision, word);
 };
 
-class Service {
+class Service : public WithMutants<Service> {
  public:
   static constexpr std::string_view name = "lock_service";
   static constexpr std::string_view summary =
       "A Chubby-like lock service on any consensus group: sessions, locks with fencing tokens, "
       "cached files (Burrows 2006).";
-  static constexpr std::array<Operation, 0> operations{};
   static constexpr auto goals = service_goals;
   using Config = ServiceConfig;
   using Message = locks::Message;
@@ -53,18 +49,12 @@ class Service {
     Revision epoch = 0;
     Revision revision = 0;
     std::uint64_t sessions = 0;
-    static constexpr std::string_view name = "State";
-    static constexpr auto fields =
-        Fields{field("master", &State::master), field("epoch", &State::epoch),
-               field("revision", &State::revision), field("sessions", &State::sessions)};
+    BALLAST_DESCRIBE(State, master, epoch, revision, sessions);
   };
 
   explicit Service(const Config& config);
   Service(const Service&);
   Service& operator=(const Service&) = default;
-  virtual ~Service();
-  static std::unique_ptr<Service> make(const Config& config);
-  virtual std::unique_ptr<Service> clone() const;
 
   void on_recover(const Record& record);
   void on_start(Step<Service>& step);

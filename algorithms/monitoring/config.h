@@ -8,9 +8,8 @@
 
 #include "algorithms/monitoring/facts.h"
 #include "algorithms/monitoring/query.h"
+#include "sim/protocol/config.h"
 #include "sim/protocol/mutant.h"
-#include "sim/protocol/notes.h"
-#include "sim/protocol/peers.h"
 
 namespace ballast::monitoring {
 
@@ -129,12 +128,12 @@ struct Expectation {
 // The alert that a pager raises when its watchdog alert stops.
 constexpr std::string_view dead_mans_switch = "DeadMansSwitch";
 
-struct PagerConfig {
+struct PagerConfig : AlgorithmConfig {
   std::string watchdog;
   Duration watchdog_timeout = 300_s;
   std::vector<Expectation> expect;
-  std::string connect(const Peers& peers);
-  void notes(const Peers&, Notes notes) const {
+  std::string connect(const Peers& peers) override;
+  void notes(const Peers&, Notes notes) const override {
     if (watchdog.empty()) notes.unused({"watchdog_timeout"}, "no watchdog is named");
   }
 
@@ -149,7 +148,7 @@ struct PagerConfig {
       field("expect", &PagerConfig::expect, "The pages that the check fault_alerted demands.")};
 };
 
-struct MonitorConfig {
+struct MonitorConfig : AlgorithmConfig {
   Names targets;
   std::vector<TargetLabels> target_labels;
   Duration interval = 60_s;
@@ -175,9 +174,10 @@ struct MonitorConfig {
   std::string watchdog;
   Route watchdog_route;
 
-  std::string problem() const;
-  std::string connect(const Peers& peers);
-  void notes(const Peers& peers, Notes notes) const;
+  std::string problem() const override;
+  std::string connect(const Peers& peers) override;
+  void notes(const Peers& peers, Notes notes) const override;
+  std::unique_ptr<Process> sidecar(NodeId server) const override;  // the exporter
 
   static constexpr std::string_view name = "monitor";
   static constexpr auto fields = Fields{

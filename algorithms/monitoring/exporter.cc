@@ -1,4 +1,4 @@
-// The exporter runs around any algorithm, counts what it does, and answers scrapes. The counters
+// The exporter runs beside any algorithm, counts what it does, and answers scrapes. The counters
 // are volatile, so a crash resets them. README.md lists the metrics.
 
 #include "algorithms/monitoring/exporter.h"
@@ -9,7 +9,6 @@
 #include "algorithms/monitoring/config.h"
 #include "algorithms/monitoring/messages.h"
 #include "sim/base/json_parser.h"
-#include "sim/protocol/agent.h"
 
 namespace ballast::monitoring {
 
@@ -46,48 +45,31 @@ class StateGauges final : public JsonHandler {
   int depth_ = 0;
 };
 
-class Exporter final : public ProcessWrapper {
+class Exporter : public Algorithm {
  public:
-  using ProcessWrapper::ProcessWrapper;
+  static constexpr std::string_view name = "exporter";
+  using Message = monitoring::Message;
 
-  std::unique_ptr<Process> clone() const override {
-    return std::unique_ptr<Process>(new Exporter(*this));
+  // The main process may be a monitor or a pager, which has messages of the same type.
+  static bool handles(const Message& message) { return std::holds_alternative<Scrape>(message); }
+
+  void on_start(Step<Exporter>& step) { counts_.started = step.now(); }
+
+  void on_message(NodeId from, const Message& message, Step<Exporter>& step) {
+    Samples samples = samples_of(counts_);
+    StateGauges gauges(samples);
+    parse_json_events(step.main_state(), JsonComments::rejected, gauges);
+    step.send(from, Metrics{std::get<Scrape>(message).round, std::move(samples)});
   }
-  void attach(Pools& pools) override {
-    main_->attach(pools);
-    type_ = pools.index_of<Message>();
-  }
-  void start(StepContext& context) override {
-    counts_.started = context.local_now;
-    main_->start(context);
-    count_effects(context);
-  }
-  void deliver(NodeId from, PayloadRef payload, StepContext& context) override {
-    if (payload.type == type_) {
-      Pool<Message>& pool = context.pools->typed<Message>(type_);
-      if (const auto* scrape = std::get_if<Scrape>(&pool[payload.slot])) {
-        const std::uint32_t slot = pool.put(Metrics{scrape->round, collect()}, 1);
-        return append(context.effects->ahead, from, {type_, slot});
-      }
+
+  void on_main_step(const MainStep& main) {
+    if (main.received) ++counts_.received;
+    if (main.received && main.received->type == Pools::request_type) {
+      count_request(main.pools.requests()[main.received->slot].id, main.monotonic);
     }
-    ++counts_.received;
-    if (payload.type == Pools::request_type) {
-      ++counts_.requests;
-      const RequestId id = context.pools->requests()[payload.slot].id;
-      OpenRequest& open = counts_.open[session_of(id)];
-      if (open.sequence != id.sequence) open = {id.sequence, context.monotonic};
-    }
-    main_->deliver(from, payload, context);
-    count_effects(context);
+    count_effects(main);
   }
-  void fire(std::uint32_t timer, StepContext& context) override {
-    main_->fire(timer, context);
-    count_effects(context);
-  }
-  void crash(std::uint64_t durable) override {
-    main_->crash(durable);
-    counts_ = Counts();
-  }
+
   static Samples initial_samples() { return samples_of(Counts()); }
 
  private:
@@ -117,8 +99,14 @@ class Exporter final : public ProcessWrapper {
     return std::uint64_t{id.client.value} << 32 | id.session;
   }
 
-  void count_effects(const StepContext& context) {
-    const Effects& effects = *context.effects;
+  void count_request(const RequestId& id, Time now) {
+    ++counts_.requests;
+    OpenRequest& open = counts_.open[session_of(id)];
+    if (open.sequence != id.sequence) open = {id.sequence, now};
+  }
+
+  void count_effects(const MainStep& main) {
+    const Effects& effects = main.effects;
     counts_.records += static_cast<Number>(effects.records);
     for (const auto* stated : {&effects.facts, &effects.facts_ahead}) {
       for (const Fact& fact : *stated) ++counts_.facts[fact.name()];
@@ -127,7 +115,7 @@ class Exporter final : public ProcessWrapper {
       for (const Outgoing& each : *sends) {
         ++counts_.sent;
         if (each.payload.type != Pools::answer_type) continue;
-        count_answer(context.pools->answers()[each.payload.slot], context.monotonic);
+        count_answer(main.pools.answers()[each.payload.slot], main.monotonic);
       }
     }
   }
@@ -167,32 +155,17 @@ class Exporter final : public ProcessWrapper {
     return out;
   }
 
-  Samples collect() const {
-    Samples out = samples_of(counts_);
-    std::string state;
-    JsonWriter w(state);
-    main_->write_state(w.begin_object());
-    w.end_object();
-    StateGauges gauges(out);
-    parse_json_events(state, JsonComments::rejected, gauges);
-    return out;
-  }
-
-  std::uint32_t type_ = 0;
   Counts counts_;
 };
 
-std::unique_ptr<Process> install_exporter(std::unique_ptr<Process> server, NodeId node,
-                                          const std::any& config) {
-  for (const MonitorConfig::Target& target : std::any_cast<MonitorConfig>(&config)->scraped) {
-    if (target.node == node) return std::unique_ptr<Process>(new Exporter(std::move(server)));
-  }
-  return server;
-}
-
-const RegisterAgent exporter_agent(MonitorConfig::name, install_exporter);
-
 }  // namespace
+
+std::unique_ptr<Process> MonitorConfig::sidecar(NodeId server) const {
+  for (const Target& target : scraped) {
+    if (target.node == server) return make_process<Exporter>();
+  }
+  return nullptr;
+}
 
 Names exported_metrics() {
   Names names{"up", "facts_total"};

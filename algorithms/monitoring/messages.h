@@ -20,16 +20,13 @@ inline void insert(AlertSet& set, const Labels& alert) {
 
 struct Scrape {
   Time round;
-  static constexpr std::string_view name = "Scrape";
-  static constexpr auto fields = Fields{field("round", &Scrape::round)};
+  BALLAST_DESCRIBE(Scrape, round);
 };
 
 struct Metrics {
   Time round;
   Samples samples;
-  static constexpr std::string_view name = "Metrics";
-  static constexpr auto fields =
-      Fields{field("round", &Metrics::round), field("samples", &Metrics::samples)};
+  BALLAST_DESCRIBE(Metrics, round, samples);
 };
 
 // The last acknowledged page of a group: an entry of the notification log.
@@ -37,10 +34,7 @@ struct LogEntry {
   Labels group;
   AlertSet firing;
   Time at;
-  static constexpr std::string_view name = "LogEntry";
-  static constexpr auto fields =
-      Fields{field("group", &LogEntry::group), field("firing", &LogEntry::firing),
-             field("at", &LogEntry::at)};
+  BALLAST_DESCRIBE(LogEntry, group, firing, at);
 };
 
 // The sender's firing alerts as of an evaluation, and its notification log.
@@ -48,9 +42,7 @@ struct Gossip {
   Time round;
   AlertSet firing;
   std::vector<LogEntry> log;
-  static constexpr std::string_view name = "Gossip";
-  static constexpr auto fields = Fields{
-      field("round", &Gossip::round), field("firing", &Gossip::firing), field("log", &Gossip::log)};
+  BALLAST_DESCRIBE(Gossip, round, firing, log);
 };
 
 struct Page {
@@ -58,16 +50,12 @@ struct Page {
   AlertSet firing;
   AlertSet repeated;  // the firing alerts that an earlier page already reported
   AlertSet resolved;
-  static constexpr std::string_view name = "Page";
-  static constexpr auto fields =
-      Fields{field("id", &Page::id), field("firing", &Page::firing),
-             field("repeated", &Page::repeated), field("resolved", &Page::resolved)};
+  BALLAST_DESCRIBE(Page, id, firing, repeated, resolved);
 };
 
 struct PageAck {
   std::uint64_t id = 0;
-  static constexpr std::string_view name = "PageAck";
-  static constexpr auto fields = Fields{field("id", &PageAck::id)};
+  BALLAST_DESCRIBE(PageAck, id);
 };
 
 using Message = std::variant<Scrape, Metrics, Gossip, Page, PageAck>;

@@ -7,7 +7,7 @@
 
 namespace ballast::monitoring {
 namespace {
-const Register<Monitor, Hook::problem, Hook::goals, Hook::connect, Hook::notes> monitor_algorithm;
+const Register<Monitor> monitor_algorithm;
 
 // Prometheus marks a rule that fails as unhealthy and skips it. A simulation ends instead, because
 // a run without one of its rules does not test the scenario.
@@ -25,11 +25,6 @@ Monitor::Monitor(const Config& config) : Engine(config.dialect), config_(config)
   for (const Rule& rule : config.rules) retention_ = std::max(retention_, rule.expr.root.reach());
 }
 Monitor::Monitor(const Monitor&) = default;
-Monitor::~Monitor() = default;
-std::unique_ptr<Monitor> Monitor::make(const Config& config) {
-  return config.bug.make<Monitor>(config);
-}
-std::unique_ptr<Monitor> Monitor::clone() const { return std::make_unique<Monitor>(*this); }
 
 void Monitor::on_recover(const Record& record) {
   if (const auto* entry = std::get_if<LogEntry>(&record)) {

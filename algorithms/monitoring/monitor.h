@@ -12,10 +12,7 @@
 
 namespace ballast::monitoring {
 
-enum class MonitorTimer : std::uint8_t { scrape, evaluate, notify };
-constexpr auto enumerators(MonitorTimer) {
-  return std::array<std::string_view, 3>{"scrape", "evaluate", "notify"};
-}
+BALLAST_ENUM(MonitorTimer, scrape, evaluate, notify);
 
 // A pending or firing alert.
 struct Alert {
@@ -24,11 +21,7 @@ struct Alert {
   Duration keep_firing_for;
   bool firing = false;
   std::optional<Time> gone = {};  // the first evaluation without its result
-  static constexpr std::string_view name = "Alert";
-  static constexpr auto fields =
-      Fields{field("labels", &Alert::labels), field("since", &Alert::since),
-             field("keep_firing_for", &Alert::keep_firing_for), field("firing", &Alert::firing),
-             field("gone", &Alert::gone)};
+  BALLAST_DESCRIBE(Alert, labels, since, keep_firing_for, firing, gone);
 };
 
 // A scrape of all targets, with the evaluation that followed.
@@ -37,10 +30,7 @@ struct Round {
   Samples scraped;
   std::vector<Samples> results = {};  // of each rule's expression
   std::vector<Alert> alerts = {};
-  static constexpr std::string_view name = "Round";
-  static constexpr auto fields =
-      Fields{field("at", &Round::at), field("scraped", &Round::scraped),
-             field("results", &Round::results), field("alerts", &Round::alerts)};
+  BALLAST_DESCRIBE(Round, at, scraped, results, alerts);
 };
 
 // Replaces the journal when old samples are deleted.
@@ -49,18 +39,14 @@ struct Checkpoint {
   std::vector<Series> series;
   std::vector<Alert> alerts = {};
   std::vector<LogEntry> log = {};
-  static constexpr std::string_view name = "Checkpoint";
-  static constexpr auto fields =
-      Fields{field("at", &Checkpoint::at), field("series", &Checkpoint::series),
-             field("alerts", &Checkpoint::alerts), field("log", &Checkpoint::log)};
+  BALLAST_DESCRIBE(Checkpoint, at, series, alerts, log);
 };
 
-class Monitor : public Engine {
+class Monitor : public WithMutants<Monitor>, public Engine {
  public:
   static constexpr std::string_view name = "monitor";
   static constexpr std::string_view summary =
       "Scrapes servers, evaluates rules and sends pages, like Prometheus with Alertmanager.";
-  static constexpr std::array<Operation, 0> operations{};
   enum class Goal : std::uint8_t { round_ended };
   static constexpr std::array goals = {GoalInfo{
       "round_ended", "A monitor scraped its targets and evaluated its rules.",
@@ -73,18 +59,12 @@ class Monitor : public Engine {
     std::uint64_t series = 0;
     std::uint64_t alerts = 0;
     std::uint64_t active = 0;
-    static constexpr std::string_view name = "State";
-    static constexpr auto fields =
-        Fields{field("series", &State::series), field("alerts", &State::alerts),
-               field("active", &State::active)};
+    BALLAST_DESCRIBE(State, series, alerts, active);
   };
 
   explicit Monitor(const Config& config);
   Monitor(const Monitor&);
   Monitor& operator=(const Monitor&) = default;
-  ~Monitor() override;
-  static std::unique_ptr<Monitor> make(const Config& config);
-  virtual std::unique_ptr<Monitor> clone() const;
 
   virtual void on_recover(const Record& record);
   void on_start(Step<Monitor>& step);

@@ -10,23 +10,20 @@ namespace ballast::monitoring {
 
 namespace {
 
-enum class PagerTimer : std::uint8_t { watchdog };
-constexpr auto enumerators(PagerTimer) { return std::array<std::string_view, 1>{"watchdog"}; }
+BALLAST_ENUM(PagerTimer, watchdog);
 
-class Pager {
+class Pager : public Algorithm {
  public:
   static constexpr std::string_view name = "pager";
   static constexpr std::string_view summary =
       "Receives the pages of monitors, and raises an alert of its own when they fall silent.";
-  static constexpr std::array<Operation, 0> operations{};
   using Config = PagerConfig;
   using Message = monitoring::Message;
   using Record = std::variant<PageAck>;
   using Timer = PagerTimer;
   struct State {
     bool monitors_silent = false;
-    static constexpr std::string_view name = "State";
-    static constexpr auto fields = Fields{field("monitors_silent", &State::monitors_silent)};
+    BALLAST_DESCRIBE(State, monitors_silent);
   };
 
   explicit Pager(const Config& config) : config_(config) {}
@@ -83,7 +80,7 @@ class Pager {
   std::set<std::uint64_t> seen_;
 };
 
-const Register<Pager, Hook::connect, Hook::notes> pager_algorithm;
+const Register<Pager> pager_algorithm;
 
 }  // namespace
 

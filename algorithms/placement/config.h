@@ -1,7 +1,6 @@
 // The options of the directory and of the servers.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -12,35 +11,21 @@
 #include "algorithms/placement/shard_map.h"
 #include "sim/base/random.h"
 #include "sim/base/rate.h"
+#include "sim/protocol/config.h"
 #include "sim/protocol/mutant.h"
-#include "sim/protocol/notes.h"
-#include "sim/protocol/peers.h"
-#include "sim/protocol/quorum.h"
 
 namespace ballast::placement {
 
 inline constexpr std::uint32_t most_shards = 10'000;
 
-enum class Sharding : std::uint8_t { hash, range };
-constexpr auto enumerators(Sharding) { return std::array<std::string_view, 2>{"hash", "range"}; }
+BALLAST_ENUM(Sharding, hash, range);
 
 // planner.cc defines each.
-enum class Scheme : std::uint8_t {
-  consistent_hashing,
-  rendezvous,
-  modulo,
-  random,
-  copysets,
-  least_loaded
-};
-constexpr auto enumerators(Scheme) {
-  return std::array<std::string_view, 6>{"consistent_hashing", "rendezvous",  "modulo", "random",
-                                         "copysets",           "least_loaded"};
-}
+BALLAST_ENUM(Scheme, consistent_hashing, rendezvous, modulo, random, copysets, least_loaded);
 
 using DirectoryBug = MutantOption<struct DirectoryBugTag>;  // names a class of mutants.cc
 
-struct DirectoryConfig {
+struct DirectoryConfig : AlgorithmConfig {
   Sharding sharding = Sharding::hash;
   std::uint32_t shards = 16;
   std::uint32_t range_width = 100;
@@ -67,11 +52,11 @@ struct DirectoryConfig {
   bool splits() const { return split_keys || split_load; }
   bool balances() const { return placement == Scheme::least_loaded; }
 
-  Duration inactivity_timeout() const { return detector.usual_timeout(); }
-  void vary(Stream& random, Duration round_trip);
-  bool can_reach(std::size_t goal) const;
-  std::string connect(const Peers& peers);
-  void notes(const Peers& peers, Notes notes) const;
+  Traits traits() const override { return {.inactivity_timeout = detector.usual_timeout()}; }
+  void vary(Stream& random, Duration round_trip) override;
+  bool can_reach(std::size_t goal) const override;
+  std::string connect(const Peers& peers) override;
+  void notes(const Peers& peers, Notes notes) const override;
 
   static constexpr std::string_view name = "shard_directory";
   static constexpr auto fields = Fields{
@@ -149,7 +134,7 @@ struct DirectoryConfig {
 
 using ServerBug = MutantOption<struct ServerBugTag>;  // names a class of mutants.cc
 
-struct ServerConfig {
+struct ServerConfig : AlgorithmConfig {
   std::vector<std::uint32_t> zones;
   std::vector<std::uint32_t> machines;
   std::vector<std::uint32_t> zones_after_restart;
@@ -162,14 +147,15 @@ struct ServerConfig {
   std::vector<NodeId> directories;
   NodeId first_server;
   DirectoryConfig cluster;
-  // Any server may hold the last replica of a shard, so the liveness check must heal them all.
-  QuorumSystem quorums = quorum::Grid{1};
 
   Location location_of(NodeId server, Life life) const;
 
-  Duration inactivity_timeout() const { return retransmit * 4; }
-  void vary(Stream& random, Duration round_trip);
-  std::string connect(const Peers& peers);
+  // Any server may hold the last replica of a shard, so the liveness check must heal them all.
+  Traits traits() const override {
+    return {.inactivity_timeout = retransmit * 4, .quorums = quorum::Grid{1}};
+  }
+  void vary(Stream& random, Duration round_trip) override;
+  std::string connect(const Peers& peers) override;
 
   static constexpr std::string_view name = "shard_server";
   static constexpr auto fields = Fields{

@@ -24,8 +24,6 @@ Directory::Directory(const Config& config)
     : config_(config), journal_(config.nodes), health_(config.detector) {}
 
 Directory::Directory(const Directory&) = default;
-Directory::~Directory() = default;
-std::unique_ptr<Directory> Directory::clone() const { return std::make_unique<Directory>(*this); }
 
 DirectoryState Directory::state() const {
   State state{journal_.is_active(), map_.epoch(), map_.shards().size(), moves(), {}};

@@ -35,19 +35,12 @@ struct DirectoryState {
   std::uint64_t shards = 0;
   std::uint32_t moves = 0;
   std::vector<NodeId> down;
-  static constexpr std::string_view name = "State";
-  static constexpr auto fields =
-      Fields{field("active", &DirectoryState::active), field("epoch", &DirectoryState::epoch),
-             field("shards", &DirectoryState::shards), field("moves", &DirectoryState::moves),
-             field("down", &DirectoryState::down)};
+  BALLAST_DESCRIBE_AS("State", DirectoryState, active, epoch, shards, moves, down);
 };
 
-enum class DirectoryTimer : std::uint8_t { check_servers };
-constexpr auto enumerators(DirectoryTimer) {
-  return std::array<std::string_view, 1>{"check_servers"};
-}
+BALLAST_ENUM(DirectoryTimer, check_servers);
 
-class Directory {
+class Directory : public WithMutants<Directory> {
  public:
   static constexpr std::string_view name = "shard_directory";
   static constexpr std::string_view summary =
@@ -64,9 +57,6 @@ class Directory {
   explicit Directory(const Config& config);
   Directory(const Directory&);
   Directory& operator=(const Directory&) = default;
-  virtual ~Directory();
-  static std::unique_ptr<Directory> make(const Config& config);
-  virtual std::unique_ptr<Directory> clone() const;
 
   void on_recover(const Record& record);
   void on_start(Step<Directory>& step);

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <string_view>
 
 #include "algorithms/placement/shard_map.h"
 
@@ -17,10 +16,7 @@ struct EditCommitted {
   std::uint64_t token = 0;
   std::uint64_t content = 0;  // a digest
   bool takeover = false;
-  static constexpr std::string_view name = "edit_committed";
-  static constexpr auto fields = Fields{
-      field("number", &EditCommitted::number), field("token", &EditCommitted::token),
-      field("content", &EditCommitted::content), field("takeover", &EditCommitted::takeover)};
+  BALLAST_DESCRIBE_AS("edit_committed", EditCommitted, number, token, content, takeover);
 };
 
 // Selects the statements of one edit for a story.
@@ -31,10 +27,7 @@ struct ServerMarked {
   Life life;
   bool up = false;
   bool in = false;
-  static constexpr std::string_view name = "server_marked";
-  static constexpr auto fields =
-      Fields{field("server", &ServerMarked::server), field("life", &ServerMarked::life),
-             field("up", &ServerMarked::up), field("in", &ServerMarked::in)};
+  BALLAST_DESCRIBE_AS("server_marked", ServerMarked, server, life, up, in);
 };
 
 struct ShardPlaced {
@@ -44,17 +37,12 @@ struct ShardPlaced {
   Replicas replicas;
   NodeId learner;
   std::uint32_t weight = 1;
-  static constexpr std::string_view name = "shard_placed";
-  static constexpr auto fields =
-      Fields{field("shard", &ShardPlaced::shard),     field("last", &ShardPlaced::last),
-             field("epoch", &ShardPlaced::epoch),     field("replicas", &ShardPlaced::replicas),
-             field("learner", &ShardPlaced::learner), field("weight", &ShardPlaced::weight)};
+  BALLAST_DESCRIBE_AS("shard_placed", ShardPlaced, shard, last, epoch, replicas, learner, weight);
 };
 
 struct MapPublished {
   Epoch epoch;
-  static constexpr std::string_view name = "map_published";
-  static constexpr auto fields = Fields{field("epoch", &MapPublished::epoch)};
+  BALLAST_DESCRIBE_AS("map_published", MapPublished, epoch);
 };
 
 // The fields say what the directory's options promise.
@@ -62,10 +50,7 @@ struct PlacementSettled {
   std::uint32_t replicas = 0;
   bool zone_aware = false;
   bool balanced = false;
-  static constexpr std::string_view name = "placement_settled";
-  static constexpr auto fields = Fields{field("replicas", &PlacementSettled::replicas),
-                                        field("zone_aware", &PlacementSettled::zone_aware),
-                                        field("balanced", &PlacementSettled::balanced)};
+  BALLAST_DESCRIBE_AS("placement_settled", PlacementSettled, replicas, zone_aware, balanced);
 };
 
 // --- A server -----------------------------------------------------------------------------------
@@ -73,9 +58,7 @@ struct PlacementSettled {
 struct ServerLocated {
   Life life;
   Location location;
-  static constexpr std::string_view name = "server_located";
-  static constexpr auto fields =
-      Fields{field("life", &ServerLocated::life), field("location", &ServerLocated::location)};
+  BALLAST_DESCRIBE_AS("server_located", ServerLocated, life, location);
 };
 
 struct ShardCopied {
@@ -83,10 +66,7 @@ struct ShardCopied {
   Epoch epoch;
   std::uint64_t bytes = 0;
   bool complete = false;
-  static constexpr std::string_view name = "shard_copied";
-  static constexpr auto fields =
-      Fields{field("shard", &ShardCopied::shard), field("epoch", &ShardCopied::epoch),
-             field("bytes", &ShardCopied::bytes), field("complete", &ShardCopied::complete)};
+  BALLAST_DESCRIBE_AS("shard_copied", ShardCopied, shard, epoch, bytes, complete);
 };
 
 struct KeyServed {
@@ -95,21 +75,14 @@ struct KeyServed {
   Token token;
   Token shard;
   Epoch epoch;
-  static constexpr std::string_view name = "key_served";
-  static constexpr auto fields =
-      Fields{field("request", &KeyServed::request), field("key", &KeyServed::key),
-             field("token", &KeyServed::token), field("shard", &KeyServed::shard),
-             field("epoch", &KeyServed::epoch)};
+  BALLAST_DESCRIBE_AS("key_served", KeyServed, request, key, token, shard, epoch);
 };
 
 struct RouteRefused {
   RequestId request;
   Epoch routed_in;
   Epoch known;
-  static constexpr std::string_view name = "route_refused";
-  static constexpr auto fields =
-      Fields{field("request", &RouteRefused::request), field("routed_in", &RouteRefused::routed_in),
-             field("known", &RouteRefused::known)};
+  BALLAST_DESCRIBE_AS("route_refused", RouteRefused, request, routed_in, known);
 };
 
 struct HotKey {
@@ -117,10 +90,7 @@ struct HotKey {
   std::uint64_t requests = 0;
   std::uint64_t limit = 0;  // split_load, in requests per window
   Duration window;
-  static constexpr std::string_view name = "hot_key";
-  static constexpr auto fields =
-      Fields{field("key", &HotKey::key), field("requests", &HotKey::requests),
-             field("limit", &HotKey::limit), field("window", &HotKey::window)};
+  BALLAST_DESCRIBE_AS("hot_key", HotKey, key, requests, limit, window);
 };
 
 }  // namespace ballast::placement

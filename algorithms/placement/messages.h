@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -17,28 +16,21 @@ struct Heartbeat {
   Life life;
   Location location;
   Epoch epoch;  // of the server's map
-  static constexpr std::string_view name = "Heartbeat";
-  static constexpr auto fields =
-      Fields{field("life", &Heartbeat::life), field("location", &Heartbeat::location),
-             field("epoch", &Heartbeat::epoch)};
+  BALLAST_DESCRIBE(Heartbeat, life, location, epoch);
 };
 
 // All shards that have changed after an epoch. Also a journal record of the servers.
 struct MapUpdate {
   Epoch since;
   std::vector<Shard> shards;
-  static constexpr std::string_view name = "MapUpdate";
-  static constexpr auto fields =
-      Fields{field("since", &MapUpdate::since), field("shards", &MapUpdate::shards)};
+  BALLAST_DESCRIBE(MapUpdate, since, shards);
 };
 
 // The primary reports that the learner of this epoch has a complete copy.
 struct CopyDone {
   Token shard;
   Epoch epoch;
-  static constexpr std::string_view name = "CopyDone";
-  static constexpr auto fields =
-      Fields{field("shard", &CopyDone::shard), field("epoch", &CopyDone::epoch)};
+  BALLAST_DESCRIBE(CopyDone, shard, epoch);
 };
 
 // The primary reports on one load window.
@@ -47,10 +39,7 @@ struct ShardLoad {
   Epoch epoch;
   std::uint64_t requests = 0;
   Token split_at;  // proposes a split before this token; 0 for none
-  static constexpr std::string_view name = "ShardLoad";
-  static constexpr auto fields =
-      Fields{field("shard", &ShardLoad::shard), field("epoch", &ShardLoad::epoch),
-             field("requests", &ShardLoad::requests), field("split_at", &ShardLoad::split_at)};
+  BALLAST_DESCRIBE(ShardLoad, shard, epoch, requests, split_at);
 };
 
 // --- Between servers ----------------------------------------------------------------------------
@@ -59,18 +48,14 @@ struct ShardLoad {
 struct Route {
   Request request;
   Epoch epoch;
-  static constexpr std::string_view name = "Route";
-  static constexpr auto fields =
-      Fields{field("request", &Route::request), field("epoch", &Route::epoch)};
+  BALLAST_DESCRIBE(Route, request, epoch);
 };
 
 // The latest update that a session has made to a key.
 struct Receipt {
   RequestId request;
   std::int64_t result = 0;
-  static constexpr std::string_view name = "Receipt";
-  static constexpr auto fields =
-      Fields{field("request", &Receipt::request), field("result", &Receipt::result)};
+  BALLAST_DESCRIBE(Receipt, request, result);
 };
 
 // A key with its value. Versions are ordered by epoch, then by revision. The receipts move with the
@@ -81,10 +66,7 @@ struct Row {
   Epoch epoch;
   std::uint64_t revision = 0;
   std::vector<Receipt> receipts;
-  static constexpr std::string_view name = "Row";
-  static constexpr auto fields =
-      Fields{field("key", &Row::key), field("value", &Row::value), field("epoch", &Row::epoch),
-             field("revision", &Row::revision), field("receipts", &Row::receipts)};
+  BALLAST_DESCRIBE(Row, key, value, epoch, revision, receipts);
 };
 
 // Matches an Ack with its Replicate or Copy, across restarts of the sender.
@@ -92,18 +74,14 @@ struct CallId {
   Life life;
   std::uint64_t number = 0;
   friend bool operator==(const CallId&, const CallId&) = default;
-  static constexpr std::string_view name = "CallId";
-  static constexpr auto fields =
-      Fields{field("life", &CallId::life), field("number", &CallId::number)};
+  BALLAST_DESCRIBE(CallId, life, number);
 };
 
 // Asks a replica to store the row, and to confirm that the row's epoch is still current.
 struct Replicate {
   CallId call;
   Row row;
-  static constexpr std::string_view name = "Replicate";
-  static constexpr auto fields =
-      Fields{field("call", &Replicate::call), field("row", &Replicate::row)};
+  BALLAST_DESCRIBE(Replicate, call, row);
 };
 
 // The next rows of a shard, for its learner.
@@ -113,16 +91,12 @@ struct Copy {
   Epoch epoch;
   std::vector<Row> rows;
   bool last = false;
-  static constexpr std::string_view name = "Copy";
-  static constexpr auto fields =
-      Fields{field("call", &Copy::call), field("shard", &Copy::shard), field("epoch", &Copy::epoch),
-             field("rows", &Copy::rows), field("last", &Copy::last)};
+  BALLAST_DESCRIBE(Copy, call, shard, epoch, rows, last);
 };
 
 struct Ack {
   CallId call;
-  static constexpr std::string_view name = "Ack";
-  static constexpr auto fields = Fields{field("call", &Ack::call)};
+  BALLAST_DESCRIBE(Ack, call);
 };
 
 // --- Between the nodes of the directory; see journal.h ------------------------------------------
@@ -135,19 +109,14 @@ struct Edit {
   std::uint64_t salt = 0;
 
   bool is_takeover() const { return !member.server && shards.empty(); }
-  static constexpr std::string_view name = "Edit";
-  static constexpr auto fields = Fields{field("member", &Edit::member),
-                                        field("shards", &Edit::shards), field("salt", &Edit::salt)};
+  BALLAST_DESCRIBE(Edit, member, shards, salt);
 };
 
 //   fence     asks a node to refuse lower ballots from now on
 //   fenced    answers with all `edits`, and the ballot in which they were `written`
 //   append    asks a node to store the `edits` that follow `position`
 //   appended  answers that the node has stored all edits up to `position`
-enum class JournalKind : std::uint8_t { fence, fenced, append, appended };
-constexpr auto enumerators(JournalKind) {
-  return std::array<std::string_view, 4>{"fence", "fenced", "append", "appended"};
-}
+BALLAST_ENUM(JournalKind, fence, fenced, append, appended);
 
 // A fence or an append is also a journal record.
 struct JournalCall {
@@ -157,11 +126,7 @@ struct JournalCall {
   std::uint64_t position = 0;
   std::vector<Edit> edits = {};
   Ballot written = {};
-  static constexpr std::string_view name = "Journal";
-  static constexpr auto fields =
-      Fields{field("kind", &JournalCall::kind),           field("ballot", &JournalCall::ballot),
-             field("committed", &JournalCall::committed), field("position", &JournalCall::position),
-             field("edits", &JournalCall::edits),         field("written", &JournalCall::written)};
+  BALLAST_DESCRIBE_AS("Journal", JournalCall, kind, ballot, committed, position, edits, written);
 };
 
 using Message = std::variant<Heartbeat, MapUpdate, CopyDone, ShardLoad, Route, Replicate, Copy, Ack,

@@ -206,12 +206,4 @@ const RegisterMutant<ReceiptsNotCopied> receipts_not_copied("receipts_not_copied
 
 }  // namespace
 
-std::unique_ptr<Directory> Directory::make(const Config& config) {
-  return config.bug.make<Directory>(config);
-}
-
-std::unique_ptr<Server> Server::make(const Config& config) {
-  return config.bug.make<Server>(config);
-}
-
 }  // namespace ballast::placement

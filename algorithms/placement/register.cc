@@ -7,12 +7,8 @@
 namespace ballast::placement {
 namespace {
 
-const Register<Directory, Hook::inactivity_timeout, Hook::vary, Hook::goals, Hook::can_reach,
-               Hook::connect, Hook::notes>
-    registered_directory;
-const Register<Server, Hook::inactivity_timeout, Hook::vary, Hook::quorums, Hook::goals,
-               Hook::connect>
-    registered_server;
+const Register<Directory> registered_directory;
+const Register<Server> registered_server;
 
 }  // namespace
 }  // namespace ballast::placement

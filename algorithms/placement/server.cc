@@ -38,8 +38,6 @@ bool is_due(std::uint32_t age) { return age > 1 && (std::has_single_bit(age) || 
 
 Server::Server(const Config& config) : config_(config) {}
 Server::Server(const Server&) = default;
-Server::~Server() = default;
-std::unique_ptr<Server> Server::clone() const { return std::make_unique<Server>(*this); }
 
 ServerState Server::state() const {
   return {map_.epoch(), rows_.size(), pending_.size(), transfers_.size()};

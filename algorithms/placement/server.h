@@ -31,8 +31,7 @@ namespace ballast::placement {
 struct Booted {
   NodeId self;
   Life life;
-  static constexpr std::string_view name = "Booted";
-  static constexpr auto fields = Fields{field("self", &Booted::self), field("life", &Booted::life)};
+  BALLAST_DESCRIBE(Booted, self, life);
 };
 
 struct ServerState {
@@ -40,18 +39,12 @@ struct ServerState {
   std::uint64_t rows = 0;
   std::uint64_t requests = 0;
   std::uint64_t copies = 0;
-  static constexpr std::string_view name = "State";
-  static constexpr auto fields =
-      Fields{field("epoch", &ServerState::epoch), field("rows", &ServerState::rows),
-             field("requests", &ServerState::requests), field("copies", &ServerState::copies)};
+  BALLAST_DESCRIBE_AS("State", ServerState, epoch, rows, requests, copies);
 };
 
-enum class ServerTimer : std::uint8_t { heartbeat, retransmit, report_load };
-constexpr auto enumerators(ServerTimer) {
-  return std::array<std::string_view, 3>{"heartbeat", "retransmit", "report_load"};
-}
+BALLAST_ENUM(ServerTimer, heartbeat, retransmit, report_load);
 
-class Server {
+class Server : public WithMutants<Server> {
  public:
   static constexpr std::string_view name = "shard_server";
   static constexpr std::string_view summary =
@@ -68,9 +61,6 @@ class Server {
   explicit Server(const Config& config);
   Server(const Server&);
   Server& operator=(const Server&) = default;
-  virtual ~Server();
-  static std::unique_ptr<Server> make(const Config& config);
-  virtual std::unique_ptr<Server> clone() const;
 
   void on_recover(const Record& record);
   void on_start(Step<Server>& step);

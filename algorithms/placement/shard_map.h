@@ -3,11 +3,10 @@
 
 #include <array>
 #include <cstdint>
-#include <string_view>
 #include <vector>
 
 #include "sim/base/describe.h"
-#include "sim/protocol/sentence.h"
+#include "sim/protocol/checking/sentence.h"
 
 namespace ballast::placement {
 
@@ -57,11 +56,7 @@ struct Shard {
   NodeId primary() const { return replicas.front(); }
   bool is_on(NodeId server) const { return server == learner || replicas.contains(server); }
   friend bool operator==(const Shard&, const Shard&) = default;
-  static constexpr std::string_view name = "Shard";
-  static constexpr auto fields =
-      Fields{field("first", &Shard::first),     field("last", &Shard::last),
-             field("epoch", &Shard::epoch),     field("replicas", &Shard::replicas),
-             field("learner", &Shard::learner), field("weight", &Shard::weight)};
+  BALLAST_DESCRIBE(Shard, first, last, epoch, replicas, learner, weight);
 };
 
 class ShardMap {
@@ -89,9 +84,7 @@ struct Location {
   std::uint32_t zone = 0;
   std::uint32_t machine = 0;
   friend bool operator==(const Location&, const Location&) = default;
-  static constexpr std::string_view name = "Location";
-  static constexpr auto fields =
-      Fields{field("zone", &Location::zone), field("machine", &Location::machine)};
+  BALLAST_DESCRIBE(Location, zone, machine);
 };
 Sentence in_words(const Location& location);
 
@@ -104,10 +97,7 @@ struct Member {
   bool in = false;  // the operator wants it to hold data
 
   bool is_eligible() const { return up && in; }
-  static constexpr std::string_view name = "Member";
-  static constexpr auto fields = Fields{
-      field("server", &Member::server), field("life", &Member::life),
-      field("location", &Member::location), field("up", &Member::up), field("in", &Member::in)};
+  BALLAST_DESCRIBE(Member, server, life, location, up, in);
 };
 
 }  // namespace ballast::placement

@@ -22,19 +22,7 @@ using Identity = std::uint32_t;
 // The fencing token of a task. Each assignment raises it, and nothing resets it.
 using Attempt = std::uint32_t;
 
-enum class Status : std::uint8_t {
-  pending,
-  copying,
-  running,
-  backing_off,
-  finished,
-  stopped,
-  unknown
-};
-constexpr auto enumerators(Status) {
-  return std::array<std::string_view, 7>{"pending",  "copying", "running", "backing_off",
-                                         "finished", "stopped", "unknown"};
-}
+BALLAST_ENUM(Status, pending, copying, running, backing_off, finished, stopped, unknown);
 
 enum class Action : std::uint8_t {
   // The owner:
@@ -93,20 +81,14 @@ struct Machine {
 
   bool unknown() const { return unknown_since != 0; }
   bool evicted() const { return unknown() && last_eviction > unknown_since; }
-  static constexpr std::string_view name = "Machine";
-  static constexpr auto fields =
-      Fields{field("node", &Machine::node), field("zone", &Machine::zone),
-             field("unknown_since", &Machine::unknown_since),
-             field("last_eviction", &Machine::last_eviction)};
+  BALLAST_DESCRIBE(Machine, node, zone, unknown_since, last_eviction);
 };
 
 struct Volume {
   Identity identity = 0;  // 0 for no volume
   std::uint32_t megabytes = 0;
   friend bool operator==(const Volume&, const Volume&) = default;
-  static constexpr std::string_view name = "Volume";
-  static constexpr auto fields =
-      Fields{field("identity", &Volume::identity), field("megabytes", &Volume::megabytes)};
+  BALLAST_DESCRIBE(Volume, identity, megabytes);
 };
 
 struct Task {
@@ -124,19 +106,8 @@ struct Task {
   bool complete = false;
 
   bool needs_copy() const { return volume.megabytes > 0 && holder && holder != node; }
-  static constexpr std::string_view name = "Task";
-  static constexpr auto fields = Fields{field("id", &Task::id),
-                                        field("service", &Task::service),
-                                        field("exclusive", &Task::exclusive),
-                                        field("wanted", &Task::wanted),
-                                        field("volume", &Task::volume),
-                                        field("mounted", &Task::mounted),
-                                        field("holder", &Task::holder),
-                                        field("node", &Task::node),
-                                        field("attempt", &Task::attempt),
-                                        field("status", &Task::status),
-                                        field("stopping", &Task::stopping),
-                                        field("complete", &Task::complete)};
+  BALLAST_DESCRIBE(Task, id, service, exclusive, wanted, volume, mounted, holder, node, attempt,
+                   status, stopping, complete);
 };
 
 struct Cluster {
@@ -150,10 +121,7 @@ struct Cluster {
   Task task(TaskId id) const;
   // The ready machines from which the task can copy its data.
   std::vector<NodeId> sources(const Task& of) const;
-  static constexpr std::string_view name = "Cluster";
-  static constexpr auto fields =
-      Fields{field("revision", &Cluster::revision), field("machines", &Cluster::machines),
-             field("tasks", &Cluster::tasks)};
+  BALLAST_DESCRIBE(Cluster, revision, machines, tasks);
 };
 
 // The limits that a controller keeps. It states them at each start, for the checks.
@@ -168,15 +136,9 @@ struct Policy {
 
   // The least time between two evictions in the zone; nothing if evictions are suspended.
   std::optional<Duration> budget(const Cluster& cluster, std::uint32_t zone) const;
-  static constexpr std::string_view name = "controller_started";
-  static constexpr auto fields =
-      Fields{field("monitor_period", &Policy::monitor_period),
-             field("least_toleration", &Policy::least_toleration),
-             field("eviction_interval", &Policy::eviction_interval),
-             field("slow_eviction_interval", &Policy::slow_eviction_interval),
-             field("settles_within", &Policy::settles_within),
-             field("unhealthy_percent", &Policy::unhealthy_percent),
-             field("large_zone", &Policy::large_zone)};
+  BALLAST_DESCRIBE_AS("controller_started", Policy, monitor_period, least_toleration,
+                      eviction_interval, slow_eviction_interval, settles_within, unhealthy_percent,
+                      large_zone);
 };
 
 }  // namespace ballast::recovery

@@ -8,9 +8,8 @@
 #include <vector>
 
 #include "algorithms/recovery/cluster.h"
+#include "sim/protocol/config.h"
 #include "sim/protocol/mutant.h"
-#include "sim/protocol/notes.h"
-#include "sim/protocol/peers.h"
 
 namespace ballast::recovery {
 
@@ -72,7 +71,7 @@ struct Order {
   Change change;
 };
 
-struct StoreConfig {
+struct StoreConfig : AlgorithmConfig {
   std::string machines = "worker";
   std::vector<std::uint32_t> zones;
   std::vector<Service> services;
@@ -83,8 +82,8 @@ struct StoreConfig {
   std::vector<Order> orders;
   bool has_workers = false;
 
-  std::string connect(const Peers& peers);
-  void notes(const Peers& peers, Notes notes) const;
+  std::string connect(const Peers& peers) override;
+  void notes(const Peers& peers, Notes notes) const override;
 
   static constexpr std::string_view name = "cluster_store";
   static constexpr auto fields = Fields{
@@ -101,7 +100,7 @@ struct StoreConfig {
       field("bug", &StoreConfig::bug, "Runs a mutant with this bug.")};
 };
 
-struct WorkerConfig {
+struct WorkerConfig : AlgorithmConfig {
   Duration lease = second * 40;
   Duration backoff = second * 10;
   Duration max_backoff = second * 300;
@@ -116,9 +115,9 @@ struct WorkerConfig {
   Duration upload_time(std::uint64_t bytes) const {
     return {static_cast<std::int64_t>(bytes * 1'000 / megabytes_per_second)};
   }
-  Duration inactivity_timeout() const { return renewal(); }
-  std::string connect(const Peers& peers);
-  void notes(const Peers& peers, Notes notes) const;
+  Traits traits() const override { return {.inactivity_timeout = renewal()}; }
+  std::string connect(const Peers& peers) override;
+  void notes(const Peers& peers, Notes notes) const override;
 
   static constexpr std::string_view name = "worker";
   static constexpr auto fields = Fields{
@@ -142,7 +141,7 @@ struct WorkerConfig {
           .at_least(1)};
 };
 
-struct ControllerConfig {
+struct ControllerConfig : AlgorithmConfig {
   Duration monitor_period = second * 5;
   Duration grace = second * 50;
   Duration startup_grace = second * 60;
@@ -161,9 +160,9 @@ struct ControllerConfig {
   std::vector<Duration> tolerations;  // by service
   Policy policy;
 
-  Duration inactivity_timeout() const { return grace + toleration; }
-  std::string connect(const Peers& peers);
-  void notes(const Peers& peers, Notes notes) const;
+  Traits traits() const override { return {.inactivity_timeout = grace + toleration}; }
+  std::string connect(const Peers& peers) override;
+  void notes(const Peers& peers, Notes notes) const override;
 
   static constexpr std::string_view name = "controller";
   static constexpr auto fields = Fields{

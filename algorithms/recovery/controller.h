@@ -8,7 +8,6 @@
 // the volume's identity. Old reads are therefore harmless, and so are several active controllers.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -19,36 +18,24 @@
 
 namespace ballast::recovery {
 
-enum class ControllerTimer : std::uint8_t { monitor, deadline };
-constexpr auto enumerators(ControllerTimer) {
-  return std::array<std::string_view, 2>{"monitor", "deadline"};
-}
+BALLAST_ENUM(ControllerTimer, monitor, deadline);
 
-class Controller {
+class Controller : public WithMutants<Controller> {
  public:
   static constexpr std::string_view name = "controller";
   static constexpr std::string_view summary =
       "Automatic recovery as in Kubernetes: evicts silent machines within a budget, and reassigns "
       "their tasks.";
-  static constexpr std::array<Operation, 0> operations{};
   using Config = ControllerConfig;
   using Message = recovery::Message;
-  using Record = std::variant<NoRecord>;
   using Timer = ControllerTimer;
   using State = KnownRevision;
 
   explicit Controller(const Config& config) : config_(config) {}
-  virtual ~Controller() = default;
-  static std::unique_ptr<Controller> make(const Config& config) {
-    return config.bug.make<Controller>(config);
-  }
-  virtual std::unique_ptr<Controller> clone() const { return std::make_unique<Controller>(*this); }
 
-  void on_recover(const Record&) {}
   void on_start(Step<Controller>& step);
   void on_message(NodeId from, const Message& message, Step<Controller>& step);
   void on_timer(Timer timer, Step<Controller>& step);
-  void on_request(const Request&, Step<Controller>&) {}
   void on_answer(NodeId from, const Answer& answer, Step<Controller>& step);
   State state() const { return {view_.revision}; }
 

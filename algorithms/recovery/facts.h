@@ -1,10 +1,8 @@
 // The facts of recovery are Change, Policy, AttemptStatus and EffectJudged.
 #pragma once
 
-#include <string_view>
-
 #include "algorithms/recovery/messages.h"
-#include "sim/protocol/sentence.h"
+#include "sim/protocol/checking/sentence.h"
 
 namespace ballast::recovery {
 
@@ -13,10 +11,7 @@ struct EffectJudged {
   Attempt attempt = 0;
   NodeId worker;
   bool accepted = false;
-  static constexpr std::string_view name = "effect_judged";
-  static constexpr auto fields =
-      Fields{field("task", &EffectJudged::task), field("attempt", &EffectJudged::attempt),
-             field("worker", &EffectJudged::worker), field("accepted", &EffectJudged::accepted)};
+  BALLAST_DESCRIBE_AS("effect_judged", EffectJudged, task, attempt, worker, accepted);
 };
 
 // "n3 is evicted"

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -13,8 +12,7 @@ namespace ballast::recovery {
 // A controller asks for a Snapshot, once in each monitor period.
 struct Read {
   std::uint64_t round = 0;
-  static constexpr std::string_view name = "Read";
-  static constexpr auto fields = Fields{field("round", &Read::round)};
+  BALLAST_DESCRIBE(Read, round);
 };
 
 // Answers a Read or a Renew, and announces each change.
@@ -22,18 +20,13 @@ struct Snapshot {
   Cluster cluster;
   std::uint64_t round = 0;                   // of the Read, if any
   std::vector<std::uint64_t> renewals = {};  // for a Read: the latest number of each machine
-  static constexpr std::string_view name = "Snapshot";
-  static constexpr auto fields =
-      Fields{field("cluster", &Snapshot::cluster), field("round", &Snapshot::round),
-             field("renewals", &Snapshot::renewals)};
+  BALLAST_DESCRIBE(Snapshot, cluster, round, renewals);
 };
 
 struct Write {
   Change change;
   Revision decided_on = 0;  // the store refuses the write in any other revision; 0 for any
-  static constexpr std::string_view name = "Write";
-  static constexpr auto fields =
-      Fields{field("change", &Write::change), field("decided_on", &Write::decided_on)};
+  BALLAST_DESCRIBE(Write, change, decided_on);
 };
 
 // Also the fact that a worker states when the status changes.
@@ -41,19 +34,14 @@ struct AttemptStatus {
   TaskId task;
   Attempt attempt = 0;
   Status status = Status::pending;
-  static constexpr std::string_view name = "attempt_changed";
-  static constexpr auto fields =
-      Fields{field("task", &AttemptStatus::task), field("attempt", &AttemptStatus::attempt),
-             field("status", &AttemptStatus::status)};
+  BALLAST_DESCRIBE_AS("attempt_changed", AttemptStatus, task, attempt, status);
 };
 
 // Renews the lease of a worker.
 struct Renew {
   std::uint64_t number = 0;  // grows, also across restarts
   std::vector<AttemptStatus> attempts = {};
-  static constexpr std::string_view name = "Renew";
-  static constexpr auto fields =
-      Fields{field("number", &Renew::number), field("attempts", &Renew::attempts)};
+  BALLAST_DESCRIBE(Renew, number, attempts);
 };
 
 // A task's write to the store. The last effect of a job is its result.
@@ -61,10 +49,7 @@ struct Effect {
   TaskId task;
   Attempt attempt = 0;
   bool result = false;
-  static constexpr std::string_view name = "Effect";
-  static constexpr auto fields =
-      Fields{field("task", &Effect::task), field("attempt", &Effect::attempt),
-             field("result", &Effect::result)};
+  BALLAST_DESCRIBE(Effect, task, attempt, result);
 };
 
 // Asks a worker for one part of a volume or, with `filled`, delivers it.
@@ -76,11 +61,7 @@ struct Chunk {
   std::uint32_t index = 0;
   std::uint64_t bytes = 0;
   bool filled = false;
-  static constexpr std::string_view name = "Chunk";
-  static constexpr auto fields =
-      Fields{field("task", &Chunk::task),         field("attempt", &Chunk::attempt),
-             field("receiver", &Chunk::receiver), field("index", &Chunk::index),
-             field("bytes", &Chunk::bytes),       field("filled", &Chunk::filled)};
+  BALLAST_DESCRIBE(Chunk, task, attempt, receiver, index, bytes, filled);
 };
 
 using Message = std::variant<Read, Snapshot, Write, Renew, Effect, Chunk>;

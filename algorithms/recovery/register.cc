@@ -7,10 +7,9 @@
 namespace ballast::recovery {
 namespace {
 
-const Register<Store, Hook::goals, Hook::connect, Hook::notes> registered_store;
-const Register<Worker, Hook::inactivity_timeout, Hook::connect, Hook::notes> registered_worker;
-const Register<Controller, Hook::inactivity_timeout, Hook::connect, Hook::notes>
-    registered_controller;
+const Register<Store> registered_store;
+const Register<Worker> registered_worker;
+const Register<Controller> registered_controller;
 
 }  // namespace
 }  // namespace ballast::recovery

@@ -19,19 +19,16 @@ namespace ballast::recovery {
 // The part of a node's state that traces show.
 struct KnownRevision {
   Revision revision = 0;
-  static constexpr std::string_view name = "State";
-  static constexpr auto fields = Fields{field("revision", &KnownRevision::revision)};
+  BALLAST_DESCRIBE_AS("State", KnownRevision, revision);
 };
 
-enum class StoreTimer : std::uint8_t { order };
-constexpr auto enumerators(StoreTimer) { return std::array<std::string_view, 1>{"order"}; }
+BALLAST_ENUM(StoreTimer, order);
 
-class Store {
+class Store : public WithMutants<Store> {
  public:
   static constexpr std::string_view name = "cluster_store";
   static constexpr std::string_view summary =
       "The desired and the observed state of a cluster; refuses stale writes and fenced attempts.";
-  static constexpr std::array<Operation, 0> operations{};
   enum class Goal : std::uint8_t {
     cluster_managed,
     stale_write_refused,
@@ -52,17 +49,11 @@ class Store {
   using State = KnownRevision;
 
   explicit Store(const Config& config) : config_(config) {}
-  virtual ~Store() = default;
-  static std::unique_ptr<Store> make(const Config& config) {
-    return config.bug.make<Store>(config);
-  }
-  virtual std::unique_ptr<Store> clone() const { return std::make_unique<Store>(*this); }
 
   void on_recover(const Record& record);
   void on_start(Step<Store>& step);
   void on_message(NodeId from, const Message& message, Step<Store>& step);
   void on_timer(Timer timer, Step<Store>& step);
-  void on_request(const Request&, Step<Store>&) {}
   State state() const { return {cluster_.revision}; }
 
  protected:

@@ -3,35 +3,29 @@
 // is cut off keeps its tasks running.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <string_view>
 #include <variant>
 #include <vector>
 
 #include "algorithms/recovery/store.h"
+#include "sim/protocol/algorithm.h"
 
 namespace ballast::recovery {
 
-enum class WorkerTimer : std::uint8_t { renew, supervise, upload };
-constexpr auto enumerators(WorkerTimer) {
-  return std::array<std::string_view, 3>{"renew", "supervise", "upload"};
-}
+BALLAST_ENUM(WorkerTimer, renew, supervise, upload);
 
-class Worker {
+class Worker : public Algorithm {
  public:
   static constexpr std::string_view name = "worker";
   static constexpr std::string_view summary =
       "Runs a controller's tasks under a node lease, restarts them with back-off, and "
       "re-replicates their data.";
-  static constexpr std::array<Operation, 0> operations{};
   // The revision is durable, so that an old Snapshot cannot revive a stopped attempt.
   struct Progress {
     std::uint64_t life = 0;
     Revision revision = 0;
-    static constexpr std::string_view name = "Progress";
-    static constexpr auto fields =
-        Fields{field("life", &Progress::life), field("revision", &Progress::revision)};
+    BALLAST_DESCRIBE(Progress, life, revision);
   };
   using Config = WorkerConfig;
   using Message = recovery::Message;
@@ -45,7 +39,6 @@ class Worker {
   void on_start(Step<Worker>& step);
   void on_message(NodeId from, const Message& message, Step<Worker>& step);
   void on_timer(Timer timer, Step<Worker>& step);
-  void on_request(const Request&, Step<Worker>&) {}
   State state() const { return progress_; }
 
  private:

@@ -15,22 +15,18 @@ namespace ballast {
 namespace relay {
 
 struct Nothing {  // a relay has no messages
-  static constexpr std::string_view name = "Nothing";
-  static constexpr auto fields = Fields{};
+  BALLAST_DESCRIBE(Nothing);
 };
-enum class Timer : std::uint8_t { none };
-constexpr auto enumerators(Timer) { return std::array<std::string_view, 1>{"none"}; }
+BALLAST_ENUM(Timer, none);
 
 //   turns    round robin
 //   chance   uniformly at random
 //   client   the same member for all requests of a client
-enum class Pick : std::uint8_t { turns, chance, client };
-constexpr auto enumerators(Pick) {
-  return std::array<std::string_view, 3>{"turns", "chance", "client"};
-}
+BALLAST_ENUM(Pick, turns, chance, client);
 
-struct Config {
+struct Config : AlgorithmConfig {
   Pick pick = Pick::turns;
+  Traits traits() const override { return {.forwarding = Forwarding::direct}; }
   static constexpr std::string_view name = "relay";
   static constexpr auto fields = Fields{field("pick", &Config::pick,
                                               "How a member is picked: turns (round robin), chance "
@@ -39,13 +35,12 @@ struct Config {
 
 struct State {
   std::uint64_t passed_on = 0;  // in this life
-  static constexpr std::string_view name = "State";
-  static constexpr auto fields = Fields{field("passed_on", &State::passed_on)};
+  BALLAST_DESCRIBE(State, passed_on);
 };
 
 }  // namespace relay
 
-class Relay {
+class Relay : public Algorithm {
  public:
   static constexpr std::string_view name = "relay";
   static constexpr std::string_view summary =
@@ -54,17 +49,13 @@ class Relay {
       Operation::read,    Operation::write,   Operation::cas,     Operation::propose,
       Operation::work,    Operation::delete_, Operation::add,     Operation::enqueue,
       Operation::dequeue, Operation::acquire, Operation::release, Operation::administer};
-  static constexpr bool forwards = true;
   using Config = relay::Config;
   using Message = std::variant<relay::Nothing>;
-  using Record = std::variant<NoRecord>;
   using Timer = relay::Timer;
   using State = relay::State;
 
   explicit Relay(const Config& config) : config_(config) {}
 
-  void on_recover(const Record&) {}
-  void on_start(Step<Relay>&) {}
   void on_message(NodeId, const Message&, Step<Relay>&) {
     ensure(false, "a relay is only sent requests");
   }
@@ -103,7 +94,7 @@ class Relay {
 };
 
 namespace {
-const Register<Relay, Hook::forwards> registered;
+const Register<Relay> registered;
 }
 
 }  // namespace ballast

@@ -9,13 +9,9 @@
 namespace ballast::replication {
 namespace {
 
-const Register<Replica, Hook::linearizable, Hook::inactivity_timeout, Hook::vary, Hook::quorums,
-               Hook::goals, Hook::can_reach, Hook::connect, Hook::notes>
-    registered_replica;
-const Register<Monitor, Hook::inactivity_timeout, Hook::connect> registered_monitor;
-const Register<QuorumStore, Hook::linearizable, Hook::inactivity_timeout, Hook::quorums,
-               Hook::misfit, Hook::goals, Hook::can_reach, Hook::notes>
-    registered_store;
+const Register<Replica> registered_replica;
+const Register<Monitor> registered_monitor;
+const Register<QuorumStore> registered_store;
 
 }  // namespace
 }  // namespace ballast::replication

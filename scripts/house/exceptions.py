@@ -52,14 +52,14 @@ ALLOWED = {
     ("floating point", "algorithms/monitoring/series.h"):
         "queries must round as Prometheus does; they use only + - * /, which IEEE 754 defines",
     ("libm", "sim/explore/interval.cc"): "confidence intervals, as above",
-    ("mutable static", "sim/protocol/register.cc"):
+    ("mutable static", "sim/protocol/host/registry.cc"):
         "the register of algorithms, complete before main() and constant from then on",
     ("mutable static", "sim/protocol/any_fact.cc"): "the register of facts, likewise",
-    ("mutable static", "sim/protocol/checker.cc"): "the register of checks, likewise",
-    ("mutable static", "sim/protocol/agent.cc"): "the register of agents, likewise",
-    ("mutable static", "sim/protocol/meter.cc"): "the register of meters, likewise",
+    ("mutable static", "sim/protocol/checking/checker.cc"): "the register of checks, likewise",
+    ("mutable static", "sim/protocol/checking/meter.cc"): "the register of meters, likewise",
     ("mutable static", "sim/protocol/mutant.h"): "the registers of mutants, likewise",
-    ("mutable static", "sim/protocol/sentence.h"): "only the address is used, to identify a type",
+    ("mutable static", "sim/protocol/checking/sentence.h"):
+        "only the address is used, to identify a type",
     ("unstable order", "sim/kernel/event_queue.cc"):
         "partitions pending events, whose order is total: no two of them are equal",
     ("clock", "sim/report/manifest.cc"):

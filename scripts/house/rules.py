@@ -317,16 +317,13 @@ def dead_headers(tree):
             yield path, 1, "nothing includes it"
 
 
-HOOKS = "sim/protocol/register.h"
+# The optional functions of an algorithm whose misspelling the compiler cannot see.
+HOOKS = ["on_start", "state", "account", "remembers", "has_declared_failed", "on_main_step"]
 
 
-@rule("misspelt hook", {HOOKS: "enum class Hook { vary, remembers };\n",
-                        "algorithms/a/a.cc": "struct A {\n  bool remembres() const;\n};\n"})
+@rule("misspelt hook", {"algorithms/a/a.cc": "struct A {\n  bool remembres() const;\n};\n"})
 def misspelt_hooks(tree):
-    """The compiler cannot see a misspelt hook that Register does not list either. Such a member has
-    nearly the name of a hook, and nothing uses it."""
-    listed = re.search(r"enum class Hook\b.*?\{(.*?)\}", tree.code.get(HOOKS, ""), re.S)
-    hooks = re.findall(r"\w+", listed[1]) if listed else []
+    """A misspelt member has nearly the name of an optional function, and nothing uses it."""
     codes = {path: code for path, code in tree.code.items() if path.startswith("algorithms/")}
     # A definition outside the class is no use.
     text = re.sub(r"^\w.*?::\w+\(", "", "\n".join(codes.values()), flags=re.M)
@@ -334,8 +331,8 @@ def misspelt_hooks(tree):
     member = re.compile(r"^ +(?!return)(?:[\w:<>,]+ )+(\w+)(?:\(|\[\]| =)", re.M)
     for path, code in codes.items():
         for line, found in prose.matches(member, code):
-            if uses[found[1]] == 1 and found[1] not in hooks:
-                for hook in difflib.get_close_matches(found[1], hooks, 1, 0.75):
+            if uses[found[1]] == 1 and found[1] not in HOOKS:
+                for hook in difflib.get_close_matches(found[1], HOOKS, 1, 0.75):
                     yield path, line, f"nothing uses {found[1]}; did you mean the hook {hook}?"
 
 

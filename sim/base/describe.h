@@ -1,24 +1,29 @@
-// Reflection: a struct lists its name and its fields once, without macros. Hashing, trace text,
-// JSON, configuration parsing, the JSON Schema and `ballast describe` all come from it.
+// Reflection: a struct lists its fields once. Hashing, trace text, JSON, the reading of options,
+// the JSON Schema and `ballast describe` all come from that list.
 //
 //   struct RequestVote {
 //     Term term;
 //     LogIndex last_index;
-//     static constexpr std::string_view name = "RequestVote";
-//     static constexpr auto fields = Fields{field("term", &RequestVote::term),
-//                                           field("last_index", &RequestVote::last_index)};
+//     BALLAST_DESCRIBE(RequestVote, term, last_index);
 //   };
 //
-// A configuration struct gives each field a help text and limits:
+// The line does not compile if it leaves out one of the members, of which there may be up to 16.
+// BALLAST_DESCRIBE_AS("vote_granted", VoteGranted, term) gives the struct another name in text.
 //
-//   field("heartbeat", &Config::heartbeat, "How often a leader sends AppendEntries (5.2).")
-//       .at_least((1_ms).ns)
+// Options use the long form, in which each field has a help text and limits, and members may be
+// left out:
 //
-// An enumeration lists the names of its values, from zero upwards:
+//   static constexpr std::string_view name = "raft";
+//   static constexpr auto fields = Fields{
+//       field("heartbeat", &Config::heartbeat, "How often a leader sends AppendEntries (5.2).")
+//           .at_least((1_ms).ns)};
 //
-//   constexpr auto enumerators(Role) {
-//     return std::array<std::string_view, 3>{"follower", "candidate", "leader"};
-//   }
+// An enumeration of up to 16 values is declared, at namespace scope, together with its words:
+//
+//   BALLAST_ENUM(Role, follower, candidate, leader);
+//
+// Any other enumeration defines `constexpr auto enumerators(E)`, which returns the words as an
+// array of std::string_view, from zero upwards.
 #pragma once
 
 #include <array>
@@ -33,6 +38,7 @@
 #include <variant>
 #include <vector>
 
+#include "sim/base/describe_macros.h"
 #include "sim/base/fields.h"
 #include "sim/base/fingerprint.h"
 #include "sim/base/ids.h"

@@ -1,5 +1,5 @@
 #include "sim/check/first_decisions.h"
-#include "sim/protocol/checker.h"
+#include "sim/protocol/checking/checker.h"
 
 namespace ballast {
 namespace {

@@ -4,9 +4,9 @@
 #include <vector>
 
 #include "sim/check/ballot_quorums.h"
-#include "sim/protocol/checker.h"
-#include "sim/protocol/tracking/per_node.h"
-#include "sim/protocol/tracking/slot_table.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/per_node.h"
+#include "sim/protocol/checking/slot_table.h"
 
 namespace ballast {
 namespace {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "sim/check/electorate.h"
-#include "sim/protocol/checker.h"
+#include "sim/protocol/checking/checker.h"
 
 namespace ballast {
 

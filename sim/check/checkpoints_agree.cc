@@ -1,6 +1,6 @@
 #include <map>
 
-#include "sim/protocol/checker.h"
+#include "sim/protocol/checking/checker.h"
 
 namespace ballast {
 namespace {

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "sim/check/state_matches_facts.h"
-#include "sim/protocol/checker.h"
-#include "sim/protocol/meter.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/meter.h"
 
 namespace ballast {
 

@@ -1,7 +1,7 @@
-#include "sim/protocol/checker.h"
-#include "sim/protocol/tracking/committed_log.h"
-#include "sim/protocol/tracking/node_logs.h"
-#include "sim/protocol/tracking/per_node.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/committed_log.h"
+#include "sim/protocol/checking/node_logs.h"
+#include "sim/protocol/checking/per_node.h"
 
 namespace ballast {
 namespace {

@@ -1,9 +1,9 @@
 #include <vector>
 
 #include "sim/check/ballot_quorums.h"
-#include "sim/protocol/checker.h"
-#include "sim/protocol/tracking/slot_table.h"
-#include "sim/protocol/tracking/vote_tally.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/slot_table.h"
+#include "sim/protocol/checking/vote_tally.h"
 
 namespace ballast {
 namespace {

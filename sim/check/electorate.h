@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "sim/protocol/checker.h"
+#include "sim/protocol/checking/checker.h"
 
 namespace ballast {
 

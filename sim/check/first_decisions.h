@@ -1,8 +1,8 @@
 // Tracks the first decision for each slot.
 #pragma once
 
-#include "sim/protocol/checker.h"
-#include "sim/protocol/tracking/slot_table.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/slot_table.h"
 
 namespace ballast {
 

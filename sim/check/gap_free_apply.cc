@@ -1,8 +1,8 @@
 #include <algorithm>
 
 #include "sim/check/first_decisions.h"
-#include "sim/protocol/checker.h"
-#include "sim/protocol/tracking/per_node.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/per_node.h"
 
 namespace ballast {
 namespace {

@@ -1,7 +1,7 @@
 #include "sim/check/first_decisions.h"
-#include "sim/protocol/checker.h"
-#include "sim/protocol/tracking/per_node.h"
-#include "sim/protocol/tracking/slot_table.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/per_node.h"
+#include "sim/protocol/checking/slot_table.h"
 
 namespace ballast {
 namespace {

@@ -1,6 +1,6 @@
-#include "sim/protocol/checker.h"
-#include "sim/protocol/tracking/node_logs.h"
-#include "sim/protocol/tracking/per_node.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/node_logs.h"
+#include "sim/protocol/checking/per_node.h"
 
 namespace ballast {
 namespace {

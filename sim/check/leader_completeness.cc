@@ -1,6 +1,6 @@
-#include "sim/protocol/checker.h"
-#include "sim/protocol/tracking/committed_log.h"
-#include "sim/protocol/tracking/node_logs.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/committed_log.h"
+#include "sim/protocol/checking/node_logs.h"
 
 namespace ballast {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "sim/check/client_operation.h"
 #include "sim/history/model.h"
-#include "sim/protocol/sentence.h"
+#include "sim/protocol/checking/sentence.h"
 
 namespace ballast {
 

@@ -1,9 +1,9 @@
 #include <map>
 #include <utility>
 
-#include "sim/protocol/checker.h"
-#include "sim/protocol/tracking/node_logs.h"
-#include "sim/protocol/tracking/slot_table.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/node_logs.h"
+#include "sim/protocol/checking/slot_table.h"
 
 namespace ballast {
 namespace {

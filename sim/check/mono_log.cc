@@ -1,5 +1,5 @@
-#include "sim/protocol/checker.h"
-#include "sim/protocol/tracking/node_logs.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/node_logs.h"
 
 namespace ballast {
 namespace {

@@ -2,8 +2,8 @@
 #include <set>
 
 #include "sim/check/ballot_quorums.h"
-#include "sim/protocol/checker.h"
-#include "sim/protocol/tracking/slot_table.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/slot_table.h"
 
 namespace ballast {
 namespace {

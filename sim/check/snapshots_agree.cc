@@ -1,7 +1,7 @@
 #include <map>
 
-#include "sim/protocol/checker.h"
-#include "sim/protocol/tracking/committed_log.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/committed_log.h"
 
 namespace ballast {
 namespace {

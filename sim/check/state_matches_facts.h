@@ -4,9 +4,9 @@
 
 #include <array>
 
-#include "sim/protocol/checker.h"
-#include "sim/protocol/process.h"
-#include "sim/protocol/tracking/per_node.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/per_node.h"
+#include "sim/protocol/host/process.h"
 
 namespace ballast {
 

@@ -1,6 +1,6 @@
 #include "sim/check/first_decisions.h"
-#include "sim/protocol/checker.h"
-#include "sim/protocol/tracking/proposals.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/proposals.h"
 
 namespace ballast {
 namespace {

@@ -13,10 +13,7 @@
 namespace ballast {
 namespace {
 
-enum class BugsAction : std::uint8_t { list, run, show };
-constexpr auto enumerators(BugsAction) {
-  return std::array<std::string_view, 3>{"list", "run", "show"};
-}
+BALLAST_ENUM(BugsAction, list, run, show);
 
 struct BugsCommand {
   std::vector<std::string> ids;  // or their prefixes; empty selects all mutants

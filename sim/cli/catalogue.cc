@@ -9,7 +9,7 @@
 #include "sim/explore/invocation.h"
 #include "sim/explore/random_faults.h"
 #include "sim/history/history.h"
-#include "sim/protocol/meter.h"
+#include "sim/protocol/checking/meter.h"
 #include "sim/protocol/register.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/programs.h"

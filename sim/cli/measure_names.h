@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "sim/protocol/meter.h"
+#include "sim/protocol/checking/meter.h"
 
 namespace ballast {
 

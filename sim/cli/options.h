@@ -1,7 +1,6 @@
 // The options that several commands share.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -15,8 +14,7 @@
 
 namespace ballast {
 
-enum class Format : std::uint8_t { text, json };
-constexpr auto enumerators(Format) { return std::array<std::string_view, 2>{"text", "json"}; }
+BALLAST_ENUM(Format, text, json);
 
 // A scenario file and the changes to apply to it.
 struct ScenarioOptions {

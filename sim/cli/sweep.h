@@ -12,10 +12,7 @@
 namespace ballast {
 
 // The schedulers for which --emit writes scripts; see sim/cli/job_script.h.
-enum class JobScheduler : std::uint8_t { slurm, parallel, make, github, kubernetes };
-constexpr auto enumerators(JobScheduler) {
-  return std::array<std::string_view, 5>{"slurm", "parallel", "make", "github", "kubernetes"};
-}
+BALLAST_ENUM(JobScheduler, slurm, parallel, make, github, kubernetes);
 
 struct SweepCommand {
   std::vector<std::string> files;

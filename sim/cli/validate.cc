@@ -6,7 +6,6 @@
 #include "sim/cli/commands.h"
 #include "sim/cli/load.h"
 #include "sim/explore/invocation.h"
-#include "sim/protocol/remarks.h"
 #include "sim/run/elections.h"
 #include "sim/run/run.h"
 #include "sim/scenario/notes.h"
@@ -16,25 +15,14 @@
 namespace ballast {
 namespace {
 
-// Collects the algorithms' remarks on their configuration, one line per group.
-std::string remarks_on(const Scenario& scenario) {
+// Collects the algorithms' summaries of their configuration, one line per group.
+std::string summaries_of(const Scenario& scenario) {
   std::string text;
   std::uint32_t first = 1;
   for (const NodeGroup& group : scenario.groups) {
-    std::vector<NodeId> others;
-    std::uint32_t node = 1;
-    for (const NodeGroup& other : scenario.groups) {
-      const auto& members = group.members;
-      const bool member = std::find(members.begin(), members.end(), other.name) != members.end();
-      for (std::uint32_t i = 0; i < other.count; ++i, ++node) {
-        if (member && node != first) others.push_back({node});
-      }
-    }
-    for (const RemarkEntry& entry : remarks()) {
-      if (entry.algorithm != group.algorithm->name) continue;
-      const std::string remark = entry.remark(group.config, others);
-      if (!remark.empty()) text += "  " + to_text(NodeId{first}) + ": " + remark + "\n";
-    }
+    const std::string summary =
+        group.algorithm->options(group.config).summary(scenario.peers_of(group));
+    if (!summary.empty()) text += "  " + to_text(NodeId{first}) + ": " + summary + "\n";
     if (const foreign::Program* program = program_of(group)) {
       text += "  " + visible(group.name) + ": " + visible(program->launch().command) +
               (program->has_answered()
@@ -68,7 +56,7 @@ ExitCode execute_validate(const Arguments& arguments) {
       if (std::string split = votes_will_split(scenario); !split.empty())
         notes.push_back(std::move(split));
       for (const std::string& note : notes) text += "  note: " + visible(note) + "\n";
-      if (!print(text + remarks_on(scenario))) return ExitCode::io_error;
+      if (!print(text + summaries_of(scenario))) return ExitCode::io_error;
     }
     code = both(code, loaded.code);
   }

@@ -2,7 +2,6 @@
 // which a sweep finds it. The entries come from the bugs.json beside each algorithm.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -17,10 +16,7 @@ namespace ballast {
 
 // Classifies a mutant by the median number of events until its first violation, with all checks on:
 // up to 10^3 for R0, 10^4 for R1, 10^5 for R2, 10^6 for R3, and more for R4.
-enum class Rarity : std::uint8_t { R0, R1, R2, R3, R4 };
-constexpr auto enumerators(Rarity) {
-  return std::array<std::string_view, 5>{"R0", "R1", "R2", "R3", "R4"};
-}
+BALLAST_ENUM(Rarity, R0, R1, R2, R3, R4);
 
 struct MutantInfo {
   std::string id;

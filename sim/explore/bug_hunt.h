@@ -17,10 +17,7 @@ namespace ballast {
 
 // Selects the checks: all of them, those of properties that clients can observe, or only the check
 // of the client history.
-enum class SeenBy : std::uint8_t { all, clients, history };
-constexpr auto enumerators(SeenBy) {
-  return std::array<std::string_view, 3>{"all", "clients", "history"};
-}
+BALLAST_ENUM(SeenBy, all, clients, history);
 
 struct HuntOptions {
   Profile profile;

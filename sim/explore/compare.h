@@ -12,15 +12,12 @@
 #include "sim/measure/histogram.h"
 #include "sim/measure/over_runs.h"
 #include "sim/measure/paired.h"
-#include "sim/protocol/meter.h"
+#include "sim/protocol/checking/meter.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast {
 
-enum class Measure : std::uint8_t { mean, p50, p99, throughput };
-constexpr auto enumerators(Measure) {
-  return std::array<std::string_view, 4>{"mean", "p50", "p99", "throughput"};
-}
+BALLAST_ENUM(Measure, mean, p50, p99, throughput);
 constexpr std::size_t measure_count = 4;
 
 struct RunVerdict {

@@ -11,7 +11,7 @@
 #include "sim/explore/seeds.h"
 #include "sim/explore/trials.h"
 #include "sim/measure/over_runs.h"
-#include "sim/protocol/meter.h"
+#include "sim/protocol/checking/meter.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast {

@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "sim/protocol/meter.h"
+#include "sim/protocol/checking/meter.h"
 #include "sim/run/run.h"
 
 namespace ballast {

@@ -73,16 +73,16 @@ void vary_options(Scenario& s, Stream& random) {
   for (NodeGroup& group : s.groups) {
     for (NodeVariant& variant : group.variants) {
       Stream same = random;
-      group.algorithm->vary(variant.config, same, usual);
+      group.algorithm->options(variant.config).vary(same, usual);
     }
-    group.algorithm->vary(group.config, random, usual);
+    group.algorithm->options(group.config).vary(random, usual);
   }
 }
 
 // Whether some group calls another, so that all groups form one system.
 bool has_connected_groups(const Scenario& s) {
   return std::any_of(s.groups.begin(), s.groups.end(),
-                     [](const NodeGroup& group) { return group.algorithm->connect != nullptr; });
+                     [](const NodeGroup& group) { return group.algorithm->connects; });
 }
 
 // Varies only the settings that the scenario leaves at their defaults. Latencies stay far below the
@@ -93,15 +93,14 @@ void vary_network(Scenario& s, Stream& random) {
                                  : inactivity_timeout_of(s);
   if (has_connected_groups(s) || s.detector.algorithm != nullptr) {
     for (const NodeGroup& group : s.groups) {
-      shortest = std::min(shortest, group.algorithm->inactivity_timeout(group.config));
+      shortest = std::min(shortest, group.traits().inactivity_timeout);
     }
   }
   Duration slowest = shortest / 20;
   for (const NodeGroup& group : s.groups) {
-    if (group.algorithm->longest_round_trip == nullptr) continue;
-    slowest = std::min(slowest, group.algorithm->longest_round_trip(group.config) / 4);
+    slowest = std::min(slowest, group.traits().longest_round_trip / 4);
     for (const NodeVariant& variant : group.variants) {
-      slowest = std::min(slowest, group.algorithm->longest_round_trip(variant.config) / 4);
+      slowest = std::min(slowest, group.traits(variant.config).longest_round_trip / 4);
     }
   }
   const auto longest = static_cast<std::uint64_t>(std::max<std::int64_t>(slowest.ns, 2'000));

@@ -11,7 +11,7 @@
 #include "sim/fault/fault.h"
 #include "sim/fault/role_tracker.h"
 #include "sim/kernel/world.h"
-#include "sim/protocol/checker.h"
+#include "sim/protocol/checking/checker.h"
 
 namespace ballast {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "sim/fault/fault.h"
-#include "sim/protocol/checker.h"
+#include "sim/protocol/checking/checker.h"
 
 namespace ballast {
 

@@ -2,7 +2,6 @@
 // the ordinary crashes and partitions apply to them too.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <string_view>
 
@@ -23,8 +22,7 @@ struct RateChange {
       field("clients", &RateChange::clients, "The affected clients.")};
 };
 
-enum class SecondServer : std::uint8_t { next, same };
-constexpr auto enumerators(SecondServer) { return std::array<std::string_view, 2>{"next", "same"}; }
+BALLAST_ENUM(SecondServer, next, same);
 
 struct DoubleSubmit {
   Ratio share{1, 2};

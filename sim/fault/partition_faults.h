@@ -3,7 +3,6 @@
 // links unless the fault says otherwise.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <string_view>
@@ -30,11 +29,7 @@ struct LinksOnly {
 };
 
 // How large the parts of a split are.
-enum class Sizes : std::uint8_t { halves, minority, majority, one, uniform, coin };
-constexpr auto enumerators(Sizes) {
-  return std::array<std::string_view, 6>{"halves", "minority", "majority",
-                                         "one",    "uniform",  "coin"};
-}
+BALLAST_ENUM(Sizes, halves, minority, majority, one, uniform, coin);
 
 struct Split {
   Sizes sizes = Sizes::halves;

@@ -7,7 +7,7 @@
 
 #include "sim/fault/selector.h"
 #include "sim/kernel/world.h"
-#include "sim/protocol/checker.h"
+#include "sim/protocol/checking/checker.h"
 
 namespace ballast {
 

@@ -1,10 +1,8 @@
 // Selects the targets of a fault: by number, by group, or by their role when the fault fires.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "sim/base/type_info.h"
@@ -27,27 +25,8 @@ namespace ballast {
 //   balancer     balances, in any group; a random one of several
 //   lock_holder  holds a lock, in any group, clients included; a random one of several
 //   trigger      the node, in any group, of the event that triggered the fault
-enum class Role : std::uint8_t {
-  leader,
-  follower,
-  any,
-  all,
-  minority,
-  majority,
-  random,
-  candidate,
-  laggard,
-  newest,
-  pending,
-  balancer,
-  lock_holder,
-  trigger
-};
-constexpr auto enumerators(Role) {
-  return std::array<std::string_view, 14>{
-      "leader",    "follower", "any",    "all",     "minority", "majority",    "random",
-      "candidate", "laggard",  "newest", "pending", "balancer", "lock_holder", "trigger"};
-}
+BALLAST_ENUM(Role, leader, follower, any, all, minority, majority, random, candidate, laggard,
+             newest, pending, balancer, lock_holder, trigger);
 
 // A set of nodes. Written as a number or name (3, "n3", "c1"), as the name of a group or of a zone,
 // as a role, or as a list of these.

@@ -17,26 +17,8 @@ namespace ballast {
 //   leaderless    nobody leads any more
 //   two_leaders   two nodes lead, in different terms
 //   candidates    two nodes stand for election at once
-enum class TriggerEvent : std::uint8_t {
-  booted,
-  received,
-  fired,
-  persisted,
-  stated,
-  sent,
-  dropped,
-  flushed,
-  crashed,
-  uncommitted,
-  leaderless,
-  two_leaders,
-  candidates
-};
-constexpr auto enumerators(TriggerEvent) {
-  return std::array<std::string_view, 13>{
-      "booted",  "received", "fired",       "persisted",  "stated",      "sent",      "dropped",
-      "flushed", "crashed",  "uncommitted", "leaderless", "two_leaders", "candidates"};
-}
+BALLAST_ENUM(TriggerEvent, booted, received, fired, persisted, stated, sent, dropped, flushed,
+             crashed, uncommitted, leaderless, two_leaders, candidates);
 
 struct When {
   TriggerEvent what = TriggerEvent::stated;
@@ -60,8 +42,7 @@ struct When {
 };
 
 // The two ends of a fault that another one may follow.
-enum class FaultEnd : std::uint8_t { end, start };
-constexpr auto enumerators(FaultEnd) { return std::array<std::string_view, 2>{"end", "start"}; }
+BALLAST_ENUM(FaultEnd, end, start);
 
 struct After {
   std::string fault;

@@ -20,11 +20,7 @@ constexpr std::size_t most_timers = 1'000;
 // From a millisecond to a day. Durations are multiples of the patience, and must not overflow.
 constexpr Limits patiences{1'000'000, 86'400'000'000'000};
 
-enum class Verb : std::uint8_t { persist, send, timer, reply, request, observe, fail };
-constexpr auto enumerators(Verb) {
-  return std::array<std::string_view, 7>{"persist", "send",    "timer", "reply",
-                                         "request", "observe", "fail"};
-}
+BALLAST_ENUM(Verb, persist, send, timer, reply, request, observe, fail);
 
 Value parse_answer(std::string_view line) {
   Value answer;

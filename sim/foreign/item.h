@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "sim/protocol/payload.h"
+#include "sim/protocol/host/payload.h"
 
 namespace ballast {
 namespace foreign {

@@ -76,16 +76,6 @@ bool read_options(const Value& v, std::any& config, Reader& r) {
   return object.finish();
 }
 
-std::string list_groups(std::any& config, const Peers& peers) {
-  std::string& groups = settings_of(config)->groups;
-  groups.clear();
-  JsonWriter w(groups);
-  w.begin_object();
-  for (const PeerGroup& group : peers.groups) write_json(w.key(group.name), group.nodes);
-  w.end_object();
-  return {};
-}
-
 AlgorithmInfo algorithm_of(const Program& program, std::span<const std::string_view> timers) {
   const Hello& hello = program.hello();
   AlgorithmInfo info;
@@ -94,35 +84,38 @@ AlgorithmInfo algorithm_of(const Program& program, std::span<const std::string_v
   info.summary = hello.summary;
   info.operations = hello.operations;
   info.timers = timers;
-  info.config.defaults = Settings{&program};
+  info.config.defaults = Settings(program);
   info.config.read = read_options;
   info.config.write = [](JsonWriter& w, const std::any& config) {
     write_json(w, settings_of(config)->options);
   };
   info.make = [](const std::any& config) { return make_node(*settings_of(config)); };
-  info.connect = list_groups;
-  info.inactivity_timeout = [](const std::any& config) { return hello_of(config).patience; };
-  info.tolerates_disruptive_servers = [](const std::any& config) {
-    return hello_of(config).tolerates_disruptive_servers;
-  };
-  info.serves = [](const std::any& config, Operation operation) {
-    const std::vector<Operation>& served = hello_of(config).operations;
-    return std::count(served.begin(), served.end(), operation) > 0;
-  };
-  info.linearizable = [](const std::any& config, Operation) {
-    return hello_of(config).linearizable;
-  };
-  info.advice = [](Operation) -> std::string {
-    return "a program lists its \"operations\" in its answer to hello";
-  };
-  info.vary = [](std::any&, Stream&, Duration) {};
-  info.quorums = [](const std::any&) { return QuorumSystem(); };
-  info.misfit = [](const std::any&, std::size_t, std::size_t) { return std::string(); };
-  info.capacity = [](const std::any&) { return std::uint64_t{0}; };
+  info.view = [](const std::any& config) -> const AlgorithmConfig& { return *settings_of(config); };
+  info.connects = true;
   return info;
 }
 
 }  // namespace
+
+Traits Settings::traits() const {
+  const Hello& hello = program->hello();
+  return {.inactivity_timeout = hello.patience,
+          .tolerates_disruptive_servers = hello.tolerates_disruptive_servers};
+}
+
+Support Settings::support(Operation) const {
+  return {.linearizable = program->hello().linearizable,
+          .advice = "a program lists its \"operations\" in its answer to hello"};
+}
+
+std::string Settings::connect(const Peers& peers) {
+  groups.clear();
+  JsonWriter w(groups);
+  w.begin_object();
+  for (const PeerGroup& group : peers.groups) write_json(w.key(group.name), group.nodes);
+  w.end_object();
+  return {};
+}
 
 std::uint64_t digest_of(const Launch& launch) {
   const std::filesystem::path directory = launch.directory;

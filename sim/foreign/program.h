@@ -84,8 +84,13 @@ class Program {
 };
 
 // The configuration of a node that a program runs.
-struct Settings {
-  const Program* program = nullptr;
+struct Settings : AlgorithmConfig {
+  explicit Settings(const Program& greeted) : program(&greeted) {}
+  Traits traits() const override;
+  Support support(Operation operation) const override;
+  std::string connect(const Peers& peers) override;
+
+  const Program* program;
   Value options{Value::Kind::object};
   bool check_determinism = false;
   std::string groups = "{}";  // JSON, for `boot`

@@ -15,26 +15,8 @@ namespace ballast::history {
 
 // The words of a client's Operation (sim/protocol/request.h), and three that only recorded
 // histories have: append, txn and transfer. See sim/decisions/0013-client-operations.md.
-enum class Action : std::uint8_t {
-  read,
-  write,
-  cas,
-  append,
-  delete_,
-  enqueue,
-  dequeue,
-  acquire,
-  release,
-  add,
-  propose,
-  txn,
-  transfer,
-};
-constexpr auto enumerators(Action) {
-  return std::array<std::string_view, 13>{"read",    "write",   "cas",     "append",  "delete",
-                                          "enqueue", "dequeue", "acquire", "release", "add",
-                                          "propose", "txn",     "transfer"};
-}
+BALLAST_ENUM(Action, read, write, cas, append, delete_, enqueue, dequeue, acquire, release, add,
+             propose, txn, transfer);
 
 // The result that the client observed.
 enum class Observed : std::uint8_t {

@@ -3,7 +3,6 @@
 // can apply (flush time, clock rate, request rate), the newest condition wins.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <string_view>
@@ -122,17 +121,11 @@ struct ActiveCondition {
 //   subset  each with probability 1/2; the journal, being checksummed, ends at the first that is
 //           missing
 //   all     every one: the disk was done and had not said so
-enum class Unflushed : std::uint8_t { lost, prefix, subset, all };
-constexpr auto enumerators(Unflushed) {
-  return std::array<std::string_view, 4>{"lost", "prefix", "subset", "all"};
-}
+BALLAST_ENUM(Unflushed, lost, prefix, subset, all);
 
 // Whether the oldest record lost in a crash is a torn write. If a checksum detects it, the journal
 // ends before the record. If not, the record is recovered with one field changed.
-enum class Torn : std::uint8_t { no, detected, undetected };
-constexpr auto enumerators(Torn) {
-  return std::array<std::string_view, 3>{"no", "detected", "undetected"};
-}
+BALLAST_ENUM(Torn, no, detected, undetected);
 
 struct CrashStyle {
   Unflushed unflushed = Unflushed::lost;
@@ -143,10 +136,7 @@ struct CrashStyle {
 //   refuse      it notices, and stays down: a fail-stop
 //   truncate    it notices, and truncates the journal there
 //   undetected  it does not notice, and recovers a record with one of its fields changed
-enum class Finding : std::uint8_t { refuse, truncate, undetected };
-constexpr auto enumerators(Finding) {
-  return std::array<std::string_view, 3>{"refuse", "truncate", "undetected"};
-}
+BALLAST_ENUM(Finding, refuse, truncate, undetected);
 
 // Counts how often node faults took effect, as opposed to how often they were imposed.
 struct NodeFaultCounts {

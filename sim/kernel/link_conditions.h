@@ -24,8 +24,7 @@ namespace ballast {
 
 // The drop policy of a slow link's queue; see Bandwidth. Random: Floyd and Jacobson, "Random Early
 // Detection Gateways for Congestion Avoidance", 1993.
-enum class Overflow : std::uint8_t { tail, random };
-constexpr auto enumerators(Overflow) { return std::array<std::string_view, 2>{"tail", "random"}; }
+BALLAST_ENUM(Overflow, tail, random);
 
 // The faults that impose these conditions reuse their names, options and help texts.
 namespace condition {

@@ -4,7 +4,6 @@
 #include <array>
 #include <cstdint>
 #include <optional>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -24,11 +23,7 @@ namespace ballast {
 //   unreachable  the topology has no path
 //   corrupted    it was damaged on the link, and a checksum detected it
 //   overflow     the queue before a slow link had no room for it
-enum class DropReason : std::uint8_t { lost, cut, down, unreachable, corrupted, overflow };
-constexpr auto enumerators(DropReason) {
-  return std::array<std::string_view, 6>{"lost",        "cut",       "down",
-                                         "unreachable", "corrupted", "overflow"};
-}
+BALLAST_ENUM(DropReason, lost, cut, down, unreachable, corrupted, overflow);
 
 // The behaviour of a link. Random delays can reorder messages, unless the link is `fifo`: then each
 // message arrives at least a nanosecond after the previous one.

@@ -8,7 +8,7 @@
 
 #include "sim/kernel/network.h"
 #include "sim/protocol/fact.h"
-#include "sim/protocol/payload.h"
+#include "sim/protocol/host/payload.h"
 
 namespace ballast {
 

@@ -22,13 +22,12 @@
 #include "sim/kernel/message_fates.h"
 #include "sim/kernel/network.h"
 #include "sim/kernel/observer.h"
-#include "sim/protocol/process.h"
+#include "sim/protocol/host/process.h"
 
 namespace ballast {
 
 // The order of events at one instant: as they were scheduled, or shuffled by the seed.
-enum class Ties : std::uint8_t { fifo, shuffled };
-constexpr auto enumerators(Ties) { return std::array<std::string_view, 2>{"fifo", "shuffled"}; }
+BALLAST_ENUM(Ties, fifo, shuffled);
 
 struct NodeSettings {
   std::string name;  // for display: "n1", "c2"

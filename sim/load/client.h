@@ -14,7 +14,7 @@
 #include "sim/load/conversations.h"
 #include "sim/load/pacer.h"
 #include "sim/load/workload.h"
-#include "sim/protocol/process.h"
+#include "sim/protocol/host/process.h"
 
 namespace ballast {
 

@@ -9,7 +9,7 @@
 
 #include "sim/check/client_operation.h"
 #include "sim/measure/histogram.h"
-#include "sim/protocol/checker.h"
+#include "sim/protocol/checking/checker.h"
 #include "sim/protocol/fact.h"
 
 namespace ballast {

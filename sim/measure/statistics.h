@@ -27,10 +27,7 @@ void write_json(JsonWriter& w, const Warmup& v);
 TypeInfo make_type_info(Type<Warmup>, const Limits&);
 
 // The metric that `precision` applies to: the mean latency, or a quantile.
-enum class Metric : std::uint8_t { mean, p50, p90, p99, p999 };
-constexpr auto enumerators(Metric) {
-  return std::array<std::string_view, 5>{"mean", "p50", "p90", "p99", "p999"};
-}
+BALLAST_ENUM(Metric, mean, p50, p90, p99, p999);
 // REQUIRES metric != mean.
 constexpr Ratio share_of(Metric metric) {
   constexpr std::array<Ratio, 5> shares{{{0, 1}, {1, 2}, {9, 10}, {99, 100}, {999, 1000}}};

@@ -4,7 +4,6 @@
 // free. To declare a fact of your own, see sim/protocol/register_fact.h.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <string_view>
 
@@ -20,8 +19,7 @@ namespace ballast {
 // no-op, proposes them too.
 struct Proposed {
   ValueDigest value;
-  static constexpr std::string_view name = "proposed";
-  static constexpr auto fields = Fields{field("value", &Proposed::value)};
+  BALLAST_DESCRIBE_AS("proposed", Proposed, value);
 };
 
 // The node has learnt which value is chosen for a slot. A node states this at most once per slot
@@ -29,9 +27,7 @@ struct Proposed {
 struct Decided {
   Slot slot;
   ValueDigest value;
-  static constexpr std::string_view name = "decided";
-  static constexpr auto fields =
-      Fields{field("slot", &Decided::slot), field("value", &Decided::value)};
+  BALLAST_DESCRIBE_AS("decided", Decided, slot, value);
 };
 
 // --- Terms and leaders --------------------------------------------------------------------------
@@ -39,38 +35,32 @@ struct Decided {
 // The node has entered a term.
 struct TermStarted {
   Term term;
-  static constexpr std::string_view name = "term_started";
-  static constexpr auto fields = Fields{field("term", &TermStarted::term)};
+  BALLAST_DESCRIBE_AS("term_started", TermStarted, term);
 };
 
 // The node stands for election.
 struct Campaigned {
   Term term;
-  static constexpr std::string_view name = "campaigned";
-  static constexpr auto fields = Fields{field("term", &Campaigned::term)};
+  BALLAST_DESCRIBE_AS("campaigned", Campaigned, term);
 };
 
 // The node has voted for a candidate, possibly itself.
 struct VoteGranted {
   Term term;
   NodeId candidate;
-  static constexpr std::string_view name = "vote_granted";
-  static constexpr auto fields =
-      Fields{field("term", &VoteGranted::term), field("candidate", &VoteGranted::candidate)};
+  BALLAST_DESCRIBE_AS("vote_granted", VoteGranted, term, candidate);
 };
 
 // The node has become the leader of a term.
 struct Elected {
   Term term;
-  static constexpr std::string_view name = "elected";
-  static constexpr auto fields = Fields{field("term", &Elected::term)};
+  BALLAST_DESCRIBE_AS("elected", Elected, term);
 };
 
 // The node is no longer a leader or candidate.
 struct SteppedDown {
   Term term;
-  static constexpr std::string_view name = "stepped_down";
-  static constexpr auto fields = Fields{field("term", &SteppedDown::term)};
+  BALLAST_DESCRIBE_AS("stepped_down", SteppedDown, term);
 };
 
 // --- Replicated logs ----------------------------------------------------------------------------
@@ -89,17 +79,14 @@ struct Appended {
 // The node has removed the end of its log.
 struct Truncated {
   LogIndex last_kept;
-  static constexpr std::string_view name = "truncated";
-  static constexpr auto fields = Fields{field("last_kept", &Truncated::last_kept)};
+  BALLAST_DESCRIBE_AS("truncated", Truncated, last_kept);
 };
 
 // The node has moved its commit index. `term` is the node's current term.
 struct Committed {
   LogIndex index;
   Term term;
-  static constexpr std::string_view name = "committed";
-  static constexpr auto fields =
-      Fields{field("index", &Committed::index), field("term", &Committed::term)};
+  BALLAST_DESCRIBE_AS("committed", Committed, index, term);
 };
 
 // The node has saved its state machine in a snapshot. `index` and `term` name the last entry that
@@ -108,10 +95,7 @@ struct SnapshotTaken {
   LogIndex index;
   Term term;
   std::uint64_t content = 0;  // digest of the state
-  static constexpr std::string_view name = "snapshot_taken";
-  static constexpr auto fields =
-      Fields{field("index", &SnapshotTaken::index), field("term", &SnapshotTaken::term),
-             field("content", &SnapshotTaken::content)};
+  BALLAST_DESCRIBE_AS("snapshot_taken", SnapshotTaken, index, term, content);
 };
 
 // The node has replaced its state machine and its log by another node's snapshot. The covered
@@ -133,10 +117,7 @@ struct Reconfigured {
   std::uint64_t voters = 0;
   std::uint64_t outgoing = 0;  // joint consensus: the previous voters; else 0
   std::uint64_t learners = 0;  // receive the log, but do not vote
-  static constexpr std::string_view name = "reconfigured";
-  static constexpr auto fields = Fields{
-      field("index", &Reconfigured::index), field("voters", &Reconfigured::voters),
-      field("outgoing", &Reconfigured::outgoing), field("learners", &Reconfigured::learners)};
+  BALLAST_DESCRIBE_AS("reconfigured", Reconfigured, index, voters, outgoing, learners);
 };
 
 // --- Ballots ------------------------------------------------------------------------------------
@@ -144,8 +125,7 @@ struct Reconfigured {
 // Phase 1a: the proposer asks for promises.
 struct Prepared {
   Ballot ballot;
-  static constexpr std::string_view name = "prepared";
-  static constexpr auto fields = Fields{field("ballot", &Prepared::ballot)};
+  BALLAST_DESCRIBE_AS("prepared", Prepared, ballot);
 };
 
 // Phase 1b: the acceptor will accept nothing below this ballot.
@@ -153,28 +133,21 @@ struct Promised {
   Ballot ballot;
   Ballot accepted;  // the highest ballot it has accepted so far, as it tells the proposer
   ValueDigest value;
-  static constexpr std::string_view name = "promised";
-  static constexpr auto fields =
-      Fields{field("ballot", &Promised::ballot), field("accepted", &Promised::accepted),
-             field("value", &Promised::value)};
+  BALLAST_DESCRIBE_AS("promised", Promised, ballot, accepted, value);
 };
 
 // Phase 2a: the proposer asks the acceptors to accept a value.
 struct AcceptAsked {
   Ballot ballot;
   ValueDigest value;
-  static constexpr std::string_view name = "accept_asked";
-  static constexpr auto fields =
-      Fields{field("ballot", &AcceptAsked::ballot), field("value", &AcceptAsked::value)};
+  BALLAST_DESCRIBE_AS("accept_asked", AcceptAsked, ballot, value);
 };
 
 // Phase 2b: the acceptor has accepted a value.
 struct Accepted {
   Ballot ballot;
   ValueDigest value;
-  static constexpr std::string_view name = "accepted";
-  static constexpr auto fields =
-      Fields{field("ballot", &Accepted::ballot), field("value", &Accepted::value)};
+  BALLAST_DESCRIBE_AS("accepted", Accepted, ballot, value);
 };
 
 // A ballot is a fast round: acceptors may accept any proposed value. `quorum` equal votes choose a
@@ -183,9 +156,7 @@ struct Accepted {
 struct RoundOpened {
   Ballot ballot;
   std::uint32_t quorum = 0;
-  static constexpr std::string_view name = "round_opened";
-  static constexpr auto fields =
-      Fields{field("ballot", &RoundOpened::ballot), field("quorum", &RoundOpened::quorum)};
+  BALLAST_DESCRIBE_AS("round_opened", RoundOpened, ballot, quorum);
 };
 
 // --- Slots --------------------------------------------------------------------------------------
@@ -196,10 +167,7 @@ struct SlotAsked {
   Slot slot;
   Ballot ballot;
   ValueDigest value;
-  static constexpr std::string_view name = "slot_asked";
-  static constexpr auto fields =
-      Fields{field("slot", &SlotAsked::slot), field("ballot", &SlotAsked::ballot),
-             field("value", &SlotAsked::value)};
+  BALLAST_DESCRIBE_AS("slot_asked", SlotAsked, slot, ballot, value);
 };
 
 // Phase 2b: the acceptor has accepted a value for a slot.
@@ -207,19 +175,14 @@ struct SlotAccepted {
   Slot slot;
   Ballot ballot;
   ValueDigest value;
-  static constexpr std::string_view name = "slot_accepted";
-  static constexpr auto fields =
-      Fields{field("slot", &SlotAccepted::slot), field("ballot", &SlotAccepted::ballot),
-             field("value", &SlotAccepted::value)};
+  BALLAST_DESCRIBE_AS("slot_accepted", SlotAccepted, slot, ballot, value);
 };
 
 // The node's state machine has executed the value of a slot.
 struct Executed {
   Slot slot;
   ValueDigest value;
-  static constexpr std::string_view name = "executed";
-  static constexpr auto fields =
-      Fields{field("slot", &Executed::slot), field("value", &Executed::value)};
+  BALLAST_DESCRIBE_AS("executed", Executed, slot, value);
 };
 
 // The node has a checkpoint of its state machine after a slot. `content` is the digest of the
@@ -228,19 +191,14 @@ struct Checkpointed {
   Slot slot;
   std::uint64_t content = 0;
   bool taken_over = false;
-  static constexpr std::string_view name = "checkpointed";
-  static constexpr auto fields =
-      Fields{field("slot", &Checkpointed::slot), field("content", &Checkpointed::content),
-             field("taken_over", &Checkpointed::taken_over)};
+  BALLAST_DESCRIBE_AS("checkpointed", Checkpointed, slot, content, taken_over);
 };
 
 // The voters change from a slot on. The set has one bit per node, with n1 as the lowest.
 struct VotersChanged {
   Slot from;
   std::uint64_t voters = 0;
-  static constexpr std::string_view name = "voters_changed";
-  static constexpr auto fields =
-      Fields{field("from", &VotersChanged::from), field("voters", &VotersChanged::voters)};
+  BALLAST_DESCRIBE_AS("voters_changed", VotersChanged, from, voters);
 };
 
 // --- Balancing ----------------------------------------------------------------------------------
@@ -253,24 +211,12 @@ struct VotersChanged {
 //   chance           uniformly at random, independently of earlier picks
 //   weighted_chance  at random in proportion to the weights, independently of earlier picks
 //   fewest_active    an endpoint with the fewest unfinished requests
-enum class PickRule : std::uint8_t {
-  nothing,
-  turns,
-  weighted_turns,
-  chance,
-  weighted_chance,
-  fewest_active
-};
-constexpr auto enumerators(PickRule) {
-  return std::array<std::string_view, 6>{"nothing", "turns",           "weighted_turns",
-                                         "chance",  "weighted_chance", "fewest_active"};
-}
+BALLAST_ENUM(PickRule, nothing, turns, weighted_turns, chance, weighted_chance, fewest_active);
 
 // The balancer picks endpoints by this rule from now on.
 struct PolicySet {
   PickRule rule = PickRule::nothing;
-  static constexpr std::string_view name = "policy_set";
-  static constexpr auto fields = Fields{field("rule", &PolicySet::rule)};
+  BALLAST_DESCRIBE_AS("policy_set", PolicySet, rule);
 };
 
 // The balancer has sent a request to an endpoint, possibly as a retry.
@@ -278,28 +224,19 @@ struct Routed {
   Ticket ticket;
   RequestId request;
   NodeId endpoint;
-  static constexpr std::string_view name = "routed";
-  static constexpr auto fields =
-      Fields{field("ticket", &Routed::ticket), field("request", &Routed::request),
-             field("endpoint", &Routed::endpoint)};
+  BALLAST_DESCRIBE_AS("routed", Routed, ticket, request, endpoint);
 };
 
 // How a balancer's request ended: completed by an endpoint, rejected because no endpoint would take
 // it, timed out without an answer, or lost because its endpoint was found to have crashed.
-enum class Ending : std::uint8_t { completed, rejected, timed_out, lost };
-constexpr auto enumerators(Ending) {
-  return std::array<std::string_view, 4>{"completed", "rejected", "timed_out", "lost"};
-}
+BALLAST_ENUM(Ending, completed, rejected, timed_out, lost);
 
 // The balancer has finished with a request.
 struct Ended {
   Ticket ticket;
   RequestId request;
   Ending ending = Ending::completed;
-  static constexpr std::string_view name = "ended";
-  static constexpr auto fields =
-      Fields{field("ticket", &Ended::ticket), field("request", &Ended::request),
-             field("ending", &Ended::ending)};
+  BALLAST_DESCRIBE_AS("ended", Ended, ticket, request, ending);
 };
 
 // --- Clients ------------------------------------------------------------------------------------
@@ -311,29 +248,19 @@ struct Invoked {
   std::uint64_t key = 0;
   std::int64_t value = 0;
   std::int64_t expected = 0;
-  static constexpr std::string_view name = "invoked";
-  static constexpr auto fields =
-      Fields{field("request", &Invoked::request), field("operation", &Invoked::operation),
-             field("key", &Invoked::key), field("value", &Invoked::value),
-             field("expected", &Invoked::expected)};
+  BALLAST_DESCRIBE_AS("invoked", Invoked, request, operation, key, value, expected);
 };
 
 // How an operation ended for its client, in Jepsen's words: it took effect (ok), it never will
 // (fail), or the client gave up and does not know (info).
-enum class Completion : std::uint8_t { ok, fail, info };
-constexpr auto enumerators(Completion) {
-  return std::array<std::string_view, 3>{"ok", "fail", "info"};
-}
+BALLAST_ENUM(Completion, ok, fail, info);
 
 // The client's operation has ended.
 struct Returned {
   RequestId request;
   Completion outcome = Completion::ok;
   std::int64_t value = 0;
-  static constexpr std::string_view name = "returned";
-  static constexpr auto fields =
-      Fields{field("request", &Returned::request), field("outcome", &Returned::outcome),
-             field("value", &Returned::value)};
+  BALLAST_DESCRIBE_AS("returned", Returned, request, outcome, value);
 };
 
 // --- Locks --------------------------------------------------------------------------------------
@@ -343,19 +270,14 @@ struct LockGranted {
   std::uint64_t lock = 0;
   NodeId holder;
   std::uint64_t token = 0;
-  static constexpr std::string_view name = "lock_granted";
-  static constexpr auto fields =
-      Fields{field("lock", &LockGranted::lock), field("holder", &LockGranted::holder),
-             field("token", &LockGranted::token)};
+  BALLAST_DESCRIBE_AS("lock_granted", LockGranted, lock, holder, token);
 };
 
 // A node no longer holds a lock: it was released, expired or revoked.
 struct LockReleased {
   std::uint64_t lock = 0;
   NodeId holder;
-  static constexpr std::string_view name = "lock_released";
-  static constexpr auto fields =
-      Fields{field("lock", &LockReleased::lock), field("holder", &LockReleased::holder)};
+  BALLAST_DESCRIBE_AS("lock_released", LockReleased, lock, holder);
 };
 
 }  // namespace ballast

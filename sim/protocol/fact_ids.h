@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <string_view>
 
 #include "sim/base/describe.h"
 #include "sim/base/ids.h"
@@ -27,9 +26,7 @@ struct Ballot {
   std::uint64_t round = 0;
   NodeId proposer;
   friend constexpr auto operator<=>(const Ballot&, const Ballot&) = default;
-  static constexpr std::string_view name = "Ballot";
-  static constexpr auto fields =
-      Fields{field("round", &Ballot::round), field("proposer", &Ballot::proposer)};
+  BALLAST_DESCRIBE(Ballot, round, proposer);
 };
 
 }  // namespace ballast

@@ -8,11 +8,8 @@
 //   };
 //   const RegisterMutant<CommitPriorTerm> commit_prior_term("commit_prior_term");
 //
-// An algorithm P with mutants has the option `MutantOption<struct BugTag> bug`, a virtual
-// destructor and two more members:
-//
-//   static std::unique_ptr<P> make(const Config& config) { return config.bug.make<P>(config); }
-//   virtual std::unique_ptr<P> clone() const;
+// An algorithm P with mutants derives from WithMutants<P> in place of Algorithm, and its Config has
+// the option `MutantOption<struct BugTag> bug`.
 #pragma once
 
 #include <memory>
@@ -22,8 +19,23 @@
 
 #include "sim/base/clone_ptr.h"
 #include "sim/base/type_info.h"
+#include "sim/protocol/algorithm.h"
 
 namespace ballast {
+
+template <class P>
+class WithMutants : public Algorithm {
+ public:
+  using Original = P;
+
+  WithMutants() = default;
+  WithMutants(const WithMutants&) = default;
+  WithMutants& operator=(const WithMutants&) = default;
+  virtual ~WithMutants() = default;
+  virtual std::unique_ptr<P> clone() const {
+    return std::make_unique<P>(static_cast<const P&>(*this));
+  }
+};
 
 template <class Self, class P>
 struct Mutant : P {
@@ -82,17 +94,12 @@ struct MutantOption {
 template <class M>
 class RegisterMutant {
  public:
-  explicit RegisterMutant(const char* name) { add(name, &M::make); }
+  explicit RegisterMutant(const char* name) { decltype(Config::bug)::list().add(name, &create); }
 
  private:
-  // The signature of make() tells the algorithm and its Config.
-  template <class P, class Config>
-  static void add(const char* name, std::unique_ptr<P> (*)(const Config&)) {
-    decltype(Config::bug)::list().add(name, &create<P, Config>);
-  }
-  template <class P, class Config>
+  using Config = typename M::Config;
   static void* create(const void* config) {
-    return static_cast<P*>(new M(*static_cast<const Config*>(config)));
+    return static_cast<typename M::Original*>(new M(*static_cast<const Config*>(config)));
   }
 };
 
@@ -101,20 +108,29 @@ class RegisterMutant {
 template <class P, bool HasMutants = std::is_polymorphic_v<P>>
 class NodeOf {
  public:
-  explicit NodeOf(const typename P::Config& config) : node_(config) {}
+  explicit NodeOf(const typename P::Config& config) : node_(make(config)) {}
   P& operator*() { return node_; }
   const P& operator*() const { return node_; }
   P* operator->() { return &node_; }
   const P* operator->() const { return &node_; }
 
  private:
+  static P make(const typename P::Config& config) {
+    if constexpr (std::same_as<typename P::Config, NoConfig>) {
+      return P();
+    } else {
+      return P(config);
+    }
+  }
+
   P node_;
 };
 
 template <class P>
 class NodeOf<P, true> : public ClonePtr<P> {
  public:
-  explicit NodeOf(const typename P::Config& config) : ClonePtr<P>(P::make(config)) {}
+  explicit NodeOf(const typename P::Config& config)
+      : ClonePtr<P>(config.bug.template make<P>(config)) {}
 };
 
 }  // namespace ballast

@@ -2,11 +2,25 @@
 
 #include <algorithm>
 
-#include "sim/protocol/register.h"
+#include "sim/protocol/host/registry.h"
 
 namespace ballast {
 
-bool PeerGroup::serves(Operation operation) const { return algorithm->serves(*config, operation); }
+Traits PeerGroup::traits() const { return algorithm->options(*config).traits(); }
+
+Support PeerGroup::support(Operation operation) const {
+  return algorithm->support(*config, operation);
+}
+
+bool PeerGroup::serves(Operation operation) const { return support(operation).served; }
+
+std::vector<NodeId> Peers::members() const {
+  std::vector<NodeId> all;
+  for (const PeerGroup& group : groups) {
+    if (group.is_member) all.insert(all.end(), group.nodes.begin(), group.nodes.end());
+  }
+  return all;
+}
 
 bool Peers::may_be_asked(Operation operation) const {
   return std::count(never_asked.begin(), never_asked.end(), operation) == 0;

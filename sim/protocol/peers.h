@@ -1,5 +1,5 @@
 // Lets an algorithm find the other groups of its scenario, such as the store that it calls. An
-// option names the group, and Hook::connect turns the name into nodes:
+// option names the group, and AlgorithmConfig::connect() turns the name into nodes:
 //
 //   std::string Config::connect(const Peers& peers) {
 //     const PeerGroup* group = peers.find(store);
@@ -15,6 +15,7 @@
 #include <any>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string_view>
 #include <vector>
 
@@ -23,6 +24,9 @@
 namespace ballast {
 
 struct AlgorithmInfo;
+class PromptSource;
+struct Support;
+struct Traits;
 
 struct PeerGroup {
   std::string_view name;
@@ -31,7 +35,10 @@ struct PeerGroup {
   const std::any* config = nullptr;
   std::int64_t drift_ppm = 0;  // without faults, each clock is fast or slow by at most this
   bool gets_workload = false;  // as the workload's target, or as a member of the target
+  bool is_member = false;      // the own group names it in its `members`
 
+  Traits traits() const;
+  Support support(Operation operation) const;
   bool serves(Operation operation) const;
   // The group's options, or null if its algorithm has options of another type.
   template <class Config>
@@ -44,13 +51,17 @@ struct PeerGroup {
 struct Peers {
   std::vector<PeerGroup> groups;
   std::size_t own_index = 0;
-  // The following are set for Hook::notes only.
+  // The content of the workload's prompts (prompt.h). Set for the connect() before a run.
+  std::shared_ptr<const PromptSource> prompts = {};
+  // The following are set for notes() only.
   Duration duration = Duration::max();      // of the scenario
   bool has_detector = false;                // the scenario has a failure_detector
   bool has_prompts = false;                 // the workload sends prompts
   std::vector<Operation> never_asked = {};  // no client or group asks the own group for these
 
   const PeerGroup& own() const { return groups[own_index]; }
+  // The member list of the own group's nodes, ascending.
+  std::vector<NodeId> members() const;
   bool may_be_asked(Operation operation) const;
   // Null if no group has this name.
   const PeerGroup* find(std::string_view name) const;

@@ -11,7 +11,7 @@
 
 #include "sim/base/distribution.h"
 #include "sim/base/sort.h"
-#include "sim/protocol/checker.h"
-#include "sim/protocol/meter.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/meter.h"
 #include "sim/protocol/register.h"
 #include "sim/protocol/register_fact.h"

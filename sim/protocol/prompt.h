@@ -3,7 +3,7 @@
 #pragma once
 
 #include <cstdint>
-#include <string_view>
+#include <memory>
 #include <vector>
 
 #include "sim/protocol/request.h"
@@ -30,11 +30,7 @@ struct Prompt {
   }
 
   friend constexpr auto operator<=>(const Prompt&, const Prompt&) = default;
-  static constexpr std::string_view name = "Prompt";
-  static constexpr auto fields =
-      Fields{field("session", &Prompt::session), field("system", &Prompt::system),
-             field("tokens", &Prompt::tokens), field("answer", &Prompt::answer),
-             field("prefilled", &Prompt::prefilled)};
+  BALLAST_DESCRIBE(Prompt, session, system, tokens, answer, prefilled);
 };
 
 // The tokens from the end of the previous segment up to `end`.
@@ -45,18 +41,18 @@ struct TextSegment {
 // A prompt and its continuation. The last segment belongs to the session, and has no end.
 using PromptText = std::vector<TextSegment>;
 
-// The content of a workload's prompts, constant during a run. See Hook::use_prompts.
+// The content of a workload's prompts, constant during a run. See Peers::prompts.
 class PromptSource {
  public:
   virtual ~PromptSource() = default;
   virtual void read(const Prompt& prompt, PromptText& out) const = 0;
 };
+using SharedPrompts = std::shared_ptr<const PromptSource>;
 
 // The message of Step::begin_reply().
 struct ReplyBegun {
   RequestId request;
-  static constexpr std::string_view name = "ReplyBegun";
-  static constexpr auto fields = Fields{field("request", &ReplyBegun::request)};
+  BALLAST_DESCRIBE(ReplyBegun, request);
 };
 
 // --- Facts of clients ----------------------------------------------------------------------------
@@ -67,18 +63,13 @@ struct ObjectiveSet {
   Duration between_tokens;
   Duration timeout;
   Time from;  // the end of the warm-up
-  static constexpr std::string_view name = "objective_set";
-  static constexpr auto fields =
-      Fields{field("first_token", &ObjectiveSet::first_token),
-             field("between_tokens", &ObjectiveSet::between_tokens),
-             field("timeout", &ObjectiveSet::timeout), field("from", &ObjectiveSet::from)};
+  BALLAST_DESCRIBE_AS("objective_set", ObjectiveSet, first_token, between_tokens, timeout, from);
 };
 
 // The client has received the first token of an answer. Returned marks the last token.
 struct FirstTokenSeen {
   RequestId request;
-  static constexpr std::string_view name = "first_token_seen";
-  static constexpr auto fields = Fields{field("request", &FirstTokenSeen::request)};
+  BALLAST_DESCRIBE_AS("first_token_seen", FirstTokenSeen, request);
 };
 
 }  // namespace ballast

@@ -190,6 +190,13 @@ QuorumProblem problem_of(const QuorumSystem& system, std::size_t members) {
   return std::visit(FindProblem{members}, system);
 }
 
+std::string quorum_problem(const QuorumSystem& system, std::size_t members, bool may_be_unsafe) {
+  const QuorumProblem problem = problem_of(system, members);
+  if (!problem.unsuitable.empty()) return "quorums: " + problem.unsuitable;
+  if (problem.unsafe.empty() || may_be_unsafe) return {};
+  return "quorums: " + problem.unsafe + "; \"unsafe_quorums\": true shows what then happens";
+}
+
 std::string why_phase1_disjoint(const QuorumSystem& system, std::size_t members) {
   return std::visit(WhyPhase1Disjoint{members}, system);
 }

@@ -131,5 +131,7 @@ struct QuorumProblem {
   std::string unsafe;      // the phases can be disjoint; allowed for experiments
 };
 QuorumProblem problem_of(const QuorumSystem& system, std::size_t members);
+// The same as a problem of the option `quorums`, for AlgorithmConfig::validate().
+std::string quorum_problem(const QuorumSystem& system, std::size_t members, bool may_be_unsafe);
 
 }  // namespace ballast

@@ -21,8 +21,8 @@
 #include <vector>
 
 #include "sim/protocol/any_fact.h"
+#include "sim/protocol/checking/sentence.h"
 #include "sim/protocol/field_source.h"
-#include "sim/protocol/sentence.h"
 
 namespace ballast {
 

@@ -2,9 +2,7 @@
 // history format and one checker.
 #pragma once
 
-#include <array>
 #include <cstdint>
-#include <string_view>
 
 #include "sim/base/describe.h"
 
@@ -20,25 +18,8 @@ namespace ballast {
 //   acquire, release  a lock, which a session of a client holds
 //   administer        the group itself: see Administration
 // Response lists the result of each operation.
-enum class Operation : std::uint8_t {
-  read,
-  write,
-  cas,
-  propose,
-  work,
-  delete_,
-  add,
-  enqueue,
-  dequeue,
-  acquire,
-  release,
-  administer
-};
-constexpr auto enumerators(Operation) {
-  return std::array<std::string_view, 12>{"read",    "write",   "cas",     "propose",
-                                          "work",    "delete",  "add",     "enqueue",
-                                          "dequeue", "acquire", "release", "administer"};
-}
+BALLAST_ENUM(Operation, read, write, cas, propose, work, delete_, add, enqueue, dequeue, acquire,
+             release, administer);
 
 // Administrative commands, stored in Command::key. Command::value is the node that the command
 // refers to; for set_voters it is a bit set of nodes, with n1 as the lowest bit.
@@ -47,17 +28,7 @@ constexpr auto enumerators(Operation) {
 //   add_voter            the node becomes a voter
 //   remove               the node leaves the group
 //   set_voters           exactly these nodes become the voters
-enum class Administration : std::uint8_t {
-  transfer_leadership,
-  add_learner,
-  add_voter,
-  remove,
-  set_voters
-};
-constexpr auto enumerators(Administration) {
-  return std::array<std::string_view, 5>{"transfer_leadership", "add_learner", "add_voter",
-                                         "remove", "set_voters"};
-}
+BALLAST_ENUM(Administration, transfer_leadership, add_learner, add_voter, remove, set_voters);
 
 // Identifies a request: client, session, sequence number. A client node holds one or more sessions;
 // a session has at most one request outstanding and numbers its requests from 1. A retry repeats
@@ -67,10 +38,7 @@ struct RequestId {
   std::uint32_t session = 0;
   std::uint64_t sequence = 0;
   friend constexpr auto operator<=>(const RequestId&, const RequestId&) = default;
-  static constexpr std::string_view name = "RequestId";
-  static constexpr auto fields =
-      Fields{field("client", &RequestId::client), field("session", &RequestId::session),
-             field("sequence", &RequestId::sequence)};
+  BALLAST_DESCRIBE(RequestId, client, session, sequence);
 };
 
 struct Command {
@@ -80,20 +48,14 @@ struct Command {
   std::int64_t expected = 0;  // cas: the expected current value
   std::uint64_t work = 0;     // the job's size, as a quantile of the service time
   friend constexpr auto operator<=>(const Command&, const Command&) = default;
-  static constexpr std::string_view name = "Command";
-  static constexpr auto fields =
-      Fields{field("operation", &Command::operation), field("key", &Command::key),
-             field("value", &Command::value), field("expected", &Command::expected),
-             field("work", &Command::work)};
+  BALLAST_DESCRIBE(Command, operation, key, value, expected, work);
 };
 
 struct Request {
   RequestId id;
   Command command;
   friend constexpr auto operator<=>(const Request&, const Request&) = default;
-  static constexpr std::string_view name = "Request";
-  static constexpr auto fields =
-      Fields{field("id", &Request::id), field("command", &Request::command)};
+  BALLAST_DESCRIBE(Request, id, command);
 };
 
 // The outcome of a request, as reported by the server.
@@ -101,10 +63,7 @@ struct Request {
 //   failed    it did not take effect and never will
 //   redirect  it did not take effect; retry at `leader`, if that is known
 // Without an answer, the outcome is unknown.
-enum class Outcome : std::uint8_t { ok, failed, redirect };
-constexpr auto enumerators(Outcome) {
-  return std::array<std::string_view, 3>{"ok", "failed", "redirect"};
-}
+BALLAST_ENUM(Outcome, ok, failed, redirect);
 
 struct Response {
   Outcome outcome = Outcome::ok;
@@ -119,19 +78,14 @@ struct Response {
   std::int64_t value = 0;
   NodeId leader;
   friend constexpr auto operator<=>(const Response&, const Response&) = default;
-  static constexpr std::string_view name = "Response";
-  static constexpr auto fields =
-      Fields{field("outcome", &Response::outcome), field("value", &Response::value),
-             field("leader", &Response::leader)};
+  BALLAST_DESCRIBE(Response, outcome, value, leader);
 };
 
 // A response on its way back to the client.
 struct Answer {
   RequestId request;
   Response response;
-  static constexpr std::string_view name = "Response";
-  static constexpr auto fields =
-      Fields{field("request", &Answer::request), field("response", &Answer::response)};
+  BALLAST_DESCRIBE_AS("Response", Answer, request, response);
 };
 
 }  // namespace ballast

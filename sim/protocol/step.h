@@ -2,17 +2,17 @@
 // changes its own fields, and uses the Step to read its environment and to request effects.
 #pragma once
 
-#include <concepts>
 #include <cstdint>
 #include <limits>
 #include <span>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "sim/base/random.h"
 #include "sim/protocol/account.h"
-#include "sim/protocol/effects.h"
+#include "sim/protocol/host/effects.h"
 
 namespace ballast {
 
@@ -27,10 +27,12 @@ struct StepContext {
   Pools* pools = nullptr;
   Effects* effects = nullptr;
   std::uint32_t node_count = std::numeric_limits<std::uint32_t>::max();  // in the whole world
-  const Process* detector = nullptr;                                     // see sidecar.h
-  Time monotonic = {};  // the node's clock without jumps and freezes; timers follow it
+  const Process* detector = nullptr;                                     // see host/sidecar.h
+  Time monotonic = {};            // the node's clock without jumps and freezes; timers follow it
+  const Process* main = nullptr;  // in the step of a sidecar
 
   bool suspects(NodeId node) const;
+  std::string main_state() const;
   void begin_reply(RequestId request);
   // Records the current exception as a broken rule: that of a failed ensure(), or else `rule`.
   // Call only in a catch clause.
@@ -64,6 +66,8 @@ class Step {
   // and may differ between nodes. No event announces a change, so poll it. False without a
   // detector.
   bool suspects(NodeId node) const { return context_.suspects(node); }
+  // For a sidecar: the visible state of the node's main process, as a JSON object.
+  std::string main_state() const { return context_.main_state(); }
 
   // Appends a record to the journal. The record is durable before this step's messages and facts
   // leave the node. After a crash, on_recover() receives every durable record, in order.
@@ -199,43 +203,6 @@ class Step {
   StepContext& context_;
   std::uint32_t message_type_;
   std::vector<Record>& journal_;
-};
-
-// An algorithm is a copyable value with five handlers. The same state and the same input always
-// give the same effects.
-//
-//   P::name        its name in scenarios ("raft")
-//   P::summary     one sentence for people, with the source
-//   P::operations  the requests it serves
-//   P::Config      described options (describe.h), with defaults
-//   P::Message, P::Record   std::variant of named, described structs; see also NoRecord
-//   P::Timer       an enumeration with its words
-//   P::goals       optional: situations that sweeps should reach, GoalInfo (goal.h)
-//   P::State, state()       the described state that traces and searches can see
-//   account()      optional: its actual state, for comparison with its facts (account.h)
-//   on_answer(from, answer, step)   optional: a sixth handler, for the answers to Step::call()
-template <class P>
-concept Protocol = std::copyable<P> && Described<typename P::Config> &&
-    Described<typename P::State> && NamedEnum<typename P::Timer> &&
-    std::constructible_from<P, typename P::Config> &&
-    requires(P node, const P& view, Step<P>& step, NodeId from, const Request& request,
-             const typename P::Message& message, const typename P::Record& record,
-             typename P::Timer timer) {
-  { P::name } -> std::convertible_to<std::string_view>;
-  { P::summary } -> std::convertible_to<std::string_view>;
-  { P::operations[0] } -> std::convertible_to<Operation>;
-  { view.state() } -> std::same_as<typename P::State>;
-  node.on_recover(record);
-  node.on_start(step);
-  node.on_message(from, message, step);
-  node.on_timer(timer, step);
-  node.on_request(request, step);
-};
-
-// An algorithm that keeps nothing on disk has the Record std::variant<NoRecord>.
-struct NoRecord {
-  static constexpr std::string_view name = "NoRecord";
-  static constexpr auto fields = Fields{};
 };
 
 }  // namespace ballast

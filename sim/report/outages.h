@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "sim/kernel/observer.h"
-#include "sim/protocol/sentence.h"
+#include "sim/protocol/checking/sentence.h"
 
 namespace ballast {
 

@@ -7,8 +7,8 @@
 #include <set>
 #include <vector>
 
+#include "sim/protocol/checking/sentence.h"
 #include "sim/protocol/fact.h"
-#include "sim/protocol/sentence.h"
 
 namespace ballast {
 

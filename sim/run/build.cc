@@ -5,8 +5,7 @@
 #include "sim/base/assert.h"
 #include "sim/foreign/maelstrom/harness.h"
 #include "sim/load/client.h"
-#include "sim/protocol/agent.h"
-#include "sim/protocol/sidecar.h"
+#include "sim/protocol/host/sidecar.h"
 #include "sim/run/run.h"
 
 namespace ballast {
@@ -24,46 +23,58 @@ Clock draw_clock(const ClockSpec& spec, std::uint64_t seed, NodeId node) {
   return {spec.offset.min + Duration{offset}, drift};
 }
 
-std::unique_ptr<Process> make_server(const NodeGroup& group, NodeId node, const Peers& peers,
-                                     const SharedPrompts& prompts) {
-  const AlgorithmInfo& algorithm = *group.algorithm;
-  if (algorithm.connect == nullptr && !prompts) return algorithm.make(group.config_of(node));
-  std::any config = group.config_of(node);
-  // Problems were reported when the scenario was read.
-  if (algorithm.connect != nullptr) algorithm.connect(config, peers);
-  if (algorithm.use_prompts != nullptr) algorithm.use_prompts(config, prompts);
-  return algorithm.make(config);
+// The options of each group, after connect().
+struct ConnectedGroup {
+  Peers peers;
+  std::any config;
+};
+
+std::vector<ConnectedGroup> connect_groups(const Scenario& s, const SharedPrompts& prompts) {
+  std::vector<ConnectedGroup> all;
+  for (const NodeGroup& group : s.groups) {
+    Peers peers = group.algorithm->connects ? s.peers_of(group) : Peers{};
+    peers.prompts = prompts;
+    std::any config = group.algorithm->connected(group.config, peers);
+    all.push_back({std::move(peers), std::move(config)});
+  }
+  return all;
 }
 
-std::unique_ptr<Process> with_agents(std::unique_ptr<Process> server, NodeId node,
-                                     const Scenario& s) {
-  for (const NodeGroup& group : s.groups) {
-    const InstallAgent install = find_agent(group.algorithm->name);
-    if (install == nullptr) continue;
-    std::any config = group.config;
-    if (group.algorithm->connect != nullptr) group.algorithm->connect(config, s.peers_of(group));
-    server = install(std::move(server), node, config);
-  }
-  return server;
+std::unique_ptr<Process> make_server(const NodeGroup& group, const ConnectedGroup& connected,
+                                     NodeId node) {
+  const AlgorithmInfo& algorithm = *group.algorithm;
+  const std::any& own = group.config_of(node);
+  if (&own == &group.config) return algorithm.make(connected.config);
+  return algorithm.make(algorithm.connected(own, connected.peers));
 }
 
 void add_servers(const Scenario& s, const SharedPrompts& prompts, World& world) {
-  std::uint32_t number = 1;
-  for (const NodeGroup& group : s.groups) {
-    const Peers peers = group.algorithm->connect != nullptr ? s.peers_of(group) : Peers{};
-    for (std::uint32_t i = 0; i < group.count; ++i, ++number) {
+  const std::vector<ConnectedGroup> connected = connect_groups(s, prompts);
+  const auto servers = std::make_shared<std::vector<NodeId>>();
+  for (std::uint32_t number = 1; number <= s.server_count(); ++number) servers->push_back({number});
+  NodeId node;
+  for (std::size_t g = 0; g < s.groups.size(); ++g) {
+    const NodeGroup& group = s.groups[g];
+    for (std::uint32_t i = 0; i < group.count; ++i) {
+      node = node.next();
       NodeSettings settings;
-      settings.name = to_text(NodeId{number});
-      settings.clock = draw_clock(group.clock.value_or(s.clock), s.seed, {number});
+      settings.name = to_text(node);
+      settings.clock = draw_clock(group.clock.value_or(s.clock), s.seed, node);
       settings.flush = group.disk.value_or(s.disk).flush;
-      std::unique_ptr<Process> server = make_server(group, {number}, peers, prompts);
+      std::unique_ptr<Process> server = make_server(group, connected[g], node);
       if (maelstrom::options_of(group.config)) {
         server = maelstrom::without_repeated_requests(std::move(server), s.server_count());
       }
-      if (const auto& [detector, config] = s.detector; detector != nullptr) {
-        server = with_sidecar(std::move(server), detector->make(config), s.server_count());
+      const auto add = [&](std::unique_ptr<Process> sidecar) {
+        if (sidecar) server = with_sidecar(std::move(server), std::move(sidecar), servers);
+      };
+      if (const auto& [detector, config] = s.detector; detector != nullptr)
+        add(detector->make(config));
+      for (std::size_t other = 0; other < s.groups.size(); ++other) {
+        if (!s.groups[other].algorithm->connects) continue;
+        add(s.groups[other].algorithm->options(connected[other].config).sidecar(node));
       }
-      world.add_node(std::move(settings), with_agents(std::move(server), {number}, s));
+      world.add_node(std::move(settings), std::move(server));
     }
   }
 }

@@ -19,7 +19,7 @@ bool outsiders_may_disrupt(const Scenario& scenario) {
       break;
   }
   return std::all_of(scenario.groups.begin(), scenario.groups.end(), [](const NodeGroup& group) {
-    return group.algorithm->tolerates_disruptive_servers(group.config);
+    return group.traits().tolerates_disruptive_servers;
   });
 }
 

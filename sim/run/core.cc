@@ -40,8 +40,7 @@ std::string why_no_core(const NodeGroup& group, const std::vector<NodeId>& able,
 bool is_asked_blindly(const Scenario& scenario, const NodeGroup& group) {
   return scenario.detector.algorithm == nullptr &&
          std::any_of(scenario.groups.begin(), scenario.groups.end(), [&](const NodeGroup& other) {
-           return other.algorithm->forwards &&
-                  std::count(other.members.begin(), other.members.end(), group.name) > 0;
+           return other.forwards() && other.has_member(group);
          });
 }
 

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "sim/check/client_operation.h"
+#include "sim/protocol/checking/digest_set.h"
 #include "sim/protocol/fact.h"
 #include "sim/protocol/request.h"
-#include "sim/protocol/tracking/digest_set.h"
 
 namespace ballast {
 

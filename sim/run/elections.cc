@@ -8,13 +8,9 @@
 #include "sim/base/parse.h"
 #include "sim/base/text.h"
 #include "sim/check/electorate.h"
-#include "sim/scenario/json.h"
 
 namespace ballast {
 namespace {
-
-// By convention, algorithms give this name to the range of their election timeout.
-constexpr std::string_view timeout_option = "election_timeout";
 
 // The length of a trial run, in election timeouts.
 constexpr std::int64_t elections_tried = 20;
@@ -36,41 +32,14 @@ struct Timeouts {
   }
 };
 
-std::optional<DurationRange> timeout_of(const NodeGroup& group, const std::any& config) {
-  std::string text;
-  JsonWriter w(text);
-  group.algorithm->config.write(w, config);
-  Problems ignored;
-  const std::optional<Value> tree = parse_json(text, "config", ignored);
-  const Value* range = tree ? tree->find(timeout_option) : nullptr;
-  if (range == nullptr || range->children.size() != 2) return std::nullopt;
-  const Parsed<Duration> min = parse_duration(range->children[0].text);
-  const Parsed<Duration> max = parse_duration(range->children[1].text);
-  if (!min.value || !max.value) return std::nullopt;
-  return DurationRange{*min.value, *max.value};
-}
-
 std::optional<Timeouts> timeouts_of(const Scenario& scenario) {
   std::uint32_t first = 1;
   for (const NodeGroup& group : scenario.groups) {
-    const std::vector<FieldInfo> options = group.algorithm->config.info().fields;
-    const bool elects = std::any_of(options.begin(), options.end(), [](const FieldInfo& option) {
-      return option.name == timeout_option;
-    });
-    if (elects) {
+    if (group.traits().election_timeout) {
       const std::size_t g = static_cast<std::size_t>(&group - scenario.groups.data());
       Timeouts all{{}, Electorate(scenario.node_groups()[g]).fewest()};
-      const std::any* known = nullptr;
       for (std::uint32_t i = 0; i < group.count; ++i) {
-        const std::any& config = group.config_of(NodeId{first + i});
-        if (&config == known) {
-          all.of_nodes.push_back(all.of_nodes.back());
-          continue;
-        }
-        known = &config;
-        const std::optional<DurationRange> range = timeout_of(group, config);
-        if (!range) return std::nullopt;
-        all.of_nodes.push_back(*range);
+        all.of_nodes.push_back(*group.traits(group.config_of({first + i})).election_timeout);
       }
       return all;
     }

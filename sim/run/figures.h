@@ -1,4 +1,4 @@
-// Formats the figures of meters (sim/protocol/meter.h), for files and for people.
+// Formats the figures of meters (sim/protocol/checking/meter.h), for files and for people.
 #pragma once
 
 #include <cstdint>
@@ -7,7 +7,7 @@
 
 #include "sim/base/json_writer.h"
 #include "sim/measure/over_runs.h"
-#include "sim/protocol/meter.h"
+#include "sim/protocol/checking/meter.h"
 
 namespace ballast {
 

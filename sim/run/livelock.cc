@@ -1,7 +1,7 @@
 #include "sim/run/livelock.h"
 
 #include "sim/base/text.h"
-#include "sim/protocol/normalised_state.h"
+#include "sim/protocol/host/normalised_state.h"
 
 namespace ballast {
 

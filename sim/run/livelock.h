@@ -5,7 +5,7 @@
 #include <map>
 
 #include "sim/kernel/world.h"
-#include "sim/protocol/sentence.h"
+#include "sim/protocol/checking/sentence.h"
 
 namespace ballast {
 

@@ -22,7 +22,7 @@ std::vector<GoalTally> count_goals(const Scenario& scenario, const World& world)
         });
     // The few requests of a script, or of a workload that stops, cannot reach every goal.
     const bool demanded = !scenario.workload || (is_asked && !scenario.workload->is_finite());
-    const std::uint64_t open = group.algorithm->open_goals(group.config);
+    const AlgorithmConfig& options = group.algorithm->options(group.config);
     for (std::size_t goal = 0; goal < group.algorithm->goals.size(); ++goal) {
       const GoalInfo& info = group.algorithm->goals[goal];
       const bool lacks_operation =
@@ -30,7 +30,7 @@ std::vector<GoalTally> count_goals(const Scenario& scenario, const World& world)
       GoalTally tally{group.algorithm->name,
                       info.name,
                       0,
-                      (open >> goal & 1) != 0 && !lacks_operation,
+                      options.can_reach(goal) && !lacks_operation,
                       demanded,
                       info.if_idle};
       for (std::uint32_t node = 1; node <= scenario.server_count(); ++node) {

@@ -1,6 +1,6 @@
 // The checks that need more than facts: they look at the world, at the faults, or at the whole
 // client history. Each lives in a file check_NAME.cc. Safety checks are Checkers instead
-// (sim/protocol/checker.h).
+// (sim/protocol/checking/checker.h).
 #pragma once
 
 #include <memory>

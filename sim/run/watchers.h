@@ -3,7 +3,7 @@
 
 #include "sim/check/checks.h"
 #include "sim/kernel/observer.h"
-#include "sim/protocol/world_watcher.h"
+#include "sim/protocol/checking/world_watcher.h"
 
 namespace ballast {
 

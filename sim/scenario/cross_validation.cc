@@ -18,9 +18,13 @@ class CrossValidator {
 
   bool check() {
     check_groups();
-    check_quorums();
     check_members();
-    if (good_) check_peers();
+    check_options(
+        [](AlgorithmConfig& config, const Peers& peers) { return config.validate(peers); });
+    if (good_) {
+      check_options(
+          [](AlgorithmConfig& config, const Peers& peers) { return config.connect(peers); });
+    }
     good_ = fit_to_maelstrom(scenario_, places_.check, r_) && good_;
     check_workload();
     check_network();
@@ -90,59 +94,41 @@ class CrossValidator {
     }
   }
 
-  void check_quorums() {
-    for (const NodeGroup& group : scenario_.groups) {
-      std::size_t members = 0;
-      for (const NodeGroup& other : scenario_.groups) {
-        const auto& names = group.members;
-        if (std::count(names.begin(), names.end(), other.name) > 0) members += other.count;
-      }
-      const bool itself =
-          std::find(group.members.begin(), group.members.end(), group.name) != group.members.end();
-      const auto fits = [&](const std::any& config, const std::string& path) {
-        const std::string problem =
-            group.algorithm->misfit(config, members, members - (itself ? 1 : 0));
-        if (!problem.empty()) wrong(group.at, "nodes." + group.name + path + problem);
-        return problem.empty();
-      };
-      if (!fits(group.config, ".config.")) continue;
-      for (std::size_t i = 0; i < group.variants.size(); ++i) {
-        fits(group.variants[i].config, ".variants." + std::to_string(i) + ".config.");
-      }
-    }
-  }
-
+  // A node sends its own messages to its members, unless it only passes requests on to them.
   void check_members() {
     for (const NodeGroup& group : scenario_.groups) {
       const std::string setting = "nodes." + group.name + ".members";
       if (scenario_.serving_groups(group).empty()) {
         wrong(group.at, setting + " must name a group that answers the requests");
       }
-      if (group.algorithm->misfit_member == nullptr) continue;
+      const std::type_info* own = group.algorithm->message_type;
+      if (own == nullptr || group.forwards()) continue;
       for (const NodeGroup& other : scenario_.groups) {
-        const bool is_member =
-            std::count(group.members.begin(), group.members.end(), other.name) > 0;
-        if (!is_member || (&other == &group && group.count == 1)) continue;
-        const std::string why = group.algorithm->misfit_member(*other.algorithm);
-        if (!why.empty())
-          wrong(group.at, setting + " names " + in_quotes(other.name) + ", but " + why);
+        const std::type_info* theirs = other.algorithm->message_type;
+        if (!group.has_member(other) || (theirs != nullptr && *theirs == *own)) continue;
+        wrong(group.at, setting + " names " + in_quotes(other.name) + ", but " +
+                            std::string(other.algorithm->name) +
+                            " does not understand the messages of " +
+                            std::string(group.algorithm->name) +
+                            "; only a balancer can have members of any algorithm");
       }
     }
   }
 
-  void check_peers() {
+  void check_options(std::string (*problem_of)(AlgorithmConfig&, const Peers&)) {
     for (const NodeGroup& group : scenario_.groups) {
-      if (group.algorithm->connect == nullptr) continue;
       const Peers peers = scenario_.peers_of(group);
-      const auto connects = [&](std::any config, const char* path) {
-        const std::string problem = group.algorithm->connect(config, peers);
+      const auto suits = [&](std::any config, std::string path) {
+        const std::string problem = problem_of(group.algorithm->options(config), peers);
         // A problem begins with the name of an option, or with that of the algorithm.
-        if (problem.starts_with(std::string(group.algorithm->name) + " ")) path = ": ";
+        path += problem.starts_with(std::string(group.algorithm->name) + " ") ? ": " : ".config.";
         if (!problem.empty()) wrong(group.at, "nodes." + group.name + path + problem);
         return problem.empty();
       };
-      if (!connects(group.config, ".config.")) continue;
-      for (const NodeVariant& variant : group.variants) connects(variant.config, ".variants: ");
+      if (!suits(group.config, "")) continue;
+      for (std::size_t i = 0; i < group.variants.size(); ++i) {
+        suits(group.variants[i].config, ".variants." + std::to_string(i));
+      }
     }
   }
 

@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <optional>
 #include <span>
-#include <string_view>
 
 #include "sim/history/model.h"
 #include "sim/protocol/request.h"
@@ -15,10 +14,7 @@ namespace ballast {
 // A scenario names a model after the state machine that its servers run. These words differ from
 // those of `ballast check --model`: a simulated register always has cas, and a simulated lock
 // always has fencing tokens.
-enum class ModelOption : std::uint8_t { register_, kv, counter, queue, lock, consensus };
-constexpr auto enumerators(ModelOption) {
-  return std::array<std::string_view, 6>{"register", "kv", "counter", "queue", "lock", "consensus"};
-}
+BALLAST_ENUM(ModelOption, register_, kv, counter, queue, lock, consensus);
 
 constexpr history::Model model_of(ModelOption option) {
   using history::Model;

@@ -6,9 +6,9 @@
 
 #include "sim/base/text.h"
 #include "sim/foreign/maelstrom/options.h"
+#include "sim/protocol/prompt.h"
 #include "sim/scenario/offered_load.h"
 #include "sim/scenario/programs.h"
-#include "sim/protocol/prompt.h"
 
 namespace ballast {
 namespace {
@@ -49,10 +49,10 @@ bool is_named_by_another(const Scenario& s, const NodeGroup& group) {
   });
 }
 
-// An algorithm with Hook::connect may also find its callers by their type.
+// An algorithm that overrides connect() may also find its callers by their type.
 bool is_never_called(const Scenario& s, const NodeGroup& group) {
   return s.workload && s.workload->target != group.name && !group.algorithm->operations.empty() &&
-         group.algorithm->connect == nullptr && group.members == std::vector{group.name} &&
+         !group.algorithm->connects && group.members == std::vector{group.name} &&
          !is_named_by_another(s, group);
 }
 
@@ -73,10 +73,9 @@ Peers peers_for_notes(const Scenario& s, const NodeGroup& group) {
 std::vector<SettingNote> notes_on(const AlgorithmInfo& algorithm, std::any config,
                                   const Peers& peers) {
   std::vector<SettingNote> found;
-  if (algorithm.notes == nullptr) return found;
-  if (algorithm.connect != nullptr) algorithm.connect(config, peers);
-  algorithm.notes(config, peers,
-                  Notes(found, algorithm.config.changed(config, algorithm.config.defaults)));
+  config = algorithm.connected(std::move(config), peers);
+  algorithm.options(config).notes(
+      peers, Notes(found, algorithm.config.changed(config, algorithm.config.defaults)));
   return found;
 }
 
@@ -391,7 +390,7 @@ class IdleFault {
 
   std::string of(const Administer& order) const {
     const auto has_operator = [](const NodeGroup& group) {
-      return group.algorithm->serves(group.config, Operation::administer);
+      return group.support(Operation::administer).served;
     };
     return may_hit(order.nodes, has_operator) ? ""
                                               : "its nodes do not serve the operation administer";

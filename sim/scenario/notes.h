@@ -1,5 +1,5 @@
 // Finds the settings of a scenario that have no effect. Algorithms name their own through
-// Hook::notes.
+// AlgorithmConfig::notes().
 #pragma once
 
 #include <span>

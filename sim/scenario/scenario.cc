@@ -38,7 +38,7 @@ std::vector<Group> Scenario::node_groups() const {
   for (const NodeGroup& group : groups) {
     add(group.name, group.count);
     if (group.algorithm == nullptr) continue;
-    all.back().quorums = group.algorithm->quorums(group.config);
+    all.back().quorums = group.traits().quorums;
     all.back().algorithm = group.algorithm->name;
     if (detector.algorithm != nullptr) all.back().detector = detector.algorithm->name;
   }
@@ -54,8 +54,7 @@ bool Scenario::gets_workload(const NodeGroup& group) const {
   for (const NodeGroup& target : groups) {
     // The default target is the first group.
     if (!workload->target.empty() && target.name != workload->target) continue;
-    return &target == &group ||
-           std::count(target.members.begin(), target.members.end(), group.name) > 0;
+    return &target == &group || target.has_member(group);
   }
   return false;
 }
@@ -63,16 +62,15 @@ bool Scenario::gets_workload(const NodeGroup& group) const {
 std::vector<const NodeGroup*> Scenario::serving_groups(const NodeGroup& asked) const {
   std::vector<const NodeGroup*> reached{&asked};
   for (std::size_t i = 0; i < reached.size(); ++i) {
-    if (!reached[i]->algorithm->forwards) continue;
+    if (!reached[i]->forwards()) continue;
     for (const NodeGroup& group : groups) {
-      const std::vector<std::string>& members = reached[i]->members;
-      if (std::count(members.begin(), members.end(), group.name) > 0 &&
+      if (reached[i]->has_member(group) &&
           std::count(reached.begin(), reached.end(), &group) == 0) {
         reached.push_back(&group);
       }
     }
   }
-  std::erase_if(reached, [](const NodeGroup* group) { return group->algorithm->forwards; });
+  std::erase_if(reached, [](const NodeGroup* group) { return group->forwards(); });
   return reached;
 }
 
@@ -85,6 +83,7 @@ Peers Scenario::peers_of(const NodeGroup& own) const {
     peers.groups.push_back({group.name, std::move(all[i].nodes), group.algorithm, &group.config});
     peers.groups.back().drift_ppm = group.clock.value_or(clock).drift_ppm;
     peers.groups.back().gets_workload = gets_workload(group);
+    peers.groups.back().is_member = own.has_member(group);
   }
   return peers;
 }
@@ -108,6 +107,10 @@ bool CheckSpec::selects_safety_checks() const {
   return safety && std::any_of(checks().begin(), checks().end(), [&](const CheckInfo& info) {
            return !excepts(info.name) && std::count(safety->begin(), safety->end(), info.name) == 0;
          });
+}
+
+bool NodeGroup::has_member(const NodeGroup& other) const {
+  return std::count(members.begin(), members.end(), other.name) > 0;
 }
 
 const std::any& NodeGroup::config_of(NodeId node) const {
@@ -156,13 +159,13 @@ Duration inactivity_timeout_of(const Scenario& scenario) {
   constexpr Duration limit{std::int64_t{1} << 50};  // thirteen days: multiples do not overflow
   Duration longest{1};
   for (const NodeGroup& group : scenario.groups) {
-    longest = std::max(longest, group.algorithm->inactivity_timeout(group.config));
+    longest = std::max(longest, group.traits().inactivity_timeout);
     for (const NodeVariant& variant : group.variants) {
-      longest = std::max(longest, group.algorithm->inactivity_timeout(variant.config));
+      longest = std::max(longest, group.traits(variant.config).inactivity_timeout);
     }
   }
   if (const auto& [detector, config] = scenario.detector; detector != nullptr) {
-    longest = std::max(longest, detector->inactivity_timeout(config));
+    longest = std::max(longest, detector->options(config).traits().inactivity_timeout);
   }
   return std::min(longest, limit);
 }

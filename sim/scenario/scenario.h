@@ -17,7 +17,7 @@
 #include "sim/kernel/world.h"
 #include "sim/load/workload.h"
 #include "sim/measure/statistics.h"
-#include "sim/protocol/checker.h"
+#include "sim/protocol/checking/checker.h"
 #include "sim/protocol/register.h"
 #include "sim/scenario/model_option.h"
 
@@ -169,10 +169,7 @@ struct BudgetSpec {
                  .at_most(1'000'000)};
 };
 
-enum class Verdict : std::uint8_t { held, violated, inconclusive };
-constexpr auto enumerators(Verdict) {
-  return std::array<std::string_view, 3>{"held", "violated", "inconclusive"};
-}
+BALLAST_ENUM(Verdict, held, violated, inconclusive);
 
 struct ExpectSpec {
   Verdict verdict = Verdict::held;
@@ -341,9 +338,16 @@ struct NodeGroup {
 
   // The configuration of a node of this group.
   const std::any& config_of(NodeId node) const;
+
+  bool has_member(const NodeGroup& other) const;
+  // These ask the options of the group, or of one of its variants. REQUIRE an algorithm.
+  Traits traits() const { return traits(config); }
+  Traits traits(const std::any& given) const { return algorithm->options(given).traits(); }
+  Support support(Operation operation) const { return algorithm->support(config, operation); }
+  bool forwards() const { return traits().forwarding != Forwarding::none; }
 };
 
-// The failure detector that every server runs beside its algorithm; see protocol/sidecar.h.
+// The failure detector that every server runs beside its algorithm; see protocol/host/sidecar.h.
 struct DetectorSpec {
   const AlgorithmInfo* algorithm = nullptr;  // null for none
   std::any config;

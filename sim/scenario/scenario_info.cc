@@ -1,6 +1,6 @@
 // Describes the scenario format as data. Described structs supply their own parts; this file adds
 // the structure around them, and must match read_scenario().
-#include "sim/protocol/checker.h"
+#include "sim/protocol/checking/checker.h"
 #include "sim/scenario/cross_validation.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/scenario.h"

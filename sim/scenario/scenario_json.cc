@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "sim/foreign/maelstrom/judge.h"
-#include "sim/protocol/checker.h"
+#include "sim/protocol/checking/checker.h"
 #include "sim/scenario/cross_validation.h"
 #include "sim/scenario/notes.h"
 #include "sim/scenario/offered_load.h"
@@ -386,10 +386,9 @@ std::optional<Linearizable> usual_linearizable(const Scenario& scenario) {
   for (const NodeGroup& target : scenario.groups) {
     if (target.name != workload.target) continue;
     for (const NodeGroup* group : scenario.serving_groups(target)) {
-      std::any config = group->config;
-      if (group->algorithm->connect) group->algorithm->connect(config, scenario.peers_of(*group));
+      const std::any config = group->algorithm->connected(group->config, scenario.peers_of(*group));
       for (const Operation operation : asked) {
-        if (!group->algorithm->linearizable(config, operation)) return std::nullopt;
+        if (!group->algorithm->support(config, operation).linearizable) return std::nullopt;
       }
     }
   }

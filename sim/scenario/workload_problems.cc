@@ -10,7 +10,7 @@ namespace ballast {
 namespace {
 
 OperationMix usual_operations(const NodeGroup& group) {
-  const auto serves = [&](Operation o) { return group.algorithm->serves(group.config, o); };
+  const auto serves = [&](Operation o) { return group.support(o).served; };
   return {serves(Operation::read),    serves(Operation::write),   0,
           serves(Operation::propose), serves(Operation::work),    serves(Operation::delete_),
           serves(Operation::add),     serves(Operation::enqueue), serves(Operation::dequeue),
@@ -72,12 +72,12 @@ class WorkloadValidator {
   // Checks that the group serves the operation, and that the linearizability model supports it.
   void check_served(std::string_view who, Operation operation, const NodeGroup& group) {
     const AlgorithmInfo& algorithm = *group.algorithm;
-    if (!algorithm.serves(group.config, operation)) {
+    if (!group.support(operation).served) {
       std::vector<std::string_view> served;
       for (const Operation each : algorithm.operations) {
-        if (algorithm.serves(group.config, each)) served.push_back(name_of(each));
+        if (group.support(each).served) served.push_back(name_of(each));
       }
-      const std::string advice = algorithm.advice(operation);
+      const std::string advice = group.support(operation).advice;
       return wrong(std::string(who) + " asks for " + in_quotes(name_of(operation)) + ", which " +
                    std::string(algorithm.name) + " does not serve; it serves " +
                    (served.empty() ? "nothing" : one_of(served)) +
@@ -110,9 +110,7 @@ class WorkloadValidator {
   bool is_sent_prompts(const NodeGroup& group) const {
     if (group.name == workload_.target) return true;
     for (const NodeGroup& sender : scenario_.groups) {
-      for (const std::string& member : sender.members) {
-        if (member == group.name && sender.algorithm->use_prompts != nullptr) return true;
-      }
+      if (sender.has_member(group) && sender.traits().prompts != Prompts::refused) return true;
     }
     return false;
   }
@@ -124,13 +122,12 @@ class WorkloadValidator {
     for (const NodeGroup& group : scenario_.groups) {
       const std::string runs =
           "nodes." + group.name + " runs " + std::string(group.algorithm->name);
-      if (group.algorithm->use_prompts != nullptr) {
-        std::any config = group.config;
-        if (workload_.inference || group.algorithm->use_prompts(config, nullptr)) continue;
+      const Prompts prompts = group.traits().prompts;
+      if (prompts == Prompts::required && !workload_.inference) {
         wrong(group.at, runs +
                             ", which needs prompts; give the workload \"inference\": "
                             "{\"prompt\": 500, \"answer\": 200}");
-      } else if (workload_.inference && is_sent_prompts(group)) {
+      } else if (prompts == Prompts::refused && workload_.inference && is_sent_prompts(group)) {
         wrong(group.at, runs +
                             ", which cannot serve the prompts of workload.inference; see "
                             "\"ballast list algorithms\"");

@@ -1,5 +1,5 @@
 // Checks the workload against the nodes that answer it: its operations, its script, and its prompts
-// (Hook::use_prompts).
+// (Traits::prompts).
 #pragma once
 
 #include "sim/scenario/cross_validation.h"

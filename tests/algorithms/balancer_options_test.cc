@@ -6,6 +6,7 @@
 
 #include "algorithms/balancing/balancer.h"
 #include "tests/support/bench.h"
+#include "tests/support/peers.h"
 #include "tests/support/print.h"
 #include "tests/support/read_text.h"
 
@@ -426,13 +427,15 @@ TEST_CASE("a policy that probes has endpoints asked for their load, and hears of
 }
 
 TEST_CASE("options that do not fit the endpoints are known before anything runs") {
-  CHECK(config(R"({"weights": [1, 2]})").misfit_with(4) == "weights has 2 weights for 4 endpoints");
-  CHECK(config(R"({"policy": {"priority": {"levels": [0]}}})").misfit_with(2) ==
+  CHECK(config(R"({"weights": [1, 2]})").validate(with_members(4)) ==
+        "weights has 2 weights for 4 endpoints");
+  CHECK(config(R"({"policy": {"priority": {"levels": [0]}}})").validate(with_members(2)) ==
         "policy.priority.levels has values for 1 endpoints, but there are 2");
-  CHECK(config(R"({"weights": [1, 2]})").misfit_with(3) == "weights has 2 weights for 3 endpoints");
-  CHECK(config("{}").misfit_with(0) ==
+  CHECK(config(R"({"weights": [1, 2]})").validate(with_members(3)) ==
+        "weights has 2 weights for 3 endpoints");
+  CHECK(config("{}").validate(with_members(0)) ==
         "policy has no endpoint to pick: members names no group but its own");
-  CHECK(config("{}").misfit_with(3) == "");
+  CHECK(config("{}").validate(with_members(3)) == "");
 }
 
 }  // namespace

@@ -13,24 +13,22 @@ int outside = 0;  // what no handler may read
 
 struct Count {
   std::uint64_t total = 0;
-  static constexpr std::string_view name = "Count";
-  static constexpr auto fields = Fields{field("total", &Count::total)};
+  BALLAST_DESCRIBE(Count, total);
 };
-enum class CounterTimer : std::uint8_t { again };
-[[maybe_unused]] constexpr auto enumerators(CounterTimer) {
-  return std::array<std::string_view, 1>{"again"};
-}
+BALLAST_ENUM(CounterTimer, again);
 
-class Counter {
+class Counter : public Algorithm {
  public:
-  using Config = Count;  // where to begin
+  struct Config : AlgorithmConfig {
+    std::uint64_t total = 0;  // where to begin
+    BALLAST_DESCRIBE(Config, total);
+  };
   using Message = std::variant<Count>;
   using Record = std::variant<Count>;
   using Timer = CounterTimer;
   using State = Count;
   static constexpr std::string_view name = "counter";
   static constexpr std::string_view summary = "Counts what it is told.";
-  static constexpr std::array operations = {Operation::work};
 
   explicit Counter(Config config) : total_(config.total) {}
   void on_recover(const Record& record) { total_ = std::get<Count>(record).total; }
@@ -85,7 +83,9 @@ TEST_CASE("bench: clock and choices come from the bench") {
 }
 
 TEST_CASE("bench: a crash keeps the durable records only") {
-  Bench<Counter> node{n1, {n1, n2, n3}, Count{7}};
+  Counter::Config config;
+  config.total = 7;
+  Bench<Counter> node{n1, {n1, n2, n3}, config};
   node.receive(n2, Count{1});
   node.receive(n2, Count{1});
   CHECK(node.state().total == 9);

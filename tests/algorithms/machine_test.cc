@@ -84,8 +84,9 @@ TEST_CASE("a machine serves its own operations only") {
       CHECK((user.ask(operation).outcome == Outcome::ok) == serves(kind, operation));
     }
   }
-  CHECK(machine_for(Operation::dequeue) == "with \"machine\": \"queue\" it would");
-  CHECK(machine_for(Operation::propose).empty());
+  CHECK(support_by(MachineKind::kv, Operation::dequeue).advice ==
+        "with \"machine\": \"queue\" it would");
+  CHECK(support_by(MachineKind::kv, Operation::propose).advice.empty());
 }
 
 TEST_CASE("Raft 8: a request that was executed is answered again, but not executed again") {

@@ -2,6 +2,7 @@
 #include <doctest/doctest.h>
 
 #include "tests/algorithms/raft_bench.h"
+#include "tests/support/peers.h"
 
 namespace raft_membership_test {
 
@@ -279,20 +280,20 @@ TEST_CASE("raft: quorums other than majorities elect and commit, and membership 
 TEST_CASE("raft: election quorums must intersect all other quorums, unless unsafe_quorums is set") {
   Config config;
   config.quorums = quorum::Sizes{2, 4};
-  CHECK_FALSE(config.misfit(5).empty());
+  CHECK_FALSE(config.validate(with_members(5)).empty());
   config.unsafe_quorums = true;
-  CHECK(config.misfit(5).empty());
+  CHECK(config.validate(with_members(5)).empty());
   config.unsafe_quorums = false;
   config.quorums = quorum::Sizes{3, 3};
-  CHECK(config.misfit(5).empty());
+  CHECK(config.validate(with_members(5)).empty());
   config.quorums = quorum::Grid{2};
-  CHECK_FALSE(config.misfit(4).empty());
+  CHECK_FALSE(config.validate(with_members(4)).empty());
   config.quorums = quorum::Grid{1};
-  CHECK(config.misfit(4).empty());
+  CHECK(config.validate(with_members(4)).empty());
   config.quorums = quorum::Weights{{3, 1, 1, 1}, 4, 3};
-  CHECK(config.misfit(4).empty());
+  CHECK(config.validate(with_members(4)).empty());
   config.quorums = quorum::Weights{{3, 1, 1, 1}, 3, 4};
-  CHECK_FALSE(config.misfit(4).empty());
+  CHECK_FALSE(config.validate(with_members(4)).empty());
   CHECK(config.problem().empty());
   config.voters = 3;
   CHECK_FALSE(config.problem().empty());

@@ -11,28 +11,21 @@ struct Transaction {
   NodeId coordinator;
   std::uint64_t number = 0;
   friend constexpr auto operator<=>(const Transaction&, const Transaction&) = default;
-  static constexpr std::string_view name = "Transaction";
-  static constexpr auto fields = Fields{field("coordinator", &Transaction::coordinator),
-                                        field("number", &Transaction::number)};
+  BALLAST_DESCRIBE(Transaction, coordinator, number);
 };
 struct TxnBegun {
   Transaction txn;
   std::uint64_t participants = 0;
-  static constexpr std::string_view name = "txn_begun";
-  static constexpr auto fields =
-      Fields{field("txn", &TxnBegun::txn), field("participants", &TxnBegun::participants)};
+  BALLAST_DESCRIBE_AS("txn_begun", TxnBegun, txn, participants);
 };
 struct TxnPrepared {
   Transaction txn;
-  static constexpr std::string_view name = "txn_prepared";
-  static constexpr auto fields = Fields{field("txn", &TxnPrepared::txn)};
+  BALLAST_DESCRIBE_AS("txn_prepared", TxnPrepared, txn);
 };
 struct TxnDecided {
   Transaction txn;
   bool commit = false;
-  static constexpr std::string_view name = "txn_decided";
-  static constexpr auto fields =
-      Fields{field("txn", &TxnDecided::txn), field("commit", &TxnDecided::commit)};
+  BALLAST_DESCRIBE_AS("txn_decided", TxnDecided, txn, commit);
 };
 
 TEST_CASE("atomicity: decisions agree, and a commit needs every vote") {

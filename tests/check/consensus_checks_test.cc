@@ -1,7 +1,7 @@
 #include <doctest/doctest.h>
 
-#include "sim/protocol/tracking/digest_set.h"
-#include "sim/protocol/tracking/slot_table.h"
+#include "sim/protocol/checking/digest_set.h"
+#include "sim/protocol/checking/slot_table.h"
 #include "tests/support/claims.h"
 #include "tests/support/print.h"
 

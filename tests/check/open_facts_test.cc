@@ -19,20 +19,15 @@ struct Leased {
   NodeId from;
   LeaseId lease;
   bool shared = false;
-  static constexpr std::string_view name = "test_leased";
-  static constexpr auto fields =
-      Fields{field("from", &Leased::from), field("lease", &Leased::lease),
-             field("shared", &Leased::shared)};
+  BALLAST_DESCRIBE_AS("test_leased", Leased, from, lease, shared);
 };
 const RegisterFact<Leased> leased_fact({.summary = "The node holds a lease."});
 
 struct Unregistered {
-  static constexpr std::string_view name = "test_unregistered";
-  static constexpr auto fields = Fields{};
+  BALLAST_DESCRIBE_AS("test_unregistered", Unregistered);
 };
 struct SecondElected {
-  static constexpr std::string_view name = "elected";
-  static constexpr auto fields = Fields{};
+  BALLAST_DESCRIBE_AS("elected", SecondElected);
 };
 
 // Counts the leases, and finds the exclusive ones notable.

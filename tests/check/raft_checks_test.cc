@@ -3,7 +3,7 @@
 
 #include <doctest/doctest.h>
 
-#include "sim/protocol/tracking/committed_log.h"
+#include "sim/protocol/checking/committed_log.h"
 #include "tests/support/claims.h"
 #include "tests/support/print.h"
 

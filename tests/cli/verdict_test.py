@@ -206,8 +206,8 @@ class NoFalseAccusation(Case):
         self.sweep(RAFT, 20, (0, 2), " 0 violated", nodes=lossy)
         self.play(RAFT, 65, "does not serve", nodes=lossy, workload={"operations": {"add": 1}})
         self.play(RAFT, 65, "must name a group", nodes={"a": {"count": 2, "algorithm": "relay"}})
-        for algorithm in ("raft", "echo", "balancer"):
-            self.play(RAFT, 65, "a balancer needs endpoint", nodes=behind("balancer", algorithm))
+        for algorithm in ("raft", "echo"):
+            self.play(RAFT, 65, "does not understand", nodes=behind("balancer", algorithm))
 
     def test_a_sweep_demands_no_progress_that_the_scenario_rules_out(self):
         for config in ({"per_try_timeout": "30ms"}, {"autoscale": {}},

@@ -1,42 +1,48 @@
-// One SWIM member, embedded in a host that only records what it is asked to do.
-#include "algorithms/detection/swim/membership.h"
+// One SWIM member on a bench.
+#include "algorithms/detection/swim/swim.h"
+
 #include "tests/detection/fixture.h"
+#include "tests/support/bench.h"
 
 namespace ballast::detection::swim {
 namespace {
 
-// n1 in a group of five.
-struct Embedded final : Host {
-  explicit Embedded(const Config& config = {.gossip_nodes = 0}) : node(Membership::make(config)) {
-    node->start(n1, std::array{n1, n2, n3, n4, n5}, *this);
-  }
-  Time now() const override { return clock; }
-  std::uint64_t choose(std::uint64_t n) override { return n - 1; }
-  void send(NodeId to, Packet packet) override { sent.emplace_back(to, std::move(packet)); }
-  void set_timer(Timer timer, Duration after) override {
-    (timer == Timer::period ? period : deadline) = after;
-  }
+Config without_gossip() {
+  Config config;
+  config.gossip_nodes = 0;
+  return config;
+}
 
-  void receive(NodeId from, const Packet& packet) {
-    sent.clear();
-    node->on_packet(from, packet, *this);
+// n1 in a group of five. Keeps the packets of the last step, and the last length of each timer.
+struct Member {
+  explicit Member(const Config& config = without_gossip())
+      : bench(n1, {n1, n2, n3, n4, n5}, config) {
+    keep(bench.start());
   }
+  void receive(NodeId from, const Packet& packet) { keep(bench.receive(from, packet)); }
   void hear(const Update& update) { receive(n5, {.updates = {update}}); }
   void fire(Timer timer, Duration after) {
+    bench.set_clock(clock += after);
+    keep(bench.fire(timer));
+  }
+  void keep(const Bench<Swim>::Result& step) {
     sent.clear();
-    clock += after;
-    node->on_timer(timer, *this);
+    for (const auto& each : step.send) sent.emplace_back(each.to, std::get<Packet>(each.message));
+    if (step.timer_set(Timer::period)) period = step.timer(Timer::period)->min;
+    if (step.timer_set(Timer::deadline)) deadline = step.timer(Timer::deadline)->min;
   }
 
-  std::unique_ptr<Membership> node;
+  Bench<Swim> bench;
   std::vector<std::pair<NodeId, Packet>> sent;
   Time clock;
   Duration period, deadline;
 };
 
 TEST_CASE("swim: timeouts and retransmissions scale as in memberlist") {
-  const Config timer{
-      .probe_interval = 400_ms, .suspicion_mult = 5, .suspicion_max_timeout_mult = 15};
+  Config timer;
+  timer.probe_interval = 400_ms;
+  timer.suspicion_mult = 5;
+  timer.suspicion_max_timeout_mult = 15;
   CHECK(timer.suspicion_timeout(10, 0) == 30_s);
   CHECK(timer.suspicion_timeout(10, 1) == 16_s);
   CHECK(timer.suspicion_timeout(10, 2) / 1_ms == 7810);
@@ -52,62 +58,66 @@ TEST_CASE("swim: timeouts and retransmissions scale as in memberlist") {
 }
 
 TEST_CASE("swim: only independent accusers shorten a suspicion") {
-  Embedded host;
-  host.hear({n2, {1, Status::suspected}, n3});
-  host.hear({n2, {1, Status::suspected}, n3});
-  CHECK(host.deadline == 24_s);
-  host.hear({n2, {1, Status::suspected}, n4});
-  host.hear({n2, {1, Status::suspected}, n5});
-  CHECK(host.deadline == 4_s);
-  host.fire(Timer::deadline, 4_s);
-  CHECK(host.node->belief(n2).status == Status::failed);
+  Member member;
+  member.hear({n2, {1, Status::suspected}, n3});
+  member.hear({n2, {1, Status::suspected}, n3});
+  CHECK(member.deadline == 24_s);
+  member.hear({n2, {1, Status::suspected}, n4});
+  member.hear({n2, {1, Status::suspected}, n5});
+  CHECK(member.deadline == 4_s);
+  member.fire(Timer::deadline, 4_s);
+  CHECK(member.bench.node().belief(n2).status == Status::failed);
 }
 
 TEST_CASE("swim: an old alive does not revive a member that has failed again") {
   for (const Bug bug : {Bug{}, Bug{"failed_keeps_incarnation"}}) {
-    Embedded host({.bug = bug});
-    host.hear({n2, {1, Status::failed}});
-    host.hear({n2, {10, Status::failed}});
-    host.hear({n2, {2, Status::alive}});
-    CHECK((host.node->belief(n2).status == Status::failed) == (bug == Bug{}));
+    Config config;
+    config.bug = bug;
+    Member member(config);
+    member.hear({n2, {1, Status::failed}});
+    member.hear({n2, {10, Status::failed}});
+    member.hear({n2, {2, Status::alive}});
+    CHECK((member.bench.node().belief(n2).status == Status::failed) == (bug == Bug{}));
   }
 }
 
 TEST_CASE("swim: a refutation exceeds the accusation, and is sent a limited number of times") {
-  Embedded host;
-  host.hear({n1, {7, Status::failed}});
-  CHECK(host.sent.at(0).second.incarnation == 8);
+  Member member;
+  member.hear({n1, {7, Status::failed}});
+  CHECK(member.sent.at(0).second.incarnation == 8);
   for (const std::size_t updates : {1U, 1U, 1U, 0U}) {
-    host.receive(n2, {Kind::ping, 1});
-    CHECK(host.sent.at(0).second.updates.size() == updates);
+    member.receive(n2, {Kind::ping, 1});
+    CHECK(member.sent.at(0).second.updates.size() == updates);
   }
 }
 
 TEST_CASE("swim: each helper that does not even send a nack stretches the period") {
-  Embedded host;
-  host.fire(Timer::period, 1_s);
-  host.fire(Timer::deadline, 500_ms);
-  REQUIRE(host.sent.size() == 3);
-  const auto [helper, request] = host.sent.front();
-  host.receive(helper, {Kind::nack, request.sequence});
-  host.fire(Timer::period, 500_ms);
-  CHECK(host.period == 3_s);
-  host.receive(host.sent.front().first, {Kind::ack, host.sent.front().second.sequence});
-  host.fire(Timer::period, 3_s);
-  CHECK(host.period == 2_s);
+  Member member;
+  member.fire(Timer::period, 1_s);
+  member.fire(Timer::deadline, 500_ms);
+  REQUIRE(member.sent.size() == 3);
+  const auto [helper, request] = member.sent.front();
+  member.receive(helper, {Kind::nack, request.sequence});
+  member.fire(Timer::period, 500_ms);
+  CHECK(member.period == 3_s);
+  member.receive(member.sent.front().first, {Kind::ack, member.sent.front().second.sequence});
+  member.fire(Timer::period, 3_s);
+  CHECK(member.period == 2_s);
 }
 
 TEST_CASE("swim: a helper tells a suspect, sends a nack in time, and still relays a late ack") {
-  Embedded host({.gossip_nodes = 0, .retransmit_mult = 1});
-  host.receive(n3, {.kind = Kind::ping, .updates = {{n2, {1, Status::suspected}, n3}}});
-  host.receive(n3, {Kind::ping_req, 7, n2});
-  const Packet ping = host.sent.at(0).second;
+  Config config = without_gossip();
+  config.retransmit_mult = 1;
+  Member member(config);
+  member.receive(n3, {.kind = Kind::ping, .updates = {{n2, {1, Status::suspected}, n3}}});
+  member.receive(n3, {Kind::ping_req, 7, n2});
+  const Packet ping = member.sent.at(0).second;
   CHECK(ping.updates.size() == 1);
-  host.fire(Timer::deadline, 400_ms);
-  CHECK(host.sent.at(0).second.kind == Kind::nack);
-  host.receive(n2, {Kind::ack, ping.sequence});
-  CHECK(host.sent.at(0).second.kind == Kind::ack);
-  CHECK(host.sent.at(0).second.sequence == 7);
+  member.fire(Timer::deadline, 400_ms);
+  CHECK(member.sent.at(0).second.kind == Kind::nack);
+  member.receive(n2, {Kind::ack, ping.sequence});
+  CHECK(member.sent.at(0).second.kind == Kind::ack);
+  CHECK(member.sent.at(0).second.sequence == 7);
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 
 #include "tests/algorithms/fast_paxos_bench.h"
 #include "tests/support/claims.h"
+#include "tests/support/peers.h"
 
 namespace fast_paxos_test {
 
@@ -344,15 +345,15 @@ TEST_CASE("fast paxos 3.4.1: maximizing E yields E = F = ceil(N / 3) - 1") {
 TEST_CASE("fast paxos 3.4.1: (a) N > 2F and (b) N > 2E + F, or the options are refused") {
   Config config;
   config.fast_quorum = 4;
-  CHECK(config.misfit(5).empty());
+  CHECK(config.validate(with_members(5)).empty());
   config.fast_quorum = 3;
-  CHECK(config.misfit(5) ==
+  CHECK(config.validate(with_members(5)) ==
         "fast_quorum: two fast quorums of 3 and a third quorum need not share a member: "
         "these classic quorums require 4 of 5; \"unsafe_quorums\": true shows what then happens");
   config.unsafe_quorums = true;
-  CHECK(config.misfit(5).empty());
+  CHECK(config.validate(with_members(5)).empty());
   config.fast_quorum = 6;
-  CHECK(config.misfit(5) == "fast_quorum: needs 6 members; there are 5");
+  CHECK(config.validate(with_members(5)) == "fast_quorum: needs 6 members; there are 5");
 }
 
 TEST_CASE("fast paxos 3.4.2: any names the quorum to be used for uncoordinated recovery") {

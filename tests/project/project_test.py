@@ -22,7 +22,7 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 MINE = """
 #include "algorithms/balancing/hashing.h"
 #include "algorithms/balancing/policy.h"
-#include "sim/protocol/checker.h"
+#include "sim/protocol/checking/checker.h"
 #include "sim/protocol/register_fact.h"
 using namespace ballast;
 using namespace ballast::balancing;

@@ -1,5 +1,5 @@
 // Payload pools.
-#include "sim/protocol/payload.h"
+#include "sim/protocol/host/payload.h"
 
 #include <doctest/doctest.h>
 
@@ -14,17 +14,14 @@ namespace {
 struct Ask {
   std::uint64_t round = 0;
   NodeId node;
-  static constexpr std::string_view name = "Ask";
-  static constexpr auto fields = Fields{field("round", &Ask::round), field("node", &Ask::node)};
+  BALLAST_DESCRIBE(Ask, round, node);
 };
 struct Tell {
   std::vector<std::uint64_t> values;
-  static constexpr std::string_view name = "Tell";
-  static constexpr auto fields = Fields{field("values", &Tell::values)};
+  BALLAST_DESCRIBE(Tell, values);
 };
 struct Stop {
-  static constexpr std::string_view name = "Stop";
-  static constexpr auto fields = Fields{};
+  BALLAST_DESCRIBE(Stop);
 };
 using Message = std::variant<Ask, Tell, Stop>;
 
@@ -39,8 +36,7 @@ struct Fragile {
   ~Fragile() { --alive; }
 
   bool throws;
-  static constexpr std::string_view name = "Fragile";
-  static constexpr auto fields = Fields{field("throws", &Fragile::throws)};
+  BALLAST_DESCRIBE(Fragile, throws);
 };
 
 }  // namespace

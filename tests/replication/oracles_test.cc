@@ -126,9 +126,13 @@ TEST_CASE("oracle: message delays of a read") {
 
 TEST_CASE("oracle: k-staleness of partial quorums") {
   for (const std::uint32_t w : {1U, 2U}) {
+    StoreConfig config;
+    config.r = 1;
+    config.w = w;
+    config.ask_all = false;
     for (const int k : {1, 2, 3}) {
       expect_stale("R = 1, W = " + std::to_string(w) + ", misses the last " + std::to_string(k),
-                   std::pow((3 - w) / 3.0, k), {.r = 1, .w = w, .ask_all = false}, k);
+                   std::pow((3 - w) / 3.0, k), config, k);
     }
   }
   const double stale = figure(held("partial_quorums", {"duration=100s"}), "stale_reads");
@@ -137,7 +141,8 @@ TEST_CASE("oracle: k-staleness of partial quorums") {
 }
 
 TEST_CASE("oracle: probabilistically bounded staleness") {
-  const StoreConfig config{.r = 1, .w = 1};
+  StoreConfig config;
+  config.r = config.w = 1;
   expect_stale("PBS, SSD, at once", 0.026, config, 1);
   expect_stale("PBS, SSD, after 2 ms", 0.001, config, 1, false, 2);
   expect_stale("PBS, disk, at once", 0.564, config, 1, true);

@@ -9,33 +9,16 @@
 
 namespace ballast {
 
-class Separate {
+class Separate : public Algorithm {
  public:
-  struct Config {
-    static constexpr std::string_view name = "separate_registers";
-    static constexpr auto fields = Fields{};
-  };
-  struct Nothing {
-    static constexpr std::string_view name = "Nothing";
-    static constexpr auto fields = Fields{};
-  };
   struct State {
     std::int64_t held = 0;
     static constexpr auto fields = Fields{field("held", &State::held)};
   };
-  enum class Timer : std::uint8_t { unused };
-  friend constexpr auto enumerators(Timer) { return std::array<std::string_view, 1>{"unused"}; }
-  using Message = std::variant<Nothing>;
-  using Record = std::variant<Nothing>;
   static constexpr std::string_view name = "separate_registers";
   static constexpr std::string_view summary = "A mistake, for a test.";
   static constexpr std::array operations = {Operation::read, Operation::write};
 
-  explicit Separate(const Config&) {}
-  void on_recover(const Record&) {}
-  void on_start(Step<Separate>&) {}
-  void on_message(NodeId, const Message&, Step<Separate>&) {}
-  void on_timer(Timer, Step<Separate>&) {}
   void on_request(const Request& request, Step<Separate>& step) {
     if (request.command.operation == Operation::write) held_ = request.command.value;
     step.reply(request.id, {Outcome::ok, held_, {}});

@@ -14,21 +14,17 @@ namespace ballast::accounts_test {
 using namespace literals;
 
 // Starts a new term each second.
-class TermCounter {
+class TermCounter : public Algorithm {
  public:
-  struct Config {
+  struct Config : AlgorithmConfig {
     std::uint32_t liar = 0;       // the node that holds a higher term than it states
     std::uint64_t from_term = 0;  // and the term from which it does so
     bool durable = true;
-    static constexpr std::string_view name = "term_counter";
-    static constexpr auto fields =
-        Fields{field("liar", &Config::liar), field("from_term", &Config::from_term),
-               field("durable", &Config::durable)};
+    BALLAST_DESCRIBE_AS("term_counter", Config, liar, from_term, durable);
   };
   struct State {
     Term term;
-    static constexpr std::string_view name = "State";
-    static constexpr auto fields = Fields{field("term", &State::term)};
+    BALLAST_DESCRIBE(State, term);
   };
   enum class Timer : std::uint8_t { tick };
   friend constexpr auto enumerators(Timer) { return std::array<std::string_view, 1>{"tick"}; }
@@ -67,7 +63,7 @@ class TermCounter {
 
 namespace {
 
-const Register<TermCounter, Hook::account> term_counter;
+const Register<TermCounter> term_counter;
 
 // Runs three nodes, of which n2 is down from 1.5 s to 1.7 s. Returns the violation, if any.
 std::string violation_with(const std::string& config) {

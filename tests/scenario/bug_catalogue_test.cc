@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <set>
 
-#include "sim/protocol/checker.h"
+#include "sim/protocol/checking/checker.h"
 #include "sim/protocol/register.h"
 
 using namespace ballast;

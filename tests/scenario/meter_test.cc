@@ -1,5 +1,5 @@
 // Meters: what they see of a run, and how their figures reach sweeps and comparisons.
-#include "sim/protocol/meter.h"
+#include "sim/protocol/checking/meter.h"
 
 #include <doctest/doctest.h>
 

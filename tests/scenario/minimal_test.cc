@@ -14,34 +14,22 @@
 namespace ballast::minimal_test {
 
 // Breaks a rule when it starts. Its option `size` is required.
-class Sized {
+class Sized : public Algorithm {
  public:
-  struct Config {
+  struct Config : AlgorithmConfig {
     std::uint32_t size = 0;
     bool spare = false;
     static constexpr std::string_view name = "sized";
     static constexpr auto fields =
         Fields{field("size", &Config::size).needed(), field("spare", &Config::spare)};
   };
-  struct State {
-    static constexpr std::string_view name = "State";
-    static constexpr auto fields = Fields{};
-  };
-  enum class Timer : std::uint8_t { tick };
-  friend constexpr auto enumerators(Timer) { return std::array<std::string_view, 1>{"tick"}; }
-  using Message = std::variant<State>;
-  using Record = std::variant<State>;
   static constexpr std::string_view name = "sized";
   static constexpr std::string_view summary = "Has a required option, for a test.";
   static constexpr std::array operations = {Operation::work};
 
   explicit Sized(const Config& config) : size_(config.size) {}
-  void on_recover(const Record&) {}
   void on_start(Step<Sized>&) { ensure(size_ < 7, "the size is below seven"); }
-  void on_timer(Timer, Step<Sized>&) {}
-  void on_message(NodeId, const Message&, Step<Sized>&) {}
   void on_request(const Request&, Step<Sized>&) {}
-  State state() const { return {}; }
 
  private:
   std::uint32_t size_;

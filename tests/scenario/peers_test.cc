@@ -14,21 +14,14 @@
 namespace ballast::peers_test {
 namespace {
 
-struct Empty {
-  static constexpr std::string_view name = "Empty";
-  static constexpr auto fields = Fields{};
-};
-enum class NoTimer : std::uint8_t { none };
-constexpr auto enumerators(NoTimer) { return std::array<std::string_view, 1>{"none"}; }
-
 // Repeats each request to the group "store" in its own name, and passes the answer back.
-struct Proxy {
+struct Proxy : Algorithm {
   static constexpr std::string_view name = "proxy";
   static constexpr std::string_view summary = "Calls the store.";
   static constexpr std::array operations = {Operation::read};
-  struct Config : Empty {
+  struct Config : AlgorithmConfig {
     NodeId store;
-    std::string connect(const Peers& peers) {
+    std::string connect(const Peers& peers) override {
       CHECK(peers.own().name == "front");
       CHECK(peers.find("other") == nullptr);
       CHECK(peers.find("store")->serves(Operation::read));
@@ -36,17 +29,10 @@ struct Proxy {
       store = peers.find("store")->nodes.front();
       return {};
     }
+    BALLAST_DESCRIBE(Config, store);
   };
-  using Message = std::variant<Empty>;
-  using Record = std::variant<Empty>;
-  using Timer = NoTimer;
-  using State = Empty;
 
   explicit Proxy(const Config& config) : store(config.store) {}
-  void on_recover(const Record&) {}
-  void on_start(Step<Proxy>&) {}
-  void on_message(NodeId, const Message&, Step<Proxy>&) {}
-  void on_timer(Timer, Step<Proxy>&) {}
   void on_request(const Request& request, Step<Proxy>& step) {
     callers.push_back(request.id);
     step.call(store, {{step.self(), 0, callers.size()}, request.command});
@@ -55,7 +41,6 @@ struct Proxy {
     ensure(from == store, "the store answers");
     step.reply(callers.at(answer.request.sequence - 1), answer.response);
   }
-  State state() const { return {}; }
 
   NodeId store;
   std::vector<RequestId> callers;
@@ -63,7 +48,7 @@ struct Proxy {
 
 // The front is a relay, which does not connect, or else a Proxy.
 Scenario store_and_front(bool proxy) {
-  static const AlgorithmInfo info = Register<Proxy, Hook::connect>::info();
+  static const AlgorithmInfo info = Register<Proxy>::info();
   Scenario s = scenario_from(R"({ "name": "peers", "duration": "3s",
     "nodes": { "store": { "algorithm": "raft" },
                "front": { "algorithm": "relay", "members": ["store"] } },

@@ -30,21 +30,18 @@ constexpr auto enumerators(Manner) {
                                           "posing",      "hoarding"};
 }
 
-class Shop {
+class Shop : public Algorithm {
  public:
-  struct Config {
+  struct Config : AlgorithmConfig {
     Manner manner = Manner::honest;
-    static constexpr std::string_view name = "shop";
-    static constexpr auto fields = Fields{field("manner", &Config::manner)};
+    BALLAST_DESCRIBE_AS("shop", Config, manner);
   };
   struct Nothing {
-    static constexpr std::string_view name = "Nothing";
-    static constexpr auto fields = Fields{};
+    BALLAST_DESCRIBE(Nothing);
   };
   struct Page {
     std::uint64_t number = 0;
-    static constexpr std::string_view name = "Page";
-    static constexpr auto fields = Fields{field("number", &Page::number)};
+    BALLAST_DESCRIBE(Page, number);
   };
   enum class Timer : std::uint8_t { open };
   friend constexpr auto enumerators(Timer) { return std::array<std::string_view, 1>{"open"}; }
@@ -118,7 +115,9 @@ Scenario scenario(Manner manner, std::uint32_t nodes = 1) {
   group.name = "server";
   group.count = nodes;
   group.algorithm = &shop();
-  group.config = Shop::Config{manner};
+  Shop::Config config;
+  config.manner = manner;
+  group.config = config;
   group.members = {"server"};
   s.groups.push_back(std::move(group));
   Workload workload;

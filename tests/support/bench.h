@@ -190,11 +190,14 @@ class Bench {
   }
   Result crash_and_recover() { return crash_and_recover(journal_.size()); }
 
-  // Sets the node's local clock.
-  void set_clock(Time now) { now_ = now; }
+  // Sets the node's clock. The monotonic clock follows it forwards only.
+  void set_clock(Time now) {
+    if (now > now_) monotonic_ += now - now_;
+    now_ = now;
+  }
 
   const P& node() const { return *node_; }
-  typename P::State state() const { return node_->state(); }
+  StateOf<P> state() const { return node_->state(); }
   const std::vector<Record>& journal() const { return journal_; }
 
  private:
@@ -220,6 +223,7 @@ class Bench {
     Result& result = done.result;
     Effects effects;
     StepContext context{self_, members_, now_, &choices, &pools_, &effects};
+    context.monotonic = monotonic_;
     std::vector<Record> written;
     Step<P> step(context, message_type_, written);
     try {
@@ -282,6 +286,7 @@ class Bench {
   std::uint32_t message_type_;
   std::vector<Record> journal_;
   Time now_;
+  Time monotonic_;
 };
 
 }  // namespace ballast

@@ -5,72 +5,45 @@
 #include <string>
 #include <variant>
 
-#include "sim/protocol/checker.h"
-#include "sim/protocol/meter.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/meter.h"
 #include "sim/protocol/register.h"
 
 namespace ballast {
 namespace {
 
-struct Nothing {
-  static constexpr std::string_view name = "Nothing";
-  static constexpr auto fields = Fields{};
-};
-enum class NoTimer : std::uint8_t { none };
-constexpr auto enumerators(NoTimer) { return std::array<std::string_view, 1>{"none"}; }
-
 // The base of the broken algorithms, which never answer a client.
-template <class Self>
-struct Broken {
-  struct Config {
-    static constexpr std::string_view name = "broken";
-    static constexpr auto fields = Fields{};
-  };
+struct Broken : Algorithm {
   static constexpr std::array operations = {Operation::work};
-  using Message = std::variant<Nothing>;
-  using Record = std::variant<Nothing>;
-  using Timer = NoTimer;
-  using State = Nothing;
-
-  explicit Broken(const Config&) {}
-  void on_recover(const Record&) {}
-  void on_start(Step<Self>&) {}
-  void on_message(NodeId, const Message&, Step<Self>&) {}
-  void on_timer(Timer, Step<Self>&) {}
-  State state() const { return {}; }
 };
 
 // Looks up a key that is not there.
-struct Thrower : Broken<Thrower> {
+struct Thrower : Broken {
   static constexpr std::string_view name = "thrower";
   static constexpr std::string_view summary = "Throws an exception on the first request.";
-  using Broken::Broken;
   void on_request(const Request& request, Step<Thrower>& step) {
     step.reply(request.id, {Outcome::ok, sessions_.at(request.id.client), {}});
   }
   std::map<NodeId, std::int64_t> sessions_;
 };
 
-struct Looper : Broken<Looper> {
+struct Looper : Broken {
   static constexpr std::string_view name = "looper";
   static constexpr std::string_view summary = "Never returns from the first request.";
-  using Broken::Broken;
   void on_request(const Request&, Step<Looper>&) {
     for (volatile bool waiting = true; waiting;) continue;
   }
 };
 
-struct Voter : Broken<Voter> {
+struct Voter : Broken {
   static constexpr std::string_view name = "voter";
   static constexpr std::string_view summary = "Starts a term on each request.";
-  using Broken::Broken;
   void on_request(const Request&, Step<Voter>& step) { step.observe(TermStarted{{1}}); }
 };
 
-struct Accountant : Broken<Accountant> {
+struct Accountant : Broken {
   static constexpr std::string_view name = "accountant";
   static constexpr std::string_view summary = "Throws an exception in account().";
-  using Broken::Broken;
   void on_request(const Request&, Step<Accountant>&) {}
   Account account() const { throw std::out_of_range("no account"); }
 };
@@ -107,7 +80,7 @@ class ThrowingMeter final : public Meter {
 const RegisterMeter<ThrowingMeter> throwing_meter({"voter"}, {{"nothing", {}, "For a test."}});
 const RegisterCheck<ThrowingCheck> throwing_check({.name = "careless", .summary = "For a test."});
 const Register<Voter> voter;
-const Register<Accountant, Hook::account> accountant;
+const Register<Accountant> accountant;
 const Register<Thrower> thrower;
 const Register<Looper> looper;
 

@@ -185,7 +185,7 @@ class Cluster {
   bool armed(NodeId node, Timer timer) const {
     return at(node).armed[static_cast<std::size_t>(timer)];
   }
-  typename P::State state(NodeId node) const { return at(node).bench.state(); }
+  StateOf<P> state(NodeId node) const { return at(node).bench.state(); }
   // All records, flushed or not.
   const std::vector<typename P::Record>& journal(NodeId node) const {
     return at(node).bench.journal();

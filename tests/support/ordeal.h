@@ -94,7 +94,7 @@ class Ordeal {
   void ask(NodeId node) { take(node, at(node).bench.ask(request_(++requests_, random_))); }
 
   const std::vector<NodeId>& nodes() const { return group_.nodes; }
-  typename P::State state(NodeId node) const { return places_[node.value - 1].bench.state(); }
+  StateOf<P> state(NodeId node) const { return places_[node.value - 1].bench.state(); }
   const Violations& violations() const { return checks_.violations(); }
   // How many facts of one kind were heard, by their place in the variant.
   template <class F>

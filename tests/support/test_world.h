@@ -16,39 +16,33 @@
 #include <vector>
 
 #include "sim/kernel/world.h"
-#include "sim/protocol/hosted.h"
+#include "sim/protocol/host/hosted.h"
 
 namespace ballast {
 
 struct Note {
   std::uint64_t number = 0;
-  static constexpr std::string_view name = "Note";
-  static constexpr auto fields = Fields{field("number", &Note::number)};
+  BALLAST_DESCRIBE(Note, number);
 };
 struct Kept {
   std::uint64_t number = 0;
-  static constexpr std::string_view name = "Kept";
-  static constexpr auto fields = Fields{field("number", &Kept::number)};
+  BALLAST_DESCRIBE(Kept, number);
 };
-enum class Bell : std::uint8_t { first, second };
-constexpr auto enumerators(Bell) { return std::array<std::string_view, 2>{"first", "second"}; }
+BALLAST_ENUM(Bell, first, second);
 
 // An algorithm whose handlers come from the test. Missing handlers do nothing.
-class StubNode {
+class StubNode : public Algorithm {
  public:
-  struct Config {
+  struct Config : AlgorithmConfig {
     std::function<void(StubNode&, Step<StubNode>&)> start;
     std::function<void(StubNode&, NodeId from, std::uint64_t number, Step<StubNode>&)> note;
     std::function<void(StubNode&, Bell, Step<StubNode>&)> bell;
-    static constexpr std::string_view name = "stub";
-    static constexpr auto fields = Fields{};
+    BALLAST_DESCRIBE_AS("stub", Config);
   };
   struct State {
     std::uint64_t count = 0;
     std::vector<std::uint64_t> recovered;
-    static constexpr std::string_view name = "State";
-    static constexpr auto fields =
-        Fields{field("count", &State::count), field("recovered", &State::recovered)};
+    BALLAST_DESCRIBE(State, count, recovered);
   };
   using Message = std::variant<Note>;
   using Record = std::variant<Kept>;

@@ -3,8 +3,8 @@
 
 #include "algorithms/balancing/checks/ticket_table.h"
 #include "algorithms/balancing/facts.h"
-#include "sim/protocol/checker.h"
-#include "sim/protocol/tracking/per_node.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/per_node.h"
 
 namespace ballast {
 namespace {

@@ -11,8 +11,8 @@
 
 #include "algorithms/balancing/facts.h"
 #include "sim/base/wide.h"
-#include "sim/protocol/checker.h"
-#include "sim/protocol/tracking/per_node.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/per_node.h"
 
 namespace ballast {
 namespace {

@@ -37,21 +37,18 @@ std::string InferenceConfig::problem() const {
 }
 
 std::string InferenceConfig::connect(const Peers& peers) {
+  prompts = peers.prompts;
   if (decode_pool.empty()) return {};
   std::vector<std::string_view> names;
   for (const PeerGroup& group : peers.groups) {
-    if (&group == &peers.own() || group.gets_workload || !group.algorithm->use_prompts) continue;
+    if (&group == &peers.own() || group.gets_workload || group.traits().prompts == Prompts::refused)
+      continue;
     names.push_back(group.name);
     if (group.name == decode_pool) decode_nodes = group.nodes;
   }
   if (!decode_nodes.empty()) return {};
   return "decode_pool is " + in_quotes(decode_pool) + "; expected " +
          (names.empty() ? "a further group of balancers or inference servers" : one_of(names));
-}
-
-bool InferenceConfig::use_prompts(const SharedPrompts& given) {
-  prompts = given;
-  return prompts != nullptr;
 }
 
 void InferenceConfig::notes(const Peers&, Notes notes) const {

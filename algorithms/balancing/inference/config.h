@@ -2,9 +2,8 @@
 #pragma once
 
 #include "algorithms/balancing/endpoint.h"
+#include "sim/protocol/config.h"
 #include "sim/protocol/mutant.h"
-#include "sim/protocol/notes.h"
-#include "sim/protocol/peers.h"
 #include "sim/protocol/register.h"
 
 namespace ballast::balancing {
@@ -25,7 +24,7 @@ struct Hardware {
   std::uint32_t blocks = 0;
 };
 
-struct InferenceConfig {
+struct InferenceConfig : AlgorithmConfig {
   Preset preset = Preset::qwen_h100;
   std::optional<Duration> step;
   std::optional<Duration> prompt_token;
@@ -45,10 +44,10 @@ struct InferenceConfig {
   SharedPrompts prompts;
 
   Hardware hardware() const;
-  std::string problem() const;
-  std::string connect(const Peers& peers);
-  bool use_prompts(const SharedPrompts& given);
-  void notes(const Peers& peers, Notes notes) const;
+  std::string problem() const override;
+  std::string connect(const Peers& peers) override;
+  Traits traits() const override { return {.prompts = Prompts::required}; }
+  void notes(const Peers& peers, Notes notes) const override;
 
   static constexpr std::string_view name = "inference_server";
   static constexpr auto fields = Fields{

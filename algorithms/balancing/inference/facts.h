@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <string_view>
 
 #include "sim/protocol/fact.h"
 
@@ -11,8 +10,7 @@ namespace ballast::balancing {
 // The server has begun to run steps, or has become idle.
 struct BusySet {
   bool busy = false;
-  static constexpr std::string_view name = "busy_set";
-  static constexpr auto fields = Fields{field("busy", &BusySet::busy)};
+  BALLAST_DESCRIBE_AS("busy_set", BusySet, busy);
 };
 
 // The server has computed a prompt, and with it the first token.
@@ -20,17 +18,13 @@ struct Prefilled {
   RequestId request;
   std::uint32_t prompt = 0;  // tokens
   std::uint32_t cached = 0;  // those that were cached when the request was first scheduled
-  static constexpr std::string_view name = "prefilled";
-  static constexpr auto fields =
-      Fields{field("request", &Prefilled::request), field("prompt", &Prefilled::prompt),
-             field("cached", &Prefilled::cached)};
+  BALLAST_DESCRIBE_AS("prefilled", Prefilled, request, prompt, cached);
 };
 
 // The server has run out of blocks, and has put a running request back into its queue.
 struct Preempted {
   RequestId request;
-  static constexpr std::string_view name = "preempted";
-  static constexpr auto fields = Fields{field("request", &Preempted::request)};
+  BALLAST_DESCRIBE_AS("preempted", Preempted, request);
 };
 
 // The server has generated its last token for a request.
@@ -42,12 +36,8 @@ struct Generated {
   std::uint32_t reused = 0;  // tokens found in the cache, or transferred
   std::uint32_t computed = 0;
   std::uint32_t discarded = 0;  // by preemptions
-  static constexpr std::string_view name = "generated";
-  static constexpr auto fields =
-      Fields{field("request", &Generated::request),    field("prompt", &Generated::prompt),
-             field("wanted", &Generated::wanted),      field("generated", &Generated::generated),
-             field("reused", &Generated::reused),      field("computed", &Generated::computed),
-             field("discarded", &Generated::discarded)};
+  BALLAST_DESCRIBE_AS("generated", Generated, request, prompt, wanted, generated, reused, computed,
+                      discarded);
 };
 
 // The server has counted its blocks and tokens, request by request.
@@ -60,12 +50,8 @@ struct EngineAudited {
   std::uint32_t holds = 0;       // the same, as the requests count them
   std::uint64_t scheduled = 0;   // the tokens of all steps
   std::uint64_t credited = 0;    // the tokens computed for all requests
-  static constexpr std::string_view name = "engine_audited";
-  static constexpr auto fields = Fields{
-      field("capacity", &EngineAudited::capacity),     field("empty", &EngineAudited::empty),
-      field("cached", &EngineAudited::cached),         field("unshared", &EngineAudited::unshared),
-      field("references", &EngineAudited::references), field("holds", &EngineAudited::holds),
-      field("scheduled", &EngineAudited::scheduled),   field("credited", &EngineAudited::credited)};
+  BALLAST_DESCRIBE_AS("engine_audited", EngineAudited, capacity, empty, cached, unshared,
+                      references, holds, scheduled, credited);
 };
 
 }  // namespace ballast::balancing

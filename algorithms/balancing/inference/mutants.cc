@@ -32,14 +32,4 @@ const RegisterMutant<JumpTooFar> jump_too_far("jump_too_far");
 
 }  // namespace
 
-InferenceServer::~InferenceServer() = default;
-
-std::unique_ptr<InferenceServer> InferenceServer::make(const Config& config) {
-  return config.bug.make<InferenceServer>(config);
-}
-
-std::unique_ptr<InferenceServer> InferenceServer::clone() const {
-  return std::make_unique<InferenceServer>(*this);
-}
-
 }  // namespace ballast::balancing

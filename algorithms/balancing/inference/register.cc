@@ -6,8 +6,7 @@
 namespace ballast::balancing {
 namespace {
 
-const Register<InferenceServer, Hook::problem, Hook::connect, Hook::use_prompts, Hook::notes>
-    registered_inference_server;
+const Register<InferenceServer> registered_inference_server;
 
 const RegisterFact<BusySet> busy_set_fact(
     {.summary = "The server has begun to run steps, or has become idle."});

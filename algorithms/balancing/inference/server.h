@@ -18,16 +18,12 @@
 
 namespace ballast::balancing {
 
-enum class InferenceTimer : std::uint8_t { step, report };
-constexpr auto enumerators(InferenceTimer) {
-  return std::array<std::string_view, 2>{"step", "report"};
-}
+BALLAST_ENUM(InferenceTimer, step, report);
 
-class InferenceServer {
+class InferenceServer : public WithMutants<InferenceServer> {
  public:
   using Config = InferenceConfig;
   using Message = balancing::Message;
-  using Record = balancing::Record;
   using Timer = InferenceTimer;
   using State = EngineReport;
   // In this class a "step" is one pass of the model, so the handlers call their Step `io`.
@@ -39,11 +35,7 @@ class InferenceServer {
   static constexpr std::array operations{Operation::work};
 
   explicit InferenceServer(const Config& config);
-  virtual ~InferenceServer();
-  static std::unique_ptr<InferenceServer> make(const Config& config);
-  virtual std::unique_ptr<InferenceServer> clone() const;
 
-  void on_recover(const Record&) {}
   void on_start(Io& io);
   void on_message(NodeId from, const Message& message, Io& io);
   void on_request(const Request& request, Io& io);

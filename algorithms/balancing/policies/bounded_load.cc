@@ -9,8 +9,7 @@ namespace {
 // envoy    the owner on Envoy's ring, or else the first of a random order that the hash seeds
 //          (thread_aware_lb_impl.cc); the least loaded one if all are full
 // haproxy  the owner on HAProxy's ring, or else the next ones round the ring (lb_chash.c)
-enum class Dialect : std::uint8_t { envoy, haproxy };
-constexpr auto enumerators(Dialect) { return std::array<std::string_view, 2>{"envoy", "haproxy"}; }
+BALLAST_ENUM(Dialect, envoy, haproxy);
 
 struct Options {
   Dialect dialect = Dialect::envoy;

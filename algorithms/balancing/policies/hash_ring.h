@@ -2,7 +2,6 @@
 // or after its hash, round the ring.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <span>
 #include <string>
@@ -44,10 +43,7 @@ class HashRing {
   std::vector<RingPoint> points_;
 };
 
-enum class RingHash : std::uint8_t { xx_hash, murmur_hash_2 };
-constexpr auto enumerators(RingHash) {
-  return std::array<std::string_view, 2>{"xx_hash", "murmur_hash_2"};
-}
+BALLAST_ENUM(RingHash, xx_hash, murmur_hash_2);
 std::uint64_t ring_hash(RingHash function, std::string_view bytes);
 
 // Envoy's ring_hash_lb.cc: the lightest host has the fewest points that make the ring as large as

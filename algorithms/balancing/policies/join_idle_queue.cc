@@ -1,4 +1,3 @@
-#include <array>
 
 #include "algorithms/balancing/policy.h"
 #include "sim/base/ring.h"
@@ -6,8 +5,7 @@
 namespace ballast::balancing::join_idle_queue_policy {
 namespace {
 
-enum class Idle : std::uint8_t { own, reported };
-constexpr auto enumerators(Idle) { return std::array<std::string_view, 2>{"own", "reported"}; }
+BALLAST_ENUM(Idle, own, reported);
 
 struct Options {
   Idle idle = Idle::own;

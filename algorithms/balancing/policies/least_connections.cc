@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <array>
 
 #include "algorithms/balancing/policies/smooth_turns.h"
 
@@ -10,10 +9,7 @@ namespace {
 //          eweight is 16 times the weight and the division truncates; ties are broken at random
 // nginx    least_conn: the least active / weight; ties go by smooth weighted round robin
 // lvs      wlc: the least active * 256 / weight; ties go to the first
-enum class Dialect : std::uint8_t { nginx, haproxy, lvs };
-constexpr auto enumerators(Dialect) {
-  return std::array<std::string_view, 3>{"nginx", "haproxy", "lvs"};
-}
+BALLAST_ENUM(Dialect, nginx, haproxy, lvs);
 
 struct Options {
   Dialect dialect = Dialect::nginx;

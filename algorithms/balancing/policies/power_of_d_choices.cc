@@ -1,4 +1,3 @@
-#include <array>
 #include <vector>
 
 #include "algorithms/balancing/policies/sampling.h"
@@ -6,8 +5,7 @@
 namespace ballast::balancing::power_of_d_choices_policy {
 namespace {
 
-enum class Load : std::uint8_t { own, reported };
-constexpr auto enumerators(Load) { return std::array<std::string_view, 2>{"own", "reported"}; }
+BALLAST_ENUM(Load, own, reported);
 
 struct Options {
   std::uint32_t choices = 2;

@@ -13,10 +13,7 @@ namespace {
 //          on to the next one, after 20 of them to smooth turns
 // haproxy  consistent hashing with sdbm and avalanche; endpoints that are up; the nearer of the
 //          points before and after
-enum class Dialect : std::uint8_t { envoy, nginx, haproxy };
-constexpr auto enumerators(Dialect) {
-  return std::array<std::string_view, 3>{"envoy", "nginx", "haproxy"};
-}
+BALLAST_ENUM(Dialect, envoy, nginx, haproxy);
 
 constexpr std::uint64_t most_points = 8'388'608;  // as Envoy has it
 constexpr std::uint64_t nginx_points = 160;

@@ -6,15 +6,9 @@
 namespace ballast::balancing::sglang_cache_aware_policy {
 namespace {
 
-enum class OnMiss : std::uint8_t { shortest_queue, smallest_tree };
-constexpr auto enumerators(OnMiss) {
-  return std::array<std::string_view, 2>{"shortest_queue", "smallest_tree"};
-}
+BALLAST_ENUM(OnMiss, shortest_queue, smallest_tree);
 
-enum class OnImbalance : std::uint8_t { shortest_queue, longest_prefix };
-constexpr auto enumerators(OnImbalance) {
-  return std::array<std::string_view, 2>{"shortest_queue", "longest_prefix"};
-}
+BALLAST_ENUM(OnImbalance, shortest_queue, longest_prefix);
 
 struct Options {
   Ratio cache_threshold{3, 10};

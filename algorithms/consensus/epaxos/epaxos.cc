@@ -49,9 +49,6 @@ void epaxos::Config::vary(Stream& random, Duration round_trip) {
 // --- Start-up and dispatch ---------------------------------------------------------------------
 
 Epaxos::Epaxos(const Config& config) : config_(config), machine_(config.machine) {}
-Epaxos::~Epaxos() = default;
-
-std::unique_ptr<Epaxos> Epaxos::clone() const { return std::make_unique<Epaxos>(*this); }
 
 void Epaxos::on_recover(const Record& record) {
   const epaxos::Known& known = std::get<epaxos::Known>(record);

@@ -53,9 +53,9 @@
 #include "algorithms/consensus/epaxos/types.h"
 #include "algorithms/consensus/replica.h"
 #include "sim/base/random.h"
+#include "sim/protocol/config.h"
 #include "sim/protocol/goal.h"
 #include "sim/protocol/mutant.h"
-#include "sim/protocol/quorum.h"
 #include "sim/protocol/step.h"
 
 namespace ballast::epaxos {
@@ -64,10 +64,7 @@ namespace ballast::epaxos {
 //   optimized  n - e, where e = ceil((f + 1) / 2), or f if that is less: f + floor((f + 1) / 2) of
 //              2f + 1 (SOSP 4.3.3; RGS)
 //   simple     all but one: 2f of 2f + 1 (SOSP 4.3.1)
-enum class FastQuorum : std::uint8_t { optimized, simple };
-constexpr auto enumerators(FastQuorum) {
-  return std::array<std::string_view, 2>{"optimized", "simple"};
-}
+BALLAST_ENUM(FastQuorum, optimized, simple);
 
 // The number e of replicas, out of n, that a fast quorum may lack.
 constexpr std::size_t missing_from(FastQuorum kind, std::size_t n) {
@@ -115,23 +112,21 @@ inline constexpr std::array<GoalInfo, 16> goals{{
 
 using Bug = MutantOption<struct BugTag>;  // names a class of mutants.cc
 
-struct Config {
+struct Config : AlgorithmConfig {
   FastQuorum fast_quorum = FastQuorum::optimized;
   Duration resend_interval{50'000'000};
   DurationRange recovery_timeout{{200'000'000}, {400'000'000}};
   MachineKind machine = MachineKind::register_;
   Bug bug = {};
 
-  // Describes a conflict between these options; empty if there is none.
-  std::string problem() const;
+  std::string problem() const override;
 
-  bool serves(Operation operation) const { return ballast::serves(machine, operation); }
-  static std::string advice(Operation operation) { return machine_for(operation); }
+  Support support(Operation operation) const override { return support_by(machine, operation); }
 
   // Recovery of a stuck instance begins within two recovery timeouts.
-  Duration inactivity_timeout() const { return {2 * recovery_timeout.max.ns}; }
+  Traits traits() const override { return {.inactivity_timeout = recovery_timeout.max * 2}; }
 
-  void vary(Stream& random, Duration round_trip);
+  void vary(Stream& random, Duration round_trip) override;
 
   static constexpr std::string_view name = "epaxos";
   static constexpr auto fields = Fields{
@@ -151,14 +146,13 @@ struct Config {
       field("bug", &Config::bug, "The mutant to run; none for the correct algorithm.")};
 };
 
-enum class Timer : std::uint8_t { resend, recovery };
-constexpr auto enumerators(Timer) { return std::array<std::string_view, 2>{"resend", "recovery"}; }
+BALLAST_ENUM(Timer, resend, recovery);
 
 }  // namespace ballast::epaxos
 
 namespace ballast {
 
-class Epaxos {
+class Epaxos : public WithMutants<Epaxos> {
  public:
   static constexpr std::string_view name = "epaxos";
   static constexpr std::string_view summary =
@@ -174,9 +168,6 @@ class Epaxos {
   using State = epaxos::State;
 
   explicit Epaxos(const Config& config);
-  virtual ~Epaxos();
-  static std::unique_ptr<Epaxos> make(const Config& config);
-  virtual std::unique_ptr<Epaxos> clone() const;
 
   void on_recover(const Record& record);
   virtual void on_start(Step<Epaxos>& step);

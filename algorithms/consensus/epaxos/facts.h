@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <string_view>
 
 #include "sim/protocol/fact.h"
 
@@ -13,9 +12,7 @@ struct Instance {
   NodeId replica;
   std::uint64_t number = 0;
   friend constexpr auto operator<=>(const Instance&, const Instance&) = default;
-  static constexpr std::string_view name = "Instance";
-  static constexpr auto fields =
-      Fields{field("replica", &Instance::replica), field("number", &Instance::number)};
+  BALLAST_DESCRIBE(Instance, replica, number);
 };
 
 // "instance n2.3", the third instance of n2.
@@ -29,9 +26,7 @@ Sentence command_words(ValueDigest command, std::uint64_t attributes);
 struct BallotJoined {
   Instance instance;
   Ballot ballot;
-  static constexpr std::string_view name = "ballot_joined";
-  static constexpr auto fields =
-      Fields{field("instance", &BallotJoined::instance), field("ballot", &BallotJoined::ballot)};
+  BALLAST_DESCRIBE_AS("ballot_joined", BallotJoined, instance, ballot);
 };
 
 // The replica has accepted a command and its attributes for an instance. Both are digests; command
@@ -41,10 +36,7 @@ struct InstanceAccepted {
   Ballot ballot;
   ValueDigest value;
   std::uint64_t attributes = 0;
-  static constexpr std::string_view name = "instance_accepted";
-  static constexpr auto fields = Fields{
-      field("instance", &InstanceAccepted::instance), field("ballot", &InstanceAccepted::ballot),
-      field("value", &InstanceAccepted::value), field("attributes", &InstanceAccepted::attributes)};
+  BALLAST_DESCRIBE_AS("instance_accepted", InstanceAccepted, instance, ballot, value, attributes);
 };
 
 // The replica has learnt which command and attributes an instance holds. `ballot` is the ballot
@@ -54,11 +46,7 @@ struct InstanceCommitted {
   Ballot ballot;
   ValueDigest value;
   std::uint64_t attributes = 0;
-  static constexpr std::string_view name = "instance_committed";
-  static constexpr auto fields =
-      Fields{field("instance", &InstanceCommitted::instance),
-             field("ballot", &InstanceCommitted::ballot), field("value", &InstanceCommitted::value),
-             field("attributes", &InstanceCommitted::attributes)};
+  BALLAST_DESCRIBE_AS("instance_committed", InstanceCommitted, instance, ballot, value, attributes);
 };
 
 // The replica's state machine has executed the command of an instance. No-ops are not executed.
@@ -67,10 +55,7 @@ struct InstanceExecuted {
   ValueDigest value;
   std::uint64_t key = 0;
   bool reads = false;
-  static constexpr std::string_view name = "instance_executed";
-  static constexpr auto fields = Fields{
-      field("instance", &InstanceExecuted::instance), field("value", &InstanceExecuted::value),
-      field("key", &InstanceExecuted::key), field("reads", &InstanceExecuted::reads)};
+  BALLAST_DESCRIBE_AS("instance_executed", InstanceExecuted, instance, value, key, reads);
 };
 
 }  // namespace ballast

@@ -284,8 +284,4 @@ const RegisterMutant<ValidationSkipped> validation_skipped("validation_skipped")
 }  // namespace
 }  // namespace epaxos
 
-std::unique_ptr<Epaxos> Epaxos::make(const Config& config) {
-  return config.bug.make<Epaxos>(config);
-}
-
 }  // namespace ballast

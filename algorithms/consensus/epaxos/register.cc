@@ -6,9 +6,7 @@
 namespace ballast {
 namespace {
 
-const Register<Epaxos, Hook::problem, Hook::inactivity_timeout, Hook::vary, Hook::serves,
-               Hook::advice, Hook::goals>
-    registered_epaxos;
+const Register<Epaxos> registered_epaxos;
 
 }  // namespace
 }  // namespace ballast

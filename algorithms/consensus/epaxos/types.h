@@ -2,12 +2,10 @@
 #pragma once
 
 #include <algorithm>
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -26,9 +24,7 @@ struct Attributes {
   Deps deps;
   std::uint64_t seq = 0;
   friend auto operator<=>(const Attributes&, const Attributes&) = default;
-  static constexpr std::string_view name = "Attributes";
-  static constexpr auto fields =
-      Fields{field("deps", &Attributes::deps), field("seq", &Attributes::seq)};
+  BALLAST_DESCRIBE(Attributes, deps, seq);
 
   std::uint64_t on(std::size_t member) const { return member < deps.size() ? deps[member] : 0; }
   void merge(const Attributes& other) {
@@ -38,10 +34,7 @@ struct Attributes {
   }
 };
 
-enum class Status : std::uint8_t { unknown, pre_accepted, accepted, committed };
-constexpr auto enumerators(Status) {
-  return std::array<std::string_view, 4>{"unknown", "pre_accepted", "accepted", "committed"};
-}
+BALLAST_ENUM(Status, unknown, pre_accepted, accepted, committed);
 
 // A replica's record of one instance. Ballot 0 belongs to the owner of the instance, the command
 // leader. Higher ballots belong to replicas that recover it.
@@ -55,12 +48,7 @@ struct Entry {
   Attributes attributes;           // as pre-accepted, accepted or committed
   std::uint64_t support = 0;       // from the last Validate
   friend auto operator<=>(const Entry&, const Entry&) = default;
-  static constexpr std::string_view name = "Entry";
-  static constexpr auto fields =
-      Fields{field("ballot", &Entry::ballot),         field("voted", &Entry::voted),
-             field("status", &Entry::status),         field("request", &Entry::request),
-             field("no_op", &Entry::no_op),           field("initial", &Entry::initial),
-             field("attributes", &Entry::attributes), field("support", &Entry::support)};
+  BALLAST_DESCRIBE(Entry, ballot, voted, status, request, no_op, initial, attributes, support);
 
   // Whether this replica may have been part of a fast quorum.
   bool is_as_proposed() const {
@@ -76,10 +64,7 @@ struct PreAccept {  // to all: add the interfering commands that you know to the
   Request request;
   Attributes initial;
   friend auto operator<=>(const PreAccept&, const PreAccept&) = default;
-  static constexpr std::string_view name = "PreAccept";
-  static constexpr auto fields =
-      Fields{field("instance", &PreAccept::instance), field("ballot", &PreAccept::ballot),
-             field("request", &PreAccept::request), field("initial", &PreAccept::initial)};
+  BALLAST_DESCRIBE(PreAccept, instance, ballot, request, initial);
 };
 
 struct PreAcceptOk {  // the attributes, extended by the sender
@@ -87,10 +72,7 @@ struct PreAcceptOk {  // the attributes, extended by the sender
   Ballot ballot;
   Attributes attributes;
   friend auto operator<=>(const PreAcceptOk&, const PreAcceptOk&) = default;
-  static constexpr std::string_view name = "PreAcceptOk";
-  static constexpr auto fields =
-      Fields{field("instance", &PreAcceptOk::instance), field("ballot", &PreAcceptOk::ballot),
-             field("attributes", &PreAcceptOk::attributes)};
+  BALLAST_DESCRIBE(PreAcceptOk, instance, ballot, attributes);
 };
 
 struct Accept {  // to all: accept this command with these attributes
@@ -100,20 +82,14 @@ struct Accept {  // to all: accept this command with these attributes
   Attributes attributes;
   Attributes initial;  // as first proposed; needed to validate other commands
   friend auto operator<=>(const Accept&, const Accept&) = default;
-  static constexpr std::string_view name = "Accept";
-  static constexpr auto fields =
-      Fields{field("instance", &Accept::instance), field("ballot", &Accept::ballot),
-             field("request", &Accept::request), field("attributes", &Accept::attributes),
-             field("initial", &Accept::initial)};
+  BALLAST_DESCRIBE(Accept, instance, ballot, request, attributes, initial);
 };
 
 struct AcceptOk {
   Instance instance;
   Ballot ballot;
   friend auto operator<=>(const AcceptOk&, const AcceptOk&) = default;
-  static constexpr std::string_view name = "AcceptOk";
-  static constexpr auto fields =
-      Fields{field("instance", &AcceptOk::instance), field("ballot", &AcceptOk::ballot)};
+  BALLAST_DESCRIBE(AcceptOk, instance, ballot);
 };
 
 struct Commit {  // the value of the instance, decided in this ballot
@@ -122,35 +98,27 @@ struct Commit {  // the value of the instance, decided in this ballot
   std::optional<Request> request;  // none: a no-op
   Attributes attributes;
   friend auto operator<=>(const Commit&, const Commit&) = default;
-  static constexpr std::string_view name = "Commit";
-  static constexpr auto fields =
-      Fields{field("instance", &Commit::instance), field("ballot", &Commit::ballot),
-             field("request", &Commit::request), field("attributes", &Commit::attributes)};
+  BALLAST_DESCRIBE(Commit, instance, ballot, request, attributes);
 };
 
 struct Ask {  // to all: commands wait for this instance here; have you committed it?
   Instance instance;
   friend auto operator<=>(const Ask&, const Ask&) = default;
-  static constexpr std::string_view name = "Ask";
-  static constexpr auto fields = Fields{field("instance", &Ask::instance)};
+  BALLAST_DESCRIBE(Ask, instance);
 };
 
 struct Nack {  // refused: I have joined a higher ballot of this instance
   Instance instance;
   Ballot ballot;  // the higher ballot
   friend auto operator<=>(const Nack&, const Nack&) = default;
-  static constexpr std::string_view name = "Nack";
-  static constexpr auto fields =
-      Fields{field("instance", &Nack::instance), field("ballot", &Nack::ballot)};
+  BALLAST_DESCRIBE(Nack, instance, ballot);
 };
 
 struct Prepare {  // to all: I recover this instance; what do you know of it?
   Instance instance;
   Ballot ballot;
   friend auto operator<=>(const Prepare&, const Prepare&) = default;
-  static constexpr std::string_view name = "Prepare";
-  static constexpr auto fields =
-      Fields{field("instance", &Prepare::instance), field("ballot", &Prepare::ballot)};
+  BALLAST_DESCRIBE(Prepare, instance, ballot);
 };
 
 struct PrepareOk {
@@ -158,10 +126,7 @@ struct PrepareOk {
   Ballot ballot;
   Entry entry;  // before the sender joined this ballot
   friend auto operator<=>(const PrepareOk&, const PrepareOk&) = default;
-  static constexpr std::string_view name = "PrepareOk";
-  static constexpr auto fields =
-      Fields{field("instance", &PrepareOk::instance), field("ballot", &PrepareOk::ballot),
-             field("entry", &PrepareOk::entry)};
+  BALLAST_DESCRIBE(PrepareOk, instance, ballot, entry);
 };
 
 struct Validate {  // to the recovery quorum: which commands conflict with these attributes?
@@ -171,11 +136,7 @@ struct Validate {  // to the recovery quorum: which commands conflict with these
   Attributes initial;
   std::uint64_t support = 0;  // how many of the quorum had pre-accepted them unchanged
   friend auto operator<=>(const Validate&, const Validate&) = default;
-  static constexpr std::string_view name = "Validate";
-  static constexpr auto fields =
-      Fields{field("instance", &Validate::instance), field("ballot", &Validate::ballot),
-             field("request", &Validate::request), field("initial", &Validate::initial),
-             field("support", &Validate::support)};
+  BALLAST_DESCRIBE(Validate, instance, ballot, request, initial, support);
 };
 
 // A command that interferes with the one being validated, while neither depends on the other.
@@ -184,10 +145,7 @@ struct Conflict {
   bool committed = false;
   std::uint64_t support = 0;  // if it is being recovered, too
   friend auto operator<=>(const Conflict&, const Conflict&) = default;
-  static constexpr std::string_view name = "Conflict";
-  static constexpr auto fields =
-      Fields{field("instance", &Conflict::instance), field("committed", &Conflict::committed),
-             field("support", &Conflict::support)};
+  BALLAST_DESCRIBE(Conflict, instance, committed, support);
 };
 
 struct ValidateOk {
@@ -195,10 +153,7 @@ struct ValidateOk {
   Ballot ballot;
   std::vector<Conflict> conflicts;
   friend auto operator<=>(const ValidateOk&, const ValidateOk&) = default;
-  static constexpr std::string_view name = "ValidateOk";
-  static constexpr auto fields =
-      Fields{field("instance", &ValidateOk::instance), field("ballot", &ValidateOk::ballot),
-             field("conflicts", &ValidateOk::conflicts)};
+  BALLAST_DESCRIBE(ValidateOk, instance, ballot, conflicts);
 };
 
 using Message = std::variant<PreAccept, PreAcceptOk, Accept, AcceptOk, Commit, Ask, Nack, Prepare,
@@ -210,9 +165,7 @@ struct Known {  // the new entry of an instance
   Instance instance;
   Entry entry;
   friend auto operator<=>(const Known&, const Known&) = default;
-  static constexpr std::string_view name = "Known";
-  static constexpr auto fields =
-      Fields{field("instance", &Known::instance), field("entry", &Known::entry)};
+  BALLAST_DESCRIBE(Known, instance, entry);
 };
 
 using Record = std::variant<Known>;
@@ -266,14 +219,7 @@ struct State {
   std::uint64_t preparing = 0;
   std::uint64_t blocked = 0;  // instances that block the execution of others
   friend constexpr auto operator<=>(const State&, const State&) = default;
-  static constexpr std::string_view name = "State";
-  static constexpr auto fields = Fields{field("own", &State::own),
-                                        field("known", &State::known),
-                                        field("committed", &State::committed),
-                                        field("executed", &State::executed),
-                                        field("leading", &State::leading),
-                                        field("preparing", &State::preparing),
-                                        field("blocked", &State::blocked)};
+  BALLAST_DESCRIBE(State, own, known, committed, executed, leading, preparing, blocked);
 };
 
 }  // namespace ballast::epaxos

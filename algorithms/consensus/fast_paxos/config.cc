@@ -20,7 +20,9 @@ std::uint32_t Config::fast_quorum_of(std::size_t members) const {
   return static_cast<std::uint32_t>(least_fast_quorum(quorums, members));
 }
 
-std::string Config::misfit(std::size_t members) const {
+std::string Config::validate(const Peers& peers) const {
+  const std::size_t members = peers.members().size();
+  if (std::string why = quorum_problem(quorums, members, unsafe_quorums); !why.empty()) return why;
   if (fast_quorum > members) {
     return "fast_quorum: needs " + std::to_string(fast_quorum) + " members; there are " +
            std::to_string(members);
@@ -33,7 +35,9 @@ std::string Config::misfit(std::size_t members) const {
          "; \"unsafe_quorums\": true shows what then happens";
 }
 
-Duration Config::inactivity_timeout() const { return std::max(inquire.max, take_over.max); }
+Traits Config::traits() const {
+  return {.inactivity_timeout = std::max(inquire.max, take_over.max), .quorums = quorums};
+}
 
 bool Config::can_reach(std::size_t goal) const {
   const auto reached = static_cast<Goal>(goal);

@@ -1,32 +1,26 @@
 // The options of Fast Paxos.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <string>
 #include <string_view>
 
 #include "sim/base/random.h"
 #include "sim/base/time.h"
+#include "sim/protocol/config.h"
 #include "sim/protocol/fact_ids.h"
 #include "sim/protocol/mutant.h"
-#include "sim/protocol/notes.h"
-#include "sim/protocol/peers.h"
-#include "sim/protocol/quorum.h"
 
 namespace ballast::fast_paxos {
 
-enum class Recovery : std::uint8_t { coordinated, uncoordinated, new_round };
-constexpr auto enumerators(Recovery) {
-  return std::array<std::string_view, 3>{"coordinated", "uncoordinated", "new_round"};
-}
+BALLAST_ENUM(Recovery, coordinated, uncoordinated, new_round);
 
 // The smallest size of fast quorums that meets the Quorum Requirement with these classic quorums.
 std::size_t least_fast_quorum(const QuorumSystem& classic, std::size_t members);
 
 using Bug = MutantOption<struct BugTag>;  // names a class of mutants.cc
 
-struct Config {
+struct Config : AlgorithmConfig {
   Recovery recovery = Recovery::coordinated;
   std::uint64_t fast_turns = 1;
   QuorumSystem quorums;
@@ -39,20 +33,16 @@ struct Config {
   DurationRange inquire = {{300'000'000}, {500'000'000}};
   Bug bug = {};
 
-  // The longest time for which a node without the decision stays silent.
-  Duration inactivity_timeout() const;
-  // Explains why these options do not suit a group of this size; empty if they do.
-  std::string misfit(std::size_t members) const;
-  // Whether a coverage goal is reachable with these options.
-  bool can_reach(std::size_t goal) const;
-  // Draws other options for one run of a sweep.
-  void vary(Stream& random, Duration round_trip);
+  Traits traits() const override;
+  std::string validate(const Peers& peers) const override;
+  bool can_reach(std::size_t goal) const override;
+  void vary(Stream& random, Duration round_trip) override;
 
   // The number of rounds in a turn. Uncoordinated recovery needs a second fast round.
   std::uint64_t turn() const { return recovery == Recovery::uncoordinated ? 3 : 2; }
   bool is_fast(const Ballot& ballot) const { return ballot.round % turn() != 0; }
   std::uint32_t fast_quorum_of(std::size_t members) const;
-  void notes(const Peers&, Notes notes) const {
+  void notes(const Peers&, Notes notes) const override {
     if (quorums == QuorumSystem{} && fast_quorum == 0)
       notes.unused({"unsafe_quorums"}, "the default quorums always intersect");
     if (fast_turns == 0) notes.unused({"fast_quorum"}, "fast_turns is 0, so no round is fast");

@@ -5,8 +5,6 @@
 
 namespace ballast::fast_paxos {
 
-std::unique_ptr<FastPaxos> FastPaxos::clone() const { return std::make_unique<FastPaxos>(*this); }
-
 State FastPaxos::state() const { return {proposer_, coordinator_, acceptor_, learner_}; }
 
 // --- Rounds and quorums -------------------------------------------------------------------------

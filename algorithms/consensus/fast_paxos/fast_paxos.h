@@ -62,7 +62,7 @@ constexpr auto enumerators(Timer) {
   return std::array<std::string_view, 4>{"retransmit", "back_off", "take_over", "inquire"};
 }
 
-class FastPaxos {
+class FastPaxos : public WithMutants<FastPaxos> {
  public:
   static constexpr std::string_view name = "fast_paxos";
   static constexpr std::string_view summary =
@@ -76,10 +76,6 @@ class FastPaxos {
   using State = fast_paxos::State;
 
   explicit FastPaxos(const Config& config) : config_(config) {}
-  virtual ~FastPaxos() = default;
-  // The host creates and copies nodes through these two functions.
-  static std::unique_ptr<FastPaxos> make(const Config& config);
-  virtual std::unique_ptr<FastPaxos> clone() const;
 
   void on_recover(const Record& record);
   void on_start(Step<FastPaxos>& step);

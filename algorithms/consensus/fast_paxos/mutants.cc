@@ -218,8 +218,4 @@ const RegisterMutant<paxos::NotPersisted<FastPaxos, Vote>> vote_not_persisted("v
 
 }  // namespace
 
-std::unique_ptr<FastPaxos> FastPaxos::make(const Config& config) {
-  return config.bug.make<FastPaxos>(config);
-}
-
 }  // namespace ballast::fast_paxos

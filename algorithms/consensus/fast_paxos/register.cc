@@ -6,9 +6,7 @@
 namespace ballast {
 namespace {
 
-const Register<FastPaxos, Hook::inactivity_timeout, Hook::vary, Hook::quorums, Hook::unsafe_quorums,
-               Hook::misfit, Hook::goals, Hook::can_reach, Hook::account, Hook::notes>
-    registered_fast_paxos;
+const Register<FastPaxos> registered_fast_paxos;
 
 }  // namespace
 }  // namespace ballast

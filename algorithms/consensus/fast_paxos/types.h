@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <optional>
 #include <span>
-#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -60,8 +59,7 @@ inline Ballot successor(const Ballot& fast) { return {fast.round + 1, fast.propo
 struct Propose {
   std::int64_t value = 0;
   friend constexpr auto operator<=>(const Propose&, const Propose&) = default;
-  static constexpr std::string_view name = "Propose";
-  static constexpr auto fields = Fields{field("value", &Propose::value)};
+  BALLAST_DESCRIBE(Propose, value);
 };
 
 // Phase 2a "any", to acceptors: asks each to accept the first proposal that it receives.
@@ -69,9 +67,7 @@ struct AcceptAny {
   Ballot ballot;
   std::vector<NodeId> recovery;  // the quorum to use for uncoordinated recovery (3.4.2)
   friend auto operator<=>(const AcceptAny&, const AcceptAny&) = default;
-  static constexpr std::string_view name = "AcceptAny";
-  static constexpr auto fields =
-      Fields{field("ballot", &AcceptAny::ballot), field("recovery", &AcceptAny::recovery)};
+  BALLAST_DESCRIBE(AcceptAny, ballot, recovery);
 };
 
 using Message = std::variant<Propose, Prepare, Promise, Accept, AcceptAny, Accepted, Refused,
@@ -83,25 +79,20 @@ using Record = std::variant<RoundUsed, PromiseGiven, Vote>;
 struct Proposer {
   std::optional<std::int64_t> own;  // the value that this node proposes
   std::vector<RequestId> clients;   // requests that wait for the decision, one per session
-  static constexpr std::string_view name = "Proposer";
-  static constexpr auto fields =
-      Fields{field("own", &Proposer::own), field("clients", &Proposer::clients)};
+  BALLAST_DESCRIBE(Proposer, own, clients);
 };
 
 // The coordinator has finished phase 1 of a classic round, and waits for a proposal.
 struct Waiting {
   Ballot ballot;
-  static constexpr std::string_view name = "Waiting";
-  static constexpr auto fields = Fields{field("ballot", &Waiting::ballot)};
+  BALLAST_DESCRIBE(Waiting, ballot);
 };
 
 // The coordinator has sent "any" in this fast round.
 struct Open {
   Ballot ballot;
   std::vector<NodeId> recovery = {};  // as in AcceptAny
-  static constexpr std::string_view name = "Open";
-  static constexpr auto fields =
-      Fields{field("ballot", &Open::ballot), field("recovery", &Open::recovery)};
+  BALLAST_DESCRIBE(Open, ballot, recovery);
 };
 
 struct Coordinator {
@@ -109,10 +100,7 @@ struct Coordinator {
   std::uint32_t refusals = 0;  // how many rounds were refused
   std::uint32_t repeats = 0;   // timeouts in this fast round while votes were expected
   std::variant<Idle, Preparing, Waiting, Open, Asking, BackingOff> phase;
-  static constexpr std::string_view name = "Coordinator";
-  static constexpr auto fields =
-      Fields{field("round", &Coordinator::round), field("refusals", &Coordinator::refusals),
-             field("repeats", &Coordinator::repeats), field("phase", &Coordinator::phase)};
+  BALLAST_DESCRIBE(Coordinator, round, refusals, repeats, phase);
 };
 
 struct Acceptor {
@@ -121,11 +109,7 @@ struct Acceptor {
   Ballot open;                        // the round of the last AcceptAny
   std::vector<NodeId> recovery;       // the recovery quorum of that message
   std::optional<std::int64_t> heard;  // the first proposal received
-  static constexpr std::string_view name = "Acceptor";
-  static constexpr auto fields =
-      Fields{field("promised", &Acceptor::promised), field("vote", &Acceptor::vote),
-             field("open", &Acceptor::open), field("recovery", &Acceptor::recovery),
-             field("heard", &Acceptor::heard)};
+  BALLAST_DESCRIBE(Acceptor, promised, vote, open, recovery, heard);
 };
 
 struct State {
@@ -133,10 +117,7 @@ struct State {
   Coordinator coordinator;
   Acceptor acceptor;
   Learner learner;
-  static constexpr std::string_view name = "State";
-  static constexpr auto fields =
-      Fields{field("proposer", &State::proposer), field("coordinator", &State::coordinator),
-             field("acceptor", &State::acceptor), field("learner", &State::learner)};
+  BALLAST_DESCRIBE(State, proposer, coordinator, acceptor, learner);
 };
 
 }  // namespace ballast::fast_paxos

@@ -26,11 +26,9 @@ bool Config::can_reach(std::size_t goal) const {
   return voters > 0 || goal < static_cast<std::size_t>(Goal::configuration_changed);
 }
 
-bool Config::serves(Operation operation) const {
-  return operation == Operation::administer || ballast::serves(machine, operation);
+Support Config::support(Operation operation) const {
+  return operation == Operation::administer ? Support{} : support_by(machine, operation);
 }
-
-std::string Config::advice(Operation operation) { return machine_for(operation); }
 
 void Config::vary(Stream& random, Duration round_trip) {
   vary_timing(heartbeat, {5'000'000}, election_timeout, random, round_trip);

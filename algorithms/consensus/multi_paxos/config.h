@@ -9,16 +9,14 @@
 #include "algorithms/consensus/multi_paxos/types.h"
 #include "sim/base/random.h"
 #include "sim/base/time.h"
+#include "sim/protocol/config.h"
 #include "sim/protocol/mutant.h"
-#include "sim/protocol/notes.h"
-#include "sim/protocol/peers.h"
-#include "sim/protocol/quorum.h"
 
 namespace ballast::multi_paxos {
 
 using Bug = MutantOption<struct BugTag>;  // names a class of mutants.cc
 
-struct Config {
+struct Config : AlgorithmConfig {
   DurationRange election_timeout{{150'000'000}, {300'000'000}};
   Duration heartbeat{50'000'000};
   std::uint64_t window = 100;
@@ -31,18 +29,19 @@ struct Config {
   MachineKind machine = MachineKind::register_;
   Bug bug = {};
 
-  // Explains why these options contradict each other; empty if they do not.
-  std::string problem() const;
-  // Whether a coverage goal is reachable with these options.
-  bool can_reach(std::size_t goal) const;
-  bool serves(Operation operation) const;
-  // Tells the user which state machine serves an operation.
-  static std::string advice(Operation operation);
-  // A replica that hears from no leader for this long starts an election.
-  Duration inactivity_timeout() const { return election_timeout.max; }
-  // Draws other options for one run of a sweep.
-  void vary(Stream& random, Duration round_trip);
-  void notes(const Peers&, Notes notes) const {
+  std::string problem() const override;
+  bool can_reach(std::size_t goal) const override;
+  Support support(Operation operation) const override;
+  Traits traits() const override {
+    return {.inactivity_timeout = election_timeout.max,
+            .election_timeout = election_timeout,
+            .quorums = quorums};
+  }
+  std::string validate(const Peers& peers) const override {
+    return quorum_problem(quorums, peers.members().size(), unsafe_quorums);
+  }
+  void vary(Stream& random, Duration round_trip) override;
+  void notes(const Peers&, Notes notes) const override {
     if (quorums == QuorumSystem{}) notes.unused({"unsafe_quorums"}, "majorities always intersect");
     if (!lease) notes.unused({"drift_ppm"}, "lease is null, and only a lease relies on clocks");
   }

@@ -10,10 +10,6 @@ namespace ballast::multi_paxos {
 
 MultiPaxos::MultiPaxos(const Config& config) : config_(config), machine_(config.machine) {}
 
-std::unique_ptr<MultiPaxos> MultiPaxos::clone() const {
-  return std::make_unique<MultiPaxos>(*this);
-}
-
 State MultiPaxos::state() const {
   State shown{static_cast<Role>(role_.index()),
               promised_,

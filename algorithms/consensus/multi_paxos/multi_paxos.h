@@ -47,12 +47,9 @@
 
 namespace ballast::multi_paxos {
 
-enum class Timer : std::uint8_t { election, heartbeat };
-constexpr auto enumerators(Timer) {
-  return std::array<std::string_view, 2>{"election", "heartbeat"};
-}
+BALLAST_ENUM(Timer, election, heartbeat);
 
-class MultiPaxos {
+class MultiPaxos : public WithMutants<MultiPaxos> {
  public:
   static constexpr std::string_view name = "multi_paxos";
   static constexpr std::string_view summary =
@@ -70,10 +67,6 @@ class MultiPaxos {
   using State = multi_paxos::State;
 
   explicit MultiPaxos(const Config& config);
-  virtual ~MultiPaxos() = default;
-  // The host creates and copies nodes through these two functions.
-  static std::unique_ptr<MultiPaxos> make(const Config& config);
-  virtual std::unique_ptr<MultiPaxos> clone() const;
 
   void on_recover(const Record& record);
   void on_start(Step<MultiPaxos>& step);

@@ -250,8 +250,4 @@ const RegisterMutant<EverybodyCounts> everybody_counts("everybody_counts");
 
 }  // namespace
 
-std::unique_ptr<MultiPaxos> MultiPaxos::make(const Config& config) {
-  return config.bug.make<MultiPaxos>(config);
-}
-
 }  // namespace ballast::multi_paxos

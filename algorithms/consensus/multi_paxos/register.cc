@@ -7,10 +7,7 @@
 namespace ballast {
 namespace {
 
-const Register<MultiPaxos, Hook::problem, Hook::inactivity_timeout, Hook::vary, Hook::serves,
-               Hook::advice, Hook::quorums, Hook::unsafe_quorums, Hook::goals, Hook::can_reach,
-               Hook::account, Hook::notes>
-    registered_multi_paxos;
+const Register<MultiPaxos> registered_multi_paxos;
 
 }  // namespace
 }  // namespace ballast

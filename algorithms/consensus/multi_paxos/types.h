@@ -1,11 +1,9 @@
 // Messages, records and roles of Multi-Paxos.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -19,8 +17,7 @@ namespace ballast::multi_paxos {
 struct SlotValue {
   std::optional<Request> request;
   friend constexpr auto operator<=>(const SlotValue&, const SlotValue&) = default;
-  static constexpr std::string_view name = "Value";
-  static constexpr auto fields = Fields{field("request", &SlotValue::request)};
+  BALLAST_DESCRIBE_AS("Value", SlotValue, request);
 };
 
 // The digest that identifies a value in facts. All no-ops have the same digest.
@@ -34,9 +31,7 @@ struct Vote {
   Ballot ballot;
   SlotValue value;
   friend constexpr auto operator<=>(const Vote&, const Vote&) = default;
-  static constexpr std::string_view name = "Vote";
-  static constexpr auto fields = Fields{field("slot", &Vote::slot), field("ballot", &Vote::ballot),
-                                        field("value", &Vote::value)};
+  BALLAST_DESCRIBE(Vote, slot, ballot, value);
 };
 
 // A node's knowledge of one slot after its checkpoint.
@@ -51,9 +46,7 @@ struct Configuration {
   Slot from;
   std::uint64_t voters = 0;
   friend constexpr auto operator<=>(const Configuration&, const Configuration&) = default;
-  static constexpr std::string_view name = "Configuration";
-  static constexpr auto fields =
-      Fields{field("from", &Configuration::from), field("voters", &Configuration::voters)};
+  BALLAST_DESCRIBE(Configuration, from, voters);
 };
 
 // --- Messages -----------------------------------------------------------------------------------
@@ -63,9 +56,7 @@ struct Prepare {
   Ballot ballot;
   Slot executed;  // the candidate knows all decisions up to here
   friend constexpr auto operator<=>(const Prepare&, const Prepare&) = default;
-  static constexpr std::string_view name = "Prepare";
-  static constexpr auto fields =
-      Fields{field("ballot", &Prepare::ballot), field("executed", &Prepare::executed)};
+  BALLAST_DESCRIBE(Prepare, ballot, executed);
 };
 
 // Phase 1b: gives the promise, and reports the acceptor's votes in slots after `checkpoint`.
@@ -74,10 +65,7 @@ struct Promise {
   Slot checkpoint;  // the slots up to here are decided, and their votes are discarded
   std::vector<Vote> votes;
   friend bool operator==(const Promise&, const Promise&) = default;
-  static constexpr std::string_view name = "Promise";
-  static constexpr auto fields =
-      Fields{field("ballot", &Promise::ballot), field("checkpoint", &Promise::checkpoint),
-             field("votes", &Promise::votes)};
+  BALLAST_DESCRIBE(Promise, ballot, checkpoint, votes);
 };
 
 // Phase 2a: asks acceptors to accept this proposal.
@@ -85,9 +73,7 @@ struct Accept {
   Vote proposal;
   Slot executed;  // the leader has executed all slots up to here
   friend constexpr auto operator<=>(const Accept&, const Accept&) = default;
-  static constexpr std::string_view name = "Accept";
-  static constexpr auto fields =
-      Fields{field("proposal", &Accept::proposal), field("executed", &Accept::executed)};
+  BALLAST_DESCRIBE(Accept, proposal, executed);
 };
 
 // Phase 2b, to the leader: the sender has accepted the proposal for this ballot and slot.
@@ -95,9 +81,7 @@ struct Accepted {
   Ballot ballot;
   Slot slot;
   friend constexpr auto operator<=>(const Accepted&, const Accepted&) = default;
-  static constexpr std::string_view name = "Accepted";
-  static constexpr auto fields =
-      Fields{field("ballot", &Accepted::ballot), field("slot", &Accepted::slot)};
+  BALLAST_DESCRIBE(Accepted, ballot, slot);
 };
 
 // To the proposer of `ballot`: the sender has promised a higher ballot.
@@ -105,9 +89,7 @@ struct Refused {
   Ballot ballot;
   Ballot promised;
   friend constexpr auto operator<=>(const Refused&, const Refused&) = default;
-  static constexpr std::string_view name = "Refused";
-  static constexpr auto fields =
-      Fields{field("ballot", &Refused::ballot), field("promised", &Refused::promised)};
+  BALLAST_DESCRIBE(Refused, ballot, promised);
 };
 
 // From the leader: its proposal for this ballot and slot is decided.
@@ -115,9 +97,7 @@ struct Decision {
   Ballot ballot;
   Slot slot;
   friend constexpr auto operator<=>(const Decision&, const Decision&) = default;
-  static constexpr std::string_view name = "Decision";
-  static constexpr auto fields =
-      Fields{field("ballot", &Decision::ballot), field("slot", &Decision::slot)};
+  BALLAST_DESCRIBE(Decision, ballot, slot);
 };
 
 // From the leader: holds off elections, repeats decisions and asks for a lease.
@@ -126,10 +106,7 @@ struct Heartbeat {
   Slot executed;  // as in Accept
   Time sent;      // by the leader's clock
   friend constexpr auto operator<=>(const Heartbeat&, const Heartbeat&) = default;
-  static constexpr std::string_view name = "Heartbeat";
-  static constexpr auto fields =
-      Fields{field("ballot", &Heartbeat::ballot), field("executed", &Heartbeat::executed),
-             field("sent", &Heartbeat::sent)};
+  BALLAST_DESCRIBE(Heartbeat, ballot, executed, sent);
 };
 
 // To the leader: grants the lease that a heartbeat asked for.
@@ -137,17 +114,14 @@ struct HeartbeatReply {
   Ballot ballot;
   Time sent;  // of the heartbeat, by the leader's clock
   friend constexpr auto operator<=>(const HeartbeatReply&, const HeartbeatReply&) = default;
-  static constexpr std::string_view name = "HeartbeatReply";
-  static constexpr auto fields =
-      Fields{field("ballot", &HeartbeatReply::ballot), field("sent", &HeartbeatReply::sent)};
+  BALLAST_DESCRIBE(HeartbeatReply, ballot, sent);
 };
 
 // From a lagging replica: asks for the decisions after slot `executed`.
 struct CatchUp {
   Slot executed;
   friend constexpr auto operator<=>(const CatchUp&, const CatchUp&) = default;
-  static constexpr std::string_view name = "CatchUp";
-  static constexpr auto fields = Fields{field("executed", &CatchUp::executed)};
+  BALLAST_DESCRIBE(CatchUp, executed);
 };
 
 // Answers CatchUp with the decided values of consecutive slots, starting at `first`.
@@ -155,9 +129,7 @@ struct Decisions {
   Slot first;
   std::vector<SlotValue> values;
   friend bool operator==(const Decisions&, const Decisions&) = default;
-  static constexpr std::string_view name = "Decisions";
-  static constexpr auto fields =
-      Fields{field("first", &Decisions::first), field("values", &Decisions::values)};
+  BALLAST_DESCRIBE(Decisions, first, values);
 };
 
 // The state machine with all slots up to `slot` executed, for a node that lags behind.
@@ -166,10 +138,7 @@ struct Checkpoint {
   StateMachine machine;
   std::vector<Configuration> configurations = {};  // for later slots, as far as known
   friend bool operator==(const Checkpoint&, const Checkpoint&) = default;
-  static constexpr std::string_view name = "Checkpoint";
-  static constexpr auto fields =
-      Fields{field("slot", &Checkpoint::slot), field("machine", &Checkpoint::machine),
-             field("configurations", &Checkpoint::configurations)};
+  BALLAST_DESCRIBE(Checkpoint, slot, machine, configurations);
 };
 
 using Message = std::variant<Prepare, Promise, Accept, Accepted, Refused, Decision, Heartbeat,
@@ -181,8 +150,7 @@ using Message = std::variant<Prepare, Promise, Accept, Accepted, Refused, Decisi
 struct PromiseGiven {
   Ballot ballot;
   friend constexpr auto operator<=>(const PromiseGiven&, const PromiseGiven&) = default;
-  static constexpr std::string_view name = "PromiseGiven";
-  static constexpr auto fields = Fields{field("ballot", &PromiseGiven::ballot)};
+  BALLAST_DESCRIBE(PromiseGiven, ballot);
 };
 
 // This node's checkpoint. The record replaces the journal, so it holds all other durable state too.
@@ -193,11 +161,7 @@ struct CheckpointKept {
   std::vector<Vote> votes;                         // in later slots
   std::vector<Configuration> configurations = {};  // of later slots
   friend bool operator==(const CheckpointKept&, const CheckpointKept&) = default;
-  static constexpr std::string_view name = "CheckpointKept";
-  static constexpr auto fields =
-      Fields{field("promised", &CheckpointKept::promised), field("slot", &CheckpointKept::slot),
-             field("machine", &CheckpointKept::machine), field("votes", &CheckpointKept::votes),
-             field("configurations", &CheckpointKept::configurations)};
+  BALLAST_DESCRIBE(CheckpointKept, promised, slot, machine, votes, configurations);
 };
 
 using Record = std::variant<PromiseGiven, Vote, CheckpointKept>;
@@ -243,10 +207,7 @@ struct Leader {  // in phase 2 of `ballot`, slot after slot
   std::vector<Lease> leases = {};
 };
 
-enum class Role : std::uint8_t { follower, candidate, leader };
-constexpr auto enumerators(Role) {
-  return std::array<std::string_view, 3>{"follower", "candidate", "leader"};
-}
+BALLAST_ENUM(Role, follower, candidate, leader);
 
 // The part of a node's state that traces and explorers see.
 struct State {
@@ -262,16 +223,8 @@ struct State {
   Slot undecided = {};
   std::vector<NodeId> accepted_by = {};
   friend bool operator==(const State&, const State&) = default;
-  static constexpr std::string_view name = "State";
-  static constexpr auto fields = Fields{field("role", &State::role),
-                                        field("promised", &State::promised),
-                                        field("leader", &State::leader),
-                                        field("executed", &State::executed),
-                                        field("checkpoint", &State::checkpoint),
-                                        field("last_voted", &State::last_voted),
-                                        field("promised_by", &State::promised_by),
-                                        field("undecided", &State::undecided),
-                                        field("accepted_by", &State::accepted_by)};
+  BALLAST_DESCRIBE(State, role, promised, leader, executed, checkpoint, last_voted, promised_by,
+                   undecided, accepted_by);
 };
 
 }  // namespace ballast::multi_paxos

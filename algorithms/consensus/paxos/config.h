@@ -6,16 +6,14 @@
 
 #include "sim/base/random.h"
 #include "sim/base/time.h"
+#include "sim/protocol/config.h"
 #include "sim/protocol/mutant.h"
-#include "sim/protocol/notes.h"
-#include "sim/protocol/peers.h"
-#include "sim/protocol/quorum.h"
 
 namespace ballast::paxos {
 
 using Bug = MutantOption<struct BugTag>;  // names a class of mutants.cc
 
-struct Config {
+struct Config : AlgorithmConfig {
   DurationRange retransmit = {{150'000'000}, {200'000'000}};
   DurationRange back_off = {{10'000'000}, {100'000'000}};
   std::uint32_t back_off_doublings = 5;
@@ -24,11 +22,12 @@ struct Config {
   bool unsafe_quorums = false;
   Bug bug = {};
 
-  // The longest time for which a node without the decision stays silent.
-  Duration inactivity_timeout() const { return inquire.max; }
-  // Draws other timings for one run of a sweep.
-  void vary(Stream& random, Duration round_trip);
-  void notes(const Peers&, Notes notes) const {
+  Traits traits() const override { return {.inactivity_timeout = inquire.max, .quorums = quorums}; }
+  std::string validate(const Peers& peers) const override {
+    return quorum_problem(quorums, peers.members().size(), unsafe_quorums);
+  }
+  void vary(Stream& random, Duration round_trip) override;
+  void notes(const Peers&, Notes notes) const override {
     if (quorums == QuorumSystem{}) notes.unused({"unsafe_quorums"}, "majorities always intersect");
   }
 

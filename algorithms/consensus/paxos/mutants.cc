@@ -172,6 +172,4 @@ const RegisterMutant<NotPersisted<Paxos, Vote>> vote_not_persisted("vote_not_per
 
 }  // namespace
 
-std::unique_ptr<Paxos> Paxos::make(const Config& config) { return config.bug.make<Paxos>(config); }
-
 }  // namespace ballast::paxos

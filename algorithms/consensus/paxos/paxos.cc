@@ -19,8 +19,6 @@ bool reports_several_ballots(const Promises& promises) {
 
 }  // namespace
 
-std::unique_ptr<Paxos> Paxos::clone() const { return std::make_unique<Paxos>(*this); }
-
 State Paxos::state() const { return {proposer_, acceptor_, learner_}; }
 
 // --- Events -------------------------------------------------------------------------------------

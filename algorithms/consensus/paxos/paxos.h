@@ -55,34 +55,25 @@ struct Proposer {
   std::optional<std::int64_t> own;  // the value to propose if no vote is reported
   std::vector<RequestId> clients;   // requests that wait for the decision, one per session
   std::variant<Idle, Preparing, Asking, BackingOff> phase;
-  static constexpr std::string_view name = "Proposer";
-  static constexpr auto fields =
-      Fields{field("round", &Proposer::round), field("refusals", &Proposer::refusals),
-             field("own", &Proposer::own), field("clients", &Proposer::clients),
-             field("phase", &Proposer::phase)};
+  BALLAST_DESCRIBE(Proposer, round, refusals, own, clients, phase);
 };
 
 struct Acceptor {
   Ballot promised;           // durable: no lower ballot is accepted
   std::optional<Vote> vote;  // durable: the highest-numbered proposal that it has accepted
-  static constexpr std::string_view name = "Acceptor";
-  static constexpr auto fields =
-      Fields{field("promised", &Acceptor::promised), field("vote", &Acceptor::vote)};
+  BALLAST_DESCRIBE(Acceptor, promised, vote);
 };
 
 struct State {
   Proposer proposer;
   Acceptor acceptor;
   Learner learner;
-  static constexpr std::string_view name = "State";
-  static constexpr auto fields =
-      Fields{field("proposer", &State::proposer), field("acceptor", &State::acceptor),
-             field("learner", &State::learner)};
+  BALLAST_DESCRIBE(State, proposer, acceptor, learner);
 };
 
 // --- The member ---------------------------------------------------------------------------------
 
-class Paxos {
+class Paxos : public WithMutants<Paxos> {
  public:
   static constexpr std::string_view name = "paxos";
   static constexpr std::string_view summary =
@@ -96,10 +87,6 @@ class Paxos {
   using State = paxos::State;
 
   explicit Paxos(const Config& config) : config_(config) {}
-  virtual ~Paxos() = default;
-  // The host creates and copies nodes through these two functions.
-  static std::unique_ptr<Paxos> make(const Config& config);
-  virtual std::unique_ptr<Paxos> clone() const;
 
   void on_recover(const Record& record);
   void on_start(Step<Paxos>& step);

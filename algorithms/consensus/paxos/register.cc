@@ -6,9 +6,7 @@
 namespace ballast {
 namespace {
 
-const Register<Paxos, Hook::inactivity_timeout, Hook::vary, Hook::quorums, Hook::unsafe_quorums,
-               Hook::goals, Hook::account, Hook::notes>
-    registered_paxos;
+const Register<Paxos> registered_paxos;
 
 }  // namespace
 }  // namespace ballast

@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <optional>
 #include <span>
-#include <string_view>
 #include <vector>
 
 #include "sim/protocol/account.h"
@@ -20,9 +19,7 @@ struct Vote {
   Ballot ballot;
   std::int64_t value = 0;
   friend constexpr auto operator<=>(const Vote&, const Vote&) = default;
-  static constexpr std::string_view name = "Vote";
-  static constexpr auto fields =
-      Fields{field("ballot", &Vote::ballot), field("value", &Vote::value)};
+  BALLAST_DESCRIBE(Vote, ballot, value);
 };
 
 // --- Messages -----------------------------------------------------------------------------------
@@ -31,8 +28,7 @@ struct Vote {
 struct Prepare {
   Ballot ballot;
   friend constexpr auto operator<=>(const Prepare&, const Prepare&) = default;
-  static constexpr std::string_view name = "Prepare";
-  static constexpr auto fields = Fields{field("ballot", &Prepare::ballot)};
+  BALLAST_DESCRIBE(Prepare, ballot);
 };
 
 // Phase 1b, to the proposer: gives the promise, and reports the acceptor's last vote, if any.
@@ -40,9 +36,7 @@ struct Promise {
   Ballot ballot;
   std::optional<Vote> vote;
   friend constexpr auto operator<=>(const Promise&, const Promise&) = default;
-  static constexpr std::string_view name = "Promise";
-  static constexpr auto fields =
-      Fields{field("ballot", &Promise::ballot), field("vote", &Promise::vote)};
+  BALLAST_DESCRIBE(Promise, ballot, vote);
 };
 
 // Phase 2a, to acceptors: asks them to accept this proposal.
@@ -50,9 +44,7 @@ struct Accept {
   Ballot ballot;
   std::int64_t value = 0;
   friend constexpr auto operator<=>(const Accept&, const Accept&) = default;
-  static constexpr std::string_view name = "Accept";
-  static constexpr auto fields =
-      Fields{field("ballot", &Accept::ballot), field("value", &Accept::value)};
+  BALLAST_DESCRIBE(Accept, ballot, value);
 };
 
 // Phase 2b, to learners: the sender has accepted this proposal.
@@ -60,9 +52,7 @@ struct Accepted {
   Ballot ballot;
   std::int64_t value = 0;
   friend constexpr auto operator<=>(const Accepted&, const Accepted&) = default;
-  static constexpr std::string_view name = "Accepted";
-  static constexpr auto fields =
-      Fields{field("ballot", &Accepted::ballot), field("value", &Accepted::value)};
+  BALLAST_DESCRIBE(Accepted, ballot, value);
 };
 
 // To the proposer of `ballot`: the sender has promised a higher ballot.
@@ -70,24 +60,20 @@ struct Refused {
   Ballot ballot;
   Ballot promised;
   friend constexpr auto operator<=>(const Refused&, const Refused&) = default;
-  static constexpr std::string_view name = "Refused";
-  static constexpr auto fields =
-      Fields{field("ballot", &Refused::ballot), field("promised", &Refused::promised)};
+  BALLAST_DESCRIBE(Refused, ballot, promised);
 };
 
 // From a learner to the other members: asks whether a value has been chosen.
 struct Inquire {
   friend constexpr auto operator<=>(const Inquire&, const Inquire&) = default;
-  static constexpr std::string_view name = "Inquire";
-  static constexpr auto fields = Fields{};
+  BALLAST_DESCRIBE(Inquire);
 };
 
 // Answers any request once the sender knows that this value is chosen.
 struct Decision {
   std::int64_t value = 0;
   friend constexpr auto operator<=>(const Decision&, const Decision&) = default;
-  static constexpr std::string_view name = "Decision";
-  static constexpr auto fields = Fields{field("value", &Decision::value)};
+  BALLAST_DESCRIBE(Decision, value);
 };
 
 // --- Records ------------------------------------------------------------------------------------
@@ -96,32 +82,27 @@ struct Decision {
 struct RoundUsed {
   std::uint64_t round = 0;
   friend constexpr auto operator<=>(const RoundUsed&, const RoundUsed&) = default;
-  static constexpr std::string_view name = "RoundUsed";
-  static constexpr auto fields = Fields{field("round", &RoundUsed::round)};
+  BALLAST_DESCRIBE(RoundUsed, round);
 };
 
 // The acceptor has promised this ballot.
 struct PromiseGiven {
   Ballot ballot;
   friend constexpr auto operator<=>(const PromiseGiven&, const PromiseGiven&) = default;
-  static constexpr std::string_view name = "PromiseGiven";
-  static constexpr auto fields = Fields{field("ballot", &PromiseGiven::ballot)};
+  BALLAST_DESCRIBE(PromiseGiven, ballot);
 };
 
 // --- State of proposers and learners ------------------------------------------------------------
 
 // The proposer has nothing to propose, or knows the decision.
 struct Idle {
-  static constexpr std::string_view name = "Idle";
-  static constexpr auto fields = Fields{};
+  BALLAST_DESCRIBE(Idle);
 };
 
 struct PromiseHeard {
   NodeId acceptor;
   std::optional<Vote> vote;
-  static constexpr std::string_view name = "PromiseHeard";
-  static constexpr auto fields =
-      Fields{field("acceptor", &PromiseHeard::acceptor), field("vote", &PromiseHeard::vote)};
+  BALLAST_DESCRIBE(PromiseHeard, acceptor, vote);
 };
 using Promises = std::vector<PromiseHeard>;
 
@@ -132,33 +113,26 @@ struct Preparing {
 
   bool has_promise_of(NodeId acceptor) const;
 
-  static constexpr std::string_view name = "Preparing";
-  static constexpr auto fields =
-      Fields{field("ballot", &Preparing::ballot), field("promises", &Preparing::promises)};
+  BALLAST_DESCRIBE(Preparing, ballot, promises);
 };
 
 // The proposer is in phase 2 of `ballot`.
 struct Asking {
   Ballot ballot;
   std::int64_t value = 0;
-  static constexpr std::string_view name = "Asking";
-  static constexpr auto fields =
-      Fields{field("ballot", &Asking::ballot), field("value", &Asking::value)};
+  BALLAST_DESCRIBE(Asking, ballot, value);
 };
 
 // The proposer was refused, and waits before it tries a round above `refused_by`.
 struct BackingOff {
   std::uint64_t refused_by = 0;
-  static constexpr std::string_view name = "BackingOff";
-  static constexpr auto fields = Fields{field("refused_by", &BackingOff::refused_by)};
+  BALLAST_DESCRIBE(BackingOff, refused_by);
 };
 
 struct VoteHeard {
   NodeId acceptor;
   Vote vote;
-  static constexpr std::string_view name = "VoteHeard";
-  static constexpr auto fields =
-      Fields{field("acceptor", &VoteHeard::acceptor), field("vote", &VoteHeard::vote)};
+  BALLAST_DESCRIBE(VoteHeard, acceptor, vote);
 };
 
 struct Learner {
@@ -169,9 +143,7 @@ struct Learner {
   bool update(NodeId acceptor, const Vote& vote);
   std::vector<NodeId> voters_for(const Vote& vote) const;
 
-  static constexpr std::string_view name = "Learner";
-  static constexpr auto fields =
-      Fields{field("votes", &Learner::votes), field("decided", &Learner::decided)};
+  BALLAST_DESCRIBE(Learner, votes, decided);
 };
 
 // --- Helpers ------------------------------------------------------------------------------------

@@ -23,14 +23,27 @@ std::string Config::problem() const {
   return {};
 }
 
-std::string Config::misfit(std::size_t members) const {
+// With pre_vote and check_quorum a node outside the majority can neither depose a working leader
+// nor remain leader itself. Independent heartbeats break this: a leader whose disk hangs keeps its
+// followers.
+Traits Config::traits() const {
+  return {.inactivity_timeout = election_timeout.max,
+          .election_timeout = election_timeout,
+          .tolerates_disruptive_servers = pre_vote && check_quorum && !heartbeats_are_independent(),
+          .quorums = quorums};
+}
+
+// Unlike a Paxos ballot, a term has no owner, so any two election quorums must also intersect.
+std::string Config::validate(const Peers& peers) const {
+  const std::size_t members = peers.members().size();
+  if (std::string why = quorum_problem(quorums, members, unsafe_quorums); !why.empty()) return why;
   const std::string apart = why_phase1_disjoint(quorums, members);
   if (apart.empty() || unsafe_quorums) return {};
   return "quorums: " + apart + "; \"unsafe_quorums\": true shows what then happens";
 }
 
-bool Config::serves(Operation operation) const {
-  return operation == Operation::administer || ballast::serves(machine, operation);
+Support Config::support(Operation operation) const {
+  return operation == Operation::administer ? Support{} : support_by(machine, operation);
 }
 
 Duration Config::lease() const {

@@ -12,11 +12,9 @@
 #include "sim/base/distribution.h"
 #include "sim/base/random.h"
 #include "sim/base/ratio.h"
+#include "sim/protocol/config.h"
 #include "sim/protocol/goal.h"
 #include "sim/protocol/mutant.h"
-#include "sim/protocol/notes.h"
-#include "sim/protocol/peers.h"
-#include "sim/protocol/quorum.h"
 
 namespace ballast::raft {
 
@@ -154,23 +152,17 @@ inline constexpr std::array<GoalInfo, 38> goals{{
 // When a leader's heartbeat leaves.
 //   after_flush  when the leader's earlier records are durable, like every other message
 //   independent  at once and without entries, as in hashicorp/raft
-enum class Heartbeats : std::uint8_t { after_flush, independent };
-constexpr auto enumerators(Heartbeats) {
-  return std::array<std::string_view, 2>{"after_flush", "independent"};
-}
+BALLAST_ENUM(Heartbeats, after_flush, independent);
 
 // How a read gets its answer (dissertation 6.4).
 //   log         the read passes through the log like a write
 //   read_index  the leader confirms its leadership with a round of heartbeats
 //   lease       the leader relies on clocks for a limited time after such a round
-enum class Reads : std::uint8_t { log, read_index, lease };
-constexpr auto enumerators(Reads) {
-  return std::array<std::string_view, 3>{"log", "read_index", "lease"};
-}
+BALLAST_ENUM(Reads, log, read_index, lease);
 
 using Bug = MutantOption<struct BugTag>;  // names a class of mutants.cc
 
-struct Config {
+struct Config : AlgorithmConfig {
   DurationRange election_timeout{{150'000'000}, {300'000'000}};
   Duration heartbeat{50'000'000};
   std::uint64_t max_entries_per_message = 64;
@@ -193,23 +185,17 @@ struct Config {
   MachineKind machine = MachineKind::register_;
   Bug bug = {};
 
-  // Describes a conflict between the options; empty if there is none.
-  std::string problem() const;
+  std::string problem() const override;
 
-  // Describes why the quorums are unsafe for this many members; empty if they are safe. Unlike a
-  // Paxos ballot, a term has no owner, so any two election quorums must also intersect.
-  std::string misfit(std::size_t members) const;
-
-  bool serves(Operation operation) const;
-  static std::string advice(Operation operation) { return machine_for(operation); }
+  std::string validate(const Peers& peers) const override;
+  Support support(Operation operation) const override;
 
   // How long a leader's lease lasts on its own clock, from the start of a round of heartbeats:
   // followers refuse votes for the shortest election timeout on their clocks. The bound allows for
   // a slow leader clock and a fast follower clock (dissertation 6.4.1).
   Duration lease() const;
 
-  // Whether these options make a goal reachable. Sweeps report only such goals as missed.
-  bool can_reach(std::size_t goal) const;
+  bool can_reach(std::size_t goal) const override;
 
   bool heartbeats_are_independent() const {
     return heartbeats ? *heartbeats == Heartbeats::independent : empty_heartbeats;
@@ -220,19 +206,9 @@ struct Config {
   // writes with the message Written.
   bool overtakes_disk() const { return parallel_writes || heartbeats_are_independent(); }
 
-  // With pre_vote and check_quorum a node outside the majority can neither depose a working leader
-  // nor remain leader itself. Independent heartbeats break this: a leader whose disk hangs keeps
-  // its followers.
-  bool tolerates_disruptive_servers() const {
-    return pre_vote && check_quorum && !heartbeats_are_independent();
-  }
-
-  // A follower that hears nothing for so long stands for election.
-  Duration inactivity_timeout() const { return election_timeout.max; }
-
-  // Draws random options for one run of a sweep.
-  void vary(Stream& random, Duration round_trip);
-  void notes(const Peers& peers, Notes notes) const;
+  Traits traits() const override;
+  void vary(Stream& random, Duration round_trip) override;
+  void notes(const Peers& peers, Notes notes) const override;
 
   static constexpr std::string_view name = "raft";
   static constexpr auto fields = Fields{

@@ -6,7 +6,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -21,9 +20,7 @@ struct Entry {
   Term term;
   std::optional<Request> request;
   friend constexpr auto operator<=>(const Entry&, const Entry&) = default;
-  static constexpr std::string_view name = "Entry";
-  static constexpr auto fields =
-      Fields{field("term", &Entry::term), field("request", &Entry::request)};
+  BALLAST_DESCRIBE(Entry, term, request);
 };
 
 // The digest by which facts name an entry's content. No-ops of different terms differ.
@@ -38,10 +35,7 @@ struct Configuration {
   std::uint64_t outgoing = 0;  // joint consensus: C_old
   std::uint64_t learners = 0;
   friend constexpr auto operator<=>(const Configuration&, const Configuration&) = default;
-  static constexpr std::string_view name = "Configuration";
-  static constexpr auto fields =
-      Fields{field("voters", &Configuration::voters), field("outgoing", &Configuration::outgoing),
-             field("learners", &Configuration::learners)};
+  BALLAST_DESCRIBE(Configuration, voters, outgoing, learners);
 
   static constexpr std::uint32_t most = 63;  // the highest node id that a set can hold
   static constexpr std::uint64_t bit(NodeId node) {

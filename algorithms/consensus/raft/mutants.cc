@@ -808,7 +808,3 @@ const RegisterMutant<VoteClearedByJoin> vote_cleared_by_join("vote_cleared_by_jo
 
 }  // namespace
 }  // namespace ballast::raft
-
-std::unique_ptr<ballast::Raft> ballast::Raft::make(const Config& config) {
-  return config.bug.make<Raft>(config);
-}

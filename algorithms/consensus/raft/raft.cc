@@ -27,8 +27,6 @@ using raft::VoteReply;
 
 Raft::Raft(const Config& config) : config_(config), machine_(config.machine) {}
 Raft::Raft(const Raft&) = default;
-Raft::~Raft() = default;
-std::unique_ptr<Raft> Raft::clone() const { return std::make_unique<Raft>(*this); }
 
 // --- Recovery, start and timers ----------------------------------------------------------------
 

@@ -102,10 +102,7 @@ struct PreCandidate {
   std::vector<bool> granted;
 };
 
-enum class Role : std::uint8_t { follower, candidate, leader, pre_candidate };
-constexpr auto enumerators(Role) {
-  return std::array<std::string_view, 4>{"follower", "candidate", "leader", "pre_candidate"};
-}
+BALLAST_ENUM(Role, follower, candidate, leader, pre_candidate);
 
 // A read that a follower answers (dissertation 6.4).
 struct FollowerRead {
@@ -148,17 +145,8 @@ struct State {
   std::vector<LogIndex> next_index = {};
   std::vector<LogIndex> match_index = {};
   friend auto operator<=>(const State&, const State&) = default;
-  static constexpr std::string_view name = "State";
-  static constexpr auto fields = Fields{field("term", &State::term),
-                                        field("voted_for", &State::voted_for),
-                                        field("role", &State::role),
-                                        field("last_index", &State::last_index),
-                                        field("last_term", &State::last_term),
-                                        field("commit_index", &State::commit_index),
-                                        field("applied_index", &State::applied_index),
-                                        field("votes", &State::votes),
-                                        field("next_index", &State::next_index),
-                                        field("match_index", &State::match_index)};
+  BALLAST_DESCRIBE(State, term, voted_for, role, last_index, last_term, commit_index, applied_index,
+                   votes, next_index, match_index);
 };
 
 }  // namespace ballast::raft
@@ -167,7 +155,7 @@ namespace ballast {
 
 // Each virtual function states one rule of the algorithm. A mutant (mutants.cc) overrides one of
 // them, so a few take an argument or lack a `const` that the correct rule does not need.
-class Raft {
+class Raft : public WithMutants<Raft> {
  public:
   using Config = raft::Config;
   using Message =
@@ -192,10 +180,6 @@ class Raft {
   explicit Raft(const Config& config);
   Raft(const Raft&);
   Raft& operator=(const Raft&) = default;
-  virtual ~Raft();
-  // The host creates and copies nodes with these two, because a node may be a mutant.
-  static std::unique_ptr<Raft> make(const Config& config);
-  virtual std::unique_ptr<Raft> clone() const;
 
   void on_recover(const Record& record);
   void on_start(Step<Raft>& step);

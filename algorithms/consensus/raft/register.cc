@@ -6,11 +6,7 @@
 namespace ballast {
 namespace {
 
-const Register<Raft, Hook::problem, Hook::inactivity_timeout, Hook::vary,
-               Hook::tolerates_disruptive_servers, Hook::serves, Hook::advice, Hook::quorums,
-               Hook::unsafe_quorums, Hook::misfit, Hook::goals, Hook::can_reach, Hook::account,
-               Hook::notes>
-    registered;
+const Register<Raft> registered;
 
 }  // namespace
 }  // namespace ballast

@@ -2,8 +2,6 @@
 // an op-number.
 #pragma once
 
-#include <string_view>
-
 #include "sim/protocol/fact.h"
 
 namespace ballast {
@@ -11,17 +9,14 @@ namespace ballast {
 // The replica has begun a view change. `view` is the new view.
 struct ViewChangeBegun {
   Term view;
-  static constexpr std::string_view name = "view_change_begun";
-  static constexpr auto fields = Fields{field("view", &ViewChangeBegun::view)};
+  BALLAST_DESCRIBE_AS("view_change_begun", ViewChangeBegun, view);
 };
 
 // The replica has entered a view, as its primary or as a backup.
 struct ViewEntered {
   Term view;
   bool leads = false;
-  static constexpr std::string_view name = "view_entered";
-  static constexpr auto fields =
-      Fields{field("view", &ViewEntered::view), field("leads", &ViewEntered::leads)};
+  BALLAST_DESCRIBE_AS("view_entered", ViewEntered, view, leads);
 };
 
 // The replica's log now ends with this operation.
@@ -29,9 +24,7 @@ struct Logged {
   Slot slot;
   ValueDigest value;
   Term view;
-  static constexpr std::string_view name = "logged";
-  static constexpr auto fields = Fields{
-      field("slot", &Logged::slot), field("value", &Logged::value), field("view", &Logged::view)};
+  BALLAST_DESCRIBE_AS("logged", Logged, slot, value, view);
 };
 
 // The replica has removed the end of its log. `view` is the view whose log it adopts, or 0 if a
@@ -41,19 +34,14 @@ struct LogCut {
   Slot last_kept;
   Term view;
   bool taken_over = false;
-  static constexpr std::string_view name = "log_cut";
-  static constexpr auto fields =
-      Fields{field("last_kept", &LogCut::last_kept), field("view", &LogCut::view),
-             field("taken_over", &LogCut::taken_over)};
+  BALLAST_DESCRIBE_AS("log_cut", LogCut, last_kept, view, taken_over);
 };
 
 // The replica has moved its commit-number.
 struct CommitAdvanced {
   Slot slot;
   Term view;
-  static constexpr std::string_view name = "commit_advanced";
-  static constexpr auto fields =
-      Fields{field("slot", &CommitAdvanced::slot), field("view", &CommitAdvanced::view)};
+  BALLAST_DESCRIBE_AS("commit_advanced", CommitAdvanced, slot, view);
 };
 
 }  // namespace ballast

@@ -270,8 +270,4 @@ const RegisterMutant<CheckpointWithoutClientTable> checkpoint_without_client_tab
 }  // namespace
 }  // namespace viewstamped_replication
 
-std::unique_ptr<ViewstampedReplication> ViewstampedReplication::make(const Config& config) {
-  return config.bug.make<ViewstampedReplication>(config);
-}
-
 }  // namespace ballast

@@ -6,10 +6,7 @@
 namespace ballast {
 namespace {
 
-const Register<ViewstampedReplication, Hook::problem, Hook::inactivity_timeout, Hook::vary,
-               Hook::serves, Hook::advice, Hook::goals, Hook::can_reach, Hook::account,
-               Hook::remembers, Hook::notes>
-    registered_viewstamped_replication;
+const Register<ViewstampedReplication> registered_viewstamped_replication;
 
 }  // namespace
 }  // namespace ballast

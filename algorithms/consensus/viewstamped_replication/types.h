@@ -2,12 +2,10 @@
 #pragma once
 
 #include <algorithm>
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -26,8 +24,7 @@ struct Log {
   OpNumber base;  // the last op-number that the checkpoint covers
   std::vector<Request> entries;
   friend bool operator==(const Log&, const Log&) = default;
-  static constexpr std::string_view name = "Log";
-  static constexpr auto fields = Fields{field("base", &Log::base), field("entries", &Log::entries)};
+  BALLAST_DESCRIBE(Log, base, entries);
 
   OpNumber last() const { return {base.value + entries.size()}; }
   // REQUIRES base < op <= last().
@@ -61,10 +58,7 @@ struct Transfer {
   std::optional<StateMachine> checkpoint;  // at log.base
   OpNumber commit;
   friend bool operator==(const Transfer&, const Transfer&) = default;
-  static constexpr std::string_view name = "Transfer";
-  static constexpr auto fields =
-      Fields{field("log", &Transfer::log), field("checkpoint", &Transfer::checkpoint),
-             field("commit", &Transfer::commit)};
+  BALLAST_DESCRIBE(Transfer, log, checkpoint, commit);
 };
 
 // How often each member is known to have started: the crash vector of Michael et al., "Recovering
@@ -79,19 +73,14 @@ struct Prepare {  // from the primary: log these requests, the first of which is
   std::vector<Request> requests;  // one, unless there is batching (6.2)
   OpNumber commit;
   friend bool operator==(const Prepare&, const Prepare&) = default;
-  static constexpr std::string_view name = "Prepare";
-  static constexpr auto fields =
-      Fields{field("view", &Prepare::view), field("op", &Prepare::op),
-             field("requests", &Prepare::requests), field("commit", &Prepare::commit)};
+  BALLAST_DESCRIBE(Prepare, view, op, requests, commit);
 };
 
 struct PrepareOk {  // to the primary: this request and all before it are in my log
   View view;
   OpNumber op;
   friend constexpr auto operator<=>(const PrepareOk&, const PrepareOk&) = default;
-  static constexpr std::string_view name = "PrepareOk";
-  static constexpr auto fields =
-      Fields{field("view", &PrepareOk::view), field("op", &PrepareOk::op)};
+  BALLAST_DESCRIBE(PrepareOk, view, op);
 };
 
 struct Commit {  // from the primary, periodically: everything up to `commit` is committed
@@ -99,25 +88,20 @@ struct Commit {  // from the primary, periodically: everything up to `commit` is
   OpNumber commit;
   Time sent;  // by the primary's clock
   friend constexpr auto operator<=>(const Commit&, const Commit&) = default;
-  static constexpr std::string_view name = "Commit";
-  static constexpr auto fields = Fields{
-      field("view", &Commit::view), field("commit", &Commit::commit), field("sent", &Commit::sent)};
+  BALLAST_DESCRIBE(Commit, view, commit, sent);
 };
 
 struct LeaseGranted {  // to the primary: I join no view change until the lease expires (6.3)
   View view;
   Time sent;  // of the Commit that asked for it
   friend constexpr auto operator<=>(const LeaseGranted&, const LeaseGranted&) = default;
-  static constexpr std::string_view name = "LeaseGranted";
-  static constexpr auto fields =
-      Fields{field("view", &LeaseGranted::view), field("sent", &LeaseGranted::sent)};
+  BALLAST_DESCRIBE(LeaseGranted, view, sent);
 };
 
 struct StartViewChange {  // to all: let us go to this view
   View view;
   friend constexpr auto operator<=>(const StartViewChange&, const StartViewChange&) = default;
-  static constexpr std::string_view name = "StartViewChange";
-  static constexpr auto fields = Fields{field("view", &StartViewChange::view)};
+  BALLAST_DESCRIBE(StartViewChange, view);
 };
 
 struct DoViewChange {  // to the primary of the new view: this is my log
@@ -126,26 +110,20 @@ struct DoViewChange {  // to the primary of the new view: this is my log
   Transfer state;
   Lives lives;
   friend bool operator==(const DoViewChange&, const DoViewChange&) = default;
-  static constexpr std::string_view name = "DoViewChange";
-  static constexpr auto fields =
-      Fields{field("view", &DoViewChange::view), field("last_normal", &DoViewChange::last_normal),
-             field("state", &DoViewChange::state), field("lives", &DoViewChange::lives)};
+  BALLAST_DESCRIBE(DoViewChange, view, last_normal, state, lives);
 };
 
 struct StartView {  // from the primary of the new view: this is its log
   View view;
   Transfer state;
   friend bool operator==(const StartView&, const StartView&) = default;
-  static constexpr std::string_view name = "StartView";
-  static constexpr auto fields =
-      Fields{field("view", &StartView::view), field("state", &StartView::state)};
+  BALLAST_DESCRIBE(StartView, view, state);
 };
 
 struct Recovery {  // to all: I have crashed and lost my state
   std::uint64_t nonce = 0;
   friend constexpr auto operator<=>(const Recovery&, const Recovery&) = default;
-  static constexpr std::string_view name = "Recovery";
-  static constexpr auto fields = Fields{field("nonce", &Recovery::nonce)};
+  BALLAST_DESCRIBE(Recovery, nonce);
 };
 
 struct RecoveryResponse {  // to the recovering replica
@@ -154,27 +132,21 @@ struct RecoveryResponse {  // to the recovering replica
   std::optional<Transfer> state;  // from the primary of this view only
   Lives lives;
   friend bool operator==(const RecoveryResponse&, const RecoveryResponse&) = default;
-  static constexpr std::string_view name = "RecoveryResponse";
-  static constexpr auto fields =
-      Fields{field("view", &RecoveryResponse::view), field("nonce", &RecoveryResponse::nonce),
-             field("state", &RecoveryResponse::state), field("lives", &RecoveryResponse::lives)};
+  BALLAST_DESCRIBE(RecoveryResponse, view, nonce, state, lives);
 };
 
 struct GetState {  // to a replica in this view: send me the requests after `op`
   View view;
   OpNumber op;
   friend constexpr auto operator<=>(const GetState&, const GetState&) = default;
-  static constexpr std::string_view name = "GetState";
-  static constexpr auto fields = Fields{field("view", &GetState::view), field("op", &GetState::op)};
+  BALLAST_DESCRIBE(GetState, view, op);
 };
 
 struct NewState {  // the answer to GetState
   View view;
   Transfer state;
   friend bool operator==(const NewState&, const NewState&) = default;
-  static constexpr std::string_view name = "NewState";
-  static constexpr auto fields =
-      Fields{field("view", &NewState::view), field("state", &NewState::state)};
+  BALLAST_DESCRIBE(NewState, view, state);
 };
 
 using Message =
@@ -186,8 +158,7 @@ using Message =
 struct Started {  // how often this replica has started
   std::uint64_t life = 0;
   friend constexpr auto operator<=>(const Started&, const Started&) = default;
-  static constexpr std::string_view name = "Started";
-  static constexpr auto fields = Fields{field("life", &Started::life)};
+  BALLAST_DESCRIBE(Started, life);
 };
 
 using Record = std::variant<Started>;
@@ -216,10 +187,7 @@ struct ViewChange {
 using Role = std::variant<Recovering, Backup, Primary, ViewChange>;
 
 // Names the alternatives of Role, in the same order.
-enum class Status : std::uint8_t { recovering, backup, primary, view_change };
-constexpr auto enumerators(Status) {
-  return std::array<std::string_view, 4>{"recovering", "backup", "primary", "view_change"};
-}
+BALLAST_ENUM(Status, recovering, backup, primary, view_change);
 
 // The summary of a replica that traces and explorers see.
 struct State {
@@ -231,14 +199,7 @@ struct State {
   OpNumber checkpoint;
   std::uint64_t life = 0;
   friend constexpr auto operator<=>(const State&, const State&) = default;
-  static constexpr std::string_view name = "State";
-  static constexpr auto fields = Fields{field("status", &State::status),
-                                        field("view", &State::view),
-                                        field("last_normal", &State::last_normal),
-                                        field("op", &State::op),
-                                        field("commit", &State::commit),
-                                        field("checkpoint", &State::checkpoint),
-                                        field("life", &State::life)};
+  BALLAST_DESCRIBE(State, status, view, last_normal, op, commit, checkpoint, life);
 };
 
 }  // namespace ballast::viewstamped_replication

@@ -51,12 +51,6 @@ void viewstamped_replication::Config::vary(Stream& random, Duration round_trip) 
 ViewstampedReplication::ViewstampedReplication(const Config& config)
     : config_(config), machine_(config.machine), checkpoint_(config.machine) {}
 
-ViewstampedReplication::~ViewstampedReplication() = default;
-
-std::unique_ptr<ViewstampedReplication> ViewstampedReplication::clone() const {
-  return std::make_unique<ViewstampedReplication>(*this);
-}
-
 void ViewstampedReplication::on_recover(const Record& record) {
   life_ = std::get<viewstamped_replication::Started>(record).life;
 }

@@ -49,11 +49,9 @@
 #include "algorithms/consensus/replica.h"
 #include "algorithms/consensus/viewstamped_replication/types.h"
 #include "sim/base/random.h"
+#include "sim/protocol/config.h"
 #include "sim/protocol/goal.h"
 #include "sim/protocol/mutant.h"
-#include "sim/protocol/notes.h"
-#include "sim/protocol/peers.h"
-#include "sim/protocol/quorum.h"
 #include "sim/protocol/step.h"
 
 namespace ballast::viewstamped_replication {
@@ -100,7 +98,7 @@ inline constexpr std::array<GoalInfo, 15> goals{{
 
 using Bug = MutantOption<struct BugTag>;  // names a class of mutants.cc
 
-struct Config {
+struct Config : AlgorithmConfig {
   DurationRange view_change_timeout{{150'000'000}, {300'000'000}};
   Duration commit_interval{50'000'000};
   std::uint64_t batch = 1;
@@ -110,22 +108,19 @@ struct Config {
   MachineKind machine = MachineKind::register_;
   Bug bug = {};
 
-  // Describes a conflict between these options; empty if there is none.
-  std::string problem() const;
+  std::string problem() const override;
 
-  bool serves(Operation operation) const { return ballast::serves(machine, operation); }
-  static std::string advice(Operation operation) { return machine_for(operation); }
+  Support support(Operation operation) const override { return support_by(machine, operation); }
 
   // A backup that hears nothing for this long starts a view change.
-  Duration inactivity_timeout() const { return view_change_timeout.max; }
+  Traits traits() const override { return {.inactivity_timeout = view_change_timeout.max}; }
 
-  // Whether these options make a coverage goal reachable.
-  bool can_reach(std::size_t goal) const {
+  bool can_reach(std::size_t goal) const override {
     return static_cast<Goal>(goal) != Goal::batch_filled || batch > 1;
   }
 
-  void vary(Stream& random, Duration round_trip);
-  void notes(const Peers&, Notes notes) const {
+  void vary(Stream& random, Duration round_trip) override;
+  void notes(const Peers&, Notes notes) const override {
     if (!lease) notes.unused({"drift_ppm"}, "lease is null, and only a lease relies on clocks");
   }
 
@@ -160,16 +155,13 @@ struct Config {
       field("bug", &Config::bug, "The mutant to run; none for the correct algorithm.")};
 };
 
-enum class Timer : std::uint8_t { view_change, commit, resend };
-constexpr auto enumerators(Timer) {
-  return std::array<std::string_view, 3>{"view_change", "commit", "resend"};
-}
+BALLAST_ENUM(Timer, view_change, commit, resend);
 
 }  // namespace ballast::viewstamped_replication
 
 namespace ballast {
 
-class ViewstampedReplication {
+class ViewstampedReplication : public WithMutants<ViewstampedReplication> {
  public:
   static constexpr std::string_view name = "viewstamped_replication";
   static constexpr std::string_view summary =
@@ -184,9 +176,6 @@ class ViewstampedReplication {
   using State = viewstamped_replication::State;
 
   explicit ViewstampedReplication(const Config& config);
-  virtual ~ViewstampedReplication();
-  static std::unique_ptr<ViewstampedReplication> make(const Config& config);
-  virtual std::unique_ptr<ViewstampedReplication> clone() const;
 
   void on_recover(const Record& record);
   void on_start(Step<ViewstampedReplication>& step);

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "algorithms/detection/checks/truth.h"
-#include "sim/protocol/meter.h"
+#include "sim/protocol/checking/meter.h"
 
 namespace ballast::detection {
 namespace {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "algorithms/detection/facts.h"
-#include "sim/protocol/checker.h"
+#include "sim/protocol/checking/checker.h"
 
 namespace ballast::detection {
 

@@ -4,8 +4,9 @@
 
 namespace ballast::detection::heartbeat {
 
-Duration Config::inactivity_timeout() const {
-  return std::max({detector.interval, detector.usual_timeout(), detector.max_local_pause});
+Traits Config::traits() const {
+  return {.inactivity_timeout =
+              std::max({detector.interval, detector.usual_timeout(), detector.max_local_pause})};
 }
 
 void Config::vary(Stream& random, Duration round_trip) {
@@ -20,8 +21,6 @@ void Config::vary(Stream& random, Duration round_trip) {
   detector.threshold = {log_uniform(random, 1, 12), 1};
   detector.window = static_cast<std::uint32_t>(log_uniform(random, 1, 1000));
 }
-
-std::unique_ptr<Heartbeat> Heartbeat::clone() const { return std::make_unique<Heartbeat>(*this); }
 
 void Heartbeat::on_start(Step<Heartbeat>& step) {
   step.observe(Believes{step.self(), {own_.incarnation}});

@@ -9,24 +9,22 @@
 
 #include "algorithms/detection/detector.h"
 #include "algorithms/detection/facts.h"
+#include "sim/protocol/config.h"
 #include "sim/protocol/goal.h"
 #include "sim/protocol/mutant.h"
-#include "sim/protocol/notes.h"
-#include "sim/protocol/peers.h"
 #include "sim/protocol/step.h"
 
 namespace ballast::detection::heartbeat {
 
 using Bug = MutantOption<struct BugTag>;  // names a class of mutants.cc
 
-struct Config {
+struct Config : AlgorithmConfig {
   DetectorOptions detector;
   Bug bug = {};
 
-  Duration inactivity_timeout() const;
-  // Draws other timings for one run of a sweep.
-  void vary(Stream& random, Duration round_trip);
-  void notes(const Peers&, Notes notes) const {
+  Traits traits() const override;
+  void vary(Stream& random, Duration round_trip) override;
+  void notes(const Peers&, Notes notes) const override {
     detector.notes(notes.within("detector", detector), false);
   }
 
@@ -40,20 +38,16 @@ struct Beat {
   std::uint32_t incarnation = 1;
   std::uint64_t sequence = 0;  // the number of the interval, from 1 in each incarnation
   friend constexpr auto operator<=>(const Beat&, const Beat&) = default;
-  static constexpr std::string_view name = "Heartbeat";
-  static constexpr auto fields =
-      Fields{field("incarnation", &Beat::incarnation), field("sequence", &Beat::sequence)};
+  BALLAST_DESCRIBE_AS("Heartbeat", Beat, incarnation, sequence);
 };
 
 // Answers a heartbeat that is older than the latest one from the same node.
 struct Outdated {
   Beat latest;
-  static constexpr std::string_view name = "Outdated";
-  static constexpr auto fields = Fields{field("latest", &Outdated::latest)};
+  BALLAST_DESCRIBE(Outdated, latest);
 };
 
-enum class Timer : std::uint8_t { beat, deadline };
-constexpr auto enumerators(Timer) { return std::array<std::string_view, 2>{"beat", "deadline"}; }
+BALLAST_ENUM(Timer, beat, deadline);
 
 enum class Goal : std::uint8_t {
   heartbeat_heard,
@@ -63,13 +57,12 @@ enum class Goal : std::uint8_t {
   stale_heartbeat
 };
 
-class Heartbeat {
+class Heartbeat : public WithMutants<Heartbeat> {
  public:
   static constexpr std::string_view name = "heartbeat";
   static constexpr std::string_view summary =
       "Heartbeat failure detection: a fixed timeout, phi accrual as in "
       "Akka or Cassandra, or NFD-E (Chen, Toueg and Aguilera 2002).";
-  static constexpr std::array<Operation, 0> operations = {};
   static constexpr std::array<GoalInfo, 5> goals{{
       {"heartbeat_heard", "A node heard a heartbeat from a member's second interval or later.",
        "no member was heard after its first interval; it needs two members that reach each other, "
@@ -81,20 +74,14 @@ class Heartbeat {
   }};
   using Config = heartbeat::Config;
   using Message = std::variant<Beat, Outdated>;
-  using Record = std::variant<NoRecord>;
   using Timer = heartbeat::Timer;
   using State = Beat;
 
-  static std::unique_ptr<Heartbeat> make(const Config& config);
   explicit Heartbeat(const Config& config) : options_(config.detector), detector_(options_) {}
-  virtual ~Heartbeat() = default;
-  virtual std::unique_ptr<Heartbeat> clone() const;
 
-  void on_recover(const Record&) {}
   void on_start(Step<Heartbeat>& step);
   void on_message(NodeId from, const Message& message, Step<Heartbeat>& step);
   void on_timer(Timer timer, Step<Heartbeat>& step);
-  void on_request(const Request&, Step<Heartbeat>&) {}
   State state() const { return own_; }
   bool has_declared_failed(NodeId node) const {
     return node.value < peers_.size() && peers_[node.value].failed;

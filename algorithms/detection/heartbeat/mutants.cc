@@ -37,8 +37,4 @@ const RegisterMutant<CounterRestarts> counter_restarts("counter_restarts");
 
 }  // namespace
 
-std::unique_ptr<Heartbeat> Heartbeat::make(const Config& config) {
-  return config.bug.make<Heartbeat>(config);
-}
-
 }  // namespace ballast::detection::heartbeat

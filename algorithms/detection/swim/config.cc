@@ -10,8 +10,9 @@ std::string Config::problem() const {
   return probe_timeout < probe_interval ? "" : "probe_timeout must be less than probe_interval";
 }
 
-Duration Config::inactivity_timeout() const {
-  return std::max({suspicion_timeout(10, 0), reconnect_interval, probe_interval * max_slowdown()});
+Traits Config::traits() const {
+  return {.inactivity_timeout = std::max(
+              {suspicion_timeout(10, 0), reconnect_interval, probe_interval * max_slowdown()})};
 }
 
 void Config::vary(Stream& random, Duration /*round_trip*/) {

@@ -3,15 +3,14 @@
 
 #include "algorithms/detection/detector.h"
 #include "sim/base/random.h"
+#include "sim/protocol/config.h"
 #include "sim/protocol/mutant.h"
-#include "sim/protocol/notes.h"
-#include "sim/protocol/peers.h"
 
 namespace ballast::detection::swim {
 
 using Bug = MutantOption<struct BugTag>;  // names a class of mutants.cc
 
-struct Config {
+struct Config : AlgorithmConfig {
   Duration probe_interval = {1'000'000'000};
   Duration probe_timeout = {500'000'000};
   std::uint32_t indirect_checks = 3;
@@ -40,12 +39,11 @@ struct Config {
   // The largest factor by which local health stretches the probe interval.
   std::int64_t max_slowdown() const { return lifeguard ? awareness_max_multiplier : 1; }
 
-  std::string problem() const;
-  Duration inactivity_timeout() const;
-  // Draws other tuning options for one run of a sweep.
-  void vary(Stream& random, Duration round_trip);
-  bool can_reach(std::size_t goal) const;
-  void notes(const Peers& peers, Notes notes) const;
+  std::string problem() const override;
+  Traits traits() const override;
+  void vary(Stream& random, Duration round_trip) override;
+  bool can_reach(std::size_t goal) const override;
+  void notes(const Peers& peers, Notes notes) const override;
 
   static constexpr std::string_view name = "swim";
   static constexpr auto fields = Fields{

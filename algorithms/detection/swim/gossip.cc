@@ -1,72 +1,72 @@
 // SWIM's suspicion mechanism (section 4.2) and the dissemination of updates (section 4.1).
 #include <algorithm>
 
-#include "algorithms/detection/swim/membership.h"
+#include "algorithms/detection/swim/swim.h"
 
 namespace ballast::detection::swim {
 
-void Membership::merge(const Update& update, Host& host) {
-  if (update.member == self_) return refute(update.belief, host);
+void Swim::merge(const Update& update, Step<Swim>& step) {
+  if (update.member == self_) return refute(update.belief, step);
   if (!is_listed(update.member)) return;
   const Belief held = belief(update.member);
-  if (update.belief > held) return adopt(update, host);
-  if (update.belief == held && held.status == Status::suspected) confirm(update, host);
+  if (update.belief > held) return adopt(update, step);
+  if (update.belief == held && held.status == Status::suspected) confirm(update, step);
 }
 
 // The claim is an accusation, or an incarnation from an earlier life of this node.
-void Membership::refute(Belief claim, Host& host) {
+void Swim::refute(Belief claim, Step<Swim>& step) {
   if (claim <= belief(self_)) return;
   incarnation_ = claim.incarnation + 1;
   change_health(+1);
-  host.reach(Goal::refuted);
-  host.observe(Believes{self_, belief(self_)});
+  step.reach(Goal::refuted);
+  step.observe(Believes{self_, belief(self_)});
   broadcast({self_, belief(self_)});
 }
 
 // A failed member keeps its entry, as a tombstone that outranks older gossip.
-void Membership::adopt(const Update& update, Host& host) {
+void Swim::adopt(const Update& update, Step<Swim>& step) {
   Member& member = members_[update.member.value];
   if (member.belief.status == Status::failed && update.belief.status == Status::alive) {
-    host.reach(Goal::revived);
+    step.reach(Goal::revived);
   }
   member.belief = update.belief;
   member.since = now_;
   member.accusers.clear();
   cancel_suspicion(update.member);
   if (update.belief.status == Status::suspected) add_accuser(update.member, update.accuser);
-  host.observe(Believes{update.member, update.belief});
+  step.observe(Believes{update.member, update.belief});
   broadcast(update);
 }
 
 // Lifeguard: each of the first few independent accusers shortens the suspicion and is passed on.
-void Membership::confirm(const Update& update, Host& host) {
+void Swim::confirm(const Update& update, Step<Swim>& step) {
   const std::vector<NodeId>& accusers = members_[update.member.value].accusers;
   if (accusers.size() > config_.expected_confirmations(size())) return;
   if (std::find(accusers.begin(), accusers.end(), update.accuser) != accusers.end()) return;
-  host.reach(Goal::suspicion_confirmed);
+  step.reach(Goal::suspicion_confirmed);
   cancel_suspicion(update.member);
   add_accuser(update.member, update.accuser);
   broadcast(update);
 }
 
-void Membership::add_accuser(NodeId id, NodeId accuser) {
+void Swim::add_accuser(NodeId id, NodeId accuser) {
   Member& member = members_[id.value];
   const Duration timeout = config_.suspicion_timeout(size(), member.accusers.size());
   member.accusers.push_back(accuser);
   suspicions_.push_back({id, member.since + timeout});
 }
 
-void Membership::cancel_suspicion(NodeId member) {
+void Swim::cancel_suspicion(NodeId member) {
   std::erase_if(suspicions_, [&](const Suspicion& each) { return each.member == member; });
 }
 
-void Membership::declare_failed(NodeId member, Host& host) {
-  host.reach(Goal::suspicion_expired);
-  adopt({member, {belief(member).incarnation, Status::failed}}, host);
+void Swim::declare_failed(NodeId member, Step<Swim>& step) {
+  step.reach(Goal::suspicion_expired);
+  adopt({member, {belief(member).incarnation, Status::failed}}, step);
 }
 
 // Queues an update in place of any older one about the same member.
-void Membership::broadcast(const Update& update) {
+void Swim::broadcast(const Update& update) {
   std::erase_if(broadcasts_,
                 [&](const Broadcast& old) { return old.update.member == update.member; });
   broadcasts_.insert(broadcasts_.begin(), {update});
@@ -76,18 +76,18 @@ void Membership::broadcast(const Update& update) {
   gossip_at_ = now_ + interval - Duration{(now_ + gossip_phase_).ns % interval.ns};
 }
 
-void Membership::gossip(Host& host) {
+void Swim::gossip(Step<Swim>& step) {
   const std::vector<NodeId> receivers =
-      draw(config_.gossip_nodes, host, config_.gossip_to_the_dead);
+      draw(config_.gossip_nodes, step, config_.gossip_to_the_dead);
   for (const NodeId to : receivers) {
-    if (!broadcasts_.empty()) send(to, {}, host);
+    if (!broadcasts_.empty()) send(to, {}, step);
   }
   const bool idle = broadcasts_.empty() || receivers.empty();
   gossip_at_ = idle ? Time::max() : now_ + config_.gossip_interval;
 }
 
 // Piggybacks the updates that have been sent least often.
-void Membership::send(NodeId to, Packet packet, Host& host) {
+void Swim::send(NodeId to, Packet packet, Step<Swim>& step) {
   for (auto i = std::min<std::size_t>(broadcasts_.size(), config_.updates_per_packet); i-- > 0;) {
     packet.updates.push_back(broadcasts_[i].update);
     const std::uint32_t sent = ++broadcasts_[i].transmissions;
@@ -98,22 +98,22 @@ void Membership::send(NodeId to, Packet packet, Host& host) {
   const std::uint32_t limit = config_.transmissions(size());
   while (!broadcasts_.empty() && broadcasts_.back().transmissions >= limit) broadcasts_.pop_back();
   packet.incarnation = incarnation_;
-  host.send(to, std::move(packet));
+  step.send(to, std::move(packet));
 }
 
 // As in memberlist, a failure in a full state counts only as a suspicion. Otherwise a node that
 // returns from a partition would have everybody declared failed.
-void Membership::send_state(NodeId to, Kind kind, Host& host) const {
+void Swim::send_state(NodeId to, Kind kind, Step<Swim>& step) const {
   Packet packet{.kind = kind, .incarnation = incarnation_};
   for (const NodeId member : others_) {
     Update update = update_about(member);
     update.belief.status = std::min(update.belief.status, Status::suspected);
     if (update.belief != Belief{}) packet.updates.push_back(update);
   }
-  host.send(to, std::move(packet));
+  step.send(to, std::move(packet));
 }
 
-Update Membership::update_about(NodeId id) const {
+Update Swim::update_about(NodeId id) const {
   const Member& member = members_[id.value];
   return {id, member.belief, member.accusers.empty() ? self_ : member.accusers.front()};
 }

@@ -1,7 +1,7 @@
 // SWIM with one bug each. bugs.json has the sources.
 #include <algorithm>
 
-#include "algorithms/detection/swim/membership.h"
+#include "algorithms/detection/swim/swim.h"
 #include "sim/protocol/mutant.h"
 
 namespace ballast::detection::swim {
@@ -11,9 +11,9 @@ namespace {
 // A node that holds it failed drops its packets without an answer. A node that has restarted too,
 // and has not heard of it since, drops the accusation instead of passing it on. The member stays
 // failed.
-struct StaleSenderIgnored final : Mutant<StaleSenderIgnored, Membership> {
+struct StaleSenderIgnored final : Mutant<StaleSenderIgnored, Swim> {
   using Mutant::Mutant;
-  void receive(NodeId from, const Packet& packet, Host& host) override {
+  void receive(NodeId from, const Packet& packet, Step<Swim>& step) override {
     const Belief held = belief(from);
     if (held.status == Status::failed && packet.incarnation < held.incarnation) return;
     if (!knows(from)) known.push_back(from);
@@ -26,7 +26,7 @@ struct StaleSenderIgnored final : Mutant<StaleSenderIgnored, Membership> {
       }
       filtered.updates.push_back(update);
     }
-    Membership::receive(from, filtered, host);
+    Swim::receive(from, filtered, step);
   }
   bool knows(NodeId member) const {
     return member == self_ || std::find(known.begin(), known.end(), member) != known.end();
@@ -37,62 +37,58 @@ const RegisterMutant<StaleSenderIgnored> stale_sender_ignored("stale_sender_igno
 
 // A later failure of a failed member does not raise the stored incarnation, so a delayed "alive"
 // from between the two revives it.
-struct FailedKeepsIncarnation final : Mutant<FailedKeepsIncarnation, Membership> {
+struct FailedKeepsIncarnation final : Mutant<FailedKeepsIncarnation, Swim> {
   using Mutant::Mutant;
-  void adopt(const Update& update, Host& host) override {
+  void adopt(const Update& update, Step<Swim>& step) override {
     if (update.belief.status == Status::failed && belief(update.member).status == Status::failed) {
-      return host.observe(Believes{update.member, update.belief});
+      return step.observe(Believes{update.member, update.belief});
     }
-    Membership::adopt(update, host);
+    Swim::adopt(update, step);
   }
 };
 const RegisterMutant<FailedKeepsIncarnation> failed_keeps_incarnation("failed_keeps_incarnation");
 
 // The suspicion timer belongs to the member and not to its incarnation, so it kills the next one.
-struct TimerOutlivesIncarnation final : Mutant<TimerOutlivesIncarnation, Membership> {
+struct TimerOutlivesIncarnation final : Mutant<TimerOutlivesIncarnation, Swim> {
   using Mutant::Mutant;
   void cancel_suspicion(NodeId member) override {
-    if (belief(member).status != Status::alive) Membership::cancel_suspicion(member);
+    if (belief(member).status != Status::alive) Swim::cancel_suspicion(member);
   }
 };
 const RegisterMutant<TimerOutlivesIncarnation> timer_outlives_incarnation(
     "timer_outlives_incarnation");
 
 // The member is suspected as soon as the direct ping times out, which makes the helpers useless.
-struct SuspectsBeforeHelpers final : Mutant<SuspectsBeforeHelpers, Membership> {
+struct SuspectsBeforeHelpers final : Mutant<SuspectsBeforeHelpers, Swim> {
   using Mutant::Mutant;
-  void ask_helpers(Host& host) override {
-    suspect_target(host);
-    Membership::ask_helpers(host);
+  void ask_helpers(Step<Swim>& step) override {
+    suspect_target(step);
+    Swim::ask_helpers(step);
   }
 };
 const RegisterMutant<SuspectsBeforeHelpers> suspects_before_helpers("suspects_before_helpers");
 
 // The node deletes a member that it has declared failed. Any old gossip brings the member back.
-struct NoTombstone final : Mutant<NoTombstone, Membership> {
+struct NoTombstone final : Mutant<NoTombstone, Swim> {
   using Mutant::Mutant;
-  void declare_failed(NodeId member, Host& host) override {
-    Membership::declare_failed(member, host);
+  void declare_failed(NodeId member, Step<Swim>& step) override {
+    Swim::declare_failed(member, step);
     members_[member.value].belief.incarnation = 0;
   }
 };
 const RegisterMutant<NoTombstone> no_tombstone("no_tombstone");
 
 // The accuser raises the incarnation to make its suspicion win. Only the member itself may do that.
-struct AccuserRaisesIncarnation final : Mutant<AccuserRaisesIncarnation, Membership> {
+struct AccuserRaisesIncarnation final : Mutant<AccuserRaisesIncarnation, Swim> {
   using Mutant::Mutant;
-  void suspect_target(Host& host) override {
+  void suspect_target(Step<Swim>& step) override {
     ++probe_.incarnation;
-    Membership::suspect_target(host);
+    Swim::suspect_target(step);
   }
 };
 const RegisterMutant<AccuserRaisesIncarnation> accuser_raises_incarnation(
     "accuser_raises_incarnation");
 
 }  // namespace
-
-std::unique_ptr<Membership> Membership::make(const Config& config) {
-  return config.bug.make<Membership>(config);
-}
 
 }  // namespace ballast::detection::swim

@@ -1,39 +1,147 @@
+// The entry points of Swim: start, packets and timers.
 #include "algorithms/detection/swim/swim.h"
 
+#include <algorithm>
+
 namespace ballast::detection::swim {
-namespace {
-
-class StepHost final : public Host {
- public:
-  explicit StepHost(Step<Swim>& step) : step_(step) {}
-  Time now() const override { return step_.now(); }
-  std::uint64_t choose(std::uint64_t n) override { return step_.choose(n); }
-  void send(NodeId to, Packet packet) override { step_.send(to, std::move(packet)); }
-  void set_timer(Timer timer, Duration after) override { step_.set_timer(timer, after); }
-  void observe(const Believes& fact) override { step_.observe(fact); }
-  void observe(const Watching& fact) override { step_.observe(fact); }
-  void observe(const ProbeEnded& fact) override { step_.observe(fact); }
-  void reach(Goal goal) override { step_.reach(goal); }
-
- private:
-  Step<Swim>& step_;
-};
-
-}  // namespace
 
 void Swim::on_start(Step<Swim>& step) {
-  StepHost host(step);
-  membership_->start(step.self(), step.members(), host);
+  self_ = step.self();
+  last_reading_ = step.now();
+  for (const NodeId member : step.members()) {
+    step.observe(Believes{member, {}});
+    if (member == self_) continue;
+    others_.push_back(member);
+    if (members_.size() <= member.value) members_.resize(member.value + 1);
+    members_[member.value].listed = true;
+  }
+  // A late ack from an earlier life must not match a new ping.
+  sequence_ = step.choose(1'000'000'000);
+  const auto phase = [&](Duration period) {
+    const auto ns = static_cast<std::uint64_t>(period.ns);
+    return config_.stagger ? Duration{static_cast<std::int64_t>(step.choose(ns))} : period;
+  };
+  gossip_phase_ = phase(config_.gossip_interval);
+  push_pull_at_ = now_ + phase(config_.push_pull_period(size()));
+  step.set_timer(Timer::period, phase(config_.probe_interval));
+  // Joining is an exchange of states.
+  for (const NodeId seed : draw(1, step)) send_state(seed, Kind::push_pull, step);
 }
 
 void Swim::on_message(NodeId from, const Message& message, Step<Swim>& step) {
-  StepHost host(step);
-  membership_->on_packet(from, std::get<Packet>(message), host);
+  if (!is_listed(from)) return;
+  read_clock(step);
+  receive(from, std::get<Packet>(message), step);
+  arm_deadline(step);
+}
+
+void Swim::receive(NodeId from, const Packet& packet, Step<Swim>& step) {
+  const std::uint32_t before = incarnation_;
+  merge({from, {packet.incarnation}}, step);
+  for (const Update& update : packet.updates) merge(update, step);
+
+  // Gossip dies out. A sender that has missed its own failure, or has restarted at a low
+  // incarnation, is therefore told directly (memberlist #311). Its refutation comes straight back.
+  if (belief(from) > Belief{packet.incarnation, Status::suspected}) {
+    step.reach(Goal::sender_corrected);
+    send(from, {.updates = {update_about(from)}}, step);
+  } else if (incarnation_ != before && packet.kind == Kind::gossip) {
+    send(from, {}, step);
+  }
+
+  switch (packet.kind) {
+    case Kind::ping:
+      return send(from, {Kind::ack, packet.sequence}, step);
+    case Kind::ping_req:
+      return relay_ping(from, packet, step);
+    case Kind::ack:
+      return on_ack(from, packet.sequence, step);
+    case Kind::nack:
+      if (packet.sequence == probe_.sequence) std::erase(probe_.silent_helpers, from);
+      return;
+    case Kind::push_pull:
+      return send_state(from, Kind::state, step);
+    case Kind::gossip:
+    case Kind::state:
+      return;
+  }
 }
 
 void Swim::on_timer(Timer timer, Step<Swim>& step) {
-  StepHost host(step);
-  membership_->on_timer(timer, host);
+  const Time before = now_;
+  read_clock(step);
+  meet_deadlines(step);
+  if (timer == Timer::period) begin_period(step);
+  // On a stopped clock the deadline never comes closer, and the timer would spin.
+  if (timer == Timer::period || now_ != before) arm_deadline(step);
+}
+
+void Swim::read_clock(Step<Swim>& step) {
+  now_ += std::max(step.now() - last_reading_, Duration{});
+  last_reading_ = step.now();
+}
+
+void Swim::begin_period(Step<Swim>& step) {
+  end_probe(step);
+  begin_probe(step);
+  if (now_ >= reconnect_at_) reconnect(step);
+  if (now_ >= push_pull_at_) {
+    push_pull_at_ = now_ + config_.push_pull_period(size());
+    for (const NodeId partner : draw(1, step)) send_state(partner, Kind::push_pull, step);
+  }
+  if (health_ > 0) step.reach(Goal::probes_slowed);
+  step.set_timer(Timer::period, config_.probe_interval * (health_ + 1));
+  step.observe(guarantees());
+}
+
+void Swim::meet_deadlines(Step<Swim>& step) {
+  if (now_ >= probe_.ask_helpers_at) ask_helpers(step);
+  for (Relay& each : relays_) {
+    if (now_ < each.nack_at) continue;
+    each.nack_at = Time::max();
+    send(each.requester, {Kind::nack, each.their_sequence}, step);
+  }
+  std::erase_if(relays_, [&](const Relay& each) { return now_ >= each.expires; });
+  // The loop runs backwards, because declare_failed() removes the suspicion.
+  for (std::size_t i = suspicions_.size(); i-- > 0;) {
+    if (now_ >= suspicions_[i].deadline) declare_failed(suspicions_[i].member, step);
+  }
+  if (now_ >= gossip_at_) gossip(step);
+}
+
+void Swim::arm_deadline(Step<Swim>& step) const {
+  Time next = std::min(probe_.ask_helpers_at, gossip_at_);
+  for (const Relay& each : relays_) next = std::min(next, each.nack_at);
+  for (const Suspicion& suspicion : suspicions_) next = std::min(next, suspicion.deadline);
+  if (next != Time::max()) step.set_timer(Timer::deadline, std::max(next - now_, Duration{1}));
+}
+
+// Neither bound relies on gossip, which promises nothing. Round robin probes every member within
+// two passes (SWIM, section 4.3); 30 passes of random draws miss one with probability e^-30.
+// Reconnecting takes the failed members in turn, and then needs four messages.
+Watching Swim::guarantees() const {
+  const auto members = static_cast<std::int64_t>(size());
+  const Duration period = config_.probe_interval * config_.max_slowdown();
+  const Duration suspicion = config_.suspicion_timeout(size(), 0);
+  return {.detects_within = period * members * (config_.round_robin ? 2 : 30) + suspicion,
+          .recovers_within = suspicion + (config_.reconnect_interval + period) * (members - 1) +
+                             config_.probe_interval * 4,
+          .max_delay = config_.probe_interval,
+          .notices_pause = {}};
+}
+
+std::vector<NodeId> Swim::draw(std::size_t count, Step<Swim>& step, Duration grace,
+                               NodeId except) const {
+  std::vector<NodeId> drawn = others_;
+  std::erase_if(drawn, [&](NodeId id) {
+    const Member& member = members_[id.value];
+    return id == except || (member.belief.status == Status::failed && now_ - member.since >= grace);
+  });
+  count = std::min(count, drawn.size());
+  for (std::size_t i = 0; i < count; ++i)
+    std::swap(drawn[i], drawn[i + step.choose(drawn.size() - i)]);
+  drawn.resize(count);
+  return drawn;
 }
 
 }  // namespace ballast::detection::swim

@@ -1,48 +1,150 @@
-// The algorithm "swim": a node that runs a Membership and nothing else.
+// SWIM (Das, Gupta and Motivala 2002) with Lifeguard (Dadgar, Phillips and Currey 2018), after
+// HashiCorp's memberlist.
+//
+// In each period a node pings one member. Without an ack it asks helpers to try, and at the end of
+// the period it suspects the member. Suspicions spread by gossip. A suspect that hears of one
+// refutes it with a higher incarnation; otherwise it is declared failed. Nothing is kept on disk.
 #pragma once
 
 #include <variant>
+#include <vector>
 
-#include "algorithms/detection/swim/membership.h"
+#include "algorithms/detection/swim/config.h"
+#include "algorithms/detection/swim/types.h"
 #include "sim/protocol/mutant.h"
-#include "sim/protocol/step.h"
 
 namespace ballast::detection::swim {
 
 struct State {
   std::uint32_t incarnation = 1;
-  std::int64_t health = 0;
-  static constexpr std::string_view name = "State";
-  static constexpr auto fields =
-      Fields{field("incarnation", &State::incarnation), field("health", &State::health)};
+  std::int64_t health = 0;  // Lifeguard's local health score: 0 is healthy
+  BALLAST_DESCRIBE(State, incarnation, health);
 };
 
-class Swim {
+class Swim : public WithMutants<Swim> {
  public:
   static constexpr std::string_view name = "swim";
   static constexpr std::string_view summary =
       "Failure detection by probes and gossip: SWIM (Das, Gupta and Motivala 2002) with suspicion "
       "and Lifeguard, after memberlist.";
-  static constexpr std::array<Operation, 0> operations = {};
   static constexpr auto goals = swim::goals;
   using Config = swim::Config;
   using Message = std::variant<Packet>;
-  using State = swim::State;
-  using Record = std::variant<NoRecord>;
   using Timer = swim::Timer;
 
-  explicit Swim(const Config& config) : membership_(config) {}
+  explicit Swim(const Config& config) : config_(config) {}
 
-  void on_recover(const Record&) {}
   void on_start(Step<Swim>& step);
   void on_message(NodeId from, const Message& message, Step<Swim>& step);
   void on_timer(Timer timer, Step<Swim>& step);
-  void on_request(const Request&, Step<Swim>&) {}
-  State state() const { return {membership_->incarnation(), membership_->health()}; }
-  bool has_declared_failed(NodeId node) const { return membership_->has_declared_failed(node); }
+  State state() const { return {incarnation_, health_}; }
+
+  // REQUIRES that `member` is one of the members.
+  Belief belief(NodeId member) const {
+    return member == self_ ? Belief{incarnation_} : members_[member.value].belief;
+  }
+  bool has_declared_failed(NodeId node) const {
+    return is_listed(node) && belief(node).status == Status::failed;
+  }
+
+ protected:
+  struct Member {
+    bool listed = false;
+    Belief belief;
+    Time since;
+    std::vector<NodeId> accusers;  // while suspected
+  };
+  struct Probe {
+    NodeId target;  // none if all members have failed
+    std::uint32_t incarnation = 1;
+    std::uint64_t sequence = 0;
+    Time ask_helpers_at = Time::max();
+    bool answered = false;
+    bool has_helpers = false;
+    std::vector<NodeId> silent_helpers = {};
+  };
+
+  // The rules that mutants break.
+  virtual void ask_helpers(Step<Swim>& step);
+  virtual void suspect_target(Step<Swim>& step);
+  virtual void receive(NodeId from, const Packet& packet, Step<Swim>& step);
+  virtual void adopt(const Update& update, Step<Swim>& step);
+  virtual void cancel_suspicion(NodeId member);
+  virtual void declare_failed(NodeId member, Step<Swim>& step);
+
+  NodeId self_;
+  std::vector<Member> members_;  // by node number
+  Probe probe_;
 
  private:
-  NodeOf<Membership> membership_;
+  // A ping that this node has sent for another.
+  struct Relay {
+    NodeId requester;
+    std::uint64_t their_sequence = 0;
+    std::uint64_t sequence = 0;
+    Time nack_at;  // Time::max() if no nack is due
+    Time expires;
+  };
+  struct Suspicion {
+    NodeId member;
+    Time deadline;
+  };
+  struct Broadcast {
+    Update update;
+    std::uint32_t transmissions = 0;
+  };
+
+  // swim.cc
+  void read_clock(Step<Swim>& step);
+  void begin_period(Step<Swim>& step);
+  void meet_deadlines(Step<Swim>& step);
+  void arm_deadline(Step<Swim>& step) const;
+  Watching guarantees() const;
+  // Draws up to `count` members that have not been failed for `grace` or longer.
+  std::vector<NodeId> draw(std::size_t count, Step<Swim>& step, Duration grace = {},
+                           NodeId except = {}) const;
+  bool is_listed(NodeId id) const {
+    return id.value < members_.size() && members_[id.value].listed;
+  }
+  std::size_t size() const { return others_.size() + 1; }
+
+  // probes.cc
+  void begin_probe(Step<Swim>& step);
+  NodeId next_target(Step<Swim>& step);
+  void ping(NodeId target, Step<Swim>& step);
+  void relay_ping(NodeId requester, const Packet& request, Step<Swim>& step);
+  void on_ack(NodeId from, std::uint64_t sequence, Step<Swim>& step);
+  void end_probe(Step<Swim>& step);
+  void change_health(std::int64_t by);
+  void reconnect(Step<Swim>& step);
+
+  // gossip.cc
+  void merge(const Update& update, Step<Swim>& step);
+  void refute(Belief claim, Step<Swim>& step);
+  void confirm(const Update& update, Step<Swim>& step);
+  void add_accuser(NodeId member, NodeId accuser);
+  void broadcast(const Update& update);
+  void gossip(Step<Swim>& step);
+  void send(NodeId to, Packet packet, Step<Swim>& step);
+  void send_state(NodeId to, Kind kind, Step<Swim>& step) const;
+  Update update_about(NodeId member) const;
+
+  Config config_;
+  std::vector<NodeId> others_;
+  std::uint32_t incarnation_ = 1;
+  std::int64_t health_ = 0;
+  std::uint64_t sequence_ = 0;    // of the latest ping
+  std::vector<NodeId> unprobed_;  // the rest of the current pass
+  std::size_t reconnected_ = 0;   // an index into others_
+  std::vector<Relay> relays_;
+  std::vector<Suspicion> suspicions_;
+  std::vector<Broadcast> broadcasts_;  // fewest transmissions first
+  Time last_reading_;
+  Time now_;  // the local clock without its backward jumps; all other times refer to it
+  Duration gossip_phase_;
+  Time gossip_at_ = Time::max();
+  Time push_pull_at_;
+  Time reconnect_at_;
 };
 
 }  // namespace ballast::detection::swim

@@ -13,20 +13,13 @@ struct Update {
   NodeId member;
   Belief belief;
   NodeId accuser = {};  // of a suspicion: the node that raised or confirmed it
-  static constexpr std::string_view name = "update";
-  static constexpr auto fields =
-      Fields{field("member", &Update::member), field("belief", &Update::belief),
-             field("accuser", &Update::accuser)};
+  BALLAST_DESCRIBE_AS("update", Update, member, belief, accuser);
 };
 
 //   ping_req   asks a helper to ping `target` and to relay the ack
 //   nack       the helper is there, but the target has not answered it in time (Lifeguard)
 //   push_pull  the sender's full state; the receiver answers with its own in a `state`
-enum class Kind : std::uint8_t { ping, ping_req, ack, nack, gossip, push_pull, state };
-constexpr auto enumerators(Kind) {
-  return std::array<std::string_view, 7>{"ping",   "ping_req",  "ack",  "nack",
-                                         "gossip", "push_pull", "state"};
-}
+BALLAST_ENUM(Kind, ping, ping_req, ack, nack, gossip, push_pull, state);
 
 struct Packet {
   Kind kind = Kind::gossip;
@@ -34,16 +27,11 @@ struct Packet {
   NodeId target = {};
   std::uint32_t incarnation = 1;  // of the sender
   std::vector<Update> updates = {};
-  static constexpr std::string_view name = "Packet";
-  static constexpr auto fields =
-      Fields{field("kind", &Packet::kind), field("sequence", &Packet::sequence),
-             field("target", &Packet::target), field("incarnation", &Packet::incarnation),
-             field("updates", &Packet::updates)};
+  BALLAST_DESCRIBE(Packet, kind, sequence, target, incarnation, updates);
 };
 
 // `deadline` is set to the earliest of all timeouts within and across periods.
-enum class Timer : std::uint8_t { period, deadline };
-constexpr auto enumerators(Timer) { return std::array<std::string_view, 2>{"period", "deadline"}; }
+BALLAST_ENUM(Timer, period, deadline);
 
 enum class Goal : std::uint8_t {
   probe_answered,

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "algorithms/locks/checks/leases.h"
-#include "sim/protocol/tracking/per_node.h"
+#include "sim/protocol/checking/per_node.h"
 
 namespace ballast::locks {
 

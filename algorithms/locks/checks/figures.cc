@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "algorithms/locks/checks/cell_history.h"
-#include "sim/protocol/meter.h"
+#include "sim/protocol/checking/meter.h"
 
 namespace ballast::locks {
 namespace {

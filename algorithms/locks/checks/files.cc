@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "algorithms/locks/checks/cell_history.h"
-#include "sim/protocol/tracking/per_node.h"
+#include "sim/protocol/checking/per_node.h"
 
 namespace ballast::locks {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "algorithms/locks/facts.h"
 #include "sim/base/flat_map.h"
-#include "sim/protocol/checker.h"
+#include "sim/protocol/checking/checker.h"
 
 namespace ballast::locks {
 

@@ -4,7 +4,7 @@
 
 #include "algorithms/detection/facts.h"
 #include "algorithms/locks/checks/cell_history.h"
-#include "sim/protocol/tracking/per_node.h"
+#include "sim/protocol/checking/per_node.h"
 
 namespace ballast::locks {
 namespace {

@@ -3,7 +3,7 @@
 #include <set>
 
 #include "algorithms/monitoring/checks/truth.h"
-#include "sim/protocol/meter.h"
+#include "sim/protocol/checking/meter.h"
 
 namespace ballast::monitoring {
 

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "algorithms/monitoring/facts.h"
-#include "sim/protocol/checker.h"
-#include "sim/protocol/world_watcher.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/world_watcher.h"
 
 namespace ballast::monitoring {
 

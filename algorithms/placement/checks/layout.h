@@ -7,7 +7,7 @@
 
 #include "algorithms/placement/facts.h"
 #include "sim/base/flat_map.h"
-#include "sim/protocol/checker.h"
+#include "sim/protocol/checking/checker.h"
 
 namespace ballast::placement {
 

@@ -1,5 +1,5 @@
 // Measures the cost of rebalancing, the skew of the load, and the loss of data.
-#include "sim/protocol/meter.h"
+#include "sim/protocol/checking/meter.h"
 
 #include <algorithm>
 #include <optional>

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "algorithms/recovery/facts.h"
-#include "sim/protocol/checker.h"
+#include "sim/protocol/checking/checker.h"
 
 namespace ballast::recovery {
 

@@ -1,5 +1,5 @@
 // Measures how long recovery takes, and how much it does.
-#include "sim/protocol/meter.h"
+#include "sim/protocol/checking/meter.h"
 
 #include <algorithm>
 #include <optional>

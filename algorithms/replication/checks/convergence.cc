@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "algorithms/replication/checks/preceding_writes.h"
-#include "sim/protocol/meter.h"
+#include "sim/protocol/checking/meter.h"
 
 namespace ballast::replication {
 namespace {

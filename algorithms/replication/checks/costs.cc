@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "algorithms/replication/checks/preceding_writes.h"
-#include "sim/protocol/meter.h"
-#include "sim/protocol/tracking/node_logs.h"
+#include "sim/protocol/checking/meter.h"
+#include "sim/protocol/checking/node_logs.h"
 
 namespace ballast::replication {
 namespace {

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "algorithms/replication/checks/preceding_writes.h"
-#include "sim/protocol/tracking/node_logs.h"
+#include "sim/protocol/checking/node_logs.h"
 
 namespace ballast::replication {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "algorithms/consensus/machine.h"
 #include "algorithms/replication/facts.h"
-#include "sim/protocol/checker.h"
+#include "sim/protocol/checking/checker.h"
 
 namespace ballast::replication {
 

@@ -1,7 +1,7 @@
 // Checks what the quorum store promises in place of linearizability.
 
 #include "algorithms/replication/checks/preceding_writes.h"
-#include "sim/protocol/tracking/digest_set.h"
+#include "sim/protocol/checking/digest_set.h"
 
 namespace ballast::replication {
 namespace {

@@ -23,8 +23,11 @@ const PeerGroup* only_group(const Peers& peers) {
 
 }  // namespace
 
-Duration ReplicaConfig::inactivity_timeout() const {
-  return std::max({max_lag, detector.usual_timeout() + detector.interval * 2, lock_hold_limit});
+// Any replica may be the last one in sync, so the liveness check must heal them all.
+Traits ReplicaConfig::traits() const {
+  const Duration detection = detector.usual_timeout() + detector.interval * 2;
+  return {.inactivity_timeout = std::max({max_lag, detection, lock_hold_limit}),
+          .quorums = quorum::Grid{1}};
 }
 
 void ReplicaConfig::vary(Stream& random, Duration round_trip) {

@@ -10,28 +10,15 @@
 
 #include "algorithms/detection/detector.h"
 #include "sim/base/random.h"
+#include "sim/protocol/config.h"
 #include "sim/protocol/goal.h"
 #include "sim/protocol/mutant.h"
-#include "sim/protocol/notes.h"
-#include "sim/protocol/peers.h"
-#include "sim/protocol/quorum.h"
 #include "sim/protocol/request.h"
 
 namespace ballast::replication {
 
 // README.md compares the schemes.
-enum class Scheme : std::uint8_t {
-  asynchronous,
-  semi_synchronous,
-  synchronous,
-  chain,
-  craq,
-  in_sync_replicas
-};
-constexpr auto enumerators(Scheme) {
-  return std::array<std::string_view, 6>{"asynchronous", "semi_synchronous", "synchronous", "chain",
-                                         "craq",         "in_sync_replicas"};
-}
+BALLAST_ENUM(Scheme, asynchronous, semi_synchronous, synchronous, chain, craq, in_sync_replicas);
 
 enum class ReplicaGoal : std::uint8_t {
   promoted,
@@ -54,7 +41,7 @@ inline constexpr std::array<GoalInfo, 7> replica_goals{{
 
 using ReplicaBug = MutantOption<struct ReplicaBugTag>;  // names a class of mutants.cc
 
-struct ReplicaConfig {
+struct ReplicaConfig : AlgorithmConfig {
   Scheme scheme = Scheme::synchronous;
   bool local_reads = false;
   std::optional<Duration> semi_sync_timeout = Duration{10'000'000'000};
@@ -71,8 +58,6 @@ struct ReplicaConfig {
   std::vector<NodeId> monitors;
   std::vector<NodeId> lock_agents;
   Duration lock_hold_limit;
-  // Any replica may be the last one in sync, so the liveness check must heal them all.
-  QuorumSystem quorums = quorum::Grid{1};
 
   bool is_chain() const { return scheme == Scheme::chain || scheme == Scheme::craq; }
   // Whether the members of a view are an in-sync set: a commit waits for all of them.
@@ -85,16 +70,16 @@ struct ReplicaConfig {
     return scheme == Scheme::semi_synchronous && !semi_sync_timeout;
   }
   // A replica in an old epoch can answer a local read with a stale value.
-  bool linearizable(Operation) const {
-    return is_lossless() && !local_reads && scheme != Scheme::craq;
+  Support support(Operation) const override {
+    return {.linearizable = is_lossless() && !local_reads && scheme != Scheme::craq};
   }
   std::size_t fewest_members() const { return is_chain() ? 1 : min_insync_replicas; }
 
-  Duration inactivity_timeout() const;
-  void vary(Stream& random, Duration round_trip);
-  bool can_reach(std::size_t goal) const;
-  std::string connect(const Peers& peers);
-  void notes(const Peers& peers, Notes notes) const;
+  Traits traits() const override;
+  void vary(Stream& random, Duration round_trip) override;
+  bool can_reach(std::size_t goal) const override;
+  std::string connect(const Peers& peers) override;
+  void notes(const Peers& peers, Notes notes) const override;
 
   static constexpr std::string_view name = "replica";
   static constexpr auto fields = Fields{
@@ -147,11 +132,13 @@ struct ReplicaConfig {
 };
 
 // The monitors take their options from the replicas.
-struct MonitorConfig {
+struct MonitorConfig : AlgorithmConfig {
   ReplicaConfig cluster;  // set by connect()
 
-  Duration inactivity_timeout() const { return cluster.inactivity_timeout(); }
-  std::string connect(const Peers& peers);
+  Traits traits() const override {
+    return {.inactivity_timeout = cluster.traits().inactivity_timeout};
+  }
+  std::string connect(const Peers& peers) override;
 
   static constexpr std::string_view name = "replica_monitor";
   static constexpr auto fields = Fields{};

@@ -2,9 +2,7 @@
 #pragma once
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
-#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -21,17 +19,13 @@ struct Position {
   Epoch epoch;
   LogIndex index;
   friend constexpr auto operator<=>(const Position&, const Position&) = default;
-  static constexpr std::string_view name = "Position";
-  static constexpr auto fields =
-      Fields{field("epoch", &Position::epoch), field("index", &Position::index)};
+  BALLAST_DESCRIBE(Position, epoch, index);
 };
 
 struct Entry {
   Epoch epoch;
   Request request;  // has no client in the entry that opens an epoch
-  static constexpr std::string_view name = "Entry";
-  static constexpr auto fields =
-      Fields{field("epoch", &Entry::epoch), field("request", &Entry::request)};
+  BALLAST_DESCRIBE(Entry, epoch, request);
 };
 
 // The roles of the replicas in one epoch. Every change of a role begins a new epoch.
@@ -48,9 +42,7 @@ struct View {
       if (members.size() < size && !has(node)) members.push_back(node);
     }
   }
-  static constexpr std::string_view name = "View";
-  static constexpr auto fields =
-      Fields{field("epoch", &View::epoch), field("members", &View::members)};
+  BALLAST_DESCRIBE(View, epoch, members);
 };
 
 // A follower acknowledges its log and asks for more.
@@ -58,9 +50,7 @@ struct Fetch {
   Epoch epoch;
   Position end;
   LogIndex commit;  // travels up a chain
-  static constexpr std::string_view name = "Fetch";
-  static constexpr auto fields = Fields{field("epoch", &Fetch::epoch), field("end", &Fetch::end),
-                                        field("commit", &Fetch::commit)};
+  BALLAST_DESCRIBE(Fetch, epoch, end, commit);
 };
 
 // The source lacks the entry `rejected`. `end` is its last entry of that epoch or an earlier one.
@@ -68,10 +58,7 @@ struct Diverged {
   Epoch epoch;
   Position rejected;
   Position end;
-  static constexpr std::string_view name = "Diverged";
-  static constexpr auto fields =
-      Fields{field("epoch", &Diverged::epoch), field("rejected", &Diverged::rejected),
-             field("end", &Diverged::end)};
+  BALLAST_DESCRIBE(Diverged, epoch, rejected, end);
 };
 
 struct Append {
@@ -79,19 +66,14 @@ struct Append {
   LogIndex after;
   std::vector<Entry> entries;
   LogIndex commit;
-  static constexpr std::string_view name = "Append";
-  static constexpr auto fields =
-      Fields{field("epoch", &Append::epoch), field("after", &Append::after),
-             field("entries", &Append::entries), field("commit", &Append::commit)};
+  BALLAST_DESCRIBE(Append, epoch, after, entries, commit);
 };
 
 // A client's request on its way to the replica that serves it.
 struct Forward {
   Epoch epoch;
   Request request;
-  static constexpr std::string_view name = "Forward";
-  static constexpr auto fields =
-      Fields{field("epoch", &Forward::epoch), field("request", &Forward::request)};
+  BALLAST_DESCRIBE(Forward, epoch, request);
 };
 
 // CRAQ: asks the tail what is committed. The tail fills in `commit` and returns the message.
@@ -99,10 +81,7 @@ struct VersionQuery {
   Epoch epoch;
   Request read;
   LogIndex commit;
-  static constexpr std::string_view name = "VersionQuery";
-  static constexpr auto fields =
-      Fields{field("epoch", &VersionQuery::epoch), field("read", &VersionQuery::read),
-             field("commit", &VersionQuery::commit)};
+  BALLAST_DESCRIBE(VersionQuery, epoch, read, commit);
 };
 
 // A replica reports to the monitors.
@@ -112,17 +91,10 @@ struct Heartbeat {
   std::vector<NodeId> wanted;  // asks for a next view with these members, unless empty
   bool has_lock = false;
   bool ineligible = false;  // may have lost entries that it had acknowledged
-  static constexpr std::string_view name = "Heartbeat";
-  static constexpr auto fields =
-      Fields{field("view", &Heartbeat::view), field("end", &Heartbeat::end),
-             field("wanted", &Heartbeat::wanted), field("has_lock", &Heartbeat::has_lock),
-             field("ineligible", &Heartbeat::ineligible)};
+  BALLAST_DESCRIBE(Heartbeat, view, end, wanted, has_lock, ineligible);
 };
 
-enum class VotePhase : std::uint8_t { prepare, promise, accept, accepted };
-constexpr auto enumerators(VotePhase) {
-  return std::array<std::string_view, 4>{"prepare", "promise", "accept", "accepted"};
-}
+BALLAST_ENUM(VotePhase, prepare, promise, accept, accepted);
 
 // The monitors choose each view by single-decree Paxos.
 struct Vote {
@@ -132,11 +104,7 @@ struct Vote {
   NodeId suspect = {};   // prepare: only monitors that also suspect this replica take part
   Ballot accepted = {};  // promise: the ballot in which `members` were accepted
   std::vector<NodeId> members = {};
-  static constexpr std::string_view name = "Vote";
-  static constexpr auto fields =
-      Fields{field("phase", &Vote::phase),       field("epoch", &Vote::epoch),
-             field("ballot", &Vote::ballot),     field("suspect", &Vote::suspect),
-             field("accepted", &Vote::accepted), field("members", &Vote::members)};
+  BALLAST_DESCRIBE(Vote, phase, epoch, ballot, suspect, accepted, members);
 };
 
 using LogMessage =

@@ -3,7 +3,6 @@
 // that has taken the primary's lock.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <string_view>
@@ -12,6 +11,7 @@
 
 #include "algorithms/detection/health.h"
 #include "algorithms/replication/log/replica.h"
+#include "sim/protocol/algorithm.h"
 
 namespace ballast::replication {
 
@@ -21,18 +21,14 @@ struct MonitorState {
   Ballot promised = {};
   Ballot accepted = {};
   std::vector<NodeId> members = {};
-  static constexpr std::string_view name = "State";
-  static constexpr auto fields =
-      Fields{field("view", &MonitorState::view), field("promised", &MonitorState::promised),
-             field("accepted", &MonitorState::accepted), field("members", &MonitorState::members)};
+  BALLAST_DESCRIBE_AS("State", MonitorState, view, promised, accepted, members);
 };
 
-class Monitor {
+class Monitor : public Algorithm {
  public:
   static constexpr std::string_view name = "replica_monitor";
   static constexpr std::string_view summary =
       "Detects failed replicas, and chooses the primary and the in-sync set by majority.";
-  static constexpr std::array<Operation, 0> operations = {};
   using Config = MonitorConfig;
   using Message = LogMessage;
   using Record = std::variant<MonitorState>;

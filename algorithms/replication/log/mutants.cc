@@ -138,8 +138,4 @@ const RegisterMutant<DirtyKeyReadLocally> dirty_key_read_locally("dirty_key_read
 
 }  // namespace
 
-std::unique_ptr<Replica> Replica::make(const Config& config) {
-  return config.bug.make<Replica>(config);
-}
-
 }  // namespace ballast::replication

@@ -11,8 +11,6 @@ namespace ballast::replication {
 
 Replica::Replica(const Config& config) : config_(config) {}
 Replica::Replica(const Replica&) = default;
-Replica::~Replica() = default;
-std::unique_ptr<Replica> Replica::clone() const { return std::make_unique<Replica>(*this); }
 
 void Replica::on_recover(const Record& record) {
   if (const auto* view = std::get_if<View>(&record)) view_ = *view;

@@ -29,24 +29,19 @@ namespace ballast::replication {
 
 struct Truncation {
   LogIndex last_kept;
-  static constexpr std::string_view name = "Truncation";
-  static constexpr auto fields = Fields{field("last_kept", &Truncation::last_kept)};
+  BALLAST_DESCRIBE(Truncation, last_kept);
 };
 
 struct ReplicaState {
   View view;
   Position end;
   LogIndex commit;
-  static constexpr std::string_view name = "State";
-  static constexpr auto fields =
-      Fields{field("view", &ReplicaState::view), field("end", &ReplicaState::end),
-             field("commit", &ReplicaState::commit)};
+  BALLAST_DESCRIBE_AS("State", ReplicaState, view, end, commit);
 };
 
-enum class LogTimer : std::uint8_t { tick };
-constexpr auto enumerators(LogTimer) { return std::array<std::string_view, 1>{"tick"}; }
+BALLAST_ENUM(LogTimer, tick);
 
-class Replica {
+class Replica : public WithMutants<Replica> {
  public:
   static constexpr std::string_view name = "replica";
   static constexpr std::string_view summary =
@@ -63,9 +58,6 @@ class Replica {
   explicit Replica(const Config& config);
   Replica(const Replica&);
   Replica& operator=(const Replica&) = default;
-  virtual ~Replica();
-  static std::unique_ptr<Replica> make(const Config& config);
-  virtual std::unique_ptr<Replica> clone() const;
 
   void on_recover(const Record& record);
   void on_start(Step<Replica>& step);

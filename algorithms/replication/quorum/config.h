@@ -8,19 +8,14 @@
 #include <string_view>
 
 #include "sim/base/describe.h"
+#include "sim/protocol/config.h"
 #include "sim/protocol/goal.h"
 #include "sim/protocol/mutant.h"
-#include "sim/protocol/notes.h"
-#include "sim/protocol/peers.h"
-#include "sim/protocol/quorum.h"
 #include "sim/protocol/request.h"
 
 namespace ballast::replication {
 
-enum class Conflicts : std::uint8_t { vector_clocks, last_write_wins };
-constexpr auto enumerators(Conflicts) {
-  return std::array<std::string_view, 2>{"vector_clocks", "last_write_wins"};
-}
+BALLAST_ENUM(Conflicts, vector_clocks, last_write_wins);
 
 enum class StoreGoal : std::uint8_t {
   siblings_read,
@@ -37,7 +32,7 @@ inline constexpr std::array<GoalInfo, 4> store_goals{{
 
 using StoreBug = MutantOption<struct StoreBugTag>;  // names a class of mutants.cc
 
-struct StoreConfig {
+struct StoreConfig : AlgorithmConfig {
   std::uint32_t n = 3;
   std::uint32_t r = 2;
   std::uint32_t w = 2;
@@ -48,20 +43,22 @@ struct StoreConfig {
   std::optional<Duration> anti_entropy = Duration{1'000'000'000};
   Duration timeout = {200'000'000};
   StoreBug bug = {};
-  // A key may need any of the nodes, so the liveness check must heal them all.
-  QuorumSystem quorums = quorum::Grid{1};
 
   // Even with r + w > n, a read may see a write under way that a later read misses.
-  bool linearizable(Operation) const { return false; }
-  Duration inactivity_timeout() const { return timeout * 2; }
-  std::string misfit(std::size_t members) const {
+  Support support(Operation) const override { return {.linearizable = false}; }
+  // A key may need any of the nodes, so the liveness check must heal them all.
+  Traits traits() const override {
+    return {.inactivity_timeout = timeout * 2, .quorums = quorum::Grid{1}};
+  }
+  std::string validate(const Peers& peers) const override {
+    const std::size_t members = peers.members().size();
     std::string mistakes;
     if (n > members) mistakes = "n must be at most the count, " + std::to_string(members);
     if (r <= n && w <= n) return mistakes;
     return mistakes + (mistakes.empty() ? "" : "; ") + "r and w must be at most n, " +
            std::to_string(n);
   }
-  bool can_reach(std::size_t goal) const {
+  bool can_reach(std::size_t goal) const override {
     switch (static_cast<StoreGoal>(goal)) {
       case StoreGoal::siblings_read:
         return conflicts == Conflicts::vector_clocks;
@@ -73,7 +70,7 @@ struct StoreConfig {
         return hinted_handoff;
     }
   }
-  void notes(const Peers&, Notes notes) const {
+  void notes(const Peers&, Notes notes) const override {
     if (r == n && w == n)
       notes.unused({"ask_all"}, "r and w equal n, so every request goes to all replicas");
   }

@@ -48,8 +48,4 @@ const RegisterMutant<ReplyCountedTwice> reply_counted_twice("reply_counted_twice
 
 }  // namespace
 
-std::unique_ptr<QuorumStore> QuorumStore::make(const Config& config) {
-  return config.bug.make<QuorumStore>(config);
-}
-
 }  // namespace ballast::replication

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <string_view>
 #include <vector>
 
 #include "sim/base/describe.h"
@@ -17,8 +16,7 @@ struct Arc {
   bool has(NodeId member) const {
     return first <= last ? first <= member && member <= last : first <= member || member <= last;
   }
-  static constexpr std::string_view name = "Arc";
-  static constexpr auto fields = Fields{field("first", &Arc::first), field("last", &Arc::last)};
+  BALLAST_DESCRIBE(Arc, first, last);
 };
 
 // One write. Versions are ordered by timestamp; the other members break ties.
@@ -27,10 +25,7 @@ struct Version {
   NodeId coordinator;
   std::int64_t value = 0;  // 0 is a tombstone
   friend constexpr auto operator<=>(const Version&, const Version&) = default;
-  static constexpr std::string_view name = "Version";
-  static constexpr auto fields =
-      Fields{field("stamp", &Version::stamp), field("coordinator", &Version::coordinator),
-             field("value", &Version::value)};
+  BALLAST_DESCRIBE(Version, stamp, coordinator, value);
 };
 
 // The latest stamp of one coordinator that an object has seen.
@@ -38,9 +33,7 @@ struct ClockEntry {
   NodeId coordinator;
   std::int64_t stamp = 0;
   friend constexpr auto operator<=>(const ClockEntry&, const ClockEntry&) = default;
-  static constexpr std::string_view name = "ClockEntry";
-  static constexpr auto fields =
-      Fields{field("coordinator", &ClockEntry::coordinator), field("stamp", &ClockEntry::stamp)};
+  BALLAST_DESCRIBE(ClockEntry, coordinator, stamp);
 };
 
 // A dotted version vector set (Almeida et al. 2014), as in Riak. A version that the clock covers
@@ -58,10 +51,7 @@ struct Object {
   void join(const Object& other);
 
   friend bool operator==(const Object&, const Object&) = default;
-  static constexpr std::string_view name = "Object";
-  static constexpr auto fields =
-      Fields{field("key", &Object::key), field("siblings", &Object::siblings),
-             field("clock", &Object::clock)};
+  BALLAST_DESCRIBE(Object, key, siblings, clock);
 };
 
 }  // namespace ballast::replication

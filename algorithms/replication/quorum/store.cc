@@ -12,10 +12,6 @@ namespace ballast::replication {
 
 QuorumStore::QuorumStore(const Config& config) : config_(config) {}
 QuorumStore::QuorumStore(const QuorumStore&) = default;
-QuorumStore::~QuorumStore() = default;
-std::unique_ptr<QuorumStore> QuorumStore::clone() const {
-  return std::make_unique<QuorumStore>(*this);
-}
 
 void QuorumStore::on_recover(const Record& record) {
   if (const auto* object = std::get_if<Object>(&record)) objects_[object->key] = *object;

@@ -25,41 +25,34 @@ using Tag = std::uint64_t;
 struct Get {
   Tag tag = 0;
   std::uint64_t key = 0;
-  static constexpr std::string_view name = "Get";
-  static constexpr auto fields = Fields{field("tag", &Get::tag), field("key", &Get::key)};
+  BALLAST_DESCRIBE(Get, tag, key);
 };
 
 struct Put {
   Tag tag = 0;  // 0 for a read repair, which needs no reply
   Object object;
-  static constexpr std::string_view name = "Put";
-  static constexpr auto fields = Fields{field("tag", &Put::tag), field("object", &Put::object)};
+  BALLAST_DESCRIBE(Put, tag, object);
 };
 
 // Answers Get and Put with the replica's durable state.
 struct Held {
   Tag tag = 0;
   Object object;
-  static constexpr std::string_view name = "Held";
-  static constexpr auto fields = Fields{field("tag", &Held::tag), field("object", &Held::object)};
+  BALLAST_DESCRIBE(Held, tag, object);
 };
 
 // Anti-entropy: a hash for each range of the keys that both nodes replicate.
 struct Compare {
   Tag tag = 0;
   std::vector<std::uint64_t> hashes;
-  static constexpr std::string_view name = "Compare";
-  static constexpr auto fields =
-      Fields{field("tag", &Compare::tag), field("hashes", &Compare::hashes)};
+  BALLAST_DESCRIBE(Compare, tag, hashes);
 };
 
 // Answers Compare with the objects of the ranges that differ.
 struct Repair {
   Tag tag = 0;
   std::vector<Object> objects;
-  static constexpr std::string_view name = "Repair";
-  static constexpr auto fields =
-      Fields{field("tag", &Repair::tag), field("objects", &Repair::objects)};
+  BALLAST_DESCRIBE(Repair, tag, objects);
 };
 
 // Writes that a replica has missed. In the journal, a hint without siblings marks the delivery.
@@ -67,27 +60,19 @@ struct Hint {
   NodeId replica;
   Tag tag = 0;
   Object object;
-  static constexpr std::string_view name = "Hint";
-  static constexpr auto fields = Fields{field("replica", &Hint::replica), field("tag", &Hint::tag),
-                                        field("object", &Hint::object)};
+  BALLAST_DESCRIBE(Hint, replica, tag, object);
 };
 
 struct StoreState {
   std::uint64_t keys = 0;
   std::uint64_t rounds = 0;
   std::uint64_t hints = 0;
-  static constexpr std::string_view name = "State";
-  static constexpr auto fields =
-      Fields{field("keys", &StoreState::keys), field("rounds", &StoreState::rounds),
-             field("hints", &StoreState::hints)};
+  BALLAST_DESCRIBE_AS("State", StoreState, keys, rounds, hints);
 };
 
-enum class StoreTimer : std::uint8_t { timeout, anti_entropy };
-constexpr auto enumerators(StoreTimer) {
-  return std::array<std::string_view, 2>{"timeout", "anti_entropy"};
-}
+BALLAST_ENUM(StoreTimer, timeout, anti_entropy);
 
-class QuorumStore {
+class QuorumStore : public WithMutants<QuorumStore> {
  public:
   static constexpr std::string_view name = "quorum_store";
   static constexpr std::string_view summary =
@@ -104,9 +89,6 @@ class QuorumStore {
   explicit QuorumStore(const Config& config);
   QuorumStore(const QuorumStore&);
   QuorumStore& operator=(const QuorumStore&) = default;
-  virtual ~QuorumStore();
-  static std::unique_ptr<QuorumStore> make(const Config& config);
-  virtual std::unique_ptr<QuorumStore> clone() const;
 
   void on_recover(const Record& record);
   void on_start(Step<QuorumStore>& step);

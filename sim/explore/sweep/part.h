@@ -41,18 +41,7 @@ struct CorpusCase {
 };
 
 // The reason why a sweep stopped.
-enum class SweepEnd : std::uint8_t {
-  running,
-  all_made,
-  at_failure,
-  time_over,
-  interrupted,
-  covered
-};
-constexpr auto enumerators(SweepEnd) {
-  return std::array<std::string_view, 6>{"running",   "all_made",    "at_failure",
-                                         "time_over", "interrupted", "covered"};
-}
+BALLAST_ENUM(SweepEnd, running, all_made, at_failure, time_over, interrupted, covered);
 
 struct SweepPart {
   static constexpr std::uint64_t known_format = 1;

@@ -9,7 +9,7 @@
 #include "sim/base/describe.h"
 #include "sim/explore/seeds.h"
 #include "sim/fault/profile.h"
-#include "sim/protocol/meter.h"
+#include "sim/protocol/checking/meter.h"
 #include "sim/run/trace_level.h"
 #include "sim/scenario/scenario.h"
 

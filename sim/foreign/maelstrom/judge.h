@@ -3,7 +3,7 @@
 
 #include "sim/check/client_operation.h"
 #include "sim/foreign/maelstrom/workload.h"
-#include "sim/protocol/sentence.h"
+#include "sim/protocol/checking/sentence.h"
 
 namespace ballast::maelstrom {
 

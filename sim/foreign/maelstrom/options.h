@@ -28,10 +28,7 @@ constexpr auto enumerators(WorkloadKind) {
 }
 
 // The neighbours that the message `topology` suggests.
-enum class Neighbours : std::uint8_t { grid, line, tree, total };
-constexpr auto enumerators(Neighbours) {
-  return std::array<std::string_view, 4>{"grid", "line", "tree", "total"};
-}
+BALLAST_ENUM(Neighbours, grid, line, tree, total);
 
 struct Options {
   WorkloadKind workload = WorkloadKind::echo;

@@ -29,17 +29,11 @@ namespace ballast::history {
 
 // The meaning of `fail` for a cas, a dequeue or an acquire: the operation did not happen (Jepsen),
 // or it observed the state and was refused (Porcupine).
-enum class FailReading : std::uint8_t { absent, observed };
-constexpr auto enumerators(FailReading) {
-  return std::array<std::string_view, 2>{"absent", "observed"};
-}
+BALLAST_ENUM(FailReading, absent, observed);
 
 // Splits a history into independent objects: by the member `key`, by the first element of [key,
 // value] (jepsen.independent), or not at all.
-enum class Partition : std::uint8_t { key, value, none };
-constexpr auto enumerators(Partition) {
-  return std::array<std::string_view, 3>{"key", "value", "none"};
-}
+BALLAST_ENUM(Partition, key, value, none);
 
 struct ReadOptions {
   Model model = Model::reg;

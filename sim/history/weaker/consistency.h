@@ -48,8 +48,7 @@ Consistency usual_consistency(Model model);
 // Defines older and newer writes for the session guarantees. `time` follows real time and leaves
 // overlapping writes unordered. `any` allows every order, as last-writer-wins with unsynchronised
 // clocks does.
-enum class WriteOrder : std::uint8_t { time, any };
-constexpr auto enumerators(WriteOrder) { return std::array<std::string_view, 2>{"time", "any"}; }
+BALLAST_ENUM(WriteOrder, time, any);
 
 struct WantedConsistency {
   Consistency model = Consistency::linearizable;

@@ -2,10 +2,8 @@
 // their code includes nothing that leads to a scenario, a fault or the world.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "sim/base/ids.h"
@@ -14,24 +12,8 @@
 namespace ballast::diagnosis {
 
 // README.md defines each signal and names its counterpart in production.
-enum class Signal : std::uint8_t {
-  down,
-  restarts,
-  campaigns,
-  load,
-  clock_step,
-  flush_time,
-  upstream_time,
-  upstream_errors,
-  transit_time,
-  lost,
-  duplicated
-};
-constexpr auto enumerators(Signal) {
-  return std::array<std::string_view, 11>{
-      "down",          "restarts",        "campaigns",    "load", "clock_step", "flush_time",
-      "upstream_time", "upstream_errors", "transit_time", "lost", "duplicated"};
-}
+BALLAST_ENUM(Signal, down, restarts, campaigns, load, clock_step, flush_time, upstream_time,
+             upstream_errors, transit_time, lost, duplicated);
 
 // The observations of one scrape interval. Durations are nanoseconds.
 struct Point {

@@ -1,9 +1,7 @@
 // The critical path of a request: the chain of causes that determined its latency, in true time.
 #pragma once
 
-#include <array>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "sim/report/tracing/tracer.h"
@@ -14,10 +12,7 @@ namespace ballast::tracing {
 //   disk     a message waited until the sender's records were durable
 //   stalled  the node was paused, or busy with earlier events
 //   waiting  the node held the request until a timer or a message: queueing, service, a retry
-enum class Delay : std::uint8_t { network, disk, stalled, waiting };
-constexpr auto enumerators(Delay) {
-  return std::array<std::string_view, 4>{"network", "disk", "stalled", "waiting"};
-}
+BALLAST_ENUM(Delay, network, disk, stalled, waiting);
 
 struct PathPart {
   Time start;

@@ -1,7 +1,7 @@
 // A server keeps totals, so that it can jump over steps. These checks compare the totals with the
 // counts of the single requests.
 #include "algorithms/balancing/inference/facts.h"
-#include "sim/protocol/checker.h"
+#include "sim/protocol/checking/checker.h"
 
 namespace ballast::balancing {
 namespace {

@@ -2,12 +2,12 @@
 //
 // A failed request misses the objective, and counts as at least the client's timeout. A request
 // that is open at the end counts, with its times so far, if it can no longer meet the objective.
-#include "sim/protocol/meter.h"
+#include "sim/protocol/checking/meter.h"
 
 #include "algorithms/balancing/inference/facts.h"
 #include "sim/measure/histogram.h"
+#include "sim/protocol/checking/per_node.h"
 #include "sim/protocol/prompt.h"
-#include "sim/protocol/tracking/per_node.h"
 
 namespace ballast::balancing::inference_meter {
 namespace {

@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "algorithms/consensus/epaxos/facts.h"
-#include "sim/protocol/checker.h"
+#include "sim/protocol/checking/checker.h"
 
 namespace ballast {
 namespace {

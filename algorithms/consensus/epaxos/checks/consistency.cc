@@ -1,7 +1,7 @@
 #include <map>
 
 #include "algorithms/consensus/epaxos/facts.h"
-#include "sim/protocol/checker.h"
+#include "sim/protocol/checking/checker.h"
 
 namespace ballast {
 namespace {

@@ -2,8 +2,8 @@
 #include <vector>
 
 #include "algorithms/consensus/epaxos/facts.h"
-#include "sim/protocol/checker.h"
-#include "sim/protocol/tracking/vote_tally.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/vote_tally.h"
 
 namespace ballast {
 namespace {

@@ -2,8 +2,8 @@
 #include <vector>
 
 #include "algorithms/consensus/epaxos/facts.h"
-#include "sim/protocol/checker.h"
-#include "sim/protocol/tracking/per_node.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/per_node.h"
 
 namespace ballast {
 namespace {

@@ -1,6 +1,6 @@
 #include "algorithms/consensus/epaxos/facts.h"
-#include "sim/protocol/checker.h"
-#include "sim/protocol/tracking/proposals.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/proposals.h"
 
 namespace ballast {
 namespace {

@@ -3,9 +3,9 @@
 #include <type_traits>
 #include <vector>
 
-#include "sim/protocol/checker.h"
-#include "sim/protocol/tracking/node_logs.h"
-#include "sim/protocol/tracking/per_node.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/node_logs.h"
+#include "sim/protocol/checking/per_node.h"
 
 namespace ballast {
 namespace {

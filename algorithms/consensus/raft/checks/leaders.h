@@ -1,8 +1,8 @@
 // Tracks which nodes lead, and in which term.
 #pragma once
 
-#include "sim/protocol/checker.h"
-#include "sim/protocol/tracking/per_node.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/per_node.h"
 
 namespace ballast {
 

@@ -1,9 +1,9 @@
 #include <utility>
 
 #include "algorithms/consensus/raft/checks/leaders.h"
-#include "sim/protocol/checker.h"
-#include "sim/protocol/tracking/committed_log.h"
-#include "sim/protocol/tracking/per_node.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/committed_log.h"
+#include "sim/protocol/checking/per_node.h"
 
 namespace ballast {
 namespace {

@@ -1,6 +1,6 @@
 #include "algorithms/consensus/raft/checks/leaders.h"
-#include "sim/protocol/checker.h"
-#include "sim/protocol/tracking/node_logs.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/node_logs.h"
 
 namespace ballast {
 namespace {

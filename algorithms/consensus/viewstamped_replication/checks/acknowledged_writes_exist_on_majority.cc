@@ -1,7 +1,7 @@
 #include <vector>
 
 #include "algorithms/consensus/viewstamped_replication/checks/replica_logs.h"
-#include "sim/protocol/checker.h"
+#include "sim/protocol/checking/checker.h"
 
 namespace ballast {
 namespace {

@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "algorithms/consensus/viewstamped_replication/facts.h"
-#include "sim/protocol/checker.h"
+#include "sim/protocol/checking/checker.h"
 
 namespace ballast {
 namespace {

@@ -1,8 +1,8 @@
 #include <algorithm>
 
 #include "algorithms/consensus/viewstamped_replication/checks/replica_logs.h"
-#include "sim/protocol/checker.h"
-#include "sim/protocol/tracking/per_node.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/per_node.h"
 
 namespace ballast {
 namespace {

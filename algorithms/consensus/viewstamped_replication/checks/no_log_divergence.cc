@@ -1,8 +1,8 @@
 #include <map>
 
 #include "algorithms/consensus/viewstamped_replication/checks/replica_logs.h"
-#include "sim/protocol/checker.h"
-#include "sim/protocol/tracking/slot_table.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/slot_table.h"
 
 namespace ballast {
 namespace {

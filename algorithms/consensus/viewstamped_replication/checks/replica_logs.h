@@ -14,8 +14,8 @@
 
 #include "algorithms/consensus/viewstamped_replication/facts.h"
 #include "sim/base/random.h"
-#include "sim/protocol/checker.h"
-#include "sim/protocol/tracking/per_node.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/per_node.h"
 
 namespace ballast {
 

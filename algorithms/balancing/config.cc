@@ -1,0 +1,175 @@
+// Tells the simulator what the options of balancers and endpoints mean, and which have no effect.
+#include <algorithm>
+#include <numeric>
+
+#include "algorithms/balancing/balancer.h"
+#include "algorithms/balancing/endpoint.h"
+#include "sim/base/mean.h"
+#include "sim/base/text.h"
+#include "sim/protocol/host/registry.h"
+
+namespace ballast::balancing {
+namespace {
+
+void note_weights(const BalancerConfig& config, const Notes& notes) {
+  const Weighing weighing = make_policy(config.policy)->weighing();
+  if (weighing == Weighing::current) return;
+  const std::string policy = "the policy " + config.policy.text;
+  if (weighing == Weighing::configured) {
+    return notes.unused({"slow_start"}, policy + " keeps to the configured weights");
+  }
+  notes.unused({"weights", "slow_start"},
+               policy + " ignores weights; smooth_weighted_round_robin and least_request use them");
+}
+
+void note_retries(const BalancerConfig& config, const Notes& notes) {
+  if (config.retries == 0) {
+    notes.unused({"backoff"}, "retries is 0");
+  } else if (const std::optional<BackOff>& backoff = config.backoff;
+             backoff && config.retries == 1) {
+    notes.within("backoff", *backoff)
+        .unused({"multiplier", "max"}, "retries is 1, and the first retry waits for base");
+  }
+  if (config.retries == 0 && !config.hedge) {
+    notes.unused({"retry_budget", "independent_attempts", "reselections"},
+                 "a request has only one attempt; set retries or hedge");
+  }
+  if (config.per_try_timeout > config.timeout)
+    notes.unused({"per_try_timeout"}, "timeout ends the request earlier");
+  if (config.hedge && config.hedge->delay > config.timeout) {
+    notes.add("hedge.delay", "exceeds timeout, so only a failure sends a copy");
+  }
+}
+
+void note_outlier(const OutlierOptions& outlier, const Notes& notes) {
+  if (outlier.deviations.is_zero()) notes.unused({"min_requests"}, "deviations is 0");
+  if (!outlier.failure_share.is_zero()) return;
+  notes.unused({"failure_min_requests"}, "failure_share is 0");
+  if (outlier.deviations.is_zero())
+    notes.unused({"min_endpoints"}, "deviations and failure_share are 0");
+}
+
+// Such a balancer fails most requests, and nothing else in the output would name the cause.
+void note_short_timeout(const BalancerConfig& config, const Peers& peers, const Notes& notes) {
+  const std::string is = "is " + to_text(config.timeout);
+  if (peers.has_prompts && config.timeout == BalancerConfig{}.timeout) {
+    return notes.add("timeout", is + " for a whole answer; a language model often needs longer");
+  }
+  std::optional<Duration> fastest;
+  for (const PeerGroup& group : peers.groups) {
+    const auto* endpoint = group.options<EndpointConfig>();
+    if (endpoint == nullptr) continue;
+    if (!endpoint->kinds.empty()) return;
+    fastest = std::min(fastest.value_or(Duration::max()), mean_of(endpoint->service));
+  }
+  if (fastest > config.timeout)
+    notes.add("timeout", is + ", less than the mean service time of every endpoint");
+}
+
+// The members of the group's first node, other than itself.
+std::vector<NodeId> endpoints_of(const Peers& peers) {
+  std::vector<NodeId> endpoints = peers.members();
+  std::erase(endpoints, peers.own().nodes.front());
+  return endpoints;
+}
+
+}  // namespace
+
+Traits BalancerConfig::traits() const {
+  Traits traits{
+      .inactivity_timeout = timeout, .longest_round_trip = timeout, .prompts = Prompts::accepted};
+  // An autoscaler needs an interval and a start-up to replace an endpoint. Ten timeouts allow for
+  // that.
+  if (autoscale) {
+    traits.inactivity_timeout =
+        std::max(timeout, autoscale->interval / 10 + autoscale->start_up / 10);
+  }
+  if (per_try_timeout > Duration{}) traits.longest_round_trip = std::min(timeout, per_try_timeout);
+  const Wide probes = static_cast<Wide>(probe_interval.ns) * probe_failures;
+  if (probes < static_cast<Wide>(traits.longest_round_trip.ns)) {
+    traits.longest_round_trip = {static_cast<std::int64_t>(probes)};
+  }
+  return traits;
+}
+
+std::string BalancerConfig::validate(const Peers& peers) const {
+  for (const PeerGroup& group : peers.groups) {
+    if (!group.is_member || group.options<BalancerConfig>() == nullptr) continue;
+    if (&group != &peers.own() || group.nodes.size() > 1)
+      return "balancer needs endpoints as members";
+  }
+  const std::size_t endpoints = endpoints_of(peers).size();
+  if (endpoints == 0) return "policy has no endpoint to pick: members names no group but its own";
+  if (!weights.empty() && weights.size() != endpoints) {
+    return "weights has " + std::to_string(weights.size()) + " weights for " +
+           std::to_string(endpoints) + " endpoints";
+  }
+  const std::uint64_t weight =
+      weights.empty() ? endpoints
+                      : std::accumulate(weights.begin(), weights.end(), std::uint64_t{0});
+  const std::string problem = make_policy(policy)->misfit(endpoints, weight);
+  return problem.empty() ? "" : "policy." + problem;
+}
+
+std::string BalancerConfig::connect(const Peers& peers) {
+  prompts = peers.prompts;
+  return {};
+}
+
+// Lists each endpoint's share of the hash ring, or only the extremes if there are many endpoints.
+std::string BalancerConfig::summary(const Peers& peers) const {
+  std::vector<Host> hosts;
+  for (const NodeId node : endpoints_of(peers)) {
+    hosts.push_back({node, weights.empty() ? 1 : weights[hosts.size()], true});
+  }
+  const std::vector<std::uint64_t> shares = make_policy(policy)->ring_shares(hosts);
+  if (shares.empty()) return {};
+  const auto owns = [&](std::size_t i) {
+    return to_text(hosts[i].node) + " " +
+           fixed_point(static_cast<std::int64_t>((shares[i] + 500) / 1'000), 1) + " %";
+  };
+  if (shares.size() > 20) {
+    const auto [least, most] = std::minmax_element(shares.begin(), shares.end());
+    return "shares of the ring: from " + owns(static_cast<std::size_t>(least - shares.begin())) +
+           " to " + owns(static_cast<std::size_t>(most - shares.begin()));
+  }
+  std::string text = "shares of the ring: ";
+  for (std::size_t i = 0; i < shares.size(); ++i) text += (i == 0 ? "" : ", ") + owns(i);
+  return text;
+}
+
+void BalancerConfig::notes(const Peers& peers, Notes notes) const {
+  note_policy(policy, notes);
+  note_weights(*this, notes);
+  note_retries(*this, notes);
+  note_short_timeout(*this, peers, notes);
+  if (outlier) note_outlier(*outlier, notes.within("outlier", *outlier));
+  if (peers.has_detector)
+    notes.unused({"probe_failures"}, "the scenario's failure_detector judges the endpoints");
+  if (peers.has_prompts)
+    notes.unused({"priority_levels", "independent_attempts"},
+                 "this option is for plain jobs, and the workload sends prompts");
+}
+
+void ReportOptions::notes(Notes notes) const {
+  if (when != ReportWhen::periodic) notes.unused({"interval"}, "when is not periodic");
+}
+
+void EndpointConfig::notes(const Peers& peers, Notes notes) const {
+  if (!kinds.empty()) notes.unused({"service"}, "each of the kinds has its own service time");
+  if (discipline == Discipline::processor_sharing) {
+    notes.unused({"max_wait"}, "no request waits under processor_sharing");
+  } else if (queue_limit == 0) {
+    notes.unused({"max_wait", "discipline"}, "queue_limit is 0, so no request waits");
+  }
+  for (std::size_t i = 0; i < illnesses.size(); ++i) {
+    const std::string illness = "illnesses." + std::to_string(i);
+    notes.unless_before(illness, illnesses[i].from, peers.duration);
+    if (illnesses[i].kind == Illness::slow) continue;
+    notes.within(illness, illnesses[i]).unused({"factor"}, "the kind is not slow");
+  }
+  if (drain) notes.unless_before("drain", drain->from, peers.duration);
+  if (reports) reports->notes(notes.within("reports", *reports));
+}
+
+}  // namespace ballast::balancing

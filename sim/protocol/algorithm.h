@@ -1,0 +1,87 @@
+// An algorithm is a copyable class that derives from Algorithm. Each handler gets one event and a
+// Step. The same state and the same input always give the same effects.
+//
+//   on_recover(record)              after a crash, for each durable record of the journal
+//   on_start(step)                  at each boot, after the recovery
+//   on_request(request, step)       for a client's request
+//   on_message(from, message, step) for a message from a node
+//   on_timer(timer, step)           when a timer fires
+//   on_answer(from, answer, step)   for an answer to Step::call()
+//
+// The class has a `name` for scenarios, a `summary` with its source, and a constructor that takes
+// its Config. Everything else is optional: a member of the class hides that of Algorithm. A class
+// that declares a Message, Record or Timer does not compile without the handler for it.
+//
+// Three more functions, if present, tell the simulator about a node:
+//
+//   Account account() const   the state that the node's facts must add up to (account.h)
+//   bool remembers() const    without a disk: whether it has recovered its state from the others
+//   bool has_declared_failed(NodeId) const   makes it a failure detector (host/sidecar.h)
+#pragma once
+
+#include <array>
+#include <concepts>
+#include <variant>
+
+#include "sim/protocol/config.h"
+#include "sim/protocol/goal.h"
+#include "sim/protocol/step.h"
+
+namespace ballast {
+
+// The types of an algorithm that has no options, messages, records, timers or visible state.
+struct NoConfig : AlgorithmConfig {
+  BALLAST_DESCRIBE(NoConfig);
+};
+struct NoMessage {
+  BALLAST_DESCRIBE(NoMessage);
+};
+struct NoRecord {
+  BALLAST_DESCRIBE(NoRecord);
+};
+struct NoState {
+  BALLAST_DESCRIBE(NoState);
+};
+BALLAST_ENUM(NoTimer);
+
+struct Algorithm {
+  using Config = NoConfig;                  // described options with defaults (config.h)
+  using Message = std::variant<NoMessage>;  // described structs (sim/base/describe.h)
+  using Record = std::variant<NoRecord>;    // described structs
+  using Timer = NoTimer;                    // an enumeration of BALLAST_ENUM
+  // The requests that it serves.
+  static constexpr std::array<Operation, 0> operations{};
+  // The situations that sweeps should reach.
+  static constexpr std::array<GoalInfo, 0> goals{};
+
+  void on_recover(const Record&) {}
+  void on_start(auto& /*step*/) {}
+  // Only an operator's command reaches an algorithm that serves nothing.
+  void on_request(const Request&, auto& /*step*/) {}
+  void on_message(NodeId, const Message&, auto& /*step*/) {}
+  void on_timer(Timer, auto& /*step*/) {}
+  // The described part of the node that traces, monitors and searches can see.
+  NoState state() const { return {}; }
+};
+
+template <class P>
+using StateOf = decltype(std::declval<const P&>().state());
+
+template <class P>
+concept HasHandlers = requires(P node, Step<P>& step, NodeId from, const Request& request,
+                               const typename P::Message& message, const typename P::Record& record,
+                               typename P::Timer timer) {
+  node.on_recover(record);
+  node.on_start(step);
+  node.on_request(request, step);
+  node.on_message(from, message, step);
+  node.on_timer(timer, step);
+};
+
+// The compiler names the part of this concept that a class does not meet.
+template <class P>
+concept Protocol = std::derived_from<P, Algorithm> && std::copyable<P> && HasHandlers<P> &&
+    std::derived_from<typename P::Config, AlgorithmConfig> && Described<typename P::Config> &&
+    Described<StateOf<P>> && NamedEnum<typename P::Timer>;
+
+}  // namespace ballast

@@ -1,0 +1,100 @@
+// Tracks which entries are committed, and by which term.
+#pragma once
+
+#include <algorithm>
+#include <vector>
+
+#include "sim/protocol/checking/node_logs.h"
+#include "sim/protocol/checking/per_node.h"
+
+namespace ballast {
+
+// The committed entries of a group, gathered from what its nodes state. A commitment binds the
+// leaders of later terms only (Raft 5.4: "if a log entry is committed in a given term, then that
+// entry will be present in the logs of the leaders for all higher-numbered terms"). So each
+// commitment carries an upper bound for its term: the term of the first node that stated it.
+class CommittedLog {
+ public:
+  // Up to `index` everything was committed by the end of `term`, as `node` stated in `event`.
+  struct Mark {
+    Term term;
+    LogIndex index;
+    EventId event;
+    Time at;
+    NodeId node;
+  };
+
+  const ShadowLog& log() const { return log_; }
+  // Holds no redundant marks: both terms and indexes rise strictly.
+  const std::vector<Mark>& marks() const { return marks_; }
+
+  // Takes in a Committed and the log of its node. Returns whether the committed log has grown.
+  bool learn(const HeardFact& heard, const ShadowLog& log_of_node) {
+    const Committed& committed = heard.fact->unchecked<Committed>();
+    const LogIndex index = std::min(committed.index, log_of_node.last_index());
+    // Usually another node has already stated this much.
+    if (!marks_.empty() && marks_.back().term <= committed.term && marks_.back().index >= index) {
+      return false;
+    }
+    return put({committed.term, index, heard.event, heard.at, heard.node}, log_of_node);
+  }
+
+  // The commitment that reaches furthest among those of terms below, or up to, `term`; null if
+  // there is none.
+  const Mark* before(Term term) const;
+  const Mark* up_to(Term term) const { return before(term.next()); }
+
+ private:
+  bool put(const Mark& mark, const ShadowLog& log_of_node);
+  void insert(const Mark& mark);
+
+  ShadowLog log_;
+  std::vector<Mark> marks_;
+};
+
+// The tracker that keeps the CommittedLog of a group, and the commit index of each node.
+class Commitments final : public FactListener {
+ public:
+  // A node's latest Committed. The commit index is volatile, so a crash resets it to 0.
+  struct Latest {
+    LogIndex index;
+    EventId event;
+    Time at;
+  };
+
+  void subscribe(Subscriptions& to) override {
+    logs_ = to.tracker<NodeLogs>();
+    to.hear<Committed, SnapshotInstalled>(this);
+  }
+
+  // A Committed is notable if the committed log grows, or if the node's commit index falls.
+  Notable on(const Committed& committed, const HeardFact& heard) {
+    grew_ = known_.learn(heard, logs_->of(heard.node));
+    Latest& latest = latest_[heard.node];
+    fell_ = committed.index < latest.index;
+    if (fell_) previous_ = latest;
+    latest = {committed.index, heard.event, heard.at};
+    return Notable{grew_ || fell_};
+  }
+  void on(const SnapshotInstalled& installed, const HeardFact& heard) {
+    logs_->fill_snapshot(heard.node, installed, known_.log());
+  }
+  void crashed(NodeId node, Time /*at*/) override { latest_[node] = {}; }
+
+  const CommittedLog& known() const { return known_; }
+  LogIndex commit_index(NodeId node) { return latest_[node].index; }
+  // Whether the Committed that is being heard made the committed log grow.
+  bool grew() const { return grew_; }
+  // The node's Committed before the one that is being heard. Null unless the commit index fell.
+  const Latest* fell_from() const { return fell_ ? &previous_ : nullptr; }
+
+ private:
+  NodeLogs* logs_ = nullptr;
+  PerNode<Latest> latest_;
+  bool grew_ = false;
+  bool fell_ = false;
+  CommittedLog known_;
+  Latest previous_;
+};
+
+}  // namespace ballast

@@ -1,0 +1,64 @@
+#include "sim/protocol/checking/meter.h"
+
+#include <algorithm>
+
+namespace ballast {
+namespace {
+
+// The list is sorted on insertion, so that nothing depends on the link order.
+std::vector<MeterInfo>& all_meters() {
+  static std::vector<MeterInfo> all;
+  return all;
+}
+
+}  // namespace
+
+void Figures::set(const FigureInfo& figure, Wide total, Wide divisor) {
+  if (divisor == 0) return;
+  SIM_ASSERT(find(figure.name) == nullptr, "a figure is set once in a run");
+  const Wide value = (total * scale_of(figure.unit) + divisor / 2) / divisor;
+  all_.push_back({figure, static_cast<std::uint64_t>(std::min<Wide>(value, Figure::most))});
+}
+
+void Figures::set(const FigureInfo& figure, Duration total, Wide divisor) {
+  SIM_ASSERT(total.ns >= 0, "a figure is not negative");
+  set(figure, static_cast<Wide>(total.ns), divisor);
+}
+
+const Figure* Figures::find(std::string_view name) const {
+  for (const Figure& figure : all_) {
+    if (figure.info.name == name) return &figure;
+  }
+  return nullptr;
+}
+
+bool MeterInfo::measures(std::span<const Group> groups) const {
+  for (const Group& group : groups) {
+    for (const std::string_view algorithm : algorithms) {
+      if (algorithm == group.algorithm || algorithm == group.detector) return true;
+    }
+  }
+  return false;
+}
+
+std::span<const MeterInfo> meters() { return all_meters(); }
+
+std::vector<FigureInfo> figures_for(std::span<const Group> groups) {
+  std::vector<FigureInfo> all;
+  for (const MeterInfo& meter : meters()) {
+    if (!meter.measures(groups)) continue;
+    for (const FigureInfo& figure : meter.figures) all.push_back(figure);
+  }
+  return all;
+}
+
+void register_meter(std::initializer_list<std::string_view> algorithms,
+                    std::initializer_list<FigureInfo> figures, const ListenerFactory& factory) {
+  SIM_ASSERT(figures.size() > 0, "a meter has a figure");
+  std::vector<MeterInfo>& all = all_meters();
+  auto place = all.begin();
+  while (place != all.end() && place->figures.front().name < figures.begin()->name) ++place;
+  all.insert(place, {algorithms, figures, &factory});
+}
+
+}  // namespace ballast

@@ -1,0 +1,100 @@
+// A meter measures figures that are specific to an algorithm. Like a checker, it hears facts, uses
+// trackers and may watch the world. `run`, `sweep` and `compare` show its figures.
+//
+//   constexpr FigureInfo aborted{"aborted", FigureUnit::share, "Transactions that were aborted."};
+//
+//   class AbortMeter final : public Meter {
+//    public:
+//     void subscribe(Subscriptions& to) override { to.hear<Ended>(this); }
+//     void on(const Ended& ended, const HeardFact&) { ++(ended.committed ? commits_ : aborts_); }
+//     void report(Figures& out, Time) override { out.set(aborted, aborts_, aborts_ + commits_); }
+//     ...
+//   };
+//   const RegisterMeter<AbortMeter> abort_meter({"my_store"}, {aborted});
+//
+// A run has one meter of each class, which hears all nodes, clients included. The constructor takes
+// nothing or a `std::span<const Group>` with all groups.
+#pragma once
+
+#include <cstdint>
+#include <initializer_list>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "sim/base/wide.h"
+#include "sim/protocol/checking/checker.h"
+
+namespace ballast {
+
+//   count     a whole number, such as lost writes or moved bytes
+//   duration  nanoseconds
+//   number    a quotient with six decimals, such as messages per second
+//   share     a number that people see as a percentage
+BALLAST_ENUM(FigureUnit, count, duration, number, share);
+// The value of a Figure that stands for 1.
+constexpr std::uint64_t scale_of(FigureUnit unit) {
+  return unit == FigureUnit::number || unit == FigureUnit::share ? 1'000'000 : 1;
+}
+
+struct FigureInfo {
+  std::string_view name;  // unique among the meters of a run
+  FigureUnit unit = FigureUnit::count;
+  std::string_view summary;
+};
+
+struct Figure {
+  // Values saturate here: 73 minutes, a count of 4 * 10^12, or a number of 4 * 10^6.
+  static constexpr std::uint64_t most = std::uint64_t{1} << 42;
+
+  FigureInfo info;
+  std::uint64_t value = 0;  // multiplied by scale_of(info.unit)
+};
+
+// The figures of one run. Several runs are summarised by the mean of the runs that have a value.
+class Figures {
+ public:
+  // Sets the figure to `total / divisor`. If the divisor is 0, the figure has no value in this run.
+  void set(const FigureInfo& figure, Wide total, Wide divisor = 1);
+  void set(const FigureInfo& figure, Duration total, Wide divisor = 1);
+
+  // Null if the figure has no value.
+  const Figure* find(std::string_view name) const;
+  const std::vector<Figure>& all() const { return all_; }
+
+ private:
+  std::vector<Figure> all_;
+};
+
+class Meter : public FactListener {
+ public:
+  // Is called once, when the run has ended, whatever its verdict.
+  virtual void report(Figures& out, Time ended) = 0;
+};
+
+struct MeterInfo {
+  std::vector<std::string_view> algorithms;
+  std::vector<FigureInfo> figures;
+  const ListenerFactory* factory = nullptr;
+
+  bool measures(std::span<const Group> groups) const;
+};
+
+// Sorted by the name of the first figure.
+std::span<const MeterInfo> meters();
+// The figures that a run with these groups can report.
+std::vector<FigureInfo> figures_for(std::span<const Group> groups);
+
+void register_meter(std::initializer_list<std::string_view> algorithms,
+                    std::initializer_list<FigureInfo> figures, const ListenerFactory& factory);
+
+// Define one at namespace scope. The meter runs only in scenarios that use one of the algorithms.
+template <std::derived_from<Meter> M>
+struct RegisterMeter {
+  RegisterMeter(std::initializer_list<std::string_view> algorithms,
+                std::initializer_list<FigureInfo> figures) {
+    register_meter(algorithms, figures, factory_of<M>);
+  }
+};
+
+}  // namespace ballast

@@ -1,0 +1,34 @@
+// A broken property, with the values and events that prove it.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "sim/protocol/checking/sentence.h"
+
+namespace ballast {
+
+struct Violation {
+  std::string property;
+  // The clash in full, with the terms, slots, requests and nodes as typed subjects.
+  Sentence sentence;
+  // Where the violation came to light.
+  EventId event;
+  Time at;
+  NodeId node;
+  // The events in which the clashing facts were stated; the last of them is `event`.
+  std::vector<EventId> witnesses;
+};
+
+// Collects the violations of a run. A run ends after the first event that raises one.
+class Violations {
+ public:
+  void raise(Violation violation);
+  bool empty() const { return raised_.empty(); }
+  const std::vector<Violation>& all() const { return raised_; }
+
+ private:
+  std::vector<Violation> raised_;
+};
+
+}  // namespace ballast

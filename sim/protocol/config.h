@@ -1,0 +1,102 @@
+// The options of an algorithm are a described struct that derives from AlgorithmConfig. Its virtual
+// functions tell the simulator what the options mean. All have defaults. Write `override`, so that
+// a misspelt name does not compile:
+//
+//   struct Config : AlgorithmConfig {
+//     Duration lease = 500_ms;
+//     Traits traits() const override { return {.inactivity_timeout = lease}; }
+//     static constexpr std::string_view name = "my_lease";
+//     static constexpr auto fields = Fields{field("lease", &Config::lease, "How long it lasts.")};
+//   };
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "sim/base/random.h"
+#include "sim/protocol/notes.h"
+#include "sim/protocol/peers.h"
+#include "sim/protocol/quorum.h"
+
+namespace ballast {
+
+class Process;
+
+// Whether a group passes requests on to its members. Such a group serves and promises only what
+// they do.
+//   none    the group answers requests itself
+//   direct  with Step::forward(): the member answers the client
+BALLAST_ENUM(Forwarding, none, direct);
+
+// Whether a group can serve the prompts of a language model (prompt.h).
+BALLAST_ENUM(Prompts, refused, accepted, required);
+
+// The behaviour of a group with certain options.
+struct Traits {
+  // How long a node waits in silence before it acts, such as the longest election timeout. Random
+  // faults and the wait for progress scale with this.
+  Duration inactivity_timeout{1'000'000'000};
+  // The slowest answer that a node still accepts, if that is much less than the inactivity timeout.
+  // Sweeps keep the network faster than this.
+  Duration longest_round_trip = Duration::max();
+  // Lets a run without a leader name timeouts that split the votes.
+  std::optional<DurationRange> election_timeout = {};
+  // Whether a connected quorum makes progress whatever the other servers do. Raft needs PreVote and
+  // CheckQuorum for that.
+  bool tolerates_disruptive_servers = false;
+  // The sets of nodes that can serve. The check `liveness` heals one of them.
+  QuorumSystem quorums = {};
+  // The jobs that one node can do, in thousandths per second; 0 if unknown. For `workload.load`.
+  std::uint64_t capacity = 0;
+  Forwarding forwarding = Forwarding::none;
+  Prompts prompts = Prompts::refused;
+};
+
+// How a group with certain options serves one of its algorithm's operations.
+struct Support {
+  bool served = true;
+  // If false, a scenario gets the check `linearizable` only by naming it.
+  bool linearizable = true;
+  // For an operation that is not served: which option would serve it.
+  std::string advice = {};
+};
+
+// A function that returns a problem returns a sentence that begins with the name of an option, or
+// an empty string if all is well. The scenario is then refused, with the place in the file.
+class AlgorithmConfig {
+ public:
+  AlgorithmConfig() = default;
+  AlgorithmConfig(const AlgorithmConfig&) = default;
+  AlgorithmConfig& operator=(const AlgorithmConfig&) = default;
+  virtual ~AlgorithmConfig() = default;
+
+  virtual Traits traits() const;
+  virtual Support support(Operation operation) const;
+
+  // Returns why the options contradict each other. Nested structs may have this function too.
+  virtual std::string problem() const;
+  // Returns why the options do not suit the group's members.
+  virtual std::string validate(const Peers& peers) const;
+  // Looks up the other groups that the options name, and returns why they do not suit. Runs before
+  // each run. If a group overrides this, random faults hit all groups and not only the first.
+  virtual std::string connect(const Peers& peers);
+  // Names the options that have no effect, given the other options and groups. Follows connect().
+  virtual void notes(const Peers& peers, Notes notes) const;
+  // A line for `ballast validate` on what follows from the options, such as a hash ring's shares.
+  virtual std::string summary(const Peers& peers) const;
+
+  // Draws other, even extreme, options for one run of a sweep. The algorithm must work with them if
+  // a round trip, disks included, usually takes `round_trip`.
+  virtual void vary(Stream& random, Duration round_trip);
+  // Whether these options can reach P::goals[goal]. Sweeps report only such goals as missed.
+  virtual bool can_reach(std::size_t goal) const;
+
+  // The process that this group runs on a server of any group, such as a monitor's exporter; null
+  // for none. REQUIRES that connect() is overridden. See host/sidecar.h.
+  virtual std::unique_ptr<Process> sidecar(NodeId server) const;
+};
+
+}  // namespace ballast

@@ -1,0 +1,84 @@
+// The effects that a step requests, as data. The host executes them; the algorithm never does.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "sim/base/time.h"
+#include "sim/protocol/fact.h"
+#include "sim/protocol/host/payload.h"
+
+namespace ballast {
+
+// Appends a fact. Constructs it in place to avoid a store-forwarding stall.
+template <class F>
+[[gnu::always_inline]] inline void append(std::vector<Fact>& facts, const F& fact) {
+  FactKind::of<F>();  // throws before an unset fact is added
+  facts.emplace_back().assign(fact);
+}
+inline void append(std::vector<Fact>& facts, const Fact& fact) { facts.emplace_back(fact); }
+
+struct Outgoing {
+  NodeId to;
+  PayloadRef payload;
+};
+
+[[gnu::always_inline]] inline void append(std::vector<Outgoing>& sends, NodeId to,
+                                          PayloadRef payload) {
+  Outgoing& last = sends.emplace_back();
+  last.to = to;
+  last.payload = payload;
+}
+
+// Sets a timer to a random duration from min to max on the node's clock, or cancels it.
+struct TimerChange {
+  std::uint32_t timer = 0;
+  bool cancel = false;
+  Duration min;
+  Duration max;
+};
+
+// The effects of one step. Timers act at once, and messages that are sent ahead leave at once.
+// Facts and messages, in this order, leave when the records of this and all earlier steps of the
+// node are durable.
+struct Effects {
+  std::vector<TimerChange> timers;
+  std::vector<Fact> facts;
+  std::vector<Outgoing> sends;
+  // Effects that do not wait for a flush; see send_ahead().
+  std::vector<Fact> facts_ahead;
+  std::vector<Outgoing> ahead;
+  std::uint64_t record_bytes = 0;  // written by this step
+  std::uint64_t records = 0;       // how many
+  // The position, from 1, of the step's last record that replaces the journal; 0 if none does.
+  std::uint64_t replacing = 0;
+  std::uint64_t records_digest = 0;         // of all of them, in order
+  std::vector<std::uint32_t> facts_before;  // each record: how many facts were stated by then
+  std::uint64_t reached = 0;                // goals, a bit for each; no event ever depends on them
+  // The rule that the step broke, a sentence with static storage: of a failed ensure(), or that a
+  // handler throws nothing. Empty for none.
+  std::string_view broken_rule;
+  // Continues the sentence, as in ", but threw ...". Is not part of the fingerprint.
+  std::string detail;
+  // Ends the sentence, but does not identify the failure. Must last until the node's next step.
+  std::string_view evidence;
+  bool wrong_setting = false;  // the scenario broke the rule, and not the algorithm
+
+  void clear() {
+    timers.clear();
+    facts.clear();
+    sends.clear();
+    facts_ahead.clear();
+    ahead.clear();
+    facts_before.clear();
+    record_bytes = records = records_digest = reached = replacing = 0;
+    if (broken_rule.empty()) return;
+    broken_rule = evidence = {};
+    detail.clear();
+    wrong_setting = false;
+  }
+};
+
+}  // namespace ballast

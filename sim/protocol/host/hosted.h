@@ -1,0 +1,174 @@
+// Binds an algorithm to the type-free Process that the kernel runs.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "sim/base/corrupt.h"
+#include "sim/protocol/algorithm.h"
+#include "sim/protocol/host/process.h"
+#include "sim/protocol/mutant.h"
+
+namespace ballast {
+
+template <Protocol P>
+class Hosted final : public Process {
+ public:
+  explicit Hosted(typename P::Config config) : config_(std::move(config)), node_(config_) {}
+
+  [[gnu::cold]] std::unique_ptr<Process> clone() const override {
+    return std::unique_ptr<Process>(new Hosted(*this));
+  }
+  void attach(Pools& pools) override { message_type_ = pools.index_of<typename P::Message>(); }
+
+  void start(StepContext& context) override {
+    guarded(context, "on_recover and on_start throw no exception", [&](Step<P>& step) {
+      for (const typename P::Record& record : journal_) node_->on_recover(record);
+      node_->on_start(step);
+    });
+  }
+
+  void deliver(NodeId from, PayloadRef payload, StepContext& context) override {
+    if constexpr (requires { &P::on_answer; }) {
+      if (payload.type == Pools::answer_type) {
+        guarded(context, "on_answer throws no exception", [&](Step<P>& step) {
+          node_->on_answer(from, context.pools->answers()[payload.slot], step);
+        });
+        return;
+      }
+    }
+    const std::string_view rule = payload.type == Pools::request_type
+                                      ? "on_request throws no exception"
+                                      : "on_message throws no exception";
+    guarded(context, rule, [&](Step<P>& step) {
+      if (payload.type == message_type_) {
+        node_->on_message(
+            from, context.pools->typed<typename P::Message>(message_type_)[payload.slot], step);
+      } else if (payload.type == Pools::request_type) {
+        node_->on_request(context.pools->requests()[payload.slot], step);
+      } else {
+        ensure(false, "a node is only sent messages of its own algorithm, and requests");
+      }
+    });
+  }
+
+  void fire(std::uint32_t timer, StepContext& context) override {
+    guarded(context, "on_timer throws no exception",
+            [&](Step<P>& step) { node_->on_timer(static_cast<typename P::Timer>(timer), step); });
+  }
+
+  void crash(std::uint64_t durable) override {
+    if (durable <= dropped_) {
+      journal_.clear();
+      dropped_ = durable;
+    } else {
+      while (journal_size() > durable) journal_.pop_back();
+    }
+    node_ = NodeOf<P>(config_);
+  }
+  std::uint64_t journal_size() const override { return dropped_ + journal_.size(); }
+  void drop_before(std::uint64_t record) override {
+    journal_.erase(journal_.begin(), place(record));
+    dropped_ = record;
+  }
+  std::uint64_t first_record() const override { return dropped_; }
+  std::uint64_t journal_bytes() const override {
+    Fingerprint content;
+    for (const typename P::Record& record : journal_) fold(content, record);
+    return content.words() * 8;
+  }
+  [[gnu::cold]] bool mutate_record(std::uint64_t index, Stream& draws) override {
+    return corrupt_record(*place(index), draws);
+  }
+  [[gnu::cold]] void overwrite_record(std::uint64_t onto, std::uint64_t from) override {
+    *place(onto) = *place(from);
+  }
+
+  bool remembers() const override {
+    if constexpr (requires { node_->remembers(); }) return node_->remembers();
+    return true;
+  }
+
+  bool owns(PayloadRef payload, [[maybe_unused]] Pools& pools) const override {
+    if (payload.type != message_type_) return false;
+    if constexpr (requires { &P::handles; }) {
+      return P::handles(pools.typed<typename P::Message>(message_type_)[payload.slot]);
+    }
+    return true;
+  }
+  void see([[maybe_unused]] const MainStep& main) override {
+    if constexpr (requires { &P::on_main_step; }) node_->on_main_step(main);
+  }
+  bool detects() const override {
+    return requires { &P::has_declared_failed; };
+  }
+  bool suspects([[maybe_unused]] NodeId node) const override {
+    if constexpr (requires { node_->has_declared_failed(node); }) {
+      return node_->has_declared_failed(node);
+    }
+    return false;
+  }
+
+  std::optional<Account> account() const override {
+    if constexpr (requires { node_->account(); }) return node_->account();
+    return std::nullopt;
+  }
+  bool holds([[maybe_unused]] const Account& stated) const override {
+    if constexpr (requires { node_->account(); }) return node_->account() == stated;
+    return false;
+  }
+
+  std::string_view algorithm() const override { return P::name; }
+  std::uint32_t timer_count() const override {
+    return static_cast<std::uint32_t>(enumerators(typename P::Timer{}).size());
+  }
+  std::string_view timer_name(std::uint32_t timer) const override {
+    static constexpr auto names = enumerators(typename P::Timer{});
+    return std::span<const std::string_view>(names)[timer];
+  }
+  std::uint64_t state_digest() const override { return digest(node_->state()); }
+  [[gnu::cold]] void write_state(JsonWriter& w) const override { write_members(w, node_->state()); }
+  [[gnu::cold]] void add_state_to(NormalisedState& shape) const override {
+    shape.add(node_->state());
+  }
+  std::string_view record_name(std::uint64_t index) const override {
+    return name_of(journal_[index - dropped_]);
+  }
+  void write_record(std::uint64_t index, JsonWriter& w) const override {
+    write_members(w, journal_[index - dropped_]);
+  }
+
+  const P& node() const { return *node_; }
+
+ private:
+  // A failed ensure() and every other exception end here: they become data, and the run a
+  // violation.
+  template <class Handler>
+  void guarded(StepContext& context, std::string_view throws_nothing, Handler&& handler) {
+    Step<P> step(context, message_type_, journal_);
+    try {
+      handler(step);
+    } catch (...) {
+      context.record_exception(throws_nothing);
+    }
+  }
+
+  auto place(std::uint64_t record) {
+    return journal_.begin() + static_cast<std::ptrdiff_t>(record - dropped_);
+  }
+
+  typename P::Config config_;
+  NodeOf<P> node_;
+  std::vector<typename P::Record> journal_;  // from record number dropped_ on
+  std::uint64_t dropped_ = 0;
+  std::uint32_t message_type_ = 0;
+};
+
+template <Protocol P>
+std::unique_ptr<Process> make_process(typename P::Config config = {}) {
+  return std::unique_ptr<Process>(new Hosted<P>(std::move(config)));
+}
+
+}  // namespace ballast

@@ -1,0 +1,94 @@
+// The type-erased interface through which the kernel runs a node. Clients, balancers, endpoints and
+// consensus servers all implement it, so they can share one world.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string_view>
+
+#include "sim/protocol/account.h"
+#include "sim/protocol/host/normalised_state.h"
+#include "sim/protocol/step.h"
+
+namespace ballast {
+
+// The changes that faults make to a client's workload.
+struct Load {
+  Ratio pace{1, 1};        // the multiplier of the request rate
+  Ratio twice;             // the share of requests sent twice
+  bool elsewhere = false;  // duplicates go to the next server
+};
+
+// A step of a node's main process, as a sidecar sees it afterwards.
+struct MainStep {
+  std::optional<PayloadRef> received;  // nothing for a boot or a timer
+  const Effects& effects;
+  Pools& pools;
+  Time monotonic;
+};
+
+class Process {
+ public:
+  virtual ~Process() = default;
+  virtual std::unique_ptr<Process> clone() const = 0;
+
+  // Called once when the process joins a world, before anything else.
+  virtual void attach(Pools& pools) = 0;
+
+  // Boots: gives every record of the journal to on_recover, in order, then runs on_start.
+  virtual void start(StepContext& context) = 0;
+  // Delivers a message, a request or an answer. A payload of a type that the process does not
+  // understand means a miswired scenario, and is reported as a broken rule.
+  virtual void deliver(NodeId from, PayloadRef payload, StepContext& context) = 0;
+  virtual void fire(std::uint32_t timer, StepContext& context) = 0;
+  // The process's actual state, for comparison with its facts; nothing if it does not provide it.
+  virtual std::optional<Account> account() const { return std::nullopt; }
+  // Whether account() equals the argument. This is faster, because it copies no account.
+  virtual bool holds(const Account&) const { return false; }
+
+  // Reseeds the process's own random streams. Clients have some; algorithms do not.
+  virtual void reseed(std::uint64_t /*seed*/) {}
+
+  // Crashes: everything volatile is forgotten, and of the journal only the first `durable` records
+  // are left.
+  virtual void crash(std::uint64_t durable) = 0;
+  // The number of records ever written, minus those lost in crashes. Records count from 0.
+  virtual std::uint64_t journal_size() const = 0;
+  // Drops the records that this record replaces: all earlier ones.
+  virtual void drop_before(std::uint64_t /*record*/) {}
+  // The first record that was not dropped.
+  virtual std::uint64_t first_record() const { return 0; }
+  // The journal's size in bytes of a fixed-width encoding.
+  virtual std::uint64_t journal_bytes() const { return 0; }
+  // Silently corrupts one field of a record. Returns false if no field can change.
+  virtual bool mutate_record(std::uint64_t, Stream&) { return false; }
+  // Overwrites the record at the first index with the record at the second.
+  virtual void overwrite_record(std::uint64_t, std::uint64_t) {}
+  // Whether the process has its state from before the last crash. Always true if that state is on
+  // disk. A diskless algorithm returns false from a crash until it has recovered from its peers.
+  virtual bool remembers() const { return true; }
+  // Changes a client's request rate and duplicates. Other processes ignore this.
+  virtual void set_load(const Load&) {}
+
+  // For a sidecar (sidecar.h): whether the payload is one of its messages, its handler for the
+  // steps of the main process, whether it is a failure detector, and its verdict on a node.
+  virtual bool owns(PayloadRef, Pools&) const { return false; }
+  virtual void see(const MainStep&) {}
+  virtual bool detects() const { return false; }
+  virtual bool suspects(NodeId) const { return false; }
+
+  virtual std::string_view algorithm() const = 0;
+  virtual std::uint32_t timer_count() const = 0;
+  virtual std::string_view timer_name(std::uint32_t timer) const = 0;
+  // The algorithm's visible state: as a digest, and as members of an open JSON object.
+  virtual std::uint64_t state_digest() const = 0;
+  virtual void write_state(JsonWriter& w) const = 0;
+  // Adds the visible state for livelock detection; see normalised_state.h.
+  virtual void add_state_to(NormalisedState&) const {}
+  // The record numbered `index` from 0, for traces.
+  virtual std::string_view record_name(std::uint64_t index) const = 0;
+  virtual void write_record(std::uint64_t index, JsonWriter& w) const = 0;
+};
+
+}  // namespace ballast

@@ -1,0 +1,70 @@
+// The registered algorithms, as scenarios and commands see them.
+#pragma once
+
+#include <any>
+#include <memory>
+#include <span>
+#include <string_view>
+#include <typeinfo>
+#include <vector>
+
+#include "sim/base/type_info.h"
+#include "sim/protocol/config.h"
+#include "sim/protocol/goal.h"
+
+namespace ballast {
+
+// A member of an algorithm's visible state that holds a single number, truth value or word.
+struct StateScalar {
+  std::string_view name;
+  std::vector<std::string_view> words = {};  // of an enumeration
+};
+
+// An algorithm without its types. Each `config` holds a value of the algorithm's Config.
+struct AlgorithmInfo {
+  std::string_view name;
+  std::string_view summary;
+  std::span<const Operation> operations;  // all that some options serve
+  std::span<const GoalInfo> goals = {};
+  std::span<const std::string_view> timers = {};
+  ConfigSpec config;  // how the options are read, described and written
+  const AlgorithmConfig& (*view)(const std::any& config) = nullptr;
+  std::unique_ptr<Process> (*make)(const std::any& config) = nullptr;
+  bool connects = false;  // the Config overrides connect()
+  bool forgets = false;   // has remembers()
+  bool detects = false;   // has has_declared_failed()
+  // The following are known from the types. A program has no types, and keeps these defaults.
+  bool writes = true;                               // has a Record
+  const std::type_info* message_type = nullptr;     // null without a Message
+  std::span<const std::string_view> messages = {};  // the names of the messages
+  std::vector<StateScalar> (*state_scalars)() = nullptr;
+
+  const AlgorithmConfig& options(const std::any& given) const { return view(given); }
+  AlgorithmConfig& options(std::any& given) const {
+    return const_cast<AlgorithmConfig&>(view(given));
+  }
+  // Like AlgorithmConfig::support(), for any operation.
+  Support support(const std::any& given, Operation operation) const;
+  // A copy of the options after connect(). REQUIRES that the scenario was validated.
+  std::any connected(std::any given, const Peers& peers) const;
+};
+
+// Something that an algorithm lets users choose by name, such as a policy: for `list` and
+// `describe`.
+struct CatalogueEntry {
+  std::string_view kind;
+  std::string_view name;
+  std::string_view summary;
+  std::string_view source = {};
+  ConfigSpec (*options)() = nullptr;  // none if it has no options
+};
+
+// The registries, sorted by name. They are complete and constant once main() runs.
+std::span<const AlgorithmInfo> algorithms();
+const AlgorithmInfo* find_algorithm(std::string_view name);
+std::span<const CatalogueEntry> catalogue();
+
+void register_algorithm(AlgorithmInfo info);
+void register_entry(CatalogueEntry entry);
+
+}  // namespace ballast
