@@ -106,6 +106,8 @@ ballast_script_test(untrusted
   ${Python3_EXECUTABLE} tests/cli/untrusted_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(verdicts
   ${Python3_EXECUTABLE} tests/cli/verdict_test.py $<TARGET_FILE:ballast>)
+ballast_script_test(request_path
+  ${Python3_EXECUTABLE} tests/cli/request_path_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(sweeps
   ${Python3_EXECUTABLE} tests/cli/sweep_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(explain
@@ -197,7 +199,8 @@ set_tests_properties(page page_of_run plots scale_parallel scale_slurm paper_num
 ballast_script_test(documents ${Python3_EXECUTABLE} tests/docs/run_blocks.py
   $<TARGET_FILE:ballast> README.md sim/cli/README.md scenarios/README.md results/README.md
   sim/report/tracing/README.md sim/report/diagnosis/README.md sim/report/exports/README.md
-  scenarios/curves/README.md algorithms/README.md sim/foreign/maelstrom/README.md)
+  scenarios/curves/README.md algorithms/README.md algorithms/balancing/README.md
+  sim/foreign/maelstrom/README.md)
 
 # The nodes of `ballast new node`, and their tutorial.
 set(starter_test ${Python3_EXECUTABLE} tests/foreign/starter_test.py $<TARGET_FILE:ballast>)

@@ -10,14 +10,15 @@ namespace ballast {
 using Goal = balancing::BalancerGoal;
 using balancing::AskLoad;
 using balancing::Cancel;
-using balancing::Done;
 using balancing::Draining;
-using balancing::Failed;
-using balancing::Forward;
-using balancing::ForwardUrgent;
+using balancing::FirstToken;
 using balancing::LoadReport;
 using balancing::ProbeReply;
-using balancing::Refused;
+
+namespace {
+// Stale hints can form a cycle.
+constexpr std::uint32_t max_redirects = 4;
+}  // namespace
 
 Balancer::Balancer(Config config)
     : config_(std::move(config)),
@@ -33,79 +34,99 @@ Balancer::Balancer(Config config)
 }
 
 void Balancer::on_message(NodeId from, const Message& message, Step<Balancer>& step) {
-  now_ = clock_.read(step.now());
-  if (const auto* done_message = std::get_if<Done>(&message)) {
-    done(from, *done_message, step);
-  } else if (const auto* refused = std::get_if<Refused>(&message)) {
-    failed(from, *refused, step);
-  } else if (const auto* failure = std::get_if<Failed>(&message)) {
-    failed(from, *failure, step);
-  } else if (const auto* reply = std::get_if<ProbeReply>(&message)) {
+  now_ = step.monotonic();
+  if (const auto* reply = std::get_if<ProbeReply>(&message)) {
     answered(from, reply->round, false, step);
   } else if (const auto* draining = std::get_if<Draining>(&message)) {
     answered(from, draining->round, true, step);
   } else if (const auto* report = std::get_if<LoadReport>(&message)) {
-    reported(from, *report, step);
-  } else if (const auto* first = std::get_if<balancing::FirstToken>(&message)) {
+    policy_->reported(index_of(from), *report, now_);
+  } else if (const auto* first = std::get_if<FirstToken>(&message)) {
     stream(from, *first, step);
   } else if (const auto* metrics = std::get_if<balancing::EngineReport>(&message)) {
     inference_.engines[index_of(from)] = {*metrics};
   } else {
-    ensure(false, "a balancer is only sent answers of endpoints");
+    serve_balancer(from, message, step);
+  }
+}
+
+// Handles the messages of a balancer that has this one as a member. Without endpoints of its own,
+// this one asks for no new requests.
+void Balancer::serve_balancer(NodeId from, const Message& message, Step<Balancer>& step) {
+  if (const auto* probe = std::get_if<balancing::Probe>(&message)) {
+    if (candidates_.empty()) return step.send(from, Draining{probe->round});
+    step.send(from, ProbeReply{probe->round});
+  } else if (std::holds_alternative<AskLoad>(message)) {
+    LoadReport report;
+    report.in_flight = in_flight_;
+    step.send(from, report);
+  } else if (const auto* unwanted = std::get_if<Cancel>(&message)) {
+    for (std::size_t i = 0; i < pending_.size(); ++i) {
+      PendingRequest& pending = pending_[i];
+      if (pending.ended || pending.path != ReturnPath{from, unwanted->ticket}) continue;
+      if (pending.request.id == unwanted->request) end(pending, Ending::cancelled, step);
+    }
+    drop_ended();
   }
 }
 
 void Balancer::on_timer(Timer timer, Step<Balancer>& step) {
-  now_ = timer == Timer::alarm ? clock_.reach(alarm_set_for_, step.now()) : clock_.read(step.now());
+  now_ = step.monotonic();
   switch (timer) {
     case Timer::probe:
-      probe(step);
-      return;
+      return probe(step);
     case Timer::timeout:
-      expire(step);
-      return;
-    case Timer::alarm:
-      fire_alarms(step);
+      return expire(step);
+    case Timer::per_try:
+      expire_attempt(attempts_[static_cast<std::uint32_t>(step.timer_key() - 1)], step);
+      return drop_ended();
+    case Timer::retry:
+      retry(pending_[step.timer_key() - first_.value], step);
+      return drop_ended();
+    case Timer::hedge:
+      if (PendingRequest& pending = pending_[step.timer_key() - first_.value];
+          has_outstanding_attempt(pending)) {
+        send_hedge(pending, step);
+      }
       return;
     case Timer::sweep:
-      sweep(step);
-      return;
+      return sweep(step);
     case Timer::scale:
-      scale(step);
-      return;
+      return scale(step);
+    case Timer::started:
+      return follow_autoscaler(step);
+    case Timer::poll:
+      return poll(step);
   }
 }
 
 // --- Requests ------------------------------------------------------------------------------------
 
 void Balancer::on_request(const Request& request, Step<Balancer>& step) {
-  now_ = clock_.read(step.now());
-  // Deadlines have a stopwatch of their own. A timer that fires moves its stopwatch forward to the
-  // time it was set for; after a clock jump, an alarm must not bring the deadlines closer.
-  const Time deadline_now = deadline_clock_.read(step.now());
-  if (config_.autoscale) measure();
+  now_ = step.monotonic();
+  if (autoscaler_) autoscaler_->measure(in_flight_, now_);
   const Ticket ticket{first_.value + pending_.size()};
   PendingRequest& pending = pending_.push();
-  pending.request = request.id;
-  pending.key = request.command.key;
-  pending.work = request.command.work;
-  pending.value = static_cast<std::int32_t>(request.command.value);
-  pending.expected = static_cast<std::int32_t>(request.command.expected);
-  pending.due = saturating_add(deadline_now, config_.timeout);
+  pending.ticket = ticket;
+  pending.request = request;
+  pending.path = step.return_path();
   pending.begun = now_;
   ++in_flight_;
-  step.observe(Admitted{ticket, request.id, config_.timeout});
+  const bool is_direct = config_.mode == balancing::Mode::direct;
+  step.observe(Admitted{ticket, request.id, is_direct ? Duration{} : config_.timeout});
   const bool all_down = candidates_.empty();
   if (all_down) step.reach(Goal::nobody_up);
   if (all_down || !admit(step)) {
     pending.shed = true;
-    end(ticket, pending, Ending::rejected, step);
-    drop_ended();
-    return;
+    end(pending, Ending::rejected, step);
+  } else if (is_direct || !request.id.client) {
+    forward(pending, step);  // the operator waits for no answer
+  } else {
+    budget_.requested(now_);
+    route(pending, step);
+    return set_timeout(step);
   }
-  budget_.requested(now_);
-  route(ticket, pending, step);
-  set_timer(deadline_now, step);
+  drop_ended();
 }
 
 bool Balancer::admit(Step<Balancer>& step) {
@@ -120,71 +141,148 @@ bool Balancer::admit(Step<Balancer>& step) {
   return !breaker_ || breaker_->admit(now_);
 }
 
-void Balancer::done(NodeId from, const Done& message, Step<Balancer>& step) {
-  PendingRequest* pending = find(message.ticket, message.request);
-  Attempt* attempt = pending == nullptr ? nullptr : attempt_at(*pending, from);
-  if (attempt == nullptr) return step.reach(Goal::late_answer_ignored);
-  finish_attempt(*attempt, /*good=*/true, /*cancelled=*/false, step);
-  budget_.succeeded();
-  cancel_attempts(message.ticket, *pending, /*superseded=*/true, step);
-  end(message.ticket, *pending, Ending::completed, step);
+// A server may have passed the request on within its group, so an answer from a node that was never
+// asked stands for the latest attempt.
+void Balancer::on_answer(NodeId from, const Answer& answer, Step<Balancer>& step) {
+  now_ = step.monotonic();
+  PendingRequest* pending = find(step.return_path().ticket, answer.request);
+  if (pending == nullptr) return step.reach(Goal::late_answer_ignored);
+  Attempt* attempt = attempt_at(*pending, from);
+  const auto is_there = [&](const Attempt& each) { return members_[each.endpoint].node == from; };
+  const bool may_stand_in =
+      attempt == nullptr && (config_.is_other_member(from) || !find_member(from));
+  if (may_stand_in && find_attempt(*pending, is_there) == nullptr) {
+    attempt = find_attempt(*pending, [](const Attempt& each) { return each.is_out(); });
+  }
+  const Response& response = answer.response;
+  // An abandoned attempt has lost its connection. But the server of a store answers once for all
+  // copies of a request, so its success may be the answer to a later attempt.
+  const bool succeeds = response.outcome == Outcome::ok;
+  if (attempt == nullptr && !(succeeds && may_stand_in)) {
+    return step.reach(Goal::late_answer_ignored);
+  }
+  if (succeeds) {
+    if (attempt != nullptr) finish_attempt(*attempt, /*good=*/true, /*cancelled=*/false, step);
+    budget_.succeeded();
+    pending->response = response;
+    end(*pending, Ending::completed, step);
+  } else if (!follow_redirect(*pending, *attempt, response, step)) {
+    pending->response.outcome = response.outcome;
+    fail(*pending, *attempt, Ending::rejected, step);
+  }
   drop_ended();
 }
 
-void Balancer::stream(NodeId from, const balancing::FirstToken& message, Step<Balancer>& step) {
-  PendingRequest* pending = find(message.ticket, message.request);
-  Attempt* attempt = pending == nullptr ? nullptr : attempt_at(*pending, from);
-  if (attempt == nullptr || attempt->streaming) return;
-  attempt->streaming = true;
-  step.begin_reply(message.request);
+// A redirect is neither a failure nor a sample of the endpoint's speed, and uses up no retry.
+bool Balancer::follow_redirect(PendingRequest& pending, Attempt& attempt, const Response& response,
+                               Step<Balancer>& step) {
+  if (response.outcome != Outcome::redirect || pending.redirects == max_redirects) return false;
+  const Member* leader = find_member(response.leader);
+  if (leader == nullptr || !leader->up) return false;
+  ++pending.redirects;
+  finish_attempt(attempt, /*good=*/false, /*cancelled=*/true, step);
+  if (attempt_at(pending, leader->node) != nullptr) return true;  // a hedged copy is there already
+  step.observe(Routed{pending.ticket, pending.request.id, leader->node, /*redirected=*/true});
+  send(pending, pending.request, index_of(leader->node), step);
+  return true;
 }
 
-template <class Answer>
-void Balancer::failed(NodeId from, const Answer& message, Step<Balancer>& step) {
+void Balancer::stream(NodeId from, const FirstToken& message, Step<Balancer>& step) {
   PendingRequest* pending = find(message.ticket, message.request);
   Attempt* attempt = pending == nullptr ? nullptr : attempt_at(*pending, from);
-  if (attempt == nullptr) return;
-  fail(message.ticket, *pending, *attempt, Ending::rejected, step);
-  drop_ended();
+  if (attempt == nullptr || std::exchange(attempt->streaming, true)) return;
+  balancing::begin_reply(message.request, pending->path, step);
+}
+
+// The timer is set for the oldest request. If that request ends in time, the timer still fires and
+// is then set for the next one.
+void Balancer::set_timeout(Step<Balancer>& step) {
+  if (timeout_is_set_ || pending_.empty()) return;
+  timeout_is_set_ = true;
+  step.set_timer(Timer::timeout, config_.timeout - (now_ - pending_.front().begun));
 }
 
 void Balancer::expire(Step<Balancer>& step) {
-  timer_is_set_ = false;
-  const Time now = deadline_clock_.reach(timer_set_for_, step.now());
-  for (std::size_t i = 0; i < pending_.size() && pending_[i].due <= now; ++i) {
-    PendingRequest& pending = pending_[i];
-    if (pending.ended) continue;
-    const Ticket ticket{first_.value + i};
-    cancel_attempts(ticket, pending, /*superseded=*/false, step);
+  timeout_is_set_ = false;
+  for (std::size_t i = 0; i < pending_.size() && now_ - pending_[i].begun >= config_.timeout; ++i) {
+    if (pending_[i].ended) continue;
     step.reach(Goal::request_timed_out);
-    end(ticket, pending, Ending::timed_out, step);
+    end(pending_[i], Ending::timed_out, step);
   }
   drop_ended();
-  set_timer(now, step);
+  set_timeout(step);
 }
 
-// The request that an answer refers to; null if it has ended.
+// The request that an answer refers to; null if it has ended. Tickets repeat after a crash.
 Balancer::PendingRequest* Balancer::find(Ticket ticket, RequestId request) {
   const std::uint64_t place = ticket.value - first_.value;  // below first_ it wraps: too large
   if (place >= pending_.size()) return nullptr;
   PendingRequest& pending = pending_[place];
-  return pending.ended || pending.request != request ? nullptr : &pending;
+  return pending.ended || pending.request.id != request ? nullptr : &pending;
 }
+
+void Balancer::end(PendingRequest& pending, Ending ending, Step<Balancer>& step) {
+  SIM_ASSERT(!pending.ended && in_flight_ > 0, "a request ends once");
+  cancel_attempts(pending, ending, step);
+  if (autoscaler_) autoscaler_->measure(in_flight_, now_);
+  const bool good = ending == Ending::completed;
+  if (!pending.shed) {
+    if (limiter_) limiter_->ended({good, now_ - pending.begun, in_flight_});
+    if (breaker_) breaker_->ended(good || ending == Ending::cancelled, now_);
+    if (throttle_ && good) throttle_->accepted(now_);
+  }
+  retried_ -= pending.picks > 1 || pending.retries > 0;
+  release(pending, step);
+  step.observe(Ended{pending.ticket, pending.request.id, ending});
+  if (ending == Ending::forwarded || ending == Ending::cancelled) return;
+  step.reply(pending.request.id, good ? pending.response : failure_of(pending, ending),
+             pending.path);
+}
+
+// A job fails. Any other request passes on a redirect, which tells the client to try again, but not
+// its leader, whom the client cannot reach. Only a member can say that a write has failed, and
+// only after a single attempt: an earlier attempt, or another copy, may still take effect.
+Response Balancer::failure_of(const PendingRequest& pending, Ending ending) {
+  const Operation operation = pending.request.command.operation;
+  if (operation == Operation::work) return {Outcome::failed, 0, {}};
+  const bool is_answered_once = pending.picks == 1 && ending == Ending::rejected;
+  const bool is_known =
+      operation == Operation::read ? ending == Ending::rejected : is_answered_once;
+  return {is_known ? pending.response.outcome : Outcome::unknown, 0, {}};
+}
+
+// Frees the attempts and the timers of a request.
+void Balancer::release(PendingRequest& pending, Step<Balancer>& step) {
+  pending.ended = true;
+  --in_flight_;
+  for (std::uint32_t slot = pending.latest; slot != no_attempt; slot = attempts_[slot].earlier) {
+    SIM_ASSERT(!attempts_[slot].is_out(), "a request outlives its attempts");
+    attempts_.release(slot);
+  }
+  pending.latest = no_attempt;
+  if (config_.hedge) step.cancel_timer({Timer::hedge, pending.ticket.value});
+  if (config_.backoff) step.cancel_timer({Timer::retry, pending.ticket.value});
+}
+
+void Balancer::drop_ended() {
+  while (!pending_.empty() && pending_.front().ended) {
+    pending_.pop();
+    first_ = first_.next();
+  }
+  SIM_ASSERT(in_flight_ <= pending_.size(), "each request in flight is pending");
+}
+
+// --- Attempts ------------------------------------------------------------------------------------
 
 // The outstanding attempt at this endpoint; null if there is none.
 Balancer::Attempt* Balancer::attempt_at(PendingRequest& pending, NodeId endpoint) {
   return find_attempt(pending, [&](const Attempt& attempt) {
-    return attempt.out && members_[attempt.endpoint].node == endpoint;
+    return attempt.is_out() && members_[attempt.endpoint].node == endpoint;
   });
 }
 
 bool Balancer::has_outstanding_attempt(PendingRequest& pending) {
-  return find_attempt(pending, [](const Attempt& attempt) { return attempt.out; }) != nullptr;
-}
-
-bool Balancer::was_sent_to(PendingRequest& pending, std::uint32_t endpoint) {
-  const auto is_there = [&](const Attempt& attempt) { return attempt.endpoint == endpoint; };
-  return pending.attempts > 0 && find_attempt(pending, is_there) != nullptr;
+  return find_attempt(pending, [](const Attempt& attempt) { return attempt.is_out(); }) != nullptr;
 }
 
 // The policy sees every outstanding attempt as load, from the moment it was sent.
@@ -192,95 +290,118 @@ std::uint32_t Balancer::pick_endpoint(const balancing::Pick& pick) {
   return policy_->pick(pick).endpoint;
 }
 
-// Sends a new attempt. REQUIRES an endpoint that is up.
-void Balancer::route(Ticket ticket, PendingRequest& pending, Step<Balancer>& step) {
+// Lets the policy pick the endpoint for `request`, a copy of the pending one.
+std::uint32_t Balancer::pick(PendingRequest& pending, const Request& request,
+                             Step<Balancer>& step) {
+  SIM_ASSERT(!candidates_.empty(), "a pick needs an endpoint that is up");
   to_probe_.clear();
   balancing::Pick pick(candidates_, step, &to_probe_);
   pick.now = now_;
-  pick.key = pending.key;
-  const bool redrawn = config_.independent_attempts && pending.attempts > 0;
-  pick.work = redrawn ? mix(pending.work + pending.attempts) : pending.work;
-  pick.attempt = pending.attempts;
+  const bool by_client = config_.hash_on == balancing::HashOn::client;
+  pick.key = by_client ? request.id.client.value : request.command.key;
+  pick.work = request.command.work;
+  pick.attempt = pending.picks++;
   if (config_.prompts) {
-    inference_.prompt =
-        Prompt::of({Operation::work, pending.key, pending.value, pending.expected, pending.work});
+    inference_.prompt = Prompt::of(request.command);
     config_.prompts->read(inference_.prompt, inference_.text);
     pick.inference = &inference_;
   }
   std::uint32_t picked = pick_endpoint(pick);
-  for (std::uint32_t i = 0; i < config_.reselections && was_sent_to(pending, picked); ++i) {
+  const auto is_there = [&](const Attempt& attempt) { return attempt.endpoint == picked; };
+  for (std::uint32_t i = 0; i < config_.reselections && find_attempt(pending, is_there); ++i) {
     picked = pick_endpoint(pick);
   }
   ensure(picked < members_.size() && members_[picked].up, "a policy picks one of the candidates");
-  ++candidates_[members_[picked].place].active;
-  Attempt* attempt = &pending.attempt;
-  if (attempt->out || (pending.attempts > 0 && config_.reselections > 0)) {
-    const std::uint32_t slot = later_attempts_.acquire();
-    later_attempts_[slot].next = attempt->next;
-    attempt->next = slot + 1;
-    attempt = &later_attempts_[slot];
+  if (config_.prompts) ++inference_.engines[picked].sent_since;
+  step.observe(Routed{pending.ticket, request.id, members_[picked].node});
+  return picked;
+}
+
+// Direct routing: the endpoint answers the client, and the balancer never learns the outcome.
+void Balancer::forward(PendingRequest& pending, Step<Balancer>& step) {
+  const std::uint32_t picked = pick(pending, pending.request, step);
+  step.forward(members_[picked].node, pending.request);
+  send_load_probes(step);
+  policy_->finished({picked, now_, {}, /*good=*/false, /*cancelled=*/true});
+  end(pending, Ending::forwarded, step);
+}
+
+// Sends a first attempt, a retry or a hedged copy.
+void Balancer::route(PendingRequest& pending, Step<Balancer>& step) {
+  Request request = pending.request;
+  if (config_.independent_attempts && pending.picks > 0 && !config_.prompts &&
+      request.command.operation == Operation::work) {
+    request.command.work = mix(request.command.work + pending.picks);
   }
-  attempt->endpoint = picked;
-  attempt->number = ++pending.attempts;
-  attempt->out = true;
-  attempt->sent = now_;
-  const NodeId node = members_[picked].node;
-  step.observe(Routed{ticket, pending.request, node});
-  if (config_.prompts) {
-    attempt->streaming = false;
-    ++inference_.engines[picked].sent_since;
-    step.send(node, balancing::Generate{ticket, pending.request, inference_.prompt});
-  } else if (config_.priority_levels > 1) {
-    const std::uint64_t priority = pending.key % config_.priority_levels;
-    step.send(node, ForwardUrgent{ticket, pending.request, pick.work, priority});
-  } else {
-    step.send(node, Forward{ticket, pending.request, pick.work});
-  }
-  for (const std::uint32_t endpoint : to_probe_) step.send(members_[endpoint].node, AskLoad{});
-  if (config_.per_try_timeout.ns > 0) {
-    set_alarm(saturating_add(now_, config_.per_try_timeout), ticket, pending.attempts, Due::per_try,
-              step);
-  }
-  if (config_.hedge && pending.attempts < config_.hedge->max_attempts) {
-    set_alarm(saturating_add(now_, config_.hedge->delay), ticket, pending.attempts, Due::hedge,
-              step);
+  send(pending, request, pick(pending, request, step), step);
+  send_load_probes(step);
+  if (config_.hedge && pending.picks < config_.hedge->max_attempts) {
+    step.set_timer({Timer::hedge, pending.ticket.value}, config_.hedge->delay);
   }
 }
 
-bool Balancer::send_hedge(Ticket ticket, PendingRequest& pending, Step<Balancer>& step) {
-  if (!config_.hedge || pending.attempts >= config_.hedge->max_attempts) return false;
+void Balancer::send_load_probes(Step<Balancer>& step) {
+  for (const std::uint32_t endpoint : to_probe_) step.send(members_[endpoint].node, AskLoad{});
+}
+
+void Balancer::send(PendingRequest& pending, const Request& request, std::uint32_t endpoint,
+                    Step<Balancer>& step) {
+  const Member& member = members_[endpoint];
+  ++candidates_[member.place].active;
+  const std::uint32_t slot = attempts_.acquire();
+  attempts_[slot] = {.ticket = pending.ticket,
+                     .sent = now_,
+                     .call = step.proxy(member.node, request, pending.ticket),
+                     .slot = slot,
+                     .earlier = std::exchange(pending.latest, slot),
+                     .endpoint = endpoint};
+  if (config_.per_try_timeout > Duration{}) {
+    step.set_timer({Timer::per_try, slot + 1}, config_.per_try_timeout);
+  }
+}
+
+void Balancer::expire_attempt(Attempt& attempt, Step<Balancer>& step) {
+  PendingRequest& pending = pending_[attempt.ticket.value - first_.value];
+  if (config_.cancel) {
+    step.send(members_[attempt.endpoint].node, Cancel{pending.ticket, pending.request.id});
+  }
+  fail(pending, attempt, Ending::timed_out, step);
+}
+
+bool Balancer::send_hedge(PendingRequest& pending, Step<Balancer>& step) {
+  if (!config_.hedge || pending.picks >= config_.hedge->max_attempts) return false;
   if (candidates_.empty() || !budget_.take(now_, in_flight_, retried_)) return false;
-  retried_ += pending.attempts == 1;
-  route(ticket, pending, step);
+  retried_ += pending.picks == 1 && pending.retries == 0;
+  route(pending, step);
   return true;
 }
 
 // Handles a failed attempt. With hedging, the next copy is sent now, and other copies may succeed.
-void Balancer::fail(Ticket ticket, PendingRequest& pending, Attempt& attempt, Ending ending,
+void Balancer::fail(PendingRequest& pending, Attempt& attempt, Ending ending,
                     Step<Balancer>& step) {
   finish_attempt(attempt, /*good=*/false, /*cancelled=*/false, step);
   budget_.failed();
-  if (send_hedge(ticket, pending, step) || has_outstanding_attempt(pending)) return;
-  retry_or_end(ticket, pending, ending, step);
+  if (send_hedge(pending, step) || has_outstanding_attempt(pending)) return;
+  retry_or_end(pending, ending, step);
 }
 
-void Balancer::retry_or_end(Ticket ticket, PendingRequest& pending, Ending ending,
-                            Step<Balancer>& step) {
+void Balancer::retry_or_end(PendingRequest& pending, Ending ending, Step<Balancer>& step) {
   if (pending.retries == config_.retries || candidates_.empty() ||
       !budget_.take(now_, in_flight_, retried_)) {
-    cancel_attempts(ticket, pending, /*superseded=*/false, step);
-    end(ticket, pending, ending, step);
-    return;
+    return end(pending, ending, step);
   }
-  retried_ += pending.attempts == 1;
+  retried_ += pending.picks == 1 && pending.retries == 0;
   ++pending.retries;
   step.reach(Goal::request_retried);
-  if (config_.backoff) {
-    const Duration delay = delay_of(pending.retries, step);
-    set_alarm(saturating_add(now_, delay), ticket, pending.attempts, Due::retry, step);
-    return;
-  }
-  route(ticket, pending, step);
+  if (!config_.backoff) return route(pending, step);
+  step.set_timer({Timer::retry, pending.ticket.value}, delay_of(pending.retries, step));
+}
+
+// The back-off is over. If no endpoint is left, the fate of the last attempt is no longer known.
+void Balancer::retry(PendingRequest& pending, Step<Balancer>& step) {
+  if (!candidates_.empty()) return route(pending, step);
+  pending.response.outcome = Outcome::unknown;
+  end(pending, Ending::rejected, step);
 }
 
 Duration Balancer::delay_of(std::uint32_t retry, Step<Balancer>& step) const {
@@ -310,128 +431,34 @@ Duration Balancer::delay_of(std::uint32_t retry, Step<Balancer>& step) const {
   return {static_cast<std::int64_t>(least + (range > 1 ? step.choose(range) : 0))};
 }
 
-void Balancer::end(Ticket ticket, PendingRequest& pending, Ending ending, Step<Balancer>& step) {
-  if (config_.autoscale) measure();
-  const bool good = ending == Ending::completed;
-  if (!pending.shed) {
-    if (limiter_) limiter_->ended({good, now_ - pending.begun, in_flight_});
-    if (breaker_) breaker_->ended(good, now_);
-    if (throttle_ && good) throttle_->accepted(now_);
-    retried_ -= pending.attempts > 1 || pending.retries > 0;
-  }
-  pending.ended = true;
-  --in_flight_;
-  release(pending);
-  step.observe(Ended{ticket, pending.request, ending});
-  const Outcome outcome = good ? Outcome::ok : Outcome::failed;
-  step.reply(pending.request, {outcome, 0, {}});
-}
-
-// Ends all outstanding attempts: either an answer has superseded them, or the request has failed.
-void Balancer::cancel_attempts(Ticket ticket, PendingRequest& pending, bool superseded,
-                               Step<Balancer>& step) {
+// Ends the outstanding attempts of a request that ends. They count as failures unless an answer has
+// superseded them, or the caller has cancelled the request.
+void Balancer::cancel_attempts(PendingRequest& pending, Ending ending, Step<Balancer>& step) {
+  const bool superseded = ending == Ending::completed;
   const bool tell = superseded ? config_.hedge && config_.hedge->cancel : config_.cancel;
   each_attempt(pending, [&](Attempt& attempt) {
-    if (!attempt.out) return;
-    finish_attempt(attempt, /*good=*/false, superseded, step);
-    if (tell) step.send(members_[attempt.endpoint].node, Cancel{ticket, pending.request});
+    if (!attempt.is_out()) return;
+    finish_attempt(attempt, /*good=*/false, superseded || ending == Ending::cancelled, step);
+    if (tell)
+      step.send(members_[attempt.endpoint].node, Cancel{pending.ticket, pending.request.id});
   });
+}
+
+void Balancer::hang_up(Attempt& attempt, Step<Balancer>& step) {
+  SIM_ASSERT(attempt.is_out(), "an attempt ends once");
+  step.hang_up(std::exchange(attempt.call, {}));
+  if (config_.per_try_timeout > Duration{}) step.cancel_timer({Timer::per_try, attempt.slot + 1});
 }
 
 // An attempt that has ended, for whatever reason, no longer counts as load.
 void Balancer::finish_attempt(Attempt& attempt, bool good, bool cancelled, Step<Balancer>& step) {
-  attempt.out = false;
+  hang_up(attempt, step);
   Member& member = members_[attempt.endpoint];
   std::uint32_t& active = member.up ? candidates_[member.place].active : member.active;
+  SIM_ASSERT(active > 0, "an outstanding attempt counts as load");
   --active;
   policy_->finished({attempt.endpoint, now_, now_ - attempt.sent, good, cancelled});
   if (outlier_ && !cancelled && outlier_->ended(attempt.endpoint, good, now_)) refresh(step);
-}
-
-// Frees the slots of a request's later attempts.
-void Balancer::release(PendingRequest& pending) {
-  std::uint32_t next = pending.attempt.next;
-  pending.attempt.next = 0;
-  while (next != 0) {
-    const std::uint32_t slot = next - 1;
-    next = later_attempts_[slot].next;
-    later_attempts_[slot] = {};
-    later_attempts_.release(slot);
-  }
-}
-
-void Balancer::drop_ended() {
-  while (!pending_.empty() && pending_.front().ended) {
-    pending_.pop();
-    first_ = first_.next();
-  }
-}
-
-// The timer is set for the oldest request. If that request ends in time, the timer still fires and
-// is then set for the next one.
-void Balancer::set_timer(Time now, Step<Balancer>& step) {
-  if (timer_is_set_ || pending_.empty()) return;
-  timer_is_set_ = true;
-  timer_set_for_ = pending_.front().due;
-  step.set_timer(Timer::timeout, timer_set_for_ - now);
-}
-
-// --- Alarms --------------------------------------------------------------------------------------
-
-void Balancer::set_alarm(Time at, Ticket ticket, std::uint32_t attempt, Due due,
-                         Step<Balancer>& step) {
-  alarms_.push_back({at, alarm_count_++, ticket, attempt, due});
-  std::push_heap(alarms_.begin(), alarms_.end());
-  if (at >= alarm_set_for_) return;
-  alarm_set_for_ = at;
-  step.set_timer(Timer::alarm, at - now_);
-}
-
-void Balancer::fire_alarms(Step<Balancer>& step) {
-  while (!alarms_.empty() && alarms_.front().at <= now_) {
-    std::pop_heap(alarms_.begin(), alarms_.end());
-    const Alarm alarm = alarms_.back();
-    alarms_.pop_back();
-    const std::uint64_t place = alarm.ticket.value - first_.value;
-    const bool ended = place >= pending_.size() || pending_[place].ended;
-    if (alarm.due == Due::started) {
-      use(in_use_, step);
-    } else if (alarm.due == Due::poll) {
-      poll(step);
-    } else if (!ended) {
-      act(alarm, pending_[place], step);
-    }
-  }
-  drop_ended();
-  alarm_set_for_ = Time::max();
-  if (alarms_.empty()) return;
-  alarm_set_for_ = alarms_.front().at;
-  step.set_timer(Timer::alarm, alarm_set_for_ - now_);
-}
-
-void Balancer::act(const Alarm& alarm, PendingRequest& pending, Step<Balancer>& step) {
-  switch (alarm.due) {
-    case Due::per_try: {
-      Attempt* late = find_attempt(pending, [&](const Attempt& attempt) {
-        return attempt.out && attempt.number == alarm.attempt;
-      });
-      if (late == nullptr) return;
-      const NodeId node = members_[late->endpoint].node;
-      if (config_.cancel) step.send(node, Cancel{alarm.ticket, pending.request});
-      return fail(alarm.ticket, pending, *late, Ending::timed_out, step);
-    }
-    case Due::retry:
-      if (candidates_.empty()) return end(alarm.ticket, pending, Ending::rejected, step);
-      return route(alarm.ticket, pending, step);
-    case Due::hedge:
-      if (pending.attempts == alarm.attempt && has_outstanding_attempt(pending)) {
-        send_hedge(alarm.ticket, pending, step);
-      }
-      return;
-    case Due::started:
-    case Due::poll:
-      return;
-  }
 }
 
 // -------------------------------------------------------------------------------------------------

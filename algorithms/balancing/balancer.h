@@ -1,14 +1,17 @@
-// A balancer forwards each request to the endpoint that its policy picks, and answers the client
-// when the endpoint is done. Its endpoints are its members other than itself.
+// A balancer passes each request on to the endpoint that its policy picks, and gives the answer to
+// the client. Its endpoints are its members other than itself. They may run any algorithm.
 //
-//   admitted --> sent to an endpoint --+--> completed   the endpoint is done: the client is told ok
+//   admitted --> sent to an endpoint --+--> completed   the client gets the endpoint's response
 //      |              ^                +--> timed out   no answer within the timeout
 //      |              |                +--> lost        the endpoint was found to be down
 //      |              +---- a retry ---+--> rejected    the endpoint refused it, or failed
+//      |              +-- a redirect --+
 //      +--> rejected   no endpoint is up, or admission control refuses it (admission.h)
+//      +--> forwarded  in the mode `direct`: the endpoint answers the client itself
 //
-// In all cases but the first, the client is told that the request failed. A slow or unreachable
-// endpoint may still be working on it; its late answer is ignored.
+// A slow or unreachable endpoint may still be working on a request that has ended. failure_of() has
+// what the client is then told. All attempts keep the client's request id, so a store that removes
+// duplicates executes a request once.
 //
 // Every arriving request gets a ticket of its own, even if the network has duplicated it. A
 // balancer that crashes forgets its pending requests.
@@ -22,6 +25,7 @@
 // for a while (back-off).
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <memory>
@@ -31,12 +35,12 @@
 #include <vector>
 
 #include "algorithms/balancing/admission.h"
+#include "algorithms/balancing/autoscaler.h"
 #include "algorithms/balancing/budget.h"
 #include "algorithms/balancing/messages.h"
 #include "algorithms/balancing/options.h"
 #include "algorithms/balancing/outlier.h"
 #include "algorithms/balancing/policy.h"
-#include "algorithms/balancing/stopwatch.h"
 #include "sim/base/clone_ptr.h"
 #include "sim/base/ring.h"
 #include "sim/base/slab.h"
@@ -71,6 +75,9 @@ inline constexpr std::array<GoalInfo, 7> balancer_goals{{
 
 using BalancerBug = MutantOption<struct BalancerBugTag>;  // names a class of mutants.cc
 
+BALLAST_ENUM(Mode, proxy, direct);
+BALLAST_ENUM(HashOn, key, client);
+
 struct BalancerConfig : AlgorithmConfig {
   PolicyChoice policy{"round_robin"};
   std::vector<std::uint64_t> weights;
@@ -95,19 +102,22 @@ struct BalancerConfig : AlgorithmConfig {
   std::optional<SlowStartOptions> slow_start;
   Ratio panic_threshold;
   std::optional<AutoscaleOptions> autoscale;
-  std::uint32_t priority_levels = 1;
-  std::shared_ptr<const PromptSource> prompts = {};
+  Mode mode = Mode::proxy;
+  HashOn hash_on = HashOn::key;
+
+  // Set by connect().
+  SharedPrompts prompts;
+  std::vector<NodeId> other_members;  // those that do not know the messages of balancers; ascending
+  bool is_other_member(NodeId node) const {
+    return std::binary_search(other_members.begin(), other_members.end(), node);
+  }
 
   Traits traits() const override;
   std::string validate(const Peers& peers) const override;
   std::string connect(const Peers& peers) override;
   std::string summary(const Peers& peers) const override;
-  bool can_reach(std::size_t goal) const override {
-    // In a panic, all endpoints count as up.
-    if (static_cast<BalancerGoal>(goal) == BalancerGoal::nobody_up)
-      return panic_threshold.is_zero();
-    return retries > 0 || static_cast<BalancerGoal>(goal) != BalancerGoal::request_retried;
-  }
+  bool can_reach(std::size_t goal) const override;
+  std::unique_ptr<Process> sidecar(NodeId server) const override;  // responder.cc
   void notes(const Peers& peers, Notes notes) const override;
 
   static constexpr std::string_view name = "balancer";
@@ -175,17 +185,21 @@ struct BalancerConfig : AlgorithmConfig {
             "up. Envoy's default is 50 %; 0: never."),
       field("autoscale", &BalancerConfig::autoscale,
             "Uses only as many endpoints as the load needs, lowest first; null: uses all."),
-      field("priority_levels", &BalancerConfig::priority_levels,
-            "A request's priority is its key modulo this number; 0 is the most urgent. Endpoints "
-            "with the discipline priority use it.")
-          .at_least(1)
-          .at_most(1'000'000)};
+      field("mode", &BalancerConfig::mode,
+            "proxy: the balancer waits for the endpoint's answer. direct: the endpoint answers the "
+            "client itself, as in the direct routing of LVS, and the balancer sees no outcome.")
+          .group_wide(),
+      field("hash_on", &BalancerConfig::hash_on,
+            "The input of a hash policy: the request's key, or its client (nginx's ip_hash, "
+            "HAProxy's balance source).")};
 };
 
-// probe: the next round of probes is due. timeout: the oldest request may have waited too long.
-// alarm: an attempt timed out, or a retry or a hedged copy is due. sweep: of the outlier detector.
-// scale: the autoscaler looks at the load.
-BALLAST_ENUM(BalancerTimer, probe, timeout, alarm, sweep, scale);
+//   probe    the next round of probes is due      sweep    of the outlier detector
+//   timeout  the oldest request may be overdue    scale    the autoscaler looks at the load
+//   per_try  by attempt: it has timed out         started  by endpoint: it has started up
+//   retry    by ticket: the back-off is over      poll     of the inference servers
+//   hedge    by ticket: the next copy is due
+BALLAST_ENUM(BalancerTimer, probe, timeout, per_try, retry, hedge, sweep, scale, started, poll);
 
 struct EndpointView {
   NodeId node;
@@ -207,6 +221,10 @@ struct BalancerState {
 
 }  // namespace balancing
 
+// Invariants:
+//   - Each admitted request ends exactly once, and has no outstanding attempt and no timer then.
+//   - An endpoint's load is the number of its outstanding attempts.
+//   - candidates_ holds exactly the members that are up, in their order.
 class Balancer : public WithMutants<Balancer> {
  public:
   using Config = balancing::BalancerConfig;
@@ -216,8 +234,11 @@ class Balancer : public WithMutants<Balancer> {
 
   static constexpr std::string_view name = "balancer";
   static constexpr std::string_view summary =
-      "Passes each request on to one of its endpoints, with health probes and a timeout.";
-  static constexpr std::array operations{Operation::work};
+      "Passes each request on to a member of any algorithm, with health probes and a timeout.";
+  static constexpr std::array operations{
+      Operation::read,    Operation::write,   Operation::cas,     Operation::propose,
+      Operation::work,    Operation::delete_, Operation::add,     Operation::enqueue,
+      Operation::dequeue, Operation::acquire, Operation::release, Operation::administer};
   static constexpr auto goals = balancing::balancer_goals;
 
   // REQUIRES config.policy is one that read() accepts.
@@ -227,6 +248,7 @@ class Balancer : public WithMutants<Balancer> {
   void on_message(NodeId from, const Message& message, Step<Balancer>& step);
   void on_timer(Timer timer, Step<Balancer>& step);
   void on_request(const Request& request, Step<Balancer>& step);
+  void on_answer(NodeId from, const Answer& answer, Step<Balancer>& step);
 
   State state() const;
 
@@ -244,147 +266,124 @@ class Balancer : public WithMutants<Balancer> {
     std::uint32_t active = 0;    // its load, while it is not in candidates_
     Time up_since;
   };
+  static constexpr std::uint32_t no_attempt = ~std::uint32_t{0};
+  // An attempt is kept until its request ends.
   struct Attempt {
-    std::uint32_t endpoint = 0;  // the index of the member
-    std::uint32_t next = 0;      // the next attempt's slot in later_attempts_, plus 1; 0: none
-    std::uint32_t number = 0;    // the first one of a request is 1
-    bool out = false;            // sent, and its answer is awaited
-    bool streaming = false;      // the first token has arrived
+    Ticket ticket;
     Time sent;
+    CallId call;                         // while its answer is awaited
+    std::uint32_t slot = 0;              // its own, in attempts_
+    std::uint32_t earlier = no_attempt;  // the slot of the request's attempt before it
+    std::uint32_t endpoint = 0;          // the index of the member
+    bool streaming = false;              // the first token has arrived
+    bool is_out() const { return static_cast<bool>(call); }
   };
   // A request in flight. An ended request stays in the ring until all older ones have ended.
   struct PendingRequest {
-    RequestId request;
-    std::uint64_t key = 0;
-    std::uint64_t work = 0;
-    std::int32_t value = 0;  // of the Command: the lengths of a prompt and its answer
-    std::int32_t expected = 0;
-    Time due;                    // by deadline_clock_
-    Time begun;                  // by clock_
-    Attempt attempt;             // the head of a list: see find_attempt()
-    std::uint32_t attempts = 0;  // so far
+    Ticket ticket;
+    Request request;
+    ReturnPath path;                            // to the balancer before this one, if any
+    Response response{Outcome::failed, 0, {}};  // the success, or else the latest outcome
+    Time begun;
+    std::uint32_t latest = no_attempt;  // the slot of its last attempt
+    std::uint32_t picks = 0;            // the attempts so far, without those after redirects
     std::uint32_t retries = 0;
+    std::uint32_t redirects = 0;
     bool ended = false;
     bool shed = false;  // rejected on arrival
   };
-  // The purpose of an alarm. Alarms are not cancelled; obsolete ones are ignored when they fire.
-  enum class Due : std::uint8_t { per_try, retry, hedge, started, poll };
-  struct Alarm {
-    Time at;
-    std::uint64_t order = 0;
-    Ticket ticket;
-    std::uint32_t attempt = 0;  // the attempt's number; unused for `started` and `poll`
-    Due due = Due::per_try;
-    // Heaps have their greatest element on top.
-    friend bool operator<(const Alarm& a, const Alarm& b) {
-      return a.at != b.at ? b.at < a.at : b.order < a.order;
-    }
-  };
-  struct Wanted {  // a past recommendation of the autoscaler
-    Time at;
-    std::uint64_t count = 0;
-  };
 
-  void done(NodeId from, const balancing::Done& message, Step<Balancer>& step);
-  template <class Answer>  // Refused or Failed
-  void failed(NodeId from, const Answer& message, Step<Balancer>& step);
-  void answered(NodeId from, std::uint64_t round, bool draining, Step<Balancer>& step);
-  void reported(NodeId from, const balancing::LoadReport& report, Step<Balancer>& step);
-  void stream(NodeId from, const balancing::FirstToken& message, Step<Balancer>& step);
-  void poll(Step<Balancer>& step);
-  void probe(Step<Balancer>& step);
-  void expire(Step<Balancer>& step);
-  void fire_alarms(Step<Balancer>& step);
-  void sweep(Step<Balancer>& step);
-  void scale(Step<Balancer>& step);
-
-  bool admit(Step<Balancer>& step);
-  void lose_requests(Step<Balancer>& step);
-  virtual void on_attempt_lost(Ticket ticket, PendingRequest& pending, Step<Balancer>& step);
-  void refresh(Step<Balancer>& step);
-  void renew_candidates(Step<Balancer>& step);
-  bool is_available(std::size_t i) const;
-  std::uint64_t weight_of(Member& member);
-  std::uint64_t endpoints_wanted();
-  void use(std::uint64_t count, Step<Balancer>& step);
-  void measure();
-  std::uint32_t index_of(NodeId node) const;
-
-  // Returns the first attempt of a request that satisfies `matches`, or null.
+  // Returns the latest attempt of a request that satisfies `matches`, or null.
   template <class Predicate>
-  Attempt* find_attempt(PendingRequest& pending, Predicate matches) {
-    for (Attempt* attempt = &pending.attempt;; attempt = &later_attempts_[attempt->next - 1]) {
-      if (matches(*attempt)) return attempt;
-      if (attempt->next == 0) return nullptr;
+  Attempt* find_attempt(const PendingRequest& pending, Predicate matches) {
+    for (std::uint32_t slot = pending.latest; slot != no_attempt; slot = attempts_[slot].earlier) {
+      if (matches(attempts_[slot])) return &attempts_[slot];
     }
+    return nullptr;
   }
   template <class Visit>
-  void each_attempt(PendingRequest& pending, Visit visit) {
+  void each_attempt(const PendingRequest& pending, Visit visit) {
     find_attempt(pending, [&](Attempt& attempt) {
       visit(attempt);
       return false;
     });
   }
 
+  // balancer.cc: requests.
+  void serve_balancer(NodeId from, const Message& message, Step<Balancer>& step);
+  bool admit(Step<Balancer>& step);
+  bool follow_redirect(PendingRequest& pending, Attempt& attempt, const Response& response,
+                       Step<Balancer>& step);
+  void stream(NodeId from, const balancing::FirstToken& message, Step<Balancer>& step);
+  void set_timeout(Step<Balancer>& step);
+  void expire(Step<Balancer>& step);
   PendingRequest* find(Ticket ticket, RequestId request);
+  void end(PendingRequest& pending, Ending ending, Step<Balancer>& step);
+  static Response failure_of(const PendingRequest& pending, Ending ending);
+  void release(PendingRequest& pending, Step<Balancer>& step);
+  void drop_ended();
+
+  // balancer.cc: attempts.
   Attempt* attempt_at(PendingRequest& pending, NodeId endpoint);
   bool has_outstanding_attempt(PendingRequest& pending);
-  bool was_sent_to(PendingRequest& pending, std::uint32_t endpoint);
   virtual std::uint32_t pick_endpoint(const balancing::Pick& pick);
-  void route(Ticket ticket, PendingRequest& pending, Step<Balancer>& step);
-  bool send_hedge(Ticket ticket, PendingRequest& pending, Step<Balancer>& step);
-  void fail(Ticket ticket, PendingRequest& pending, Attempt& attempt, Ending ending,
+  std::uint32_t pick(PendingRequest& pending, const Request& request, Step<Balancer>& step);
+  void forward(PendingRequest& pending, Step<Balancer>& step);
+  void route(PendingRequest& pending, Step<Balancer>& step);
+  void send_load_probes(Step<Balancer>& step);
+  void send(PendingRequest& pending, const Request& request, std::uint32_t endpoint,
             Step<Balancer>& step);
-  void retry_or_end(Ticket ticket, PendingRequest& pending, Ending ending, Step<Balancer>& step);
-  void end(Ticket ticket, PendingRequest& pending, Ending ending, Step<Balancer>& step);
-  void cancel_attempts(Ticket ticket, PendingRequest& pending, bool superseded,
-                       Step<Balancer>& step);
-  virtual void finish_attempt(Attempt& attempt, bool good, bool cancelled, Step<Balancer>& step);
-  void release(PendingRequest& pending);
-  void drop_ended();
-  void set_timer(Time now, Step<Balancer>& step);
-  void set_alarm(Time at, Ticket ticket, std::uint32_t attempt, Due due, Step<Balancer>& step);
-  void act(const Alarm& alarm, PendingRequest& pending, Step<Balancer>& step);
+  void expire_attempt(Attempt& attempt, Step<Balancer>& step);
+  bool send_hedge(PendingRequest& pending, Step<Balancer>& step);
+  void fail(PendingRequest& pending, Attempt& attempt, Ending ending, Step<Balancer>& step);
+  void retry_or_end(PendingRequest& pending, Ending ending, Step<Balancer>& step);
+  void retry(PendingRequest& pending, Step<Balancer>& step);
   Duration delay_of(std::uint32_t retry, Step<Balancer>& step) const;
+  void cancel_attempts(PendingRequest& pending, Ending ending, Step<Balancer>& step);
+  void hang_up(Attempt& attempt, Step<Balancer>& step);
+  virtual void finish_attempt(Attempt& attempt, bool good, bool cancelled, Step<Balancer>& step);
+
+  // balancer_health.cc: the endpoints that get requests.
+  const Member* find_member(NodeId node) const;  // null for other nodes
+  std::uint32_t index_of(NodeId node) const;
+  void probe(Step<Balancer>& step);
+  void answered(NodeId from, std::uint64_t round, bool draining, Step<Balancer>& step);
+  void poll(Step<Balancer>& step);
+  void lose_requests(Step<Balancer>& step);
+  virtual void on_attempt_lost(PendingRequest& pending, Step<Balancer>& step);
+  bool is_available(std::size_t i) const;
+  void refresh(Step<Balancer>& step);
+  void renew_candidates(Step<Balancer>& step);
+  std::uint64_t weight_of(Member& member);
+  void sweep(Step<Balancer>& step);
+  void scale(Step<Balancer>& step);
+  void follow_autoscaler(Step<Balancer>& step);
 
   Config config_;
   ClonePtr<balancing::Policy> policy_;
-  std::vector<Member> members_;
-  std::vector<balancing::Host> hosts_;            // the policy's view of the members
-  std::vector<balancing::Candidate> candidates_;  // the members that are up
-  std::vector<std::uint32_t> to_probe_;           // load probes that the last pick requested
-  std::uint64_t round_ = 0;
+  Time now_;  // the monotonic time of this step
 
   // Requests in the order of their tickets, which is also the order of their deadlines.
   Ring<PendingRequest> pending_;
-  Slab<Attempt> later_attempts_;
+  Slab<Attempt> attempts_;
   Ticket first_{1};  // the ticket of pending_.front()
   std::uint64_t in_flight_ = 0;
   std::uint64_t retried_ = 0;  // requests in flight that have been sent more than once
-
-  bool timer_is_set_ = false;
-  Time timer_set_for_;                   // by deadline_clock_
-  balancing::Stopwatch deadline_clock_;  // for request deadlines: see on_request()
-
-  std::vector<Alarm> alarms_;  // a heap
-  std::uint64_t alarm_count_ = 0;
-  Time alarm_set_for_ = Time::max();
-  balancing::Stopwatch clock_;  // for everything else
-  Time now_;                    // by clock_, read at the start of each step
-
+  bool timeout_is_set_ = false;
   balancing::RetryBudget budget_;
   std::optional<balancing::TokenBucket> rate_limit_;
   std::optional<balancing::Breaker> breaker_;
   std::optional<balancing::Throttle> throttle_;
   std::optional<balancing::Limiter> limiter_;
+
+  std::vector<Member> members_;
+  std::vector<balancing::Host> hosts_;            // the policy's view of the members
+  std::vector<balancing::Candidate> candidates_;  // the members that are up
+  std::vector<std::uint32_t> to_probe_;           // load probes that the last pick requested
+  std::uint64_t round_ = 0;                       // of probes
+  bool ramping_ = false;                          // some endpoint is in slow start
   std::optional<balancing::OutlierDetector> outlier_;
-  bool ramping_ = false;  // some endpoint is in slow start
-  std::uint64_t in_use_ = 0;
-  std::vector<Wanted> wanted_;
-  std::vector<Time> starting_;  // by endpoint: when it will have started
-  Wide busy_ = 0;               // the integral of in_flight_ over time
-  Time measured_;
-  Time scaled_;
+  std::optional<balancing::Autoscaler> autoscaler_;
 
   balancing::InferenceView inference_;
   Duration poll_interval_;  // 0: the policy reads no EngineReport

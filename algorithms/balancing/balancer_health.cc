@@ -6,7 +6,6 @@
 
 namespace ballast {
 
-using balancing::LoadReport;
 using balancing::Probe;
 using Goal = balancing::BalancerGoal;
 
@@ -16,7 +15,7 @@ constexpr std::uint64_t slow_start_scale = 256;
 }  // namespace
 
 void Balancer::on_start(Step<Balancer>& step) {
-  now_ = clock_.read(step.now());
+  now_ = step.monotonic();
   for (const NodeId node : step.members()) {
     if (node == step.self()) continue;
     members_.push_back({});
@@ -26,9 +25,10 @@ void Balancer::on_start(Step<Balancer>& step) {
          "a balancer that is given weights is given one for each of its endpoints");
   ensure(policy_->misfit(members_.size(), members_.size()).empty(),
          "the options of a policy fit the number of endpoints");
-  in_use_ = members_.size();
-  if (config_.autoscale) in_use_ = std::min<std::uint64_t>(config_.autoscale->initial, in_use_);
-  starting_.resize(members_.size());
+  if (config_.autoscale) {
+    autoscaler_.emplace(*config_.autoscale, members_.size(), now_);
+    step.set_timer(Timer::scale, config_.autoscale->interval);
+  }
   // Checks cannot verify the policy's rule if a hedged request is at two endpoints, if slow start
   // changes the weights, or if reselection uses up a turn without a request.
   const bool is_unchecked =
@@ -36,7 +36,7 @@ void Balancer::on_start(Step<Balancer>& step) {
   step.observe(PolicySet{is_unchecked ? PickRule::nothing : policy_->rule()});
   for (std::size_t i = 0; i < members_.size(); ++i) {
     Member& member = members_[i];
-    member.up = i < in_use_;
+    member.up = !autoscaler_ || autoscaler_->is_running(i, now_);
     member.off = !member.up;
     if (!config_.weights.empty()) member.weight = config_.weights[i];
     step.observe(WeightSet{member.node, member.weight});
@@ -57,10 +57,6 @@ void Balancer::on_start(Step<Balancer>& step) {
       step.observe(EjectionRuleSet{config_.outlier->consecutive});
     }
   }
-  if (config_.autoscale) {
-    measured_ = scaled_ = now_;
-    step.set_timer(Timer::scale, config_.autoscale->interval);
-  }
   renew_candidates(step);
   probe(step);
   if (!config_.prompts) return;
@@ -68,11 +64,16 @@ void Balancer::on_start(Step<Balancer>& step) {
   if (poll_interval_.ns > 0) poll(step);
 }
 
-std::uint32_t Balancer::index_of(NodeId node) const {
+const Balancer::Member* Balancer::find_member(NodeId node) const {
   const auto member = std::lower_bound(members_.begin(), members_.end(), node,
                                        [](const Member& m, NodeId n) { return m.node < n; });
-  ensure(member != members_.end() && member->node == node, "only endpoints answer probes");
-  return static_cast<std::uint32_t>(member - members_.begin());
+  return member != members_.end() && member->node == node ? &*member : nullptr;
+}
+
+std::uint32_t Balancer::index_of(NodeId node) const {
+  const Member* member = find_member(node);
+  ensure(member != nullptr, "only endpoints answer probes");
+  return static_cast<std::uint32_t>(member - members_.data());
 }
 
 // --- Probes --------------------------------------------------------------------------------------
@@ -115,13 +116,9 @@ void Balancer::answered(NodeId from, std::uint64_t round, bool draining, Step<Ba
   refresh(step);
 }
 
-void Balancer::reported(NodeId from, const LoadReport& report, Step<Balancer>&) {
-  policy_->reported(index_of(from), report, now_);
-}
-
 void Balancer::poll(Step<Balancer>& step) {
   step.broadcast(balancing::AskEngine{});
-  set_alarm(saturating_add(now_, poll_interval_), {}, 0, Due::poll, step);
+  step.set_timer(Timer::poll, poll_interval_);
 }
 
 // Ends the attempts at endpoints that are down.
@@ -132,20 +129,20 @@ void Balancer::lose_requests(Step<Balancer>& step) {
     bool lost = false;
     each_attempt(pending, [&](Attempt& attempt) {
       const Member& member = members_[attempt.endpoint];
-      if (!attempt.out || !member.down || member.up) return;
+      if (!attempt.is_out() || !member.down || member.up) return;
       finish_attempt(attempt, /*good=*/false, /*cancelled=*/false, step);
       lost = true;
     });
-    if (lost) on_attempt_lost(Ticket{first_.value + i}, pending, step);
+    if (lost) on_attempt_lost(pending, step);
   }
   drop_ended();
 }
 
 // Every admitted request ends: one that has lost its last attempt is retried or reported as lost.
-void Balancer::on_attempt_lost(Ticket ticket, PendingRequest& pending, Step<Balancer>& step) {
+void Balancer::on_attempt_lost(PendingRequest& pending, Step<Balancer>& step) {
   step.reach(Goal::request_lost);
   budget_.failed();
-  if (!has_outstanding_attempt(pending)) retry_or_end(ticket, pending, Ending::lost, step);
+  if (!has_outstanding_attempt(pending)) retry_or_end(pending, Ending::lost, step);
 }
 
 // --- Candidates ----------------------------------------------------------------------------------
@@ -229,53 +226,22 @@ void Balancer::sweep(Step<Balancer>& step) {
 
 // --- Autoscaling ---------------------------------------------------------------------------------
 
-// Integrates the number of requests in flight. Call this before that number changes.
-void Balancer::measure() {
-  busy_ += static_cast<Wide>(in_flight_) * static_cast<std::uint64_t>((now_ - measured_).ns);
-  measured_ = now_;
-}
-
-// Kubernetes' horizontal pod autoscaler: ceil(in use * measured / target), unless the two are close
-// to each other. As in a ReplicaSet, other endpoints replace those that are down.
-std::uint64_t Balancer::endpoints_wanted() {
-  const balancing::AutoscaleOptions& options = *config_.autoscale;
-  measure();
-  const auto span = static_cast<std::uint64_t>(std::max<std::int64_t>((now_ - scaled_).ns, 1));
-  const Wide load = busy_ * options.target.denominator;  // of `in_use_` endpoints, times span
-  const Wide aim = static_cast<Wide>(span) * options.target.numerator;
-  busy_ = 0;
-  scaled_ = now_;
-  std::uint64_t down = 0;
-  for (std::size_t i = 0; i < in_use_; ++i) down += members_[i].down;
-  const Wide full = aim * std::max<std::uint64_t>(in_use_ - down, 1);
-  const Wide off = load > full ? load - full : full - load;
-  const bool is_close = off * options.tolerance.denominator <= full * options.tolerance.numerator;
-  if (is_close && down < in_use_) return in_use_;
-  const Wide wanted = std::max<Wide>((load + aim - 1) / aim, options.min) + down;
-  return static_cast<std::uint64_t>(std::min<Wide>(wanted, members_.size()));
-}
-
 void Balancer::scale(Step<Balancer>& step) {
-  const balancing::AutoscaleOptions& options = *config_.autoscale;
-  wanted_.push_back({now_, endpoints_wanted()});
-  wanted_.erase(std::remove_if(wanted_.begin(), wanted_.end() - 1,
-                               [&](const Wanted& w) { return now_ - w.at >= options.settle; }),
-                wanted_.end() - 1);
-  std::uint64_t most = 0;
-  for (const Wanted& wanted : wanted_) most = std::max(most, wanted.count);
-  use(most, step);
-  step.set_timer(Timer::scale, options.interval);
+  const std::uint64_t before = autoscaler_->in_use();
+  std::uint64_t down = 0;
+  for (std::size_t i = 0; i < before; ++i) down += members_[i].down;
+  autoscaler_->measure(in_flight_, now_);
+  autoscaler_->scale(down, now_);
+  for (std::uint64_t i = before; i < autoscaler_->in_use(); ++i) {
+    step.set_timer({Timer::started, i + 1}, config_.autoscale->start_up);
+  }
+  follow_autoscaler(step);
+  step.set_timer(Timer::scale, config_.autoscale->interval);
 }
 
-// Scales to `count` endpoints. New ones need time to start; surplus ones finish their requests.
-void Balancer::use(std::uint64_t count, Step<Balancer>& step) {
-  for (std::uint64_t i = in_use_; i < count; ++i) {
-    starting_[i] = saturating_add(now_, config_.autoscale->start_up);
-    set_alarm(starting_[i], {}, 0, Due::started, step);
-  }
-  in_use_ = count;
+void Balancer::follow_autoscaler(Step<Balancer>& step) {
   for (std::size_t i = 0; i < members_.size(); ++i) {
-    members_[i].off = i >= in_use_ || now_ < starting_[i];
+    members_[i].off = !autoscaler_->is_running(i, now_);
   }
   refresh(step);
 }

@@ -51,6 +51,7 @@ void note_outlier(const OutlierOptions& outlier, const Notes& notes) {
 
 // Such a balancer fails most requests, and nothing else in the output would name the cause.
 void note_short_timeout(const BalancerConfig& config, const Peers& peers, const Notes& notes) {
+  if (config.mode == Mode::direct) return;
   const std::string is = "is " + to_text(config.timeout);
   if (peers.has_prompts && config.timeout == BalancerConfig{}.timeout) {
     return notes.add("timeout", is + " for a whole answer; a language model often needs longer");
@@ -58,12 +59,44 @@ void note_short_timeout(const BalancerConfig& config, const Peers& peers, const 
   std::optional<Duration> fastest;
   for (const PeerGroup& group : peers.groups) {
     const auto* endpoint = group.options<EndpointConfig>();
-    if (endpoint == nullptr) continue;
+    if (endpoint == nullptr || !group.is_member) continue;
     if (!endpoint->kinds.empty()) return;
     fastest = std::min(fastest.value_or(Duration::max()), mean_of(endpoint->service));
   }
   if (fastest > config.timeout)
     notes.add("timeout", is + ", less than the mean service time of every endpoint");
+}
+
+// The first option in use that depends on the outcome of requests; empty if there is none.
+std::string_view option_of_proxies(const BalancerConfig& config) {
+  const std::pair<std::string_view, bool> options[] = {
+      {"retries", config.retries > 0},
+      {"hedge", config.hedge.has_value()},
+      {"per_try_timeout", config.per_try_timeout > Duration{}},
+      {"cancel", config.cancel},
+      {"max_in_flight", config.max_in_flight > 0},
+      {"breaker", config.breaker.has_value()},
+      {"throttle", config.throttle.has_value()},
+      {"limiter", config.limiter.has_value()},
+      {"outlier", config.outlier.has_value()},
+      {"autoscale", config.autoscale.has_value()}};
+  for (const auto& [option, is_set] : options) {
+    if (is_set) return option;
+  }
+  return {};
+}
+
+void note_inputs(const BalancerConfig& config, const Notes& notes) {
+  const PolicyInput input = make_policy(config.policy)->input();
+  if (input == PolicyInput::nothing) {
+    notes.unused({"hash_on"}, "the policy " + config.policy.text + " hashes nothing");
+  }
+  if (config.mode == Mode::proxy) return;
+  notes.unused({"timeout"}, "in the mode direct the balancer waits for no answer");
+  if (input == PolicyInput::anything) {
+    notes.add("policy",
+              "finds every endpoint idle: in the mode direct the balancer sees no answers");
+  }
 }
 
 // The members of the group's first node, other than itself.
@@ -76,8 +109,11 @@ std::vector<NodeId> endpoints_of(const Peers& peers) {
 }  // namespace
 
 Traits BalancerConfig::traits() const {
-  Traits traits{
-      .inactivity_timeout = timeout, .longest_round_trip = timeout, .prompts = Prompts::accepted};
+  Traits traits{.inactivity_timeout = timeout,
+                .longest_round_trip = timeout,
+                .forwarding = mode == Mode::direct ? Forwarding::direct : Forwarding::proxy,
+                .repeats_requests = retries > 0 || hedge,
+                .prompts = Prompts::accepted};
   // An autoscaler needs an interval and a start-up to replace an endpoint. Ten timeouts allow for
   // that.
   if (autoscale) {
@@ -93,10 +129,10 @@ Traits BalancerConfig::traits() const {
 }
 
 std::string BalancerConfig::validate(const Peers& peers) const {
-  for (const PeerGroup& group : peers.groups) {
-    if (!group.is_member || group.options<BalancerConfig>() == nullptr) continue;
-    if (&group != &peers.own() || group.nodes.size() > 1)
-      return "balancer needs endpoints as members";
+  if (const std::string_view option = option_of_proxies(*this);
+      mode == Mode::direct && !option.empty()) {
+    return std::string(option) +
+           " needs the mode proxy: in the mode direct the balancer sees no answers";
   }
   const std::size_t endpoints = endpoints_of(peers).size();
   if (endpoints == 0) return "policy has no endpoint to pick: members names no group but its own";
@@ -113,7 +149,26 @@ std::string BalancerConfig::validate(const Peers& peers) const {
 
 std::string BalancerConfig::connect(const Peers& peers) {
   prompts = peers.prompts;
+  other_members.clear();
+  for (const PeerGroup& group : peers.groups) {
+    if (!group.is_member || group.algorithm->has_messages_of(*peers.own().algorithm)) continue;
+    other_members.insert(other_members.end(), group.nodes.begin(), group.nodes.end());
+  }
   return {};
+}
+
+bool BalancerConfig::can_reach(std::size_t goal) const {
+  switch (static_cast<BalancerGoal>(goal)) {
+    case BalancerGoal::nobody_up:
+      return panic_threshold.is_zero();  // in a panic, all endpoints count as up
+    case BalancerGoal::endpoint_ejected:
+    case BalancerGoal::endpoint_returned:
+      return true;
+    case BalancerGoal::request_retried:
+      return retries > 0;
+    default:
+      return mode == Mode::proxy;
+  }
 }
 
 // Lists each endpoint's share of the hash ring, or only the extremes if there are many endpoints.
@@ -142,12 +197,17 @@ void BalancerConfig::notes(const Peers& peers, Notes notes) const {
   note_policy(policy, notes);
   note_weights(*this, notes);
   note_retries(*this, notes);
+  note_inputs(*this, notes);
   note_short_timeout(*this, peers, notes);
   if (outlier) note_outlier(*outlier, notes.within("outlier", *outlier));
+  if (other_members.size() == endpoints_of(peers).size()) {
+    notes.unused({"cancel"},
+                 "only an endpoint, an inference server or a balancer can cancel a request");
+  }
   if (peers.has_detector)
     notes.unused({"probe_failures"}, "the scenario's failure_detector judges the endpoints");
   if (peers.has_prompts)
-    notes.unused({"priority_levels", "independent_attempts"},
+    notes.unused({"independent_attempts"},
                  "this option is for plain jobs, and the workload sends prompts");
 }
 
@@ -157,6 +217,8 @@ void ReportOptions::notes(Notes notes) const {
 
 void EndpointConfig::notes(const Peers& peers, Notes notes) const {
   if (!kinds.empty()) notes.unused({"service"}, "each of the kinds has its own service time");
+  if (discipline != Discipline::priority)
+    notes.unused({"priority_levels"}, "the discipline is not priority");
   if (discipline == Discipline::processor_sharing) {
     notes.unused({"max_wait"}, "no request waits under processor_sharing");
   } else if (queue_limit == 0) {

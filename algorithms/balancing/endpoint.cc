@@ -10,16 +10,11 @@ namespace ballast {
 using balancing::AskLoad;
 using balancing::Cancel;
 using balancing::Discipline;
-using balancing::Done;
 using balancing::Draining;
-using balancing::Failed;
-using balancing::Forward;
-using balancing::ForwardUrgent;
 using balancing::Illness;
 using balancing::IllnessOptions;
 using balancing::Probe;
 using balancing::ProbeReply;
-using balancing::Refused;
 using balancing::ReportWhen;
 
 namespace {
@@ -99,23 +94,8 @@ void Endpoint::on_start(Step<Endpoint>& step) {
 }
 
 void Endpoint::on_message(NodeId from, const Message& message, Step<Endpoint>& step) {
-  now_ = clock_.read(step.now());
-  if (const auto* forward = std::get_if<Forward>(&message)) {
-    Job job;
-    job.balancer = from;
-    job.ticket = forward->ticket;
-    job.request = forward->request;
-    job.work = forward->work;
-    take(job, step);
-  } else if (const auto* urgent = std::get_if<ForwardUrgent>(&message)) {
-    Job job;
-    job.balancer = from;
-    job.ticket = urgent->ticket;
-    job.request = urgent->request;
-    job.work = urgent->work;
-    job.priority = urgent->priority;
-    take(job, step);
-  } else if (const auto* probe = std::get_if<Probe>(&message)) {
+  now_ = step.monotonic();
+  if (const auto* probe = std::get_if<Probe>(&message)) {
     if (config_.reports) remember(from);
     if (draining()) {
       step.send(from, Draining{probe->round});
@@ -127,38 +107,37 @@ void Endpoint::on_message(NodeId from, const Message& message, Step<Endpoint>& s
   } else if (std::holds_alternative<AskLoad>(message)) {
     metered_ = true;
     report_to(from, step);
-  } else {
-    ensure(false, "an endpoint is only sent work and probes");
   }
 }
 
 void Endpoint::on_request(const Request& request, Step<Endpoint>& step) {
-  now_ = clock_.read(step.now());
+  now_ = step.monotonic();
   Job job;
+  job.path = step.return_path();
   job.request = request.id;
+  job.priority = request.command.key % config_.priority_levels;
   job.work = request.command.work;
   take(job, step);
 }
 
 void Endpoint::on_timer(Timer timer, Step<Endpoint>& step) {
-  now_ = clock_.read(step.now());
+  now_ = step.monotonic();
   if (timer == Timer::report) {
     for (const NodeId balancer : balancers_) report_to(balancer, step);
     step.set_timer(Timer::report, config_.reports->interval);
     return;
   }
   if (timer == Timer::expire) return expire(step);
-  const Time now = deadline_clock_.reach(timer_set_for_, step.now());
   timer_set_for_ = Time::max();
-  while (!in_progress_.empty() && in_progress_.front().end <= progress(now)) {
+  while (!in_progress_.empty() && in_progress_.front().end <= progress()) {
     std::pop_heap(in_progress_.begin(), in_progress_.end());
     const Job job = in_progress_.back().job;
     in_progress_.pop_back();
-    if (begin_next_stage(job, now)) continue;
+    if (begin_next_stage(job)) continue;
     finish(job, step);
-    next(now);
+    next();
   }
-  set_timer(now, step);
+  set_timer(step);
 }
 
 // --- Work ----------------------------------------------------------------------------------------
@@ -168,7 +147,7 @@ void Endpoint::take(Job& job, Step<Endpoint>& step) {
   if (metered_) {
     job.arrived = now_;
     job.in_flight = static_cast<std::uint32_t>(in_flight() + 1);
-    if (job.balancer) remember(job.balancer);
+    if (job.path.proxy) remember(job.path.proxy);
   }
   if (!config_.illnesses.empty()) {
     apply_illness(job, step);
@@ -176,9 +155,8 @@ void Endpoint::take(Job& job, Step<Endpoint>& step) {
   }
   const bool free = busy() < config_.concurrency;
   if (free || (shares() && in_progress_.size() < config_.concurrency + config_.queue_limit)) {
-    const Time now = deadline_clock_.read(step.now());
-    begin(job, now);
-    set_timer(now, step);
+    begin(job);
+    set_timer(step);
   } else if (!shares() && waiting_count() < config_.queue_limit) {
     if (config_.max_wait) job.expires = saturating_add(now_, *config_.max_wait);
     wait(job);
@@ -214,6 +192,7 @@ void Endpoint::apply_illness(Job& job, Step<Endpoint>& step) const {
 }
 
 void Endpoint::wait(const Job& job) {
+  SIM_ASSERT(busy() >= config_.concurrency, "no job waits while a server is free");
   switch (config_.discipline) {
     case Discipline::fifo:
     case Discipline::processor_sharing:
@@ -232,10 +211,10 @@ void Endpoint::wait(const Job& job) {
 }
 
 // Begins the next queued job, if any.
-void Endpoint::next(Time now) {
+void Endpoint::next() {
   while (!waiting_.empty()) {
     const bool cancelled = waiting_.front().cancelled;
-    if (!cancelled) begin(waiting_.front(), now);
+    if (!cancelled) begin(waiting_.front());
     waiting_.pop();
     if (!cancelled) return;
     --cancelled_;
@@ -244,7 +223,7 @@ void Endpoint::next(Time now) {
     std::pop_heap(ranked_.begin(), ranked_.end());
     const Job job = ranked_.back().job;
     ranked_.pop_back();
-    if (!job.cancelled) return begin(job, now);
+    if (!job.cancelled) return begin(job);
     --cancelled_;
   }
 }
@@ -276,40 +255,34 @@ void Endpoint::expire(Step<Endpoint>& step) {
 }
 
 void Endpoint::refuse(const Job& job, Step<Endpoint>& step) {
-  if (job.balancer) {
-    step.send(job.balancer, Refused{job.ticket, job.request});
-  } else {
-    step.reply(job.request, {Outcome::failed, 0, {}});
-  }
+  step.reply(job.request, {Outcome::failed, 0, {}}, job.path);
 }
 
 // A queued job is only marked, and skipped later. A job in service frees its server at once.
 void Endpoint::cancel(NodeId balancer, const Cancel& message, Step<Endpoint>& step) {
   const auto meant = [&](const Job& job) {
-    return job.balancer == balancer && job.ticket == message.ticket &&
-           job.request == message.request && !job.cancelled;
+    return job.path == ReturnPath{balancer, message.ticket} && job.request == message.request &&
+           !job.cancelled;
   };
   for (std::size_t i = 0; i < in_progress_.size(); ++i) {
     if (!meant(in_progress_[i].job)) continue;
-    const Time now = deadline_clock_.read(step.now());
-    progress(now);
+    progress();
     // Restore the heap by sorting it. The order is total, so the result is deterministic.
     const bool was_midway = in_progress_[i].job.stage == Stage::midway;
     in_progress_.erase(in_progress_.begin() + static_cast<std::ptrdiff_t>(i));
     std::sort(in_progress_.begin(), in_progress_.end());
     std::reverse(in_progress_.begin(), in_progress_.end());
-    if (was_midway) leave_midway(now);
+    if (was_midway) leave_midway();
     if (metered_) meter_.busy(std::min<std::size_t>(busy(), config_.concurrency), now_);
-    next(now);
+    next();
     // If the timer was set for the cancelled job, it fires early and is set again.
-    return set_timer(now, step);
+    return set_timer(step);
   }
   const auto blocked = std::find_if(blocked_.begin(), blocked_.end(), meant);
   if (blocked != blocked_.end()) {
-    const Time now = deadline_clock_.read(step.now());
     blocked_.erase(blocked);
-    next(now);
-    return set_timer(now, step);
+    next();
+    return set_timer(step);
   }
   for (std::size_t i = 0; i < waiting_.size(); ++i) {
     if (!meant(waiting_[i])) continue;
@@ -325,18 +298,18 @@ void Endpoint::cancel(NodeId balancer, const Cancel& message, Step<Endpoint>& st
   }
 }
 
-void Endpoint::begin(const Job& job, Time now) {
+void Endpoint::begin(const Job& job) {
   const Duration service =
       at_speed(config_.service_of(job.work), config_.speed, std::max(job.slowdown, 1u));
-  if (!config_.midway) return work_on(job, service, now);
+  if (!config_.midway) return work_on(job, service);
   Job half = job;
   half.stage = Stage::before;
-  work_on(half, service / 2, now);
+  work_on(half, service / 2);
 }
 
-void Endpoint::work_on(const Job& job, Duration service, Time now) {
+void Endpoint::work_on(const Job& job, Duration service) {
   const Duration units = shares() ? service * (1 << share_bits) : service;
-  const Time end = saturating_add(progress(now), units);
+  const Time end = saturating_add(progress(), units);
   Task& task = in_progress_.emplace_back();
   task.end = end;
   task.number = begun_++;
@@ -348,37 +321,38 @@ void Endpoint::work_on(const Job& job, Duration service, Time now) {
 }
 
 // Moves a job on after one of its stages has ended. Returns false after the last stage.
-bool Endpoint::begin_next_stage(Job job, Time now) {
+bool Endpoint::begin_next_stage(Job job) {
   if (job.stage == Stage::before) {
     if (midway_ < config_.midway->at_a_time) {
-      enter_midway(job, now);
+      enter_midway(job);
     } else {
       blocked_.push_back(job);
     }
     return true;
   }
   if (job.stage != Stage::midway) return false;
-  leave_midway(now);
+  leave_midway();
   job.stage = Stage::after;
   const Duration service =
       at_speed(config_.service_of(job.work), config_.speed, std::max(job.slowdown, 1u));
-  work_on(job, service - service / 2, now);
+  work_on(job, service - service / 2);
   return true;
 }
 
 // The holding time is a property of the request, independent of its service time.
-void Endpoint::enter_midway(Job job, Time now) {
+void Endpoint::enter_midway(Job job) {
   ++midway_;
   job.stage = Stage::midway;
-  work_on(job, std::min(config_.midway->takes.at(mix(job.work)), longest_job), now);
+  work_on(job, std::min(config_.midway->takes.at(mix(job.work)), longest_job));
 }
 
-void Endpoint::leave_midway(Time now) {
+void Endpoint::leave_midway() {
+  SIM_ASSERT(midway_ > 0, "only a holder leaves the shared resource");
   --midway_;
   if (blocked_.empty()) return;
   const Job job = blocked_.front();
   blocked_.erase(blocked_.begin());
-  enter_midway(job, now);
+  enter_midway(job);
 }
 
 void Endpoint::finish(const Job& job, Step<Endpoint>& step) {
@@ -392,28 +366,22 @@ void Endpoint::answer(const Job& job, bool good, Step<Endpoint>& step) {
   if (job.in_flight > 0) meter_.ended(good, now_ - job.arrived, job.in_flight, now_);
   if (config_.reports) {
     const ReportWhen when = config_.reports->when;
-    if (when == ReportWhen::with_answers && job.balancer) report_to(job.balancer, step);
+    if (when == ReportWhen::with_answers && job.path.proxy) report_to(job.path.proxy, step);
     if (when == ReportWhen::idle && in_flight() == 0 && !balancers_.empty()) {
       report_to(balancers_[step.choose(balancers_.size())], step);
     }
   }
-  if (!job.balancer) {
-    step.reply(job.request, {good ? Outcome::ok : Outcome::failed, 0, {}});
-  } else if (good) {
-    step.send(job.balancer, Done{job.ticket, job.request});
-  } else {
-    step.send(job.balancer, Failed{job.ticket, job.request});
-  }
+  step.reply(job.request, {good ? Outcome::ok : Outcome::failed, 0, {}}, job.path);
 }
 
 // The time by which tasks end. With processor sharing this is virtual time, which advances at the
 // rate min(1, servers / jobs).
-Time Endpoint::progress(Time now) {
-  if (!shares()) return now;
+Time Endpoint::progress() {
+  if (!shares()) return now_;
   const auto jobs = static_cast<std::int64_t>(in_progress_.size());
   const auto servers = static_cast<std::int64_t>(config_.concurrency);
-  const Duration elapsed = (now - shared_at_) * (1 << share_bits);
-  shared_at_ = now;
+  const Duration elapsed = (now_ - shared_at_) * (1 << share_bits);
+  shared_at_ = now_;
   if (jobs > servers) {
     shared_ += {static_cast<std::int64_t>(static_cast<Wide>(elapsed.ns) *
                                           static_cast<std::uint64_t>(servers) /
@@ -426,24 +394,24 @@ Time Endpoint::progress(Time now) {
 
 // A single timer is set for the earliest end. It moves if a new task ends sooner, or if the rate of
 // processor sharing changes.
-void Endpoint::set_timer(Time now, Step<Endpoint>& step) {
+void Endpoint::set_timer(Step<Endpoint>& step) {
   if (in_progress_.empty()) return;
   Time end = in_progress_.front().end;
   if (shares()) {
-    const Duration left = end - progress(now);
+    const Duration left = end - progress();
     const auto jobs = std::max<Wide>(in_progress_.size(), config_.concurrency);
     const Wide unit = Wide{config_.concurrency} << share_bits;
     const Wide wait =
         (static_cast<Wide>(static_cast<std::uint64_t>(std::max<std::int64_t>(left.ns, 0))) * jobs +
          unit - 1) /
         unit;
-    end = saturating_add(now, {static_cast<std::int64_t>(wait)});
+    end = saturating_add(now_, {static_cast<std::int64_t>(wait)});
     if (end == timer_set_for_) return;
   } else if (end >= timer_set_for_) {
     return;
   }
   timer_set_for_ = end;
-  step.set_timer(Timer::done, timer_set_for_ - now);
+  step.set_timer(Timer::done, timer_set_for_ - now_);
 }
 
 // --- Reports -------------------------------------------------------------------------------------

@@ -19,7 +19,6 @@
 
 #include "algorithms/balancing/load_meter.h"
 #include "algorithms/balancing/messages.h"
-#include "algorithms/balancing/stopwatch.h"
 #include "sim/base/distribution.h"
 #include "sim/base/ring.h"
 #include "sim/protocol/algorithm.h"
@@ -53,7 +52,7 @@ struct IllnessOptions {
             "black_hole: fails requests at once. zombie: works on them and fails them. slow: takes "
             "longer for them. All answer probes.")
           .needed(),
-      field("from", &IllnessOptions::from, "When it begins, by the endpoint's clock."),
+      field("from", &IllnessOptions::from, "When it begins, by the endpoint's monotonic clock."),
       field("for", &IllnessOptions::lasts, "How long it lasts; to the end unless given."),
       field("share", &IllnessOptions::share, "The share of requests that are affected."),
       field("factor", &IllnessOptions::factor, "For slow: the factor on service times.")
@@ -65,9 +64,9 @@ struct DrainOptions {
   Duration from;
   Duration lasts = Duration::max();
   static constexpr std::string_view name = "drain";
-  static constexpr auto fields =
-      Fields{field("from", &DrainOptions::from, "When it begins, by the endpoint's clock."),
-             field("for", &DrainOptions::lasts, "How long it lasts; to the end unless given.")};
+  static constexpr auto fields = Fields{
+      field("from", &DrainOptions::from, "When it begins, by the endpoint's monotonic clock."),
+      field("for", &DrainOptions::lasts, "How long it lasts; to the end unless given.")};
 };
 
 // When an endpoint sends load reports: see the field `when` below.
@@ -128,9 +127,10 @@ struct EndpointConfig : AlgorithmConfig {
   std::vector<KindOptions> kinds;
   std::optional<Duration> max_wait;
   std::optional<MidwayOptions> midway;
+  std::uint32_t priority_levels = 1;
 
   std::string problem() const override;
-  Traits traits() const override { return {.capacity = capacity()}; }
+  Traits traits() const override { return {.capacity = capacity(), .independent_nodes = true}; }
   // The jobs that the endpoint can do, in thousandths per second.
   std::uint64_t capacity() const;
   // How long a request takes at speed 1, by its Command::work.
@@ -151,7 +151,7 @@ struct EndpointConfig : AlgorithmConfig {
       field("queue_limit", &EndpointConfig::queue_limit,
             "How many more may wait; a request that finds the queue full is refused."),
       field("discipline", &EndpointConfig::discipline,
-            "The order of service: fifo, lifo, priority (see the balancer's priority_levels), or "
+            "The order of service: fifo, lifo, priority (see priority_levels), or "
             "processor_sharing, where all requests share the servers."),
       field("illnesses", &EndpointConfig::illnesses,
             "Failures that probes do not detect; the first that applies to a request counts."),
@@ -169,7 +169,12 @@ struct EndpointConfig : AlgorithmConfig {
       field("midway", &EndpointConfig::midway,
             "A shared resource, such as a lock or a disk, that each request uses halfway through "
             "its service, in FIFO order. The request keeps its server meanwhile, like a blocked "
-            "thread. Null: none.")};
+            "thread. Null: none."),
+      field("priority_levels", &EndpointConfig::priority_levels,
+            "Under the discipline priority, a request's priority is its key modulo this number; 0 "
+            "is the most urgent.")
+          .at_least(1)
+          .at_most(1'000'000)};
 };
 
 // done: the earliest task ends. report: a periodic report is due. expire: the oldest queued request
@@ -184,6 +189,9 @@ struct EndpointState {
 
 }  // namespace balancing
 
+// Invariants:
+//   - A job is answered once, unless it is cancelled or the endpoint crashes.
+//   - No job waits while a server is free, and at most queue_limit jobs wait.
 class Endpoint : public Algorithm {
  public:
   using Config = balancing::EndpointConfig;
@@ -213,8 +221,7 @@ class Endpoint : public Algorithm {
   // The part of a request that is in service: the whole, or the part before, in or after `midway`.
   enum class Stage : std::uint8_t { whole, before, midway, after };
   struct Job {
-    NodeId balancer;  // none: a client asked directly
-    Ticket ticket;
+    ReturnPath path;
     RequestId request;
     std::uint64_t work = 0;
     std::uint64_t priority = 0;
@@ -236,7 +243,7 @@ class Endpoint : public Algorithm {
     }
   };
   struct Task {
-    Time end;                  // by deadline_clock_; in virtual time with processor sharing
+    Time end;                  // in virtual time with processor sharing
     std::uint64_t number = 0;  // breaks ties: the earlier task ends first
     Job job;
     // Heaps have their greatest element on top.
@@ -250,18 +257,18 @@ class Endpoint : public Algorithm {
   void cancel(NodeId balancer, const balancing::Cancel& message, Step<Endpoint>& step);
   void apply_illness(Job& job, Step<Endpoint>& step) const;
   void wait(const Job& job);
-  void next(Time now);
-  void begin(const Job& job, Time now);
-  void work_on(const Job& job, Duration service, Time now);
-  bool begin_next_stage(Job job, Time now);
-  void enter_midway(Job job, Time now);
-  void leave_midway(Time now);
+  void next();
+  void begin(const Job& job);
+  void work_on(const Job& job, Duration service);
+  bool begin_next_stage(Job job);
+  void enter_midway(Job job);
+  void leave_midway();
   void expire(Step<Endpoint>& step);
   void finish(const Job& job, Step<Endpoint>& step);
   void answer(const Job& job, bool good, Step<Endpoint>& step);
   void report_to(NodeId balancer, Step<Endpoint>& step);
-  void set_timer(Time now, Step<Endpoint>& step);
-  Time progress(Time now);
+  void set_timer(Step<Endpoint>& step);
+  Time progress();
   void remember(NodeId balancer);
   bool draining() const;
   std::size_t waiting_count() const { return waiting_.size() + ranked_.size() - cancelled_; }
@@ -280,16 +287,13 @@ class Endpoint : public Algorithm {
   std::uint32_t midway_ = 0;          // jobs that hold it
   bool expiring_ = false;             // the timer is set
   Time timer_set_for_ = Time::max();  // Time::max() if the timer `done` is not set
-  balancing::Stopwatch deadline_clock_;
 
   // Virtual time of processor sharing: the service that a job present since the start would have
   // received, in units of 1/16 ns.
   Time shared_;
   Time shared_at_;
 
-  // The clock for illnesses, draining, reports and max_wait.
-  balancing::Stopwatch clock_;
-  Time now_;                       // of this step
+  Time now_;                       // the monotonic time of this step
   std::vector<NodeId> balancers_;  // balancers that have contacted this endpoint
   balancing::LoadMeter meter_;
   bool metered_ = false;  // reports are configured or were requested

@@ -1,16 +1,15 @@
-// The messages between balancers and endpoints.
+// The messages between balancers and their members. Requests and answers are those of any client.
+// The others are optional: responder.cc speaks for a member that does not know them.
 //
-//   client          balancer                endpoint
-//      |-- request -->|                        |
-//      |              |--- Forward ----------->|  queued, then served
-//      |              |<-- Done, Refused or Failed
-//      |<-- answer ---|                        |
+//   client          balancer                 member
+//      |-- request -->|--- request ----------->|
+//      |              |<-- FirstToken ---------|  of an inference server
+//      |<-- answer ---|<-- answer -------------|
+//                     |--- Cancel ------------>|
 //                     |--- Probe ------------->|
 //                     |<-- ProbeReply or Draining
 //                     |--- AskLoad ----------->|
 //                     |<-- LoadReport ---------|  also unasked, with the option `reports`
-//
-// With an inference server, Generate replaces Forward, and FirstToken precedes Done.
 #pragma once
 
 #include <compare>
@@ -24,30 +23,6 @@
 
 namespace ballast::balancing {
 
-// The ticket is the balancer's number for the request. The answer repeats the request's id as well,
-// because a balancer reuses tickets after a crash.
-struct Forward {
-  Ticket ticket;
-  RequestId request;
-  std::uint64_t work = 0;  // the size of the request: see Command::work
-  friend constexpr auto operator<=>(const Forward&, const Forward&) = default;
-  BALLAST_DESCRIBE(Forward, ticket, request, work);
-};
-
-struct Done {
-  Ticket ticket;
-  RequestId request;
-  friend constexpr auto operator<=>(const Done&, const Done&) = default;
-  BALLAST_DESCRIBE(Done, ticket, request);
-};
-
-struct Refused {  // the queue is full: nothing was done, and nothing will be
-  Ticket ticket;
-  RequestId request;
-  friend constexpr auto operator<=>(const Refused&, const Refused&) = default;
-  BALLAST_DESCRIBE(Refused, ticket, request);
-};
-
 struct Probe {
   std::uint64_t round = 0;
   friend constexpr auto operator<=>(const Probe&, const Probe&) = default;
@@ -58,23 +33,6 @@ struct ProbeReply {
   std::uint64_t round = 0;
   friend constexpr auto operator<=>(const ProbeReply&, const ProbeReply&) = default;
   BALLAST_DESCRIBE(ProbeReply, round);
-};
-
-// A Forward with a priority: 0 is the most urgent.
-struct ForwardUrgent {
-  Ticket ticket;
-  RequestId request;
-  std::uint64_t work = 0;
-  std::uint64_t priority = 0;
-  friend constexpr auto operator<=>(const ForwardUrgent&, const ForwardUrgent&) = default;
-  BALLAST_DESCRIBE(ForwardUrgent, ticket, request, work, priority);
-};
-
-struct Failed {  // the endpoint accepted the request and failed it
-  Ticket ticket;
-  RequestId request;
-  friend constexpr auto operator<=>(const Failed&, const Failed&) = default;
-  BALLAST_DESCRIBE(Failed, ticket, request);
 };
 
 struct Cancel {  // the balancer no longer needs an answer
@@ -95,16 +53,7 @@ struct AskLoad {
   BALLAST_DESCRIBE(AskLoad);
 };
 
-// A Forward with a prompt.
-struct Generate {
-  Ticket ticket;
-  RequestId request;
-  Prompt prompt;
-  friend constexpr auto operator<=>(const Generate&, const Generate&) = default;
-  BALLAST_DESCRIBE(Generate, ticket, request, prompt);
-};
-
-// The answer to a Generate has begun.
+// The answer to a prompt has begun.
 struct FirstToken {
   Ticket ticket;
   RequestId request;
@@ -119,8 +68,14 @@ struct AskEngine {
 };
 
 // Balancers and endpoints share one message type, as nodes that talk to each other must.
-using Message =
-    std::variant<Forward, Done, Refused, Probe, ProbeReply, ForwardUrgent, Failed, Cancel, Draining,
-                 AskLoad, LoadReport, Generate, FirstToken, AskEngine, EngineReport>;
+using Message = std::variant<Probe, ProbeReply, Cancel, Draining, AskLoad, LoadReport, FirstToken,
+                             AskEngine, EngineReport>;
+
+// Passes the first token of an answer on, to the client or to the balancer that waits for it.
+template <class P>
+void begin_reply(RequestId request, ReturnPath path, Step<P>& step) {
+  if (!path.proxy) return step.begin_reply(request);
+  step.send(path.proxy, FirstToken{path.ticket, request});
+}
 
 }  // namespace ballast::balancing

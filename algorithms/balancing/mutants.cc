@@ -12,10 +12,8 @@ namespace {
 // The balancer forgets the requests of an endpoint that is down. Their clients get no answer.
 struct CrashedRequestsVanish final : Mutant<CrashedRequestsVanish, Balancer> {
   using Mutant::Mutant;
-  void on_attempt_lost(Ticket, PendingRequest& pending, Step<Balancer>&) override {
-    pending.ended = true;
-    --in_flight_;
-    release(pending);
+  void on_attempt_lost(PendingRequest& pending, Step<Balancer>& step) override {
+    if (!has_outstanding_attempt(pending)) release(pending, step);
   }
 };
 const RegisterMutant<CrashedRequestsVanish> crashed_requests_vanish("crashed_requests_vanish");
@@ -25,8 +23,8 @@ const RegisterMutant<CrashedRequestsVanish> crashed_requests_vanish("crashed_req
 struct NeverCountsCompletions final : Mutant<NeverCountsCompletions, Balancer> {
   using Mutant::Mutant;
   void finish_attempt(Attempt& attempt, bool good, bool cancelled, Step<Balancer>& step) override {
-    attempt.out = false;
-    if (!good) Balancer::finish_attempt(attempt, good, cancelled, step);
+    if (good) return hang_up(attempt, step);
+    Balancer::finish_attempt(attempt, good, cancelled, step);
   }
 };
 const RegisterMutant<NeverCountsCompletions> never_counts_completions("never_counts_completions");
@@ -39,9 +37,10 @@ struct LoadCountedOnAnswer final : Mutant<LoadCountedOnAnswer, Balancer> {
     std::vector<Candidate> seen = candidates_;
     for (Candidate& candidate : seen) candidate.active = 0;
     for (std::size_t i = 0; i < pending_.size(); ++i) {
-      const Attempt& attempt = pending_[i].attempt;
-      const Member& member = members_[attempt.endpoint];
-      if (attempt.out && attempt.streaming && member.up) ++seen[member.place].active;
+      each_attempt(pending_[i], [&](const Attempt& attempt) {
+        const Member& member = members_[attempt.endpoint];
+        if (attempt.is_out() && attempt.streaming && member.up) ++seen[member.place].active;
+      });
     }
     return Balancer::pick_endpoint(Pick(pick, Candidates(seen)));
   }

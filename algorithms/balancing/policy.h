@@ -141,6 +141,10 @@ struct Finish {
 // the candidates, which slow start lowers.
 enum class Weighing : std::uint8_t { none, configured, current };
 
+// The properties of requests that a policy reads: none, only their keys, or also their number and
+// their outcomes.
+enum class PolicyInput : std::uint8_t { nothing, keys, anything };
+
 // The interface between a balancer and its policy.
 class Policy {
  public:
@@ -159,6 +163,7 @@ class Policy {
   virtual std::vector<std::uint64_t> ring_shares(std::span<const Host> hosts) const;
   // The default is `current`. With another value, slow start is off and unused weights get a note.
   virtual Weighing weighing() const;
+  virtual PolicyInput input() const { return PolicyInput::anything; }
   // Names the options of the policy that its other options leave unused (sim/protocol/notes.h).
   virtual void notes(Notes notes) const;
 

@@ -23,17 +23,17 @@ class Health {
 
   template <class P>
   void watch(NodeId peer, Step<P>& step) {
-    detector_.watch(peer, step.now());
+    detector_.watch(peer, step.monotonic());
     update(peer, step);
   }
   template <class P>
   void heard(NodeId peer, Step<P>& step) {
-    detector_.heard(peer, step.now());
+    detector_.heard(peer, step.monotonic());
     update(peer, step);
   }
   template <class P>
   void advance(Step<P>& step) {
-    detector_.advance(step.now());
+    detector_.advance(step.monotonic());
     for (NodeId peer; peer.value < verdicts_.size(); ++peer.value) {
       if (verdicts_[peer.value] != Verdict::unwatched) update(peer, step);
     }

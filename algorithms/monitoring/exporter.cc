@@ -64,10 +64,17 @@ class Exporter : public Algorithm {
 
   void on_main_step(const MainStep& main) {
     if (main.received) ++counts_.received;
-    if (main.received && main.received->type == Pools::request_type) {
-      count_request(main.pools.requests()[main.received->slot].id, main.monotonic);
+    if (const Request* request = main.request()) {
+      ++counts_.requests;
+      counts_.open.try_emplace(request->id, main.monotonic);
     }
-    count_effects(main);
+    const Effects& effects = main.effects;
+    counts_.records += static_cast<Number>(effects.records);
+    counts_.sent += static_cast<Number>(effects.sends.size() + effects.ahead.size());
+    for (const auto* stated : {&effects.facts, &effects.facts_ahead}) {
+      for (const Fact& fact : *stated) ++counts_.facts[fact.name()];
+    }
+    main.each_answer([&](const Answer& answer) { count_answer(answer, main.monotonic); });
   }
 
   static Samples initial_samples() { return samples_of(Counts()); }
@@ -82,49 +89,20 @@ class Exporter : public Algorithm {
                                      {500_ms, "0.5"}, {1_s, "1"},      {2500_ms, "2.5"},
                                      {5_s, "5"},      {10_s, "10"},    {Duration::max(), "+Inf"}};
   static constexpr auto outcomes = enumerators(Outcome{});
-  struct OpenRequest {
-    std::uint64_t sequence = 0;
-    Time arrived;
-  };
   struct Counts {
     Time started;
     Number received = 0, sent = 0, records = 0, requests = 0, waited = 0;
     std::array<Number, outcomes.size()> responses = {};
     std::array<Number, std::size(bounds)> buckets = {};
     std::map<std::string_view, Number> facts;
-    std::map<std::uint64_t, OpenRequest> open;  // by session
+    std::map<RequestId, Time> open;  // when each request without an answer first arrived
   };
-
-  static std::uint64_t session_of(const RequestId& id) {
-    return std::uint64_t{id.client.value} << 32 | id.session;
-  }
-
-  void count_request(const RequestId& id, Time now) {
-    ++counts_.requests;
-    OpenRequest& open = counts_.open[session_of(id)];
-    if (open.sequence != id.sequence) open = {id.sequence, now};
-  }
-
-  void count_effects(const MainStep& main) {
-    const Effects& effects = main.effects;
-    counts_.records += static_cast<Number>(effects.records);
-    for (const auto* stated : {&effects.facts, &effects.facts_ahead}) {
-      for (const Fact& fact : *stated) ++counts_.facts[fact.name()];
-    }
-    for (const auto* sends : {&effects.sends, &effects.ahead}) {
-      for (const Outgoing& each : *sends) {
-        ++counts_.sent;
-        if (each.payload.type != Pools::answer_type) continue;
-        count_answer(main.pools.answers()[each.payload.slot], main.monotonic);
-      }
-    }
-  }
 
   void count_answer(const Answer& answer, Time now) {
     ++counts_.responses[static_cast<std::size_t>(answer.response.outcome)];
-    const auto open = counts_.open.find(session_of(answer.request));
-    if (open == counts_.open.end() || open->second.sequence != answer.request.sequence) return;
-    const Duration took = now - open->second.arrived;
+    const auto open = counts_.open.find(answer.request);
+    if (open == counts_.open.end()) return;
+    const Duration took = now - open->second;
     counts_.open.erase(open);
     counts_.waited += seconds(took);
     for (std::size_t i = 0; i < std::size(bounds); ++i) {

@@ -152,7 +152,9 @@ struct ServerConfig : AlgorithmConfig {
 
   // Any server may hold the last replica of a shard, so the liveness check must heal them all.
   Traits traits() const override {
-    return {.inactivity_timeout = retransmit * 4, .quorums = quorum::Grid{1}};
+    return {.inactivity_timeout = retransmit * 4,
+            .quorums = quorum::Grid{1},
+            .removes_duplicates = true};
   }
   void vary(Stream& random, Duration round_trip) override;
   std::string connect(const Peers& peers) override;

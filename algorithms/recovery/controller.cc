@@ -7,13 +7,13 @@ namespace ballast::recovery {
 void Controller::on_start(Step<Controller>& step) {
   ensure(config_.has_leases || step.has_detector(),
          "the machines run worker, or the scenario has a failure_detector");
-  last_step_ = step.now();
+  last_step_ = step.monotonic();
   step.observe(config_.policy);
   step.set_timer(Timer::monitor, {}, config_.monitor_period);
 }
 
 void Controller::on_timer(Timer timer, Step<Controller>& step) {
-  advance_uptime(step.now());
+  advance_uptime(step.monotonic());
   if (timer == Timer::deadline) return reconcile(step);
   step.set_timer(Timer::monitor, config_.monitor_period);
   step.send(config_.store, Read{++round_});
@@ -23,7 +23,7 @@ void Controller::on_timer(Timer timer, Step<Controller>& step) {
 void Controller::on_message(NodeId, const Message& message, Step<Controller>& step) {
   const auto* snapshot = std::get_if<Snapshot>(&message);
   if (snapshot == nullptr) return;
-  advance_uptime(step.now());
+  advance_uptime(step.monotonic());
   if (snapshot->cluster.revision >= view_.revision) adopt(snapshot->cluster);
   // Only timely answers count, so that the controller never blames its own outage on the workers.
   if (snapshot->round == round_ && judged_round_ < round_) {
@@ -34,9 +34,9 @@ void Controller::on_message(NodeId, const Message& message, Step<Controller>& st
   reconcile(step);
 }
 
-// A pause or a jump of the clock counts for one period at most.
+// A pause counts for one period at most.
 void Controller::advance_uptime(Time now) {
-  uptime_ += std::clamp(now - last_step_, Duration{}, config_.monitor_period);
+  uptime_ += std::min(now - last_step_, config_.monitor_period);
   last_step_ = now;
 }
 
@@ -99,8 +99,7 @@ void Controller::reconcile(Step<Controller>& step) {
     written_on_ = view_.revision;
     step.send(config_.store, guard(*change));
   } else if (const Duration wait = next_deadline_ - uptime_; wait < config_.monitor_period) {
-    // The minimum keeps the controller from spinning while its clock stands still.
-    step.set_timer(Timer::deadline, std::max(wait, config_.monitor_period / 100));
+    step.set_timer(Timer::deadline, wait);
   }
 }
 

@@ -154,9 +154,10 @@ AREAS = (log, log, log, one_value, examples, balancing, balancing, inference, de
 def wire(plan):
     """Adds one area, and sometimes a proxy, a second area or monitors."""
     load = plan.dice.choice(AREAS)(plan)
-    if load and plan.maybe(0.2):
-        proxy = "balancer" if "work" in load["operations"] and plan.maybe() else "relay"
-        load["target"] = plan.add(proxy, (1, 2), [load["target"]])
+    for chance in (0.25, 0.2):
+        if not load or not plan.maybe(chance):
+            break
+        load["target"] = plan.add("balancer", (1, 2), [load["target"]])
     if plan.maybe(0.15):
         second = plan.dice.choice(AREAS)(plan)
         load = load or second

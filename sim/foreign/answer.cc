@@ -388,6 +388,7 @@ std::string quoted_effect(std::string_view line, std::size_t index) {
   }
   object.may_have("reuse", hello.reuse);
   object.may_have("linearizable", hello.linearizable);
+  object.may_have("removes_duplicates", hello.removes_duplicates);
   object.may_have("tolerates_disruptive_servers", hello.tolerates_disruptive_servers);
   object.finish();
   if (!problems.empty()) reject("the program's answer to hello is wrong", problems, line);

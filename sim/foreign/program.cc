@@ -100,7 +100,8 @@ AlgorithmInfo algorithm_of(const Program& program, std::span<const std::string_v
 Traits Settings::traits() const {
   const Hello& hello = program->hello();
   return {.inactivity_timeout = hello.patience,
-          .tolerates_disruptive_servers = hello.tolerates_disruptive_servers};
+          .tolerates_disruptive_servers = hello.tolerates_disruptive_servers,
+          .removes_duplicates = hello.removes_duplicates};
 }
 
 Support Settings::support(Operation) const {

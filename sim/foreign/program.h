@@ -25,6 +25,7 @@ struct Hello {
   Value options;  // a sentence for each option; null if the program takes any
   bool reuse = true;
   bool linearizable = true;
+  bool removes_duplicates = false;
   bool tolerates_disruptive_servers = false;
 };
 

@@ -1,6 +1,7 @@
 // A node's local clock, with offset, drift and jumps.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 
 #include "sim/base/time.h"
@@ -15,7 +16,8 @@ class Clock {
   static constexpr std::int64_t billion = 1'000'000'000;
 
   Clock() = default;
-  Clock(Duration offset, std::int64_t drift_ppb) : reading_{offset.ns}, drift_ppb_(drift_ppb) {}
+  Clock(Duration offset, std::int64_t drift_ppb)
+      : reading_{offset.ns}, jumped_(std::min(offset, Duration{})), drift_ppb_(drift_ppb) {}
 
   Time local(Time truth) const {
     const Duration elapsed = truth - since_;
@@ -23,8 +25,8 @@ class Clock {
     return reading_ + elapsed + Duration{gain(elapsed.ns)};
   }
 
-  // The sum of all jumps.
-  Duration jumped() const { return jumped_; }
+  // The monotonic time at a reading of local(): without jumps, and never negative.
+  Time monotonic(Time reading) const { return reading - jumped_; }
 
   // Converts a non-negative `span` of this clock to true time. Timers count spans, so drift affects
   // them and jumps do not. Rounds up, so that the clock shows the full span when a timer fires;

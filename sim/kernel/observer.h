@@ -76,6 +76,7 @@ struct Occurrence {
   std::uint64_t message = 0;             // the message's number, shared by its duplicates
   const Passage* passage = nullptr;      // sent: the outcome
   DropReason reason = DropReason::lost;  // dropped
+  std::uint64_t timer_key = 0;           // fired
   std::uint32_t timer = 0;               // fired
   const Fact* fact = nullptr;            // stated
   std::string_view sentence;             // broke_rule, imposed, lifted, damaged

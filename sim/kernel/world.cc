@@ -53,17 +53,21 @@ void World::advance(Time at) {
   Node& node = at(timer.node);
   if (node.fault_bits != 0 && hold_back(node, entry)) return false;
   timer.armed = false;
+  if (timer.key != 0) release_timer(index);
   ++counters_.timers;
   const NodeId id = timer.node;
   const EventId event = begin_event(OccurrenceKind::fired, id, timer.kind);
+  if (timer.key != 0) fingerprint_.fold(timer.key);
   if (watched(OccurrenceKind::fired)) {
     capture_state(node);
     Occurrence seen = occurrence(OccurrenceKind::fired, id, timer.cause);
     seen.timer = timer.kind;
+    seen.timer_key = timer.key;
     seen.state = state_;
     show(seen);
   }
   StepContext context = begin_step(node, id, event);
+  context.timer_key = timer.key;
   node.process->fire(timer.kind, context);
   finish_step(node, id, event);
   return true;
@@ -202,7 +206,8 @@ void World::start(NodeId id) {
           .pools = &pools_,
           .effects = &effects_,
           .node_count = node_count(),
-          .monotonic = local - node.clock.jumped()};
+          .monotonic = node.clock.monotonic(local),
+          .proxy_calls = &proxy_calls_};
 }
 
 [[gnu::always_inline]] inline void World::finish_step(Node& node, NodeId id, EventId step) {
@@ -224,7 +229,7 @@ void World::start(NodeId id) {
     return;
   }
   if (holds<condition::DoubleSubmit>(node)) count_double_submits();
-  if (!effects_.timers.empty()) apply_timers(node, step);
+  if (!effects_.timers.empty()) apply_timers(node, id, step);
   write_ahead(node, id, step);
 }
 
@@ -233,18 +238,21 @@ void World::count_goals(Node& node, std::uint64_t reached) {
   for (std::size_t goal = 0; goal < most_goals; ++goal) node.reached[goal] += reached >> goal & 1;
 }
 
-void World::apply_timers(Node& node, EventId step) {
+void World::apply_timers(Node& node, NodeId id, EventId step) {
   for (const TimerChange& change : effects_.timers) {
-    const std::uint32_t index = node.first_timer + change.timer;
+    const std::uint32_t plain = node.first_timer + change.timer;
+    const std::uint32_t index = change.key == 0 ? plain : keyed_slot(id, change);
+    if (index == HashIndex::none) continue;
     Timer& timer = timers_[index];
     if (change.cancel) {
       timer.armed = false;
+      if (change.key != 0) release_timer(index);
       continue;
     }
     Duration span = change.min;
     if (change.max > change.min) {
       const auto choices = static_cast<std::uint64_t>((change.max - change.min).ns) + 1;
-      span.ns += static_cast<std::int64_t>(timer.lengths.below(choices));
+      span.ns += static_cast<std::int64_t>(timers_[plain].lengths.below(choices));
     }
     if (span < Duration{}) span = {};
     timer.armed = true;

@@ -12,6 +12,7 @@
 #include "sim/base/clone_ptr.h"
 #include "sim/base/distribution.h"
 #include "sim/base/fingerprint.h"
+#include "sim/base/hash_index.h"
 #include "sim/base/random.h"
 #include "sim/base/ring.h"
 #include "sim/base/slab.h"
@@ -32,7 +33,8 @@ BALLAST_ENUM(Ties, fifo, shuffled);
 struct NodeSettings {
   std::string name;  // for display: "n1", "c2"
   Clock clock;
-  Distribution flush;  // how long the disk takes to make a step's records durable
+  Distribution flush;       // how long the disk takes to make a step's records durable
+  std::uint32_t group = 0;  // the nodes of a group may answer for each other
 };
 
 // Statistics of a run. The simulation never reads them.
@@ -116,7 +118,8 @@ class World {
   LinkConditionId impose(NodeId from, NodeId to, LinkCondition condition);
   void lift(const LinkConditionId& id);
   void jump_clock(NodeId node, Duration step);
-  // Fires a timer early, now. Returns false if the timer is not armed or the node is down.
+  // Fires a timer early, now; of those with keys, the one that is due first. Returns false if none
+  // is armed or the node is down.
   bool fire_now(NodeId node, std::uint32_t timer);
   // Delivers a command to the node now, as if a client had sent it. The response is discarded.
   void administer(NodeId node, const Command& command);
@@ -179,11 +182,8 @@ class World {
   std::uint64_t durable(NodeId node) const { return at(node).durable; }
   // The index, from 0, of the first record that no snapshot has replaced.
   std::uint64_t first_record(NodeId node) const { return at(node).process->first_record(); }
-  // The deadline of a timer; nothing if the timer is not armed.
-  std::optional<Time> timer_due(NodeId node, std::uint32_t timer) const {
-    const Timer& t = timers_[at(node).first_timer + timer];
-    return t.armed ? std::optional(t.deadline) : std::nullopt;
-  }
+  // The deadline of the timer that fire_now() would fire; nothing if none is armed.
+  std::optional<Time> timer_due(NodeId node, std::uint32_t timer) const;
   bool refuses_to_start(NodeId node) const { return at(node).unreadable_from != intact; }
   // The run's memory use in bytes of a fixed-width encoding, and so the same on every machine:
   // messages, journals, pending events, and steps that wait for a flush.
@@ -207,11 +207,13 @@ class World {
     EventId cause;
   };
 
-  // A timer has a permanent slot. Postponing it only stores the new deadline; the old queue entry
+  // A timer without a key has a permanent slot. A timer with a key has one of its node's further
+  // slots while it is armed. Postponing a timer only stores the new deadline; the old queue entry
   // is requeued when it is popped.
   struct Timer {
     NodeId node;
     std::uint32_t kind = 0;
+    std::uint64_t key = 0;
     bool armed = false;
     bool queued = false;
     Time deadline;
@@ -269,6 +271,8 @@ class World {
     std::uint64_t replaced_by = intact;  // the latest record that replaces all earlier ones
     std::vector<std::uint32_t> waiting;  // queue entries popped during a pause, in order
     std::vector<std::uint64_t> reached;
+    std::vector<std::uint32_t> keyed_timers;  // all its further slots
+    std::vector<std::uint32_t> idle_timers;   // those of them that are not armed
     Stream flushes;
     Distribution flush;
     std::string name;
@@ -322,6 +326,13 @@ class World {
   inline void flush_completed(const Event& event);
   void start(NodeId id);
 
+  // --- Timers with keys, world_timers.cc ---
+  // The slot for a change; HashIndex::none if it cancels a timer that is not armed.
+  std::uint32_t keyed_slot(NodeId id, const TimerChange& change);
+  std::uint32_t first_due(NodeId id, std::uint32_t kind) const;
+  void release_timer(std::uint32_t index);
+  void disarm_timers(Node& node);
+
   // --- Conditions, world_conditions.cc ---
   template <class C>
   static constexpr std::uint32_t bit_of() {
@@ -366,7 +377,7 @@ class World {
 
   inline StepContext begin_step(Node& node, NodeId id, EventId event);
   inline void finish_step(Node& node, NodeId id, EventId step);
-  inline void apply_timers(Node& node, EventId step);
+  inline void apply_timers(Node& node, NodeId id, EventId step);
   inline void write_ahead(Node& node, NodeId id, EventId step);
   void write(Node& node, NodeId id, EventId step);
   void release_ahead(NodeId id, EventId step);
@@ -402,6 +413,8 @@ class World {
   std::vector<Node> nodes_;
   std::vector<std::vector<NodeId>> members_{{}};  // lists that nodes share; the first is empty
   std::vector<Timer> timers_;
+  HashIndex keyed_timers_;  // the armed timers that have keys
+  ProxyCalls proxy_calls_;
   Network network_;
   MessageFates message_fates_;
   Pools pools_;

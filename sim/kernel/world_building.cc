@@ -19,6 +19,7 @@ World::World(std::uint64_t seed, Ties ties)
 NodeId World::add_node(NodeSettings settings, std::unique_ptr<Process> process) {
   const NodeId id{node_count() + 1};
   process->attach(pools_);
+  proxy_calls_.add_node(id, settings.group);
   Node& node = nodes_.emplace_back();
   node.name = std::move(settings.name);
   node.clock = settings.clock;

@@ -23,9 +23,8 @@ void World::crash(NodeId id, CrashStyle style) {
   node.backlog.clear();
   truncate(node, node.durable);
   state_survivors(node, id);
-  for (std::uint32_t kind = 0; kind < node.process->timer_count(); ++kind) {
-    timers_[node.first_timer + kind].armed = false;
-  }
+  disarm_timers(node);
+  proxy_calls_.close_all(id);
   for (; !node.held.empty(); node.held.pop()) {
     Effects& effects = held_[node.held.front()].effects;
     discard(effects);
@@ -181,7 +180,7 @@ void World::jump_clock(NodeId id, Duration step) {
 }
 
 bool World::fire_now(NodeId id, std::uint32_t kind) {
-  const std::uint32_t index = at(id).first_timer + kind;
+  const std::uint32_t index = first_due(id, kind);
   Timer& timer = timers_[index];
   if (!timer.armed) return false;
   ++counters_.node_faults.timers_forced;

@@ -300,6 +300,11 @@ void Client::deliver(NodeId from, PayloadRef payload, StepContext& context) {
     case Outcome::failed:
       end(index, Completion::fail, 0, context);
       return;
+    case Outcome::unknown:
+      if (retries(session)) return;
+      session.given_up = session.sequence;
+      end(index, Completion::info, 0, context);
+      return;
     case Outcome::redirect:
       break;
   }

@@ -5,8 +5,8 @@
 //   on_start(step)                  at each boot, after the recovery
 //   on_request(request, step)       for a client's request
 //   on_message(from, message, step) for a message from a node
-//   on_timer(timer, step)           when a timer fires
-//   on_answer(from, answer, step)   for an answer to Step::call()
+//   on_timer(timer, step)           when a timer fires; see also Step::timer_key()
+//   on_answer(from, answer, step)   for an answer to Step::call() or Step::proxy()
 //
 // The class has a `name` for scenarios, a `summary` with its source, and a constructor that takes
 // its Config. Everything else is optional: a member of the class hides that of Algorithm. A class

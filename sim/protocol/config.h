@@ -29,7 +29,8 @@ class Process;
 // they do.
 //   none    the group answers requests itself
 //   direct  with Step::forward(): the member answers the client
-BALLAST_ENUM(Forwarding, none, direct);
+//   proxy   with Step::proxy(): the member answers the group
+BALLAST_ENUM(Forwarding, none, direct, proxy);
 
 // Whether a group can serve the prompts of a language model (prompt.h).
 BALLAST_ENUM(Prompts, refused, accepted, required);
@@ -51,17 +52,15 @@ struct Traits {
   QuorumSystem quorums = {};
   // The jobs that one node can do, in thousandths per second; 0 if unknown. For `workload.load`.
   std::uint64_t capacity = 0;
+  // Whether a request takes effect once, however often and at whichever nodes it arrives. Otherwise
+  // the retries of a balancer withdraw the promise of linearizability.
+  bool removes_duplicates = false;
+  // Whether each node serves requests without the others, so that a health check says it all.
+  bool independent_nodes = false;
   Forwarding forwarding = Forwarding::none;
+  // Whether a group that forwards may send one request several times.
+  bool repeats_requests = false;
   Prompts prompts = Prompts::refused;
-};
-
-// How a group with certain options serves one of its algorithm's operations.
-struct Support {
-  bool served = true;
-  // If false, a scenario gets the check `linearizable` only by naming it.
-  bool linearizable = true;
-  // For an operation that is not served: which option would serve it.
-  std::string advice = {};
 };
 
 // A function that returns a problem returns a sentence that begins with the name of an option, or

@@ -271,7 +271,9 @@ const RegisterFact<Routed> routed_fact({
     .code = 18,
     .words =
         [](const Routed& f) {
-          return Sentence("sent {} (ticket {}) to {}", f.request, f.ticket, f.endpoint);
+          return Sentence(f.redirected ? "sent {} (ticket {}) to {}, after a redirect"
+                                       : "sent {} (ticket {}) to {}",
+                          f.request, f.ticket, f.endpoint);
         },
     .topics =
         [](const Routed& f) {

@@ -224,12 +224,14 @@ struct Routed {
   Ticket ticket;
   RequestId request;
   NodeId endpoint;
-  BALLAST_DESCRIBE_AS("routed", Routed, ticket, request, endpoint);
+  bool redirected = false;  // a member has named the endpoint, and not the policy
+  BALLAST_DESCRIBE_AS("routed", Routed, ticket, request, endpoint, redirected);
 };
 
 // How a balancer's request ended: completed by an endpoint, rejected because no endpoint would take
-// it, timed out without an answer, or lost because its endpoint was found to have crashed.
-BALLAST_ENUM(Ending, completed, rejected, timed_out, lost);
+// it, timed out without an answer, or lost because its endpoint was found to have crashed. A
+// forwarded request is left to its endpoint, and a cancelled one is no longer wanted by its caller.
+BALLAST_ENUM(Ending, completed, rejected, timed_out, lost, forwarded, cancelled);
 
 // The balancer has finished with a request.
 struct Ended {

@@ -16,9 +16,6 @@ using LogIndex = Id<struct LogIndexTag>;
 using Slot = Id<struct SlotTag>;
 // Identifies a proposed, appended or decided value by the digest of its content.
 using ValueDigest = Id<struct ValueDigestTag>;
-// The number of an admission, counted from 1 in each life of a balancer. A request that arrives
-// twice is admitted twice, under two tickets.
-using Ticket = Id<struct TicketTag>;
 
 // A proposal number: unique to its proposer, ordered by round, then by proposer.
 // The default is below every ballot that a proposer can choose.

@@ -16,6 +16,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -25,8 +26,16 @@ namespace ballast {
 
 struct AlgorithmInfo;
 class PromptSource;
-struct Support;
 struct Traits;
+
+// How a group with certain options serves one of its algorithm's operations.
+struct Support {
+  bool served = true;
+  // If false, a scenario gets the check `linearizable` only by naming it.
+  bool linearizable = true;
+  // For an operation that is not served: which option would serve it.
+  std::string advice = {};
+};
 
 struct PeerGroup {
   std::string_view name;
@@ -34,8 +43,10 @@ struct PeerGroup {
   const AlgorithmInfo* algorithm = nullptr;
   const std::any* config = nullptr;
   std::int64_t drift_ppm = 0;  // without faults, each clock is fast or slow by at most this
-  bool gets_workload = false;  // as the workload's target, or as a member of the target
+  bool gets_workload = false;  // as the workload's target, or as a member behind the target
   bool is_member = false;      // the own group names it in its `members`
+  // By operation, for a group that forwards: the support of all groups behind it.
+  std::vector<Support> behind = {};
 
   Traits traits() const;
   Support support(Operation operation) const;

@@ -62,8 +62,8 @@ struct Request {
 //   ok        it took effect; `value` is the result
 //   failed    it did not take effect and never will
 //   redirect  it did not take effect; retry at `leader`, if that is known
-// Without an answer, the outcome is unknown.
-BALLAST_ENUM(Outcome, ok, failed, redirect);
+//   unknown   the server has given up, and it may still take effect; the same as no answer
+BALLAST_ENUM(Outcome, ok, failed, redirect, unknown);
 
 struct Response {
   Outcome outcome = Outcome::ok;
@@ -79,6 +79,16 @@ struct Response {
   NodeId leader;
   friend constexpr auto operator<=>(const Response&, const Response&) = default;
   BALLAST_DESCRIBE(Response, outcome, value, leader);
+};
+
+// A proxy's number for a request that it has taken in.
+using Ticket = Id<struct TicketTag>;
+
+// Says which proxy waits for the answer to one copy of a request. Empty if the client does.
+struct ReturnPath {
+  NodeId proxy;
+  Ticket ticket;
+  friend constexpr bool operator==(const ReturnPath&, const ReturnPath&) = default;
 };
 
 // A response on its way back to the client.

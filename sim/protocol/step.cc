@@ -1,6 +1,42 @@
 #include "sim/protocol/step.h"
 
 namespace ballast {
+namespace {
+
+template <class Payload>
+void send_with_path(StepContext& context, std::uint32_t type, NodeId to, const Payload& payload,
+                    ReturnPath path, std::vector<Outgoing>& way) {
+  ensure(to && to.value <= context.node_count, "a message is sent to a node that exists");
+  Pool<Payload>& pool = context.pools->typed<Payload>(type);
+  const std::uint32_t slot = pool.put(payload, 1);
+  pool.set_path(slot, path);
+  append(way, to, {type, slot});
+}
+
+}  // namespace
+
+void StepContext::forward(NodeId to, const Request& request) {
+  send_with_path(*this, Pools::request_type, to, request, {}, effects->sends);
+  if (proxy_calls != nullptr && proxy_calls->is_used()) proxy_calls->forward(request.id, self, to);
+}
+
+CallId StepContext::proxy(NodeId to, const Request& request, Ticket ticket) {
+  // A fault may have corrupted the id.
+  ensure(request.id.client.value <= node_count, "a message is sent to a node that exists");
+  send_with_path(*this, Pools::request_type, to, request, {self, ticket}, effects->sends);
+  return proxy_calls->open(request.id, {self, ticket}, to);
+}
+
+void StepContext::reply(const Answer& answer, ReturnPath to, std::vector<Outgoing>& way) {
+  if (to.proxy) return send_with_path(*this, Pools::answer_type, to.proxy, answer, to, way);
+  if (!answer.request.client) return;
+  if (proxy_calls != nullptr && proxy_calls->is_used()) {
+    const auto& receivers = proxy_calls->receivers(answer.request, self, answer.response.outcome);
+    for (const ReturnPath& each : receivers) reply(answer, each, way);
+    if (!receivers.empty()) return;
+  }
+  send_with_path(*this, Pools::answer_type, answer.request.client, answer, {}, way);
+}
 
 void StepContext::record_exception(std::string_view rule) {
   try {

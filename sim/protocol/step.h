@@ -13,6 +13,7 @@
 #include "sim/base/random.h"
 #include "sim/protocol/account.h"
 #include "sim/protocol/host/effects.h"
+#include "sim/protocol/host/proxy_calls.h"
 
 namespace ballast {
 
@@ -30,10 +31,16 @@ struct StepContext {
   const Process* detector = nullptr;                                     // see host/sidecar.h
   Time monotonic = {};            // the node's clock without jumps and freezes; timers follow it
   const Process* main = nullptr;  // in the step of a sidecar
+  ProxyCalls* proxy_calls = nullptr;
+  ReturnPath path = {};         // of the request or the answer that the step handles
+  std::uint64_t timer_key = 0;  // of the timer that has fired
 
   bool suspects(NodeId node) const;
   std::string main_state() const;
   void begin_reply(RequestId request);
+  void forward(NodeId to, const Request& request);
+  CallId proxy(NodeId to, const Request& request, Ticket ticket);
+  void reply(const Answer& answer, ReturnPath to, std::vector<Outgoing>& way);
   // Records the current exception as a broken rule: that of a failed ensure(), or else `rule`.
   // Call only in a catch clause.
   void record_exception(std::string_view rule);
@@ -46,6 +53,14 @@ class Step {
   using Record = typename P::Record;
   using Timer = typename P::Timer;
 
+  // A timer is an enumerator and a key, such as {Timer::expiry, session}. Timers with different
+  // keys are independent. A plain enumerator has the key 0.
+  struct KeyedTimer {
+    KeyedTimer(Timer of_kind, std::uint64_t with_key = 0) : kind(of_kind), key(with_key) {}
+    Timer kind;
+    std::uint64_t key;
+  };
+
   Step(StepContext& context, std::uint32_t message_type, std::vector<Record>& journal)
       : context_(context), message_type_(message_type), journal_(journal) {}
   Step(const Step&) = delete;
@@ -57,8 +72,11 @@ class Step {
   // names. Ascending, and constant for the whole run.
   std::span<const NodeId> members() const { return context_.members; }
 
-  // This node's own clock. It may be off, drift and jump, also backwards; 0 is its origin.
+  // This node's wall clock. It may be off, drift, stand still and jump, also backwards.
   Time now() const { return context_.local_now; }
+  // This node's monotonic clock, which timers follow. It drifts, but never jumps or stops. Use it
+  // for leases and timeouts. Its origin means nothing to other nodes.
+  Time monotonic() const { return context_.monotonic; }
 
   // Whether the scenario has a "failure_detector", which runs beside the algorithm on every server.
   bool has_detector() const { return context_.detector != nullptr; }
@@ -93,14 +111,14 @@ class Step {
   // Sends a message to one node. A message to oneself arrives as a separate event.
   template <class M = Message>
   [[gnu::always_inline]] void send(NodeId to, M message) {
-    send(to, message_type_, pool(), std::move(message), context_.effects->sends);
+    send(to, std::move(message), context_.effects->sends);
   }
 
   // Sends a message at once, without waiting for a flush. The message must stay valid if the
   // unflushed records are lost, as with Raft's parallel writes.
   template <class M = Message>
   void send_ahead(NodeId to, M message) {
-    send(to, message_type_, pool(), std::move(message), context_.effects->ahead);
+    send(to, std::move(message), context_.effects->ahead);
   }
 
   // States a fact at once. The fact must not depend on unflushed records.
@@ -126,10 +144,19 @@ class Step {
 
   // Passes a client's request on to another node, as if the client had asked there; that node's
   // reply goes straight to the client.
-  void forward(NodeId to, const Request& request) {
-    send(to, Pools::request_type, context_.pools->requests(), Request{request},
-         context_.effects->sends);
+  void forward(NodeId to, const Request& request) { context_.forward(to, request); }
+
+  // Passes a client's request on to a node of any algorithm, under the same id. The answer arrives
+  // at P::on_answer(), where return_path() has the ticket. Call hang_up() once when the answer has
+  // come or is no longer needed; a crash hangs up on all calls.
+  CallId proxy(NodeId to, const Request& request, Ticket ticket) {
+    static_assert(
+        requires { &P::on_answer; }, "a proxy has on_answer()");
+    return context_.proxy(to, request, ticket);
   }
+  void hang_up(CallId call) { context_.proxy_calls->close(call); }
+  // In on_request() and on_answer(): the proxy through which the request came, if any.
+  ReturnPath return_path() const { return context_.path; }
 
   // Sends this node's own request to a node of any algorithm. The answer arrives at P::on_answer().
   // As for any client, retries and redirects are the caller's job, and each life needs new session
@@ -143,23 +170,24 @@ class Step {
 
   // Sets a timer to fire once, after a random duration from min to max on this node's clock.
   // Setting it again replaces the deadline. Timers do not survive a crash.
-  void set_timer(Timer timer, Duration min, Duration max) {
+  void set_timer(KeyedTimer timer, Duration min, Duration max) {
     context_.effects->timers.emplace_back(
-        TimerChange{static_cast<std::uint32_t>(timer), false, min, max});
+        TimerChange{static_cast<std::uint32_t>(timer.kind), false, min, max, timer.key});
   }
-  void set_timer(Timer timer, Duration after) { set_timer(timer, after, after); }
-  void set_timer(Timer timer, DurationRange range) { set_timer(timer, range.min, range.max); }
-  void cancel_timer(Timer timer) {
+  void set_timer(KeyedTimer timer, Duration after) { set_timer(timer, after, after); }
+  void set_timer(KeyedTimer timer, DurationRange range) { set_timer(timer, range.min, range.max); }
+  void cancel_timer(KeyedTimer timer) {
     context_.effects->timers.emplace_back(
-        TimerChange{static_cast<std::uint32_t>(timer), true, {}, {}});
+        TimerChange{static_cast<std::uint32_t>(timer.kind), true, {}, {}, timer.key});
   }
+  // In on_timer(): the key of the timer that has fired.
+  std::uint64_t timer_key() const { return context_.timer_key; }
 
-  // Answers a client. Answering is optional; without an answer the outcome is unknown. Replies to
-  // the operator (client 0) are discarded.
-  void reply(RequestId request, Response response) {
-    if (!request.client) return;
-    send(request.client, Pools::answer_type, context_.pools->answers(), Answer{request, response},
-         context_.effects->sends);
+  // Answers a client, through the proxies that wait for the request, if any. Answering is optional;
+  // without an answer the outcome is unknown. Replies to the operator (client 0) are discarded.
+  // A server that executes each copy of a request passes the return_path() of the copy it answers.
+  void reply(RequestId request, Response response, ReturnPath path = {}) {
+    context_.reply({request, response}, path, context_.effects->sends);
   }
 
   // Sends a client of the workload the first token of the answer to its prompt (prompt.h).
@@ -168,9 +196,7 @@ class Step {
   // Answers at once, without waiting for a flush. The answer must rely only on other nodes' durable
   // records; see send_ahead().
   void reply_ahead(RequestId request, Response response) {
-    if (!request.client) return;
-    send(request.client, Pools::answer_type, context_.pools->answers(), Answer{request, response},
-         context_.effects->ahead);
+    context_.reply({request, response}, {}, context_.effects->ahead);
   }
 
   // States a fact, for checkers, traces and metrics. State a fact about a record after its
@@ -192,11 +218,10 @@ class Step {
 
  private:
   Pool<Message>& pool() { return context_.pools->template typed<Message>(message_type_); }
-  template <class Sent, class M>
-  [[gnu::always_inline]] void send(NodeId to, std::uint32_t type, Pool<Sent>& of_type, M&& message,
-                                   std::vector<Outgoing>& way) {
+  template <class M>
+  [[gnu::always_inline]] void send(NodeId to, M&& message, std::vector<Outgoing>& way) {
     ensure(to && to.value <= context_.node_count, "a message is sent to a node that exists");
-    const PayloadRef payload{type, of_type.put(std::forward<M>(message), 1)};
+    const PayloadRef payload{message_type_, pool().put(std::forward<M>(message), 1)};
     append(way, to, payload);
   }
 

@@ -101,6 +101,7 @@ void append_trace_details(std::string& out, const Occurrence& seen, const World&
     }
     case OccurrenceKind::fired:
       append(out, ",\"timer\":\"", world.process(seen.node).timer_name(seen.timer));
+      if (seen.timer_key != 0) append(out, ",\"key\":", seen.timer_key);
       return;
     case OccurrenceKind::persisted:
       append_records(out, world.process(seen.node), seen.records);

@@ -59,6 +59,7 @@ void add_servers(const Scenario& s, const SharedPrompts& prompts, World& world) 
       node = node.next();
       NodeSettings settings;
       settings.name = to_text(node);
+      settings.group = static_cast<std::uint32_t>(g + 1);
       settings.clock = draw_clock(group.clock.value_or(s.clock), s.seed, node);
       settings.flush = group.disk.value_or(s.disk).flush;
       std::unique_ptr<Process> server = make_server(group, connected[g], node);

@@ -37,8 +37,9 @@ std::string why_no_core(const NodeGroup& group, const std::vector<NodeId>& able,
 }
 
 // Whether requests are forwarded to the group by nodes that cannot tell which members work.
+// A health check shows that a node runs, and not that it reaches the nodes on which it depends.
 bool is_asked_blindly(const Scenario& scenario, const NodeGroup& group) {
-  return scenario.detector.algorithm == nullptr &&
+  return scenario.detector.algorithm == nullptr && !group.traits().independent_nodes &&
          std::any_of(scenario.groups.begin(), scenario.groups.end(), [&](const NodeGroup& other) {
            return other.forwards() && other.has_member(group);
          });

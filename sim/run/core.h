@@ -23,8 +23,8 @@ struct Core {
 // Returns the initial voters of each group.
 std::vector<Electorate> electorates(const Scenario& scenario);
 
-// Picks a random quorum of each group from the nodes that can start. A group behind a relay is
-// taken whole, unless a failure detector lets the relay avoid the others.
+// Picks a random quorum of each group from the nodes that can start. A group behind a balancer
+// is taken whole, unless its nodes are independent or a failure detector finds the broken ones.
 Core choose_core(const Scenario& scenario, const World& world,
                  const std::vector<Electorate>& voters);
 

@@ -101,17 +101,40 @@ class CrossValidator {
       if (scenario_.serving_groups(group).empty()) {
         wrong(group.at, setting + " must name a group that answers the requests");
       }
-      const std::type_info* own = group.algorithm->message_type;
-      if (own == nullptr || group.forwards()) continue;
+      if (group.forwards()) check_paths(group, setting);
+      if (group.algorithm->message_type == nullptr || group.forwards()) continue;
       for (const NodeGroup& other : scenario_.groups) {
-        const std::type_info* theirs = other.algorithm->message_type;
-        if (!group.has_member(other) || (theirs != nullptr && *theirs == *own)) continue;
+        if (!group.has_member(other) || group.algorithm->has_messages_of(*other.algorithm))
+          continue;
         wrong(group.at, setting + " names " + in_quotes(other.name) + ", but " +
                             std::string(other.algorithm->name) +
                             " does not understand the messages of " +
                             std::string(group.algorithm->name) +
                             "; only a balancer can have members of any algorithm");
       }
+    }
+  }
+
+  // Requests must not go round in circles, and the answers of a group must all take one way back.
+  void check_paths(const NodeGroup& group, const std::string& setting) {
+    std::vector<const NodeGroup*> proxied;
+    for (const NodeGroup* each : scenario_.reached_from(group)) {
+      const bool is_alone = each == &group && group.count == 1;
+      if (each->forwards() && each->has_member(group) && !is_alone) {
+        if (scenario_.serving_groups(group).empty()) return;  // reported already
+        return wrong(group.at, setting + " leads back to " + in_quotes(group.name) +
+                                   ", so requests could go round in circles");
+      }
+      if (each->traits().forwarding != Forwarding::proxy) continue;
+      const std::vector<const NodeGroup*> behind = scenario_.reached_from(*each);
+      proxied.insert(proxied.end(), behind.begin() + 1, behind.end());
+    }
+    if (group.traits().forwarding != Forwarding::direct) return;
+    for (const NodeGroup* each : proxied) {
+      if (!group.has_member(*each)) continue;
+      return wrong(group.at,
+                   setting + " names " + in_quotes(each->name) +
+                       " and also a proxy before it; name one of them, or use the mode proxy");
     }
   }
 

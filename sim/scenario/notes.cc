@@ -109,12 +109,35 @@ void note_options(const Scenario& s, const NodeGroup& group, const Notes& notes)
   for (const SettingNote& note : common) notes.add("config." + note.setting, note.predicate);
 }
 
+// Says why a balancer withdraws the promise of its members, so that `linearizable` does not run.
+void note_withdrawn_promise(const Scenario& s, const NodeGroup& target, const Notes& notes) {
+  const std::vector<Operation> asked = operations_of(*s.workload);
+  if (s.check.linearizable || s.check.excepts(Linearizable::name) || !model_that_knows(asked))
+    return;
+  const std::vector<const NodeGroup*> servers = s.serving_groups(target);
+  if (!are_one_store(servers)) {
+    return notes.add(
+        "nodes." + target.name,
+        "spreads requests over groups that share no data, so linearizable is not checked");
+  }
+  for (const Operation operation : asked) {
+    const auto repetition = s.unsafe_repetition(target, operation);
+    if (!repetition || !repetition->server->support(operation).linearizable) continue;
+    return notes.add("nodes." + repetition->sender->name,
+                     "retries or hedges, and " + in_quotes(repetition->server->name) +
+                         " does not declare removes_duplicates: a " +
+                         std::string(name_of(operation)) +
+                         " may take effect twice, so linearizable is not checked");
+  }
+}
+
 void note_groups(const Scenario& s, const Notes& notes) {
   bool uses_common_disk = false;
   for (const NodeGroup& group : s.groups) {
     const AlgorithmInfo& algorithm = *group.algorithm;
     const Notes own = notes.within("nodes." + group.name, {});
     note_options(s, group, own);
+    if (s.workload && s.workload->target == group.name) note_withdrawn_promise(s, group, notes);
     uses_common_disk = uses_common_disk || (algorithm.writes && !group.disk);
     if (group.disk && !algorithm.writes) {
       own.within("disk", *group.disk)

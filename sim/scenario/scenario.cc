@@ -54,12 +54,13 @@ bool Scenario::gets_workload(const NodeGroup& group) const {
   for (const NodeGroup& target : groups) {
     // The default target is the first group.
     if (!workload->target.empty() && target.name != workload->target) continue;
-    return &target == &group || target.has_member(group);
+    const std::vector<const NodeGroup*> reached = reached_from(target);
+    return target.has_member(group) || std::count(reached.begin(), reached.end(), &group) > 0;
   }
   return false;
 }
 
-std::vector<const NodeGroup*> Scenario::serving_groups(const NodeGroup& asked) const {
+std::vector<const NodeGroup*> Scenario::reached_from(const NodeGroup& asked) const {
   std::vector<const NodeGroup*> reached{&asked};
   for (std::size_t i = 0; i < reached.size(); ++i) {
     if (!reached[i]->forwards()) continue;
@@ -70,8 +71,41 @@ std::vector<const NodeGroup*> Scenario::serving_groups(const NodeGroup& asked) c
       }
     }
   }
+  return reached;
+}
+
+std::vector<const NodeGroup*> Scenario::serving_groups(const NodeGroup& asked) const {
+  std::vector<const NodeGroup*> reached = reached_from(asked);
   std::erase_if(reached, [](const NodeGroup* group) { return group->forwards(); });
   return reached;
+}
+
+std::optional<Scenario::Repetition> Scenario::unsafe_repetition(const NodeGroup& asked,
+                                                                Operation operation) const {
+  if (operation == Operation::read) return std::nullopt;
+  for (const NodeGroup* sender : reached_from(asked)) {
+    const auto repeats = [&](const NodeVariant& each) {
+      return sender->traits(each.config).repeats_requests;
+    };
+    if (!sender->traits().repeats_requests &&
+        std::none_of(sender->variants.begin(), sender->variants.end(), repeats))
+      continue;
+    for (const NodeGroup* server : serving_groups(*sender)) {
+      if (!server->traits().removes_duplicates) return Repetition{sender, server};
+    }
+  }
+  return std::nullopt;
+}
+
+Support Scenario::support_behind(const NodeGroup& asked, Operation operation) const {
+  const std::vector<const NodeGroup*> servers = serving_groups(asked);
+  Support all{.linearizable = are_one_store(servers) && !unsafe_repetition(asked, operation)};
+  for (const NodeGroup* group : servers) {
+    const Support own = group->support(operation);
+    if (!own.served) return own;
+    all.linearizable = all.linearizable && own.linearizable;
+  }
+  return all;
 }
 
 Peers Scenario::peers_of(const NodeGroup& own) const {
@@ -84,6 +118,10 @@ Peers Scenario::peers_of(const NodeGroup& own) const {
     peers.groups.back().drift_ppm = group.clock.value_or(clock).drift_ppm;
     peers.groups.back().gets_workload = gets_workload(group);
     peers.groups.back().is_member = own.has_member(group);
+    if (!group.forwards()) continue;
+    for (std::size_t each = 0; each < enumerators(Operation{}).size(); ++each) {
+      peers.groups.back().behind.push_back(support_behind(group, static_cast<Operation>(each)));
+    }
   }
   return peers;
 }
@@ -97,6 +135,12 @@ std::vector<Group> Scenario::named_groups() const {
     all.push_back({zone.zone, std::move(nodes)});
   }
   return all;
+}
+
+bool are_one_store(const std::vector<const NodeGroup*>& groups) {
+  return std::all_of(groups.begin(), groups.end(), [&](const NodeGroup* group) {
+    return group == groups.front() || groups.front()->has_member(*group);
+  });
 }
 
 bool CheckSpec::excepts(std::string_view name) const {

@@ -402,6 +402,16 @@ struct Scenario {
   // The groups that answer the requests for one of `groups`: the group itself or, if it forwards
   // them, the groups behind it.
   std::vector<const NodeGroup*> serving_groups(const NodeGroup& asked) const;
+  // The same, and also the groups that forward. Begins with `asked`.
+  std::vector<const NodeGroup*> reached_from(const NodeGroup& asked) const;
+  // The support of a group that forwards: that of all groups behind it.
+  Support support_behind(const NodeGroup& asked, Operation operation) const;
+  // Finds a group that may send a request twice, and a group behind it that would execute it twice.
+  struct Repetition {
+    const NodeGroup* sender;
+    const NodeGroup* server;
+  };
+  std::optional<Repetition> unsafe_repetition(const NodeGroup& asked, Operation operation) const;
   // The groups of servers as seen from `own`, which is one of `groups`.
   Peers peers_of(const NodeGroup& own) const;
 };
@@ -412,6 +422,9 @@ std::vector<Operation> operations_of(const Workload& workload);
 std::vector<NodeId> named_nodes(const Selector& selector, const std::vector<Group>& groups);
 // Whether clients retry a request without limit until it times out.
 bool asks_until_answered(const Workload& workload);
+// Whether the groups share their data, as voters and learners do that are members of each other.
+bool are_one_store(const std::vector<const NodeGroup*>& groups);
+
 // The longest inactivity timeout of the scenario's algorithms.
 Duration inactivity_timeout_of(const Scenario& scenario);
 

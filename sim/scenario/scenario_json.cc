@@ -385,6 +385,10 @@ std::optional<Linearizable> usual_linearizable(const Scenario& scenario) {
   const std::vector<Operation> asked = operations_of(workload);
   for (const NodeGroup& target : scenario.groups) {
     if (target.name != workload.target) continue;
+    if (!are_one_store(scenario.serving_groups(target))) return std::nullopt;
+    for (const Operation operation : asked) {
+      if (scenario.unsafe_repetition(target, operation)) return std::nullopt;
+    }
     for (const NodeGroup* group : scenario.serving_groups(target)) {
       const std::any config = group->algorithm->connected(group->config, scenario.peers_of(*group));
       for (const Operation operation : asked) {

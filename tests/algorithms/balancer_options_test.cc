@@ -18,15 +18,10 @@ using balancing::AskLoad;
 using balancing::BalancerConfig;
 using balancing::BalancerTimer;
 using balancing::Cancel;
-using balancing::Done;
 using balancing::Draining;
-using balancing::Failed;
-using balancing::Forward;
-using balancing::ForwardUrgent;
 using balancing::LoadReport;
 using balancing::Probe;
 using balancing::ProbeReply;
-using balancing::Refused;
 
 constexpr NodeId n1{1};  // the balancer
 constexpr NodeId n2{2};
@@ -52,18 +47,14 @@ class BalancerBench : public Bench<Balancer> {
   Result ask_for(std::uint64_t sequence, std::uint64_t key = 0) {
     return ask({{client, 0, sequence}, {Operation::work, key, 0, 0, 0}});
   }
-  Result done(NodeId from, std::uint64_t ticket) {
-    return receive(from, Done{{ticket}, {client, 0, ticket}});
+  Result reply(NodeId from, std::uint64_t ticket, Outcome outcome) {
+    return answer(from, {{client, 0, ticket}, {outcome, 0, {}}}, {ticket});
   }
-  Result failed(NodeId from, std::uint64_t ticket) {
-    return receive(from, Failed{{ticket}, {client, 0, ticket}});
-  }
-  Result refused(NodeId from, std::uint64_t ticket) {
-    return receive(from, Refused{{ticket}, {client, 0, ticket}});
-  }
-  Result alarm(Duration clock) {
+  Result done(NodeId from, std::uint64_t ticket) { return reply(from, ticket, Outcome::ok); }
+  Result failed(NodeId from, std::uint64_t ticket) { return reply(from, ticket, Outcome::failed); }
+  Result alarm(BalancerTimer timer, Duration clock, std::uint64_t key = 1) {
     set_clock(at(clock));
-    return fire(BalancerTimer::alarm);
+    return fire(timer, key);
   }
   std::uint32_t active(std::size_t i) const { return state().endpoints[i].active; }
   bool up(std::size_t i) const { return state().endpoints[i].up; }
@@ -98,10 +89,10 @@ TEST_CASE("back-off doubles from retry to retry, up to its limit") {
     REQUIRE(busy != endpoints.end());
     const auto step = balancer.failed(busy->node, 1);
     CHECK(step.stated<Routed>() == 0);
-    REQUIRE(step.timer_set(BalancerTimer::alarm));
-    CHECK(step.timer(BalancerTimer::alarm)->min == delay);
+    REQUIRE(step.timer_set(BalancerTimer::retry));
+    CHECK(step.timer(BalancerTimer::retry)->min == delay);
     now += delay;
-    CHECK(balancer.alarm(now).stated<Routed>() == 1);
+    CHECK(balancer.alarm(BalancerTimer::retry, now).stated<Routed>() == 1);
   }
 }
 
@@ -131,8 +122,7 @@ TEST_CASE("jitter draws from 0, from half of the delay, or 20 % around it") {
       balancer.ask_for(ticket);
       const NodeId node = balancer.active(0) ? n2 : balancer.active(1) ? n3 : n4;
       const auto step = balancer.failed(node, ticket);
-      if (!step.timer_set(BalancerTimer::alarm)) continue;  // an earlier one is due before
-      const Duration delay = step.timer(BalancerTimer::alarm)->min;
+      const Duration delay = step.timer(BalancerTimer::retry)->min;
       least = std::min(least, delay);
       most = std::max(most, delay);
     }
@@ -148,14 +138,15 @@ TEST_CASE("a request whose time is up while it waits for its retry is given up")
   balancer.ask_for(1);
   balancer.failed(n2, 1);
   balancer.set_clock(at(50_ms));
-  CHECK(balancer.fire(BalancerTimer::timeout).fact<Ended>().ending == Ending::timed_out);
-  CHECK(balancer.alarm(100_ms).stated<Routed>() == 0);
+  const auto step = balancer.fire(BalancerTimer::timeout);
+  CHECK(step.fact<Ended>().ending == Ending::timed_out);
+  CHECK(step.timer_cancelled(BalancerTimer::retry));
 }
 
 TEST_CASE("an attempt that takes too long is retried elsewhere, and its answer then ignored") {
   BalancerBench balancer(R"({"retries": 1, "per_try_timeout": "100ms", "cancel": true})");
-  CHECK(balancer.ask_for(1).timer(BalancerTimer::alarm)->min == 100_ms);
-  const auto step = balancer.alarm(100_ms);
+  CHECK(balancer.ask_for(1).timer(BalancerTimer::per_try)->min == 100_ms);
+  const auto step = balancer.alarm(BalancerTimer::per_try, 100_ms);
   CHECK(step.message_to<Cancel>(n2)->ticket == Ticket{1});
   CHECK(step.fact<Routed>().endpoint == n3);
   CHECK(balancer.active(0) == 0);
@@ -166,8 +157,7 @@ TEST_CASE("an attempt that takes too long is retried elsewhere, and its answer t
 TEST_CASE("an attempt that was answered in time does not time out") {
   BalancerBench balancer(R"({"retries": 1, "per_try_timeout": "100ms"})");
   balancer.ask_for(1);
-  balancer.done(n2, 1);
-  CHECK(balancer.alarm(100_ms).silent());
+  CHECK(balancer.done(n2, 1).timer_cancelled(BalancerTimer::per_try));
 }
 
 TEST_CASE("a retry without budget ends the request") {
@@ -192,10 +182,10 @@ TEST_CASE("a retry that has ended leaves its budget to others") {
 TEST_CASE("hedging sends a late request again; the first answer wins, the other is cancelled") {
   BalancerBench balancer(R"({"hedge": {"delay": "20ms"}})");
   CHECK(balancer.started.fact<PolicySet>().rule == PickRule::nothing);
-  CHECK(balancer.ask_for(1).timer(BalancerTimer::alarm)->min == 20_ms);
-  const auto second = balancer.alarm(20_ms);
+  CHECK(balancer.ask_for(1).timer(BalancerTimer::hedge)->min == 20_ms);
+  const auto second = balancer.alarm(BalancerTimer::hedge, 20_ms);
   CHECK(second.fact<Routed>().endpoint == n3);
-  CHECK(second.message_to<Forward>(n3) != nullptr);
+  CHECK(second.forward.at(0).to == n3);
   CHECK(balancer.active(0) == 1);
   CHECK(balancer.active(1) == 1);
   const auto step = balancer.done(n2, 1);
@@ -210,8 +200,8 @@ TEST_CASE("an attempt is as hard as the first one, unless attempts are independe
   for (const bool independent : {false, true}) {
     BalancerBench balancer(std::string(R"({"retries": 1, "independent_attempts": )") +
                            (independent ? "true}" : "false}"));
-    const std::uint64_t first = balancer.ask_for(1).message<Forward>().work;
-    CHECK((balancer.failed(n2, 1).message<Forward>().work != first) == independent);
+    const std::uint64_t first = balancer.ask_for(1).forward.at(0).request.command.work;
+    CHECK((balancer.failed(n2, 1).forward.at(0).request.command.work != first) == independent);
   }
 }
 
@@ -242,15 +232,15 @@ TEST_CASE("hedging: a failure sends the next copy at once, and the last failure 
   BalancerBench balancer(R"({"hedge": {"delay": "20ms", "max_attempts": 2}})");
   balancer.ask_for(1);
   CHECK(balancer.failed(n2, 1).fact<Routed>().endpoint == n3);
-  CHECK(balancer.alarm(20_ms).silent());  // the first has long failed
+  CHECK(balancer.alarm(BalancerTimer::hedge, 20_ms).silent());  // the first has long failed
   CHECK(rejected(balancer.failed(n3, 1)));
 }
 
 TEST_CASE("hedging: a failure does not end a request while another copy is outstanding") {
   BalancerBench balancer(R"({"hedge": {"delay": "20ms", "max_attempts": 3}})");
   balancer.ask_for(1);
-  balancer.alarm(20_ms);
-  balancer.alarm(40_ms);
+  balancer.alarm(BalancerTimer::hedge, 20_ms);
+  balancer.alarm(BalancerTimer::hedge, 40_ms);
   CHECK(balancer.active(2) == 1);
   CHECK(balancer.failed(n3, 1).stated<Ended>() == 0);
   CHECK(balancer.failed(n2, 1).stated<Ended>() == 0);
@@ -260,7 +250,7 @@ TEST_CASE("hedging: a failure does not end a request while another copy is outst
 TEST_CASE("hedging: a request times out at all its endpoints") {
   BalancerBench balancer(R"({"hedge": {"delay": "20ms"}, "timeout": "100ms", "cancel": true})");
   balancer.ask_for(1);
-  balancer.alarm(20_ms);
+  balancer.alarm(BalancerTimer::hedge, 20_ms);
   balancer.set_clock(at(100_ms));
   const auto step = balancer.fire(BalancerTimer::timeout);
   CHECK(step.fact<Ended>().ending == Ending::timed_out);
@@ -392,8 +382,8 @@ TEST_CASE("autoscaling uses as many endpoints as the load asks for, once they ha
   balancer.set_clock(at(10_s));
   const auto step = balancer.fire(BalancerTimer::scale);
   CHECK(step.stated<HealthSet>() == 0);
-  CHECK(step.timer(BalancerTimer::alarm)->min == 5_s);
-  const auto started = balancer.alarm(15_s);
+  CHECK(step.timer(BalancerTimer::started)->min == 5_s);
+  const auto started = balancer.alarm(BalancerTimer::started, 15_s);
   CHECK(started.stated<HealthSet>() == 2);
   CHECK(balancer.up(2));
   for (std::uint64_t i = 1; i <= 3; ++i) balancer.done(n2, i);
@@ -410,11 +400,6 @@ TEST_CASE("autoscaling uses as many endpoints as the load asks for, once they ha
 }
 
 // --- Messages to endpoints -----------------------------------------------------------------------
-
-TEST_CASE("a request's priority is its key modulo the levels") {
-  BalancerBench balancer(R"({"priority_levels": 3})");
-  CHECK(balancer.ask_for(1, 7).message<ForwardUrgent>().priority == 1);
-}
 
 TEST_CASE("a policy that probes has endpoints asked for their load, and hears of it") {
   BalancerBench balancer(R"({"policy": {"prequal": {"removals_per_query": 0}}})");

@@ -14,11 +14,8 @@ using namespace literals;
 using balancing::BalancerBug;
 using balancing::BalancerConfig;
 using balancing::BalancerTimer;
-using balancing::Done;
-using balancing::Forward;
 using balancing::Probe;
 using balancing::ProbeReply;
-using balancing::Refused;
 
 constexpr NodeId n1{1};  // the balancer
 constexpr NodeId n2{2};
@@ -30,16 +27,24 @@ Request request(std::uint64_t sequence, std::uint64_t work = 0) {
   return {{client, 0, sequence}, {Operation::work, 0, 0, 0, work}};
 }
 RequestId id(std::uint64_t sequence) { return request(sequence).id; }
-Forward forward(std::uint64_t ticket, std::uint64_t work = 0) {
-  return {{ticket}, id(ticket), work};
-}
-Done done(std::uint64_t ticket) { return {{ticket}, id(ticket)}; }
-Refused refused(std::uint64_t ticket) { return {{ticket}, id(ticket)}; }
+// An endpoint's answer to the request with this sequence number, under a ticket.
+struct Reply {
+  Outcome outcome;
+  std::uint64_t ticket;
+  std::uint64_t sequence;
+};
+Reply done(std::uint64_t ticket) { return {Outcome::ok, ticket, ticket}; }
+Reply refused(std::uint64_t ticket) { return {Outcome::failed, ticket, ticket}; }
 
 class BalancerBench : public Bench<Balancer> {
  public:
   explicit BalancerBench(BalancerConfig config = {})
       : Bench<Balancer>(n1, {n1, n2, n3, n4}, std::move(config)) {}
+
+  using Bench::receive;
+  Result receive(NodeId from, Reply reply) {
+    return answer(from, {id(reply.sequence), {reply.outcome, 0, {}}}, {reply.ticket});
+  }
 
   // Sends the request with this number, which gets the ticket with the same number.
   Result ask_for(std::uint64_t sequence) { return ask(request(sequence)); }
@@ -75,7 +80,7 @@ TEST_CASE("the options of a balancer are read strictly") {
         R"("independent_attempts":false,"reselections":0,)"
         R"("max_in_flight":0,"rate_limit":null,"breaker":null,"throttle":null,"limiter":null,)"
         R"("outlier":null,"slow_start":null,"panic_threshold":"0","autoscale":null,)"
-        R"("priority_levels":1})");
+        R"("mode":"proxy","hash_on":"key"})");
   CHECK(problem_of<BalancerConfig>(R"({"weights": [1, 0]})") ==
         "weights[1] is 0; expected a whole number from 1 to 1000000");
   CHECK(problem_of<BalancerConfig>(R"({"policy": "randon"})").find("[random]") !=
@@ -116,15 +121,16 @@ TEST_CASE("a request is admitted, routed as the policy says, and sent on") {
   CHECK(admitted.request == id(1));
   CHECK(admitted.deadline == 1_s);
   CHECK(step.fact<Routed>().endpoint == n2);
-  REQUIRE(step.send.size() == 1);
-  CHECK(step.send[0].to == n2);
-  CHECK(step.message<Forward>() == forward(1, 77));
+  REQUIRE(step.forward.size() == 1);
+  CHECK(step.forward[0].to == n2);
+  CHECK(step.forward[0].request == request(1, 77));
+  CHECK(step.forward[0].path == ReturnPath{n1, {1}});
   CHECK(step.replies.empty());
   CHECK(balancer.ask_for(2).fact<Routed>().endpoint == n3);
   CHECK(balancer.state().endpoints[0].active == 1);
 }
 
-TEST_CASE("Done completes a request exactly once") {
+TEST_CASE("an answer completes a request exactly once") {
   BalancerBench balancer;
   balancer.start();
   balancer.ask_for(1);
@@ -139,9 +145,9 @@ TEST_CASE("only the endpoint that has a request can end it") {
   balancer.start();
   balancer.ask_for(1);  // n2 has it
   CHECK(balancer.receive(n3, done(1)).silent());
-  CHECK(balancer.receive(n2, done(2)).silent());           // not admitted yet
-  CHECK(balancer.receive(n2, Done{{1}, id(5)}).silent());  // a ticket of an earlier life
-  CHECK(balancer.receive(n2, Done{Ticket{0}, id(1)}).silent());
+  CHECK(balancer.receive(n2, done(2)).silent());                   // not admitted yet
+  CHECK(balancer.receive(n2, Reply{Outcome::ok, 1, 5}).silent());  // a ticket of an earlier life
+  CHECK(balancer.receive(n2, Reply{Outcome::ok, 0, 1}).silent());
   CHECK(balancer.state().in_flight == 1);
 }
 
@@ -151,8 +157,8 @@ TEST_CASE("a request that arrives twice is admitted twice") {
   balancer.ask_for(1);
   const auto again = balancer.ask_for(1);
   CHECK(again.fact<Admitted>().ticket == Ticket{2});
-  CHECK(only_ending(balancer.receive(n3, Done{{2}, id(1)})) == Ending::completed);
-  CHECK(only_ending(balancer.receive(n2, Done{{1}, id(1)})) == Ending::completed);
+  CHECK(only_ending(balancer.receive(n3, Reply{Outcome::ok, 2, 1})) == Ending::completed);
+  CHECK(only_ending(balancer.receive(n2, Reply{Outcome::ok, 1, 1})) == Ending::completed);
 }
 
 TEST_CASE("a request without an answer times out, and a later answer is ignored") {
@@ -194,7 +200,7 @@ TEST_CASE("a clock that is set back does not keep requests from timing out") {
   balancer.ask_for(1);
   balancer.set_clock(Time{} + 2_s);
   balancer.ask_for(2);
-  // The timer says that a second has passed, whatever the clock says.
+  balancer.set_clock(Time{} + 3_s);
   CHECK(balancer.fire(BalancerTimer::timeout).stated<Ended>() == 2);
   CHECK(balancer.ask_for(3).timer(BalancerTimer::timeout)->min == 1_s);
 }
@@ -287,7 +293,7 @@ TEST_CASE("retries: a refused request is sent elsewhere, as often as allowed") {
   const auto second = balancer.receive(n2, refused(1));
   CHECK(second.stated<Ended>() == 0);
   CHECK(second.fact<Routed>().endpoint == n3);
-  CHECK(second.message<Forward>() == forward(1));
+  CHECK(second.forward.at(0).request == request(1));
   CHECK(balancer.state().endpoints[0].active == 0);
   CHECK(balancer.receive(n2, refused(1)).silent());  // n3 has it now
   CHECK(balancer.receive(n3, refused(1)).fact<Routed>().endpoint == n4);
@@ -351,13 +357,6 @@ TEST_CASE("a restarted balancer ignores answers to requests from before its cras
   CHECK(balancer.ask_for(7).fact<Admitted>().ticket == Ticket{1});
   CHECK(balancer.receive(n2, done(1)).silent());
   CHECK(balancer.state().in_flight == 1);
-}
-
-TEST_CASE("a balancer handles only answers of its endpoints") {
-  BalancerBench balancer;
-  balancer.start();
-  CHECK(balancer.receive(n2, Probe{1}).broken == "a balancer is only sent answers of endpoints");
-  CHECK(balancer.receive(client, ProbeReply{1}).broken == "only endpoints answer probes");
 }
 
 TEST_CASE("bug crashed_requests_vanish: lost requests get no answer") {

@@ -12,18 +12,13 @@ namespace {
 using namespace literals;
 using balancing::AskLoad;
 using balancing::Cancel;
-using balancing::Done;
 using balancing::Draining;
 using balancing::EndpointConfig;
 using balancing::EndpointTimer;
-using balancing::Failed;
-using balancing::Forward;
-using balancing::ForwardUrgent;
 using balancing::LoadMeter;
 using balancing::LoadReport;
 using balancing::Probe;
 using balancing::ProbeReply;
-using balancing::Refused;
 
 class EndpointWithOptions : public Bench<Endpoint> {
  public:
@@ -34,11 +29,9 @@ class EndpointWithOptions : public Bench<Endpoint> {
   }
   Result started;
 
-  Result take(std::uint64_t ticket, NodeId from = n1) {
-    return receive(from, Forward{{ticket}, id(ticket), 0});
-  }
+  Result take(std::uint64_t ticket, NodeId from = n1) { return ask(job(ticket), {from, {ticket}}); }
   Result urgent(std::uint64_t ticket, std::uint64_t priority) {
-    return receive(n1, ForwardUrgent{{ticket}, id(ticket), 0, priority});
+    return ask(job(ticket, 0, priority + 10), {n1, {ticket}});
   }
   Result cancel(std::uint64_t ticket) { return receive(n1, Cancel{{ticket}, id(ticket)}); }
   Result finish(Duration clock) {
@@ -60,8 +53,8 @@ class EndpointWithOptions : public Bench<Endpoint> {
 
 template <class Step>
 std::uint64_t done_ticket(const Step& step) {
-  REQUIRE(step.template messages<Done>() == 1);
-  return step.template message<Done>().ticket.value;
+  REQUIRE(done(step).size() == 1);
+  return done(step)[0];
 }
 
 // --- Disciplines ---------------------------------------------------------------------------------
@@ -77,7 +70,7 @@ TEST_CASE("last in, first out") {
 }
 
 TEST_CASE("priority: the lowest number first, in order of arrival among equals") {
-  EndpointWithOptions endpoint(R"({"discipline": "priority"})");
+  EndpointWithOptions endpoint(R"({"discipline": "priority", "priority_levels": 10})");
   endpoint.urgent(1, 9);
   endpoint.urgent(2, 5);
   endpoint.urgent(3, 0);
@@ -106,14 +99,14 @@ TEST_CASE("processor sharing with two servers slows down from the third request 
   endpoint.take(1);
   CHECK(!endpoint.take(2).timer_set(EndpointTimer::done));  // nothing changes for the first
   CHECK(endpoint.take(3).timer(EndpointTimer::done)->min == 18_ms);
-  CHECK(endpoint.finish(18_ms).messages<Done>() == 3);
+  CHECK(done(endpoint.finish(18_ms)).size() == 3);
 }
 
 TEST_CASE("processor sharing refuses beyond servers and queue limit") {
   EndpointWithOptions endpoint(R"({"discipline": "processor_sharing", "queue_limit": 1})");
   endpoint.take(1);
   endpoint.take(2);
-  CHECK(endpoint.take(3).messages<Refused>() == 1);
+  CHECK(failed(endpoint.take(3)).size() == 1);
 }
 
 // --- Cancellation --------------------------------------------------------------------------------
@@ -140,10 +133,10 @@ TEST_CASE("a request cancelled in service frees its server at once") {
   endpoint.take(1);
   endpoint.take(2);
   endpoint.at(4_ms);
-  CHECK(endpoint.cancel(1).send.empty());
+  CHECK(endpoint.cancel(1).replies.empty());
   CHECK(endpoint.state().waiting == 0);
   const auto early = endpoint.finish(12_ms);  // the timer of the first finds the second
-  CHECK(early.send.empty());
+  CHECK(early.replies.empty());
   CHECK(early.timer(EndpointTimer::done)->min == 4_ms);
   CHECK(done_ticket(endpoint.finish(16_ms)) == 2);
 }
@@ -160,22 +153,22 @@ TEST_CASE("only the balancer that sent a request cancels it") {
 TEST_CASE("a black hole fails requests at once, while probes find it well") {
   EndpointWithOptions endpoint(
       R"({"illnesses": [{"kind": "black_hole", "from": "1s", "for": "1s"}]})");
-  CHECK(endpoint.take(1).send.empty());
+  CHECK(endpoint.take(1).replies.empty());
   endpoint.at(1_s);
   const auto step = endpoint.take(2);
-  CHECK(step.message<Failed>().ticket == Ticket{2});
+  CHECK(failed(step) == Tickets{2});
   CHECK(endpoint.receive(n1, Probe{7}).message<ProbeReply>().round == 7);
   CHECK(endpoint.state().waiting == 0);
-  CHECK(endpoint.finish(1012_ms).messages<Done>() == 1);  // what it had before is done well
+  CHECK(done(endpoint.finish(1012_ms)).size() == 1);  // what it had before is done well
   endpoint.at(2_s);
-  CHECK(endpoint.take(3).send.empty());
+  CHECK(endpoint.take(3).replies.empty());
 }
 
 TEST_CASE("a zombie works on requests and then fails them") {
   EndpointWithOptions endpoint(R"({"illnesses": [{"kind": "zombie"}]})");
   CHECK(endpoint.take(1).timer(EndpointTimer::done)->min == 12_ms);
   CHECK(endpoint.receive(n1, Probe{1}).messages<ProbeReply>() == 1);
-  CHECK(endpoint.finish(12_ms).message<Failed>().ticket == Ticket{1});
+  CHECK(failed(endpoint.finish(12_ms)) == Tickets{1});
 }
 
 TEST_CASE("a slow endpoint multiplies the service time of new requests") {
@@ -186,13 +179,13 @@ TEST_CASE("a slow endpoint multiplies the service time of new requests") {
 TEST_CASE("an illness may affect only a share of the requests") {
   EndpointWithOptions endpoint(
       R"({"illnesses": [{"kind": "black_hole", "share": "25%"}], "service": "0s"})");
-  int failed = 0;
+  int failures = 0;
   for (std::uint64_t i = 1; i <= 4'000; ++i) {
-    failed += endpoint.take(i).messages<Failed>() == 1;
+    failures += failed(endpoint.take(i)).size() == 1;
     endpoint.fire(EndpointTimer::done);
   }
-  CHECK(failed > 1'000 - 110);  // four standard deviations of a binomial count
-  CHECK(failed < 1'000 + 110);
+  CHECK(failures > 1'000 - 110);  // four standard deviations of a binomial count
+  CHECK(failures < 1'000 + 110);
 }
 
 TEST_CASE("a client that asks directly is told of failures") {
@@ -293,18 +286,15 @@ TEST_CASE("a request that has waited for max_wait is refused, and the one in ser
     CHECK(endpoint.take(3).timers.empty());  // one timer is enough
     endpoint.at(5_ms);
     const auto first = endpoint.fire(EndpointTimer::expire);
-    REQUIRE(first.send.size() == 1);
-    CHECK(std::get<Refused>(first.send[0].message).ticket == Ticket{2});
+    CHECK(failed(first) == Tickets{2});
     CHECK(endpoint.state().waiting == 1);
     CHECK(endpoint.state().in_progress == 1);
     endpoint.at(8_ms);
     const auto second = endpoint.fire(EndpointTimer::expire);
-    REQUIRE(second.send.size() == 1);
-    CHECK(std::get<Refused>(second.send[0].message).ticket == Ticket{3});
+    CHECK(failed(second) == Tickets{3});
     CHECK(second.timers.empty());
-    const auto done = endpoint.finish(12_ms);
-    REQUIRE(done.send.size() == 1);
-    CHECK(std::get<Done>(done.send[0].message).ticket == Ticket{1});
+    const auto last = endpoint.finish(12_ms);
+    CHECK(done(last) == Tickets{1});
   }
 }
 
@@ -330,21 +320,19 @@ TEST_CASE("midway: requests take a lock one at a time, and keep their servers me
   endpoint.take(2);
   endpoint.take(3);
   const auto busy = [&] { return endpoint.state().in_progress; };
-  CHECK(endpoint.finish(6_ms).send.empty());  // 1 has the lock, 2 waits for it
+  CHECK(endpoint.finish(6_ms).replies.empty());  // 1 has the lock, 2 waits for it
   CHECK(busy() == 2);
   CHECK(endpoint.state().waiting == 1);
-  CHECK(endpoint.finish(10_ms).send.empty());  // 1 goes on, 2 has the lock
-  CHECK(endpoint.finish(14_ms).send.empty());
+  CHECK(endpoint.finish(10_ms).replies.empty());  // 1 goes on, 2 has the lock
+  CHECK(endpoint.finish(14_ms).replies.empty());
   const auto first = endpoint.finish(16_ms);
-  REQUIRE(first.send.size() == 1);
-  CHECK(std::get<Done>(first.send[0].message).ticket == Ticket{1});
+  CHECK(done(first) == Tickets{1});
   CHECK(endpoint.state().waiting == 0);  // 3 has begun
   const auto second = endpoint.finish(20_ms);
-  REQUIRE(second.send.size() == 1);
-  CHECK(std::get<Done>(second.send[0].message).ticket == Ticket{2});
-  CHECK(endpoint.finish(22_ms).send.empty());
-  CHECK(endpoint.finish(26_ms).send.empty());
-  CHECK(endpoint.finish(32_ms).send.size() == 1);
+  CHECK(done(second) == Tickets{2});
+  CHECK(endpoint.finish(22_ms).replies.empty());
+  CHECK(endpoint.finish(26_ms).replies.empty());
+  CHECK(endpoint.finish(32_ms).replies.size() == 1);
   CHECK(busy() == 0);
 }
 
@@ -358,9 +346,8 @@ TEST_CASE("midway: a cancelled request releases the lock or leaves its queue") {
   endpoint.cancel(1);  // 3 has it now, until 11 ms
   endpoint.finish(10_ms);
   endpoint.finish(11_ms);
-  const auto done = endpoint.finish(17_ms);
-  REQUIRE(done.send.size() == 1);
-  CHECK(std::get<Done>(done.send[0].message).ticket == Ticket{3});
+  const auto last = endpoint.finish(17_ms);
+  CHECK(done(last) == Tickets{3});
 }
 
 TEST_CASE("midway: the lock's throughput bounds the capacity") {

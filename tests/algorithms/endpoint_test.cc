@@ -8,28 +8,19 @@ namespace ballast::endpoint_test {
 namespace {
 
 using namespace literals;
-using balancing::Done;
 using balancing::EndpointConfig;
 using balancing::EndpointTimer;
-using balancing::Forward;
 using balancing::Probe;
 using balancing::ProbeReply;
-using balancing::Refused;
 
-RequestId id(std::uint64_t sequence) { return {client, 0, sequence}; }
-Request request(std::uint64_t sequence) { return {id(sequence), {Operation::work, 0, 0, 0, 0}}; }
-Forward forward(std::uint64_t ticket, std::uint64_t work = 0) {
-  return {{ticket}, id(ticket), work};
-}
-Done done(std::uint64_t ticket) { return {{ticket}, id(ticket)}; }
-Refused refused(std::uint64_t ticket) { return {{ticket}, id(ticket)}; }
+RequestId id(std::uint64_t sequence) { return job(sequence).id; }
 
 class EndpointBench : public Bench<Endpoint> {
  public:
   explicit EndpointBench(EndpointConfig config = {}) : Bench<Endpoint>(n2, {n2}, prepare(config)) {
     start();
   }
-  Result take(std::uint64_t ticket) { return receive(n1, forward(ticket)); }
+  Result take(std::uint64_t ticket) { return ask(job(ticket), {n1, {ticket}}); }
   Result finish() { return fire(EndpointTimer::done); }
   void at(Duration clock) { set_clock(Time{} + clock); }
 
@@ -43,7 +34,7 @@ class EndpointBench : public Bench<Endpoint> {
 TEST_CASE("an endpoint serves one request after the other, in order of arrival") {
   EndpointBench endpoint;
   const auto first = endpoint.take(1);
-  CHECK(first.send.empty());
+  CHECK(first.replies.empty());
   CHECK(first.timer(EndpointTimer::done)->min == 12_ms);
   endpoint.at(5_ms);
   CHECK(endpoint.take(2).silent());
@@ -51,15 +42,14 @@ TEST_CASE("an endpoint serves one request after the other, in order of arrival")
   CHECK(endpoint.state().waiting == 2);
   endpoint.at(12_ms);
   auto step = endpoint.finish();
-  REQUIRE(step.send.size() == 1);
-  CHECK(step.send[0].to == n1);
-  CHECK(step.message<Done>() == done(1));
+  CHECK(step.reply_paths.at(0).proxy == n1);
+  CHECK(done(step) == Tickets{1});
   CHECK(step.timer(EndpointTimer::done)->min == 12_ms);
   endpoint.at(24_ms);
-  CHECK(endpoint.finish().message<Done>() == done(2));
+  CHECK(done(endpoint.finish()) == Tickets{2});
   endpoint.at(36_ms);
   step = endpoint.finish();
-  CHECK(step.message<Done>() == done(3));
+  CHECK(done(step) == Tickets{3});
   CHECK(!step.timer_set(EndpointTimer::done));
   CHECK(endpoint.take(4).timer(EndpointTimer::done)->min == 12_ms);
 }
@@ -75,7 +65,7 @@ TEST_CASE("work is a quantile of the service law, and speed divides it") {
     const Duration whole = config.service.at(work);
     CHECK(whole > 13_ms);
     CHECK(whole < 14_ms);
-    const auto step = endpoint.receive(n1, forward(1, work));
+    const auto step = endpoint.ask(job(1, work), {n1, {1}});
     CHECK(step.timer(EndpointTimer::done)->min.ns ==
           whole.ns * static_cast<std::int64_t>(speed.denominator) /
               static_cast<std::int64_t>(speed.numerator));
@@ -96,11 +86,11 @@ TEST_CASE("concurrency: requests run in parallel, with one timer for the earlies
   CHECK(endpoint.state().waiting == 1);
   endpoint.at(12_ms);
   auto step = endpoint.finish();
-  CHECK(step.message<Done>() == done(1));
+  CHECK(done(step) == Tickets{1});
   CHECK(step.timer(EndpointTimer::done)->min == 5_ms);
   endpoint.at(17_ms);
   step = endpoint.finish();
-  CHECK(step.message<Done>() == done(2));
+  CHECK(done(step) == Tickets{2});
   CHECK(step.timer(EndpointTimer::done)->min == 7_ms);
 }
 
@@ -110,15 +100,13 @@ TEST_CASE("concurrency: a shorter job moves the timer, and equal ends keep their
   config.service = Distribution::exponential(10_ms);
   Bench<Endpoint> endpoint(n2, {n2}, config);
   endpoint.start();
-  endpoint.receive(n1, forward(1, 0xF000'0000'0000'0000));
-  const auto step = endpoint.receive(n1, forward(2, 0x1000'0000'0000'0000));
+  endpoint.ask(job(1, 0xF000'0000'0000'0000), {n1, {1}});
+  const auto step = endpoint.ask(job(2, 0x1000'0000'0000'0000), {n1, {2}});
   CHECK(step.timer(EndpointTimer::done)->min == config.service.at(0x1000'0000'0000'0000));
-  endpoint.receive(n1, forward(3, 0x1000'0000'0000'0000));
+  endpoint.ask(job(3, 0x1000'0000'0000'0000), {n1, {3}});
   endpoint.set_clock(Time{} + config.service.at(0x1000'0000'0000'0000));
   const auto ends = endpoint.fire(EndpointTimer::done);
-  REQUIRE(ends.messages<Done>() == 2);
-  CHECK(ends.message<Done>(0) == done(2));
-  CHECK(ends.message<Done>(1) == done(3));
+  CHECK(done(ends) == Tickets{2, 3});
 }
 
 TEST_CASE("a clock jump does not change how long work takes") {
@@ -131,8 +119,8 @@ TEST_CASE("a clock jump does not change how long work takes") {
   endpoint.take(2);
   endpoint.at(1_s + 12_ms);
   const auto step = endpoint.finish();
-  CHECK(step.message<Done>() == done(1));
-  CHECK(endpoint.state().in_progress == 0);  // both began when the watch stood at 10 s
+  CHECK(done(step) == Tickets{1, 2});
+  CHECK(endpoint.state().in_progress == 0);  // both began at the same monotonic time
 }
 
 TEST_CASE("a full queue refuses") {
@@ -142,8 +130,9 @@ TEST_CASE("a full queue refuses") {
   endpoint.take(1);
   endpoint.take(2);
   const auto step = endpoint.take(3);
-  CHECK(step.message<Refused>() == refused(3));
+  CHECK(failed(step) == Tickets{3});
   CHECK(endpoint.state().waiting == 1);
+  endpoint.at(12_ms);
   endpoint.finish();
   CHECK(endpoint.take(3).silent());  // there is room again
 }
@@ -169,8 +158,8 @@ TEST_CASE("an endpoint serves clients that ask it directly") {
   EndpointConfig config;
   config.queue_limit = 0;
   EndpointBench endpoint(config);
-  CHECK(endpoint.ask(request(1)).timer_set(EndpointTimer::done));
-  const auto refusal = endpoint.ask(request(2));
+  CHECK(endpoint.ask(job(1)).timer_set(EndpointTimer::done));
+  const auto refusal = endpoint.ask(job(2));
   REQUIRE(refusal.replies.size() == 1);
   CHECK(refusal.replies[0].response.outcome == Outcome::failed);
   endpoint.at(12_ms);
@@ -178,12 +167,7 @@ TEST_CASE("an endpoint serves clients that ask it directly") {
   REQUIRE(step.replies.size() == 1);
   CHECK(step.replies[0].request == id(1));
   CHECK(step.replies[0].response.outcome == Outcome::ok);
-  CHECK(step.send.empty());
-}
-
-TEST_CASE("an endpoint is sent nothing but work and probes") {
-  EndpointBench endpoint;
-  CHECK(endpoint.receive(n1, done(1)).broken == "an endpoint is only sent work and probes");
+  CHECK(step.reply_paths[0] == ReturnPath{});
 }
 
 }  // namespace

@@ -56,7 +56,7 @@ class Drive {
   struct Endpoint {
     NodeId node;
     bool up = true;
-    std::vector<balancing::Forward> queue = {};
+    std::vector<Bench<Balancer>::Forwarded> queue = {};
   };
 
   static std::vector<NodeId> nodes() {
@@ -86,13 +86,10 @@ class Drive {
     } else if (what < 486 && random_.below(20) == 0) {
       obey(balancer_.crash_and_recover());
     } else if (!endpoint.queue.empty()) {
-      const balancing::Forward work = endpoint.queue.front();
+      const Bench<Balancer>::Forwarded work = endpoint.queue.front();
       endpoint.queue.erase(endpoint.queue.begin());
-      if (what < 500) {
-        obey(balancer_.receive(endpoint.node, balancing::Refused{work.ticket, work.request}));
-      } else {
-        obey(balancer_.receive(endpoint.node, balancing::Done{work.ticket, work.request}));
-      }
+      const Response response{what < 500 ? Outcome::failed : Outcome::ok, 0, {}};
+      obey(balancer_.answer(endpoint.node, {work.request.id, response}, work.path.ticket));
     }
   }
 
@@ -110,12 +107,14 @@ class Drive {
     }
     if (const auto* timer = step.timer(BalancerTimer::probe)) probe_at_ = now_ + timer->min;
     if (const auto* timer = step.timer(BalancerTimer::timeout)) timeout_at_ = now_ + timer->min;
+    for (const auto& work : step.forward) {
+      if (Endpoint& endpoint = endpoints_[work.to.value - 2]; endpoint.up)
+        endpoint.queue.push_back(work);
+    }
     for (const auto& sent : step.send) {
       Endpoint& endpoint = endpoints_[sent.to.value - 2];
       if (!endpoint.up) continue;
-      if (const auto* forward = std::get_if<balancing::Forward>(&sent.message)) {
-        endpoint.queue.push_back(*forward);
-      } else if (const auto* probe = std::get_if<balancing::Probe>(&sent.message)) {
+      if (const auto* probe = std::get_if<balancing::Probe>(&sent.message)) {
         replies_.push_back({endpoint.node, {probe->round}});
       }
     }

@@ -165,7 +165,7 @@ class Spans(Case):
         self.check_trees(spans)
         self.assertFalse({"Done", "Response"} & {s.name for s in spans.values()})
         self.assertEqual([part["what"] for part in self.path()["path"]],
-                         ["Request", "Forward", "timer done", "Done", "Response"])
+                         ["Request", "Request", "timer done", "Response", "Response"])
 
     def test_mistakes_are_explained(self):
         self.given()

@@ -5,15 +5,14 @@ import csv
 import json
 import pathlib
 import re
-import shlex
 import shutil
-import subprocess
 import sys
-import tempfile
 import unittest
 
-BALLAST = str(pathlib.Path(sys.argv.pop(1)).resolve())
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import simulator
+from simulator import shipped
+
 RAFT = {"duration": "2s", "nodes": {"server": {"count": 3, "algorithm": "raft"}},
         "workload": {"arrivals": {"poisson": "20/s"}}}
 PAGED = {"duration": "3m", "faults": [{"at": "40s", "crash": 2, "for": "100s"}], "nodes": {
@@ -48,36 +47,13 @@ done
 """
 
 
-def shipped(name):
-    text = (ROOT / "scenarios" / f"{name}.json").read_text()
-    return json.loads(re.sub(r"^\s*//.*", "", text, flags=re.MULTILINE))
+def behind(algorithm, options, **group):
+    """The groups of a balancer with these options before three nodes."""
+    return {"proxy": {"algorithm": "balancer", "members": ["back"], "config": options},
+            "back": {"count": 3, "algorithm": algorithm, **group}}
 
 
-class Case(unittest.TestCase):
-    def setUp(self):
-        self.folder = pathlib.Path(tempfile.mkdtemp())
-        self.addCleanup(shutil.rmtree, self.folder)
-
-    def ballast(self, words, code, *parts):
-        done = subprocess.run([BALLAST, *shlex.split(words)], cwd=self.folder, text=True,
-                              capture_output=True, check=False, timeout=600)
-        text = " ".join((done.stdout + done.stderr).split())
-        self.assertIn(done.returncode, code if isinstance(code, tuple) else [code], text)
-        for part in parts:
-            self.assertIn(part, text)
-        return text
-
-    def play(self, scenario, code, *parts, options="", verb="run", **more):
-        (self.folder / "s.json").write_text(json.dumps({"name": "s", **scenario, **more}))
-        return self.ballast(f"{verb} s.json --out out --allow-programs {options}", code, *parts)
-
-    def sweep(self, scenario, seeds, code, *parts, options="", **more):
-        return self.play(scenario, code, *parts, verb="sweep",
-                         options=f"--seeds 1..{seeds} --shrink 0s {options}", **more)
-
-    def summary(self):
-        return json.loads((self.folder / "out/summary.json").read_text())
-
+class Case(simulator.Case):
     def stand_in(self, facts=(), serves=""):
         (self.folder / "idle.sh").write_text(STAND_IN)
         (self.folder / "serves").write_text(serves + "\n")
@@ -198,16 +174,11 @@ class NoFalseAccusation(Case):
             "well": {"algorithm": "endpoint"}, "ill": {"algorithm": "endpoint", "config": ill}}}, 0)
 
     def test_a_proxy_promises_and_serves_only_what_its_members_do(self):
-        def behind(proxy, algorithm, **group):
-            return {"proxy": {"algorithm": proxy, "members": ["back"]},
-                    "back": {"count": 3, "algorithm": algorithm, **group}}
-
-        lossy = behind("relay", "quorum_store", config={"r": 1, "w": 1})
-        self.sweep(RAFT, 20, (0, 2), " 0 violated", nodes=lossy)
+        for mode in ("proxy", "direct"):
+            lossy = behind("quorum_store", {"mode": mode}, config={"r": 1, "w": 1})
+            self.sweep(RAFT, 20, (0, 2), " 0 violated", nodes=lossy)
         self.play(RAFT, 65, "does not serve", nodes=lossy, workload={"operations": {"add": 1}})
-        self.play(RAFT, 65, "must name a group", nodes={"a": {"count": 2, "algorithm": "relay"}})
-        for algorithm in ("raft", "echo"):
-            self.play(RAFT, 65, "does not understand", nodes=behind("balancer", algorithm))
+        self.play(RAFT, 65, "must name a group", nodes={"a": {"count": 2, "algorithm": "balancer"}})
 
     def test_a_sweep_demands_no_progress_that_the_scenario_rules_out(self):
         for config in ({"per_try_timeout": "30ms"}, {"autoscale": {}},
@@ -218,14 +189,12 @@ class NoFalseAccusation(Case):
         self.sweep(RAFT, 20, (0, 2), " 0 violated", network={"topology": {"random": 0.5}})
 
     def test_progress_behind_a_proxy_needs_a_quorum_of_its_members(self):
-        for proxy, algorithm in (("relay", "raft"), ("balancer", "endpoint")):
-            nodes = {"proxy": {"algorithm": proxy, "members": ["back"]},
-                     "back": {"count": 3, "algorithm": algorithm}}
+        for mode, algorithm in (("direct", "raft"), ("proxy", "raft"), ("proxy", "endpoint")):
+            nodes = behind(algorithm, {"mode": mode})
             self.play(RAFT, 0, nodes=nodes, duration="3m", check=["availability"],
                       faults=[{"at": "2s", "crash": "back"}])
-        self.sweep(RAFT, 30, (0, 2), " 0 violated", nodes={
-            "relay": {"algorithm": "relay", "members": ["server"], "config": {"pick": "client"}},
-            **RAFT["nodes"]})
+        sticky = {"mode": "direct", "policy": "jump_hash", "hash_on": "client"}
+        self.sweep(RAFT, 30, (0, 2), " 0 violated", nodes=behind("raft", sticky))
 
     def test_an_algorithm_without_leaders_owes_no_stable_one(self):
         self.play(RAFT, 2, "without electing a leader", duration="60s", check=["stable_leader"],

@@ -33,7 +33,7 @@ AREAS = {"quick/raft_five_nodes": 1, "balancing/hedged": 1, "inference/separate_
 # Further algorithms that serve requests.
 SERVERS = {"quick/paxos_duel": 1, "fast_paxos/collision": 1, "multi_paxos/reconfiguration": 1,
            "epaxos/steady": 1, "viewstamped_replication/steady": 1, "raft/membership": 1,
-           "raft/queue": 1, "raft/lock": 1, "raft/counter": 1, "curves/store_behind_relays": 1,
+           "raft/queue": 1, "raft/lock": 1, "raft/counter": 1, "curves/store_behind_balancers": 1,
            "two_phase_commit/three_shards": 1, "inference/eight_gpus": 2, "replication/craq": 1}
 OPERATIONS = ["read", "write", "cas", "propose", "work", "delete", "add", "enqueue", "dequeue",
               "acquire", "release", "administer"]

@@ -30,6 +30,50 @@ Fact fact(std::uint64_t number) { return Proposed{{number}}; }
 
 // --- Timers --------------------------------------------------------------------------------------
 
+TEST_CASE("timers with keys are set, postponed, cancelled and lost one by one") {
+  std::vector<std::pair<std::int64_t, std::uint64_t>> fired;  // milliseconds and key
+  StubNode::Config stub = starting([](StubNode& node, Steps& step) {
+    if (!node.recovered.empty()) return step.set_timer({Bell::second, 9}, 100_ms);
+    step.persist(Kept{});
+    for (std::uint64_t key = 0; key <= 5; ++key) {
+      step.set_timer({Bell::first, key}, 10_ms * static_cast<std::int64_t>(key + 1));
+    }
+    step.set_timer({Bell::first, 1}, 35_ms);
+    step.cancel_timer({Bell::first, 2});
+    step.cancel_timer({Bell::second, 3});     // was never set
+    step.set_timer({Bell::second, 2}, 5_ms);  // takes the slot of the cancelled one
+  });
+  stub.bell = [&](StubNode&, Bell, Steps& step) {
+    fired.emplace_back((step.now() - Time{}) / 1_ms, step.timer_key());
+  };
+  TestWorld sim({.stubs = {stub}});
+  sim.run_until(42_ms);
+  CHECK(sim.world.timer_due(n1, 0) == Time{} + 50_ms);
+  CHECK(sim.world.fire_now(n1, 0));
+  sim.run_until(55_ms);
+  sim.world.crash(n1);
+  sim.world.restart(n1);
+  sim.run_until(1_s);
+  CHECK(fired == decltype(fired){{5, 2}, {10, 0}, {35, 1}, {40, 3}, {42, 4}, {155, 9}});
+}
+
+TEST_CASE("the monotonic clock drifts, but neither jumps nor stops nor is negative") {
+  std::vector<Time> readings;
+  StubNode::Config stub =
+      starting([](StubNode&, Steps& step) { step.set_timer(Bell::first, 1_s); });
+  stub.bell = [&](StubNode&, Bell, Steps& step) {
+    readings.push_back(step.monotonic());
+    step.set_timer(Bell::first, 1_s);
+  };
+  TestWorld sim({.stubs = {stub}, .clocks = {Clock(Duration{} - 5_s, 1'000'000'000)}});
+  sim.run_until(600_ms);
+  sim.world.jump_clock(n1, Duration{} - 60_s);
+  sim.run_until(1100_ms);
+  sim.world.impose(n1, condition::FrozenClock{});
+  sim.run_until(1600_ms);
+  CHECK(readings == std::vector{Time{} + 1_s, Time{} + 2_s, Time{} + 3_s});
+}
+
 TEST_CASE("a timer fires once, after a span that the host draws from the range") {
   for (std::uint64_t seed = 1; seed <= 50; ++seed) {
     TestWorld sim({.stubs = {starting(

@@ -46,15 +46,15 @@ struct Proxy : Algorithm {
   std::vector<RequestId> callers;
 };
 
-// The front is a relay, which does not connect, or else a Proxy.
+// The front runs echo, which does not connect, or else a Proxy.
 Scenario store_and_front(bool proxy) {
   static const AlgorithmInfo info = Register<Proxy>::info();
   Scenario s = scenario_from(R"({ "name": "peers", "duration": "3s",
     "nodes": { "store": { "algorithm": "raft" },
-               "front": { "algorithm": "relay", "members": ["store"] } },
-    "workload": { "target": "front", "start": "1s", "arrivals": { "periodic": "10/s" },
-                  "operations": { "read": 1 } } })");
+               "front": { "algorithm": "echo" } },
+    "workload": { "target": "front", "start": "1s", "arrivals": { "periodic": "10/s" } } })");
   if (proxy) {
+    s.workload->operations = {.read = 1};
     s.groups[1].algorithm = &info;
     s.groups[1].config = Proxy::Config{};
   }

@@ -21,7 +21,8 @@ const std::string harmless_drift = R"({ "at": "1s", "clock_drift": { "nodes": 2,
 // Clients call n1, which forwards their requests to the coordinator n2.
 Scenario coordinated(const std::string& faults) {
   return scenario_from(R"({ "name": "coordinator", "duration": "4s",
-    "nodes": { "front": { "count": 1, "algorithm": "relay", "members": ["coordinator"] },
+    "nodes": { "front": { "count": 1, "algorithm": "balancer", "members": ["coordinator"],
+                          "config": { "mode": "direct", "probe_failures": 1000 } },
                "coordinator": { "count": 1, "algorithm": "raft" } },
     "workload": { "clients": 1, "arrivals": { "poisson": "20/s" }, "operations": { "write": 1 } },
     "check": [ { "availability": { "patience": 2 } } ], "faults": [)" +
@@ -37,10 +38,11 @@ Scenario blocking(const std::string& faults) {
                        faults + "]}");
 }
 
-// The relay n1 forwards all requests of the client to n4, and the other endpoints are idle.
+// The balancer n1 forwards all requests to n2, and the other endpoints are idle.
 Scenario pinned(const std::string& faults) {
   return scenario_from(R"({ "name": "pinned", "duration": "8s",
-    "nodes": { "front": { "algorithm": "relay", "members": ["e"], "config": { "pick": "client" } },
+    "nodes": { "front": { "algorithm": "balancer", "members": ["e"], "config": {
+                 "mode": "direct", "policy": "first", "probe_failures": 1000 } },
                "e": { "count": 3, "algorithm": "endpoint" } },
     "workload": { "clients": 1, "arrivals": { "poisson": "20/s" }, "attempts": 100 },
     "check": [ { "availability": { "patience": 2 } } ], "faults": [)" +
@@ -154,17 +156,17 @@ TEST_CASE("stall: leaders that slow disks unseat do not shrink into lossy links"
 
 TEST_CASE("stall: the story says what is broken, since when, and what a request waits for") {
   check_story_has(
-      stall_story_of(pinned(R"({ "at": "1s", "partition": [[1], [4]] })")),
-      {"The cause is cut links", "n1 has been cut off from n4 since 1.000 s",
-       "The oldest unanswered request is", "from n1 to n4 was dropped (cut)",
-       "During the stall, Request from n1 to n4 was dropped", "fault: partition", "- n4: "});
+      stall_story_of(pinned(R"({ "at": "1s", "partition": [[1], [2]] })")),
+      {"The cause is cut links", "n1 has been cut off from n2 since 1.000 s",
+       "The oldest unanswered request is", "from n1 to n2 was dropped (cut)",
+       "During the stall, Request from n1 to n2 was dropped", "fault: partition", "- n2: "});
   check_story_has(stall_story_of(coordinated(R"({ "at": "1s", "loss": "100%" })")),
                   {"more like it"});
   check_story_has(stall_story_of(coordinated(slow_disk)),
                   {"The disk of n2 has been slow since 1.000 s", "waits for the disk of n2"});
-  const std::string healed_cut = R"({ "at": "500ms", "partition": [[1], [4]], "for": "100ms" })";
-  const std::string down = stall_story_of(pinned(healed_cut + R"(, { "at": "1s", "crash": 4 })"));
-  check_story_has(down, {"n4 has been down since 1.000 s", "was dropped (down)"});
+  const std::string healed_cut = R"({ "at": "500ms", "partition": [[1], [2]], "for": "100ms" })";
+  const std::string down = stall_story_of(pinned(healed_cut + R"(, { "at": "1s", "crash": 2 })"));
+  check_story_has(down, {"n2 has been down since 1.000 s", "was dropped (down)"});
   CHECK(down.find("cut off") == std::string::npos);
 }
 

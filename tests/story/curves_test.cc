@@ -252,7 +252,7 @@ TEST_CASE("the map of the retry storm: stable below the threshold, above it down
 }
 
 TEST_CASE("a leader change causes a spike, and a storm if retries have no budget") {
-  const RunOutcome spike = run_with(curves + "store_behind_relays.json", {});
+  const RunOutcome spike = run_with(curves + "store_behind_balancers.json", {});
   CHECK(spike.verdict == Verdict::held);
   CHECK(spike.latencies.max() > spike.latencies.quantile({1, 2}) * 20);
   const std::string storm = curves + "leader_change_storm.json";

@@ -46,6 +46,7 @@ class Bench {
   struct Forwarded {
     NodeId to;
     Request request;
+    ReturnPath path;
   };
 
   // The effects of one step, each list in the order in which the handler asked. The host lets
@@ -58,6 +59,7 @@ class Bench {
     std::size_t replied_ahead = 0;  // likewise for replies
     std::vector<Forwarded> forward;
     std::vector<Answer> replies;
+    std::vector<ReturnPath> reply_paths;  // one for each reply
     std::vector<TimerChange> timers;
     std::vector<Fact> facts;
     std::size_t stated_ahead = 0;  // the first this many facts skip the flush
@@ -175,17 +177,23 @@ class Bench {
   Result receive(NodeId from, const Message& message) {
     return run([&](P& node, Step<P>& step) { node.on_message(from, message, step); });
   }
-  Result fire(Timer timer) {
-    return run([&](P& node, Step<P>& step) { node.on_timer(timer, step); });
+  Result fire(Timer timer, std::uint64_t key = 0) {
+    return run([&](P& node, Step<P>& step) { node.on_timer(timer, step); }, {}, key);
   }
-  Result ask(const Request& request) {
-    return run([&](P& node, Step<P>& step) { node.on_request(request, step); });
+  Result ask(const Request& request, ReturnPath path = {}) {
+    return run([&](P& node, Step<P>& step) { node.on_request(request, step); }, path);
+  }
+  // Delivers the answer to a call; to one of Step::proxy() if there is a ticket.
+  Result answer(NodeId from, const Answer& given, Ticket ticket = {}) {
+    return run([&](auto& node, Step<P>& step) { node.on_answer(from, given, step); },
+               {self_, ticket});
   }
 
   // Crashes and reboots the node. Only the first `durable` records survive.
   Result crash_and_recover(std::size_t durable) {
     while (journal_.size() > durable) journal_.pop_back();
     node_ = NodeOf<P>(config_);
+    calls_.close_all(self_);
     return start();
   }
   Result crash_and_recover() { return crash_and_recover(journal_.size()); }
@@ -208,22 +216,28 @@ class Bench {
 
   using Handler = std::function<void(P&, Step<P>&)>;
 
-  Result run(const Handler& handler) {
+  Result run(const Handler& handler, ReturnPath path = {}, std::uint64_t timer_key = 0) {
+    path_ = path;
+    timer_key_ = timer_key;
+    ProxyCalls twin_calls = calls_;
     NodeOf<P> twin = node_;
     Stream twin_choices = choices_;
-    const Performed copy = perform(*twin, twin_choices, handler);
-    Performed done = perform(*node_, choices_, handler);
+    const Performed copy = perform(*twin, twin_choices, twin_calls, handler);
+    Performed done = perform(*node_, choices_, calls_, handler);
     if (done.digest != copy.digest) throw ImpureStep();
     for (const Record& record : done.result.persist) journal_.push_back(record);
     return std::move(done.result);
   }
 
-  Performed perform(P& node, Stream& choices, const Handler& handler) {
+  Performed perform(P& node, Stream& choices, ProxyCalls& calls, const Handler& handler) {
     Performed done;
     Result& result = done.result;
     Effects effects;
     StepContext context{self_, members_, now_, &choices, &pools_, &effects};
     context.monotonic = monotonic_;
+    context.proxy_calls = &calls;
+    context.path = path_;
+    context.timer_key = timer_key_;
     std::vector<Record> written;
     Step<P> step(context, message_type_, written);
     try {
@@ -239,6 +253,7 @@ class Bench {
     for (const TimerChange& change : effects.timers) {
       result.timers.push_back(change);
       fold(all, change.timer);
+      fold(all, change.key);
       fold(all, change.cancel);
       fold(all, DurationRange{change.min, change.max});
     }
@@ -270,9 +285,11 @@ class Bench {
       const auto& pool = pools_.template typed<Message>(message_type_);
       result.send.push_back({outgoing.to, pool[payload.slot]});
     } else if (payload.type == Pools::request_type) {
-      result.forward.push_back({outgoing.to, pools_.requests()[payload.slot]});
+      result.forward.push_back(
+          {outgoing.to, pools_.requests()[payload.slot], pools_.path_of(payload)});
     } else {
       result.replies.push_back(pools_.answers()[payload.slot]);
+      result.reply_paths.push_back(pools_.path_of(payload));
     }
     pools_[payload].release(payload.slot);
   }
@@ -287,6 +304,9 @@ class Bench {
   std::vector<Record> journal_;
   Time now_;
   Time monotonic_;
+  ProxyCalls calls_;
+  ReturnPath path_;              // of this step
+  std::uint64_t timer_key_ = 0;  // likewise
 };
 
 }  // namespace ballast

@@ -138,7 +138,8 @@ class Conservation final : public Checker {
     if (admission->request != ended.request) {
       return "{}, although it had admitted another request under this ticket";
     }
-    const bool needs_endpoint = ended.ending == Ending::completed || ended.ending == Ending::lost;
+    const bool needs_endpoint = ended.ending == Ending::completed || ended.ending == Ending::lost ||
+                                ended.ending == Ending::forwarded;
     if (needs_endpoint && !admission->endpoint) return "{}, although it had sent it to no endpoint";
     return nullptr;
   }

@@ -64,7 +64,8 @@ class EjectsOutliers final : public Checker {
     const NodeId node = admission->endpoint;
     admission->ended = true;
     known.admissions.drop_ended();
-    if (!node || known.down > 0) return;
+    const bool has_outcome = ended.ending != Ending::forwarded && ended.ending != Ending::cancelled;
+    if (!node || known.down > 0 || !has_outcome) return;
     decided();
 
     Endpoint& endpoint = known.endpoints[node];

@@ -83,7 +83,7 @@ class PicksLeastLoaded final : public Checker {
     admission->endpoint = state.number(routed.endpoint);
     Endpoint& picked = state.endpoints[admission->endpoint - 1];
     decided();
-    if (picked.active > 0) judge(picked, routed, state, heard);
+    if (picked.active > 0 && !routed.redirected) judge(picked, routed, state, heard);
     ++picked.active;
     picked.changed = heard.event;
   }

@@ -183,7 +183,7 @@ class WeightsHonoured final : public Checker {
 
   void on(const Routed& routed, const HeardFact& heard) {
     Ledger& ledger = ledgers_[heard.node];
-    if (!ledger.takes_turns() && !ledger.by_chance()) return;
+    if (routed.redirected || (!ledger.takes_turns() && !ledger.by_chance())) return;
     if (!ledger.period_begun) ledger.begin_period();
     Share& share = ledger.share(routed.endpoint);
     if (!share.up) return;  // healthy_picks reports this

@@ -46,7 +46,9 @@ struct InferenceConfig : AlgorithmConfig {
   Hardware hardware() const;
   std::string problem() const override;
   std::string connect(const Peers& peers) override;
-  Traits traits() const override { return {.prompts = Prompts::required}; }
+  Traits traits() const override {
+    return {.independent_nodes = true, .prompts = Prompts::required};
+  }
   void notes(const Peers& peers, Notes notes) const override;
 
   static constexpr std::string_view name = "inference_server";

@@ -79,9 +79,9 @@ bool InferenceServer::admit(Batch& batch) {
   Progress& tokens = job.tokens;
   // The last token is always computed, because it yields the next one.
   const BlockCache::Match match = cache_.match(job.text, job.length() - 1);
-  const bool is_transferred = job.call.prompt.prefilled && tokens.admission == 0;
+  const bool is_transferred = job.prompt.prefilled && tokens.admission == 0;
   const std::uint32_t known =
-      is_transferred ? job.call.prompt.tokens : match.blocks * config_.block_size;
+      is_transferred ? job.prompt.tokens : match.blocks * config_.block_size;
   const std::uint32_t needed =
       cache_.blocks_for(std::min(job.length(), known + budget)) - match.blocks;
   if (needed + match.evictable > cache_.available()) return false;
@@ -169,7 +169,7 @@ InferenceServer::JobId InferenceServer::stop_decoding(std::size_t place) {
 bool InferenceServer::make_room(Io& io) {
   const std::size_t waited = waiting_.size();
   const auto preempt = [&](JobId id) {
-    io.observe(Preempted{jobs_[id].call.request});
+    io.observe(Preempted{jobs_[id].request});
     discard(jobs_[id]);
     waiting_.insert(waiting_.begin(), id);
   };

@@ -20,10 +20,8 @@ void InferenceServer::on_start(Io& io) {
 }
 
 void InferenceServer::on_message(NodeId from, const Message& message, Io& io) {
-  advance(clock_.read(io.now()), io);
-  if (const auto* call = std::get_if<Generate>(&message)) {
-    take(from, *call, io);
-  } else if (const auto* probe = std::get_if<Probe>(&message)) {
+  advance(io.monotonic(), io);
+  if (const auto* probe = std::get_if<Probe>(&message)) {
     if (std::count(balancers_.begin(), balancers_.end(), from) == 0) balancers_.push_back(from);
     io.send(from, ProbeReply{probe->round});
   } else if (const auto* unwanted = std::get_if<Cancel>(&message)) {
@@ -39,13 +37,13 @@ void InferenceServer::on_message(NodeId from, const Message& message, Io& io) {
 }
 
 void InferenceServer::on_request(const Request& request, Io& io) {
-  advance(clock_.read(io.now()), io);
-  take({}, {{}, request.id, Prompt::of(request.command)}, io);
+  advance(io.monotonic(), io);
+  take(request, io);
   proceed(io);
 }
 
 void InferenceServer::on_answer(NodeId, const Answer& answer, Io& io) {
-  advance(clock_.read(io.now()), io);
+  advance(io.monotonic(), io);
   for (auto at = handed_over_.begin(); at != handed_over_.end(); ++at) {
     if (answer.request != RequestId{io.self(), call_session_, jobs_[*at].tokens.admission})
       continue;
@@ -57,10 +55,9 @@ void InferenceServer::on_answer(NodeId, const Answer& answer, Io& io) {
 }
 
 void InferenceServer::on_timer(Timer timer, Io& io) {
-  if (timer == Timer::step) {
-    advance(clock_.reach(std::exchange(timer_set_for_, Time::max()), io.now()), io);
-  } else {
-    advance(clock_.read(io.now()), io);
+  if (timer == Timer::step) timer_set_for_ = Time::max();
+  advance(io.monotonic(), io);
+  if (timer == Timer::report) {
     for (const NodeId balancer : balancers_) report_to(balancer, io);
     io.set_timer(Timer::report, config_.reports->interval);
   }
@@ -101,20 +98,20 @@ void InferenceServer::proceed(Io& io) {
   io.set_timer(Timer::step, std::max(next - now_, Duration{}));
 }
 
-void InferenceServer::take(NodeId balancer, const Generate& call, Io& io) {
-  const Prompt& prompt = call.prompt;
+void InferenceServer::take(const Request& request, Io& io) {
+  const Prompt prompt = Prompt::of(request.command);
   const std::uint32_t generated = prompt.prefilled ? 1 : 0;
   const bool is_valid = config_.prompts && prompt.tokens > 0 && prompt.answer > generated &&
                         std::max(prompt.tokens, prompt.answer) <= Prompt::most_tokens;
   if (!is_valid || cache_.blocks_for(prompt.tokens + prompt.answer - 1) > cache_.capacity() ||
       waiting_.size() >= config_.queue_limit) {
-    if (!balancer) return io.reply(call.request, {Outcome::failed, 0, {}});
-    return io.send(balancer, Refused{call.ticket, call.request});
+    return io.reply(request.id, {Outcome::failed, 0, {}}, io.return_path());
   }
   const JobId id = jobs_.acquire();
   Job& job = jobs_[id];
-  job.balancer = balancer;
-  job.call = call;
+  job.path = io.return_path();
+  job.request = request.id;
+  job.prompt = prompt;
   job.arrived = now_;
   job.in_flight = static_cast<std::uint32_t>(jobs_.in_use());
   job.tokens = {.generated = generated};
@@ -126,8 +123,7 @@ void InferenceServer::take(NodeId balancer, const Generate& call, Io& io) {
 void InferenceServer::cancel(NodeId balancer, const Cancel& message) {
   const auto meant = [&](JobId id) {
     const Job& job = jobs_[id];
-    return job.balancer == balancer && job.call.ticket == message.ticket &&
-           job.call.request == message.request;
+    return job.path == ReturnPath{balancer, message.ticket} && job.request == message.request;
   };
   for (std::vector<JobId>* idle : {&waiting_, &handed_over_}) {
     for (auto at = idle->begin(); at != idle->end(); ++at) {
@@ -146,20 +142,19 @@ void InferenceServer::cancel(NodeId balancer, const Cancel& message) {
 }
 
 bool InferenceServer::hands_over(const Job& job) const {
-  return !config_.decode_nodes.empty() && !job.call.prompt.prefilled && job.call.prompt.answer > 1;
+  return !config_.decode_nodes.empty() && !job.prompt.prefilled && job.prompt.answer > 1;
 }
 
 void InferenceServer::first_token(const Job& job, Io& io) {
-  io.observe(Prefilled{job.call.request, job.call.prompt.tokens, job.tokens.hit});
-  if (!job.balancer) return io.begin_reply(job.call.request);
-  io.send(job.balancer, FirstToken{job.call.ticket, job.call.request});
+  io.observe(Prefilled{job.request, job.prompt.tokens, job.tokens.hit});
+  begin_reply(job.request, job.path, io);
 }
 
 void InferenceServer::last_token(JobId id, Io& io) {
   Job& job = jobs_[id];
   const Progress& tokens = job.tokens;
-  io.observe(Generated{job.call.request, job.call.prompt.tokens, wanted(job), tokens.generated,
-                       tokens.reused, tokens.computed, tokens.discarded});
+  io.observe(Generated{job.request, job.prompt.tokens, wanted(job), tokens.generated, tokens.reused,
+                       tokens.computed, tokens.discarded});
   if (!hands_over(job)) {
     free_blocks(job);
     return respond(id, true, io);
@@ -167,7 +162,7 @@ void InferenceServer::last_token(JobId id, Io& io) {
   const Time link_free =
       transferring_.empty() ? step_end_ : jobs_[transferring_.back()].transferred;
   job.transferred = saturating_add(std::max(link_free, step_end_),
-                                   hardware_.transfer_token * std::int64_t{job.call.prompt.tokens});
+                                   hardware_.transfer_token * std::int64_t{job.prompt.tokens});
   transferring_.push_back(id);
 }
 
@@ -177,7 +172,7 @@ void InferenceServer::end_transfer(Io& io) {
   handed_over_.push_back(id);
   Job& job = jobs_[id];
   free_blocks(job);
-  Prompt prompt = job.call.prompt;
+  Prompt prompt = job.prompt;
   prompt.prefilled = true;
   const NodeId to = config_.decode_nodes[io.choose(config_.decode_nodes.size())];
   io.call(to, {{io.self(), call_session_, job.tokens.admission}, prompt.command()});
@@ -187,16 +182,13 @@ void InferenceServer::respond(JobId id, bool good, Io& io) {
   const Job& job = jobs_[id];
   jobs_.release(id);  // the job keeps its value
   meter_.ended(good, now_ - job.arrived, job.in_flight, now_);
-  if (!job.balancer)
-    return io.reply(job.call.request, {good ? Outcome::ok : Outcome::failed, 0, {}});
-  if (config_.reports) {
+  if (config_.reports && job.path.proxy) {
     const ReportWhen when = config_.reports->when;
-    if (when == ReportWhen::with_answers) report_to(job.balancer, io);
+    if (when == ReportWhen::with_answers) report_to(job.path.proxy, io);
     if (when == ReportWhen::idle && jobs_.in_use() == 0 && !balancers_.empty())
       report_to(balancers_[io.choose(balancers_.size())], io);
   }
-  if (!good) return io.send(job.balancer, Failed{job.call.ticket, job.call.request});
-  io.send(job.balancer, Done{job.call.ticket, job.call.request});
+  io.reply(job.request, {good ? Outcome::ok : Outcome::failed, 0, {}}, job.path);
 }
 
 void InferenceServer::report_to(NodeId balancer, Io& io) {

@@ -57,8 +57,9 @@ class InferenceServer : public WithMutants<InferenceServer> {
     std::uint64_t admission = 0;  // orders the running requests; 0 before the first admission
   };
   struct Job {
-    NodeId balancer;  // none if the request came directly
-    Generate call;
+    ReturnPath path;
+    RequestId request;
+    Prompt prompt;
     Time arrived;
     std::uint32_t in_flight = 0;  // at its arrival
     Progress tokens;
@@ -67,7 +68,7 @@ class InferenceServer : public WithMutants<InferenceServer> {
     Time transferred;
 
     // The tokens that need a KV cache before the next token can be generated.
-    std::uint32_t length() const { return call.prompt.tokens + tokens.generated; }
+    std::uint32_t length() const { return prompt.tokens + tokens.generated; }
   };
   struct Decoder {
     std::uint64_t last_step = 0;
@@ -79,7 +80,7 @@ class InferenceServer : public WithMutants<InferenceServer> {
   };
 
   // server.cc: requests and answers.
-  void take(NodeId balancer, const Generate& call, Io& io);
+  void take(const Request& request, Io& io);
   void cancel(NodeId balancer, const Cancel& message);
   void first_token(const Job& job, Io& io);
   void last_token(JobId id, Io& io);
@@ -89,9 +90,7 @@ class InferenceServer : public WithMutants<InferenceServer> {
   void proceed(Io& io);
   void report_to(NodeId balancer, Io& io);
   bool hands_over(const Job& job) const;
-  std::uint32_t wanted(const Job& job) const {
-    return hands_over(job) ? 1 : job.call.prompt.answer;
-  }
+  std::uint32_t wanted(const Job& job) const { return hands_over(job) ? 1 : job.prompt.answer; }
 
   // scheduler.cc: steps.
   void run_until(Time until, Io& io);
@@ -137,7 +136,6 @@ class InferenceServer : public WithMutants<InferenceServer> {
   std::uint64_t credited_ = 0;
   std::uint64_t unaudited_ = 0;  // requests that have left the batch since the last audit
 
-  Stopwatch clock_;
   Time now_;
   Time timer_set_for_ = Time::max();
   std::uint32_t call_session_ = 0;  // differs between lives

@@ -24,6 +24,8 @@ struct EdfWeightedRoundRobin final : PolicyOf<EdfWeightedRoundRobin> {
       schedule.add(candidate.endpoint, change.choose(period + 1));
     }
   }
+  PolicyInput input() const override { return PolicyInput::nothing; }
+
   const Candidate& pick(const Pick& p) override {
     const Candidate& picked = *p.candidates.find(schedule.take());
     schedule.add(picked.endpoint, Schedule::unit / picked.weight);

@@ -18,6 +18,8 @@ struct JumpHash final : PolicyOf<JumpHash> {
 
   Weighing weighing() const override { return Weighing::none; }
 
+  PolicyInput input() const override { return PolicyInput::keys; }
+
   const Candidate& pick(const Pick& p) override {
     return p.candidates[jump_hash(xx_hash(KeyBytes(p.key).view()), p.candidates.size())];
   }

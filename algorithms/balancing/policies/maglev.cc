@@ -56,6 +56,8 @@ struct Maglev final : PolicyOf<Maglev, Options> {
 
   Weighing weighing() const override { return Weighing::configured; }
 
+  PolicyInput input() const override { return PolicyInput::keys; }
+
   const Candidate& pick(const Pick& p) override {
     std::uint64_t hash = xx_hash(KeyBytes(p.key).view());
     if (p.attempt > 0) hash ^= ~std::uint64_t{0} - p.attempt + 1;

@@ -36,6 +36,8 @@ struct MapHash final : PolicyOf<MapHash> {
 
   Weighing weighing() const override { return Weighing::configured; }
 
+  PolicyInput input() const override { return PolicyInput::keys; }
+
   const Candidate& pick(const Pick& p) override {
     const std::uint32_t hash = full_avalanche(sdbm_hash(KeyBytes(p.key).view()));
     return *p.candidates.find(map[hash % map.size()]);

@@ -13,6 +13,8 @@ struct Random final : PolicyOf<Random> {
 
   Weighing weighing() const override { return Weighing::none; }
 
+  PolicyInput input() const override { return PolicyInput::nothing; }
+
   const Candidate& pick(const Pick& p) override {
     return p.candidates[p.choose(p.candidates.size())];
   }

@@ -26,6 +26,8 @@ struct Rendezvous final : PolicyOf<Rendezvous> {
     }
   }
 
+  PolicyInput input() const override { return PolicyInput::keys; }
+
   const Candidate& pick(const Pick& p) override {
     const KeyBytes key(p.key);
     const Candidate* best = nullptr;

@@ -84,6 +84,8 @@ struct RingHashPolicy final : PolicyOf<RingHashPolicy, Options> {
                  "this option is for the dialect envoy");
   }
 
+  PolicyInput input() const override { return PolicyInput::keys; }
+
   const Candidate& pick(const Pick& p) override {
     const KeyBytes key(p.key);
     switch (options.dialect) {

@@ -28,6 +28,8 @@ struct RoundRobin final : PolicyOf<RoundRobin, Options> {
 
   Weighing weighing() const override { return Weighing::none; }
 
+  PolicyInput input() const override { return PolicyInput::nothing; }
+
   const Candidate& pick(const Pick& p) override {
     if (next == undecided) next = p.candidates[p.choose(p.candidates.size())].endpoint;
     const std::size_t turn = p.candidates.from(next);

@@ -58,6 +58,8 @@ struct SmoothWeightedRoundRobin final : PolicyOf<SmoothWeightedRoundRobin, Optio
     if (options.max_fails == 0) notes.unused({"fail_timeout"}, "max_fails is 0");
   }
 
+  PolicyInput input() const override { return PolicyInput::nothing; }
+
   const Candidate& pick(const Pick& p) override {
     if (options.max_fails == 0) return turns.pick(p.candidates);
     const Candidate* picked = usable_pick(p);

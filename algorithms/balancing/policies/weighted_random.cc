@@ -14,6 +14,8 @@ struct WeightedRandom final : PolicyOf<WeightedRandom> {
   WeightedDraw weights;
 
   void changed(const Change& change) override { weights.prepare(change.candidates); }
+  PolicyInput input() const override { return PolicyInput::nothing; }
+
   const Candidate& pick(const Pick& p) override { return p.candidates[weights.draw(p)]; }
 };
 

@@ -124,7 +124,9 @@ struct Config : AlgorithmConfig {
   Support support(Operation operation) const override { return support_by(machine, operation); }
 
   // Recovery of a stuck instance begins within two recovery timeouts.
-  Traits traits() const override { return {.inactivity_timeout = recovery_timeout.max * 2}; }
+  Traits traits() const override {
+    return {.inactivity_timeout = recovery_timeout.max * 2, .removes_duplicates = true};
+  }
 
   void vary(Stream& random, Duration round_trip) override;
 

@@ -36,7 +36,9 @@ std::string Config::validate(const Peers& peers) const {
 }
 
 Traits Config::traits() const {
-  return {.inactivity_timeout = std::max(inquire.max, take_over.max), .quorums = quorums};
+  return {.inactivity_timeout = std::max(inquire.max, take_over.max),
+          .quorums = quorums,
+          .removes_duplicates = true};
 }
 
 bool Config::can_reach(std::size_t goal) const {

@@ -35,7 +35,8 @@ struct Config : AlgorithmConfig {
   Traits traits() const override {
     return {.inactivity_timeout = election_timeout.max,
             .election_timeout = election_timeout,
-            .quorums = quorums};
+            .quorums = quorums,
+            .removes_duplicates = true};
   }
   std::string validate(const Peers& peers) const override {
     return quorum_problem(quorums, peers.members().size(), unsafe_quorums);

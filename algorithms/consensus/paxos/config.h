@@ -22,7 +22,9 @@ struct Config : AlgorithmConfig {
   bool unsafe_quorums = false;
   Bug bug = {};
 
-  Traits traits() const override { return {.inactivity_timeout = inquire.max, .quorums = quorums}; }
+  Traits traits() const override {
+    return {.inactivity_timeout = inquire.max, .quorums = quorums, .removes_duplicates = true};
+  }
   std::string validate(const Peers& peers) const override {
     return quorum_problem(quorums, peers.members().size(), unsafe_quorums);
   }

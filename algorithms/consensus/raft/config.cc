@@ -30,7 +30,8 @@ Traits Config::traits() const {
   return {.inactivity_timeout = election_timeout.max,
           .election_timeout = election_timeout,
           .tolerates_disruptive_servers = pre_vote && check_quorum && !heartbeats_are_independent(),
-          .quorums = quorums};
+          .quorums = quorums,
+          .removes_duplicates = true};
 }
 
 // Unlike a Paxos ballot, a term has no owner, so any two election quorums must also intersect.

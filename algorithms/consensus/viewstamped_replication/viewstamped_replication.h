@@ -113,7 +113,9 @@ struct Config : AlgorithmConfig {
   Support support(Operation operation) const override { return support_by(machine, operation); }
 
   // A backup that hears nothing for this long starts a view change.
-  Traits traits() const override { return {.inactivity_timeout = view_change_timeout.max}; }
+  Traits traits() const override {
+    return {.inactivity_timeout = view_change_timeout.max, .removes_duplicates = true};
+  }
 
   bool can_reach(std::size_t goal) const override {
     return static_cast<Goal>(goal) != Goal::batch_filled || batch > 1;

@@ -27,12 +27,12 @@ void Heartbeat::on_start(Step<Heartbeat>& step) {
   for (const NodeId member : step.members()) {
     if (member == step.self()) continue;
     peers_.resize(member.value + 1);
-    detector_.watch(member, step.now());
+    detector_.watch(member, step.monotonic());
     state_belief(member, step);
   }
   const auto interval = static_cast<std::uint64_t>(options_.interval.ns);
   const Duration phase{static_cast<std::int64_t>(step.choose(interval))};
-  beat_due_ = step.now() + phase;
+  beat_due_ = step.monotonic() + phase;
   step.set_timer(Timer::beat, phase);
 }
 
@@ -51,8 +51,8 @@ void Heartbeat::on_message(NodeId from, const Message& message, Step<Heartbeat>&
   const bool was_failed = peer.failed;
   peer = {beat, restarted ? 1 : peer.heartbeats + 1};
   if (beat.sequence > 1) step.reach(Goal::heartbeat_heard);
-  if (restarted) detector_.watch(from, step.now());
-  detector_.heard(from, step.now(), beat.sequence);
+  if (restarted) detector_.watch(from, step.monotonic());
+  detector_.heard(from, step.monotonic(), beat.sequence);
   if (restarted || was_failed) {
     step.reach(restarted ? Goal::restart_seen : Goal::verdict_revoked);
     state_belief(from, step);
@@ -65,26 +65,25 @@ void Heartbeat::on_outdated(Beat latest, Step<Heartbeat>& step) {
   if (latest <= own_) return;
   own_ = {latest.incarnation + 1};
   step.observe(Believes{step.self(), {own_.incarnation}});
-  beat_due_ = step.now();
+  beat_due_ = step.monotonic();
   on_timer(Timer::beat, step);
 }
 
 void Heartbeat::on_timer(Timer timer, Step<Heartbeat>& step) {
   judge(step);
   if (timer == Timer::beat) beat(step);
-  // On a stopped clock the deadline never comes closer, and the timer would spin.
-  if (timer == Timer::beat || step.now() != armed_at_) arm_deadline(step);
+  arm_deadline(step);
 }
 
 // Heartbeat i is due at i intervals, as NFD-E assumes: a late node skips numbers to catch up.
 void Heartbeat::beat(Step<Heartbeat>& step) {
   const Duration interval = options_.interval;
-  const Duration late = std::max(step.now() - beat_due_, Duration{});
+  const Duration late = std::max(step.monotonic() - beat_due_, Duration{});
   const std::int64_t intervals = late / interval + 1;
   own_.sequence += static_cast<std::uint64_t>(intervals);
   step.broadcast(own_);
-  beat_due_ = step.now() + interval * intervals - late;
-  step.set_timer(Timer::beat, beat_due_ - step.now());
+  beat_due_ = step.monotonic() + interval * intervals - late;
+  step.set_timer(Timer::beat, beat_due_ - step.monotonic());
   step.observe(Watching{
       .detects_within = std::max(detector_.longest_timeout(), options_.max_local_pause) + interval,
       .recovers_within = interval * 5,  // a heartbeat, Outdated, and the next heartbeat
@@ -93,7 +92,7 @@ void Heartbeat::beat(Step<Heartbeat>& step) {
 }
 
 void Heartbeat::judge(Step<Heartbeat>& step) {
-  detector_.advance(step.now());
+  detector_.advance(step.monotonic());
   for (const NodeId member : step.members()) {
     if (member == step.self() || peers_[member.value].failed || !has_failed(member)) continue;
     peers_[member.value].failed = true;
@@ -109,7 +108,6 @@ void Heartbeat::state_belief(NodeId member, Step<Heartbeat>& step) const {
 }
 
 void Heartbeat::arm_deadline(Step<Heartbeat>& step) {
-  armed_at_ = step.now();
   if (const auto wait = detector_.next_deadline()) step.set_timer(Timer::deadline, *wait);
 }
 

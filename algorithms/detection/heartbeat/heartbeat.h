@@ -111,7 +111,6 @@ class Heartbeat : public WithMutants<Heartbeat> {
 
   Beat own_;
   Time beat_due_;
-  Time armed_at_;
 };
 
 }  // namespace ballast::detection::heartbeat

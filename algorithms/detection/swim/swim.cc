@@ -7,7 +7,7 @@ namespace ballast::detection::swim {
 
 void Swim::on_start(Step<Swim>& step) {
   self_ = step.self();
-  last_reading_ = step.now();
+  now_ = step.monotonic();
   for (const NodeId member : step.members()) {
     step.observe(Believes{member, {}});
     if (member == self_) continue;
@@ -30,7 +30,7 @@ void Swim::on_start(Step<Swim>& step) {
 
 void Swim::on_message(NodeId from, const Message& message, Step<Swim>& step) {
   if (!is_listed(from)) return;
-  read_clock(step);
+  now_ = step.monotonic();
   receive(from, std::get<Packet>(message), step);
   arm_deadline(step);
 }
@@ -68,17 +68,10 @@ void Swim::receive(NodeId from, const Packet& packet, Step<Swim>& step) {
 }
 
 void Swim::on_timer(Timer timer, Step<Swim>& step) {
-  const Time before = now_;
-  read_clock(step);
+  now_ = step.monotonic();
   meet_deadlines(step);
   if (timer == Timer::period) begin_period(step);
-  // On a stopped clock the deadline never comes closer, and the timer would spin.
-  if (timer == Timer::period || now_ != before) arm_deadline(step);
-}
-
-void Swim::read_clock(Step<Swim>& step) {
-  now_ += std::max(step.now() - last_reading_, Duration{});
-  last_reading_ = step.now();
+  arm_deadline(step);
 }
 
 void Swim::begin_period(Step<Swim>& step) {

@@ -95,7 +95,6 @@ class Swim : public WithMutants<Swim> {
   };
 
   // swim.cc
-  void read_clock(Step<Swim>& step);
   void begin_period(Step<Swim>& step);
   void meet_deadlines(Step<Swim>& step);
   void arm_deadline(Step<Swim>& step) const;
@@ -139,8 +138,7 @@ class Swim : public WithMutants<Swim> {
   std::vector<Relay> relays_;
   std::vector<Suspicion> suspicions_;
   std::vector<Broadcast> broadcasts_;  // fewest transmissions first
-  Time last_reading_;
-  Time now_;  // the local clock without its backward jumps; all other times refer to it
+  Time now_;  // the monotonic time of this step; all other times refer to it
   Duration gossip_phase_;
   Time gossip_at_ = Time::max();
   Time push_pull_at_;

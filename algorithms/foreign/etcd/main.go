@@ -55,6 +55,7 @@ func hello(options json) string {
 	}
 	return `{"protocol":1,"name":"etcd","summary":"Registers on etcd's raft library.",` +
 		`"timers":["tick"],"operations":["read","write","cas","administer"],"patience":"400ms",` +
+		`"removes_duplicates":true,` +
 		`"options":{"voters":"The number of initial voters; 0 for all. The others are learners.",` +
 		`"snapshot_after":"The number of applied entries between snapshots; 0 for never.",` +
 		`"pre_vote":"Whether an election begins with a pre-vote."},"error":` + refusal + `}`

@@ -27,7 +27,8 @@ const PeerGroup* only_group(const Peers& peers) {
 Traits ReplicaConfig::traits() const {
   const Duration detection = detector.usual_timeout() + detector.interval * 2;
   return {.inactivity_timeout = std::max({max_lag, detection, lock_hold_limit}),
-          .quorums = quorum::Grid{1}};
+          .quorums = quorum::Grid{1},
+          .removes_duplicates = true};
 }
 
 void ReplicaConfig::vary(Stream& random, Duration round_trip) {

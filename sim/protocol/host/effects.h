@@ -38,6 +38,7 @@ struct TimerChange {
   bool cancel = false;
   Duration min;
   Duration max;
+  std::uint64_t key = 0;
 };
 
 // The effects of one step. Timers act at once, and messages that are sent ahead leave at once.

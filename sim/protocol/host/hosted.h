@@ -33,6 +33,7 @@ class Hosted final : public Process {
   void deliver(NodeId from, PayloadRef payload, StepContext& context) override {
     if constexpr (requires { &P::on_answer; }) {
       if (payload.type == Pools::answer_type) {
+        context.path = context.pools->answers().path(payload.slot);
         guarded(context, "on_answer throws no exception", [&](Step<P>& step) {
           node_->on_answer(from, context.pools->answers()[payload.slot], step);
         });
@@ -47,6 +48,7 @@ class Hosted final : public Process {
         node_->on_message(
             from, context.pools->typed<typename P::Message>(message_type_)[payload.slot], step);
       } else if (payload.type == Pools::request_type) {
+        context.path = context.pools->requests().path(payload.slot);
         node_->on_request(context.pools->requests()[payload.slot], step);
       } else {
         ensure(false, "a node is only sent messages of its own algorithm, and requests");

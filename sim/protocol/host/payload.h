@@ -64,6 +64,8 @@ std::string_view payload_name(const T&) {
 
 template <class Message>
 class Pool final : public AnyPool {
+  static constexpr bool has_path = std::same_as<Message, Request> || std::same_as<Message, Answer>;
+
  public:
   // Stores a message. Each sent copy needs one reference, from `references` or from retain(). An
   // alternative of a variant is accepted too, and is hashed like the variant.
@@ -80,9 +82,13 @@ class Pool final : public AnyPool {
       store(cell, std::in_place_index<index_in<M, Message>>, std::move(message));
     }
     account_for(cell, content, references);
+    cell.path = {};
     return slot;
   }
   const Message& operator[](std::uint32_t slot) const { return cells_[slot].message; }
+  // The header of a request or an answer. Faults do not corrupt it, and hashes leave it out.
+  ReturnPath path(std::uint32_t slot) const requires has_path { return cells_[slot].path; }
+  void set_path(std::uint32_t slot, ReturnPath path) requires has_path { cells_[slot].path = path; }
 
   [[gnu::cold]] std::unique_ptr<AnyPool> clone() const override {
     return std::unique_ptr<AnyPool>(new Pool(*this));
@@ -108,6 +114,7 @@ class Pool final : public AnyPool {
     Fingerprint content;
     fold(content, cell.message);
     account_for(cell, content, 0);
+    cell.path = cells_[slot].path;
     return copy;
   }
   std::uint64_t digest(std::uint32_t slot) const override { return cells_[slot].digest; }
@@ -122,11 +129,13 @@ class Pool final : public AnyPool {
   std::uint64_t bytes() const override { return bytes_; }
 
  private:
+  struct NoPath {};
   struct Cell {
     Message message;
     std::uint64_t digest = 0;
     std::uint64_t bytes = 0;
     std::uint32_t references = 0;
+    [[no_unique_address]] std::conditional_t<has_path, ReturnPath, NoPath> path;
   };
   // Constructs the message in place. The constructor of a user's message may throw.
   template <class... Arguments>
@@ -179,6 +188,14 @@ class Pools {
     std::size_t total = 0;
     for (const auto& pool : pools_) total += pool->in_use();
     return total;
+  }
+  // The header of a request or an answer that was sent to or by a proxy; empty for other payloads.
+  ReturnPath path_of(PayloadRef ref) const {
+    if (ref.type == request_type)
+      return static_cast<const Pool<Request>&>((*this)[ref]).path(ref.slot);
+    if (ref.type == answer_type)
+      return static_cast<const Pool<Answer>&>((*this)[ref]).path(ref.slot);
+    return {};
   }
   std::uint64_t bytes() const {
     std::uint64_t total = 0;

@@ -26,6 +26,20 @@ struct MainStep {
   const Effects& effects;
   Pools& pools;
   Time monotonic;
+
+  // The request that the step has handled, or null.
+  const Request* request() const {
+    const bool is_request = received && received->type == Pools::request_type;
+    return is_request ? &pools.requests()[received->slot] : nullptr;
+  }
+  template <class Visit>
+  void each_answer(Visit visit) const {
+    for (const auto* sends : {&effects.sends, &effects.ahead}) {
+      for (const Outgoing& each : *sends) {
+        if (each.payload.type == Pools::answer_type) visit(pools.answers()[each.payload.slot]);
+      }
+    }
+  }
 };
 
 class Process {

@@ -43,6 +43,11 @@ struct AlgorithmInfo {
   AlgorithmConfig& options(std::any& given) const {
     return const_cast<AlgorithmConfig&>(view(given));
   }
+  // Whether both algorithms have a Message, and the same one.
+  bool has_messages_of(const AlgorithmInfo& other) const {
+    return message_type != nullptr && other.message_type != nullptr &&
+           *message_type == *other.message_type;
+  }
   // Like AlgorithmConfig::support(), for any operation.
   Support support(const std::any& given, Operation operation) const;
   // A copy of the options after connect(). REQUIRES that the scenario was validated.

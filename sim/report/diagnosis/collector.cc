@@ -177,12 +177,15 @@ void Collector::stated(const Occurrence& seen) {
   hosts_[seen.node.value].campaigns += seen.fact->kind().activity == FactActivity::contest;
   if (const auto* routed = seen.fact->get_if<Routed>()) {
     if (!routed->endpoint || routed->endpoint.value >= hosts_.size()) return;
-    end_call(seen.node, routed->ticket, true);  // a retry or a hedge
+    end_call(seen.node, routed->ticket, !routed->redirected);  // a retry or a hedge
     calls_.push_back({seen.at, interval_, seen.node, routed->endpoint});
     open_calls_[key_of(seen.node, routed->ticket.value)] = calls_.size() - 1;
     LoggedRequest* request = logged(routed->request);
     if (request != nullptr && !request->endpoint) request->endpoint = routed->endpoint;
   } else if (const auto* ended = seen.fact->get_if<Ended>()) {
+    if (ended->ending == Ending::forwarded || ended->ending == Ending::cancelled) {
+      open_calls_.erase(key_of(seen.node, ended->ticket.value));  // the outcome is never seen
+    }
     end_call(seen.node, ended->ticket, ended->ending != Ending::completed);
   }
 }

@@ -38,7 +38,8 @@ std::vector<RequestId> requests_in(PayloadRef payload, const World& world) {
 std::string_view error_of(const Occurrence& answer, const World& world) {
   if (answer.payload.type != Pools::answer_type) return {};
   const auto& answers = static_cast<const Pool<Answer>&>(world.pools()[answer.payload]);
-  return answers[answer.payload.slot].response.outcome == Outcome::failed ? "failed" : "";
+  const Outcome outcome = answers[answer.payload.slot].response.outcome;
+  return outcome == Outcome::failed || outcome == Outcome::unknown ? name_of(outcome) : "";
 }
 
 }  // namespace
@@ -231,7 +232,8 @@ void Tracer::sent(const Occurrence& seen) {
   const std::size_t call = message.call = open(seen, message.name, scope, step);
   const bool is_request = seen.payload.type == Pools::request_type;
   // A node that forwards a request expects no answer: the response goes to the client.
-  const bool waits = is_request && request.client == seen.node;
+  const bool waits =
+      is_request && (request.client == seen.node || world_->pools().path_of(seen.payload).proxy);
   run_.spans[call].kind = waits ? SpanKind::client : SpanKind::producer;
   run_.spans[call].peer = seen.peer;
   contexts_[call].request = request;

@@ -17,7 +17,8 @@
 #define JSON(...) #__VA_ARGS__
 
 static const char hello[] = JSON({"protocol":1, "name":"mynode", "timers":["election","heartbeat"],
-                                  "operations":["read","write"], "patience":"300ms"});
+                                  "operations":["read","write"], "patience":"300ms",
+                                  "removes_duplicates":true});
 enum { BATCH = 32 };  // entries per message
 
 struct entry {

@@ -25,6 +25,8 @@ var hello = object{
 	"timers":     []string{"election", "heartbeat"},
 	"operations": []string{"read", "write"},
 	"patience":   "300ms",
+
+	"removes_duplicates": true,
 }
 
 const batch = 32 // entries per message

@@ -11,6 +11,7 @@ const HELLO = {
   timers: ["election", "heartbeat"],
   operations: ["read", "write"],
   patience: "300ms",
+  removes_duplicates: true,
 };
 const BATCH = 32; // entries per message
 

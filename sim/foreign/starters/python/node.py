@@ -8,7 +8,7 @@ import json
 import sys
 
 HELLO = {"protocol": 1, "name": "mynode", "timers": ["election", "heartbeat"],
-         "operations": ["read", "write"], "patience": "300ms"}
+         "operations": ["read", "write"], "patience": "300ms", "removes_duplicates": True}
 BATCH = 32  # entries per message
 
 

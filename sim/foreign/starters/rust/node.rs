@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 const HELLO: &str = concat!(
     r#"{"protocol":1,"name":"mynode","timers":["election","heartbeat"],"#,
-    r#""operations":["read","write"],"patience":"300ms"}"#
+    r#""operations":["read","write"],"patience":"300ms","removes_duplicates":true}"#
 );
 const BATCH: usize = 32; // entries per message
 

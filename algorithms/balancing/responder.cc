@@ -1,0 +1,72 @@
+// A sidecar on each member that does not know a balancer's messages, such as a Raft server. Like
+// the kernel of a real server, it passes health checks for as long as the node runs.
+#include <map>
+
+#include "algorithms/balancing/balancer.h"
+#include "algorithms/balancing/load_meter.h"
+#include "sim/protocol/register.h"
+
+namespace ballast::balancing {
+namespace {
+
+class Responder : public Algorithm {
+ public:
+  static constexpr std::string_view name = "responder";
+  using Message = balancing::Message;
+  struct Config : AlgorithmConfig {
+    Duration timeout;  // a request without a reply counts as in flight for this long
+    BALLAST_DESCRIBE(Config, timeout);
+  };
+
+  explicit Responder(const Config& config) : timeout_(config.timeout) {}
+
+  // The main process cannot cancel a request, so a Cancel is dropped.
+  void on_message(NodeId from, const Message& message, Step<Responder>& step) {
+    if (const auto* probe = std::get_if<Probe>(&message)) {
+      step.send(from, ProbeReply{probe->round});
+      std::erase_if(open_, [&](const auto& open) {
+        return step.monotonic() - open.second.arrived >= timeout_;
+      });
+    } else if (std::holds_alternative<AskLoad>(message)) {
+      is_asked_ = true;
+      step.send(from, meter_.report(open_.size(), step.monotonic()));
+    }
+  }
+
+  void on_main_step(const MainStep& main) {
+    if (!is_asked_) return;
+    if (const Request* request = main.request()) {
+      const auto in_flight = static_cast<std::uint32_t>(open_.size() + 1);
+      open_.try_emplace(request->id, Open{main.monotonic, in_flight});
+    }
+    main.each_answer([&](const Answer& answer) {
+      const auto open = open_.find(answer.request);
+      if (open == open_.end()) return;
+      meter_.ended(answer.response.outcome == Outcome::ok, main.monotonic - open->second.arrived,
+                   open->second.in_flight, main.monotonic);
+      open_.erase(open);
+    });
+  }
+
+ private:
+  struct Open {
+    Time arrived;
+    std::uint32_t in_flight = 0;  // at its arrival, with itself
+  };
+
+  Duration timeout_;
+  bool is_asked_ = false;  // for its load; most policies never ask
+  std::map<RequestId, Open> open_;
+  LoadMeter meter_;
+};
+
+}  // namespace
+
+std::unique_ptr<Process> BalancerConfig::sidecar(NodeId server) const {
+  if (!is_other_member(server)) return nullptr;
+  Responder::Config config;
+  config.timeout = timeout;
+  return make_process<Responder>(config);
+}
+
+}  // namespace ballast::balancing

@@ -1,0 +1,64 @@
+// Lets any algorithm stand behind a proxy. A proxy keeps a request's id, so that servers recognise
+// retries, and a server replies to that id. This table holds the calls on which proxies wait, and
+// turns such a reply into answers to them. See sim/decisions/0014-one-request-path.md.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "sim/base/hash_index.h"
+#include "sim/base/slab.h"
+#include "sim/protocol/request.h"
+
+namespace ballast {
+
+// Identifies an open call of Step::proxy().
+using CallId = Id<struct CallTag, std::uint32_t>;
+
+// Invariant: a call is open from open() until its proxy closes it or crashes, and no longer.
+class ProxyCalls {
+ public:
+  // Nodes that were never added are in group 0.
+  void add_node(NodeId node, std::uint32_t group);
+
+  CallId open(const RequestId& request, ReturnPath path, NodeId server);
+  // REQUIRES that the call is open.
+  void close(CallId call);
+  void close_all(NodeId proxy);
+  // `from` has passed the request on with Step::forward(), so `to` now owes the answer.
+  void forward(const RequestId& request, NodeId from, NodeId to);
+
+  // False until the first call, so that other worlds pay for one test only.
+  bool is_used() const { return !last_proxy_.empty(); }
+
+  // The receivers of a reply, each once; none if the client is the receiver. Valid until the next
+  // use of the table.
+  //
+  // A server may answer for another of its group, and once for all copies of a request, so a
+  // success goes to all calls to the group. Other outcomes go only to the calls to this server, if
+  // it has any. A late reply goes to the client's last proxy, without a ticket.
+  const std::vector<ReturnPath>& receivers(const RequestId& request, NodeId server,
+                                           Outcome outcome);
+
+ private:
+  struct Call {
+    RequestId request;
+    ReturnPath path;
+    NodeId server;
+  };
+
+  std::uint32_t group_of(NodeId node) const {
+    return node.value < groups_.size() ? groups_[node.value] : 0;
+  }
+  void note_proxy(const Call& call);
+  template <class Visit>
+  void each_call(const RequestId& request, Visit visit);
+
+  Slab<Call> calls_;
+  HashIndex by_request_;
+  std::vector<std::uint32_t> groups_;            // by node
+  std::vector<std::vector<NodeId>> last_proxy_;  // by group and client
+  std::vector<ReturnPath> receivers_;
+};
+
+}  // namespace ballast
