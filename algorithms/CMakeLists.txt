@@ -15,7 +15,8 @@ ballast_take(hot cold "/(mutants|config|notes)[.]cc$")
 
 # A shipped folder is one translation unit. In any other folder each file is compiled alone, so that
 # its names clash with none.
-set(shipped "^(consensus|balancing|detection|replication|placement|locks|monitoring|recovery)/")
+set(shipped
+  "^(common|consensus|balancing|detection|replication|placement|locks|monitoring|recovery)/")
 add_library(ballast_algorithms OBJECT ${hot})
 ballast_compile(ballast_algorithms ballast_hot ${shipped})
 add_library(ballast_algorithms_cold OBJECT ${cold} ${CMAKE_CURRENT_BINARY_DIR}/bugs.cc)

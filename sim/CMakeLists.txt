@@ -26,7 +26,7 @@ ballast_compile(ballast_sim ballast_hot)
 target_link_libraries(ballast_sim PRIVATE Boost::headers nlohmann_json::nlohmann_json)
 target_compile_definitions(ballast_sim PRIVATE BALLAST_VERSION="${PROJECT_VERSION}")
 
-include(foreign/maelstrom/preload.cmake)
+include(maelstrom/preload.cmake)
 add_library(ballast_sim_cold OBJECT ${cold} ${CMAKE_CURRENT_BINARY_DIR}/embedded.cc
   ${CMAKE_CURRENT_BINARY_DIR}/preload_image.cc)
 ballast_compile(ballast_sim_cold ballast_cold)

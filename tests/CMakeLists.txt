@@ -200,7 +200,7 @@ ballast_script_test(documents ${Python3_EXECUTABLE} tests/docs/run_blocks.py
   $<TARGET_FILE:ballast> README.md sim/cli/README.md scenarios/README.md results/README.md
   sim/report/tracing/README.md sim/report/diagnosis/README.md sim/report/exports/README.md
   scenarios/curves/README.md algorithms/README.md algorithms/balancing/README.md
-  sim/foreign/maelstrom/README.md)
+  sim/maelstrom/README.md)
 
 # The nodes of `ballast new node`, and their tutorial.
 set(starter_test ${Python3_EXECUTABLE} tests/foreign/starter_test.py $<TARGET_FILE:ballast>)

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <span>
 
-#include "algorithms/consensus/machine.h"
+#include "algorithms/common/machine.h"
 #include "sim/base/assert.h"
 #include "sim/base/random.h"
 #include "sim/base/time.h"

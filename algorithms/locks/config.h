@@ -155,7 +155,7 @@ struct ClientConfig : AlgorithmConfig {
   std::vector<NodeId> cell_nodes;
   ServiceConfig service;
 
-  Traits traits() const override { return {.removes_duplicates = true}; }
+  Traits traits() const override { return {.removes_duplicates = true, .hold_limit = hold_limit}; }
   // A cache relies on clocks, ephemeral files vanish, and locks expire with their session.
   Support support(Operation operation) const override {
     const bool on_file = operation == Operation::read || operation == Operation::write;

@@ -142,9 +142,6 @@ std::string MonitorConfig::problem() const {
         return "two rules are named " + in_quotes(a.alert + a.record) +
                "; give them different labels";
       }
-      if (a.alert != b.alert && AlertName::of(a.alert).letters == AlertName::of(b.alert).letters) {
-        return a.alert + " and " + b.alert + " have the same abbreviation; rename one of them";
-      }
     }
   }
   return check_metrics(rules);

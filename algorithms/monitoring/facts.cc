@@ -7,23 +7,8 @@
 
 namespace ballast::monitoring {
 
-AlertName AlertName::of(std::string_view name) {
-  AlertName result;
-  name.copy(result.letters.data(), result.letters.size());
-  if (name.size() > result.letters.size()) {
-    const std::string mark = "~" + to_hex(digest(name)).substr(0, 4);
-    mark.copy(&result.letters[result.letters.size() - mark.size()], mark.size());
-  }
-  return result;
-}
-
-std::string_view AlertName::text() const {
-  const std::string_view padded(letters.data(), letters.size());
-  return padded.substr(0, padded.find('\0'));
-}
-
 AlertId AlertId::of(const Labels& labels) {
-  AlertId id{AlertName::of(labels["alertname"]), {}, static_cast<std::uint32_t>(digest(labels))};
+  AlertId id{Blob(labels["alertname"]), {}, static_cast<std::uint32_t>(digest(labels))};
   if (const std::string_view node = labels["instance"]; node.starts_with('n')) {
     std::from_chars(node.data() + 1, node.data() + node.size(), id.instance.value);
   }
@@ -79,14 +64,18 @@ const RegisterFact<PageLogged> page_logged(
 const RegisterFact<Paged> paged_fact(
     {.summary = "The pager has told the operator about an alert.",
      .words = [](const Paged& f) { return Sentence("paged {} as {}", f.alert, f.news); },
-     .topics = its_alert});
+     .topics = its_alert,
+     .alert = [](const Paged& f) -> std::optional<RaisedAlert> {
+       if (f.news != News::firing) return std::nullopt;
+       return RaisedAlert{f.alert.alertname, f.alert.instance};
+     }});
 const RegisterFact<AlertExpected> alert_expected(
     {.summary = "The scenario expects a page after a fault.", .in_stories = InStories::never});
 
 }  // namespace
 
 Sentence in_words(const AlertId& alert) {
-  Sentence words(std::string(alert.alertname.text()));
+  Sentence words(to_text(alert.alertname));
   if (alert.instance) words += Sentence(" of {}", alert.instance);
   return words.about(subject_of(alert));
 }

@@ -1,27 +1,17 @@
 // The facts of monitors and pagers.
 #pragma once
 
-#include <array>
 #include <string_view>
 
 #include "algorithms/monitoring/series.h"
+#include "sim/base/blob.h"
 #include "sim/protocol/checking/sentence.h"
 
 namespace ballast::monitoring {
 
-// An alert's name within a fact, which holds no strings. A longer name is abbreviated to its start
-// and a digest.
-struct AlertName {
-  std::array<char, 24> letters = {};
-  static AlertName of(std::string_view name);
-  std::string_view text() const;
-  friend void fold(Fingerprint& f, const AlertName& n) { ballast::fold(f, n.text()); }
-  friend void write_json(JsonWriter& w, const AlertName& n) { w.value(n.text()); }
-};
-
 // Identifies an alert.
 struct AlertId {
-  AlertName alertname;
+  Blob alertname;
   NodeId instance;         // none if the alert has no such label
   std::uint32_t hash = 0;  // of all labels
   static AlertId of(const Labels& labels);

@@ -31,8 +31,7 @@ class Pager : public Algorithm {
   void on_recover(const Record& record) { seen_.insert(std::get<PageAck>(record).id); }
   void on_start(Step<Pager>& step) {
     for (const Expectation& e : config_.expect) {
-      step.observe_ahead(
-          AlertExpected{{AlertName::of(e.alert), e.node}, e.fault, e.once, e.within});
+      step.observe_ahead(AlertExpected{{Blob(e.alert), e.node}, e.fault, e.once, e.within});
     }
     if (!config_.watchdog.empty()) step.set_timer(Timer::watchdog, config_.watchdog_timeout);
   }
@@ -72,7 +71,7 @@ class Pager : public Algorithm {
   void set_switch(bool silent, Step<Pager>& step) {
     if (std::exchange(state_.monitors_silent, silent) == silent) return;
     step.observe_ahead(
-        Paged{{AlertName::of(dead_mans_switch), {}}, silent ? News::firing : News::resolved, true});
+        Paged{{Blob(dead_mans_switch), {}}, silent ? News::firing : News::resolved, true});
   }
 
   Config config_;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "algorithms/locks/config.h"
 #include "algorithms/placement/goals.h"
 
 namespace ballast::placement {
@@ -64,8 +63,7 @@ std::string DirectoryConfig::connect(const Peers& peers) {
   }
   if (lock.empty() && nodes.size() == 1) return {};
   const PeerGroup* agents = peers.find(lock);
-  const auto* options = agents != nullptr ? agents->options<locks::ClientConfig>() : nullptr;
-  if (options == nullptr || !options->hold_limit) {
+  if (agents == nullptr || !agents->traits().hold_limit) {
     return "lock must name a group that runs lock_client with a hold_limit, which picks the active "
            "node; see scenarios/placement/directory_failover.json";
   }

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "algorithms/detection/detector.h"
+#include "algorithms/common/detector.h"
 #include "algorithms/placement/shard_map.h"
 #include "sim/base/random.h"
 #include "sim/base/rate.h"

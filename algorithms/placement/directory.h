@@ -20,7 +20,7 @@
 #include <variant>
 #include <vector>
 
-#include "algorithms/detection/health.h"
+#include "algorithms/common/health.h"
 #include "algorithms/placement/goals.h"
 #include "algorithms/placement/journal.h"
 #include "algorithms/placement/messages.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "algorithms/balancing/hashing.h"
+#include "algorithms/common/hashing.h"
 
 namespace ballast::placement {
 namespace {

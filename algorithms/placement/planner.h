@@ -9,7 +9,7 @@
 #include <span>
 #include <vector>
 
-#include "algorithms/balancing/policies/hash_ring.h"
+#include "algorithms/common/hash_ring.h"
 #include "algorithms/placement/config.h"
 #include "algorithms/placement/shard_map.h"
 

@@ -5,7 +5,7 @@
 #include <iterator>
 #include <utility>
 
-#include "algorithms/balancing/hashing.h"
+#include "algorithms/common/hashing.h"
 #include "algorithms/placement/facts.h"
 
 namespace ballast::placement {

@@ -30,9 +30,9 @@ ALLOWED = {
     ("mutable static", "sim/foreign/consent.cc"): "the consent of a test, as above",
     ("environment", "sim/cli/consent.cc"): "BALLAST_ALLOW_PROGRAMS, and the user's configuration",
     ("thread", "sim/cli/consent.h"): "the runs of a sweep start programs in parallel",
-    ("file", "sim/foreign/maelstrom/stepper.cc"): "looks whether a program has loaded the library",
-    ("thread", "sim/foreign/item.cc"): "the names of messages, which all runs share",
-    ("mutable static", "sim/foreign/item.cc"): "the names of messages, as above",
+    ("file", "sim/maelstrom/stepper.cc"): "looks whether a program has loaded the library",
+    ("thread", "sim/base/blob.cc"): "the names of messages, which all runs share",
+    ("mutable static", "sim/base/blob.cc"): "the names of messages, as above",
     ("thread", "sim/foreign/program.cc"): "the idle processes, which all runs share",
     ("mutable static", "sim/foreign/program.cc"): "the idle processes, as above",
     ("file", "sim/foreign/program.cc"): "hashes the files of a program",
@@ -57,12 +57,14 @@ ALLOWED = {
     ("mutable static", "sim/protocol/any_fact.cc"): "the register of facts, likewise",
     ("mutable static", "sim/protocol/checking/checker.cc"): "the register of checks, likewise",
     ("mutable static", "sim/protocol/checking/meter.cc"): "the register of meters, likewise",
+    ("mutable static", "sim/run/run_check.cc"): "the register of run checks, likewise",
+    ("mutable static", "sim/foreign/dialect.cc"): "the register of dialects, likewise",
     ("mutable static", "sim/protocol/mutant.h"): "the registers of mutants, likewise",
     ("mutable static", "sim/protocol/checking/sentence.h"):
         "only the address is used, to identify a type",
     ("unstable order", "sim/kernel/event_queue.cc"):
         "partitions pending events, whose order is total: no two of them are equal",
-    ("clock", "sim/report/manifest.cc"):
+    ("clock", "sim/report/files/manifest.cc"):
         "writes manifest.json, the one file of a result that may hold the time",
     ("environment", "sim/cli/terminal.cc"): "NO_COLOR and its kin: colours of the output only",
     ("global", "sim/cli/interrupt.cc"): "a signal handler can reach nothing else",

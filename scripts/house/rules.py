@@ -35,11 +35,12 @@ BELOW = {
 }
 BELOW["sim/scenario"] = [each for each in BELOW if each != "algorithms"]
 BELOW["sim/run"] = [*BELOW["sim/scenario"], "sim/scenario"]
+BELOW["sim/maelstrom"] = [*BELOW["sim/run"], "sim/run"]  # registers itself
 BELOW["sim/explore"] = [*BELOW["sim/run"], "sim/run"]
 BELOW["sim/report"] = [*BELOW["sim/explore"], "sim/explore"]
 BELOW["sim/cli"] = [*BELOW["sim/report"], "sim/report"]
 BELOW["sim/playground"] = []
-BELOW["tests"] = [*BELOW["sim/cli"], "sim/cli", "algorithms"]
+BELOW["tests"] = [*BELOW["sim/cli"], "sim/cli", "sim/maelstrom", "algorithms"]
 
 # External headers: (header pattern, paths that may include it, message).
 FOREIGN = [
@@ -49,8 +50,8 @@ FOREIGN = [
     (r"boost/", r"sim/kernel/topology\.cc$", "Boost.Graph stays in sim/kernel/topology.cc"),
     (r"doctest/", r"tests/", "doctest stays in tests"),
     (r"(sys/.*|unistd\.h|fcntl\.h|poll\.h|signal\.h|spawn\.h|csignal)$",
-     r"(sim/cli|tests)/|sim/scenario/read_file\.cc$|sim/report/output\.cc$"
-     r"|sim/foreign/(child|maelstrom/stepper)\.cc$",
+     r"(sim/cli|tests)/|sim/scenario/read_file\.cc$|sim/report/files/output\.cc$"
+     r"|sim/(foreign/child|maelstrom/stepper)\.cc$",
      "only sim/cli, and the code for files and child processes, talks to the operating system"),
 ]
 
@@ -118,6 +119,17 @@ def layers(tree):
             include = re.match(r'\s*#\s*include\s*"([^"]+)"', line)
             if include and part(include[1]) not in [part(path), *BELOW[part(path)]]:
                 yield path, number, f"{part(path)} must not include {include[1]}"
+
+
+@rule("areas", {"algorithms/locks/a.cc": '#include "algorithms/balancing/policy.h"\n'},
+      {"algorithms/common/a.cc": '#include "algorithms/locks/config.h"\n'})
+def areas(tree):
+    """Deleting the folder of an area breaks no other one."""
+    for path in tree.code:
+        for number, line in tree.lines(path) if part(path) == "algorithms" else ():
+            include = re.match(r'\s*#\s*include\s*"algorithms/(\w+)/', line)
+            if include and include[1] not in (path.split("/")[1], "common"):
+                yield path, number, f"move what {include[1]} shares to algorithms/common"
 
 
 # The other folders of sim/history that each of its folders may include. "" is the shared

@@ -11,8 +11,8 @@ ALLOWED = {
     "explore": r"exp|lgamma|log|log10|log1p|pow|std::(chrono|thread)::.*",  # intervals, and jobs
     "explore_sweep": r"std::(chrono|thread)::.*",  # jobs and their time limit
     "foreign": r"getenv|std::(chrono|locale)::.*",  # the start and the timeout of a program
-    "foreign_maelstrom": r"std::locale::.*",
-    "report": r"gmtime_r|std::(chrono|locale)::.*",  # the manifest
+    "maelstrom": r"std::locale::.*",
+    "report_files": r"gmtime_r|std::(chrono|locale)::.*",  # the manifest
     "run": r"std::thread::.*",  # the watchdog
 }
 

@@ -198,12 +198,6 @@ def collector(night, job):
     job.run("tests/cli/formats_test.py", night.ballast, "Collector")
 
 
-@step(20)
-def shiviz(night, job):
-    """ShiViz must read an exported log, if $SHIVIZ names a checkout"""
-    job.run("tests/cli/formats_test.py", night.ballast, "ShiViz")
-
-
 @step(2 * MINUTE)
 def page(night, job):
     """the page of a million records must open and move fast"""

@@ -23,7 +23,12 @@ class Checks::Wiring final : public Subscriptions {
   Wiring(Checks& checks, const Checks* original, Range scope, Checker* checker, FactSet& facts)
       : checks_(checks), original_(original), scope_(scope), checker_(checker), facts_(facts) {}
 
-  void watch(WorldWatcher* watcher) override { checks_.watchers_.push_back(watcher); }
+  const FaultTimeline* faults(FactListener* listener) override {
+    checks_.follow_faults();
+    checks_.fault_watchers_.push_back(listener);
+    return checks_.faults_.get();
+  }
+  void messages(FactListener* listener) override { checks_.message_watchers_.push_back(listener); }
 
   FactSet own_facts;
 
@@ -91,7 +96,9 @@ Checks::Checks(const Checks& other)
       server_groups_(other.server_groups_),
       kinds_(other.kinds_),
       active_(other.active_),
-      violations_(std::make_unique<Violations>(*other.violations_)) {
+      violations_(std::make_unique<Violations>(*other.violations_)),
+      faults_(std::make_unique<FaultTimeline>(*other.faults_)),
+      follows_faults_(other.follows_faults_) {
   add_checks(&other);
   for (const Member& meter : other.meters_) add_meter(*meter.factory, &other);
   lay_out_routes();
@@ -195,10 +202,8 @@ void Checks::clock_changed(std::size_t group, NodeId node, const ClockChange& ch
   }
 }
 
-void Checks::impaired(std::size_t group, NodeId node, bool begins, Time at) {
-  for (const Member& each : checkers_) {
-    if (each.scope.contains(group)) each.checker().impaired(node, begins, at);
-  }
+void Checks::fault_changed(const FaultPeriod& period, Time at) {
+  for (FactListener* watcher : fault_watchers_) watcher->on_fault(period, at);
 }
 
 // REQUIRES an exception that is being handled.
@@ -262,7 +267,8 @@ void Checks::cut_short(Time at, EventId last) {
 void Checks::release() {
   for (Route& route : routes_) route = {route.stated};
   accounts_.assign(groups_.size(), nullptr);
-  watchers_.clear();
+  fault_watchers_.clear();
+  message_watchers_.clear();
   meters_.clear();
   checkers_.clear();
   trackers_.clear();

@@ -48,7 +48,12 @@ class Checks {
   }
   void crashed(std::size_t group, NodeId node, Time at);
   void clock_changed(std::size_t group, NodeId node, const ClockChange& change);
-  void impaired(std::size_t group, NodeId node, bool begins, Time at);
+
+  // The caller keeps the timeline up to date if follows_faults(), and reports each change.
+  bool follows_faults() const { return follows_faults_; }
+  void follow_faults() { follows_faults_ = true; }
+  FaultTimeline& faults() const { return *faults_; }
+  void fault_changed(const FaultPeriod& period, Time at);
 
   // Runs `call`, which enters a user's code. An exception becomes a violation at `place`, as in the
   // handlers of an algorithm. hear(), measure() and finish() do this themselves.
@@ -67,7 +72,7 @@ class Checks {
   // For a group whose algorithm has no account().
   void stop_comparing(std::size_t group) { accounts_[group] = nullptr; }
 
-  const std::vector<WorldWatcher*>& watchers() const { return watchers_; }
+  const std::vector<FactListener*>& message_watchers() const { return message_watchers_; }
   // Collects the reports of the meters. Call this once, before release().
   Figures measure(Time ended, EventId last);
 
@@ -143,7 +148,11 @@ class Checks {
   std::vector<Member> trackers_;
   std::vector<Member> checkers_;
   std::vector<Member> meters_;
-  std::vector<WorldWatcher*> watchers_;
+  std::unique_ptr<FaultTimeline> faults_ =
+      std::make_unique<FaultTimeline>();  // listeners point to it
+  bool follows_faults_ = false;
+  std::vector<FactListener*> fault_watchers_;
+  std::vector<FactListener*> message_watchers_;
   std::vector<Route> routes_;                 // by group, then by kind
   std::vector<Handler> handlers_;             // one block, so that a fact touches little memory
   std::vector<Subscribed> subscribed_;        // until lay_out_routes()

@@ -7,7 +7,7 @@
 #include "sim/cli/load.h"
 #include "sim/explore/bug_hunt.h"
 #include "sim/explore/invocation.h"
-#include "sim/report/version.h"
+#include "sim/report/files/version.h"
 #include "sim/scenario/minimal.h"
 
 namespace ballast {

@@ -8,8 +8,8 @@
 #include "sim/cli/terminal.h"
 #include "sim/explore/workers.h"
 #include "sim/history/history.h"
-#include "sim/report/bands.h"
-#include "sim/report/output.h"
+#include "sim/report/files/bands.h"
+#include "sim/report/files/output.h"
 #include "sim/scenario/read_file.h"
 
 namespace ballast {

@@ -15,8 +15,8 @@
 #include "sim/cli/interrupt.h"
 #include "sim/explore/invocation.h"
 #include "sim/foreign/child.h"
-#include "sim/report/output.h"
-#include "sim/report/version.h"
+#include "sim/report/files/output.h"
+#include "sim/report/files/version.h"
 #include "sim/run/watchdog.h"
 
 namespace ballast {

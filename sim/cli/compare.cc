@@ -13,9 +13,9 @@
 #include "sim/explore/measures.h"
 #include "sim/explore/sweep/grid.h"
 #include "sim/measure/latency.h"
-#include "sim/report/manifest.h"
-#include "sim/report/results.h"
-#include "sim/report/statistics.h"
+#include "sim/report/files/manifest.h"
+#include "sim/report/files/results.h"
+#include "sim/report/files/statistics.h"
 #include "sim/run/figures.h"
 #include "sim/scenario/notes.h"
 

@@ -6,8 +6,8 @@
 #include "sim/cli/commands.h"
 #include "sim/cli/rerun.h"
 #include "sim/explore/invocation.h"
-#include "sim/report/names.h"
-#include "sim/report/quantities.h"
+#include "sim/report/text/names.h"
+#include "sim/report/text/quantities.h"
 
 namespace ballast {
 namespace {

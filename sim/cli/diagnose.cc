@@ -10,7 +10,7 @@
 #include "sim/explore/invocation.h"
 #include "sim/report/diagnosis/collector.h"
 #include "sim/report/diagnosis/reruns.h"
-#include "sim/report/quantities.h"
+#include "sim/report/text/quantities.h"
 
 namespace ballast::diagnosis {
 namespace {
@@ -170,30 +170,10 @@ struct Report {
     return out;
   }
 
-  // Scores the ranking against the confirmed places, with Avg@5 as results/diagnosis.md defines it.
-  std::string score_text() const {
-    const std::vector<Place> causes = has_tests() ? named() : std::vector<Place>{};
-    const std::size_t count = std::max<std::size_t>(causes.size(), 1);
-    std::size_t hits = 0;
-    std::size_t own = 0;  // in sixtieths, which 1 to 5 divide
-    std::size_t chance = 0;
-    for (std::size_t k = 1; k <= 5; ++k) {
-      hits += k <= ranking.suspects.size() &&
-              std::count(causes.begin(), causes.end(), ranking.suspects[k - 1].place) > 0;
-      own += 60 * hits / std::min(k, count);
-      chance += 60 * std::min(k, candidates()) * count / std::min(k, count);
-    }
-    const std::string guess = hundredths(chance, 300 * candidates()) + " for chance among " +
-                              counted(candidates(), "place");
-    return row("Avg@5",
-               causes.empty() ? guess : hundredths(own, 300) + " for this ranking, " + guess);
-  }
-
   std::string text() const {
     std::string word = verdict();
     for (char& c : word) c = c == ' ' ? c : static_cast<char>(c - 'a' + 'A');
-    return incident_text() + suspects_text() + reruns_text() + wrap(word + "  ", sentence(), 2) +
-           (incident == nullptr ? "" : score_text());
+    return incident_text() + suspects_text() + reruns_text() + wrap(word + "  ", sentence(), 2);
   }
 
   void write_places(JsonWriter& w, std::string_view key, const std::vector<Place>& places) const {

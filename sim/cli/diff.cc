@@ -3,38 +3,40 @@
 #include "sim/cli/load.h"
 #include "sim/cli/sources.h"
 #include "sim/explore/invocation.h"
-#include "sim/report/divergence.h"
-#include "sim/report/output.h"
+#include "sim/report/files/output.h"
+#include "sim/report/record/divergence.h"
 
 namespace ballast {
 namespace {
 
-std::string lines(const std::string& heading, const std::vector<Happening>& happenings) {
+std::string lines(const std::string& heading, const std::vector<TraceRecord>& records,
+                  const Names& names) {
   std::string text = heading + "\n";
-  if (happenings.empty()) text += "  nothing more: the run is over\n";
-  for (const Happening& each : happenings) text += wrap("  ", in_words(each), 6);
+  if (records.empty()) text += "  nothing more: the run is over\n";
+  for (const TraceRecord& each : records) text += wrap("  ", line_of(each, names), 6);
   return text;
 }
 
-void write(JsonWriter& w, std::string_view key, const std::vector<Happening>& happenings) {
+void write(JsonWriter& w, std::string_view key, const std::vector<TraceRecord>& records,
+           const Names& names) {
   w.key(key).begin_array();
-  for (const Happening& each : happenings) {
+  for (const TraceRecord& each : records) {
     w.begin_object().member("event", each.event.value).member("time", each.at.ns);
-    w.member("node", std::string_view(each.node)).member("what", std::string_view(each.what));
+    w.member("node", names.of(each.node)).member("what", std::string_view(each.text));
     w.end_object();
   }
   w.end_array();
 }
 
-std::string as_json(const Divergence& divergence) {
+std::string as_json(const Divergence& divergence, const Names& of_a, const Names& of_b) {
   std::string text;
   JsonWriter w(text, JsonWriter::Style::indented);
   w.begin_object().member("same", divergence.same);
   if (!divergence.same) {
     w.member("event", divergence.event);
-    write(w, "before", divergence.before);
-    write(w, "a", divergence.a);
-    write(w, "b", divergence.b);
+    write(w, "before", divergence.before, of_a);
+    write(w, "a", divergence.a, of_a);
+    write(w, "b", divergence.b, of_b);
   }
   w.end_object();
   return text + "\n";
@@ -72,16 +74,18 @@ ExitCode execute_diff(const Arguments& arguments) {
     page.text = diff_page(arguments, a, b, parted);
     write_files({page}, inputs);
   }
+  const Names of_a(*a.scenario);
+  const Names of_b(*b.scenario);
   std::string text;
   if (format == Format::json) {
-    text = as_json(parted);
+    text = as_json(parted, of_a, of_b);
   } else if (parted.same) {
     text = "the same run, bit for bit\n";
   } else {
     text = "the runs diverge at event " + with_commas(parted.event) + "\n";
-    if (!parted.before.empty()) text += lines("both", parted.before);
-    text += lines("A  " + visible(arguments.text("A")), parted.a) +
-            lines("B  " + visible(arguments.text("B")), parted.b);
+    if (!parted.before.empty()) text += lines("both", parted.before, of_a);
+    text += lines("A  " + visible(arguments.text("A")), parted.a, of_a) +
+            lines("B  " + visible(arguments.text("B")), parted.b, of_b);
   }
   if (!print(text)) return ExitCode::io_error;
   return parted.same ? ExitCode::held : ExitCode::violated;

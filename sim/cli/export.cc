@@ -6,10 +6,10 @@
 #include "sim/cli/commands.h"
 #include "sim/cli/rerun.h"
 #include "sim/report/exports/formats.h"
-#include "sim/report/openmetrics.h"
-#include "sim/report/output.h"
-#include "sim/report/quantities.h"
-#include "sim/report/recording.h"
+#include "sim/report/exports/openmetrics.h"
+#include "sim/report/files/output.h"
+#include "sim/report/record/recording.h"
+#include "sim/report/text/quantities.h"
 #include "sim/report/tracing/formats.h"
 
 namespace ballast {
@@ -85,8 +85,6 @@ constexpr std::array exporters{
              "promtool tsdb create-blocks-from openmetrics ", export_metrics},
     Exporter{"perfetto", "trace.pftrace", perfetto_prefix, "record", "",
              export_records<to_perfetto, 200'000>, "https://ui.perfetto.dev"},
-    Exporter{"shiviz", "shiviz.log", shiviz_prefix, "record", "", export_records<to_shiviz, 4'000>,
-             "https://bestchai.bitbucket.io/shiviz/"},
     Exporter{"csv", "trace.csv", trace_csv_prefix, "record", "", export_records<to_csv, 200'000>,
              "in SQLite, DuckDB, pandas or a spreadsheet"},
     Exporter{"edn", "history.edn", edn_prefix, "line", "", export_history,
@@ -106,7 +104,7 @@ ExitCode execute_export(const Arguments& arguments) {
       throw UsageError{option + " needs spans: --to zipkin or --to otlp"};
   }
   if (to.unit != "record" && arguments.has("--limit"))
-    throw UsageError{"--limit needs records: --to perfetto, --to shiviz or --to csv"};
+    throw UsageError{"--limit needs records: --to perfetto or --to csv"};
   Rerun rerun(arguments);
   const std::string path = arguments.has("--out") ? arguments.text("--out")
                                                   : in_results("export/" + std::string(to.file));
@@ -144,32 +142,30 @@ ExitCode execute_export(const Arguments& arguments) {
 }  // namespace
 
 CommandSpec export_spec() {
-  return {
-      "export",
-      "Write a run for Perfetto, ShiViz, Zipkin, Jaeger, Prometheus or Jepsen, or as CSV",
-      "Examples:\n"
-      "  ballast export --to perfetto results/latest\n"
-      "  ballast export --to shiviz results/latest --from 3s --limit 500\n"
-      "  ballast export --to otlp results/latest --slower-than 100ms --correct-clocks\n"
-      "  ballast export --to zipkin scenario.json@7 --request 42\n"
-      "  ballast export --to openmetrics results/latest --out run.om\n\n"
-      "Zipkin's page uploads one trace at a time (--request), and corrects clocks by itself.\n"
-      "Exit code 2 if there is nothing to write.",
-      {rerun_option,
-       {"--to", "", "The format of the file", Occurs::once, exporter_names},
-       {"--out", "FILE", "The file to write; default a file in results/export/"},
-       window_from_option,
-       window_until_option,
-       {"--limit", "N",
-        "Keep N records: the first with --from, else the last; default 200000, for shiviz 4000"},
-       {"--request", "N", "Keep only the trace of this request, counted from 0"},
-       {"--slower-than", "TIME", "Keep only the traces of slower requests, as in 100ms"},
-       {"--correct-clocks", "", "Adjust the spans for clock skew, as Jaeger does"},
-       recordings_option,
-       program_option,
-       allow_programs_option,
-       format_option},
-      execute_export};
+  return {"export",
+          "Write a run for Perfetto, Zipkin, Jaeger, Prometheus or Jepsen, or as CSV",
+          "Examples:\n"
+          "  ballast export --to perfetto results/latest\n"
+          "  ballast export --to csv results/latest --from 3s --limit 500\n"
+          "  ballast export --to otlp results/latest --slower-than 100ms --correct-clocks\n"
+          "  ballast export --to zipkin scenario.json@7 --request 42\n"
+          "  ballast export --to openmetrics results/latest --out run.om\n\n"
+          "Zipkin's page uploads one trace at a time (--request), and corrects clocks by itself.\n"
+          "Exit code 2 if there is nothing to write.",
+          {rerun_option,
+           {"--to", "", "The format of the file", Occurs::once, exporter_names},
+           {"--out", "FILE", "The file to write; default a file in results/export/"},
+           window_from_option,
+           window_until_option,
+           {"--limit", "N", "Keep N records: the first with --from, else the last; default 200000"},
+           {"--request", "N", "Keep only the trace of this request, counted from 0"},
+           {"--slower-than", "TIME", "Keep only the traces of slower requests, as in 100ms"},
+           {"--correct-clocks", "", "Adjust the spans for clock skew, as Jaeger does"},
+           recordings_option,
+           program_option,
+           allow_programs_option,
+           format_option},
+          execute_export};
 }
 
 }  // namespace ballast

@@ -6,7 +6,7 @@
 #include "sim/cli/load.h"
 #include "sim/cli/sources.h"
 #include "sim/explore/interval.h"
-#include "sim/report/divergence.h"
+#include "sim/report/record/divergence.h"
 
 namespace ballast {
 namespace {
@@ -35,7 +35,7 @@ void write(JsonWriter& w, const ForkPoint& point) {
 struct ForkReport {
   std::vector<ForkPoint> curve;
   std::optional<ForkPoint> turning;
-  std::vector<Happening> event;  // of the turning point
+  std::vector<std::string> event;  // of the turning point
 };
 
 std::string as_text(const ForkReport& found, const RunOutcome& outcome, bool whole) {
@@ -55,7 +55,7 @@ std::string as_text(const ForkReport& found, const RunOutcome& outcome, bool who
           to_brief_text(found.turning->at) + ", after which " +
           with_commas(found.turning->violated) + " of " + with_commas(found.turning->runs) +
           " continuations violate it\n";
-  for (const Happening& each : found.event) text += wrap("  ", in_words(each), 6);
+  for (const std::string& each : found.event) text += wrap("  ", each, 6);
   return text;
 }
 
@@ -74,7 +74,7 @@ std::string as_json(const ForkReport& found, const RunOutcome& outcome) {
     w.null();
   }
   w.key("what").begin_array();
-  for (const Happening& each : found.event) w.value(std::string_view(in_words(each)));
+  for (const std::string& each : found.event) w.value(std::string_view(each));
   w.end_array().end_object();
   return text + "\n";
 }
@@ -112,7 +112,10 @@ ExitCode execute_fork(const Arguments& arguments) {
     found.curve = forks.curve(curve_points);
     found.turning = forks.turning_point();
     if (found.turning && found.turning->after_event > 0) {
-      found.event = happenings_of(*given.scenario, found.turning->after_event);
+      const std::uint64_t event = found.turning->after_event;
+      for (const TraceRecord& each : records_of(*given.scenario, event, event)) {
+        found.event.push_back(line_of(each, Names(*given.scenario)));
+      }
     }
   }
   if (*interrupted() != 0) return ExitCode::interrupted;

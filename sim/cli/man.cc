@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "sim/cli/commands.h"
-#include "sim/report/version.h"
+#include "sim/report/files/version.h"
 
 namespace ballast {
 namespace {

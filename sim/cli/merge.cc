@@ -6,7 +6,7 @@
 #include "sim/cli/commands.h"
 #include "sim/cli/sweep_output.h"
 #include "sim/explore/trials.h"
-#include "sim/report/manifest.h"
+#include "sim/report/files/manifest.h"
 
 namespace ballast {
 namespace {

@@ -6,7 +6,7 @@
 #include "sim/cli/commands.h"
 #include "sim/cli/consent.h"
 #include "sim/explore/invocation.h"
-#include "sim/report/output.h"
+#include "sim/report/files/output.h"
 
 namespace ballast {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "sim/cli/commands.h"
 #include "sim/foreign/line.h"
-#include "sim/report/smoke_test.h"
+#include "sim/report/files/smoke_test.h"
 
 namespace ballast {
 namespace {

@@ -5,11 +5,11 @@
 
 #include "sim/explore/invocation.h"
 #include "sim/measure/latency.h"
-#include "sim/report/json_text.h"
-#include "sim/report/names.h"
-#include "sim/report/quantities.h"
-#include "sim/report/statistics.h"
-#include "sim/report/summary.h"
+#include "sim/report/files/statistics.h"
+#include "sim/report/files/summary.h"
+#include "sim/report/text/json_text.h"
+#include "sim/report/text/names.h"
+#include "sim/report/text/quantities.h"
 #include "sim/run/figures.h"
 
 namespace ballast {

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "sim/cli/terminal.h"
-#include "sim/report/story.h"
+#include "sim/report/story/story.h"
 #include "sim/run/run.h"
 
 namespace ballast {

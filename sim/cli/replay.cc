@@ -7,9 +7,9 @@
 #include "sim/cli/load.h"
 #include "sim/cli/present.h"
 #include "sim/cli/sources.h"
-#include "sim/report/evidence.h"
-#include "sim/report/program_log.h"
-#include "sim/report/version.h"
+#include "sim/report/files/evidence.h"
+#include "sim/report/files/version.h"
+#include "sim/report/record/program_log.h"
 
 namespace ballast {
 namespace {

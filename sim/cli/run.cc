@@ -9,9 +9,9 @@
 #include "sim/explore/invocation.h"
 #include "sim/explore/random_faults.h"
 #include "sim/explore/trials.h"
-#include "sim/report/manifest.h"
-#include "sim/report/program_log.h"
-#include "sim/report/results.h"
+#include "sim/report/files/manifest.h"
+#include "sim/report/files/results.h"
+#include "sim/report/record/program_log.h"
 
 namespace ballast {
 namespace {

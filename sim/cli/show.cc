@@ -7,7 +7,7 @@
 #include "sim/cli/present.h"
 #include "sim/cli/rerun.h"
 #include "sim/explore/invocation.h"
-#include "sim/report/trace.h"
+#include "sim/report/record/trace.h"
 
 namespace ballast {
 namespace {
@@ -30,7 +30,7 @@ std::vector<NodeId> shown_nodes(const Arguments& arguments, const Scenario& scen
   return nodes;
 }
 
-bool is_witness(const Excerpt& excerpt, const Excerpt::Record& record) {
+bool is_witness(const Excerpt& excerpt, const TraceRecord& record) {
   if (record.what != OccurrenceKind::stated && record.what != OccurrenceKind::broke_rule)
     return false;
   for (const Violation& violation : excerpt.outcome.violations) {
@@ -47,7 +47,7 @@ class TextDiagram {
       : excerpt_(excerpt), columns_(excerpt.nodes + 1) {
     // A large run has lanes only for its busiest nodes. The other nodes share the last lane.
     std::vector<std::size_t> uses(columns_.size(), excerpt.nodes <= most_lanes);
-    for (const Excerpt::Record& record : excerpt.records) {
+    for (const TraceRecord& record : excerpt.records) {
       ++uses[record.node.value];
       ++uses[record.peer.value];
     }
@@ -72,7 +72,7 @@ class TextDiagram {
     for (std::size_t i = 0; i < excerpt_.records.size(); ++i) {
       if (i % header_every == 0)
         out += paint(Color::bold, header_.substr(0, header_.size() - 2)) + "\n";
-      const Excerpt::Record& record = excerpt_.records[i];
+      const TraceRecord& record = excerpt_.records[i];
       const std::string behind = lanes(i);
       std::string row = behind;
       if (i % header_every == 0 || record.at != excerpt_.records[i - 1].at) {
@@ -124,7 +124,7 @@ class TextDiagram {
     return row;
   }
 
-  char mark(const Excerpt::Record& record) const {
+  char mark(const TraceRecord& record) const {
     constexpr OccurrenceMask steps =
         mask_of(OccurrenceKind::booted) | mask_of(OccurrenceKind::received) |
         mask_of(OccurrenceKind::fired) | mask_of(OccurrenceKind::persisted) |
@@ -135,7 +135,7 @@ class TextDiagram {
     return (steps & mask_of(record.what)) != 0 ? 'o' : '~';
   }
 
-  void draw(const Excerpt::Record& record, std::string& row) const {
+  void draw(const TraceRecord& record, std::string& row) const {
     const bool lost = record.what == OccurrenceKind::dropped;
     if (!lost) row[column(record.node)] = mark(record);
     if (!lost && record.what != OccurrenceKind::received) return;
@@ -181,7 +181,7 @@ std::string excerpt_json(const Excerpt& excerpt, const std::string& earlier,
   JsonWriter w(text, JsonWriter::Style::indented);
   w.begin_object().member("verdict", name_of(excerpt.outcome.verdict));
   w.key("records").begin_array();
-  for (const Excerpt::Record& record : excerpt.records) {
+  for (const TraceRecord& record : excerpt.records) {
     w.begin_object().member("time", record.at.ns).member("event", record.event.value);
     w.member("cause", record.cause.value).member("node", excerpt.names.of(record.node));
     w.member("what", name_of(record.what));

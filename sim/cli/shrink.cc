@@ -8,8 +8,8 @@
 #include "sim/cli/sources.h"
 #include "sim/explore/invocation.h"
 #include "sim/explore/trials.h"
-#include "sim/report/output.h"
-#include "sim/report/shrunk.h"
+#include "sim/report/files/output.h"
+#include "sim/report/files/shrunk.h"
 
 namespace ballast {
 namespace {

@@ -6,8 +6,8 @@
 
 #include "sim/cli/arguments.h"
 #include "sim/cli/exit_code.h"
+#include "sim/report/files/repro.h"
 #include "sim/report/page/page.h"
-#include "sim/report/repro.h"
 
 namespace ballast {
 

@@ -6,7 +6,7 @@
 #include "sim/cli/job_script.h"
 #include "sim/cli/sweep_output.h"
 #include "sim/explore/trials.h"
-#include "sim/report/program_log.h"
+#include "sim/report/record/program_log.h"
 #include "sim/report/sweep/record.h"
 
 namespace ballast {

@@ -5,10 +5,10 @@
 #include "sim/cli/github.h"
 #include "sim/cli/present.h"
 #include "sim/explore/invocation.h"
-#include "sim/report/quantities.h"
-#include "sim/report/statistics.h"
+#include "sim/report/files/statistics.h"
 #include "sim/report/sweep/files.h"
 #include "sim/report/sweep/phrases.h"
+#include "sim/report/text/quantities.h"
 #include "sim/run/figures.h"
 #include "sim/scenario/notes.h"
 

@@ -5,8 +5,8 @@
 
 #include "sim/cli/load.h"
 #include "sim/cli/sweep.h"
-#include "sim/report/manifest.h"
-#include "sim/report/version.h"
+#include "sim/report/files/manifest.h"
+#include "sim/report/files/version.h"
 #include "sim/scenario/json.h"
 
 namespace ballast {

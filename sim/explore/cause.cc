@@ -8,13 +8,8 @@ namespace ballast {
 namespace {
 
 std::string algorithm_with_mutant(const NodeGroup& group) {
-  std::string json;
-  JsonWriter w(json);
-  group.algorithm->config.write(w, group.config);
-  Problems ignored;
-  const std::optional<Value> config = parse_json(json, "config", ignored);
-  const Value* bug = config ? config->find("bug") : nullptr;
-  return std::string(group.algorithm->name) + (bug == nullptr ? "" : "." + bug->text);
+  const std::string mutant(group.mutant());
+  return std::string(group.algorithm->name) + (mutant.empty() ? "" : "." + mutant);
 }
 
 // A broken rule may quote the exception or the panic of a user's code, which has no types. Keeps

@@ -14,9 +14,6 @@ class Times final : public Recorder {
     const std::uint64_t last = world.last_event().value;
     if (times.size() <= last) times.resize(last + 1, seen.at);
   }
-  void begin(const Scenario&, const World&) override {}
-  void line(const HistoryLine&) override {}
-  void sample(const Sample&) override {}
 
   std::vector<Time> times{Time{}};
 };

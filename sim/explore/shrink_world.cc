@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "sim/explore/shrink_search.h"
-#include "sim/foreign/maelstrom/harness.h"
+#include "sim/foreign/dialect.h"
 #include "sim/scenario/json.h"
 
 namespace ballast {
@@ -21,25 +21,18 @@ constexpr std::size_t most_delays = 3000;
 class SendRecorder : public Recorder {
  public:
   OccurrenceMask wants() const override { return mask_of(OccurrenceKind::sent); }
-  void begin(const Scenario&, const World&) override {}
-  void line(const HistoryLine&) override {}
-  void sample(const Sample&) override {}
 };
 
 // Records each client request when it is first sent.
 class OperationRecorder final : public SendRecorder {
  public:
-  explicit OperationRecorder(std::uint32_t servers) : servers_(servers) {}
+  explicit OperationRecorder(const Scenario& scenario)
+      : servers_(scenario.server_count()), dialect_(scenario.dialect()) {}
   void see(const Occurrence& seen, const World& world) override {
     if (seen.node.value <= servers_) return;
-    Request request;
-    if (seen.payload.type == Pools::request_type) {
-      request = static_cast<const Pool<Request>&>(world.pools()[seen.payload])[seen.payload.slot];
-    } else if (const auto* call = maelstrom::find_call(world, seen); call && !call->is_final) {
-      request = {call->id, call->command};
-    } else {
-      return;
-    }
+    const auto message = foreign::client_message(dialect_, seen, world);
+    if (!message || message->is_final) return;
+    const Request& request = message->request;
     if (!known_.insert(request.id).second) return;
     operations.push_back(ScriptedOperation::of(world.local_time(seen.node),
                                                seen.node.value - servers_, request.command));
@@ -48,6 +41,7 @@ class OperationRecorder final : public SendRecorder {
 
  private:
   std::uint32_t servers_;
+  const foreign::Dialect* dialect_;
   std::set<RequestId> known_;
 };
 
@@ -81,7 +75,7 @@ class FateRecorder final : public SendRecorder {
 }  // namespace
 
 std::vector<ScriptedOperation> operations_in(const Scenario& scenario) {
-  OperationRecorder asked(scenario.server_count());
+  OperationRecorder asked(scenario);
   run(scenario, {&asked, true, nullptr, {}});
   return std::move(asked.operations);
 }
@@ -219,7 +213,6 @@ void ShrinkSearch::reset_configs() {
     };
     const Value usual = tree_of(spec.defaults);
     for (const Value& member : usual.children) {
-      if (member.key == "bug") continue;
       // The reader gets all options, because some may be required.
       Value options = tree_of(result_.scenario.groups[g].config);
       const auto held = std::find_if(options.children.begin(), options.children.end(),
@@ -229,7 +222,9 @@ void ShrinkSearch::reset_configs() {
       Scenario candidate = result_.scenario;
       Problems problems;
       Reader reader(problems, "config");
-      if (spec.read(options, candidate.groups[g].config, reader)) attempt(std::move(candidate));
+      if (!spec.read(options, candidate.groups[g].config, reader)) continue;
+      if (candidate.groups[g].mutant() == result_.scenario.groups[g].mutant())
+        attempt(std::move(candidate));
     }
   }
 }

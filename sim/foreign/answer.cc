@@ -309,7 +309,7 @@ class EffectReader {
     std::string type;
     object_.read_member({"type", {}, {}, true}, &type, read_name);
     const Value* body = object_.take("body");
-    return {interned(type), body == nullptr ? "{}" : body->text};
+    return {Blob(type).bytes(), body == nullptr ? "{}" : body->text};
   }
   RequestId request_id() {
     RequestId id;

@@ -1,6 +1,6 @@
 #include "sim/foreign/channel.h"
 
-#include "sim/foreign/maelstrom/bridge.h"
+#include "sim/foreign/dialect.h"
 
 namespace ballast::foreign {
 namespace {
@@ -21,13 +21,8 @@ class DirectChannel final : public Channel {
 
 }  // namespace
 
-std::span<const std::string_view> dialects() {
-  static constexpr std::string_view names[] = {"ballast", maelstrom::dialect};
-  return names;
-}
-
 std::unique_ptr<Channel> open_channel(const Launch& launch) {
-  if (launch.speaks == maelstrom::dialect) return maelstrom::open_bridge(launch);
+  if (const Dialect* dialect = find_dialect(launch.speaks)) return dialect->open(launch);
   return std::unique_ptr<Channel>(new DirectChannel(launch));
 }
 

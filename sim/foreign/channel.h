@@ -25,9 +25,7 @@ class Channel {
   virtual void probe() {}
 };
 
-// The values of "speaks".
-std::span<const std::string_view> dialects();
-// Throws ProgramError. REQUIRES that `launch.speaks` is one of dialects().
+// Throws ProgramError.
 std::unique_ptr<Channel> open_channel(const Launch& launch);
 
 }  // namespace ballast::foreign

@@ -1,8 +1,6 @@
 #include "sim/foreign/item.h"
 
 #include <charconv>
-#include <mutex>
-#include <set>
 
 #include "sim/foreign/line.h"
 
@@ -31,13 +29,6 @@ bool is_plain_name(std::string_view name) {
     if (!letter && std::string_view("_-.:/ ").find(c) == std::string_view::npos) return false;
   }
   return !name.empty() && name.size() <= 64;
-}
-
-std::string_view interned(std::string_view name) {
-  static std::mutex mutex;
-  static std::set<std::string> names;
-  const std::lock_guard lock(mutex);
-  return *names.insert(std::string(name)).first;
 }
 
 void write_body(JsonWriter& w, std::string_view body) {

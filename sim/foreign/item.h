@@ -4,21 +4,20 @@
 #include <string>
 #include <string_view>
 
+#include "sim/base/blob.h"
 #include "sim/protocol/host/payload.h"
 
 namespace ballast {
 namespace foreign {
 
 struct Item {
-  std::string_view type;    // from interned()
+  std::string_view type;    // the bytes of a Blob
   std::string body = "{}";  // compact JSON
   static constexpr auto fields = Fields{field("type", &Item::type), field("body", &Item::body)};
 };
 
 // Whether traces can show this name of a type, a timer or a program without escaping.
 bool is_plain_name(std::string_view name);
-// Returns a copy that lasts until the simulator ends, as the names of built-in messages do.
-std::string_view interned(std::string_view name);
 
 // Writes the members of compact JSON into an open object; any other value becomes the member
 // "body".

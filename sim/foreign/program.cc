@@ -80,7 +80,8 @@ AlgorithmInfo algorithm_of(const Program& program, std::span<const std::string_v
   const Hello& hello = program.hello();
   AlgorithmInfo info;
   // Meters and checks recognise a built-in algorithm by its name.
-  info.name = interned(hello.name + (find_algorithm(hello.name) == nullptr ? "" : " (program)"));
+  info.name =
+      Blob(hello.name + (find_algorithm(hello.name) == nullptr ? "" : " (program)")).bytes();
   info.summary = hello.summary;
   info.operations = hello.operations;
   info.timers = timers;

@@ -13,6 +13,7 @@
 #include "sim/base/ids.h"
 #include "sim/base/random.h"
 #include "sim/base/time.h"
+#include "sim/protocol/checking/fault_timeline.h"
 
 namespace ballast {
 
@@ -21,18 +22,21 @@ namespace condition {
 // Changes the flush time. When this is lifted, pending writes are rescheduled at the new speed.
 struct SlowFlush {
   static constexpr std::string_view name = "slow_flush";
+  static constexpr FaultTarget target = FaultTarget::disk;
   Distribution flush;
 };
 
 // Flushes block. When the last stall is lifted, they complete in order.
 struct Stall {
   static constexpr std::string_view name = "stall";
+  static constexpr FaultTarget target = FaultTarget::disk;
 };
 
 // A flush reports success at once, but nothing becomes durable until the lie is lifted. A crash
 // before that loses records that the node had relied on.
 struct LyingFlush {
   static constexpr std::string_view name = "lying_flush";
+  static constexpr FaultTarget target = FaultTarget::disk;
 };
 
 // Every write fails, and the node crashes itself at it, as databases do when a flush fails (Rebello
@@ -40,6 +44,7 @@ struct LyingFlush {
 // the disk has room, unless it was restarted before.
 struct FullDisk {
   static constexpr std::string_view name = "full_disk";
+  static constexpr FaultTarget target = FaultTarget::disk;
 };
 
 // The node crashes at its `nth` step that writes, counted from 1, and the step sends nothing. The
@@ -47,6 +52,7 @@ struct FullDisk {
 // fails, and all unflushed records are lost.
 struct CrashOnWrite {
   static constexpr std::string_view name = "crash_on_write";
+  static constexpr FaultTarget target = FaultTarget::disk;
   std::uint64_t nth = 1;
   std::optional<std::uint64_t> keep;
   std::optional<Duration> down;  // until it restarts by itself
@@ -56,18 +62,21 @@ struct CrashOnWrite {
 // The disk is not affected.
 struct SlowSteps {
   static constexpr std::string_view name = "slow_steps";
+  static constexpr FaultTarget target = FaultTarget::processor;
   Distribution service;
 };
 
 // Timers that are set while this holds fire late, never early.
 struct LateTimers {
   static constexpr std::string_view name = "late_timers";
+  static constexpr FaultTarget target = FaultTarget::processor;
   Distribution late;
 };
 
 // The clock runs at another rate, which also applies to newly set timers.
 struct Drift {
   static constexpr std::string_view name = "drift";
+  static constexpr FaultTarget target = FaultTarget::clock;
   std::int64_t ppb = 0;
 };
 
@@ -75,12 +84,14 @@ struct Drift {
 // from where it stopped.
 struct FrozenClock {
   static constexpr std::string_view name = "frozen_clock";
+  static constexpr FaultTarget target = FaultTarget::clock;
   bool catches_up = true;
 };
 
 // Multiplies a client's request rate.
 struct Pace {
   static constexpr std::string_view name = "pace";
+  static constexpr FaultTarget target = FaultTarget::load;
   Ratio factor{1, 1};
 };
 
@@ -88,6 +99,7 @@ struct Pace {
 // goes to the same server or to the next one.
 struct DoubleSubmit {
   static constexpr std::string_view name = "double_submit";
+  static constexpr FaultTarget target = FaultTarget::load;
   Ratio share;
   bool elsewhere = true;
 };

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "sim/kernel/network.h"
+#include "sim/protocol/checking/fault_timeline.h"
 #include "sim/protocol/fact.h"
 #include "sim/protocol/host/payload.h"
 
@@ -25,7 +26,8 @@ class World;
 //   flushed     a step's records became durable, and its facts and messages leave now
 //   broke_rule  an algorithm's ensure() failed
 //   crashed, paused, resumed, cut, healed, clock_set   a fault, or its end
-//   imposed, lifted   a condition of a link, or one of a node, named by the sentence
+//   imposed, lifted   a condition of a link, or one of a node, named by the sentence. A
+//                     command is imposed and lifted at once.
 //   corrupted  a message was damaged on its link, undetectably
 //   damaged      durable records of a node, in the way that the sentence says
 //   refused      a node found its journal unreadable and did not start
@@ -84,6 +86,7 @@ struct Occurrence {
   bool wrong_setting = false;            // broke_rule: see Effects::wrong_setting
   Duration step;                         // clock_set
   const LinkCondition* condition = nullptr;  // imposed, lifted: of a link
+  FaultTarget target = FaultTarget::link;    // imposed, lifted
   // persisted: the number of new records; crashed: the number of lost records; damaged, refused:
   // the index of the first affected record.
   std::uint64_t records = 0;

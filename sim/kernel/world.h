@@ -346,6 +346,7 @@ class World {
   static Imposed* newest(Node& node);
   Stream draws_of(Purpose purpose, NodeId node, std::uint64_t more) const;
   void show_condition(OccurrenceKind what, NodeId id, const NodeCondition& condition);
+  void show_command(NodeId id, std::string_view name);
   void refresh_drift(Node& node, NodeId id);
   void refresh_load(Node& node);
   void end_condition(Node& node, NodeId id, const Imposed& imposed);

@@ -28,8 +28,9 @@ bool changes_nothing(const NodeCondition& what) {
   return false;
 }
 
-// These conditions create no event of their own: they show in flush times and in `clock_set`.
-bool is_silent(const NodeCondition& what) {
+// Observers see these conditions, but the fingerprint has them only through flush times and
+// `clock_set`.
+bool has_no_event(const NodeCondition& what) {
   return std::holds_alternative<condition::SlowFlush>(what) ||
          std::holds_alternative<condition::Drift>(what);
 }
@@ -117,12 +118,24 @@ void World::end_condition(Node& node, NodeId id, const Imposed& imposed) {
 }
 
 void World::show_condition(OccurrenceKind what, NodeId id, const NodeCondition& condition) {
-  if (is_silent(condition)) return;
-  const EventId event = begin_event(what, id, condition.index());
+  const EventId event =
+      has_no_event(condition) ? EventId{} : begin_event(what, id, condition.index());
   if (!watched(what)) return;
   Occurrence seen = occurrence(what, id, event);
   seen.sentence = name_of_kind(condition);
+  seen.target = std::visit([](const auto& held) { return held.target; }, condition);
   show(seen);
+}
+
+// A command is no event itself, but causes one.
+void World::show_command(NodeId id, std::string_view name) {
+  for (const OccurrenceKind what : {OccurrenceKind::imposed, OccurrenceKind::lifted}) {
+    if (!watched(what)) continue;
+    Occurrence seen = occurrence(what, id, {});
+    seen.sentence = name;
+    seen.target = FaultTarget::command;
+    show(seen);
+  }
 }
 
 void World::refresh_drift(Node& node, NodeId id) {

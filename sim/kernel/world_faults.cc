@@ -47,6 +47,7 @@ void World::crash(NodeId id, CrashStyle style) {
 }
 
 void World::administer(NodeId id, const Command& command) {
+  show_command(id, "administer");
   const std::uint64_t message = next_message_++;
   const Request request{{NodeId{}, 0, message}, command};
   const PayloadRef payload{Pools::request_type, pools_.requests().put(request)};
@@ -183,6 +184,7 @@ bool World::fire_now(NodeId id, std::uint32_t kind) {
   const std::uint32_t index = first_due(id, kind);
   Timer& timer = timers_[index];
   if (!timer.armed) return false;
+  show_command(id, "fire_timer");
   ++counters_.node_faults.timers_forced;
   timer.queued = true;
   timer.queued_at = timer.deadline = now_;

@@ -7,12 +7,14 @@
 #include <initializer_list>
 #include <iterator>
 #include <new>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <type_traits>
 #include <vector>
 
 #include "sim/base/assert.h"
+#include "sim/base/blob.h"
 #include "sim/base/describe.h"
 #include "sim/protocol/account.h"
 
@@ -30,6 +32,12 @@ enum class InStories : std::uint8_t { on_topic, always, never };
 //   work     the node has worked off a part of its backlog
 //   contest  the node competes for leadership; many contests without work are a livelock
 enum class FactActivity : std::uint8_t { none, work, contest };
+
+// An alert that has reached the operator.
+struct RaisedAlert {
+  Blob name;
+  NodeId instance;  // none if it is about no single node
+};
 
 // The description of one kind of fact. RegisterFact implements it, and FactOptions documents the
 // members (sim/protocol/register_fact.h).
@@ -53,6 +61,7 @@ class FactKind {
   virtual AccountPart update(StatedAccount& account, const Fact& fact) const = 0;
   // REQUIRES executes_command.
   virtual ValueDigest executed(const Fact& fact) const = 0;
+  virtual std::optional<RaisedAlert> alert(const Fact& /*fact*/) const { return std::nullopt; }
 
   std::string_view name;
   std::string_view summary;
@@ -93,7 +102,8 @@ class Fact {
 
   template <Described F>
   [[gnu::always_inline]] void assign(const F& fact) {
-    static_assert(std::is_trivially_copyable_v<F>, "a fact holds no strings or containers");
+    static_assert(std::is_trivially_copyable_v<F>,
+                  "a fact holds no containers, and text as a Blob");
     static_assert(sizeof(F) <= capacity && alignof(F) <= 8, "a fact holds at most 48 bytes");
     kind_ = &FactKind::of<F>();
     new (storage_) F(fact);

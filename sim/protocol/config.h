@@ -57,6 +57,8 @@ struct Traits {
   bool removes_duplicates = false;
   // Whether each node serves requests without the others, so that a health check says it all.
   bool independent_nodes = false;
+  // For a group that serves `acquire`: how long it keeps a lock for a holder that stops asking.
+  std::optional<Duration> hold_limit = {};
   Forwarding forwarding = Forwarding::none;
   // Whether a group that forwards may send one request several times.
   bool repeats_requests = false;

@@ -41,7 +41,8 @@ class Register {
             .writes = !std::same_as<typename P::Record, Algorithm::Record>,
             .message_type = sends ? &typeid(typename P::Message) : nullptr,
             .messages = names_of(Type<typename P::Message>{}),
-            .state_scalars = &state_scalars};
+            .state_scalars = &state_scalars,
+            .mutant = &mutant};
   }
 
  private:
@@ -58,6 +59,10 @@ class Register {
   }
   static std::unique_ptr<Process> make(const std::any& config) {
     return make_process<P>(*std::any_cast<Config>(&config));
+  }
+  static std::string_view mutant([[maybe_unused]] const std::any& config) {
+    if constexpr (std::is_polymorphic_v<P>) return std::any_cast<Config>(&config)->bug.name;
+    return {};
   }
   template <class T>
   static std::span<const std::string_view> names_of(Type<T>) {

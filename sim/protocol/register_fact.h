@@ -56,6 +56,8 @@ struct FactOptions {
   // For algorithms without a common log: the digest of the request that the node has executed. The
   // order of execution speeds up the linearizability check.
   ValueDigest (*executed)(const F&) = nullptr;
+  // For a fact that may tell the operator of a new alert. `ballast diagnose` starts from alerts.
+  std::optional<RaisedAlert> (*alert)(const F&) = nullptr;
 };
 
 namespace detail {
@@ -115,6 +117,9 @@ class RegisterFact final : FactKind {
   }
   ValueDigest executed(const Fact& fact) const override {
     return options_.executed(fact.unchecked<F>());
+  }
+  std::optional<RaisedAlert> alert(const Fact& fact) const override {
+    return options_.alert ? options_.alert(fact.unchecked<F>()) : std::nullopt;
   }
 
   [[gnu::cold, gnu::noinline]] Sentence list_fields(const Fact& fact) const {

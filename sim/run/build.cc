@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "sim/base/assert.h"
-#include "sim/foreign/maelstrom/harness.h"
+#include "sim/foreign/dialect.h"
 #include "sim/load/client.h"
 #include "sim/protocol/host/sidecar.h"
 #include "sim/run/run.h"
@@ -63,9 +63,8 @@ void add_servers(const Scenario& s, const SharedPrompts& prompts, World& world) 
       settings.clock = draw_clock(group.clock.value_or(s.clock), s.seed, node);
       settings.flush = group.disk.value_or(s.disk).flush;
       std::unique_ptr<Process> server = make_server(group, connected[g], node);
-      if (maelstrom::options_of(group.config)) {
-        server = maelstrom::without_repeated_requests(std::move(server), s.server_count());
-      }
+      if (s.dialect() != nullptr)
+        server = s.dialect()->make_server(std::move(server), s.server_count());
       const auto add = [&](std::unique_ptr<Process> sidecar) {
         if (sidecar) server = with_sidecar(std::move(server), std::move(sidecar), servers);
       };
@@ -86,13 +85,14 @@ void add_clients(const Scenario& s, const std::vector<Group>& groups,
   const auto target = std::find_if(groups.begin(), groups.end(), [&](const Group& group) {
     return group.name == s.workload->target;
   });
-  const auto options = maelstrom::options_of(s.groups.front().config);
+  const foreign::Dialect* dialect = s.dialect();
   for (std::uint32_t i = 0; i < s.workload->clients; ++i) {
     NodeSettings settings;
     settings.name = "c" + std::to_string(i + 1);
     ClientSettings client{*s.workload, s.seed, i, target->nodes, s.server_count(), prompts};
-    world.add_node(std::move(settings), options ? maelstrom::make_client(*options, client)
-                                                : std::make_unique<Client>(std::move(client)));
+    world.add_node(std::move(settings), dialect != nullptr
+                                            ? dialect->make_client(s.groups.front().config, client)
+                                            : std::make_unique<Client>(std::move(client)));
   }
 }
 

@@ -66,10 +66,9 @@ class AvailabilityCheck final : public RunCheck {
   Time waiting_since_ = Time::max();
 };
 
-}  // namespace
+const RegisterRunCheck availability_check({Availability::name, Availability::doc, 40,
+                                           &make_if<AvailabilityCheck, &CheckSpec::availability>});
 
-std::unique_ptr<RunCheck> make_availability_check(const RunContext& run) {
-  return std::unique_ptr<RunCheck>(new AvailabilityCheck(run));
-}
+}  // namespace
 
 }  // namespace ballast

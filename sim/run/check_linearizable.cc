@@ -69,10 +69,9 @@ class LinearizableCheck final : public RunCheck {
   std::uint64_t succeeded_ = 0;
 };
 
-}  // namespace
+const RegisterRunCheck linearizable_check({Linearizable::name, Linearizable::doc, 10,
+                                           &make_if<LinearizableCheck, &CheckSpec::linearizable>});
 
-std::unique_ptr<RunCheck> make_linearizable_check(const RunContext& run) {
-  return std::unique_ptr<RunCheck>(new LinearizableCheck(run));
-}
+}  // namespace
 
 }  // namespace ballast

@@ -237,10 +237,9 @@ class LivenessCheck final : public RunCheck {
   std::optional<Time> unanswered_;  // the start of the latest one, until it is answered
 };
 
-}  // namespace
+const RegisterRunCheck liveness_check({Liveness::name, Liveness::doc, 30,
+                                       &make_if<LivenessCheck, &CheckSpec::liveness>});
 
-std::unique_ptr<RunCheck> make_liveness_check(const RunContext& run) {
-  return std::unique_ptr<RunCheck>(new LivenessCheck(run));
-}
+}  // namespace
 
 }  // namespace ballast

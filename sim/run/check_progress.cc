@@ -108,10 +108,9 @@ class ProgressCheck final : public RunCheck {
   bool decided_ = false;
 };
 
-}  // namespace
+const RegisterRunCheck progress_check({Progress::name, Progress::doc, 20,
+                                       &make_if<ProgressCheck, &CheckSpec::progress>});
 
-std::unique_ptr<RunCheck> make_progress_check(const RunContext& run) {
-  return std::unique_ptr<RunCheck>(new ProgressCheck(run));
-}
+}  // namespace
 
 }  // namespace ballast

@@ -127,10 +127,9 @@ class RecoveryCheck final : public RunCheck {
   bool decided_ = false;
 };
 
-}  // namespace
+const RegisterRunCheck recovery_check({Recovery::name, Recovery::doc, 60,
+                                       &make_if<RecoveryCheck, &CheckSpec::recovery>});
 
-std::unique_ptr<RunCheck> make_recovery_check(const RunContext& run) {
-  return std::unique_ptr<RunCheck>(new RecoveryCheck(run));
-}
+}  // namespace
 
 }  // namespace ballast

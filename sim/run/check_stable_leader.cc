@@ -51,10 +51,10 @@ class StableLeaderCheck final : public RunCheck {
   Time last_stable_;
 };
 
-}  // namespace
+const RegisterRunCheck stable_leader_check(
+    {StableLeader::name, StableLeader::doc, 50,
+     &make_if<StableLeaderCheck, &CheckSpec::stable_leader>});
 
-std::unique_ptr<RunCheck> make_stable_leader_check(const RunContext& run) {
-  return std::unique_ptr<RunCheck>(new StableLeaderCheck(run));
-}
+}  // namespace
 
 }  // namespace ballast

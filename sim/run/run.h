@@ -41,9 +41,9 @@ struct Sample {
 // An observer that also receives the history and the samples. A recorder cannot affect the run.
 class Recorder : public Observer {
  public:
-  virtual void begin(const Scenario& scenario, const World& world) = 0;
-  virtual void line(const HistoryLine& line) = 0;
-  virtual void sample(const Sample& sample) = 0;
+  virtual void begin(const Scenario& /*scenario*/, const World& /*world*/) {}
+  virtual void line(const HistoryLine& /*line*/) {}
+  virtual void sample(const Sample& /*sample*/) {}
 };
 
 struct CheckTally {

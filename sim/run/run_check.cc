@@ -30,17 +30,33 @@ void RunCheck::tally(std::uint64_t decided) {
   run_.outcome.checks.push_back({std::string(property_), decided, why_undecided_});
 }
 
+namespace {
+
+std::vector<RunCheckInfo>& all_run_checks() {
+  static std::vector<RunCheckInfo> all;
+  return all;
+}
+
+}  // namespace
+
+RegisterRunCheck::RegisterRunCheck(const RunCheckInfo& info) {
+  std::vector<RunCheckInfo>& all = all_run_checks();
+  const auto is_later = [&](const RunCheckInfo& other) { return other.rank > info.rank; };
+  all.insert(std::find_if(all.begin(), all.end(), is_later), info);
+}
+
+const RunCheckInfo* find_run_check(std::string_view name) {
+  for (const RunCheckInfo& info : all_run_checks()) {
+    if (info.name == name) return &info;
+  }
+  return nullptr;
+}
+
 std::vector<std::unique_ptr<RunCheck>> make_run_checks(const RunContext& run) {
-  const CheckSpec& wanted = run.scenario.check;
   std::vector<std::unique_ptr<RunCheck>> all;
-  if (wanted.linearizable) all.push_back(make_linearizable_check(run));
-  if (wanted.progress) all.push_back(make_progress_check(run));
-  if (wanted.liveness) all.push_back(make_liveness_check(run));
-  if (wanted.availability) all.push_back(make_availability_check(run));
-  if (wanted.stable_leader) all.push_back(make_stable_leader_check(run));
-  if (wanted.recovery) all.push_back(make_recovery_check(run));
-  // This check comes last, because it stops the clients.
-  if (auto check = make_maelstrom_check(run)) all.push_back(std::move(check));
+  for (const RunCheckInfo& info : all_run_checks()) {
+    if (auto check = info.make(run)) all.push_back(std::move(check));
+  }
   return all;
 }
 

@@ -83,13 +83,26 @@ class RunCheck : public OperationListener {
 // Creates the checks that the scenario asks for.
 std::vector<std::unique_ptr<RunCheck>> make_run_checks(const RunContext& run);
 
-std::unique_ptr<RunCheck> make_linearizable_check(const RunContext& run);
-std::unique_ptr<RunCheck> make_progress_check(const RunContext& run);
-std::unique_ptr<RunCheck> make_liveness_check(const RunContext& run);
-std::unique_ptr<RunCheck> make_availability_check(const RunContext& run);
-std::unique_ptr<RunCheck> make_stable_leader_check(const RunContext& run);
-std::unique_ptr<RunCheck> make_recovery_check(const RunContext& run);
-// Null unless the nodes speak Maelstrom's protocol.
-std::unique_ptr<RunCheck> make_maelstrom_check(const RunContext& run);
+struct RunCheckInfo {
+  std::string_view name;
+  std::string_view summary;
+  int rank = 0;  // checks with a lower rank come first
+  // Returns null if the scenario does not ask for the check.
+  std::unique_ptr<RunCheck> (*make)(const RunContext& run) = nullptr;
+};
+
+// Null if no run check has this name.
+const RunCheckInfo* find_run_check(std::string_view name);
+
+// Define one at namespace scope.
+struct RegisterRunCheck {
+  explicit RegisterRunCheck(const RunCheckInfo& info);
+};
+
+// The `make` of a check that runs if a member of CheckSpec is set.
+template <class Check, auto Wanted>
+std::unique_ptr<RunCheck> make_if(const RunContext& run) {
+  return run.scenario.check.*Wanted ? std::make_unique<Check>(run) : nullptr;
+}
 
 }  // namespace ballast

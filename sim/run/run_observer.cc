@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "sim/run/core.h"
-#include "sim/run/watchers.h"
+#include "sim/run/faults.h"
 
 namespace ballast {
 namespace {
@@ -62,12 +62,11 @@ RunObserver::RunObserver(const Scenario& scenario, const RunOptions& options,
 
 OccurrenceMask RunObserver::wants() const {
   sees_messages_ = leadership_.awaits();
-  const OccurrenceMask own =
-      mask_of(OccurrenceKind::stated) | mask_of(OccurrenceKind::crashed) |
-      mask_of(OccurrenceKind::booted) | mask_of(OccurrenceKind::broke_rule) | impairing |
-      injector_.occurrences() | (watches_links_ ? changing : 0) |
-      (checks_.watchers().empty() ? 0 : changing | mask_of(OccurrenceKind::sent)) |
-      (sees_messages_ ? mask_of(OccurrenceKind::received) : 0);
+  const OccurrenceMask own = mask_of(OccurrenceKind::stated) | mask_of(OccurrenceKind::crashed) |
+                             mask_of(OccurrenceKind::booted) | mask_of(OccurrenceKind::broke_rule) |
+                             wanted_by(checks_) | injector_.occurrences() |
+                             (watches_links_ ? changing : 0) |
+                             (sees_messages_ ? mask_of(OccurrenceKind::received) : 0);
   return recorder_ == nullptr ? own : own | recorder_->wants();
 }
 

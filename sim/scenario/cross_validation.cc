@@ -25,7 +25,7 @@ class CrossValidator {
       check_options(
           [](AlgorithmConfig& config, const Peers& peers) { return config.connect(peers); });
     }
-    good_ = fit_to_maelstrom(scenario_, places_.check, r_) && good_;
+    good_ = fit_to_dialect(scenario_, places_.check, r_) && good_;
     check_workload();
     check_network();
     for (std::size_t i = 0; i < scenario_.faults.size(); ++i) {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "sim/base/text.h"
-#include "sim/foreign/maelstrom/options.h"
+#include "sim/foreign/dialect.h"
 #include "sim/protocol/prompt.h"
 #include "sim/scenario/offered_load.h"
 #include "sim/scenario/programs.h"
@@ -251,8 +251,7 @@ void note_workload(const Scenario& s, const Notes& scenario_notes) {
   } else {
     note_keys(workload, notes);
   }
-  if (maelstrom::options_of(s.groups.front().config) && !workload.script &&
-      workload.clients < s.server_count()) {
+  if (s.dialect() != nullptr && !workload.script && workload.clients < s.server_count()) {
     notes.add("clients",
               "is below the number of nodes: a client keeps to one node, so some nodes may get no "
               "requests; set workload.clients to " +
@@ -437,8 +436,8 @@ class IdleFault {
 
   std::string of(const DoubleSubmit& twice) const {
     if (!may_hit_client(twice.clients)) return "it names no client";
-    if (maelstrom::options_of(s_.groups.front().config))
-      return "a client of Maelstrom sends each request once";
+    if (const foreign::Dialect* dialect = s_.dialect())
+      return "a client of " + std::string(dialect->name()) + " sends each request once";
     return twice.share.is_zero() ? "share is 0" : "";
   }
 

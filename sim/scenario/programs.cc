@@ -7,8 +7,7 @@
 #include "sim/base/escape.h"
 #include "sim/foreign/cannot_start.h"
 #include "sim/foreign/consent.h"
-#include "sim/foreign/maelstrom/bridge.h"
-#include "sim/foreign/maelstrom/options.h"
+#include "sim/foreign/dialect.h"
 #include "sim/scenario/json.h"
 
 namespace ballast {
@@ -258,7 +257,7 @@ void read_program(const Value& value, ObjectReader& object, NodeGroup& group, Re
   if (const Value* speaks = object.take("speaks")) {
     const Reader::Level level = r.enter("speaks");
     std::size_t index = 0;
-    if (!read_word(*speaks, index, r, foreign::dialects())) return object.fail();
+    if (!read_word(*speaks, index, r, foreign::protocol_names())) return object.fail();
     launch.speaks = speaks->text;
   }
   if (const Value* algorithm = value.find("algorithm")) {
@@ -275,11 +274,10 @@ void read_program(const Value& value, ObjectReader& object, NodeGroup& group, Re
   Value options{Value::Kind::object};
   if (const Value* config = value.find("config")) foreign::merge_options(options, *config);
   launch.options = to_json(options);
-  if (launch.speaks == maelstrom::dialect) {
+  if (const foreign::Dialect* dialect = foreign::find_dialect(launch.speaks)) {
     const Reader::Level level = r.enter("config");
-    maelstrom::Options checked;
     options.at = value.find("speaks")->at;
-    if (!maelstrom::read_options(options, checked, r)) return object.fail();
+    if (!dialect->read_options(options, r)) return object.fail();
   }
   try {
     group.algorithm = &foreign::Program::of(launch).algorithm();
@@ -295,12 +293,13 @@ void read_program(const Value& value, ObjectReader& object, NodeGroup& group, Re
   foreign::settings_of(group.config)->check_determinism = check_determinism;
 }
 
-bool fit_to_maelstrom(Scenario& scenario, Position checks, Reader& r) {
+bool fit_to_dialect(Scenario& scenario, Position checks, Reader& r) {
   bool good = true;
   for (const NodeGroup& group : scenario.groups) {
-    const std::optional<maelstrom::Options> options = maelstrom::options_of(group.config);
-    if (!options) continue;
-    const std::string speaks = "nodes." + group.name + " speaks maelstrom, and so ";
+    const foreign::Dialect* dialect = foreign::dialect_of(group.config);
+    if (dialect == nullptr) continue;
+    const std::string name(dialect->name());
+    const std::string speaks = "nodes." + group.name + " speaks " + name + ", and so ";
     if (scenario.groups.size() > 1 || !group.variants.empty()) {
       good = r.error(group.at, speaks + "must be the only group, without variants");
     }
@@ -310,16 +309,12 @@ bool fit_to_maelstrom(Scenario& scenario, Position checks, Reader& r) {
     }
     Workload& workload = *scenario.workload;
     if (workload.retry_after && workload.retry_after != Workload{}.retry_after) {
-      scenario.notes.push_back(
-          "workload.retry_after has no effect: a client of Maelstrom sends each request once");
+      scenario.notes.push_back("workload.retry_after has no effect: a client of " + name +
+                               " sends each request once");
     }
     workload.retry_after.reset();
-    if (options->workload == maelstrom::WorkloadKind::lin_kv) {
-      if (workload.operations.total() == 0 && !workload.script)
-        workload.operations = {.read = 1, .write = 1, .cas = 1};
-    } else if (scenario.check.linearizable) {
-      good = r.error(checks, "of Maelstrom's workloads, linearizable judges only lin-kv");
-    }
+    const std::string unjudged = dialect->fit(group.config, workload);
+    if (scenario.check.linearizable && !unjudged.empty()) good = r.error(checks, unjudged);
   }
   return good;
 }
@@ -347,7 +342,7 @@ std::vector<FieldInfo> program_fields() {
                               "The names of your environment variables that the program gets, "
                               "besides PATH, HOME, TMPDIR, LANG, LC_ALL and LC_CTYPE.",
                               "[]"),
-          FieldInfo::optional("speaks", TypeInfo::word(foreign::dialects()),
+          FieldInfo::optional("speaks", TypeInfo::word(foreign::protocol_names()),
                               "The program's protocol.", to_json(usual.speaks)),
           FieldInfo::optional("timeout", type_info<Duration>(answer_timeouts),
                               "The real time that one answer of the program may take.",

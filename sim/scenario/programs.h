@@ -26,9 +26,9 @@ std::string adopt_programs(Value& recorded, const std::string& file,
 // Reads "program" and the keys that go with it, greets the program, and sets the group's algorithm
 // and default configuration. `object` reads `value`.
 void read_program(const Value& value, ObjectReader& object, NodeGroup& group, Reader& r);
-// Checks a scenario whose nodes speak Maelstrom's protocol, and keeps its clients from repeating
+// Checks a scenario whose nodes speak a dialect, and keeps its clients from repeating
 // requests. `checks` is the place of "check". Leaves other scenarios alone.
-bool fit_to_maelstrom(Scenario& scenario, Position checks, Reader& r);
+bool fit_to_dialect(Scenario& scenario, Position checks, Reader& r);
 // Writes "algorithm", or "program" and the keys that go with it.
 void write_algorithm(JsonWriter& w, const NodeGroup& group);
 // Describes "program" and the keys that go with it.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sim/base/sort.h"
+#include "sim/foreign/dialect.h"
 
 namespace ballast {
 
@@ -17,6 +18,10 @@ std::uint32_t Scenario::server_count() const {
   std::uint32_t count = 0;
   for (const NodeGroup& group : groups) count += group.count;
   return count;
+}
+
+const foreign::Dialect* Scenario::dialect() const {
+  return foreign::dialect_of(groups.front().config);
 }
 
 void Scenario::end_at(Duration end) {

@@ -23,6 +23,10 @@
 
 namespace ballast {
 
+namespace foreign {
+class Dialect;
+}
+
 // --- Parts ---------------------------------------------------------------------------------------
 
 struct DiskSpec {
@@ -344,6 +348,10 @@ struct NodeGroup {
   Traits traits() const { return traits(config); }
   Traits traits(const std::any& given) const { return algorithm->options(given).traits(); }
   Support support(Operation operation) const { return algorithm->support(config, operation); }
+  // The name of the mutant that the group runs, or "none"; empty if the algorithm has no mutants.
+  std::string_view mutant() const {
+    return algorithm->mutant == nullptr ? "" : algorithm->mutant(config);
+  }
   bool forwards() const { return traits().forwarding != Forwarding::none; }
 };
 
@@ -412,6 +420,8 @@ struct Scenario {
     const NodeGroup* server;
   };
   std::optional<Repetition> unsafe_repetition(const NodeGroup& asked, Operation operation) const;
+  // The dialect that the servers and clients speak; null for Ballast's own protocol.
+  const foreign::Dialect* dialect() const;
   // The groups of servers as seen from `own`, which is one of `groups`.
   Peers peers_of(const NodeGroup& own) const;
 };

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "sim/foreign/maelstrom/judge.h"
+#include "sim/foreign/dialect.h"
 #include "sim/protocol/checking/checker.h"
 #include "sim/scenario/cross_validation.h"
 #include "sim/scenario/notes.h"
@@ -209,10 +209,11 @@ bool read_checks(const Value& v, CheckSpec& check, Reader& r) {
   return good;
 }
 
-// A run can violate a check, a rule of the algorithm itself, or the rules of a Maelstrom workload.
+// A run can violate a check, a rule of the algorithm itself, or the property of a dialect.
 bool is_property(const Value& expect, std::string_view name, Reader& r) {
   std::vector<std::string_view> names = check_names();
-  names.insert(names.end(), {"ensure", maelstrom::property});
+  names.push_back("ensure");
+  for (const foreign::Dialect* dialect : foreign::dialects()) names.push_back(dialect->property());
   if (std::find(names.begin(), names.end(), name) != names.end()) return true;
   const Reader::Level level = r.enter("expect");
   const Reader::Level member = r.enter("property");

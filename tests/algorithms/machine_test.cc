@@ -1,5 +1,5 @@
 // The state machines behind replicated logs: operations, sessions, and copies as snapshots.
-#include "algorithms/consensus/machine.h"
+#include "algorithms/common/machine.h"
 
 #include <doctest/doctest.h>
 

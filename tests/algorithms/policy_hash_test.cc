@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "algorithms/balancing/hashing.h"
-#include "algorithms/balancing/policies/hash_ring.h"
 #include "algorithms/balancing/policies/maglev_table.h"
 #include "algorithms/balancing/policies/priority_load.h"
+#include "algorithms/common/hash_ring.h"
+#include "algorithms/common/hashing.h"
 #include "tests/algorithms/picker.h"
 
 namespace ballast::balancing::policy_hash_test {

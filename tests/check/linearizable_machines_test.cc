@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <string>
 
-#include "algorithms/consensus/machine.h"
+#include "algorithms/common/machine.h"
 #include "sim/base/random.h"
 #include "sim/check/linearizable.h"
 #include "sim/scenario/model_option.h"

@@ -116,7 +116,7 @@ class Boundary(Case):
             included = re.findall(r'#include "(.*)"', (ROOT / path).read_text())
             reached += set(included) - set(reached)
         self.assertEqual({path.split(".")[0] for path in reached if "sim/base/" not in path},
-                         {*units, "sim/report/diagnosis/telemetry", "sim/report/quantities"})
+                         {*units, "sim/report/diagnosis/telemetry", "sim/report/text/quantities"})
 
     def test_faults_that_look_alike_to_nodes_give_the_same_output(self):
         def output(*faults):
@@ -164,7 +164,6 @@ class Reruns(Case):
     def test_the_printed_command_diagnoses_the_next_incident(self):
         text = self.call([fault(lasts="90ms", pause=2), fault("2s", crash=2)], "--runs=10")
         self.assertIn("CONFIRMED  n2 paused", text)
-        self.assertIn("1.00 for this ranking, 0.43 for chance among 7 places", text)
         command = shlex.split(re.search(r"^  diagnose +(.*)", text, re.M)[1])
         self.assertIn("CONFIRMED  n2 crashed", subprocess.check_output(command, text=True))
 

@@ -3,7 +3,7 @@
 
   formats_test.py BALLAST [unittest options]
 
-Exit code 77 if a tool is missing. No package holds ShiViz: $SHIVIZ names a checkout of it.
+Exit code 77 if a tool is missing.
 """
 import collections
 import csv
@@ -65,17 +65,6 @@ def deliveries(trace):
             if r["what"] == "received" and r["message"] in sent]
 
 
-def vector_clocks(trace):
-    """Counts, for each event and node, the events of the node that happened before it."""
-    senders = {arrival["event"]: sending["event"] for sending, arrival in deliveries(trace)}
-    past, latest = {None: set()}, {}
-    for event, node in dict.fromkeys((r["event"], r["node"]) for r in trace):
-        past[event] = {(event, node)} | past[latest.get(node)] | past[senders.get(event)]
-        latest[node] = event
-    return {event: dict(collections.Counter(node for _, node in before))
-            for event, before in past.items() if event}
-
-
 class Files(Case):
     def test_csv_holds_the_trace_and_the_limit_takes_either_end(self):
         trace = self.trace()
@@ -92,13 +81,6 @@ class Files(Case):
                     self.assertEqual(row[key], str(record.get(key, "")))
                 if "fields" in record:
                     self.assertEqual(json.loads(row["fields"]), record["fields"])
-
-    def test_vector_clocks_are_happened_before_within_the_excerpt(self):
-        trace = self.trace()[-300:]
-        pattern, _, *lines = self.export("shiviz", "run", "--limit", 300).read_text().splitlines()
-        events = [re.fullmatch(pattern.replace("(?<", "(?P<"), line) for line in lines]
-        self.assertEqual({int(e["number"]): json.loads(e["clock"]) for e in events},
-                         vector_clocks(trace))
 
     def test_edn_is_judged_like_the_history_of_the_run(self):
         self.trace()
@@ -192,30 +174,6 @@ class Clojure(Case):
               (prn (:process op) (:f op) (:time op)))
             """, input=self.export("edn", "run").read_text())
         self.assertEqual(shown.splitlines(), ["{process} :{f} {time}".format(**op) for op in lines])
-
-
-class ShiViz(Case):
-    @unittest.skipUnless(os.environ.get("SHIVIZ"), "no $SHIVIZ")
-    def test_its_own_parser_and_graph(self):
-        trace = self.trace()[-300:]
-        shown = self.tool("node", "-e", r"""
-            for (const name of `util/exception util/regexp util/util graph/graphEvent
-                graph/abstractGraph graph/abstractNode graph/graphTraversal graph/dfsGraphTraversal
-                model/logEvent model/vectorTimestamp model/modelNode model/modelGraph
-                model/parser`.split(/\s+/)) {
-              vm.runInThisContext(fs.readFileSync(`${process.env.SHIVIZ}/js/${name}.js`, "utf8"));
-            }
-            const [pattern, , ...lines] = fs.readFileSync(process.argv[1], "utf8").split("\n");
-            const log = new LogParser(lines.join("\n"), null, new NamedRegExp(`^${pattern}$`, "m"));
-            const number = node => +node.getFirstLogEvent().fields.number;
-            console.log(JSON.stringify(new ModelGraph(log.getLogEvents("")).getNodes().flatMap(
-              node => node.getParents().map(parent => [number(parent), number(node)]))));
-            """, self.export("shiviz", "run", "--limit", 300))
-        # ShiViz draws no line for a message whose sending the receiver has already heard of.
-        drawn = set(map(tuple, json.loads(shown)))
-        messages = {(a["event"], b["event"]) for a, b in deliveries(trace)}
-        self.assertLessEqual(drawn, messages)
-        self.assertGreater(len(drawn), len(messages) / 2)
 
 
 def listens(port):

@@ -200,6 +200,24 @@ class NoFalseAccusation(Case):
         self.play(RAFT, 2, "without electing a leader", duration="60s", check=["stable_leader"],
                   nodes={"server": {"count": 3, "algorithm": "epaxos"}})
 
+    def test_a_slow_disk_is_a_fault_and_its_alert_keeps_its_name(self):
+        alert = "ClientsKeepRetryingTheirWritesForLong"
+        self.play({"duration": "2m", "nodes": {
+            "store": {"algorithm": "raft"},
+            "monitor": {"algorithm": "monitor", "config": {
+                "interval": "5s", "route": {"group_wait": "1s"},
+                "rules": [{"alert": alert, "expr": "rate(requests_total[20s]) > 2"}]}},
+            "pager": {"algorithm": "pager", "config": {
+                "expect": [{"fault": "node", "alert": alert, "within": "1m"}]}}},
+            "workload": {"arrivals": {"periodic": "1/s"}, "operations": {"write": 1},
+                         "timeout": "30s", "retry_after": "100ms"},
+            "faults": [{"at": "30s", "slow_disk": {"nodes": 1, "flush": "600ms"}, "for": "40s"}]},
+            0)
+        self.assertEqual(self.summary()["figures"]["false_alerts"], 0)
+        trace = (self.folder / "out/trace.jsonl").read_text()
+        self.assertIn(f'"alertname":"{alert}"', trace)
+        self.assertIn('"what":"imposed","name":"slow_flush"', trace)
+
     def test_an_expected_page_belongs_to_the_faults_of_the_scenario(self):
         self.play(PAGED, 0)
         self.sweep(PAGED, 8, (0, 2), " 0 violated", "no run judged fault_alerted",

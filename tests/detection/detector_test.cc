@@ -1,5 +1,5 @@
 // The deadlines of Detector, against the formulas of each method.
-#include "algorithms/detection/detector.h"
+#include "algorithms/common/detector.h"
 
 #include <cmath>
 

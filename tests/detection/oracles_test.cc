@@ -2,7 +2,7 @@
 #include <cmath>
 #include <cstdio>
 
-#include "algorithms/detection/facts.h"
+#include "algorithms/common/beliefs.h"
 #include "tests/detection/fixture.h"
 
 namespace ballast::detection {
@@ -141,9 +141,6 @@ struct Spread final : Recorder {
     if (fact != nullptr && fact->member == n1 && fact->belief == Belief{2})
       times.push_back(seen.at);
   }
-  void begin(const Scenario&, const World&) override {}
-  void line(const HistoryLine&) override {}
-  void sample(const Sample&) override {}
   std::vector<Time> times;
 };
 

@@ -158,7 +158,9 @@ TEST_CASE("a slow disk takes the given time until the fault ends") {
   fixture.run_until(3_s);
   CHECK(fixture.seen() ==
         "1s n1 fired first\n1s n1 persisted 1\n1s n1 stated 1\n"
+        "1.5s n1 imposed slow_flush\n"
         "2s n1 fired first\n2s n1 persisted 1\n2040ms n1 flushed\n2040ms n1 stated 1\n"
+        "2.5s n1 lifted slow_flush\n"
         "3s n1 fired first\n3s n1 persisted 1\n3s n1 stated 1\n");
 }
 

@@ -162,7 +162,7 @@ class Senseless(unittest.TestCase):
                 world.play([answer], "run", "--trace", "full")
                 if area != "balancing/hedged":
                     continue
-                for form in ("perfetto", "otlp", "openmetrics", "shiviz", "csv"):
+                for form in ("perfetto", "otlp", "openmetrics", "csv"):
                     ballast("export", "out", "--to", form, "--out", f"out/exported.{form}")
                 ballast("diagnose", "out")
 

@@ -181,6 +181,7 @@ TEST_CASE("a disk that becomes faster does not let a step overtake an earlier on
         "0s n1 booted\n"
         "0s n1 persisted 1\n"
         "0s n2 booted\n"
+        "0s n1 imposed slow_flush\n"
         "2ms n1 fired first\n"
         "2ms n1 persisted 1\n"
         "10ms n1 flushed\n"
@@ -207,6 +208,7 @@ TEST_CASE("pending writes return to normal speed when a slow disk recovers") {
   sim.world.lift(trouble);
   sim.run_until(60_s);
   CHECK(sim.seen() ==
+        "5ms n1 lifted slow_flush\n"
         "10ms n1 flushed\n"
         "20ms n1 flushed\n"
         "20ms n1 sent 7 to n2\n"

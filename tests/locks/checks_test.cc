@@ -1,7 +1,7 @@
 // Each check of the locks accepts a correct sequence of facts, and objects to one wrong fact more.
 #include <doctest/doctest.h>
 
-#include "algorithms/detection/facts.h"
+#include "algorithms/common/beliefs.h"
 #include "algorithms/locks/facts.h"
 #include "tests/support/claims.h"
 

@@ -59,8 +59,6 @@ struct Recording final : Recorder {
     if (seen.at < Time{} + 20_s) return;
     keep_alives += world.pools()[seen.payload].message_name(seen.payload.slot) == "KeepAlive";
   }
-  void begin(const Scenario&, const World&) override {}
-  void sample(const Sample&) override {}
   void line(const HistoryLine& line) override {
     if (line.invocation) return;
     results.push_back(line.operation->succeeded() ? line.operation->result : -1);

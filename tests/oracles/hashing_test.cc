@@ -1,6 +1,6 @@
 // How evenly hashing spreads keys and how many of them move, against published figures and
 // probability theory. Shares of rings are exact arcs, in policy_hash_test.cc.
-#include "algorithms/balancing/hashing.h"
+#include "algorithms/common/hashing.h"
 
 #include <doctest/doctest.h>
 

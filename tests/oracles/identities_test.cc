@@ -20,8 +20,6 @@ class Latencies final : public Recorder {
   OccurrenceMask wants() const override { return 0; }
   bool wants_states() const override { return false; }
   void see(const Occurrence&, const World&) override {}
-  void begin(const Scenario&, const World&) override {}
-  void sample(const Sample&) override {}
   void line(const HistoryLine& line) override {
     const ClientOperation& op = *line.operation;
     if (line.invocation) {

@@ -20,7 +20,7 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 
 # The unused variable and the narrowing would be errors with Ballast's own flags.
 MINE = """
-#include "algorithms/balancing/hashing.h"
+#include "algorithms/common/hashing.h"
 #include "algorithms/balancing/policy.h"
 #include "sim/protocol/checking/checker.h"
 #include "sim/protocol/register_fact.h"

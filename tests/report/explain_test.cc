@@ -3,9 +3,9 @@
 #include <filesystem>
 
 #include "sim/explore/fork.h"
-#include "sim/report/divergence.h"
-#include "sim/report/repro.h"
-#include "sim/report/shrunk.h"
+#include "sim/report/files/repro.h"
+#include "sim/report/files/shrunk.h"
+#include "sim/report/record/divergence.h"
 #include "tests/report/helpers.h"
 #include "tests/support/print.h"
 
@@ -27,8 +27,8 @@ TEST_CASE("equal runs do not diverge; others diverge at the first event that dif
   CHECK_FALSE(late.same);
   CHECK(late.before.size() == 3);
   REQUIRE_FALSE(late.b.empty());
-  CHECK(late.b.front().what == "paused");
-  CHECK(late.b.front().node == "n2");
+  CHECK(late.b.front().what == OccurrenceKind::paused);
+  CHECK(late.b.front().node == NodeId{2});
   CHECK(late.b.front().at == Time{} + 1600_ms);
   CHECK(late.b.front().event.value == late.event);
   CHECK(late.before.back().event.value < late.event);
@@ -68,8 +68,8 @@ TEST_CASE("the second vote is bound to come once the other candidate has asked f
   CHECK(turning->after_event < forks.violation());
   CHECK_FALSE(forks.after(turning->after_event - 1).nearly_all());
   bool asked = false;
-  for (const Happening& each : happenings_of(scenario, turning->after_event)) {
-    asked = asked || (each.node == "n2" && each.what.starts_with("sent RequestVote"));
+  for (const TraceRecord& each : records_of(scenario, turning->after_event, turning->after_event)) {
+    asked = asked || (each.node == NodeId{2} && each.text.starts_with("sent RequestVote"));
   }
   CHECK(asked);
   CHECK(forks.at(Time{}).violated < 40);

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "sim/report/recording.h"
+#include "sim/report/record/recording.h"
 #include "sim/run/run.h"
 #include "sim/scenario/json.h"
 

@@ -4,7 +4,7 @@
 #include <variant>
 
 #include "sim/protocol/register.h"
-#include "sim/report/story.h"
+#include "sim/report/story/story.h"
 #include "tests/report/helpers.h"
 
 namespace ballast {

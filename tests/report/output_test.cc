@@ -1,5 +1,5 @@
 // Files are written atomically, and never over a user's files.
-#include "sim/report/output.h"
+#include "sim/report/files/output.h"
 
 #include <doctest/doctest.h>
 

@@ -1,7 +1,7 @@
 // A repro file repeats its run, even if the scenario left the targets and times of faults open.
-#include "sim/report/repro.h"
+#include "sim/report/files/repro.h"
 
-#include "sim/report/summary.h"
+#include "sim/report/files/summary.h"
 #include "tests/report/helpers.h"
 
 using namespace ballast;

@@ -1,7 +1,7 @@
 // The data for plots: tables of histograms, and the spread of requests over endpoints.
-#include "sim/report/series.h"
+#include "sim/report/record/series.h"
 
-#include "sim/report/recording.h"
+#include "sim/report/record/recording.h"
 #include "tests/report/helpers.h"
 #include "tests/support/print.h"
 

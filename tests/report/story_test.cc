@@ -1,10 +1,10 @@
 // A violation tells its story: the facts that clash, what led to them, what was lost on the way.
-#include "sim/report/story.h"
+#include "sim/report/story/story.h"
 
 #include <algorithm>
 
-#include "sim/report/json_text.h"
-#include "sim/report/subjects.h"
+#include "sim/report/story/subjects.h"
+#include "sim/report/text/json_text.h"
 #include "tests/report/helpers.h"
 
 using namespace ballast;
@@ -126,7 +126,7 @@ TEST_CASE("a crash shows exactly the records that it loses") {
   run(scenario, {&log, true, nullptr});
   std::vector<std::vector<std::string>> journals(4);  // by node, as JSON
   std::uint64_t lost = 0;
-  for (const LoggedEvent& logged : log.all()) {
+  for (const TraceRecord& logged : log.all()) {
     if (logged.what != OccurrenceKind::persisted && logged.what != OccurrenceKind::crashed)
       continue;
     std::vector<std::string>& journal = journals[logged.node.value];
@@ -138,10 +138,10 @@ TEST_CASE("a crash shows exactly the records that it loses") {
     if (logged.what == OccurrenceKind::persisted) {
       journal.insert(journal.end(), records.begin(), records.end());
     } else {
-      REQUIRE(records.size() == logged.lost);
+      REQUIRE(records.size() == logged.records);
       CHECK(std::equal(records.begin(), records.end(), journal.end() - std::ssize(records)));
       journal.resize(journal.size() - records.size());
-      lost += logged.lost;
+      lost += logged.records;
     }
   }
   CHECK(lost > 2);

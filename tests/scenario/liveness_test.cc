@@ -4,7 +4,7 @@
 #include <set>
 
 #include "sim/explore/random_faults.h"
-#include "sim/report/repro.h"
+#include "sim/report/files/repro.h"
 #include "sim/run/core.h"
 #include "sim/run/run.h"
 #include "sim/scenario/json.h"

@@ -16,11 +16,17 @@ constexpr FigureInfo delay{"test_delay", FigureUnit::duration, ""};
 constexpr FigureInfo paused_for{"test_paused", FigureUnit::duration, ""};
 constexpr FigureInfo boots_per_crash{"test_boots", FigureUnit::number, ""};
 
-struct TestMeter final : Meter, WorldWatcher {
-  void subscribe(Subscriptions& to) override { to.watch(this); }
+struct TestMeter final : Meter {
+  void subscribe(Subscriptions& to) override {
+    to.faults(this);
+    to.messages(this);
+  }
   void crashed(NodeId, Time) override { ++crashes; }
-  void booted(NodeId, Time) override { ++boots; }
-  void paused(NodeId, bool begins, Time at) override { pause.ns += begins ? -at.ns : at.ns; }
+  void on_fault(const FaultPeriod& fault, Time) override {
+    if (fault.is_open()) return;
+    boots += fault.target == FaultTarget::crash;
+    if (fault.target == FaultTarget::pause) pause += fault.until - fault.from;
+  }
   void sent(NodeId, NodeId, Time at, std::optional<Time> arrives) override {
     ++count;
     if (arrives) longest = std::max(longest, *arrives - at);
@@ -53,7 +59,7 @@ TEST_CASE("meters: a meter sees the truth, and runs only for its algorithms") {
   CHECK(outcome.figures.find(messages.name)->value == outcome.counters.sent);
   CHECK(outcome.figures.find(delay.name)->value == 3'000'000);
   CHECK(outcome.figures.find(paused_for.name)->value == 7'000'000);
-  CHECK(outcome.figures.find(boots_per_crash.name)->value == 2'500'000);
+  CHECK(outcome.figures.find(boots_per_crash.name)->value == 1'000'000);
   CHECK(run(metered("paxos", "3ms")).figures.all().empty());
 }
 

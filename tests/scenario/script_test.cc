@@ -30,12 +30,10 @@ class Lines final : public Recorder {
     all.push_back(std::string(name_of(seen.what)) + " " + name + " " + to_text(seen.node) + " " +
                   to_text(seen.peer) + " " + to_text(seen.at));
   }
-  void begin(const Scenario&, const World&) override {}
   void line(const HistoryLine& line) override {
     if (line.invocation) begun.push_back(*line.operation);
     if (!line.invocation) results.push_back(line.operation->result);
   }
-  void sample(const Sample&) override {}
   std::vector<ClientOperation> begun;
   std::vector<std::int64_t> results;
   std::vector<std::string> all;

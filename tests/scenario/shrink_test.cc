@@ -6,7 +6,7 @@
 #include "sim/explore/random_faults.h"
 #include "sim/explore/subset.h"
 #include "sim/explore/trials.h"
-#include "sim/report/repro.h"
+#include "sim/report/files/repro.h"
 #include "sim/scenario/minimal.h"
 #include "tests/report/helpers.h"
 #include "tests/scenario/read.h"

@@ -4,7 +4,7 @@
 #include <doctest/doctest.h>
 
 #include "sim/explore/shrink.h"
-#include "sim/report/story.h"
+#include "sim/report/story/story.h"
 #include "sim/scenario/minimal.h"
 #include "tests/scenario/read.h"
 

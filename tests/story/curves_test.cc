@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/report/recording.h"
+#include "sim/report/record/recording.h"
 #include "tests/story/shipped.h"
 
 namespace curves_test {

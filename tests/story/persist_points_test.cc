@@ -19,9 +19,6 @@ namespace {
 class OccurrenceCounter final : public Recorder {
  public:
   explicit OccurrenceCounter(OccurrenceKind what) : what_(what) {}
-  void begin(const Scenario&, const World&) override {}
-  void line(const HistoryLine&) override {}
-  void sample(const Sample&) override {}
   OccurrenceMask wants() const override { return mask_of(what_); }
   // No fault fires during the liveness phase.
   void see(const Occurrence& occurrence, const World&) override {

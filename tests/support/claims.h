@@ -44,7 +44,9 @@ class Claims {
     checks_.clock_changed(0, node, {at_, jump, ppm * 1000});
   }
   // A pause of the node, or a change of its clock, is over.
-  void resume(NodeId node) { checks_.impaired(0, node, false, at_); }
+  void resume(NodeId node) {
+    checks_.fault_changed({FaultTarget::pause, "paused", node, {}, false, at_, at_}, at_);
+  }
 
   // From now on a copy hears what is stated; the original hears nothing more.
   void fork() { checks_ = Checks(checks_); }

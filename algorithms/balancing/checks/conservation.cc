@@ -16,7 +16,10 @@ class Conservation final : public Checker {
  public:
   explicit Conservation(const Group& group) : balancers_(group.nodes) {}
 
-  void subscribe(Subscriptions& to) override { to.hear<HealthSet, Admitted, Routed, Ended>(this); }
+  void subscribe(Subscriptions& to) override {
+    to.hear<HealthSet, Admitted, Routed, Ended>(this);
+    to.faults(this);
+  }
 
   template <class F>
   void on(const F& fact, const HeardFact& heard) {
@@ -32,9 +35,11 @@ class Conservation final : public Checker {
     states_[node] = {};
     states_[node].impaired = impaired;
   }
-  void impaired(NodeId node, bool begins, Time at) override {
-    BalancerState& state = states_[node];
-    if (begins) state.impaired = true;
+  void on_fault(const FaultPeriod& fault, Time at) override {
+    const bool slows = fault.target == FaultTarget::processor;
+    if (!slows && fault.target != FaultTarget::pause && fault.target != FaultTarget::clock) return;
+    BalancerState& state = states_[fault.node];
+    state.impaired |= slows;
     state.excused = at;
   }
 

@@ -1,7 +1,7 @@
 #include <algorithm>
 
-#include "algorithms/balancing/hashing.h"
 #include "algorithms/balancing/policies/ring_hosts.h"
+#include "algorithms/common/hashing.h"
 
 namespace ballast::balancing::bounded_load_policy {
 namespace {

@@ -1,5 +1,5 @@
-#include "algorithms/balancing/hashing.h"
 #include "algorithms/balancing/policy.h"
+#include "algorithms/common/hashing.h"
 
 namespace ballast::balancing::jump_hash_policy {
 namespace {

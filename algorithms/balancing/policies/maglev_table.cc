@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "algorithms/balancing/hashing.h"
+#include "algorithms/common/hashing.h"
 
 namespace ballast::balancing {
 

@@ -1,5 +1,5 @@
-#include "algorithms/balancing/hashing.h"
 #include "algorithms/balancing/policies/smooth_turns.h"
+#include "algorithms/common/hashing.h"
 
 namespace ballast::balancing::map_hash_policy {
 namespace {

@@ -1,5 +1,5 @@
-#include "algorithms/balancing/hashing.h"
 #include "algorithms/balancing/policies/ring_hosts.h"
+#include "algorithms/common/hashing.h"
 #include "sim/base/fixed_math.h"
 
 namespace ballast::balancing::rendezvous_policy {

@@ -1,7 +1,7 @@
-#include "algorithms/balancing/hashing.h"
-#include "algorithms/balancing/policies/hash_ring.h"
 #include "algorithms/balancing/policies/ring_hosts.h"
 #include "algorithms/balancing/policies/smooth_turns.h"
+#include "algorithms/common/hash_ring.h"
+#include "algorithms/common/hashing.h"
 #include "sim/base/text.h"
 
 namespace ballast::balancing::ring_hash_policy {

@@ -5,8 +5,8 @@
 #include <span>
 #include <vector>
 
-#include "algorithms/balancing/policies/hash_ring.h"
 #include "algorithms/balancing/policy.h"
+#include "algorithms/common/hash_ring.h"
 
 namespace ballast::balancing {
 

@@ -9,8 +9,8 @@
 #include <variant>
 #include <vector>
 
+#include "algorithms/common/machine.h"
 #include "algorithms/consensus/epaxos/facts.h"
-#include "algorithms/consensus/machine.h"
 
 namespace ballast::epaxos {
 

@@ -7,7 +7,7 @@
 #include <variant>
 #include <vector>
 
-#include "algorithms/consensus/machine.h"
+#include "algorithms/common/machine.h"
 #include "sim/protocol/fact.h"
 
 namespace ballast::multi_paxos {

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "algorithms/consensus/machine.h"
+#include "algorithms/common/machine.h"
 #include "sim/base/describe.h"
 #include "sim/base/distribution.h"
 #include "sim/base/random.h"

@@ -20,7 +20,7 @@
 #include <variant>
 #include <vector>
 
-#include "algorithms/consensus/machine.h"
+#include "algorithms/common/machine.h"
 #include "algorithms/consensus/raft/config.h"
 #include "algorithms/consensus/raft/log.h"
 #include "algorithms/consensus/raft/messages.h"

@@ -9,7 +9,7 @@
 #include <variant>
 #include <vector>
 
-#include "algorithms/consensus/machine.h"
+#include "algorithms/common/machine.h"
 #include "algorithms/consensus/viewstamped_replication/facts.h"
 
 namespace ballast::viewstamped_replication {

@@ -1,7 +1,8 @@
 // The checks that need only the detectors' own statements.
+#include "algorithms/common/beliefs.h"
+
 #include <algorithm>
 
-#include "algorithms/detection/facts.h"
 #include "sim/protocol/checking/checker.h"
 #include "sim/protocol/checking/per_node.h"
 

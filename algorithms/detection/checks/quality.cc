@@ -35,7 +35,7 @@ constexpr FigureInfo message_rate{
     "message_rate", FigureUnit::number,
     "The messages of a detector that runs alone, per node and second."};
 
-class Quality final : public Meter, public WorldWatcher {
+class Quality final : public Meter {
  public:
   explicit Quality(std::span<const Group> groups) {
     for (const Group& group : groups) {
@@ -47,7 +47,8 @@ class Quality final : public Meter, public WorldWatcher {
 
   void subscribe(Subscriptions& to) override {
     to.hear<Believes, ProbeEnded>(this);
-    to.watch(this);
+    to.faults(this);
+    to.messages(this);
   }
 
   void on(const Believes& fact, const HeardFact& heard) {
@@ -79,20 +80,17 @@ class Quality final : public Meter, public WorldWatcher {
     messages_ += is_measured(from) && nodes_[from.value].only_detects;
   }
 
-  void paused(NodeId id, bool, Time) override { touch(id); }
-  void node_fault(NodeId id, bool, Time) override { touch(id); }
-  void link_fault(NodeId, NodeId to, bool, Time) override { touch(to); }
+  void on_fault(const FaultPeriod& fault, Time at) override {
+    touch(fault.peer ? fault.peer : fault.node);
+    if (fault.target != FaultTarget::crash || fault.is_open() || !is_measured(fault.node)) return;
+    end_outage(fault.node);
+    set_up(fault.node, true, at);
+  }
 
   void crashed(NodeId id, Time at) override {
     if (!is_measured(id)) return;
     end_life(id, at);
     set_up(id, false, at);
-  }
-
-  void booted(NodeId id, Time at) override {
-    if (!is_measured(id) || nodes_[id.value].up) return;
-    end_outage(id);
-    set_up(id, true, at);
   }
 
   void report(Figures& out, Time ended) override {

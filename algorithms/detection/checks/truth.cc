@@ -28,7 +28,9 @@ Truth::Truth(std::span<const Group> groups)
 
 void Truth::subscribe(Subscriptions& to) {
   to.hear<Believes, Watching>(this);
-  if (!detectors_.empty()) to.watch(this);
+  if (detectors_.empty()) return;
+  to.faults(this);
+  to.messages(this);
 }
 
 Time Truth::connected_since(NodeId a, NodeId b) const {
@@ -61,32 +63,30 @@ void Truth::crashed(NodeId id, Time at) {
   for (const NodeId member : detectors_) pairs_[index(id, member)].belief.reset();
 }
 
-void Truth::booted(NodeId id, Time) {
-  if (covers(id)) nodes_[id.value].down_since = never;
+// A detector writes nothing, and uses the monotonic clock, whose drift its guarantees allow for.
+void Truth::on_fault(const FaultPeriod& fault, Time at) {
+  if (fault.target == FaultTarget::link) return on_link_fault(fault, at);
+  if (!covers(fault.node)) return;
+  Node& node = nodes_[fault.node.value];
+  if (fault.target == FaultTarget::crash) {
+    if (!fault.is_open()) node.down_since = never;
+  } else if (fault.target == FaultTarget::pause) {
+    if (fault.is_open()) node.paused_at = node.healthy_since == never ? never : at;
+    if (!fault.is_open()) node.resumed_at = at;
+    node.healthy_since = never;
+  } else if (fault.target == FaultTarget::processor || fault.target == FaultTarget::clock) {
+    if (fault.target == FaultTarget::processor) node.faults += fault.is_open() ? 1 : -1;
+    node.healthy_since = node.paused_at = never;
+  }
 }
 
-void Truth::paused(NodeId id, bool begins, Time at) {
-  if (!covers(id)) return;
-  Node& node = nodes_[id.value];
-  if (begins) node.paused_at = node.healthy_since == never ? never : at;
-  if (!begins) node.resumed_at = at;
-  node.healthy_since = never;
-}
-
-void Truth::node_fault(NodeId id, bool begins, Time) {
-  if (!covers(id)) return;
-  Node& node = nodes_[id.value];
-  node.faults += begins ? 1 : -1;
-  node.healthy_since = node.paused_at = never;
-}
-
-void Truth::link_fault(NodeId from, NodeId to, bool begins, Time at) {
+void Truth::on_link_fault(const FaultPeriod& fault, Time at) {
   last_link_fault_ = at;
-  if (!covers(from) || !covers(to)) return;
-  Pair& link = pairs_[index(to, from)];
-  link.link_faults += begins ? 1 : -1;
+  if (!covers(fault.node) || !covers(fault.peer)) return;
+  Pair& link = pairs_[index(fault.peer, fault.node)];
+  link.link_faults += fault.is_open() ? 1 : -1;
   // The end of a fault may release messages that were held back.
-  if (!begins) link.last_arrival = std::max(link.last_arrival, at);
+  if (!fault.is_open()) link.last_arrival = std::max(link.last_arrival, at);
 }
 
 void Truth::sent(NodeId from, NodeId to, Time at, std::optional<Time> arrives) {

@@ -5,12 +5,12 @@
 #include <span>
 #include <vector>
 
-#include "algorithms/detection/facts.h"
+#include "algorithms/common/beliefs.h"
 #include "sim/protocol/checking/checker.h"
 
 namespace ballast::detection {
 
-class Truth final : public FactListener, public WorldWatcher {
+class Truth final : public FactListener {
  public:
   static constexpr Time never = Time::max();
 
@@ -49,13 +49,11 @@ class Truth final : public FactListener, public WorldWatcher {
   void on(const Believes& fact, const HeardFact& heard);
   void on(const Watching& fact, const HeardFact& heard);
   void crashed(NodeId id, Time at) override;
-  void booted(NodeId id, Time at) override;
-  void paused(NodeId id, bool begins, Time at) override;
-  void node_fault(NodeId id, bool begins, Time at) override;
-  void link_fault(NodeId from, NodeId to, bool begins, Time at) override;
+  void on_fault(const FaultPeriod& fault, Time at) override;
   void sent(NodeId from, NodeId to, Time at, std::optional<Time> arrives) override;
 
  private:
+  void on_link_fault(const FaultPeriod& fault, Time at);
   std::size_t index(NodeId observer, NodeId member) const {
     return observer.value * nodes_.size() + member.value;
   }

@@ -7,8 +7,8 @@
 #include <variant>
 #include <vector>
 
-#include "algorithms/detection/detector.h"
-#include "algorithms/detection/facts.h"
+#include "algorithms/common/beliefs.h"
+#include "algorithms/common/detector.h"
 #include "sim/protocol/config.h"
 #include "sim/protocol/goal.h"
 #include "sim/protocol/mutant.h"

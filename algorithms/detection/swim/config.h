@@ -1,7 +1,7 @@
 // The options of SWIM. Names and defaults are those of memberlist's LAN configuration.
 #pragma once
 
-#include "algorithms/detection/detector.h"
+#include "algorithms/common/detector.h"
 #include "sim/base/random.h"
 #include "sim/protocol/config.h"
 #include "sim/protocol/mutant.h"

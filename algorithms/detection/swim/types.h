@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "algorithms/detection/facts.h"
+#include "algorithms/common/beliefs.h"
 #include "sim/protocol/goal.h"
 
 namespace ballast::detection::swim {

@@ -2,7 +2,7 @@
 #include <optional>
 #include <utility>
 
-#include "algorithms/detection/facts.h"
+#include "algorithms/common/beliefs.h"
 #include "algorithms/locks/checks/cell_history.h"
 #include "sim/protocol/checking/per_node.h"
 

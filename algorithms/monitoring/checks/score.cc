@@ -53,8 +53,8 @@ class FaultAlerted final : public Checker {
  private:
   void judge(const AlertExpected& expected, const HeardFact& end) const {
     const NodeId node = expected.alert.instance;
-    for (const Truth::Episode& e : truth_->episodes()) {
-      if (e.fault == expected.fault && (!node || e.node == node || e.peer == node))
+    for (const FaultPeriod& e : truth_->faults()) {
+      if (class_of(e) == expected.fault && (!node || e.node == node || e.peer == node))
         return judge(expected, e, end);
     }
     undecided(Sentence(
@@ -62,14 +62,14 @@ class FaultAlerted final : public Checker {
         expected.alert, expected.fault));
   }
 
-  void judge(AlertExpected expected, const Truth::Episode& fault, const HeardFact& end) const {
+  void judge(AlertExpected expected, const FaultPeriod& fault, const HeardFact& end) const {
     if (!fault.peer) expected.alert.instance = fault.node;
-    const Time deadline = fault.began + expected.within;
+    const Time deadline = fault.from + expected.within;
     const Announcements::Entry* first = nullptr;
     for (const Announcements::Entry& told : told_->all) {
-      if (told.pager != end.node || told.at < fault.began ||
+      if (told.pager != end.node || told.at < fault.from ||
           !told.concerns(expected.alert.instance) ||
-          told.alert.alertname.letters != expected.alert.alertname.letters)
+          told.alert.alertname != expected.alert.alertname)
         continue;
       if (first == nullptr) {
         first = &told;
@@ -88,7 +88,7 @@ class FaultAlerted final : public Checker {
     decided();
     if (first != nullptr && first->at <= deadline) return;
     Sentence late("{} was not paged within {} of the {} fault at {}", expected.alert,
-                  expected.within, fault.fault, fault.began);
+                  expected.within, expected.fault, fault.from);
     if (first) late += Sentence(", but at {}", first->at);
     raise(end, late, {first ? first->event : EventId{}});
   }
@@ -132,7 +132,7 @@ class AlertMeter final : public Meter {
     std::uint64_t unfounded = 0, indirect = 0, duplicates = 0;
     for (const Announcements::Entry& told : told_->all) {
       bool any = false, own = false;
-      for (const Truth::Episode& fault : truth_->episodes()) {
+      for (const FaultPeriod& fault : truth_->faults()) {
         if (!follows(told, fault)) continue;
         any = true;
         own = own || !told.alert.instance || (!fault.peer && fault.node == told.alert.instance);
@@ -150,21 +150,21 @@ class AlertMeter final : public Meter {
   }
 
  private:
-  static bool follows(const Announcements::Entry& told, const Truth::Episode& fault) {
+  static bool follows(const Announcements::Entry& told, const FaultPeriod& fault) {
     constexpr Duration aftermath{600'000'000'000};
-    return fault.began <= told.at && told.at - aftermath <= fault.ended;
+    return class_of(fault) && fault.from <= told.at && told.at - aftermath <= fault.until;
   }
 
   void report_crashes(Figures& out) const {
     Duration total;
     std::uint64_t crashes = 0, alerted = 0;
-    for (const Truth::Episode& fault : truth_->episodes()) {
-      if (fault.fault != FaultClass::crash) continue;
+    for (const FaultPeriod& fault : truth_->faults()) {
+      if (fault.target != FaultTarget::crash) continue;
       ++crashes;
       for (const Announcements::Entry& told : told_->all) {
         if (!follows(told, fault) || told.at >= fault.recurred || !told.concerns(fault.node))
           continue;
-        total += told.at - fault.began;
+        total += told.at - fault.from;
         ++alerted;
         break;
       }

@@ -32,15 +32,18 @@ constexpr FigureInfo missing_tasks{"missing_tasks", FigureUnit::count,
                                    "Wanted tasks that neither run nor are complete at the end."};
 }  // namespace figure
 
-class RecoveryMeter final : public Meter, WorldWatcher {
+class RecoveryMeter final : public Meter {
  public:
   void subscribe(Subscriptions& to) override {
     ledger_ = to.tracker<Ledger>();
     to.hear<Change, AttemptStatus, EffectJudged>(this);
-    to.watch(this);
+    to.faults(this);
   }
 
-  void booted(NodeId node, Time) override { detection_.began[node.value].reset(); }
+  void on_fault(const FaultPeriod& fault, Time) override {
+    if (fault.target == FaultTarget::crash && !fault.is_open())
+      detection_.began[fault.node.value].reset();
+  }
   void crashed(NodeId node, Time at) override {
     detection_.begin(node.value, at);
     for (const Task& task : ledger_->cluster.tasks) {

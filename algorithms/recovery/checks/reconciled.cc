@@ -7,7 +7,7 @@
 namespace ballast::recovery {
 namespace {
 
-class Reconciled final : public Checker, WorldWatcher {
+class Reconciled final : public Checker {
  public:
   explicit Reconciled(std::span<const Group> groups) {
     for (const Group& group : groups) {
@@ -19,31 +19,21 @@ class Reconciled final : public Checker, WorldWatcher {
   void subscribe(Subscriptions& to) override {
     ledger_ = to.tracker<Ledger>();
     to.hear<Change, AttemptStatus>(this);
-    if (store_) to.watch(this);
+    if (!store_) return;
+    to.faults(this);
+    to.messages(this);
   }
 
-  void crashed(NodeId node, Time at) override {
-    if (!store_) return;
-    down_.push_back(node);
-    std::erase(paused_, node);
+  // The cluster must settle although machines are down or paused, and although clocks drift.
+  void on_fault(const FaultPeriod& fault, Time at) override {
     disturb(at);
-  }
-  void booted(NodeId node, Time at) override {
-    std::erase(down_, node);
-    disturb(at);
-  }
-  void paused(NodeId node, bool begins, Time at) override {
-    const auto found = std::find(paused_.begin(), paused_.end(), node);
-    if (!begins && found != paused_.end()) paused_.erase(found);
-    if (begins) paused_.push_back(node);
-    disturb(at);
-  }
-  void node_fault(NodeId, bool begins, Time at) override {
-    faults_ += begins ? 1 : -1;
-    disturb(at);
-  }
-  void link_fault(NodeId from, NodeId, bool begins, Time at) override {
-    node_fault(from, begins, at);
+    if (fault.target == FaultTarget::crash || fault.target == FaultTarget::pause) {
+      std::vector<NodeId>& nodes = fault.target == FaultTarget::crash ? down_ : paused_;
+      if (fault.is_open()) nodes.push_back(fault.node);
+      if (!fault.is_open()) std::erase(nodes, fault.node);
+    } else if (fault.name != "drift") {
+      faults_ += fault.is_open() ? 1 : -1;
+    }
   }
   void sent(NodeId, NodeId, Time at, std::optional<Time> arrives) override {
     if (!arrives || *arrives - at > ledger_->policy.monitor_period / 4)

@@ -34,7 +34,7 @@ constexpr FigureInfo unclean_elections{
 }  // namespace figure
 
 // Takes the clients' point of view, so the figures mean the same for all schemes.
-class CostMeter final : public Meter, public WorldWatcher {
+class CostMeter final : public Meter {
  public:
   explicit CostMeter(std::span<const Group> groups) {
     for (const Group& group : groups) {
@@ -46,7 +46,7 @@ class CostMeter final : public Meter, public WorldWatcher {
 
   void subscribe(Subscriptions& to) override {
     to.hear<Invoked, Returned>(this);
-    to.watch(this);
+    to.messages(this);
   }
 
   void sent(NodeId from, NodeId to, Time, std::optional<Time>) override {

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "algorithms/consensus/machine.h"
+#include "algorithms/common/machine.h"
 #include "algorithms/replication/facts.h"
 #include "sim/protocol/checking/checker.h"
 

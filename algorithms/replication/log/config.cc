@@ -4,8 +4,6 @@
 #include <cstdint>
 #include <string>
 
-#include "algorithms/locks/config.h"
-
 namespace ballast::replication {
 namespace {
 
@@ -71,11 +69,11 @@ std::string ReplicaConfig::connect(const Peers& peers) {
   if (lock.empty()) return mistakes;
 
   const PeerGroup* agents = peers.find(lock);
-  const auto* options = agents ? agents->options<locks::ClientConfig>() : nullptr;
-  if (require(options != nullptr && options->hold_limit,
+  const std::optional<Duration> hold_limit = agents ? agents->traits().hold_limit : std::nullopt;
+  if (require(hold_limit.has_value(),
               "lock must name a group that runs lock_client with a hold_limit")) {
     lock_agents = agents->nodes;
-    lock_hold_limit = *options->hold_limit;
+    lock_hold_limit = *hold_limit;
   }
   return mistakes;
 }

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "algorithms/detection/detector.h"
+#include "algorithms/common/detector.h"
 #include "sim/base/random.h"
 #include "sim/protocol/config.h"
 #include "sim/protocol/goal.h"

@@ -9,7 +9,7 @@
 #include <variant>
 #include <vector>
 
-#include "algorithms/detection/health.h"
+#include "algorithms/common/health.h"
 #include "algorithms/replication/log/replica.h"
 #include "sim/protocol/algorithm.h"
 

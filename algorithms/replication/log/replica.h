@@ -20,7 +20,7 @@
 #include <variant>
 #include <vector>
 
-#include "algorithms/consensus/machine.h"
+#include "algorithms/common/machine.h"
 #include "algorithms/replication/log/config.h"
 #include "algorithms/replication/log/messages.h"
 #include "sim/protocol/step.h"

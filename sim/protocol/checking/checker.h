@@ -23,14 +23,15 @@
 
 #include <cstdint>
 #include <initializer_list>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <type_traits>
 #include <vector>
 
+#include "sim/protocol/checking/fault_timeline.h"
 #include "sim/protocol/checking/violation.h"
-#include "sim/protocol/checking/world_watcher.h"
 #include "sim/protocol/fact.h"
 #include "sim/protocol/quorum.h"
 
@@ -75,6 +76,14 @@ class FactListener {
   // A fault has set or stopped the node's clock or has changed its rate, or the node has booted
   // with a clock that drifts. Until the first call, the clock runs at the true rate.
   virtual void clock_changed(NodeId /*node*/, const ClockChange& /*change*/) {}
+
+  // Needs Subscriptions::faults(). A period of a fault has begun or, unless it is_open(), has
+  // ended, at any node of the world. The period is valid during the call.
+  virtual void on_fault(const FaultPeriod& /*period*/, Time /*at*/) {}
+
+  // Needs Subscriptions::messages(). `arrives` is when the last copy of the message is due, or
+  // nothing if the network has lost it. A link fault may still drop it or hold it back on arrival.
+  virtual void sent(NodeId /*from*/, NodeId /*to*/, Time /*at*/, std::optional<Time> /*arrives*/) {}
 };
 
 // The work of all checkers of one property.
@@ -85,10 +94,6 @@ struct CheckDecisions {
 
 class Checker : public FactListener {
  public:
-  // A fault begins or ceases to make the node slow or its clock wrong, which excuses missed
-  // deadlines. A pause or a clock jump is reported once, when it is over, with `begins` false.
-  virtual void impaired(NodeId /*node*/, bool /*begins*/, Time /*at*/) {}
-
   // The run has reached its end without a violation.
   virtual void finish(Time /*at*/, EventId /*last*/) {}
   // A budget, an interrupt or `until` has ended the run early. A check may still raise a violation
@@ -172,9 +177,11 @@ class Subscriptions {
     return static_cast<T*>(find_tracker(factory_of<T>, sizeof...(Fs) == 0 ? nullptr : &judged));
   }
 
-  // Asks for the calls of a WorldWatcher. This slows down every message, so a check should ask only
-  // if Group::algorithm needs it.
-  virtual void watch(WorldWatcher* watcher) = 0;
+  // Returns the run's timeline of faults, and asks for the calls of on_fault().
+  virtual const FaultTimeline* faults(FactListener* listener) = 0;
+  // Asks for the calls of sent(). This slows down every message, so a check should ask only if
+  // Group::algorithm needs it.
+  virtual void messages(FactListener* listener) = 0;
 
   struct Handler {
     FactListener* listener;

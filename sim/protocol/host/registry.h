@@ -38,6 +38,7 @@ struct AlgorithmInfo {
   const std::type_info* message_type = nullptr;     // null without a Message
   std::span<const std::string_view> messages = {};  // the names of the messages
   std::vector<StateScalar> (*state_scalars)() = nullptr;
+  std::string_view (*mutant)(const std::any& config) = nullptr;  // the one that the options name
 
   const AlgorithmConfig& options(const std::any& given) const { return view(given); }
   AlgorithmConfig& options(std::any& given) const {

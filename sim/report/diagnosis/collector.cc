@@ -1,7 +1,6 @@
 #include "sim/report/diagnosis/collector.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 namespace ballast::diagnosis {
@@ -15,11 +14,6 @@ Duration bounded_difference(Time a, Time b) {
   return {static_cast<std::int64_t>(std::clamp(WideSigned{a.ns} - b.ns, -limit, limit))};
 }
 
-std::string_view text_after(std::string_view text, std::string_view label) {
-  const std::size_t at = text.find(label);
-  return at == text.npos ? "" : text.substr(at + label.size());
-}
-
 }  // namespace
 
 void SymptomCollector::begin(const Scenario& scenario, const World&) {
@@ -28,23 +22,12 @@ void SymptomCollector::begin(const Scenario& scenario, const World&) {
   for (const Group& group : scenario.node_groups()) {
     for (std::size_t i = 0; i < group.nodes.size(); ++i) telemetry_.jobs.push_back(group.name);
   }
-  for (const auto* kind : fact_kinds()) {
-    if (kind->name == "paged") paged_ = kind;
-  }
 }
 
-// Reads a page as JSON, because its type belongs to algorithms/monitoring.
 void SymptomCollector::see(const Occurrence& seen, const World&) {
-  if (&seen.fact->kind() != paged_ || seen.at >= limit_) return;
-  std::string json;
-  JsonWriter w(json);
-  paged_->write(w, *seen.fact);
-  if (!text_after(json, R"("news":)").starts_with(R"("firing")")) return;
-  const std::string_view name = text_after(json, R"("alertname":")");
-  const std::string_view number = text_after(json, R"("instance":)");
-  NodeId instance;
-  std::from_chars(number.data(), number.data() + number.size(), instance.value);
-  telemetry_.alerts.push_back({seen.at, std::string(name.substr(0, name.find('"'))), instance});
+  const std::optional<RaisedAlert> alert = seen.fact->kind().alert(*seen.fact);
+  if (!alert || seen.at >= limit_) return;
+  telemetry_.alerts.push_back({seen.at, to_text(alert->name), alert->instance});
 }
 
 void SymptomCollector::line(const HistoryLine& line) {

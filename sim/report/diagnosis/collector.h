@@ -26,7 +26,6 @@ class SymptomCollector : public Recorder {
   Time limit_;  // a check of liveness may continue the run beyond its duration
 
  private:
-  const ballast::FactKind* paged_ = nullptr;
 };
 
 // Hears only what a node can notice about itself: never a fault, a crash or a dropped message.

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "sim/base/text.h"
-#include "sim/report/quantities.h"
+#include "sim/report/text/quantities.h"
 
 namespace ballast::diagnosis {
 namespace {

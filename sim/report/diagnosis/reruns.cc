@@ -5,7 +5,7 @@
 #include "sim/base/text.h"
 #include "sim/explore/interval.h"
 #include "sim/report/diagnosis/collector.h"
-#include "sim/report/quantities.h"
+#include "sim/report/text/quantities.h"
 
 namespace ballast::diagnosis {
 namespace {

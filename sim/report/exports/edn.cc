@@ -1,6 +1,6 @@
 // A history as Jepsen stores it in history.edn: one map on each line.
 #include "sim/report/exports/formats.h"
-#include "sim/report/output.h"
+#include "sim/report/files/output.h"
 #include "sim/scenario/json.h"
 
 namespace ballast {

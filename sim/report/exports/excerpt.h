@@ -8,28 +8,12 @@
 #include <vector>
 
 #include "sim/fault/role_tracker.h"
-#include "sim/report/names.h"
+#include "sim/report/record/trace_record.h"
 #include "sim/run/run.h"
 
 namespace ballast {
 
 struct Excerpt {
-  // An Occurrence that outlives its world.
-  struct Record {
-    OccurrenceKind what = OccurrenceKind::booted;
-    EventId event;
-    EventId cause;
-    Time at;
-    NodeId node;
-    NodeId peer;
-    std::uint64_t message = 0;
-    std::uint8_t arrivals = 0;  // sent: the number of copies on their way
-    std::string name = {};      // of the message, fact, timer or condition
-    std::string text = {};      // "voted for n1 in term 1"
-    std::string fields = {};    // of the message or fact, as JSON
-    std::string state = {};     // received, fired, booted: after the handler, as JSON
-  };
-
   // A time during which a node led, or a fault held a node or a link.
   struct Period {
     // By rising prominence.
@@ -42,12 +26,13 @@ struct Excerpt {
     std::size_t last = 0;
     Time from;
     Time to;
-    std::uint32_t depth = 0;  // the number of overlapping faults that still hold
+    bool is_open = true;
   };
 
   Names names;
   std::uint32_t nodes = 0;  // with the clients
-  std::vector<Record> records = {};
+  // A record has its `text`, and a fact its `json`. The `state` is the one after the handler.
+  std::vector<TraceRecord> records = {};
   std::vector<Period> periods = {};
   std::uint64_t beyond_limit = 0;  // records of the time window that were left out
   // The times of the records next to the excerpt, if the run has any.
@@ -77,7 +62,6 @@ class ExcerptRecorder final : public Recorder {
   OccurrenceMask wants() const override { return all_occurrences; }
   void begin(const Scenario&, const World& world) override;
   void see(const Occurrence& seen, const World& world) override;
-  void line(const HistoryLine&) override {}
   void sample(const Sample&) override { note_state(); }
 
   // REQUIRES both passes.
@@ -87,10 +71,9 @@ class ExcerptRecorder final : public Recorder {
   bool matches(const Occurrence& seen) const;
   void keep(const Occurrence& seen);
   void note_state();
-  void add_slow_disk(const Fault& fault);
   void note_periods(const Occurrence& seen);
-  Excerpt::Period& period(const Occurrence& seen, Excerpt::Period::Kind kind, std::string name);
-  void set_depth(Excerpt::Period& open, std::uint32_t depth, Time at);
+  void set_period(Excerpt::Period::Kind kind, NodeId node, std::string name, bool holds, Time at);
+  void close(Excerpt::Period& period, Time at) const;
 
   ExcerptOptions options_;
   Excerpt excerpt_;
@@ -102,6 +85,7 @@ class ExcerptRecorder final : public Recorder {
   std::uint64_t next_ = 0;
   bool awaits_state_ = false;  // the last record began a step
   RoleTracker roles_;
+  FaultTimeline faults_;
   std::map<std::string, std::size_t> latest_;  // index of the period, by node and name
 };
 

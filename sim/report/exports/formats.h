@@ -15,12 +15,6 @@ inline constexpr std::string_view perfetto_prefix =
     "Ballast\x58\x03";
 std::string to_perfetto(const Excerpt& excerpt);
 
-// The pattern of an event, and an empty delimiter of executions.
-inline constexpr std::string_view shiviz_prefix =
-    R"((?<host>\S+) (?<clock>{\S*}) (?<time>\S+ s) event (?<number>\d+): (?<event>.*))"
-    "\n\n";
-std::string to_shiviz(const Excerpt& excerpt);
-
 inline constexpr std::string_view trace_csv_prefix =
     "time_ns,event,cause,node,what,peer,message,name,text,fields,state\n";
 std::string to_csv(const Excerpt& excerpt);

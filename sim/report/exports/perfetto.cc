@@ -111,13 +111,13 @@ class Writer {
 
   // A step is one instant, because instants of the same time would hide each other.
   void step(std::size_t first) {
-    const Excerpt::Record& head = excerpt_.records[first];
+    const TraceRecord& head = excerpt_.records[first];
     std::string more =
         named(std::string(name_of(head.what)) + (head.name.empty() ? "" : " ") + head.name) +
         note("event", std::to_string(head.event.value)) +
         note("cause", std::to_string(head.cause.value));
     for (std::size_t i = first, end = excerpt_.end_of_step(first); i < end; ++i) {
-      const Excerpt::Record& record = excerpt_.records[i];
+      const TraceRecord& record = excerpt_.records[i];
       more += note(std::to_string(i - first + 1), record.text) + flows(record);
       if (!record.state.empty()) state(record);
       if (record.what == OccurrenceKind::crashed) end_words(record);
@@ -126,7 +126,7 @@ class Writer {
   }
 
   // A flow ends only once, so each copy of a message gets its own.
-  std::string flows(const Excerpt::Record& record) {
+  std::string flows(const TraceRecord& record) {
     if (record.what != OccurrenceKind::sent && record.what != OccurrenceKind::received) return {};
     std::uint64_t& open = open_flows_[record.message];
     const std::uint64_t base = record.message * Passage::most;
@@ -139,7 +139,7 @@ class Writer {
   }
 
   // The whole numbers of a state become counters, and its words become slices.
-  void state(const Excerpt::Record& record) {
+  void state(const TraceRecord& record) {
     Problems ignored;
     const Value members = parse_json(record.state, "state", ignored).value_or(Value{});
     const std::string node = excerpt_.names.of(record.node);
@@ -161,7 +161,7 @@ class Writer {
   }
 
   // A node that is down has no role.
-  void end_words(const Excerpt::Record& crash) {
+  void end_words(const TraceRecord& crash) {
     const std::string key = std::to_string(state_group(crash.node)) + " ";
     for (auto at = tracks_.lower_bound(key); at != tracks_.end() && at->first.starts_with(key);
          ++at) {

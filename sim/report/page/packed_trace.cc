@@ -4,7 +4,7 @@
 #include <cstring>
 
 #include "sim/kernel/world.h"
-#include "sim/report/trace.h"
+#include "sim/report/record/trace.h"
 
 namespace ballast {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "sim/base/embedded.h"
 #include "sim/base/escape.h"
-#include "sim/report/summary.h"
+#include "sim/report/files/summary.h"
 
 namespace ballast {
 namespace {
@@ -39,22 +39,6 @@ void write_story(JsonWriter& w, const Story& story) {
   w.end_array().end_object();
 }
 
-// A slow disk leaves no record in the trace.
-void write_slow_disks(JsonWriter& w, const Scenario& scenario, const RunOutcome& outcome) {
-  const Time end = std::min(outcome.ended, Time{} + scenario.duration);
-  w.begin_array();
-  for (const FiredFault& each : outcome.faults) {
-    const Fault& fault = each.fault;
-    if (!each.fired || !fault.action.is<SlowDisk>()) continue;
-    const Time to = fault.lasts ? std::min(end, saturating_add(fault.at, *fault.lasts)) : end;
-    for (const auto& part : fault.action.get<SlowDisk>().nodes.parts) {
-      w.begin_object().member("node", part.node.value).member("from", fault.at.ns);
-      w.member("to", to.ns).end_object();
-    }
-  }
-  w.end_array();
-}
-
 // Counts the records of a trace, and those up to an event or, without an event, up to a time.
 class RecordCounter final : public Recorder {
  public:
@@ -65,9 +49,6 @@ class RecordCounter final : public Recorder {
     ++all_;
     if (event_ ? seen.event <= event_ : seen.at <= at_) ++before_;
   }
-  void begin(const Scenario&, const World&) override {}
-  void line(const HistoryLine&) override {}
-  void sample(const Sample&) override {}
 
   // The records before a window of this size that has the event in its middle, if it can.
   std::uint64_t skipped(std::uint64_t size) const {
@@ -122,8 +103,7 @@ PageRun page_run(const Scenario& scenario, const RunOutcome& outcome, const Stor
   w.begin_object().key("summary").raw(summary_json(scenario, outcome, &recording.trace()));
   w.member("description", scenario.description).key("groups").begin_array();
   for (const auto& group : scenario.groups) w.value(group.count);
-  write_slow_disks(w.end_array().key("slow_disks"), scenario, outcome);
-  w.member("metrics", recording.metrics_csv());
+  w.end_array().member("metrics", recording.metrics_csv());
   w.key("request_times").raw(recording.request_times_json());
   if (story != nullptr) write_story(w.key("story"), *story);
   page.records = recording.packed().write(w.key("trace"));

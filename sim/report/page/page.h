@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
-#include "sim/report/recording.h"
-#include "sim/report/story.h"
+#include "sim/report/record/recording.h"
+#include "sim/report/story/story.h"
 
 namespace ballast {
 

@@ -41,7 +41,6 @@ export class Run {
     this.story = run.story;
     this.groupOf = [-1].concat(run.groups.flatMap((count, group) => Array(count).fill(group)));
     this.servers = this.groupOf.length - 1;
-    this.slowDisks = run.slow_disks;
     this.contents = run.trace;
     this.metrics = parseCsv(run.metrics);
     this.end = Number(run.summary.time);
@@ -139,7 +138,6 @@ export class Run {
       .filter((band) => band.isolated).map(({ from, to }) => `${node} ${from} ${to}`)));
     const isMirror = ({ name, isolated, peers, from, to }) => name === "cut" && !isolated &&
       [...peers.keys()].every((peer) => isolations.has(`${peer} ${from} ${to}`));
-    for (const { node, ...span } of this.slowDisks) all[node].push({ ...span, label: "slow disk" });
     for (const list of all) list.sort((a, b) => a.from - b.from);
     this.bands = all.map((list) => Intervals.of(inTracks(list.filter((band) => !isMirror(band)))));
   }
@@ -150,7 +148,8 @@ export class Run {
     const all = others > 0 && peers.filter((p) => p <= this.servers && p !== node).length >= others;
     const isolated = band.name === "cut" && all;
     const names = all ? "all" : peers.map((peer) => this.trace.nodes[peer].name).join(" ");
-    const name = band.name === "cut" ? "no link" : band.name.replaceAll("_", " ");
+    const name = { cut: "no link", slow_flush: "slow disk" }[band.name] ??
+      band.name.replaceAll("_", " ");
     const label = isolated ? "cut off" : peers.length > 0 ? `${name} to ${names}` : name;
     return { ...band, label, isolated, stops: isolated || name === "down" || name === "paused" };
   }
@@ -210,8 +209,8 @@ export class Run {
     return path.sort((a, b) => a - b);
   }
 
-  // Counts as Spread does, in sim/report/series.h. Where records are left out, `sampled` has the
-  // mean length in each interval of the metrics.
+  // Counts as Spread does, in sim/report/record/series.h. Where records are left out,
+  // `sampled` has the mean length in each interval of the metrics.
   findQueues(requestTimes) {
     const { trace } = this;
     const queues = [];

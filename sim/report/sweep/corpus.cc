@@ -6,7 +6,7 @@
 #include "sim/base/assert.h"
 #include "sim/base/escape.h"
 #include "sim/explore/invocation.h"
-#include "sim/report/names.h"
+#include "sim/report/text/names.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/programs.h"
 

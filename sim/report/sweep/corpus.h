@@ -6,7 +6,7 @@
 
 #include "sim/base/problems.h"
 #include "sim/explore/sweep/part.h"
-#include "sim/report/repro.h"
+#include "sim/report/files/repro.h"
 
 namespace ballast {
 

@@ -4,9 +4,9 @@
 
 #include "sim/base/escape.h"
 #include "sim/explore/interval.h"
-#include "sim/report/quantities.h"
-#include "sim/report/series.h"
+#include "sim/report/record/series.h"
 #include "sim/report/sweep/phrases.h"
+#include "sim/report/text/quantities.h"
 #include "sim/run/figures.h"
 
 namespace ballast {

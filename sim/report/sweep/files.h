@@ -5,7 +5,7 @@
 #include <string>
 
 #include "sim/explore/sweep/result.h"
-#include "sim/report/results.h"
+#include "sim/report/files/results.h"
 
 namespace ballast {
 

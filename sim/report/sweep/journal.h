@@ -10,7 +10,7 @@
 
 #include "sim/explore/sweep/engine.h"
 #include "sim/explore/sweep/part.h"
-#include "sim/report/results.h"
+#include "sim/report/files/results.h"
 
 namespace ballast {
 

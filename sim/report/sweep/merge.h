@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "sim/explore/sweep/part.h"
-#include "sim/report/results.h"
+#include "sim/report/files/results.h"
 
 namespace ballast {
 

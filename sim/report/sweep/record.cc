@@ -3,8 +3,8 @@
 #include "sim/base/text.h"
 #include "sim/explore/shrink.h"
 #include "sim/explore/trials.h"
-#include "sim/report/manifest.h"
-#include "sim/report/shrunk.h"
+#include "sim/report/files/manifest.h"
+#include "sim/report/files/shrunk.h"
 #include "sim/report/sweep/files.h"
 
 namespace ballast {

@@ -5,8 +5,8 @@
 
 #include "sim/base/json_writer.h"
 #include "sim/base/text.h"
-#include "sim/report/epoch.h"
-#include "sim/report/names.h"
+#include "sim/report/files/epoch.h"
+#include "sim/report/text/names.h"
 
 namespace ballast::tracing {
 namespace {

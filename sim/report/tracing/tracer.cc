@@ -5,33 +5,40 @@
 #include <utility>
 #include <variant>
 
+#include "sim/scenario/json.h"
+
 namespace ballast::tracing {
 namespace {
 
-// Consumes the label and the number behind it.
-template <class Number>
-bool consume(std::string_view& text, std::string_view label, Number& number) {
-  if (!text.starts_with(label)) return false;
-  const auto read = std::from_chars(text.data() + label.size(), text.data() + text.size(), number);
-  text.remove_prefix(static_cast<std::size_t>(read.ptr - text.data()));
-  return read.ec == std::errc{};
+// Adds each value that has the three fields of a RequestId. Programs write them as a list, which
+// counts if a client has invoked that request.
+template <class IsInvoked>
+void collect_ids(const Value& v, const IsInvoked& is_invoked, std::vector<RequestId>& found) {
+  RequestId id;
+  const auto take = [&](std::size_t i, std::string_view key, auto& number) {
+    const Value& part = v.children[i];
+    const char* end = part.text.data() + part.text.size();
+    return part.is(Value::Kind::number) && (v.is(Value::Kind::array) || part.key == key) &&
+           std::from_chars(part.text.data(), end, number) == std::from_chars_result{end, {}};
+  };
+  if (v.children.size() == 3 && take(0, "client", id.client.value) &&
+      take(1, "session", id.session) && take(2, "sequence", id.sequence)) {
+    if (id.client && (!v.is(Value::Kind::array) || is_invoked(id))) found.push_back(id);
+  }
+  for (const Value& child : v.children) collect_ids(child, is_invoked, found);
 }
 
-// Finds every RequestId in a message. JSON is the only view that all types of messages offer.
-std::vector<RequestId> requests_in(PayloadRef payload, const World& world) {
+// JSON is the only view that all types of messages offer, those of programs too.
+template <class IsInvoked>
+std::vector<RequestId> requests_in(PayloadRef payload, const World& world,
+                                   const IsInvoked& is_invoked) {
   std::string json;
   JsonWriter w(json);
   world.pools()[payload].write_members(payload.slot, w.begin_object());
-  constexpr std::string_view opening = "{\"client\":";
+  w.end_object();
+  Problems ignored;
   std::vector<RequestId> found;
-  for (auto at = json.find(opening); at != std::string::npos; at = json.find(opening, at + 1)) {
-    std::string_view rest = std::string_view(json).substr(at);
-    RequestId id;
-    if (consume(rest, opening, id.client.value) && consume(rest, ",\"session\":", id.session) &&
-        consume(rest, ",\"sequence\":", id.sequence) && id.client) {
-      found.push_back(id);
-    }
-  }
+  collect_ids(parse_json(json, "message", ignored).value_or(Value{}), is_invoked, found);
   return found;
 }
 
@@ -175,7 +182,10 @@ std::size_t Tracer::scope_of(const Occurrence& seen, std::size_t step, RequestId
   const RequestId current = own == none ? RequestId{} : contexts_[own].request;
   std::size_t scope = none;
   request = current;
-  for (const RequestId& named : requests_in(seen.payload, *world_)) {
+  const auto is_invoked = [&](const RequestId& id) {
+    return handlers_.contains(key(id, id.client));
+  };
+  for (const RequestId& named : requests_in(seen.payload, *world_, is_invoked)) {
     if (named == current) {
       request = current;
       return own;

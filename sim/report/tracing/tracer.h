@@ -61,8 +61,6 @@ class Tracer final : public Recorder {
   OccurrenceMask wants() const override;
   void see(const Occurrence& seen, const World& world) override;
   void begin(const Scenario& scenario, const World& world) override;
-  void line(const HistoryLine&) override {}
-  void sample(const Sample&) override {}
 
   // Ends the open spans and moves the result out.
   TracedRun take();

@@ -1,0 +1,61 @@
+// Says which fault held where, from when to when. The simulator keeps one timeline for a run, and
+// checks, meters, stories and exports read it. Times are true times.
+#pragma once
+
+#include <map>
+#include <span>
+#include <string_view>
+#include <tuple>
+#include <vector>
+
+#include "sim/base/describe.h"
+
+namespace ballast {
+
+// The part of the world that a fault hits.
+//   crash, pause            the whole node
+//   link                    a directed link: a cut, or any condition
+//   processor, disk, clock  that part of a node
+//   load                    the requests of a client
+//   command                 an operator's command, or a timer that is fired early
+BALLAST_ENUM(FaultTarget, crash, pause, link, processor, disk, clock, load, command);
+
+// Overlapping faults of one name at one place are one period. A fault without a duration, such as a
+// jump of the clock, has a period that ends when it begins.
+struct FaultPeriod {
+  FaultTarget target = FaultTarget::crash;
+  std::string_view name;  // as in the trace: "cut", "slow_flush"; has static storage
+  NodeId node;
+  NodeId peer = {};     // the receiving end of a link
+  bool routed = false;  // the fault is on another link, over which this pair's messages travel
+  Time from = {};
+  Time until = Time::max();     // Time::max() while the fault holds
+  Time recurred = Time::max();  // when the next period of this name began at this place
+
+  bool is_open() const { return until == Time::max(); }
+};
+
+// Invariant: the periods of one name and place do not overlap, and all are ordered by `from`.
+class FaultTimeline {
+ public:
+  std::span<const FaultPeriod> periods() const { return periods_; }
+  // Whether a fault has held at any time since `since`: at a node, or with a peer on its link.
+  bool held_since(NodeId node, NodeId peer, Time since) const;
+
+  // These take the target, name and place from `fault`. They return the period that has begun or
+  // ended, valid until the next call; null if an overlapping fault leaves the period as it was.
+  const FaultPeriod* begin(const FaultPeriod& fault, Time at);
+  const FaultPeriod* end(const FaultPeriod& fault, Time at, bool all_overlapping = false);
+
+ private:
+  using Key = std::tuple<NodeId, NodeId, std::string_view, bool>;
+  struct Latest {
+    std::size_t period = 0;
+    std::uint32_t overlapping = 0;  // the faults that still hold
+  };
+
+  std::vector<FaultPeriod> periods_;
+  std::map<Key, Latest> latest_;
+};
+
+}  // namespace ballast

@@ -1,0 +1,130 @@
+#include "sim/report/files/smoke_test.h"
+
+#include <algorithm>
+
+#include "sim/base/escape.h"
+#include "sim/base/text.h"
+#include "sim/foreign/line.h"
+#include "sim/report/text/names.h"
+#include "sim/scenario/json.h"
+#include "sim/scenario/programs.h"
+
+namespace ballast {
+namespace {
+
+// Keeps the first exchange of each kind, or all exchanges.
+class Conversation final : public foreign::Listener {
+ public:
+  explicit Conversation(bool all) : all_(all) {}
+
+  void hear(const foreign::Exchange& heard) override {
+    last_ = {last_.number + 1, heard.node, utf8(heard.event), utf8(heard.answer), utf8(heard.log)};
+    const std::size_t known = kinds_.size();
+    Value event, answer;
+    if (foreign::parse_line(heard.event, event).empty()) learn_kind(event);
+    if (foreign::parse_line(heard.answer, answer).empty() && answer.find("effects") != nullptr) {
+      for (const Value& effect : answer.find("effects")->children) learn_kind(effect);
+    }
+    if (!heard.log.empty()) learn("log");
+    if (all_ || kinds_.size() > known) keep_last();
+  }
+
+  void keep_last() {
+    if (last_.number > (kept_.empty() ? 0 : kept_.back().number)) kept_.push_back(last_);
+  }
+  const Turn& last() const { return last_; }
+  const std::vector<Turn>& kept() const { return kept_; }
+
+ private:
+  void learn(const std::string& kind) {
+    if (std::find(kinds_.begin(), kinds_.end(), kind) == kinds_.end()) kinds_.push_back(kind);
+  }
+
+  void learn_kind(const Value& event_or_effect) {
+    std::string kind;
+    for (const char* key : {"event", "do", "type", "timer", "outcome", "fact", "journal"}) {
+      const Value* member = event_or_effect.find(key);
+      if (member == nullptr) continue;
+      kind += " " + member->text;
+      if (!member->children.empty()) kind += " " + member->children.front().key;
+    }
+    learn(kind);
+  }
+
+  bool all_;
+  Turn last_;
+  std::vector<Turn> kept_;
+  std::vector<std::string> kinds_;
+};
+
+// The scenario causes every kind of event: n1 restarts, and a client sends a few requests.
+std::string smoke_scenario(const foreign::Program& program, std::uint64_t nodes) {
+  const foreign::Launch& launch = program.launch();
+  const foreign::Hello& hello = program.hello();
+  const auto after = [&](int times) { return to_text(hello.patience * times); };
+  std::string json;
+  JsonWriter w(json);
+  w.begin_object().member("name", hello.name).member("duration", after(12));
+  w.key("nodes").begin_object().key("server").begin_object().member("count", nodes);
+  w.member("program", launch.command).member("directory", launch.directory);
+  w.member("timeout", to_text(launch.timeout)).member("check_determinism", true);
+  w.key("config").raw(launch.options).end_object().end_object();
+  if (std::any_of(hello.operations.begin(), hello.operations.end(),
+                  [](Operation each) { return each != Operation::administer; })) {
+    w.key("workload").begin_object().member("retry_after", after(1));
+    w.member("timeout", after(12)).key("arrivals").begin_object().key("closed").begin_object();
+    w.member("think", to_text(hello.patience / 2)).end_object().end_object().end_object();
+  }
+  w.key("faults").begin_array().begin_object();
+  w.member("at", after(3)).member("crash", 1).member("for", after(1)).end_object().end_array();
+  w.key("budget").begin_object().member("events", 20'000).end_object().end_object();
+  return json;
+}
+
+std::optional<SmokeTest> talk(const foreign::Launch& launch, std::uint64_t nodes,
+                              Conversation& conversation, Problems& problems) {
+  SmokeTest result;
+  try {
+    result.scenario = smoke_scenario(foreign::Program::of(launch, &conversation), nodes);
+  } catch (const foreign::ProgramError& error) {
+    conversation.keep_last();
+    result.property = "hello";
+    result.sentence = error.text();
+    return result;
+  }
+  const std::optional<Value> value = parse_json(result.scenario, "ballast node", problems);
+  const std::optional<Scenario> scenario = value ? read_scenario(*value, problems) : std::nullopt;
+  if (!scenario || !problems.empty()) return std::nullopt;
+
+  const RunOutcome outcome = run(with_listener(*scenario, conversation));
+  result.verdict = outcome.verdict;
+  for (const CheckTally& check : outcome.checks) {
+    if (check.decided > 0) result.checks.push_back(check.property);
+  }
+  if (!outcome.violations.empty()) {
+    const Violation& first = outcome.violations.front();
+    if (first.node == conversation.last().node) conversation.keep_last();
+    result.property = first.property;
+    result.sentence = Names(*scenario).of(first.sentence);
+  } else {
+    result.sentence = "The program kept to the protocol in " +
+                      with_commas(conversation.last().number) + " answers, and served " +
+                      with_commas(outcome.ok) + " of " + with_commas(outcome.invoked) + " requests";
+    for (const std::string& reason : outcome.reasons) result.sentence += "; " + reason;
+  }
+  return result;
+}
+
+}  // namespace
+
+std::optional<SmokeTest> smoke_test(const foreign::Launch& launch, std::uint64_t nodes,
+                                    bool all_turns, Problems& problems) {
+  Conversation conversation(all_turns);
+  std::optional<SmokeTest> result = talk(launch, nodes, conversation, problems);
+  if (!result) return result;
+  result->events = conversation.last().number;
+  result->turns = conversation.kept();
+  return result;
+}
+
+}  // namespace ballast

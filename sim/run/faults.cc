@@ -1,0 +1,109 @@
+#include "sim/run/faults.h"
+
+#include <algorithm>
+
+#include "sim/kernel/world.h"
+
+namespace ballast {
+namespace {
+
+constexpr OccurrenceMask of_clocks = mask_of(OccurrenceKind::imposed) |
+                                     mask_of(OccurrenceKind::lifted) |
+                                     mask_of(OccurrenceKind::clock_set);
+
+std::optional<Time> last_arrival(const Passage& passage) {
+  if (passage.arrivals == 0) return std::nullopt;
+  return *std::max_element(passage.at.begin(), passage.at.begin() + passage.arrivals);
+}
+
+// Whether the node's clock runs otherwise from now on than the checks assume.
+bool changes_clock(const Occurrence& seen, const World& world) {
+  if (seen.what == OccurrenceKind::booted) return world.clock_drift(seen.node) != 0;
+  if ((of_clocks & mask_of(seen.what)) == 0) return false;
+  return seen.what == OccurrenceKind::clock_set || seen.sentence == condition::FrozenClock::name;
+}
+
+void enter(FaultTimeline& timeline, const Occurrence& seen, const World& world,
+           std::vector<FaultPeriod>& changed) {
+  const auto report = [&](const FaultPeriod* period) {
+    if (period != nullptr) changed.push_back(*period);
+  };
+  const auto change = [&](const FaultPeriod& fault, bool begins) {
+    report(begins ? timeline.begin(fault, seen.at) : timeline.end(fault, seen.at));
+  };
+  const auto change_link = [&](std::string_view name, bool begins) {
+    change({FaultTarget::link, name, seen.node, seen.peer}, begins);
+    for (const auto& [from, to] : world.network().routed_over(seen.node, seen.peer)) {
+      change({FaultTarget::link, name, from, to, /*routed=*/true}, begins);
+    }
+  };
+  const auto instant = [&](FaultTarget target) {
+    for (const bool begins : {true, false}) change({target, name_of(seen.what), seen.node}, begins);
+  };
+  const FaultPeriod down{FaultTarget::crash, "down", seen.node};
+  const FaultPeriod paused{FaultTarget::pause, "paused", seen.node};
+  switch (seen.what) {
+    case OccurrenceKind::crashed:
+      report(timeline.end(paused, seen.at, /*all_overlapping=*/true));
+      return change(down, true);
+    case OccurrenceKind::booted:
+      return change(down, false);
+    case OccurrenceKind::paused:
+    case OccurrenceKind::resumed:
+      return change(paused, seen.what == OccurrenceKind::paused);
+    case OccurrenceKind::cut:
+    case OccurrenceKind::healed:
+      return change_link("cut", seen.what == OccurrenceKind::cut);
+    case OccurrenceKind::imposed:
+    case OccurrenceKind::lifted: {
+      const bool begins = seen.what == OccurrenceKind::imposed;
+      if (seen.condition != nullptr) return change_link(name_of(*seen.condition), begins);
+      return change({seen.target, seen.sentence, seen.node}, begins);
+    }
+    case OccurrenceKind::clock_set:
+      if (seen.step != Duration{}) instant(FaultTarget::clock);  // otherwise a drift has changed
+      return;
+    case OccurrenceKind::damaged:
+      return instant(FaultTarget::disk);
+    default:
+      return;
+  }
+}
+
+}  // namespace
+
+std::vector<FaultPeriod> follow_faults(FaultTimeline& timeline, const Occurrence& seen,
+                                       const World& world) {
+  std::vector<FaultPeriod> changed;
+  if ((fault_occurrences & mask_of(seen.what)) != 0) enter(timeline, seen, world, changed);
+  return changed;
+}
+
+OccurrenceMask wanted_by(const Checks& checks) {
+  return of_clocks | mask_of(OccurrenceKind::crashed) | mask_of(OccurrenceKind::booted) |
+         (checks.follows_faults() ? fault_occurrences : 0) |
+         (checks.message_watchers().empty() ? 0 : mask_of(OccurrenceKind::sent));
+}
+
+void notify_checks(Checks& checks, std::size_t group, const Occurrence& seen, const World& world) {
+  checks.guarded({nullptr, seen.event, seen.cause, seen.at, seen.node, seen.life}, [&] {
+    if (seen.what == OccurrenceKind::sent) {
+      for (FactListener* watcher : checks.message_watchers()) {
+        watcher->sent(seen.node, seen.peer, seen.at, last_arrival(*seen.passage));
+      }
+      return;
+    }
+    if (checks.follows_faults()) {
+      for (const FaultPeriod& period : follow_faults(checks.faults(), seen, world))
+        checks.fault_changed(period, seen.at);
+    }
+    if (seen.what == OccurrenceKind::crashed) checks.crashed(group, seen.node, seen.at);
+    if (changes_clock(seen, world)) {
+      checks.clock_changed(
+          group, seen.node,
+          {seen.at, seen.step, world.clock_drift(seen.node), world.clock_stopped(seen.node)});
+    }
+  });
+}
+
+}  // namespace ballast

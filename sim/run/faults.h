@@ -1,0 +1,31 @@
+// Turns the kernel's occurrences into the timeline of faults, and passes them on to the checks.
+#pragma once
+
+#include <vector>
+
+#include "sim/check/checks.h"
+#include "sim/kernel/observer.h"
+
+namespace ballast {
+
+// The occurrences that begin or end a fault.
+constexpr OccurrenceMask fault_occurrences =
+    mask_of(OccurrenceKind::crashed) | mask_of(OccurrenceKind::booted) |
+    mask_of(OccurrenceKind::paused) | mask_of(OccurrenceKind::resumed) |
+    mask_of(OccurrenceKind::cut) | mask_of(OccurrenceKind::healed) |
+    mask_of(OccurrenceKind::imposed) | mask_of(OccurrenceKind::lifted) |
+    mask_of(OccurrenceKind::clock_set) | mask_of(OccurrenceKind::damaged);
+
+// Enters an occurrence of any kind. Returns the periods that begin or end, in order. A fault
+// without a duration is there twice.
+std::vector<FaultPeriod> follow_faults(FaultTimeline& timeline, const Occurrence& seen,
+                                       const World& world);
+
+// The occurrences that notify_checks() needs for these checks.
+OccurrenceMask wanted_by(const Checks& checks);
+
+// Tells the checks about an occurrence. Ignores facts, which go to Checks::hear(). `group` is the
+// group of the occurrence's node.
+void notify_checks(Checks& checks, std::size_t group, const Occurrence& seen, const World& world);
+
+}  // namespace ballast
