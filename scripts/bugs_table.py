@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Generates results/bugs.md from the output of `ballast bugs run --format json`.
+"""Generates results/bugs.md from the output of `ballast bugs run --json`.
 
   scripts/bugs_table.py all.json [clients.json ...] [shrunk.json] [other.json ...] > results/bugs.md
 
 The first file is a run with all checks. Further files may be runs with only the client checks, or
-with --shrink. Any other file that repeats earlier mutants compares portfolios, the default one
+with --shrink. Any other file that repeats earlier mutants compares profiles, the default one
 first; a file with new mutants adds them to the table.
 """
 import json
@@ -31,8 +31,8 @@ def command(run):
         text += f" --checks {run['checks']}"
     if any("items" in bug for bug in run["bugs"]):
         text += " --shrink 10s"
-    if run["portfolio"] != "default":
-        text += f" --portfolio {run['portfolio']}"
+    if run["profile"] != "default":
+        text += f" --profile {run['profile']}"
     return text
 
 
@@ -109,7 +109,7 @@ mutant. "Again" says whether every failing seed failed identically when it was r
     if ablations:
         print("\n## The contribution of each part of the profile\n")
         print("Medians with all checks, without one part in each column after the first.\n")
-        names = [run["portfolio"] for run in ablations]
+        names = [run["profile"] for run in ablations]
         print("| mutant | " + " | ".join(names) + " |")
         print("|---|" + "---|" * len(names))
         for bug in rows:

@@ -32,7 +32,7 @@ NEEDED = ("first_token", "last_token", "prompt_tokens", "answer_tokens")
 PARAMETERS = ("step", "prompt_token", "running_request")
 FEWEST_REQUESTS = 30
 SPANS, STUDENT = 6, 2.571  # of the jackknife, and the 97.5 % quantile of t for SPANS - 1
-MOST_MISTAKES = 20
+MAX_MISTAKES = 20
 
 Request = namedtuple("Request", "server first last computed answer")
 
@@ -80,8 +80,8 @@ def read(path):
             own = []
             requests.append(parse_row(row, own))
             mistakes += [f"{path}:{rows.line_num}: {each}" for each in own]
-    if len(mistakes) > MOST_MISTAKES:
-        mistakes[MOST_MISTAKES:] = [f"and {len(mistakes) - MOST_MISTAKES} more mistakes"]
+    if len(mistakes) > MAX_MISTAKES:
+        mistakes[MAX_MISTAKES:] = [f"and {len(mistakes) - MAX_MISTAKES} more mistakes"]
     if mistakes:
         raise Unusable(*mistakes)
     return requests, unfinished
@@ -208,7 +208,7 @@ def main():
     parser = argparse.ArgumentParser(prog="scripts/fit_inference.py", description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("file", metavar="REQUESTS.csv")
-    parser.add_argument("--format", choices=("text", "json"), default="text")
+    parser.add_argument("--json", action="store_true", help="print the result as JSON")
     try:
         options = parser.parse_args()
         found = report(options.file)
@@ -220,7 +220,7 @@ def main():
     except (Unusable, csv.Error) as why:
         print(*why.args, sep="\n", file=sys.stderr)
         return 65
-    print(json.dumps(found, indent=2) if options.format == "json" else as_text(found))
+    print(json.dumps(found, indent=2) if options.json else as_text(found))
     return 0
 
 

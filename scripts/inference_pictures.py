@@ -57,13 +57,13 @@ class Pictures:
 
     def headroom(self):
         return measures.figures(self.sweep(
-            "eight_gpus", LONG, "--grid=nodes.router.config.policy=" + ROUTERS,
-            "--grid=workload.arrivals.poisson=20/s:120/s:20/s", seeds=4,
+            "eight_gpus", LONG, "--vary=nodes.router.config.policy=" + ROUTERS,
+            "--vary=workload.arrivals.poisson=20/s:120/s:20/s", seeds=4,
             heading="How much load each router carries"), ["within_objective", "goodput"])
 
     def capacity(self):
         return measures.figures(self.sweep(
-            "capacity", scenario("capacity_one_dies"), "--grid=nodes.gpu.count=2:7:1",
+            "capacity", scenario("capacity_one_dies"), "--vary=nodes.gpu.count=2:7:1",
             heading="How many GPUs for 40 requests/s"), ["within_objective", "first_token_p99"])
 
     def incident(self, name):
@@ -88,7 +88,7 @@ class Pictures:
             series = self.sweep("formula", f"--set=nodes.gpu.count={gpus}",
                                 f"--set=duration={60 + 2400 // gpus}s",
                                 "--set=workload.inference.warmup=60s",
-                                "--grid=workload.arrivals.poisson=" + rates).series
+                                "--vary=workload.arrivals.poisson=" + rates).series
             means = [s.measures["request_mean"] for s in series]
             look |= {"color": style.COLOURS[gpus > 1], "capsize": 2}
             times.errorbar(loads, [m.value for m in means], [m.half for m in means], label=label,
@@ -110,7 +110,7 @@ class Pictures:
             "formula", "--set=duration=400s", "--set=nodes.gpu.config.max_batch=1",
             f"--set=workload.keys={keys}", f'--set=workload.popularity={{"zipf":{exponent}}}',
             "--set=workload.inference=" + json.dumps(requests),
-            "--grid=nodes.gpu.config.blocks=" + ",".join(str(size + 1) for size in sizes)).series
+            "--vary=nodes.gpu.config.blocks=" + ",".join(str(size + 1) for size in sizes)).series
         dense = range(2, 800, 8)
         ax.plot(dense, [models.che_hit_rate(keys, exponent, size) * 16 / 17 for size in dense],
                 color="#555555", label="Che's approximation")

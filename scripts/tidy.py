@@ -7,7 +7,7 @@
   scripts/tidy.py --prose [TREE]           print the share of comments that open with a bare pronoun
 
 A finding is one line, `path:line: rule: what is wrong`, and any finding means exit code 1. The
-rules are in scripts/house/rules.py and bans.py; exceptions and their reasons are in exceptions.py.
+rules are in scripts/lint/rules.py and bans.py; exceptions and their reasons are in exceptions.py.
 """
 import argparse
 import pathlib
@@ -17,9 +17,9 @@ import sys
 import tempfile
 
 sys.dont_write_bytecode = True
-from house import prose, symbols  # noqa: E402
-from house.exceptions import ALLOWED  # noqa: E402
-from house.rules import RULES, Tree  # noqa: E402
+from lint import prose, symbols  # noqa: E402
+from lint.exceptions import ALLOWED  # noqa: E402
+from lint.rules import RULES, Tree  # noqa: E402
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 SKIPPED = 77

@@ -1,11 +1,12 @@
 # Text files that are built in; see base/embedded.h.
 file(GLOB_RECURSE embedded CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
+  base/renamed.tsv
   cli/jobs/* cli/shells/*
   fault/profiles/*.json
   report/page/*.css report/page/*.html report/page/*.js
-  foreign/starters/*.json
-  foreign/starters/*.c foreign/starters/*.go foreign/starters/*.mjs
-  foreign/starters/*.py foreign/starters/*.rs)
+  external/starters/*.json
+  external/starters/*.c external/starters/*.go external/starters/*.mjs
+  external/starters/*.py external/starters/*.rs)
 list(SORT embedded)
 set(BALLAST_EMBEDDED "")
 foreach(path IN LISTS embedded)

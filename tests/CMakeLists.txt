@@ -44,7 +44,7 @@ endforeach()
 # The default sweep finds every mutant that is not rare, and accuses no correct algorithm.
 # scripts/nightly also looks for the rare ones.
 if(NOT BALLAST_SANITIZE)
-  add_test(NAME planted COMMAND ballast bugs run --trials 1 --up-to R2 --correct 1000000
+  add_test(NAME planted COMMAND ballast bugs run --trials 1 --up-to 1e5 --correct 1000000
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   set_tests_properties(planted PROPERTIES LABELS "heavy;long")
 endif()
@@ -108,6 +108,8 @@ ballast_script_test(verdicts
   ${Python3_EXECUTABLE} tests/cli/verdict_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(request_path
   ${Python3_EXECUTABLE} tests/cli/request_path_test.py $<TARGET_FILE:ballast>)
+ballast_script_test(names
+  ${Python3_EXECUTABLE} tests/cli/names_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(sweeps
   ${Python3_EXECUTABLE} tests/cli/sweep_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(explain
@@ -133,22 +135,22 @@ ballast_script_test(check_history
 ballast_script_test(foreign_histories
   ${Python3_EXECUTABLE} tests/cli/foreign_histories_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(programs
-  ${Python3_EXECUTABLE} tests/foreign/program_test.py $<TARGET_FILE:ballast>)
+  ${Python3_EXECUTABLE} tests/external/program_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(senseless_answers
-  ${Python3_EXECUTABLE} tests/foreign/senseless_test.py $<TARGET_FILE:ballast>)
+  ${Python3_EXECUTABLE} tests/external/senseless_test.py $<TARGET_FILE:ballast>)
 # Sanitizers need more address space than this test allows.
 set_tests_properties(senseless_answers PROPERTIES LABELS heavy)
 ballast_script_test(program_schema
-  ${Python3_EXECUTABLE} tests/foreign/schema_test.py $<TARGET_FILE:ballast>)
+  ${Python3_EXECUTABLE} tests/external/schema_test.py $<TARGET_FILE:ballast>)
 set(monitoring ${Python3_EXECUTABLE} tests/monitoring/runs_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(monitoring_runs ${monitoring} Runs)
 ballast_script_test(monitoring_promtool ${monitoring} Promtool)
 set_tests_properties(monitoring_promtool PROPERTIES LABELS "heavy;long")
 ballast_script_test(nightly
   ${Python3_EXECUTABLE} tests/nightly/nightly_test.py $<TARGET_FILE:ballast>)
-ballast_script_test(innocent_covers ${Python3_EXECUTABLE} scripts/innocent --cover --jobs 1
-  --ballast $<TARGET_FILE:ballast> --out ${CMAKE_CURRENT_BINARY_DIR}/innocent)
-set_tests_properties(nightly innocent_covers PROPERTIES LABELS heavy)
+ballast_script_test(false_alarms_covers ${Python3_EXECUTABLE} scripts/false_alarms --cover --jobs 1
+  --ballast $<TARGET_FILE:ballast> --out ${CMAKE_CURRENT_BINARY_DIR}/false_alarms)
+set_tests_properties(nightly false_alarms_covers PROPERTIES LABELS heavy)
 ballast_script_test(cases
   ${Python3_EXECUTABLE} tests/cases/cases_test.py $<TARGET_FILE:ballast>)
 set(maelstrom ${Python3_EXECUTABLE} tests/maelstrom/maelstrom_test.py $<TARGET_FILE:ballast>
@@ -174,7 +176,7 @@ ballast_script_test(inference_fit
   ${Python3_EXECUTABLE} tests/inference/fit_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(inference_long ${inference} Series)
 set_tests_properties(inference_long PROPERTIES LABELS "heavy;long")
-ballast_script_test(rafts ${Python3_EXECUTABLE} tests/foreign/rafts_test.py $<TARGET_FILE:ballast>)
+ballast_script_test(rafts ${Python3_EXECUTABLE} tests/external/rafts_test.py $<TARGET_FILE:ballast>)
 set_tests_properties(rafts PROPERTIES LABELS "heavy;long")
 # A browser checks the pages.
 ballast_script_test(page
@@ -203,14 +205,14 @@ ballast_script_test(documents ${Python3_EXECUTABLE} tests/docs/run_blocks.py
   sim/maelstrom/README.md)
 
 # The nodes of `ballast new node`, and their tutorial.
-set(starter_test ${Python3_EXECUTABLE} tests/foreign/starter_test.py $<TARGET_FILE:ballast>)
+set(starter_test ${Python3_EXECUTABLE} tests/external/starter_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(starter ${starter_test})
 foreach(language go rust c javascript)
   ballast_script_test(starter_${language} ${starter_test} ${language})
   set_tests_properties(starter_${language} PROPERTIES LABELS "heavy;long")
 endforeach()
 ballast_script_test(starter_tutorial ${Python3_EXECUTABLE} tests/docs/run_blocks.py
-  $<TARGET_FILE:ballast> sim/foreign/starters/README.md)
+  $<TARGET_FILE:ballast> sim/external/starters/README.md)
 set_tests_properties(starter_tutorial PROPERTIES LABELS "heavy;long")
 
 # These tests repeat the same code for many events: only the nightly lane sanitizes them.

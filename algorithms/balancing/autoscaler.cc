@@ -38,13 +38,14 @@ std::uint64_t Autoscaler::recommend(std::uint64_t down, Time now) {
 // New endpoints need time to start; surplus ones finish their requests.
 void Autoscaler::scale(std::uint64_t down, Time now) {
   SIM_ASSERT(down <= in_use_, "only endpoints in use count as down");
-  std::erase_if(recent_,
-                [&](const Recommendation& old) { return now - old.at >= options_.settle; });
+  std::erase_if(recent_, [&](const Recommendation& old) {
+    return now - old.at >= options_.stabilization_window;
+  });
   recent_.push_back({now, recommend(down, now)});
   std::uint64_t count = 0;
   for (const Recommendation& each : recent_) count = std::max(count, each.count);
   for (std::uint64_t i = in_use_; i < count; ++i) {
-    started_[i] = saturating_add(now, options_.start_up);
+    started_[i] = saturating_add(now, options_.startup_time);
   }
   in_use_ = count;
 }

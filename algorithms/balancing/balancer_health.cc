@@ -23,7 +23,7 @@ void Balancer::on_start(Step<Balancer>& step) {
   }
   ensure(config_.weights.empty() || config_.weights.size() == members_.size(),
          "a balancer that is given weights is given one for each of its endpoints");
-  ensure(policy_->misfit(members_.size(), members_.size()).empty(),
+  ensure(policy_->validate(members_.size(), members_.size()).empty(),
          "the options of a policy fit the number of endpoints");
   if (config_.autoscale) {
     autoscaler_.emplace(*config_.autoscale, members_.size(), now_);
@@ -233,7 +233,7 @@ void Balancer::scale(Step<Balancer>& step) {
   autoscaler_->measure(in_flight_, now_);
   autoscaler_->scale(down, now_);
   for (std::uint64_t i = before; i < autoscaler_->in_use(); ++i) {
-    step.set_timer({Timer::started, i + 1}, config_.autoscale->start_up);
+    step.set_timer({Timer::started, i + 1}, config_.autoscale->startup_time);
   }
   follow_autoscaler(step);
   step.set_timer(Timer::scale, config_.autoscale->interval);

@@ -118,7 +118,7 @@ Traits BalancerConfig::traits() const {
   // that.
   if (autoscale) {
     traits.inactivity_timeout =
-        std::max(timeout, autoscale->interval / 10 + autoscale->start_up / 10);
+        std::max(timeout, autoscale->interval / 10 + autoscale->startup_time / 10);
   }
   if (per_try_timeout > Duration{}) traits.longest_round_trip = std::min(timeout, per_try_timeout);
   const Wide probes = static_cast<Wide>(probe_interval.ns) * probe_failures;
@@ -143,7 +143,7 @@ std::string BalancerConfig::validate(const Peers& peers) const {
   const std::uint64_t weight =
       weights.empty() ? endpoints
                       : std::accumulate(weights.begin(), weights.end(), std::uint64_t{0});
-  const std::string problem = make_policy(policy)->misfit(endpoints, weight);
+  const std::string problem = make_policy(policy)->validate(endpoints, weight);
   return problem.empty() ? "" : "policy." + problem;
 }
 
@@ -205,7 +205,7 @@ void BalancerConfig::notes(const Peers& peers, Notes notes) const {
                  "only an endpoint, an inference server or a balancer can cancel a request");
   }
   if (peers.has_detector)
-    notes.unused({"probe_failures"}, "the scenario's failure_detector judges the endpoints");
+    notes.unused({"probe_failures"}, "the scenario's failure_detector checks the endpoints");
   if (peers.has_prompts)
     notes.unused({"independent_attempts"},
                  "this option is for plain jobs, and the workload sends prompts");
@@ -224,11 +224,11 @@ void EndpointConfig::notes(const Peers& peers, Notes notes) const {
   } else if (queue_limit == 0) {
     notes.unused({"max_wait", "discipline"}, "queue_limit is 0, so no request waits");
   }
-  for (std::size_t i = 0; i < illnesses.size(); ++i) {
-    const std::string illness = "illnesses." + std::to_string(i);
-    notes.unless_before(illness, illnesses[i].from, peers.duration);
-    if (illnesses[i].kind == Illness::slow) continue;
-    notes.within(illness, illnesses[i]).unused({"factor"}, "the kind is not slow");
+  for (std::size_t i = 0; i < gray_failures.size(); ++i) {
+    const std::string path = "gray_failures." + std::to_string(i);
+    notes.unless_before(path, gray_failures[i].from, peers.duration);
+    if (gray_failures[i].kind == GrayFailure::slow) continue;
+    notes.within(path, gray_failures[i]).unused({"factor"}, "the kind is not slow");
   }
   if (drain) notes.unless_before("drain", drain->from, peers.duration);
   if (reports) reports->notes(notes.within("reports", *reports));

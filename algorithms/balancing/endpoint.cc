@@ -11,8 +11,8 @@ using balancing::AskLoad;
 using balancing::Cancel;
 using balancing::Discipline;
 using balancing::Draining;
-using balancing::Illness;
-using balancing::IllnessOptions;
+using balancing::GrayFailure;
+using balancing::GrayFailureOptions;
 using balancing::Probe;
 using balancing::ProbeReply;
 using balancing::ReportWhen;
@@ -39,8 +39,8 @@ constexpr int share_bits = 4;  // fraction bits of processor sharing's virtual t
 }  // namespace
 
 std::string balancing::EndpointConfig::problem() const {
-  if (midway && discipline == Discipline::processor_sharing) {
-    return "midway needs servers that work on one request each, not processor_sharing";
+  if (shared_resource && discipline == Discipline::processor_sharing) {
+    return "shared_resource needs servers that work on one request each, not processor_sharing";
   }
   return speed.is_zero() ? "speed must be more than 0, or no request is ever done" : "";
 }
@@ -62,9 +62,10 @@ std::uint64_t balancing::EndpointConfig::capacity() const {
     return static_cast<std::uint64_t>(static_cast<Wide>(milli) * servers / ns);
   };
   const Duration mean = at_speed(service_mean, speed, 1);
-  if (!midway) return per_second(concurrency, mean);
-  const Duration held = std::min(mean_of(midway->takes), longest_job);
-  return std::min(per_second(concurrency, mean + held), per_second(midway->at_a_time, held));
+  if (!shared_resource) return per_second(concurrency, mean);
+  const Duration held = std::min(mean_of(shared_resource->hold_time), longest_job);
+  return std::min(per_second(concurrency, mean + held),
+                  per_second(shared_resource->concurrency, held));
 }
 
 // `work` selects the kind of the request first, and then a quantile within that kind.
@@ -149,8 +150,8 @@ void Endpoint::take(Job& job, Step<Endpoint>& step) {
     job.in_flight = static_cast<std::uint32_t>(in_flight() + 1);
     if (job.path.proxy) remember(job.path.proxy);
   }
-  if (!config_.illnesses.empty()) {
-    apply_illness(job, step);
+  if (!config_.gray_failures.empty()) {
+    apply_gray_failure(job, step);
     if (job.will_fail && job.slowdown == 0) return answer(job, false, step);
   }
   const bool free = busy() < config_.concurrency;
@@ -170,22 +171,22 @@ void Endpoint::take(Job& job, Step<Endpoint>& step) {
 }
 
 // A slowdown of 0 stands for no work at all.
-void Endpoint::apply_illness(Job& job, Step<Endpoint>& step) const {
-  for (const IllnessOptions& illness : config_.illnesses) {
-    if (!is_during(now_, illness.from, illness.lasts)) continue;
-    const Ratio& share = illness.share;
+void Endpoint::apply_gray_failure(Job& job, Step<Endpoint>& step) const {
+  for (const GrayFailureOptions& failure : config_.gray_failures) {
+    if (!is_during(now_, failure.from, failure.lasts)) continue;
+    const Ratio& share = failure.share;
     if (share.is_zero()) continue;
     if (share < Ratio{1, 1} && step.choose(share.denominator) >= share.numerator) continue;
-    switch (illness.kind) {
-      case Illness::black_hole:
+    switch (failure.kind) {
+      case GrayFailure::black_hole:
         job.will_fail = true;
         job.slowdown = 0;
         return;
-      case Illness::zombie:
+      case GrayFailure::zombie:
         job.will_fail = true;
         return;
-      case Illness::slow:
-        job.slowdown = illness.factor;
+      case GrayFailure::slow:
+        job.slowdown = failure.factor;
         return;
     }
   }
@@ -268,11 +269,11 @@ void Endpoint::cancel(NodeId balancer, const Cancel& message, Step<Endpoint>& st
     if (!meant(in_progress_[i].job)) continue;
     progress();
     // Restore the heap by sorting it. The order is total, so the result is deterministic.
-    const bool was_midway = in_progress_[i].job.stage == Stage::midway;
+    const bool was_shared_resource = in_progress_[i].job.stage == Stage::shared_resource;
     in_progress_.erase(in_progress_.begin() + static_cast<std::ptrdiff_t>(i));
     std::sort(in_progress_.begin(), in_progress_.end());
     std::reverse(in_progress_.begin(), in_progress_.end());
-    if (was_midway) leave_midway();
+    if (was_shared_resource) leave_shared_resource();
     if (metered_) meter_.busy(std::min<std::size_t>(busy(), config_.concurrency), now_);
     next();
     // If the timer was set for the cancelled job, it fires early and is set again.
@@ -301,7 +302,7 @@ void Endpoint::cancel(NodeId balancer, const Cancel& message, Step<Endpoint>& st
 void Endpoint::begin(const Job& job) {
   const Duration service =
       at_speed(config_.service_of(job.work), config_.speed, std::max(job.slowdown, 1u));
-  if (!config_.midway) return work_on(job, service);
+  if (!config_.shared_resource) return work_on(job, service);
   Job half = job;
   half.stage = Stage::before;
   work_on(half, service / 2);
@@ -323,15 +324,15 @@ void Endpoint::work_on(const Job& job, Duration service) {
 // Moves a job on after one of its stages has ended. Returns false after the last stage.
 bool Endpoint::begin_next_stage(Job job) {
   if (job.stage == Stage::before) {
-    if (midway_ < config_.midway->at_a_time) {
-      enter_midway(job);
+    if (shared_resource_ < config_.shared_resource->concurrency) {
+      enter_shared_resource(job);
     } else {
       blocked_.push_back(job);
     }
     return true;
   }
-  if (job.stage != Stage::midway) return false;
-  leave_midway();
+  if (job.stage != Stage::shared_resource) return false;
+  leave_shared_resource();
   job.stage = Stage::after;
   const Duration service =
       at_speed(config_.service_of(job.work), config_.speed, std::max(job.slowdown, 1u));
@@ -340,19 +341,19 @@ bool Endpoint::begin_next_stage(Job job) {
 }
 
 // The holding time is a property of the request, independent of its service time.
-void Endpoint::enter_midway(Job job) {
-  ++midway_;
-  job.stage = Stage::midway;
-  work_on(job, std::min(config_.midway->takes.at(mix(job.work)), longest_job));
+void Endpoint::enter_shared_resource(Job job) {
+  ++shared_resource_;
+  job.stage = Stage::shared_resource;
+  work_on(job, std::min(config_.shared_resource->hold_time.at(mix(job.work)), longest_job));
 }
 
-void Endpoint::leave_midway() {
-  SIM_ASSERT(midway_ > 0, "only a holder leaves the shared resource");
-  --midway_;
+void Endpoint::leave_shared_resource() {
+  SIM_ASSERT(shared_resource_ > 0, "only a holder leaves the shared resource");
+  --shared_resource_;
   if (blocked_.empty()) return;
   const Job job = blocked_.front();
   blocked_.erase(blocked_.begin());
-  enter_midway(job);
+  enter_shared_resource(job);
 }
 
 void Endpoint::finish(const Job& job, Step<Endpoint>& step) {

@@ -38,24 +38,25 @@ BALLAST_ENUM(Discipline, fifo, lifo, priority, processor_sharing);
 //   black_hole  fails every request at once, so that it looks idle and attracts more
 //   zombie      works on every request, and then fails it
 //   slow        takes `factor` times as long for new requests
-BALLAST_ENUM(Illness, black_hole, zombie, slow);
+BALLAST_ENUM(GrayFailure, black_hole, zombie, slow);
 
-struct IllnessOptions {
-  Illness kind = Illness::black_hole;
+struct GrayFailureOptions {
+  GrayFailure kind = GrayFailure::black_hole;
   Duration from;
   Duration lasts = Duration::max();
   Ratio share{1, 1};
   std::uint32_t factor = 10;
-  static constexpr std::string_view name = "illness";
+  static constexpr std::string_view name = "gray_failure";
   static constexpr auto fields = Fields{
-      field("kind", &IllnessOptions::kind,
+      field("kind", &GrayFailureOptions::kind,
             "black_hole: fails requests at once. zombie: works on them and fails them. slow: takes "
             "longer for them. All answer probes.")
           .needed(),
-      field("from", &IllnessOptions::from, "When it begins, by the endpoint's monotonic clock."),
-      field("for", &IllnessOptions::lasts, "How long it lasts; to the end unless given."),
-      field("share", &IllnessOptions::share, "The share of requests that are affected."),
-      field("factor", &IllnessOptions::factor, "For slow: the factor on service times.")
+      field("from", &GrayFailureOptions::from,
+            "When it begins, by the endpoint's monotonic clock."),
+      field("for", &GrayFailureOptions::lasts, "How long it lasts; to the end unless given."),
+      field("share", &GrayFailureOptions::share, "The share of requests that are affected."),
+      field("factor", &GrayFailureOptions::factor, "For slow: the factor on service times.")
           .at_least(1)
           .at_most(1'000'000)};
 };
@@ -101,15 +102,15 @@ struct KindOptions {
                  .needed()};
 };
 
-struct MidwayOptions {
-  Distribution takes = Distribution::constant({1'000'000});
-  std::uint32_t at_a_time = 1;
-  static constexpr std::string_view name = "midway";
+struct SharedResourceOptions {
+  Distribution hold_time = Distribution::constant({1'000'000});
+  std::uint32_t concurrency = 1;
+  static constexpr std::string_view name = "shared_resource";
   static constexpr auto fields =
-      Fields{field("takes", &MidwayOptions::takes,
+      Fields{field("hold_time", &SharedResourceOptions::hold_time,
                    "How long a request holds the lock or the disk, whatever the endpoint's speed.")
                  .needed(),
-             field("at_a_time", &MidwayOptions::at_a_time,
+             field("concurrency", &SharedResourceOptions::concurrency,
                    "How many requests can use the resource at once: 1 for a lock.")
                  .at_least(1)
                  .at_most(1'000'000)};
@@ -121,12 +122,12 @@ struct EndpointConfig : AlgorithmConfig {
   std::uint32_t concurrency = 1;
   std::uint64_t queue_limit = 1'000'000;
   Discipline discipline = Discipline::fifo;
-  std::vector<IllnessOptions> illnesses;
+  std::vector<GrayFailureOptions> gray_failures;
   std::optional<DrainOptions> drain;
   std::optional<ReportOptions> reports;
   std::vector<KindOptions> kinds;
   std::optional<Duration> max_wait;
-  std::optional<MidwayOptions> midway;
+  std::optional<SharedResourceOptions> shared_resource;
   std::uint32_t priority_levels = 1;
 
   std::string problem() const override;
@@ -153,7 +154,7 @@ struct EndpointConfig : AlgorithmConfig {
       field("discipline", &EndpointConfig::discipline,
             "The order of service: fifo, lifo, priority (see priority_levels), or "
             "processor_sharing, where all requests share the servers."),
-      field("illnesses", &EndpointConfig::illnesses,
+      field("gray_failures", &EndpointConfig::gray_failures,
             "Failures that probes do not detect; the first that applies to a request counts."),
       field("drain", &EndpointConfig::drain,
             "A period in which the endpoint asks for no new requests and finishes those it has."),
@@ -166,7 +167,7 @@ struct EndpointConfig : AlgorithmConfig {
             "How long a request may wait in the queue before it is refused; null: no limit. "
             "Requests in service are not affected.")
           .at_least(1),
-      field("midway", &EndpointConfig::midway,
+      field("shared_resource", &EndpointConfig::shared_resource,
             "A shared resource, such as a lock or a disk, that each request uses halfway through "
             "its service, in FIFO order. The request keeps its server meanwhile, like a blocked "
             "thread. Null: none."),
@@ -218,8 +219,9 @@ class Endpoint : public Algorithm {
   State state() const { return {waiting_count(), busy()}; }
 
  private:
-  // The part of a request that is in service: the whole, or the part before, in or after `midway`.
-  enum class Stage : std::uint8_t { whole, before, midway, after };
+  // The part of a request that is in service: the whole, or the part before, in or after
+  // `shared_resource`.
+  enum class Stage : std::uint8_t { whole, before, shared_resource, after };
   struct Job {
     ReturnPath path;
     RequestId request;
@@ -255,14 +257,14 @@ class Endpoint : public Algorithm {
   void take(Job& job, Step<Endpoint>& step);
   void refuse(const Job& job, Step<Endpoint>& step);
   void cancel(NodeId balancer, const balancing::Cancel& message, Step<Endpoint>& step);
-  void apply_illness(Job& job, Step<Endpoint>& step) const;
+  void apply_gray_failure(Job& job, Step<Endpoint>& step) const;
   void wait(const Job& job);
   void next();
   void begin(const Job& job);
   void work_on(const Job& job, Duration service);
   bool begin_next_stage(Job job);
-  void enter_midway(Job job);
-  void leave_midway();
+  void enter_shared_resource(Job job);
+  void leave_shared_resource();
   void expire(Step<Endpoint>& step);
   void finish(const Job& job, Step<Endpoint>& step);
   void answer(const Job& job, bool good, Step<Endpoint>& step);
@@ -283,10 +285,10 @@ class Endpoint : public Algorithm {
   std::uint64_t ranks_ = 0;
   std::vector<Task> in_progress_;  // a heap, the first to end on top
   std::uint64_t begun_ = 0;
-  std::vector<Job> blocked_;          // jobs that wait for the midway resource
-  std::uint32_t midway_ = 0;          // jobs that hold it
-  bool expiring_ = false;             // the timer is set
-  Time timer_set_for_ = Time::max();  // Time::max() if the timer `done` is not set
+  std::vector<Job> blocked_;           // jobs that wait for the shared resource
+  std::uint32_t shared_resource_ = 0;  // jobs that hold it
+  bool expiring_ = false;              // the timer is set
+  Time timer_set_for_ = Time::max();   // Time::max() if the timer `done` is not set
 
   // Virtual time of processor sharing: the service that a job present since the start would have
   // received, in units of 1/16 ns.

@@ -299,8 +299,8 @@ struct AutoscaleOptions {
   std::uint32_t initial = 1;
   Ratio target{1, 1};
   Duration interval{15 * second_ns};
-  Duration start_up{30 * second_ns};
-  Duration settle{300 * second_ns};
+  Duration startup_time{30 * second_ns};
+  Duration stabilization_window{300 * second_ns};
   Ratio tolerance{1, 10};
   static constexpr std::string_view name = "autoscale";
   static constexpr auto fields = Fields{
@@ -312,8 +312,9 @@ struct AutoscaleOptions {
           .at_most(1'000'000),
       field("interval", &AutoscaleOptions::interval, "How often the autoscaler runs.")
           .at_least(1'000'000),
-      field("start_up", &AutoscaleOptions::start_up, "How long a new endpoint takes to start."),
-      field("settle", &AutoscaleOptions::settle,
+      field("startup_time", &AutoscaleOptions::startup_time,
+            "How long a new endpoint takes to start."),
+      field("stabilization_window", &AutoscaleOptions::stabilization_window,
             "The stabilisation window: the autoscaler uses the largest count of this period."),
       field("tolerance", &AutoscaleOptions::tolerance,
             "Nothing changes while measured / target is within this distance of 1.")};

@@ -27,7 +27,7 @@ const PolicyEntry* find_policy(std::string_view name) {
 void Policy::changed(const Change&) {}
 void Policy::finished(const Finish&) {}
 void Policy::reported(std::uint32_t, const LoadReport&, Time) {}
-std::string Policy::misfit(std::size_t, std::uint64_t) const { return {}; }
+std::string Policy::validate(std::size_t, std::uint64_t) const { return {}; }
 std::vector<std::uint64_t> Policy::ring_shares(std::span<const Host>) const { return {}; }
 Weighing Policy::weighing() const { return Weighing::current; }
 void Policy::notes(Notes) const {}

@@ -5,7 +5,7 @@
 //     static constexpr std::string_view name = "random";
 //     static constexpr std::string_view summary = "Each endpoint equally likely.";
 //     static constexpr std::string_view source = "Envoy, load_balancers.rst";
-//     static constexpr PickRule rule = PickRule::chance;  // the promise that checks verify
+//     static constexpr PickRule rule = PickRule::random;  // the promise that checks verify
 //     static constexpr auto fields = Fields{};  // its state, described
 //
 //     const Candidate& pick(const Pick& p) override {
@@ -158,7 +158,7 @@ class Policy {
   virtual void finished(const Finish& finish);
   virtual void reported(std::uint32_t endpoint, const LoadReport& report, Time now);
   // Explains why the options do not fit this many endpoints of this total weight; empty if they do.
-  virtual std::string misfit(std::size_t endpoints, std::uint64_t weight) const;
+  virtual std::string validate(std::size_t endpoints, std::uint64_t weight) const;
   // Each endpoint's share of the hash ring in millionths; empty for a policy without a ring.
   virtual std::vector<std::uint64_t> ring_shares(std::span<const Host> hosts) const;
   // The default is `current`. With another value, slow start is off and unused weights get a note.

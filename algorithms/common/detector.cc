@@ -76,7 +76,7 @@ void DetectorOptions::notes(Notes notes, bool is_replaced) const {
   if (is_replaced) {
     return notes.unused({"method", "timeout", "threshold", "min_deviation", "acceptable_pause",
                          "margin", "window", "max_local_pause"},
-                        "the scenario's failure_detector judges the nodes");
+                        "the scenario's failure_detector checks the nodes");
   }
   const std::string why = "the method is " + std::string(name_of(method)) + "; this option is for ";
   if (method != Method::fixed_timeout) notes.unused({"timeout"}, why + "fixed_timeout");

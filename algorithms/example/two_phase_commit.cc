@@ -243,12 +243,14 @@ const Register<Shard> registered;
 
 class Atomicity final : public Checker {
  public:
-  void subscribe(Subscriptions& to) override { to.hear<TxnBegun, TxnPrepared, TxnDecided>(this); }
+  void subscribe(Subscriptions& to) override {
+    to.subscribe<TxnBegun, TxnPrepared, TxnDecided>(this);
+  }
 
-  void on(const TxnBegun& f, const HeardFact&) { seen_[f.txn].participants = f.participants; }
-  void on(const TxnPrepared& f, const HeardFact& heard) { seen_[f.txn].yes.insert(heard.node); }
+  void on(const TxnBegun& f, const StatedFact&) { seen_[f.txn].participants = f.participants; }
+  void on(const TxnPrepared& f, const StatedFact& heard) { seen_[f.txn].yes.insert(heard.node); }
 
-  void on(const TxnDecided& f, const HeardFact& heard) {
+  void on(const TxnDecided& f, const StatedFact& heard) {
     auto& [participants, yes, commit, abort] = seen_[f.txn];
     (f.commit ? commit : abort) = {heard.node, heard.event};
     if (commit.node && abort.node) {

@@ -55,7 +55,7 @@ void LockClient::on_request(const Request& request, Step<LockClient>& step) {
   std::vector<Request>& queue = handle.requests;
   if (request.command.operation == Operation::read && handle.cached) {
     step.reply(request.id, read(*handle.cached, config_.service.caching(), step));
-  } else if (queue.size() < most_queued && std::count(queue.begin(), queue.end(), request) == 0) {
+  } else if (queue.size() < max_queued && std::count(queue.begin(), queue.end(), request) == 0) {
     queue.push_back(request);
   }
   advance_all(step);

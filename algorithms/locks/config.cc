@@ -13,7 +13,7 @@ using namespace literals;
 namespace {
 
 // Why the clocks of the own group and of its servers can break a lease without any fault.
-std::string drift_misfit(const Peers& peers, const PeerGroup& servers, Ratio max_drift) {
+std::string drift_problem(const Peers& peers, const PeerGroup& servers, Ratio max_drift) {
   const std::int64_t slow = peers.own().drift_ppm;
   const std::int64_t fast = servers.drift_ppm;
   if (!falls_behind(true_rate - slow * 1000, true_rate + fast * 1000, max_drift)) return {};
@@ -136,7 +136,7 @@ std::string ClientConfig::connect(const Peers& peers) {
   service = *group->options<ServiceConfig>();
   const std::string problem = job.connect(peers, cell);
   if (!problem.empty() || !excuse_clock_faults) return problem;
-  return drift_misfit(peers, *group, service.max_drift);
+  return drift_problem(peers, *group, service.max_drift);
 }
 
 void ClientConfig::notes(const Peers& peers, Notes notes) const {
@@ -159,7 +159,7 @@ std::string RedlockConfig::connect(const Peers& peers) {
   server_nodes = group->nodes;
   const std::string problem = job.connect(peers, servers);
   if (!problem.empty() || !excuse_clock_faults) return problem;
-  return drift_misfit(peers, *group, max_drift);
+  return drift_problem(peers, *group, max_drift);
 }
 
 void ServiceConfig::notes(const Peers& peers, Notes notes) const {

@@ -18,7 +18,7 @@ namespace ballast::locks {
 inline constexpr std::int64_t one_millisecond = 1'000'000;
 inline constexpr std::int64_t one_day = 86'400'000'000'000;
 // A client drops requests beyond this many for one lock.
-inline constexpr std::size_t most_queued = 16;
+inline constexpr std::size_t max_queued = 16;
 
 // The part of a time that is certain to remain if a clock's rate is off by `drift`.
 Duration less_drift(Duration time, Ratio drift);

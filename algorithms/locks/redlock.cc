@@ -48,7 +48,7 @@ void RedisServer::on_request(const Request& request, Step<RedisServer>& step) {
 // --- The client ---------------------------------------------------------------------------------
 
 void Redlock::on_request(const Request& request, Step<Redlock>& step) {
-  if (jobs_.size() >= most_queued || std::count(jobs_.begin(), jobs_.end(), request) > 0) return;
+  if (jobs_.size() >= max_queued || std::count(jobs_.begin(), jobs_.end(), request) > 0) return;
   jobs_.push_back(request);
   if (phase_ == Phase::idle) lock(step);
 }

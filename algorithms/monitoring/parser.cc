@@ -29,7 +29,7 @@ class Parser {
  private:
   using Kind = Expression::Kind;
   using Yields = Expression::Yields;
-  static constexpr int most_operands = 100;  // bounds the recursion
+  static constexpr int max_operands = 100;  // bounds the recursion
   struct Function {
     std::string_view name;
     std::string_view takes;  // a letter for each argument: scalar, vector or range
@@ -208,7 +208,7 @@ class Parser {
   }
 
   Expression operand() {
-    if (++operands_ > most_operands) fail("at most 100 operands");
+    if (++operands_ > max_operands) fail("at most 100 operands");
     Expression e = sees({"-", "+"}) ? signed_operand() : primary();
     if (token_ == "[") refuse_subquery();
     return e;

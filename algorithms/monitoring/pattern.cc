@@ -24,7 +24,7 @@ class PatternReader {
  private:
   using Positions = std::string;  // a flag for each position, including the end
   using Ranges = std::string;     // the first and the last byte of each range
-  static constexpr unsigned most_repeats = 1000;
+  static constexpr unsigned max_repeats = 1000;
   static constexpr unsigned unbounded = ~0U;
   static constexpr int deepest = 6;
 
@@ -55,7 +55,7 @@ class PatternReader {
     unsigned n = unbounded;
     const char* end = std::from_chars(rest_.data(), rest_.data() + rest_.size(), n).ptr;
     rest_.remove_prefix(static_cast<std::size_t>(end - rest_.data()));
-    require(n <= most_repeats);
+    require(n <= max_repeats);
     return n;
   }
 

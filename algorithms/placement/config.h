@@ -16,7 +16,7 @@
 
 namespace ballast::placement {
 
-inline constexpr std::uint32_t most_shards = 10'000;
+inline constexpr std::uint32_t max_shards = 10'000;
 
 BALLAST_ENUM(Sharding, hash, range);
 
@@ -66,7 +66,7 @@ struct DirectoryConfig : AlgorithmConfig {
       field("shards", &DirectoryConfig::shards, "The initial number of shards.")
           .group_wide()
           .at_least(1)
-          .at_most(most_shards),
+          .at_most(max_shards),
       field("range_width", &DirectoryConfig::range_width,
             "range: the number of keys in each initial shard. The last shard takes all the rest.")
           .group_wide()

@@ -137,7 +137,7 @@ void Directory::on_load(const ShardLoad& load, Step<Directory>& step) {
   const auto weight = static_cast<std::uint32_t>(
       1 + (config_.balances() ? load.requests / config_.requests_per_weight : 0));
   const auto [low, high] = std::minmax({weight, shard.weight});
-  if (load.split_at && map_.shards().size() < most_shards) {
+  if (load.split_at && map_.shards().size() < max_shards) {
     step.reach(DirectoryGoal::shard_split);
     shard.weight = (weight + 1) / 2;
     Shard right = shard;

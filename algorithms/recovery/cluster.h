@@ -11,7 +11,7 @@
 
 namespace ballast::recovery {
 
-inline constexpr std::uint32_t most_tasks = 1'000;
+inline constexpr std::uint32_t max_tasks = 1'000;
 
 // Counts the changes of the cluster.
 using Revision = std::uint64_t;

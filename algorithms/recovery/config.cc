@@ -83,8 +83,8 @@ std::string StoreConfig::connect(const Peers& peers) {
     want.exclusive = service.exclusive;
     for (std::uint32_t nth = 0, count = at_peak(service).tasks; nth < count; ++nth) {
       want.task = want.task.next();
-      if (want.task.value > most_tasks)
-        return "services must have at most " + std::to_string(most_tasks) + " tasks in all";
+      if (want.task.value > max_tasks)
+        return "services must have at most " + std::to_string(max_tasks) + " tasks in all";
       add_orders(service, nth, want, orders);
     }
     ++want.service;

@@ -16,7 +16,7 @@ namespace ballast::recovery {
 inline constexpr Duration second{1'000'000'000};
 inline constexpr std::int64_t shortest_ns = 1'000'000;
 inline constexpr std::int64_t longest_ns = (second * 86'400).ns;
-inline constexpr std::uint32_t most_megabytes = 1'000'000;
+inline constexpr std::uint32_t max_megabytes = 1'000'000;
 
 struct Update {
   Duration at;
@@ -28,9 +28,9 @@ struct Update {
           .at_least(0)
           .needed(),
       field("tasks", &Update::tasks, "The new number of tasks. Removed tasks lose their volumes.")
-          .at_most(most_tasks),
+          .at_most(max_tasks),
       field("megabytes", &Update::megabytes, "The new size of the volumes. The tasks restart.")
-          .at_most(most_megabytes)};
+          .at_most(max_megabytes)};
 };
 
 struct Service {
@@ -44,11 +44,11 @@ struct Service {
   static constexpr std::string_view name = "service";
   static constexpr auto fields = Fields{
       field("tasks", &Service::tasks, "The number of tasks that the owner wants.")
-          .at_most(most_tasks),
+          .at_most(max_tasks),
       field("megabytes", &Service::megabytes,
             "The size of each task's volume. The volumes of a service are replicas: a task that "
             "moves copies the data from the others.")
-          .at_most(most_megabytes),
+          .at_most(max_megabytes),
       field("exclusive", &Service::exclusive,
             "Whether a task is replaced only after its worker has confirmed the stop, as in a "
             "StatefulSet."),

@@ -10,11 +10,11 @@ from configurations import areas, limits
 from configurations.times import seconds_of, text
 
 ROLES = ("leader", "follower", "any", "all", "minority", "majority", "random", "candidate",
-         "laggard", "newest", "pending", "balancer", "lock_holder")
+         "shortest_log", "last_booted", "unflushed", "balancer", "lock_holder")
 # The members of a fault that are not its action.
 TRIGGERS = ("at", "every", "when", "after")
 MODIFIERS = ("delay", "id", "for", "optional", "after_event")
-INSTANT = ("administer", "clock_jump", "disturb", "restart")  # faults without a duration
+INSTANT = ("administer", "clock_jump", "fire_timer", "restart")  # faults without a duration
 
 
 class Draw:
@@ -253,7 +253,7 @@ BY_HAND = {
     "faults.every": lambda d, *_: d.distribution(d.spread(d.seconds / 4)),
     "faults.after.fault": choice("f0"),
     "faults.when.of network.messages.message": choice("AppendEntries", "Prepare", "Request"),
-    "faults.disturb.timer": choice("election"),
+    "faults.fire_timer.timer": choice("election"),
     "faults.partition.groups faults.links_only.keep": lambda d, *_: d.parts(d.dice.randint(2, 3)),
     "faults.flap.between": lambda d, *_: d.parts(2),
     "faults.clock_drift.ppm": choice(-500_000, -1000, 100, 50_000, 1_000_000),

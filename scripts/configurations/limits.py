@@ -18,7 +18,7 @@ EXCLUDED = {
     "states a demand of the user, which correct code need not meet": [
         "check", "expect", "pager.expect"],
     "runs a program, which is not known to be correct": [
-        "nodes.program", "nodes.directory", "nodes.speaks", "nodes.timeout",
+        "nodes.program", "nodes.directory", "nodes.protocol", "nodes.timeout",
         "nodes.check_determinism", "nodes.environment"],
     "belongs to the file or to this script": [
         "$schema", "description", "budget.megabytes", "has_random_faults"],
@@ -47,11 +47,12 @@ def waived(scenario, plain_run):
     if any("lease" in config or config.get("reads") == "lease" for config in logs):
         if plain_run or re.search("clock|drift", json.dumps(scenario)):
             yield "linearizable"
-    # Healing ends no illness and no drain of an endpoint. A service that fails without random
+    # Healing ends no gray failure and no drain of an endpoint. A service that fails without random
     # faults, because it is overloaded or its timeouts are too short, fails after healing too.
     if plain_run:
         periods = [period for config in configs(scenario, "endpoint")
-                   for period in (*config.get("illnesses", ()), config.get("drain", {"for": 0}))]
+                   for period in (*config.get("gray_failures", ()),
+                                  config.get("drain", {"for": 0}))]
         done = plain_run["operations"]
         if any("for" not in period for period in periods) or done["ok"] < 0.8 * done["invoked"]:
             yield "liveness"

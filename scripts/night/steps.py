@@ -14,7 +14,7 @@ SEEDS = 1_000_000  # of each night
 NOT_SWEPT = (
     "curves/*", "oracles/*", "paper/*",  # measurements, which other steps and tests judge
     "inference/formula.json",  # a measurement too; random overload makes a run take minutes
-    "foreign/*",  # their programs must be built first
+    "external/*",  # their programs must be built first
     "two_phase_commit/three_shards.json",  # holds in a run; a sweep shows that the protocol blocks
 )
 SLOW_EVENTS_PER_SECOND = 200_000
@@ -105,14 +105,14 @@ def platform(night, job):
 @step(10, weight=3)
 def mutants(night, job):
     """sweeps must find each mutant without hints: in one trial, then in most of 21"""
-    listed = json.loads(subprocess.run([night.ballast, "bugs", "list", "--format", "json"],
+    listed = json.loads(subprocess.run([night.ballast, "bugs", "list", "--json"],
                                        stdout=subprocess.PIPE, check=True, timeout=MINUTE).stdout)
     random.Random(night.first).shuffle(listed)
     found = {1: 0, 21: 0}
     for trials, shrink in ((1, 0), (21, 10)):
         for mutant in listed:
             # A trial may need ten times the events of its class; a harmless mutant needs all 10^7.
-            rarity = 4 if mutant["equivalent"] else int(mutant["class"][1])
+            rarity = 4 if mutant["equivalent"] else int(mutant["class"][2]) - 3
             seconds = 10 ** min(4 + rarity, 7) / SLOW_EVENTS_PER_SECOND
             longest = seconds * trials / min(trials, night.jobs) + shrink
             if longest < job.left() and (rarity < 4 or trials > 1):
@@ -131,8 +131,8 @@ def correct(night, job):
         # No mutant is found in one event, so the exit code is 1, and only the JSON tells.
         begin = job.log.stat().st_size
         code = job.call(night.ballast, "bugs", "run", "--trials", 1, "--budget", 1,
-                        "--correct", events, "--jobs", night.jobs, "--format", "json")
-        accused = re.findall(rb'"accused": *(\d+)', job.log.read_bytes()[begin:])
+                        "--correct", events, "--jobs", night.jobs, "--json")
+        accused = re.findall(rb'"false_alarms": *(\d+)', job.log.read_bytes()[begin:])
         if code not in (0, 1) or not accused:
             raise Failed(f"bugs run: {meaning(code)}")
         if any(map(int, accused)):
@@ -159,7 +159,7 @@ def statistics(night, job):
 @step(10, weight=6)
 def configurations(night, job):
     """random configurations of correct code must accuse nobody"""
-    job.run("scripts/innocent", "--for", f"{job.left():.1f}s", "--first", night.first, "--jobs",
+    job.run("scripts/false_alarms", "--for", f"{job.left():.1f}s", "--first", night.first, "--jobs",
             night.jobs, "--ballast", night.ballast, "--out", night.out / "configurations")
     return job.log.read_text("utf-8").splitlines()[-1]
 
@@ -167,7 +167,8 @@ def configurations(night, job):
 @step(3 * MINUTE)
 def answers(night, job):
     """no answer of a program may end the simulator, in more rounds than scripts/test has"""
-    job.run("python3", "tests/foreign/senseless_test.py", night.ballast, BALLAST_SENSELESS_ROUNDS=4)
+    job.run("python3", "tests/external/senseless_test.py", night.ballast,
+            BALLAST_SENSELESS_ROUNDS=4)
 
 
 @step(2 * MINUTE)

@@ -14,7 +14,7 @@ import timeline
 
 KINDS = {
     "compare": ("each measure with its interval; a comparison", measures.compare),
-    "figures": ("the figures of meters, with intervals; a sweep with a grid", measures.figures),
+    "metrics": ("the figures of meters, with intervals; a sweep with a grid", measures.figures),
     "throughput": ("latency against throughput, p50 and p99; a sweep over load",
                    grids.hockey_stick),
     "against": ("latency against any other number; a sweep over it", grids.against),
@@ -47,7 +47,7 @@ def arguments():
     parser.add_argument("--out", help="where pictures go; by default plots/ of the first result")
     parser.add_argument("--title", default="", help="replaces the first line of each title")
     parser.add_argument("--measures", type=lambda text: text.split(","), metavar="A,B,C",
-                        help="the panels of `compare` and `figures`; by default all")
+                        help="the panels of `compare` and `metrics`; by default all")
     parser.add_argument("--value", choices=list(grids.VALUES),
                         help="what a heat map shows; by default violations if any, else p99")
     options = parser.parse_intermixed_args()
@@ -66,7 +66,7 @@ def progress(text=""):
 
 def draw(kind, results, options):
     function = KINDS[kind][1]
-    if kind in ("compare", "figures"):
+    if kind in ("compare", "metrics"):
         return function(results, options.measures)
     return function(results, options.value) if kind == "heat" else function(results)
 

@@ -125,7 +125,7 @@ class Results:
     is_sweep: bool = False
     varied: str = ""    # the setting of a comparison
     confidence: str = "95 %"
-    doubt: str = ""     # why some runs cannot be trusted
+    warning: str = ""     # why some runs cannot be trusted
     heading: str = ""   # the user's title
 
     def only(self, series):
@@ -178,7 +178,7 @@ def read_comparison(path, summary):
     varied = as_label(summary["path"])
     tables = [(m["name"], "duration" if m["unit"] == "ns" else "number", m)
               for m in summary["measures"]]
-    tables[:0] = [(key, table["unit"], table) for key, table in summary.get("figures", {}).items()]
+    tables[:0] = [(key, table["unit"], table) for key, table in summary.get("metrics", {}).items()]
     rows = summary["failed"]["values"]
     series = []
     for i, row in enumerate(rows):
@@ -194,7 +194,7 @@ def read_comparison(path, summary):
         series.append(each)
     return Results(path, as_label(summary["scenario"]), "seeds " + summary["seeds"], series, [],
                    varied=varied, confidence=f"{number(str(summary['confidence'])) * 100:g} %",
-                   doubt=as_label(summary["doubt"] or ""))
+                   warning=as_label(summary["warning"] or ""))
 
 
 def measure_cell(series, figures):
@@ -237,12 +237,12 @@ def read_sweep(path):
             ok=sum(int(r["ok"]) for r in own), runs=own, cell=row, values=values,
             scenario=as_label(summary["cells"][int(row["cell"]) - 1]["scenario"]),
             failed=share(row["failed_share"]), unfinished=share(row["open_share"]) or 0.0))
-        measure_cell(series[-1], summary["cells"][int(row["cell"]) - 1].get("figures", {}))
+        measure_cell(series[-1], summary["cells"][int(row["cell"]) - 1].get("metrics", {}))
     odd = sum(run["verdict"] != "held" for run in runs)
     names = list(dict.fromkeys(as_label(cell["scenario"]) for cell in summary["cells"]))
     title = names[0] if len(names) == 1 else f"{len(names)} scenarios"
     return Results(path, title, "seeds " + summary["seeds"], series, axes, True,
-                   doubt=f"{odd} of {len(runs)} runs did not hold." if odd else "")
+                   warning=f"{odd} of {len(runs)} runs did not hold." if odd else "")
 
 
 def short(axis):
@@ -262,7 +262,7 @@ def in_words(value):
 
 
 def plain(text):
-    """A value of --grid or --vary in words, if it is JSON."""
+    """A value of --vary or --vary in words, if it is JSON."""
     try:
         return as_label(in_words(json.loads(text))) if text.startswith(("{", "[", '"')) else text
     except ValueError:

@@ -13,8 +13,8 @@ def tradeoff(results):
     for series in results.series:
         if series.cell.get("detection_time_ns"):
             curves.setdefault(series.scenario, []).append(series)
-    if not 1 <= len(curves) <= style.MOST_LINES:
-        raise NoData(f"detection: needs sweeps of 1 to {style.MOST_LINES} scenarios in which a "
+    if not 1 <= len(curves) <= style.MAX_LINES:
+        raise NoData(f"detection: needs sweeps of 1 to {style.MAX_LINES} scenarios in which a "
                      "failure detector detects a crash")
     fig, axes = style.figure(1, 2, figsize=(9.6, 4.6), sharey=True)
     for ax, (time, rate, across, upwards) in zip(axes, PANELS):

@@ -17,13 +17,13 @@ SHARES = {"failed", "violated"}
 TIMES = {"p50", "p99", "p999"}
 
 
-MOST_ROWS = 24  # of bars or boxes
+MAX_ROWS = 24  # of bars or boxes
 
 
 def first_rows(series):
     """The series that fit, and a note for the title if some were left out."""
-    note = f", the first {MOST_ROWS} of {len(series)}" if len(series) > MOST_ROWS else ""
-    return series[:MOST_ROWS], note
+    note = f", the first {MAX_ROWS} of {len(series)}" if len(series) > MAX_ROWS else ""
+    return series[:MAX_ROWS], note
 
 
 def total(rows, name):
@@ -60,8 +60,8 @@ def lines_along(results, axis, kind):
         others = {a: v for a, v in series.values.items() if a != axis}
         if not np.isnan(series.figure("p99_ns")):
             lines.setdefault(label_of(others) or results.title, []).append(series)
-    if not lines or len(lines) > style.MOST_LINES:
-        raise NoData(f"{kind}: {len(lines)} lines; a picture has 1 to {style.MOST_LINES}")
+    if not lines or len(lines) > style.MAX_LINES:
+        raise NoData(f"{kind}: {len(lines)} lines; a picture has 1 to {style.MAX_LINES}")
     for cells in lines.values():
         cells.sort(key=lambda s: number(s.values[axis]))
     return lines
@@ -108,8 +108,8 @@ def latency_axes(lines, place):
 def hockey_stick(results):
     axes = [a for a in numeric_axes(results) if is_load(a)] if results.is_sweep else []
     if not axes:
-        raise NoData("throughput: takes a sweep with a --grid over the load, such as "
-                     "--grid workload.arrivals.poisson=100/s:900/s:100/s")
+        raise NoData("throughput: takes a sweep with a --vary over the load, such as "
+                     "--vary workload.arrivals.poisson=100/s:900/s:100/s")
     axis = axes[0]
     lines = lines_along(results, axis, "throughput")
     fig, ax = latency_axes(lines, lambda s: throughput(s.runs))
@@ -126,8 +126,8 @@ def hockey_stick(results):
 def against(results):
     axes = [a for a in numeric_axes(results) if not is_load(a)] if results.is_sweep else []
     if not axes:
-        raise NoData("against: takes a sweep with a --grid over a number that is not the load, "
-                     "such as --grid workload.fan_out=1,10,100")
+        raise NoData("against: takes a sweep with a --vary over a number that is not the load, "
+                     "such as --vary workload.fan_out=1,10,100")
     axis = max(axes, key=lambda a: len({s.values[a] for s in results.series}))
     lines = lines_along(results, axis, "against")
     texts = natural([s.values[axis] for s in results.series])
@@ -153,7 +153,7 @@ def heat_value(results, wanted):
 def heat(results, wanted=None):
     axes = [a for a in results.axes if len({s.values[a] for s in results.series}) > 1]
     if len(axes) < 2:
-        raise NoData("heat: takes a sweep with two --grid axes")
+        raise NoData("heat: takes a sweep with two --vary axes")
     down, across = axes[0], axes[1]
     rest = list(dict.fromkeys(label_of({a: s.values[a] for a in axes[2:]})
                               for s in results.series))[:6]

@@ -9,7 +9,7 @@ import style
 from data import NoData, read_json, seconds
 from timeline import shade
 
-MOST_RUNS = 3
+MAX_RUNS = 3
 
 
 def first_tokens(ax, requests, workload, end):
@@ -57,8 +57,8 @@ def hit_rate(ax, requests, end):
 def over_time(results):
     runs = [(s, read_json(os.path.join(s.folder, "scenario.resolved.json")).get("workload"))
             for s in results.series if s.folder]
-    if not 0 < len(runs) <= MOST_RUNS or not all(w and w.get("inference") for _, w in runs):
-        raise NoData(f"inference: takes 1 to {MOST_RUNS} runs with workload.inference")
+    if not 0 < len(runs) <= MAX_RUNS or not all(w and w.get("inference") for _, w in runs):
+        raise NoData(f"inference: takes 1 to {MAX_RUNS} runs with workload.inference")
     traces = [prompts.read(run.folder) for run, _ in runs]
     cached = any(r.cached for requests, _ in traces for r in requests)
     heights = (3, 2, 1.4) if cached else (3, 2)
@@ -75,7 +75,7 @@ def over_time(results):
         for ax in axes[:2]:
             ax.legend(loc="upper left", markerscale=1.5, ncol=2, columnspacing=1)
         shade(axes, run.faults, end)
-        figures = read_json(os.path.join(run.folder, "summary.json")).get("figures", {})
+        figures = read_json(os.path.join(run.folder, "summary.json")).get("metrics", {})
         heading = [textwrap.fill(run.label, 50)] if len(runs) > 1 else []
         if "within_objective" in figures:
             heading.append(f"{style.amount(figures['within_objective'], 'share')} within the "

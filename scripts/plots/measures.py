@@ -69,8 +69,8 @@ def footnote(fig, results, *more):
     if unfinished:
         sentences.append(f"Up to {percent(unfinished)} of the requests were open at the end; "
                          "those older than the slowest answer count as failed.")
-    if results.doubt:
-        sentences.append("WARNING: " + results.doubt)
+    if results.warning:
+        sentences.append("WARNING: " + results.warning)
     fig.supxlabel(textwrap.fill(" ".join(sentences), int(fig.get_figwidth() * 16)), x=0.01,
                   ha="left", fontsize=8, color="#444444")
 
@@ -117,8 +117,8 @@ def along(results, wanted, axis):
     lines = {}
     for s in sorted(results.series, key=lambda s: number(s.values[axis])):
         lines.setdefault(label_of({a: v for a, v in s.values.items() if a != axis}), []).append(s)
-    if len(lines) > style.MOST_LINES:
-        raise NoData(f"figures: {len(lines)} lines; a picture has 1 to {style.MOST_LINES}")
+    if len(lines) > style.MAX_LINES:
+        raise NoData(f"figures: {len(lines)} lines; a picture has 1 to {style.MAX_LINES}")
     names = chosen(results, wanted)
     fig, axes = panels(names, 2.7, 3.6 if len(lines) > 1 else 1.2)
     style.title(fig, f"Measures against {axis}", results)
@@ -146,7 +146,7 @@ def along(results, wanted, axis):
 def figures(results, wanted=None):
     metered = any(name not in HEADINGS for s in results.series for name in s.measures)
     if not results.is_sweep or len(results.series) < 2 or not (metered or wanted):
-        raise NoData("figures: takes a sweep with a --grid, and figures of a meter or --measures")
+        raise NoData("figures: takes a sweep with a --vary, and figures of a meter or --measures")
     # The cells of several sweeps form lines only if they make up one grid.
     points = {tuple(s.values.values()) for s in results.series if list(s.values) == results.axes}
     axes = numeric_axes(results) if len(points) == len(results.series) else []

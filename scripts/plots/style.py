@@ -14,7 +14,7 @@ from data import FEW_OPEN, percent  # noqa: E402
 # Okabe and Ito (2008): told apart with any colour vision, and by marker without colours.
 COLOURS = ["#0072B2", "#D55E00", "#009E73", "#CC79A7", "#E69F00", "#56B4E9", "#000000", "#7F7F7F"]
 MARKERS = ["o", "s", "^", "D", "v", "P", "X", "*"]
-MOST_LINES = len(COLOURS)
+MAX_LINES = len(COLOURS)
 LATENCY = "latency; failed requests count as their timeout"
 LATENCY_UPWARDS = LATENCY.replace(" count", "\ncount")  # beside an axis there is less room
 DRAWN_BY = "ballast scripts/plot"

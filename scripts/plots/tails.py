@@ -10,16 +10,16 @@ QUANTILES = ((0.5, "p50"), (0.9, "p90"), (0.99, "p99"), (0.999, "p99.9"))
 def chosen(results, has):
     """The series that fit into one plot; for a large grid, those at its highest load."""
     series = [s for s in results.series if has(s)]
-    if len(series) <= style.MOST_LINES:
+    if len(series) <= style.MAX_LINES:
         return series, ""
     for axis in results.axes:
         values = [number(s.values.get(axis, "")) for s in series]
         if None in values or len(set(values)) < 2:
             continue
         kept = [s for s, value in zip(series, values) if value == max(values)]
-        if len(kept) <= style.MOST_LINES:
+        if len(kept) <= style.MAX_LINES:
             return kept, f", at {short(axis)} {kept[0].values[axis]}"
-    kept = series[:style.MOST_LINES]
+    kept = series[:style.MAX_LINES]
     return kept, f", the first {len(kept)} of {len(series)}"
 
 
@@ -126,7 +126,7 @@ def balance(results):
         shares.plot(range(1, len(load) + 1), load, markevery=max(1, len(load) // 20), **look)
         rows = [row for row in each.metrics if int(row["routed"]) > 0]
         middle = [(int(row["from_ns"]) + int(row["to_ns"])) / 2e9 for row in rows]
-        peak = [int(row["most_routed"]) * len(load) / int(row["routed"]) for row in rows]
+        peak = [int(row["max_routed"]) * len(load) / int(row["routed"]) for row in rows]
         peaks.plot(middle, peak, markevery=max(1, len(middle) // 8), **look)
     shares.axhline(1, color="#999999", linewidth=0.7, linestyle=":")
     shares.xaxis.get_major_locator().set_params(integer=True)

@@ -92,7 +92,7 @@ def election(group, name, run, source):
     campaigned, elected = run.facts("campaigned")[0][0], run.facts("elected")[0][0]
     group.exact(f"{name}, election: from candidate to leader", 2, delays(elected - campaigned),
                 source)
-    change = run.summary["succession"]
+    change = run.summary["leader_change"]
     group.exact(f"{name}, election: until all have heard from the leader", 3,
                 delays(elected - campaigned + change["followed_ns"] - change["elected_ns"]), source)
 
@@ -121,9 +121,9 @@ def viewstamped(group, ballast):
     name = "Viewstamped Replication"
     run = ballast.run("delays_viewstamped.json")
     write_latencies(group, name, run, ballast.commands[-1])
-    at_once = [{"at": "1ms", "disturb": {"nodes": [2, 3, 4, 5], "timer": "view_change"}}]
+    at_once = [{"at": "1ms", "fire_timer": {"nodes": [2, 3, 4, 5], "timer": "view_change"}}]
     run = ballast.run("delays_viewstamped.json", {"faults": json.dumps(at_once)})
-    source, change = ballast.commands[-1], run.summary["succession"]
+    source, change = ballast.commands[-1], run.summary["leader_change"]
     begun, started = run.facts("view_change_begun")[0][0], run.facts("elected")[-1][0]
     group.exact(f"{name}, view change that all want: until the view starts", 2,
                 delays(started - begun), source)
@@ -194,7 +194,7 @@ def raft_disks(group, ballast):
                           {**AFTER_DISKS, "nodes.server.config.parallel_writes": parallel})
         write_latencies(group, f"Raft, writes of 10, {name}", run, ballast.commands[-1], more,
                         200 * MS)
-    slow = [{"at": "1ms", "disturb": {"nodes": 1, "timer": "election"}},
+    slow = [{"at": "1ms", "fire_timer": {"nodes": 1, "timer": "election"}},
             {"at": "190ms", "slow_disk": {"nodes": 1, "flush": "50ms"}}]
     run = ballast.run("delays_raft.json",
                       {**AFTER_DISKS, "nodes.server.config.parallel_writes": "true",

@@ -116,7 +116,7 @@ def availsim(ballast, full):
         # Scenarios with different logs spend the first 10 ms creating them.
         start = 10 if "differ" in file else 0
         sample = [each - start
-                  for each in milliseconds(ballast.sweep(file, elections), "led_since_ns")]
+                  for each in milliseconds(ballast.sweep(file, elections), "leader_since_ns")]
         source = ballast.commands[-1]
         group.most(f"{name}: KS", distance(sample, dict(zip(AVAILSIM_SHARES, quantiles)), 0.5),
                    limit, source)

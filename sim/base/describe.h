@@ -18,7 +18,7 @@
 //       field("heartbeat", &Config::heartbeat, "How often a leader sends AppendEntries (5.2).")
 //           .at_least((1_ms).ns)};
 //
-// An enumeration of up to 16 values is declared, at namespace scope, together with its words:
+// An enumeration of up to 24 values is declared, at namespace scope, together with its words:
 //
 //   BALLAST_ENUM(Role, follower, candidate, leader);
 //

@@ -29,11 +29,13 @@
 #define BALLAST_FIELD(Struct, member) ::ballast::field(#member, &Struct::member)
 #define BALLAST_WORD(Enum, value) ::ballast::word_of(#value)
 
-// Expands to f(x, first), f(x, second), ... for 1 to 16 arguments.
-#define BALLAST_EACH(f, x, ...)                                                         \
-  BALLAST_EACH_N(__VA_ARGS__, 16, 15, 14, 13, 12, 11, 10, 9, 8, 7, 6, 5, 4, 3, 2, 1, 0) \
+// Expands to f(x, first), f(x, second), ... for 1 to 24 arguments.
+#define BALLAST_EACH(f, x, ...)                                                                    \
+  BALLAST_EACH_N(__VA_ARGS__, 24, 23, 22, 21, 20, 19, 18, 17, 16, 15, 14, 13, 12, 11, 10, 9, 8, 7, \
+                 6, 5, 4, 3, 2, 1, 0)                                                              \
   (f, x, __VA_ARGS__)
-#define BALLAST_EACH_N(a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, count, ...) \
+#define BALLAST_EACH_N(a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q, r, s, t, u, v, w, x, \
+                       count, ...)                                                             \
   BALLAST_EACH_##count
 #define BALLAST_EACH_1(f, x, a) f(x, a)
 #define BALLAST_EACH_2(f, x, a, ...) f(x, a), BALLAST_EACH_1(f, x, __VA_ARGS__)
@@ -51,6 +53,14 @@
 #define BALLAST_EACH_14(f, x, a, ...) f(x, a), BALLAST_EACH_13(f, x, __VA_ARGS__)
 #define BALLAST_EACH_15(f, x, a, ...) f(x, a), BALLAST_EACH_14(f, x, __VA_ARGS__)
 #define BALLAST_EACH_16(f, x, a, ...) f(x, a), BALLAST_EACH_15(f, x, __VA_ARGS__)
+#define BALLAST_EACH_17(f, x, a, ...) f(x, a), BALLAST_EACH_16(f, x, __VA_ARGS__)
+#define BALLAST_EACH_18(f, x, a, ...) f(x, a), BALLAST_EACH_17(f, x, __VA_ARGS__)
+#define BALLAST_EACH_19(f, x, a, ...) f(x, a), BALLAST_EACH_18(f, x, __VA_ARGS__)
+#define BALLAST_EACH_20(f, x, a, ...) f(x, a), BALLAST_EACH_19(f, x, __VA_ARGS__)
+#define BALLAST_EACH_21(f, x, a, ...) f(x, a), BALLAST_EACH_20(f, x, __VA_ARGS__)
+#define BALLAST_EACH_22(f, x, a, ...) f(x, a), BALLAST_EACH_21(f, x, __VA_ARGS__)
+#define BALLAST_EACH_23(f, x, a, ...) f(x, a), BALLAST_EACH_22(f, x, __VA_ARGS__)
+#define BALLAST_EACH_24(f, x, a, ...) f(x, a), BALLAST_EACH_23(f, x, __VA_ARGS__)
 
 namespace ballast {
 

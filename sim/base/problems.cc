@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "sim/base/embedded.h"
 #include "sim/base/escape.h"
+#include "sim/base/json_writer.h"
 #include "sim/base/text.h"
 
 namespace ballast {
@@ -91,6 +93,18 @@ std::string lower(std::string_view word) {
   return out;
 }
 
+// The candidate that has replaced an old name, or empty. A row is "old TAB new TAB where".
+std::string_view new_name(std::string_view old, std::span<const std::string_view> candidates) {
+  const std::string_view table = embedded_files("sim/base/renamed.tsv").front().text;
+  const std::string row_start = "\n" + std::string(old) + "\t";
+  if (table.find(row_start) == std::string_view::npos) return {};
+  for (const std::string_view candidate : candidates) {
+    const std::string row = row_start + std::string(candidate) + "\t";
+    if (table.find(row) != std::string_view::npos) return candidate;
+  }
+  return {};
+}
+
 }  // namespace
 
 std::uint32_t Problems::add_source(std::string name, std::string_view text) {
@@ -105,7 +119,7 @@ void Problems::add(Position at, std::string sentence, std::string suggestion) {
   ++count_;
   Problem problem{at, std::move(sentence), std::move(suggestion)};
   if (std::find(problems_.begin(), problems_.end(), problem) != problems_.end()) return;
-  if (problems_.size() < most_kept) {
+  if (problems_.size() < max_kept) {
     problems_.push_back(std::move(problem));
   } else {
     ++dropped_;  // dropped problems are not deduplicated
@@ -150,7 +164,22 @@ std::string Problems::to_text() const {
   return out;
 }
 
+void write_json(JsonWriter& w, const Problems& problems) {
+  w.begin_array();
+  for (const Problem& problem : problems.sorted()) {
+    w.begin_object();
+    if (problem.at.source < problems.sources_.size())
+      w.member("source", visible(problems.sources_[problem.at.source].name));
+    if (problem.at.line != 0) w.member("line", problem.at.line).member("column", problem.at.column);
+    w.member("message", visible(problem.sentence));
+    if (!problem.suggestion.empty()) w.member("suggestion", visible(problem.suggestion));
+    w.end_object();
+  }
+  w.end_array();
+}
+
 std::string_view closest(std::string_view word, std::span<const std::string_view> candidates) {
+  if (const std::string_view renamed = new_name(word, candidates); !renamed.empty()) return renamed;
   std::string_view best;
   std::size_t allowed = std::min<std::size_t>(2, (word.size() + 1) / 3);
   const std::string plain = lower(word);

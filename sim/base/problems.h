@@ -17,6 +17,8 @@
 
 namespace ballast {
 
+class JsonWriter;
+
 struct Problem {
   Position at = {};
   std::string sentence = {};    // without a full stop, as it follows "error: "
@@ -27,7 +29,7 @@ struct Problem {
 class Problems {
  public:
   // Further problems are only counted: a file with a million errors repeats the same one.
-  static constexpr std::size_t most_kept = 100;
+  static constexpr std::size_t max_kept = 100;
 
   // Registers an input text under the name that errors show ("raft-5.json", "--set network.loss"),
   // and returns its number for Position::source. The text is copied for snippets. The same name and
@@ -46,6 +48,10 @@ class Problems {
   // All problems in the format above, ending in a newline; empty if there are none.
   std::string to_text() const;
 
+  // Writes a list of objects with "message" and, where known, "source", "line", "column" and
+  // "suggestion".
+  friend void write_json(JsonWriter& w, const Problems& problems);
+
  private:
   struct Source {
     std::string name;
@@ -59,8 +65,9 @@ class Problems {
   std::size_t dropped_ = 0;
 };
 
-// The candidate that a misspelt word was probably meant to be: the nearest one, if no more than two
-// edits away, one for a short word; letter case does not count. Empty if there is none.
+// The candidate that a wrong word was probably meant to be: its new name, if renamed.tsv has one;
+// otherwise the nearest, if no more than two edits away, one for a short word. Letter case does not
+// count. Empty if there is none.
 std::string_view closest(std::string_view word, std::span<const std::string_view> candidates);
 
 }  // namespace ballast

@@ -9,17 +9,17 @@ class Agreement final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     decisions_ = to.tracker<FirstDecisions>();
-    to.hear_notable<Decided>(this);
+    to.subscribe_notable<Decided>(this);
   }
 
-  void on(const Decided& decided, const HeardFact& heard) {
+  void on(const Decided& decided, const StatedFact& heard) {
     if (decisions_->conflicts()) report(decided, heard);
   }
 
  private:
   using Decision = FirstDecisions::Decision;
 
-  [[gnu::cold]] void report(const Decided& decided, const HeardFact& heard) const {
+  [[gnu::cold]] void report(const Decided& decided, const StatedFact& heard) const {
     const Decision& first = decisions_->current();
     const Decision second{decided.value, heard.event, heard.at, heard.node, heard.life};
     const bool same_node = first.node == second.node;

@@ -23,30 +23,31 @@ class AskedAsPromised final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     quorums_ = to.tracker<BallotQuorums>();
-    to.hear<Prepared, Promised, AcceptAsked, Accepted, SlotAsked, SlotAccepted, RoundOpened>(this);
+    to.subscribe<Prepared, Promised, AcceptAsked, Accepted, SlotAsked, SlotAccepted, RoundOpened>(
+        this);
   }
 
-  void on(const Prepared& prepared, const HeardFact&) { prepared_.insert(prepared.ballot); }
-  void on(const Promised& promised, const HeardFact& heard) {
+  void on(const Prepared& prepared, const StatedFact&) { prepared_.insert(prepared.ballot); }
+  void on(const Promised& promised, const StatedFact& heard) {
     lift(promised_[heard.node], promised.ballot);
   }
-  void on(const SlotAccepted& accepted, const HeardFact& heard) {
+  void on(const SlotAccepted& accepted, const StatedFact& heard) {
     lift(promised_[heard.node], accepted.ballot);
     keep(slots_[accepted.slot], {heard.node, accepted.ballot, accepted.value, heard.event});
   }
-  void on(const SlotAsked& asked, const HeardFact& heard) {
+  void on(const SlotAsked& asked, const StatedFact& heard) {
     judge(asked.slot, asked.ballot, asked.value, heard);
   }
   // In uncoordinated recovery an acceptor opens a fast round that no node has prepared.
-  void on(const RoundOpened& opened, const HeardFact& heard) {
+  void on(const RoundOpened& opened, const StatedFact& heard) {
     if (prepared_.contains(opened.ballot)) judge({}, opened.ballot, std::nullopt, heard);
   }
 
   // A single-decree algorithm uses slot 0.
-  void on(const AcceptAsked& f, const HeardFact& heard) {
+  void on(const AcceptAsked& f, const StatedFact& heard) {
     on(SlotAsked{{}, f.ballot, f.value}, heard);
   }
-  void on(const Accepted& f, const HeardFact& heard) {
+  void on(const Accepted& f, const StatedFact& heard) {
     on(SlotAccepted{{}, f.ballot, f.value}, heard);
   }
 
@@ -78,7 +79,7 @@ class AskedAsPromised final : public Checker {
 
   // A fast round asks for any value: `asked` is empty then.
   void judge(Slot slot, const Ballot& ballot, std::optional<ValueDigest> asked,
-             const HeardFact& heard) {
+             const StatedFact& heard) {
     const Votes& votes = slots_[slot];
     if (votes.empty()) return;
     std::vector<NodeId> promised;

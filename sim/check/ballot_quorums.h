@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "sim/check/electorate.h"
+#include "sim/check/voters.h"
 #include "sim/protocol/checking/checker.h"
 
 namespace ballast {
@@ -23,11 +23,11 @@ class BallotQuorums final : public FactListener {
  public:
   explicit BallotQuorums(const Group& group) : group_(group) {}
 
-  void subscribe(Subscriptions& to) override { to.hear<VotersChanged, RoundOpened>(this); }
-  void on(const VotersChanged& changed, const HeardFact&) {
+  void subscribe(Subscriptions& to) override { to.subscribe<VotersChanged, RoundOpened>(this); }
+  void on(const VotersChanged& changed, const StatedFact&) {
     configurations_.try_emplace(changed.from, changed.voters);
   }
-  void on(const RoundOpened& opened, const HeardFact&) {
+  void on(const RoundOpened& opened, const StatedFact&) {
     fast_.emplace(opened.ballot, opened.quorum);
     least_fast_ = std::min(least_fast_, opened.quorum);
   }

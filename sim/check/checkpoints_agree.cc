@@ -7,9 +7,9 @@ namespace {
 
 class CheckpointsAgree final : public Checker {
  public:
-  void subscribe(Subscriptions& to) override { to.hear<Checkpointed>(this); }
+  void subscribe(Subscriptions& to) override { to.subscribe<Checkpointed>(this); }
 
-  void on(const Checkpointed& checkpoint, const HeardFact& heard) {
+  void on(const Checkpointed& checkpoint, const StatedFact& heard) {
     First& first = first_[checkpoint.slot];
     if (!first.event) first = {checkpoint.content, heard.event, heard.at, heard.node};
     if (first.content == checkpoint.content) return;

@@ -207,7 +207,7 @@ void Checks::fault_changed(const FaultPeriod& period, Time at) {
 }
 
 // REQUIRES an exception that is being handled.
-void Checks::report_exception(const HeardFact& place, const char* culprit) {
+void Checks::report_exception(const StatedFact& place, const char* culprit) {
   std::string rule;
   try {
     throw;
@@ -223,7 +223,7 @@ void Checks::report_exception(const HeardFact& place, const char* culprit) {
   violations_->raise({"ensure", rule.c_str(), place.event, place.at, place.node, {place.event}});
 }
 
-void Checks::report_exception(const HeardFact& heard, const FactListener* culprit) {
+void Checks::report_exception(const StatedFact& heard, const FactListener* culprit) {
   std::string name = "a tracker or meter";
   for (const Member& each : checkers_) {
     if (each.listener.get() != culprit) continue;

@@ -28,7 +28,7 @@ class Checks {
   ~Checks();
 
   // In all of these, `group` is the index of the node's group.
-  [[gnu::always_inline]] void hear(std::size_t group, const HeardFact& heard) {
+  [[gnu::always_inline]] void hear(std::size_t group, const StatedFact& heard) {
     Route& route = routes_[group * kinds_ + heard.fact->kind().index];
     ++route.stated;
     const Handler* each = route.trackers;
@@ -58,7 +58,7 @@ class Checks {
   // Runs `call`, which enters a user's code. An exception becomes a violation at `place`, as in the
   // handlers of an algorithm. hear(), measure() and finish() do this themselves.
   template <class Call>
-  [[gnu::always_inline]] void guarded(const HeardFact& place, const Call& call,
+  [[gnu::always_inline]] void guarded(const StatedFact& place, const Call& call,
                                       const char* culprit = "a check or meter") {
     try {
       call();
@@ -131,8 +131,8 @@ class Checks {
     Checker& checker() const { return static_cast<Checker&>(*listener); }
   };
 
-  [[gnu::cold]] void report_exception(const HeardFact& place, const char* culprit);
-  [[gnu::cold]] void report_exception(const HeardFact& heard, const FactListener* culprit);
+  [[gnu::cold]] void report_exception(const StatedFact& place, const char* culprit);
+  [[gnu::cold]] void report_exception(const StatedFact& heard, const FactListener* culprit);
   void add_check(std::size_t check, Range scope, const Checks* original);
   void add_checks(const Checks* original);
   void add_meter(const ListenerFactory& factory, const Checks* original);

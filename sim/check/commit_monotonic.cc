@@ -9,16 +9,16 @@ class CommitMonotonic final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     commitments_ = to.tracker<Commitments, Committed>();
-    to.hear_notable<Committed>(this);
+    to.subscribe_notable<Committed>(this);
   }
 
-  void on(const Committed& committed, const HeardFact& heard) {
+  void on(const Committed& committed, const StatedFact& heard) {
     if (const auto* before = commitments_->fell_from()) report(*before, committed, heard);
   }
 
  private:
   [[gnu::cold]] void report(const Commitments::Latest& before, const Committed& committed,
-                            const HeardFact& heard) const {
+                            const StatedFact& heard) const {
     raise(heard,
           Sentence("the commit index of {} fell from {} (at {}) to {} (at {})", heard.node,
                    before.index, before.at, committed.index, heard.at),

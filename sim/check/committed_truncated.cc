@@ -11,18 +11,20 @@ class CommittedTruncated final : public Checker {
   void subscribe(Subscriptions& to) override {
     logs_ = to.tracker<NodeLogs>();
     commitments_ = to.tracker<Commitments>();
-    to.hear<TermStarted, Truncated, SnapshotInstalled>(this);
-    to.hear_notable<Appended>(this);
+    to.subscribe<TermStarted, Truncated, SnapshotInstalled>(this);
+    to.subscribe_notable<Appended>(this);
   }
 
-  void on(const TermStarted& started, const HeardFact& heard) { terms_[heard.node] = started.term; }
-  void on(const Appended&, const HeardFact& heard) { check_removal(heard); }
-  void on(const Truncated&, const HeardFact& heard) { check_removal(heard); }
-  void on(const SnapshotInstalled&, const HeardFact& heard) { check_removal(heard); }
+  void on(const TermStarted& started, const StatedFact& heard) {
+    terms_[heard.node] = started.term;
+  }
+  void on(const Appended&, const StatedFact& heard) { check_removal(heard); }
+  void on(const Truncated&, const StatedFact& heard) { check_removal(heard); }
+  void on(const SnapshotInstalled&, const StatedFact& heard) { check_removal(heard); }
 
  private:
   // If any of the removed entries is committed, then so is the first of them.
-  void check_removal(const HeardFact& heard) {
+  void check_removal(const StatedFact& heard) {
     const LogIndex first = logs_->change().first_removed;
     const Term term = logs_->change().removed_term;
     const CommittedLog& committed = commitments_->known();

@@ -14,18 +14,18 @@ class DecidedByQuorum final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     quorums_ = to.tracker<BallotQuorums>();
-    to.hear<Prepared, Accepted, SlotAccepted, Decided>(this);
+    to.subscribe<Prepared, Accepted, SlotAccepted, Decided>(this);
   }
 
-  void on(const Prepared&, const HeardFact&) { has_ballots_ = true; }
-  void on(const Accepted& accepted, const HeardFact& heard) {
+  void on(const Prepared&, const StatedFact&) { has_ballots_ = true; }
+  void on(const Accepted& accepted, const StatedFact& heard) {
     count({}, {heard.node, accepted.ballot, accepted.value, 0, heard.event});
   }
-  void on(const SlotAccepted& accepted, const HeardFact& heard) {
+  void on(const SlotAccepted& accepted, const StatedFact& heard) {
     by_slot_ = true;
     count(accepted.slot, {heard.node, accepted.ballot, accepted.value, 0, heard.event});
   }
-  void on(const Decided& decided, const HeardFact& heard) {
+  void on(const Decided& decided, const StatedFact& heard) {
     if (has_ballots_) judge(decided, heard);
   }
 
@@ -35,7 +35,7 @@ class DecidedByQuorum final : public Checker {
     if (tally.add(vote, alike_) && quorums_->choose(slot, vote.ballot, alike_)) tally.choose(vote);
   }
 
-  [[gnu::noinline]] void judge(const Decided& decided, const HeardFact& heard) {
+  [[gnu::noinline]] void judge(const Decided& decided, const StatedFact& heard) {
     const Slot slot = by_slot_ ? decided.slot : Slot{};
     const VoteTally& tally = slots_[slot];
     if (tally.is_chosen(decided.value)) return;

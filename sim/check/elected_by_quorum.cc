@@ -3,7 +3,7 @@
 #include <utility>
 #include <vector>
 
-#include "sim/check/electorate.h"
+#include "sim/check/voters.h"
 #include "sim/protocol/checking/checker.h"
 
 namespace ballast {
@@ -16,24 +16,24 @@ class ElectedByQuorum final : public Checker {
   explicit ElectedByQuorum(const Group& group) : voters_(group) {}
 
   void subscribe(Subscriptions& to) override {
-    to.hear<VoteGranted, Promised, Elected>(this);
-    const FactSet membership = Electorate::interests();
+    to.subscribe<VoteGranted, Promised, Elected>(this);
+    const FactSet membership = Voters::interests();
     for (const FactKind* kind : fact_kinds()) {
-      if (membership.contains(*kind)) to.hear(this, *kind);
+      if (membership.contains(*kind)) to.subscribe(this, *kind);
     }
   }
 
-  void on(const VoteGranted& granted, const HeardFact& heard) {
+  void on(const VoteGranted& granted, const StatedFact& heard) {
     votes_[{granted.term, granted.candidate}].try_emplace(heard.node, heard.event);
   }
-  void on(const Promised& promised, const HeardFact& heard) {
+  void on(const Promised& promised, const StatedFact& heard) {
     votes_[{Term{promised.ballot.round}, promised.ballot.proposer}].try_emplace(heard.node,
                                                                                 heard.event);
   }
-  void on(const Fact& /*membership*/, const HeardFact& heard) { voters_.hear(heard); }
+  void on(const Fact& /*membership*/, const StatedFact& heard) { voters_.hear(heard); }
   void crashed(NodeId node, Time /*at*/) override { voters_.forget(node); }
 
-  void on(const Elected& elected, const HeardFact& heard) {
+  void on(const Elected& elected, const StatedFact& heard) {
     if (votes_.empty()) return;  // the algorithm elects in another way
     // A promise of a ballot without a proposer counts for every candidate of its round.
     std::map<NodeId, EventId> votes = votes_[{elected.term, heard.node}];
@@ -57,7 +57,7 @@ class ElectedByQuorum final : public Checker {
   }
 
  private:
-  Electorate voters_;
+  Voters voters_;
   std::map<std::pair<Term, NodeId>, std::map<NodeId, EventId>> votes_;  // by candidacy and voter
 };
 

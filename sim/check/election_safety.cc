@@ -8,9 +8,9 @@ namespace {
 // "At most one leader can be elected in a given term" (Raft, 5.2).
 class ElectionSafety final : public Checker {
  public:
-  void subscribe(Subscriptions& to) override { to.hear<Elected>(this); }
+  void subscribe(Subscriptions& to) override { to.subscribe<Elected>(this); }
 
-  void on(const Elected& elected, const HeardFact& heard) {
+  void on(const Elected& elected, const StatedFact& heard) {
     Election& first = elections_[elected.term];
     if (!first.leader) first = {heard.node, heard.at, heard.event};
     if (first.leader == heard.node) return;

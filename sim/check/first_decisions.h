@@ -16,10 +16,10 @@ class FirstDecisions final : public FactListener {
     Life life;
   };
 
-  void subscribe(Subscriptions& to) override { to.hear<Decided>(this); }
+  void subscribe(Subscriptions& to) override { to.subscribe<Decided>(this); }
 
   // A decision is notable unless it repeats the first one for its slot.
-  Notable on(const Decided& decided, const HeardFact& heard) {
+  Notable on(const Decided& decided, const StatedFact& heard) {
     Decision& first = first_[decided.slot];
     current_ = &first;
     conflicts_ = first.event && first.value != decided.value;

@@ -11,10 +11,10 @@ class GapFreeApply final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     decisions_ = to.tracker<FirstDecisions>();
-    to.hear<Executed, Checkpointed>(this);
+    to.subscribe<Executed, Checkpointed>(this);
   }
 
-  void on(const Executed& executed, const HeardFact& heard) {
+  void on(const Executed& executed, const StatedFact& heard) {
     Node& node = nodes_[heard.node];
     const ValueDigest decided = decisions_->of(executed.slot).value;
     if (!is_next(node, executed.slot)) {
@@ -29,7 +29,7 @@ class GapFreeApply final : public Checker {
     }
     advance(node, executed.slot);
   }
-  void on(const Checkpointed& checkpoint, const HeardFact& heard) {
+  void on(const Checkpointed& checkpoint, const StatedFact& heard) {
     if (checkpoint.taken_over) advance(nodes_[heard.node], checkpoint.slot);
   }
   void crashed(NodeId node, Time /*at*/) override { nodes_[node].last = {}; }

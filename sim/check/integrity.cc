@@ -11,10 +11,10 @@ class Integrity final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     decisions_ = to.tracker<FirstDecisions>();
-    to.hear<Decided>(this);
+    to.subscribe<Decided>(this);
   }
 
-  void on(const Decided& decided, const HeardFact& heard) {
+  void on(const Decided& decided, const StatedFact& heard) {
     Packed& last = packed_[heard.node][decided.slot];
     if (last != none) compare_with(last, decided, heard);
     last = decisions_->conflicts() ? in_full : pack(heard, decisions_->current());
@@ -34,7 +34,7 @@ class Integrity final : public Checker {
   static constexpr Packed events = Packed{1} << 20;
   static constexpr Packed nanoseconds = Packed{1} << 36;
 
-  static Packed pack(const HeardFact& heard, const Decision& first) {
+  static Packed pack(const StatedFact& heard, const Decision& first) {
     const Packed life = heard.life.value;
     const Packed distance = heard.event.value - first.event.value;
     const auto delay = static_cast<Packed>((heard.at - first.at).ns);
@@ -47,13 +47,13 @@ class Integrity final : public Checker {
     first.life = {static_cast<std::uint32_t>(packed / nanoseconds / events)};
     return first;
   }
-  [[gnu::noinline]] void keep_in_full(const Decided& decided, const HeardFact& heard) {
+  [[gnu::noinline]] void keep_in_full(const Decided& decided, const StatedFact& heard) {
     full_[heard.node][decided.slot] = {decided.value, heard.event, heard.at, heard.node,
                                        heard.life};
   }
 
   [[gnu::noinline]] void compare_with(Packed packed, const Decided& decided,
-                                      const HeardFact& heard) {
+                                      const StatedFact& heard) {
     const Decision last =
         packed == in_full ? full_[heard.node][decided.slot] : unpack(packed, decisions_->current());
     if (last.life != heard.life && last.value == decided.value) return;

@@ -11,26 +11,26 @@ class LeaderAppendOnly final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     logs_ = to.tracker<NodeLogs>();
-    to.hear<Elected, SteppedDown, TermStarted, Truncated, SnapshotInstalled>(this);
-    to.hear_notable<Appended>(this);
+    to.subscribe<Elected, SteppedDown, TermStarted, Truncated, SnapshotInstalled>(this);
+    to.subscribe_notable<Appended>(this);
   }
 
-  void on(const Elected& elected, const HeardFact& heard) {
+  void on(const Elected& elected, const StatedFact& heard) {
     leaders_[heard.node] = {true, elected.term, heard.event};
   }
-  void on(const SteppedDown&, const HeardFact& heard) { leaders_[heard.node] = {}; }
-  void on(const TermStarted&, const HeardFact& heard) { leaders_[heard.node] = {}; }
+  void on(const SteppedDown&, const StatedFact& heard) { leaders_[heard.node] = {}; }
+  void on(const TermStarted&, const StatedFact& heard) { leaders_[heard.node] = {}; }
   void crashed(NodeId node, Time /*at*/) override { leaders_[node] = {}; }
 
-  void on(const Appended& appended, const HeardFact& heard) {
+  void on(const Appended& appended, const StatedFact& heard) {
     if (!leaders_[heard.node].leads || appended.index > logs_->change().old_last_index) return;
     report({"{} overwrote entry {}", leader(heard), appended.index}, heard);
   }
-  void on(const Truncated& truncated, const HeardFact& heard) {
+  void on(const Truncated& truncated, const StatedFact& heard) {
     if (!leaders_[heard.node].leads) return;
     report({"{} removed what followed entry {}", leader(heard), truncated.last_kept}, heard);
   }
-  void on(const SnapshotInstalled&, const HeardFact& heard) {
+  void on(const SnapshotInstalled&, const StatedFact& heard) {
     if (!leaders_[heard.node].leads) return;
     report({"{} put a snapshot in the place", leader(heard)}, heard);
   }
@@ -42,12 +42,12 @@ class LeaderAppendOnly final : public Checker {
     EventId elected_in;
   };
 
-  Sentence leader(const HeardFact& heard) {
+  Sentence leader(const StatedFact& heard) {
     return {"{}, leader of term {},", heard.node, leaders_[heard.node].term};
   }
 
   // The action comes first, because its pattern identifies the failure.
-  void report(Sentence action, const HeardFact& heard) {
+  void report(Sentence action, const StatedFact& heard) {
     action += {" of its own log at {}, when the log ended at {}", heard.at,
                logs_->change().old_last_index};
     raise(heard, action, {leaders_[heard.node].elected_in});

@@ -12,11 +12,11 @@ class LeaderCompleteness final : public Checker {
   void subscribe(Subscriptions& to) override {
     logs_ = to.tracker<NodeLogs>();
     commitments_ = to.tracker<Commitments>();
-    to.hear<Elected, Truncated, SnapshotInstalled>(this);
-    to.hear_notable<Appended, Committed>(this);
+    to.subscribe<Elected, Truncated, SnapshotInstalled>(this);
+    to.subscribe_notable<Appended, Committed>(this);
   }
 
-  void on(const Elected& elected, const HeardFact& heard) {
+  void on(const Elected& elected, const StatedFact& heard) {
     const Leader leader{elected.term, heard.node, heard.event, true};
     if (leader.term > latest_.term) latest_ = leader;
     check(leader, heard);
@@ -24,15 +24,15 @@ class LeaderCompleteness final : public Checker {
 
   // A commitment of an earlier term may come to light after the election. If the leader's log has
   // only grown since then, an entry that it lacks now was also missing at the election.
-  void on(const Committed&, const HeardFact& heard) {
+  void on(const Committed&, const StatedFact& heard) {
     if (commitments_->grew() && latest_.log_only_grew) check(latest_, heard);
   }
 
-  void on(const Appended&, const HeardFact& heard) {
+  void on(const Appended&, const StatedFact& heard) {
     if (logs_->change().first_removed) rewritten(heard.node);
   }
-  void on(const Truncated&, const HeardFact& heard) { rewritten(heard.node); }
-  void on(const SnapshotInstalled&, const HeardFact& heard) { rewritten(heard.node); }
+  void on(const Truncated&, const StatedFact& heard) { rewritten(heard.node); }
+  void on(const SnapshotInstalled&, const StatedFact& heard) { rewritten(heard.node); }
 
  private:
   struct Leader {
@@ -46,7 +46,7 @@ class LeaderCompleteness final : public Checker {
     if (node == latest_.node) latest_.log_only_grew = false;
   }
 
-  void check(const Leader& leader, const HeardFact& heard) {
+  void check(const Leader& leader, const StatedFact& heard) {
     const CommittedLog::Mark* mark = commitments_->known().before(leader.term);
     if (mark == nullptr) return;
     const ShadowLog& committed = commitments_->known().log();

@@ -39,7 +39,7 @@ history::Action action_of(Operation operation) {
     case Operation::administer:
       break;
   }
-  SIM_ASSERT(false, "a history is judged by operations that its model knows");
+  SIM_ASSERT(false, "a history is checked by operations that its model knows");
   return {};
 }
 
@@ -78,8 +78,7 @@ class Converter {
   history::Word word(std::int64_t value) {
     const bool is_value = model_ == history::Model::counter || model_ == history::Model::consensus;
     if (value == 0 && !is_value) return history::nil;
-    const bool fits =
-        value > -history::Values::most_integer && value < history::Values::most_integer;
+    const bool fits = value > -history::Values::max_integer && value < history::Values::max_integer;
     return fits ? value : interned(value);
   }
   [[gnu::noinline]] history::Word interned(std::int64_t value) {
@@ -252,7 +251,7 @@ class Linearization {
 };
 
 // The budget for minimising a counterexample, in configurations.
-constexpr std::uint64_t most_to_explain = 200'000;
+constexpr std::uint64_t max_to_explain = 200'000;
 
 }  // namespace
 
@@ -322,7 +321,7 @@ LinearizabilityResult check_linearizable(std::deque<ClientOperation> operations,
                                  with_commas(budget), key);
       return result;
     }
-    const history::Explanation why = history::explain(history, model, verdict, most_to_explain);
+    const history::Explanation why = history::explain(history, model, verdict, max_to_explain);
     result.sentence = Sentence("key {}: {}", key, why.sentence);
     for (const std::uint32_t operation : why.named) {
       const RequestId& request = recorded.request_of(operation);

@@ -15,10 +15,10 @@ class LogMatching final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     logs_ = to.tracker<NodeLogs>();
-    to.hear<Appended>(this);
+    to.subscribe<Appended>(this);
   }
 
-  void on(const Appended& appended, const HeardFact& heard) {
+  void on(const Appended& appended, const StatedFact& heard) {
     const NodeLogs::Change& change = logs_->change();
     if (!appended.index || appended.index > change.old_last_index.next()) {
       return report_gap(appended, heard);
@@ -48,12 +48,12 @@ class LogMatching final : public Checker {
   }
   [[gnu::noinline]] First& unusual(LogIndex index, Term term) { return unusual_[{index, term}]; }
 
-  [[gnu::noinline]] void report_gap(const Appended& appended, const HeardFact& heard) const {
+  [[gnu::noinline]] void report_gap(const Appended& appended, const StatedFact& heard) const {
     raise(heard, Sentence("{} appended entry {} to a log that ends at entry {}", heard.node,
                           appended.index, logs_->change().old_last_index));
   }
   [[gnu::noinline]] void report_difference(const First& first, const Appended& appended,
-                                           const HeardFact& heard) const {
+                                           const StatedFact& heard) const {
     raise(heard,
           Sentence("entry {} of term {} differs: {}, {}", appended.index, entry_term(appended.term),
                    claim(first.node, first.value, first.preceding_term),

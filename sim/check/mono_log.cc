@@ -8,10 +8,10 @@ class MonoLog final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     logs_ = to.tracker<NodeLogs>();
-    to.hear_notable<Appended>(this);
+    to.subscribe_notable<Appended>(this);
   }
 
-  void on(const Appended& appended, const HeardFact& heard) {
+  void on(const Appended& appended, const StatedFact& heard) {
     const Term before = logs_->change().preceding_term;
     if (appended.term >= before) return;
     raise(heard, Sentence("{} appended entry {} of term {} at {}, behind one of term {}",

@@ -12,22 +12,22 @@ namespace {
 class OneValuePerBallot final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
-    to.hear<AcceptAsked, Accepted, SlotAsked, SlotAccepted, RoundOpened>(this);
+    to.subscribe<AcceptAsked, Accepted, SlotAsked, SlotAccepted, RoundOpened>(this);
   }
 
-  void on(const RoundOpened& opened, const HeardFact&) { fast_rounds_.insert(opened.ballot); }
-  void on(const SlotAsked& f, const HeardFact& heard) {
+  void on(const RoundOpened& opened, const StatedFact&) { fast_rounds_.insert(opened.ballot); }
+  void on(const SlotAsked& f, const StatedFact& heard) {
     judge(f.slot, f.ballot, {f.value, "asked for", heard.event, heard.at, heard.node}, heard);
   }
-  void on(const SlotAccepted& f, const HeardFact& heard) {
+  void on(const SlotAccepted& f, const StatedFact& heard) {
     judge(f.slot, f.ballot, {f.value, "accepted", heard.event, heard.at, heard.node}, heard);
   }
 
   // A single-decree algorithm uses slot 0.
-  void on(const AcceptAsked& f, const HeardFact& heard) {
+  void on(const AcceptAsked& f, const StatedFact& heard) {
     on(SlotAsked{{}, f.ballot, f.value}, heard);
   }
-  void on(const Accepted& f, const HeardFact& heard) {
+  void on(const Accepted& f, const StatedFact& heard) {
     on(SlotAccepted{{}, f.ballot, f.value}, heard);
   }
 
@@ -41,7 +41,7 @@ class OneValuePerBallot final : public Checker {
     NodeId node;
   };
 
-  void judge(Slot slot, const Ballot& ballot, const Mention& mention, const HeardFact& heard) {
+  void judge(Slot slot, const Ballot& ballot, const Mention& mention, const StatedFact& heard) {
     if (fast_rounds_.contains(ballot)) return;
     const Mention& first = first_[slot].try_emplace(ballot, mention).first->second;
     if (first.value == mention.value) return;

@@ -9,11 +9,13 @@ namespace {
 // Holds across crashes. A vote counts as a promise of its ballot.
 class PromiseNeverLowered final : public Checker {
  public:
-  void subscribe(Subscriptions& to) override { to.hear<Promised, Accepted, SlotAccepted>(this); }
+  void subscribe(Subscriptions& to) override {
+    to.subscribe<Promised, Accepted, SlotAccepted>(this);
+  }
 
-  void on(const Promised& f, const HeardFact& heard) { judge(f.ballot, std::nullopt, heard); }
-  void on(const Accepted& f, const HeardFact& heard) { judge(f.ballot, f.value, heard); }
-  void on(const SlotAccepted& f, const HeardFact& heard) { judge(f.ballot, f.value, heard); }
+  void on(const Promised& f, const StatedFact& heard) { judge(f.ballot, std::nullopt, heard); }
+  void on(const Accepted& f, const StatedFact& heard) { judge(f.ballot, f.value, heard); }
+  void on(const SlotAccepted& f, const StatedFact& heard) { judge(f.ballot, f.value, heard); }
 
  private:
   // A promise or a vote.
@@ -25,7 +27,7 @@ class PromiseNeverLowered final : public Checker {
     Life life;
   };
 
-  void judge(const Ballot& ballot, std::optional<ValueDigest> accepted, const HeardFact& heard) {
+  void judge(const Ballot& ballot, std::optional<ValueDigest> accepted, const StatedFact& heard) {
     const Action action{ballot, accepted, heard.event, heard.at, heard.life};
     Action& highest = highest_[heard.node];
     if (action.ballot >= highest.ballot) {

@@ -6,15 +6,15 @@ namespace {
 
 class PromiseReportsVote final : public Checker {
  public:
-  void subscribe(Subscriptions& to) override { to.hear<Promised, Accepted>(this); }
+  void subscribe(Subscriptions& to) override { to.subscribe<Promised, Accepted>(this); }
 
-  void on(const Accepted& accepted, const HeardFact& heard) {
+  void on(const Accepted& accepted, const StatedFact& heard) {
     Vote& highest = highest_[heard.node];
     if (accepted.ballot < highest.ballot) return;
     highest = {accepted.ballot, accepted.value, heard.event, heard.at};
   }
 
-  void on(const Promised& promised, const HeardFact& heard) {
+  void on(const Promised& promised, const StatedFact& heard) {
     const Vote& highest = highest_[heard.node];
     if (promised.accepted == highest.ballot && promised.value == highest.value) return;
     const Vote reported{promised.accepted, promised.value, {}, {}};

@@ -1,6 +1,6 @@
 #include <vector>
 
-#include "sim/check/electorate.h"
+#include "sim/check/voters.h"
 #include "sim/protocol/checking/checker.h"
 #include "sim/protocol/checking/node_logs.h"
 #include "sim/protocol/checking/per_node.h"
@@ -16,20 +16,20 @@ class QuorumLog final : public Checker {
 
   void subscribe(Subscriptions& to) override {
     logs_ = to.tracker<NodeLogs>();
-    to.hear<Committed, SnapshotInstalled, Reconfigured, Elected>(this);
+    to.subscribe<Committed, SnapshotInstalled, Reconfigured, Elected>(this);
   }
 
-  void on(const Committed& committed, const HeardFact& heard) {
+  void on(const Committed& committed, const StatedFact& heard) {
     if (committed.index > committed_) check(committed, heard);
   }
-  void on(const SnapshotInstalled&, const HeardFact& heard) { voters_.hear(heard); }
-  void on(const Reconfigured&, const HeardFact& heard) { voters_.hear(heard); }
-  void on(const Elected& elected, const HeardFact& heard) { leads_[heard.node] = elected.term; }
+  void on(const SnapshotInstalled&, const StatedFact& heard) { voters_.hear(heard); }
+  void on(const Reconfigured&, const StatedFact& heard) { voters_.hear(heard); }
+  void on(const Elected& elected, const StatedFact& heard) { leads_[heard.node] = elected.term; }
   void crashed(NodeId node, Time /*at*/) override { voters_.forget(node); }
 
  private:
   // By log matching, counting the holders of the last committed entry is enough.
-  [[gnu::noinline]] void check(const Committed& committed, const HeardFact& heard) {
+  [[gnu::noinline]] void check(const Committed& committed, const StatedFact& heard) {
     const Term term = logs_->stated_term(heard.node, committed.index);
     if (by_majority() && voters_.counts_all(heard.node)) {
       std::size_t missing = majority(group_.nodes.size());
@@ -43,7 +43,7 @@ class QuorumLog final : public Checker {
   }
 
   [[gnu::noinline]] void check_any_quorum(const Committed& committed, Term term,
-                                          const HeardFact& heard) {
+                                          const StatedFact& heard) {
     std::vector<NodeId> holders;
     std::vector<NodeId> others;
     for (const NodeId node : group_.nodes) {
@@ -73,7 +73,7 @@ class QuorumLog final : public Checker {
   bool by_majority() const { return std::holds_alternative<quorum::Majority>(group_.quorums); }
 
   Group group_;
-  Electorate voters_;
+  Voters voters_;
   NodeLogs* logs_ = nullptr;
   PerNode<Term> leads_;  // the term of the node's last election
   LogIndex committed_;   // judged up to here

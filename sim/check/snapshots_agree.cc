@@ -10,14 +10,14 @@ class SnapshotsAgree final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     commitments_ = to.tracker<Commitments>();
-    to.hear<SnapshotTaken, SnapshotInstalled>(this);
+    to.subscribe<SnapshotTaken, SnapshotInstalled>(this);
   }
 
-  void on(const SnapshotInstalled& installed, const HeardFact& heard) {
+  void on(const SnapshotInstalled& installed, const StatedFact& heard) {
     on(SnapshotTaken{installed.index, installed.term, installed.content}, heard);
   }
 
-  void on(const SnapshotTaken& snapshot, const HeardFact& heard) {
+  void on(const SnapshotTaken& snapshot, const StatedFact& heard) {
     const Term term = commitments_->known().log().term_at(snapshot.index);
     if (term != snapshot.term) {
       const Sentence known = term ? Sentence("the entry committed there is of term {}", term)

@@ -14,20 +14,20 @@ class StateMachineSafety final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     decisions_ = to.tracker<FirstDecisions>();
-    to.hear<Decided, Committed, SnapshotInstalled>(this);
+    to.subscribe<Decided, Committed, SnapshotInstalled>(this);
   }
 
-  void on(const Decided& decided, const HeardFact& heard) {
+  void on(const Decided& decided, const StatedFact& heard) {
     Node& node = nodes_[heard.node];
     const std::uint64_t index = decided.slot.value;
     const bool in_order = node.committed == 0 || (is_next(node, index) && index <= node.committed);
     if (decisions_->conflicts() || !in_order) return report(node, in_order, decided, heard);
     apply(node, index);
   }
-  void on(const Committed& committed, const HeardFact& heard) {
+  void on(const Committed& committed, const StatedFact& heard) {
     nodes_[heard.node].committed = committed.index.value;
   }
-  void on(const SnapshotInstalled& installed, const HeardFact& heard) {
+  void on(const SnapshotInstalled& installed, const StatedFact& heard) {
     Node& node = nodes_[heard.node];
     node.committed = std::max(node.committed, installed.index.value);
     node.applied = std::max(node.applied, installed.index.value);
@@ -55,13 +55,13 @@ class StateMachineSafety final : public Checker {
   }
 
   [[gnu::cold, gnu::noinline]] void report(Node& node, bool in_order, const Decided& decided,
-                                           const HeardFact& heard) const {
+                                           const StatedFact& heard) const {
     if (decisions_->conflicts()) report_conflict(decided, heard);
     if (!in_order) report_order(node, decided.slot, heard);
     apply(node, decided.slot.value);
   }
 
-  void report_conflict(const Decided& decided, const HeardFact& heard) const {
+  void report_conflict(const Decided& decided, const StatedFact& heard) const {
     const FirstDecisions::Decision& first = decisions_->current();
     raise(heard,
           Sentence("two entries are applied at index {}: {} applied {} at {}, {} applied {} at {}",
@@ -70,7 +70,7 @@ class StateMachineSafety final : public Checker {
           {first.event});
   }
 
-  void report_order(const Node& node, Slot slot, const HeardFact& heard) const {
+  void report_order(const Node& node, Slot slot, const StatedFact& heard) const {
     Sentence sentence("{} applied entry {} at {}, although ", heard.node, slot, heard.at);
     if (is_next(node, slot.value)) {
       sentence += Sentence("its commit index is {}", node.committed);

@@ -6,106 +6,106 @@
 namespace ballast {
 namespace {
 
-Sentence part_words(AccountPart part, const Account& of) {
+Sentence part_words(ReportedPart part, const ReportedState& of) {
   switch (part) {
-    case AccountPart::term:
+    case ReportedPart::term:
       return {"term {}", of.term};
-    case AccountPart::vote:
+    case ReportedPart::vote:
       if (!of.voted_for) return {"no vote in term {}", of.term};
       return {"a vote for {} in term {}", of.voted_for, of.term};
-    case AccountPart::log:
+    case ReportedPart::log:
       if (!of.last_index) return "an empty log";
       return {"a log up to entry {}", of.last_index};
-    case AccountPart::promise:
+    case ReportedPart::promise:
       return {"a promise of ballot {}", of.promised};
-    case AccountPart::accepted:
+    case ReportedPart::accepted:
       if (of.accepted == Ballot{}) return "no vote";
       return {"a vote for {} in ballot {}", of.value, of.accepted};
-    case AccountPart::slots:
+    case ReportedPart::slots:
       return {"votes up to slot {}", of.last_slot};
-    case AccountPart::commit:
+    case ReportedPart::commit:
       return {"a commit index of {}", of.commit_index};
-    case AccountPart::leadership:
+    case ReportedPart::leadership:
       return of.leads ? "the leadership" : "no leadership";
-    case AccountPart::none:
+    case ReportedPart::none:
       break;
   }
   return {};
 }
 
-AccountPart first_difference(const Account& a, const Account& b) {
-  if (a.term != b.term) return AccountPart::term;
-  if (a.voted_for != b.voted_for) return AccountPart::vote;
-  if (a.last_index != b.last_index) return AccountPart::log;
-  if (a.promised != b.promised) return AccountPart::promise;
-  if (a.accepted != b.accepted || a.value != b.value) return AccountPart::accepted;
-  if (a.last_slot != b.last_slot) return AccountPart::slots;
-  if (a.commit_index != b.commit_index) return AccountPart::commit;
-  return a.leads != b.leads ? AccountPart::leadership : AccountPart::none;
+ReportedPart first_difference(const ReportedState& a, const ReportedState& b) {
+  if (a.term != b.term) return ReportedPart::term;
+  if (a.voted_for != b.voted_for) return ReportedPart::vote;
+  if (a.last_index != b.last_index) return ReportedPart::log;
+  if (a.promised != b.promised) return ReportedPart::promise;
+  if (a.accepted != b.accepted || a.value != b.value) return ReportedPart::accepted;
+  if (a.last_slot != b.last_slot) return ReportedPart::slots;
+  if (a.commit_index != b.commit_index) return ReportedPart::commit;
+  return a.leads != b.leads ? ReportedPart::leadership : ReportedPart::none;
 }
 
-using NodeAccount = StateMatchesFacts::Known;
+using NodeReport = StateMatchesFacts::Known;
 
-AccountPart update(const TermStarted& f, NodeAccount& known) {
-  if (known.stated.term == f.term) return AccountPart::none;
+ReportedPart update(const TermStarted& f, NodeReport& known) {
+  if (known.stated.term == f.term) return ReportedPart::none;
   known.stated.term = f.term;
   known.stated.voted_for = {};
-  return AccountPart::term;
+  return ReportedPart::term;
 }
-AccountPart update(const VoteGranted& f, NodeAccount& known) {
+ReportedPart update(const VoteGranted& f, NodeReport& known) {
   known.stated.voted_for = f.candidate;
-  return AccountPart::vote;
+  return ReportedPart::vote;
 }
-AccountPart update(const Elected& /*f*/, NodeAccount& known) {
+ReportedPart update(const Elected& /*f*/, NodeReport& known) {
   known.stated.leads = true;
-  return AccountPart::leadership;
+  return ReportedPart::leadership;
 }
-AccountPart update(const SteppedDown& /*f*/, NodeAccount& known) {
+ReportedPart update(const SteppedDown& /*f*/, NodeReport& known) {
   known.stated.leads = false;
-  return AccountPart::leadership;
+  return ReportedPart::leadership;
 }
-AccountPart update(const Appended& f, NodeAccount& known) {
+ReportedPart update(const Appended& f, NodeReport& known) {
   known.stated.last_index = f.index;
-  return AccountPart::log;
+  return ReportedPart::log;
 }
-AccountPart update(const Truncated& f, NodeAccount& known) {
+ReportedPart update(const Truncated& f, NodeReport& known) {
   known.stated.last_index = f.last_kept;
-  return AccountPart::log;
+  return ReportedPart::log;
 }
-AccountPart update(const Committed& f, NodeAccount& known) {
+ReportedPart update(const Committed& f, NodeReport& known) {
   known.stated.commit_index = f.index;
-  return AccountPart::commit;
+  return ReportedPart::commit;
 }
-AccountPart update(const SnapshotTaken& f, NodeAccount& known) {
+ReportedPart update(const SnapshotTaken& f, NodeReport& known) {
   known.snapshot = f.index;
-  return AccountPart::none;
+  return ReportedPart::none;
 }
-AccountPart update(const SnapshotInstalled& f, NodeAccount& known) {
+ReportedPart update(const SnapshotInstalled& f, NodeReport& known) {
   known.stated.last_index = known.snapshot = f.index;
-  return AccountPart::log;
+  return ReportedPart::log;
 }
-AccountPart update(const Promised& f, NodeAccount& known) {
+ReportedPart update(const Promised& f, NodeReport& known) {
   known.stated.promised = std::max(known.stated.promised, f.ballot);
-  return AccountPart::promise;
+  return ReportedPart::promise;
 }
-AccountPart update(const Accepted& f, NodeAccount& known) {
+ReportedPart update(const Accepted& f, NodeReport& known) {
   known.stated.promised = std::max(known.stated.promised, f.ballot);
-  if (f.ballot < known.stated.accepted) return AccountPart::none;
+  if (f.ballot < known.stated.accepted) return ReportedPart::none;
   known.stated.accepted = f.ballot;
   known.stated.value = f.value;
-  return AccountPart::accepted;
+  return ReportedPart::accepted;
 }
-AccountPart update(const SlotAccepted& f, NodeAccount& known) {
+ReportedPart update(const SlotAccepted& f, NodeReport& known) {
   known.stated.promised = std::max(known.stated.promised, f.ballot);
   known.stated.last_slot = std::max(known.stated.last_slot, f.slot);
-  return AccountPart::slots;
+  return ReportedPart::slots;
 }
 // If the log is kept in memory, a checkpoint says nothing about votes.
-AccountPart update(const Checkpointed& f, NodeAccount& known) {
+ReportedPart update(const Checkpointed& f, NodeReport& known) {
   if (known.on_disk) known.stated.last_slot = std::max(known.stated.last_slot, f.slot);
-  return AccountPart::none;
+  return ReportedPart::none;
 }
-AccountPart update(const Fact& other, NodeAccount& known) {
+ReportedPart update(const Fact& other, NodeReport& known) {
   return other.kind().update(known, other);
 }
 
@@ -119,18 +119,19 @@ const RegisterCheck<StateMatchesFacts> state_matches_facts_check({
 }  // namespace
 
 void StateMatchesFacts::subscribe(Subscriptions& to) {
-  to.hear<TermStarted, VoteGranted, Elected, SteppedDown, Appended, Truncated, Committed,
-          SnapshotTaken, SnapshotInstalled, Promised, Accepted, SlotAccepted, Checkpointed>(this);
+  to.subscribe<TermStarted, VoteGranted, Elected, SteppedDown, Appended, Truncated, Committed,
+               SnapshotTaken, SnapshotInstalled, Promised, Accepted, SlotAccepted, Checkpointed>(
+      this);
   for (const FactKind* kind : fact_kinds()) {
-    if (kind->changes_account) to.hear(this, *kind);
+    if (kind->changes_account) to.subscribe(this, *kind);
   }
 }
 
 template <class F>
-void StateMatchesFacts::on(const F& fact, const HeardFact& heard) {
+void StateMatchesFacts::on(const F& fact, const StatedFact& heard) {
   Known& known = nodes_[heard.node];
-  const AccountPart part = update(fact, known);
-  if (part != AccountPart::none)
+  const ReportedPart part = update(fact, known);
+  if (part != ReportedPart::none)
     known.said[static_cast<std::size_t>(part)] = {heard.event, heard.at};
 }
 
@@ -144,11 +145,11 @@ void StateMatchesFacts::crashed(NodeId node, Time /*at*/) {
   }
 }
 
-void StateMatchesFacts::compare(const Account& held, const HeardFact& here) {
+void StateMatchesFacts::compare(const ReportedState& held, const StatedFact& here) {
   Known& known = nodes_[here.node];
   const Life earlier = std::exchange(known.life, here.life);
-  const AccountPart part = first_difference(held, known.stated);
-  if (part == AccountPart::none) return;
+  const ReportedPart part = first_difference(held, known.stated);
+  if (part == ReportedPart::none) return;
   const Said& said = known.said[static_cast<std::size_t>(part)];
   const bool restarted = earlier < here.life && here.life > Life{1};
   Sentence sentence(restarted ? "{} restarted with {} at {}, although it had stated {}"

@@ -10,12 +10,12 @@
 
 namespace ballast {
 
-// Judges the algorithms that have an account(): see sim/protocol/account.h.
+// Judges the algorithms that have an account(): see sim/protocol/reported_state.h.
 class StateMatchesFacts final : public Checker {
  public:
   void subscribe(Subscriptions& to) override;
   template <class F>
-  void on(const F& fact, const HeardFact& heard);
+  void on(const F& fact, const StatedFact& heard);
   void crashed(NodeId node, Time at) override;
 
   // confirm() and compare() REQUIRE a node that has just booted, or whose facts have all been
@@ -33,7 +33,7 @@ class StateMatchesFacts final : public Checker {
     return true;
   }
   // Raises a violation unless the node holds what it has stated. `here` has no fact.
-  void compare(const Account& held, const HeardFact& here);
+  void compare(const ReportedState& held, const StatedFact& here);
 
   struct Said {
     EventId event;
@@ -42,7 +42,7 @@ class StateMatchesFacts final : public Checker {
   struct Known : StatedAccount {
     Life life;          // of the last comparison
     LogIndex snapshot;  // the commit index that survives a crash
-    std::array<Said, static_cast<std::size_t>(AccountPart::none)> said;  // each part's last change
+    std::array<Said, static_cast<std::size_t>(ReportedPart::none)> said;  // each part's last change
   };
 
  private:

@@ -8,12 +8,12 @@ namespace {
 class TermMonotonic final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
-    to.hear<TermStarted, Campaigned, VoteGranted, Elected, Committed>(this);
+    to.subscribe<TermStarted, Campaigned, VoteGranted, Elected, Committed>(this);
   }
 
   // Each of these facts carries the current term of its node.
   template <class F>
-  void on(const F& fact, const HeardFact& heard) {
+  void on(const F& fact, const StatedFact& heard) {
     if (fact.term != highest_[heard.node].term) changed(fact.term, heard);
   }
 
@@ -25,7 +25,7 @@ class TermMonotonic final : public Checker {
     Life life;
   };
 
-  [[gnu::noinline]] void changed(Term term, const HeardFact& heard) {
+  [[gnu::noinline]] void changed(Term term, const StatedFact& heard) {
     Highest& highest = highest_[heard.node];
     if (term > highest.term) {
       highest = {term, heard.event, heard.at, heard.life};

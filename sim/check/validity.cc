@@ -10,10 +10,10 @@ class Validity final : public Checker {
   void subscribe(Subscriptions& to) override {
     proposals_ = to.tracker<Proposals>();
     to.tracker<FirstDecisions>();  // a repeated decision needs no second lookup
-    to.hear_notable<Decided>(this);
+    to.subscribe_notable<Decided>(this);
   }
 
-  void on(const Decided& decided, const HeardFact& heard) {
+  void on(const Decided& decided, const StatedFact& heard) {
     if (proposals_->contains(decided.value)) return;
     raise(heard, Sentence("{} decided {} for slot {} at {}, which nobody had proposed", heard.node,
                           decided.value, decided.slot, heard.at));

@@ -8,9 +8,9 @@ namespace {
 // term_monotonic.
 class VoteOncePerTerm final : public Checker {
  public:
-  void subscribe(Subscriptions& to) override { to.hear<VoteGranted>(this); }
+  void subscribe(Subscriptions& to) override { to.subscribe<VoteGranted>(this); }
 
-  void on(const VoteGranted& granted, const HeardFact& heard) {
+  void on(const VoteGranted& granted, const StatedFact& heard) {
     Vote& vote = votes_[heard.node];
     if (granted.term > vote.term || vote.event == EventId{}) {
       vote = {granted.term, granted.candidate, heard.event, heard.at, heard.life};

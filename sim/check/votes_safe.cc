@@ -29,26 +29,26 @@ class VotesSafe final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     quorums_ = to.tracker<BallotQuorums>();
-    to.hear<Promised, AcceptAsked, Accepted, SlotAsked, SlotAccepted>(this);
+    to.subscribe<Promised, AcceptAsked, Accepted, SlotAsked, SlotAccepted>(this);
   }
 
-  void on(const Promised& promised, const HeardFact& heard) {
+  void on(const Promised& promised, const StatedFact& heard) {
     Ballot& highest = promised_[heard.node];
     highest = std::max(highest, promised.ballot);
   }
-  void on(const SlotAsked& asked, const HeardFact& heard) {
+  void on(const SlotAsked& asked, const StatedFact& heard) {
     judge(asked.slot, asked.ballot, asked.value, "asked for", heard);
   }
-  void on(const SlotAccepted& accepted, const HeardFact& heard) {
+  void on(const SlotAccepted& accepted, const StatedFact& heard) {
     judge(accepted.slot, accepted.ballot, accepted.value, "accepted", heard);
     cast_vote(accepted, heard);
   }
 
   // A single-decree algorithm uses slot 0.
-  void on(const AcceptAsked& f, const HeardFact& heard) {
+  void on(const AcceptAsked& f, const StatedFact& heard) {
     on(SlotAsked{{}, f.ballot, f.value}, heard);
   }
-  void on(const Accepted& f, const HeardFact& heard) {
+  void on(const Accepted& f, const StatedFact& heard) {
     on(SlotAccepted{{}, f.ballot, f.value}, heard);
   }
 
@@ -74,7 +74,7 @@ class VotesSafe final : public Checker {
   };
 
   void judge(Slot slot, const Ballot& ballot, ValueDigest value, const char* verb,
-             const HeardFact& heard) {
+             const StatedFact& heard) {
     const Mention mention{verb, slot, heard.event, heard.at, heard.node};
     Claims& claims = slots_[slot];
     const auto [known, is_new] = claims.mentioned.try_emplace({ballot, value}, mention);
@@ -106,7 +106,7 @@ class VotesSafe final : public Checker {
     }
   }
 
-  void cast_vote(const SlotAccepted& accepted, const HeardFact& heard) {
+  void cast_vote(const SlotAccepted& accepted, const StatedFact& heard) {
     Claims& claims = slots_[accepted.slot];
     std::vector<Vote>& votes = claims.votes[accepted.ballot];
     const Vote vote{heard.node, accepted.value, heard.event};
@@ -133,7 +133,7 @@ class VotesSafe final : public Checker {
   }
 
   void report(const Sentence& sentence, std::vector<EventId> witnesses,
-              const HeardFact& heard) const {
+              const StatedFact& heard) const {
     std::erase(witnesses, heard.event);
     std::stable_sort(witnesses.begin(), witnesses.end());
     raise(heard, sentence, std::move(witnesses));

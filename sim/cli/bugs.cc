@@ -5,8 +5,8 @@
 #include "sim/cli/commands.h"
 #include "sim/cli/interrupt.h"
 #include "sim/cli/load.h"
-#include "sim/explore/bug_hunt.h"
 #include "sim/explore/invocation.h"
+#include "sim/explore/mutation_test.h"
 #include "sim/report/files/version.h"
 #include "sim/scenario/minimal.h"
 
@@ -17,9 +17,9 @@ BALLAST_ENUM(BugsAction, list, run, show);
 
 struct BugsCommand {
   std::vector<std::string> ids;  // or their prefixes; empty selects all mutants
-  HuntOptions hunt;
-  std::string portfolio = "default";
-  Rarity up_to = Rarity::R4;
+  MutationTestOptions hunt;
+  std::string profile = "default";
+  Rarity up_to = Rarity::e7;
   std::uint64_t correct = 0;  // events to run of each correct algorithm
   std::uint32_t jobs = 0;
   Format format = Format::text;
@@ -78,7 +78,7 @@ void write(JsonWriter& w, const MutantResult& result) {
   w.key("first_properties").begin_object();
   for (const auto& [property, count] : result.properties) w.member(property, count);
   w.end_object().key("seeds").begin_array();
-  for (const HuntTrial& trial : result.trials) {
+  for (const MutationTrial& trial : result.trials) {
     if (trial.found) w.value(trial.seed);
   }
   w.end_array().member("replayed", result.replayed);
@@ -151,7 +151,7 @@ class BugsSession {
     for (const MutantInfo* mutant : chosen) {
       const std::optional<Scenario> scenario = planted(catalogue_, *mutant, true);
       if (!scenario) return ExitCode::invalid_scenario;
-      const MutantResult result = hunt_mutant(*mutant, *scenario, command_.hunt, trials_);
+      const MutantResult result = test_mutant(*mutant, *scenario, command_.hunt, trials_);
       if (*interrupted() != 0) break;
       good_ = good_ && result.as_expected;
       killed_ += !mutant->equivalent && result.found_in_most_trials();
@@ -173,7 +173,7 @@ class BugsSession {
 
   void begin_json() {
     w_.begin_object().member("version", tool_version());
-    w_.member("portfolio", std::string_view(command_.portfolio));
+    w_.member("profile", std::string_view(command_.profile));
     w_.member("checks", name_of(command_.hunt.checks));
     w_.member("trials", command_.hunt.trials).member("budget", command_.hunt.budget);
     w_.key("bugs").begin_array();
@@ -200,7 +200,7 @@ class BugsSession {
       for (const std::string& each : all.false_alarms) text += wrap("    ", each, 4);
       if (is_json()) {
         w_.begin_object().member("scenario", std::string_view(name)).member("events", all.events);
-        w_.member("runs", all.runs).member("accused", all.false_alarms.size()).end_object();
+        w_.member("runs", all.runs).member("false_alarms", all.false_alarms.size()).end_object();
         complain(text);
       } else {
         print(text);
@@ -262,17 +262,17 @@ std::vector<const MutantInfo*> choose(const BugCatalogue& catalogue, const BugsC
 }
 
 BugsCommand read_bugs_options(const Arguments& arguments) {
-  constexpr std::uint64_t most_events = 1'000'000'000'000;
+  constexpr std::uint64_t max_events = 1'000'000'000'000;
   BugsCommand c;
   c.ids = arguments.all("ID");
   c.hunt.trials = arguments.number("--trials", 1, 1'000'000).value_or(c.hunt.trials);
-  c.hunt.budget = arguments.number("--budget", 1, most_events).value_or(c.hunt.budget);
+  c.hunt.budget = arguments.number("--budget", 1, max_events).value_or(c.hunt.budget);
   c.hunt.checks = arguments.choice("--checks", c.hunt.checks);
   c.hunt.shrink_milliseconds =
       whole_milliseconds(arguments.duration("--shrink", Duration{1'000'000}).value_or(Duration{}));
-  if (arguments.has("--portfolio")) c.portfolio = arguments.text("--portfolio");
+  if (arguments.has("--profile")) c.profile = arguments.text("--profile");
   c.up_to = arguments.choice("--up-to", c.up_to);
-  c.correct = arguments.number("--correct", 1, most_events).value_or(0);
+  c.correct = arguments.number("--correct", 1, max_events).value_or(0);
   c.jobs = jobs_of(arguments);
   c.format = format_of(arguments);
   return c;
@@ -291,8 +291,8 @@ ExitCode execute_bugs(const Arguments& arguments) {
 
   if (action == BugsAction::list) return list_mutants(chosen, command.format);
   if (action == BugsAction::show) return show_planted(catalogue, chosen);
-  const std::optional<Profile> ablated = ablated_profile(command.portfolio);
-  command.hunt.profile = ablated ? *ablated : require_profile(command.portfolio);
+  const std::optional<Profile> ablated = ablated_profile(command.profile);
+  command.hunt.profile = ablated ? *ablated : require_profile(command.profile);
   catch_interrupts();
   return BugsSession(command, catalogue).go(chosen);
 }
@@ -306,20 +306,20 @@ CommandSpec bugs_spec() {
       "Examples:\n"
       "  ballast bugs list\n"
       "  ballast bugs run raft.commit_prior_term --trials 5\n"
-      "  ballast bugs run --checks clients --format json > clients.json\n"
+      "  ballast bugs run --checks clients --json > clients.json\n"
       "  ballast bugs show raft.truncate_on_commit > planted.json\n\n"
       "A mutant is an algorithm with one known bug. Each trial sweeps its own seeds until a run\n"
       "violates a property or the budget is spent. Exit code 0 if the expected mutants were\n"
       "found, no harmless mutant was reported, and every failure replayed exactly; else 1.\n\n"
       "The class of a mutant is the median number of events until it is found:\n"
-      "  R0 up to 1,000   R1 up to 10,000   R2 up to 100,000   R3 up to 1,000,000   R4 more\n\n"
-      "These values of --portfolio turn one technique of the default profile off:\n"
-      "  no-swarm      every run uses all families of faults, not a random subset\n"
-      "  no-ambushes   faults fire at random times only, never on an event such as a vote\n"
-      "  no-targets    faults hit random nodes, never a role such as the leader\n"
-      "  no-knobs      runs do not vary the algorithm's options or the network\n"
-      "  no-untimed    no run draws delays so widely that any message may arrive next\n"
-      "  no-shorter    no run ends early",
+      "  up to 1e3, 1e4, 1e5 or 1e6; the class 1e7 holds all that are rarer\n\n"
+      "These values of --profile turn one technique of the default profile off:\n"
+      "  no-swarm         every run uses all families of faults, not a random subset\n"
+      "  no-triggered     faults fire at random times only, never on an event such as a vote\n"
+      "  no-targets       faults hit random nodes, never a role such as the leader\n"
+      "  no-options       runs do not vary the algorithm's options or the network\n"
+      "  no-asynchronous  no run draws delays so widely that any message may arrive next\n"
+      "  no-short-runs    no run ends early",
       {choice_option<BugsAction>("ACTION", "List the mutants, run them, or show their scenarios",
                                  Occurs::once),
        {"ID", "", "Ids of mutants, or prefixes such as raft.; default all", Occurs::any_number},
@@ -328,13 +328,13 @@ CommandSpec bugs_spec() {
        choice_option<SeenBy>("--checks",
                              "all: every check (default); clients: only the checks of leaders, "
                              "decisions and answers; history: only the client history"),
-       {"--portfolio", "NAME",
+       {"--profile", "NAME",
         "Profile of random faults, or the default profile without one technique; see below"},
        choice_option<Rarity>("--up-to", "Skip mutants that are rarer than this class"),
        {"--correct", "N", "Also run N events of each correct algorithm, to detect false alarms"},
        {"--shrink", "TIME", "Shrink the first failure of each mutant for this long, as in 10s"},
        jobs_option,
-       format_option},
+       json_option},
       execute_bugs};
 }
 

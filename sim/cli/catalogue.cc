@@ -1,229 +1,25 @@
 // `ballast list`, `ballast describe` and `ballast schema`: the built-in reference.
 #include <algorithm>
-#include <filesystem>
 
+#include "sim/base/json_writer.h"
 #include "sim/base/problems.h"
-#include "sim/check/checks.h"
+#include "sim/cli/catalogue_entries.h"
 #include "sim/cli/commands.h"
-#include "sim/cli/load.h"
+#include "sim/cli/options.h"
 #include "sim/explore/invocation.h"
-#include "sim/explore/random_faults.h"
-#include "sim/history/history.h"
-#include "sim/protocol/checking/meter.h"
-#include "sim/protocol/register.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/programs.h"
 
 namespace ballast {
 namespace {
 
-namespace fs = std::filesystem;
-
-// An item that `list` and `describe` can show.
-struct Entry {
-  std::string name;
-  std::string summary;
-  std::string details;  // the options
-};
-
-struct Kind {
-  std::string_view one;
-  std::string_view many;
-  std::vector<Entry> (*entries)();
-};
-
-std::string options(const TypeInfo& info) {
-  return info.fields.empty() ? "No options.\n" : options_table(info);
-}
-
-// Lists coverage goals, one per line.
-std::string goals(std::span<const GoalInfo> all) {
-  std::string text;
-  for (const GoalInfo& goal : all) {
-    text += wrap("  " + std::string(goal.name) + ": ", goal.doc, 4);
-  }
-  return text.empty() ? text : "\nCoverage goals:\n" + text;
-}
-
-// Lists the figures that are measured for an algorithm, one per line.
-std::string figure_list(std::string_view algorithm) {
-  const Group group{.name = {}, .nodes = {}, .algorithm = algorithm};
-  std::string text;
-  for (const FigureInfo& figure : figures_for({&group, 1})) {
-    text += wrap("  " + std::string(figure.name) + ": ", figure.summary, 4);
-  }
-  return text.empty() ? text : "\nMeasured figures:\n" + text;
-}
-
-std::vector<Entry> algorithm_entries() {
-  std::vector<Entry> entries;
-  for (const AlgorithmInfo& info : algorithms()) {
-    std::string details;
-    for (const Operation operation : info.operations) {
-      details += (details.empty() ? "Serves: " : ", ") + std::string(name_of(operation));
-    }
-    details += details.empty() ? "Serves no requests.\n\n" : ".\n\n";
-    entries.push_back(
-        {std::string(info.name), std::string(info.summary),
-         details + options(info.config.info()) + figure_list(info.name) + goals(info.goals)});
-  }
-  return entries;
-}
-
-std::vector<Entry> policy_entries() {
-  std::vector<Entry> entries;
-  for (const CatalogueEntry& each : catalogue()) {
-    if (each.kind != "policy") continue;
-    std::string details;
-    if (!each.source.empty()) details += wrap("Source: ", each.source, 2) + "\n";
-    details += each.options == nullptr ? options({}) : options(each.options().info());
-    entries.push_back({std::string(each.name), std::string(each.summary), details});
-  }
-  return entries;
-}
-
-std::vector<Entry> typed_entries(const std::vector<TypeInfo>& types) {
-  std::vector<Entry> entries;
-  for (const TypeInfo& type : types) entries.push_back({type.name, type.doc, options(type)});
-  return entries;
-}
-
-std::vector<Entry> fault_entries() { return typed_entries(fault_infos()); }
-std::vector<Entry> trigger_entries() { return typed_entries(trigger_infos()); }
-
-// Appends a name to a list that commas separate.
-void add_listed(std::string& list, std::string_view name) {
-  if (!list.empty()) list += ", ";
-  list += name;
-}
-
-std::vector<Entry> fact_entries() {
-  const Checks all({{"server", {NodeId{1}}}}, 1, checks());
-  std::vector<Entry> entries;
-  for (const FactKind* kind : fact_kinds()) {
-    std::string fields;
-    for (const std::string_view name : kind->field_names()) add_listed(fields, name);
-    std::string listeners;
-    for (const Checks::Active& check : all.active()) {
-      if (check.facts.contains(*kind)) add_listed(listeners, check.info.name);
-    }
-    entries.push_back({std::string(kind->name), std::string(kind->summary),
-                       wrap("Fields: ", fields.empty() ? "none" : fields, 2) +
-                           wrap("Checks: ", listeners.empty() ? "none" : listeners, 2)});
-  }
-  return entries;
-}
-
-std::vector<Entry> check_entries() {
-  const Checks all({{"server", {NodeId{1}}}}, 1, checks());
-  std::vector<Entry> entries;
-  for (const Checks::Active& check : all.active()) {
-    const CheckInfo& info = check.info;
-    std::string names;
-    for (const FactKind* kind : fact_kinds()) {
-      if (check.facts.contains(*kind)) add_listed(names, kind->name);
-    }
-    std::string details = info.source.empty() ? "" : wrap("Source: ", info.source, 2);
-    details += wrap("Facts: ", names, 2) + "\nNo options.\n";
-    entries.push_back({std::string(info.name), std::string(info.summary), details});
-  }
-  for (Entry& entry : typed_entries(run_check_infos())) entries.push_back(std::move(entry));
-  return entries;
-}
-
-// Lists the values of `ballast check --consistency`.
-std::vector<Entry> consistency_entries() {
-  std::vector<Entry> entries;
-  for (std::size_t i = 0; i < enumerators(history::Consistency{}).size(); ++i) {
-    const auto info = history::consistency_info(static_cast<history::Consistency>(i));
-    entries.push_back({std::string(info.name), std::string(info.summary),
-                       wrap("", info.definition, 0) + "\n" +
-                           wrap("Source: ", std::string(info.source) + ".", 2)});
-  }
-  return entries;
-}
-
-// Describes a value of `ballast check --model`.
-Entry model_entry(const history::ModelInfo& info, const std::string& operations) {
-  return {std::string(info.name), std::string(info.summary),
-          "Operations, by \"f\", and their \"value\":\n" + operations +
-              wrap("--initial: ", info.initial, 2) + "Example: " + std::string(info.example) +
-              "\n"};
-}
-std::vector<Entry> model_entries() {
-  std::vector<Entry> entries;
-  const auto line = [](std::string_view word, std::string_view value) {
-    return wrap("  " + std::string(word) + ": ", value, 4);
-  };
-  for (std::size_t i = 0; i < enumerators(history::Model{}).size(); ++i) {
-    const auto model = static_cast<history::Model>(i);
-    std::string operations;
-    for (const history::Spelling& each : history::spellings(model)) {
-      operations += line(each.word, each.value);
-    }
-    entries.push_back(model_entry(history::model_info(model), operations));
-  }
-  for (std::size_t i = 0; i < enumerators(history::TransactionModel{}).size(); ++i) {
-    const auto model = static_cast<history::TransactionModel>(i);
-    entries.push_back(
-        model_entry(history::model_info(model), line("txn", history::value_of_txn(model))));
-  }
-  return entries;
-}
-
-std::vector<Entry> distribution_entries() { return typed_entries(distribution_infos()); }
-
-// Each entry includes the profile's JSON, so that users can copy it.
-std::vector<Entry> profile_entries() {
-  std::vector<Entry> entries;
-  for (const NamedProfile& each : built_in_profiles()) {
-    const Profile profile = *find_profile(each.name);
-    entries.push_back({std::string(each.name), profile.description,
-                       std::string(each.text) + "\n" + options(type_info<Profile>())});
-  }
-  return entries;
-}
-
-// Lists the files in the nearest scenarios/ folder, searching upwards from the working directory.
-std::vector<Entry> scenario_entries() {
-  std::error_code error;
-  fs::path root = "scenarios";
-  for (int up = 0; up < 8 && !fs::is_directory(root, error); ++up) root = ".." / root;
-  std::vector<Entry> entries;
-  for (fs::recursive_directory_iterator at(root, error), end; !error && at != end;
-       at.increment(error)) {
-    if (at->path().extension() != ".json") continue;
-    const std::string file = at->path().string();
-    Problems ignored;
-    const Value tree = parse_limited_json(read_file(file).text, file, ignored).value_or(Value{});
-    // A listing starts no program.
-    if (!names_program(tree) && !load({file, {}, std::nullopt}).scenario) continue;
-    const auto text = [&](std::string_view key) {
-      return tree.find(key) == nullptr ? "" : visible(tree.find(key)->text);
-    };
-    entries.push_back({visible(file), text("name"), text("description") + "\n"});
-  }
-  std::stable_sort(entries.begin(), entries.end(),
-                   [](const Entry& a, const Entry& b) { return a.name < b.name; });
-  return entries;
-}
-
-constexpr std::array kinds{
-    Kind{"algorithm", "algorithms", algorithm_entries},
-    Kind{"policy", "policies", policy_entries},
-    Kind{"fault", "faults", fault_entries},
-    Kind{"trigger", "triggers", trigger_entries},
-    Kind{"profile", "profiles", profile_entries},
-    Kind{"check", "checks", check_entries},
-    Kind{"fact", "facts", fact_entries},
-    Kind{"consistency", "consistencies", consistency_entries},
-    Kind{"model", "models", model_entries},
-    Kind{"distribution", "distributions", distribution_entries},
-    Kind{"scenario", "scenarios", scenario_entries},
-};
+using reference::add_listed;
+using reference::Entry;
+using reference::Kind;
+using reference::kinds;
 
 const Kind* find_kind(std::string_view word) {
-  for (const Kind& kind : kinds) {
+  for (const Kind& kind : kinds()) {
     if (word == kind.one || word == kind.many) return &kind;
   }
   return nullptr;
@@ -231,7 +27,7 @@ const Kind* find_kind(std::string_view word) {
 
 ExitCode unknown_kind(std::string_view command, std::string_view word, bool many) {
   std::vector<std::string_view> words;
-  for (const Kind& kind : kinds) words.push_back(many ? kind.many : kind.one);
+  for (const Kind& kind : kinds()) words.push_back(many ? kind.many : kind.one);
   complain("ballast " + std::string(command) + ": there is no category " + in_quotes(word) +
            did_you_mean(word, words) + "\nExpected " + one_of(words) + ".\n");
   return ExitCode::usage;
@@ -282,12 +78,20 @@ void describe_members(const std::string& path, const TypeInfo& type, const std::
   }
 }
 
-std::string scenario_in_words() {
+// An item of the answer to `describe`.
+struct Description {
+  std::string_view kind;
+  Entry entry;
+  std::string text;
+};
+using Descriptions = std::vector<Description>;
+
+Description describe_scenario() {
   std::string text;
   std::vector<std::string> done;
   const TypeInfo info = scenario_info();
   describe_members("", info, info.doc, done, text);
-  return text;
+  return {"scenario", {"scenario", info.doc, "", info}, text};
 }
 
 std::string list_of(const Kind& kind) {
@@ -308,38 +112,62 @@ std::string list_of(const Kind& kind) {
   return text;
 }
 
+std::string list_as_json(std::span<const Kind> chosen) {
+  std::string text;
+  JsonWriter w(text, JsonWriter::Style::indented);
+  w.begin_object();
+  for (const Kind& kind : chosen) {
+    w.key(kind.many).begin_array();
+    for (const Entry& entry : kind.entries()) {
+      w.begin_object().member("name", entry.name).member("summary", entry.summary).end_object();
+    }
+    w.end_array();
+  }
+  w.end_object();
+  return text + "\n";
+}
+
 ExitCode execute_list(const Arguments& arguments) {
   const std::string word = arguments.text("KIND");
+  const Kind* chosen = find_kind(word);
+  if (chosen == nullptr && !word.empty()) return unknown_kind("list", word, true);
   std::string text;
-  if (word.empty()) {
-    for (const Kind& kind : kinds) text += std::string(kind.many) + "\n" + list_of(kind) + "\n";
-    text.pop_back();
-  } else if (const Kind* kind = find_kind(word)) {
-    text = list_of(*kind);
+  if (format_of(arguments) == Format::json) {
+    text = list_as_json(chosen == nullptr ? kinds() : std::span(chosen, 1));
+  } else if (chosen != nullptr) {
+    text = list_of(*chosen);
   } else {
-    return unknown_kind("list", word, true);
+    for (const Kind& kind : kinds()) text += std::string(kind.many) + "\n" + list_of(kind) + "\n";
+    text.pop_back();
   }
   return print(text) ? ExitCode::held : ExitCode::io_error;
 }
 
-std::string program_in_words(const std::string& command) try {
+Description describe_entry(std::string_view kind, const Entry& entry) {
+  return {kind, entry,
+          wrap(entry.name + ": ", entry.summary, 2) + (entry.details.empty() ? "" : "\n") +
+              entry.details};
+}
+
+Description describe_program(const std::string& command) try {
   if (command.empty()) throw UsageError{"name the command, as in: describe program ./mynode"};
-  const foreign::Hello& hello = foreign::Program::of({command}).hello();
+  const external::Hello& hello = external::Program::of({command}).hello();
   std::string operations;
   for (const Operation operation : hello.operations) add_listed(operations, name_of(operation));
   std::string timers;
   for (const std::string& timer : hello.timers) add_listed(timers, timer);
-  std::string text =
-      wrap(hello.name + ": ", hello.summary.empty() ? "A program." : hello.summary, 2) + "\n";
-  text += wrap("Serves: ", operations.empty() ? "no requests" : operations, 2);
-  text += wrap("Timers: ", timers.empty() ? "none" : timers, 2);
-  text += "Patience: " + to_text(hello.patience) + "\n";
-  if (!hello.options.children.empty()) text += "Options:\n";
+  Entry entry{hello.name, hello.summary.empty() ? "A program." : hello.summary,
+              wrap("Serves: ", operations.empty() ? "no requests" : operations, 2)};
+  entry.details += wrap("Timers: ", timers.empty() ? "none" : timers, 2);
+  entry.details += "Patience: " + to_text(hello.patience) + "\n";
+  if (!hello.options.children.empty()) entry.details += "Options:\n";
   for (const Value& option : hello.options.children) {
-    text += wrap("  " + visible(option.key) + ": ", visible(option.text), 4);
+    entry.details += wrap("  " + visible(option.key) + ": ", visible(option.text), 4);
+    entry.options.fields.push_back(
+        FieldInfo::optional(visible(option.key), {}, visible(option.text)));
   }
-  return text;
-} catch (const foreign::ProgramError& error) {
+  return describe_entry("program", entry);
+} catch (const external::ProgramError& error) {
   throw InputError{"ballast describe: " + error.text() + "\n", ExitCode::invalid_scenario};
 }
 
@@ -351,7 +179,7 @@ void collect_members(const TypeInfo& type, std::vector<const FieldInfo*>& member
 
 // Describes a part of the format. The path is written as for --set, but may omit the names of
 // groups and the indices of lists.
-std::string setting_in_words(const std::string& path) {
+Description describe_setting(const std::string& path) {
   const FieldInfo root = FieldInfo::required("a scenario", scenario_info(), "");
   const FieldInfo* field = &root;
   bool in_element = false;
@@ -380,16 +208,13 @@ std::string setting_in_words(const std::string& path) {
     if (found != nullptr) field = found;
   }
   const TypeInfo& type = field->type.parts.size() == 1 ? field->type.parts[0] : field->type;
-  if (type.fields.empty()) return options_table(TypeInfo::object("", "", {*field}));
+  const Entry entry{path, type.doc.empty() ? field->doc : type.doc, "", field->type};
+  if (type.fields.empty())
+    return {"scenario", entry, options_table(TypeInfo::object("", "", {*field}))};
   std::string text;
   std::vector<std::string> done;
-  describe_members(path, type, type.doc.empty() ? field->doc : type.doc, done, text);
-  return text;
-}
-
-std::string entry_in_words(const Entry& entry) {
-  return wrap(entry.name + ": ", entry.summary, 2) + (entry.details.empty() ? "" : "\n") +
-         entry.details;
+  describe_members(path, type, entry.summary, done, text);
+  return {"scenario", entry, text};
 }
 
 // The words that may follow `describe KIND`.
@@ -409,67 +234,90 @@ std::vector<std::string> item_names(std::string_view word) {
 
 std::vector<std::string> list_words(std::string_view) {
   std::vector<std::string> words;
-  for (const Kind& kind : kinds) words.emplace_back(kind.many);
+  for (const Kind& kind : kinds()) words.emplace_back(kind.many);
   return words;
 }
 
 std::vector<std::string> describe_words(std::string_view) {
   std::vector<std::string> words = item_names("algorithm");
-  for (const Kind& kind : kinds) words.emplace_back(kind.one);
+  for (const Kind& kind : kinds()) words.emplace_back(kind.one);
   words.push_back("program");
   return words;
 }
 
 // Describes the items of one kind that have this name, or all of them if the name is empty.
-std::string items_in_words(const Kind& kind, const std::string& name) {
+Descriptions describe_items(const Kind& kind, const std::string& name) {
   if (kind.one == "scenario" && !name.empty() && !name.ends_with(".json"))
-    return setting_in_words(name);
+    return {describe_setting(name)};
   const std::vector<Entry> entries = kind.entries();
-  std::string text;
+  Descriptions found;
   std::vector<std::string_view> names;
   for (const Entry& entry : entries) {
     names.push_back(entry.name);
-    if (name.empty() || entry.name == name)
-      text += (text.empty() ? "" : "\n") + entry_in_words(entry);
+    if (name.empty() || entry.name == name) found.push_back(describe_entry(kind.one, entry));
   }
-  if (!text.empty()) return text;
+  if (!found.empty()) return found;
   throw UsageError{"there is no " + std::string(kind.one) + " " + in_quotes(name) +
                    did_you_mean(name, names)};
 }
 
 // Describes the first item with this name, and points to its namesakes of other kinds.
-std::string any_item_in_words(const std::string& name) {
-  if (name.find('.') != std::string::npos) return items_in_words(*find_kind("scenario"), name);
-  std::string text;
+Descriptions describe_any_item(const std::string& name) {
+  if (name.find('.') != std::string::npos) return describe_items(*find_kind("scenario"), name);
+  Descriptions found;
   std::vector<std::string> known = describe_words("");
-  for (const Kind& kind : kinds) {
+  for (const Kind& kind : kinds()) {
     for (const std::string& each : item_names(kind.one)) {
       known.push_back(each);
       if (each != name) continue;
-      text += text.empty() ? items_in_words(kind, name)
-                           : "\nSee also: " + own_command("describe") + std::string(kind.one) +
-                                 " " + shell_quoted(name) + "\n";
+      if (found.empty()) {
+        found = describe_items(kind, name);
+        continue;
+      }
+      found.back().text += "\nSee also: " + own_command("describe") + std::string(kind.one) + " " +
+                           shell_quoted(name) + "\n";
     }
   }
-  if (!text.empty()) return text;
+  if (!found.empty()) return found;
   throw UsageError{"nothing is called " + in_quotes(name) +
                    did_you_mean(name, std::vector<std::string_view>(known.begin(), known.end()))};
+}
+
+std::string descriptions_as_json(const Descriptions& found) {
+  std::string text;
+  JsonWriter w(text, JsonWriter::Style::indented);
+  w.begin_object().key("items").begin_array();
+  for (const auto& [kind, entry, shown] : found) {
+    w.begin_object()
+        .member("kind", kind)
+        .member("name", entry.name)
+        .member("summary", entry.summary);
+    w.member("text", shown).key("schema").raw(json_schema(entry.options, entry.name)).end_object();
+  }
+  w.end_array().end_object();
+  return text + "\n";
 }
 
 ExitCode execute_describe(const Arguments& arguments) {
   const std::string word = arguments.text("KIND");
   const std::string name = arguments.text("NAME");
-  std::string text;
+  Descriptions found;
   if (name.empty() && (word.empty() || word == "scenario")) {
-    text = scenario_in_words();
+    found = {describe_scenario()};
   } else if (word == "program") {
-    text = program_in_words(name);
+    found = {describe_program(name)};
   } else if (const Kind* kind = find_kind(word)) {
-    text = items_in_words(*kind, name);
+    found = describe_items(*kind, name);
   } else if (name.empty()) {
-    text = any_item_in_words(word);
+    found = describe_any_item(word);
   } else {
     return unknown_kind("describe", word, false);
+  }
+  std::string text;
+  if (format_of(arguments) == Format::json) {
+    text = descriptions_as_json(found);
+  } else {
+    for (const Description& each : found) text += (text.empty() ? "" : "\n") + each.text;
   }
   return print(text) ? ExitCode::held : ExitCode::io_error;
 }
@@ -492,7 +340,8 @@ CommandSpec list_spec() {
         "distributions or scenarios; default all",
         Occurs::at_most_once,
         {},
-        list_words}},
+        list_words},
+       json_option},
       execute_list};
 }
 
@@ -516,7 +365,8 @@ CommandSpec describe_spec() {
             "The item, or the part of a scenario; default all of this kind",
             Occurs::at_most_once,
             {},
-            item_names}},
+            item_names},
+           json_option},
           execute_describe,
           ProgramUse::typed};
 }
@@ -525,7 +375,7 @@ CommandSpec schema_spec() {
   return {"schema",
           "Show the JSON Schema of scenarios, for editors",
           "Example:\n  ballast schema > scenarios/schema.json",
-          {},
+          {json_option},
           execute_schema};
 }
 

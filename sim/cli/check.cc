@@ -15,7 +15,7 @@
 namespace ballast {
 namespace {
 
-constexpr std::size_t most_explained = 5;          // objects
+constexpr std::size_t max_explained = 5;           // objects
 constexpr std::uint64_t guess_budget = 1'000'000;  // for checking guessed initial values
 
 // The page for --html. It may replace an older page.
@@ -72,7 +72,7 @@ CheckReport report_linearizable(const CheckCommand& command, const history::Hist
   history::LinearizabilityCheck check(read, command.read.model, {command.bytes, 0});
   judge_until(check, command);
   const auto answer = static_cast<history::Holds>(check.answer());
-  history::Judgement judgement = history::judge(read, command.read.model, check, most_explained);
+  history::Judgement judgement = history::judge(read, command.read.model, check, max_explained);
   if (answer == history::Holds::no) {
     judgement.initial = find_initial(read, command.read.model, [&](const history::History& other) {
       history::LinearizabilityCheck again(other, command.read.model, {command.bytes, guess_budget});
@@ -149,7 +149,7 @@ ExitCode say_nothing_to_judge(const std::string& file, Format format, std::size_
                               std::string_view kind = "operation") {
   const std::string why = file + " has no " + std::string(kind) + " that " +
                           (operations == 0 ? "may have happened" : "succeeded") +
-                          ": nothing was judged";
+                          ": nothing was checked";
   std::string shown = "unknown: " + why + "\n";
   if (format == Format::json) {
     shown.clear();

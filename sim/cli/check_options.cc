@@ -140,7 +140,7 @@ CommandSpec check_spec() {
        {"--memory", "SIZE", "Memory limit of the search; default 1GB"},
        {"-j,--jobs", "N", "Number of objects to check in parallel; default one per processor"},
        {"--html", "FILE", "Write a page that shows the operations over time"},
-       format_option},
+       json_option},
       execute_check};
 }
 

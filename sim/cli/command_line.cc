@@ -13,8 +13,9 @@
 #include "sim/cli/commands.h"
 #include "sim/cli/consent.h"
 #include "sim/cli/interrupt.h"
+#include "sim/cli/options.h"
 #include "sim/explore/invocation.h"
-#include "sim/foreign/child.h"
+#include "sim/external/child.h"
 #include "sim/report/files/output.h"
 #include "sim/report/files/version.h"
 #include "sim/run/watchdog.h"
@@ -130,6 +131,16 @@ class CommandLine {
     return command_ == nullptr ? text.erase(text.size() - 1) : text + "--help";
   }
 
+  // Throws UsageError if there is no such command.
+  const CommandSpec& command_named(const std::string& word) const {
+    std::vector<std::string_view> known;
+    for (const CommandSpec& each : commands_) {
+      if (each.name == word) return each;
+      known.push_back(each.name);
+    }
+    throw UsageError{"unknown command \"" + word + "\"" + did_you_mean(word, known)};
+  }
+
  private:
   CLI::App& parser() { return *app_.get_subcommand(std::string(command_->name)); }
 
@@ -152,15 +163,6 @@ class CommandLine {
     }
   }
 
-  const CommandSpec& command_named(const std::string& word) const {
-    std::vector<std::string_view> known;
-    for (const CommandSpec& each : commands_) {
-      if (each.name == word) return each;
-      known.push_back(each.name);
-    }
-    throw UsageError{"unknown command \"" + word + "\"" + did_you_mean(word, known)};
-  }
-
   void require_option(const std::string& word) const {
     std::vector<std::string_view> known{"--help", "--version", "--json"};
     if (command_ != nullptr) {
@@ -176,7 +178,38 @@ class CommandLine {
   const CommandSpec* command_ = nullptr;
 };
 
+// Lists the command with this name, or all if the name is empty.
+std::string help_as_json(const std::string& name) {
+  std::string text;
+  JsonWriter w(text, JsonWriter::Style::indented);
+  w.begin_object().key("commands").begin_array();
+  for (const auto make_spec : all_commands) {
+    const CommandSpec spec = make_spec();
+    if (!name.empty() && spec.name != name) continue;
+    w.begin_object()
+        .member("name", spec.name)
+        .member("summary", spec.summary)
+        .key("options")
+        .begin_array();
+    for (const OptionSpec& option : spec.options) {
+      w.begin_object().member("name", long_name(option)).member("value", option.shown_form());
+      w.member("help", option.help)
+          .member("required", option.is_required())
+          .member("repeats", option.repeats())
+          .end_object();
+    }
+    w.end_array().end_object();
+  }
+  w.end_array().end_object();
+  return text + "\n";
+}
+
 ExitCode execute_help(const Arguments& arguments) {
+  if (format_of(arguments) == Format::json) {
+    const std::string name = arguments.text("COMMAND");
+    if (!name.empty()) CommandLine().command_named(name);
+    return print(help_as_json(name)) ? ExitCode::held : ExitCode::io_error;
+  }
   std::vector<std::string> words = arguments.all("COMMAND");
   words.push_back("--help");
   return CommandLine().execute(words);
@@ -201,7 +234,7 @@ ExitCode execute_and_report_errors(const std::vector<std::string>& words) {
   } catch (const OutputError& error) {
     complain("ballast: " + visible(error.sentence) + "\n");
     return error.cannot_create ? ExitCode::cannot_create : ExitCode::io_error;
-  } catch (const foreign::ProgramError& error) {
+  } catch (const external::ProgramError& error) {
     complain("ballast: " + error.text() + "\n");
     return ExitCode::invalid_scenario;
   } catch (const std::bad_alloc&) {
@@ -235,7 +268,8 @@ CommandSpec help_spec() {
             "The command; default a list of all",
             Occurs::at_most_once,
             {},
-            command_names}},
+            command_names},
+           json_option},
           execute_help};
 }
 

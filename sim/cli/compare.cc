@@ -254,7 +254,7 @@ void ComparisonPrinter::write_failures(JsonWriter& w, const std::vector<Differen
 
 void ComparisonPrinter::write_figures(JsonWriter& w) const {
   if (result_.figures.empty()) return;
-  w.key("figures").begin_object();
+  w.key("metrics").begin_object();
   for (const auto& [info, values, pairs] : result_.figures) {
     if (!shows(info.name)) continue;
     w.key(figure_key(info.name, info.unit)).begin_object().member("unit", name_of(info.unit));
@@ -285,7 +285,7 @@ std::string ComparisonPrinter::as_json(std::string_view scenario) const {
   w.key("confidence");
   write_json(w, result_.confidence);
   w.member("same_jobs", result_.same_jobs).member("without_warmup", result_.without_warmup);
-  w.key("doubt");
+  w.key("warning");
   const std::vector<std::string> why = warnings_;
   why.empty() ? w.null() : w.value(std::string_view(why.front()));
   const std::vector<Difference>& shares = result_.failed_shares;
@@ -432,10 +432,10 @@ CommandSpec compare_spec() {
       "  ballast compare scenarios/quick/balancing_equal.json --vary "
       "policy=random,round_robin,least_loaded\n"
       "  ballast compare FILE --vary policy=random,least_loaded --measures p99,throughput --plot\n"
-      "  ballast compare FILE --vary nodes.endpoint.count=8:12:1 --seeds 1..50 --format json\n\n"
+      "  ballast compare FILE --vary nodes.endpoint.count=8:12:1 --seeds 1..50 --json\n\n"
       "Every value runs with every seed. A seed produces the same requests under each value\n"
       "(common random numbers), so differences are taken seed by seed. Values are written as for\n"
-      "sweep --grid. The last part of a path is enough if it is unambiguous. More than five\n"
+      "sweep --vary. The last part of a path is enough if it is unambiguous. More than five\n"
       "values are each compared with the first, so put your present choice there.",
       {file_option,
        {"--vary", "PATH=A,B,C", "The setting to vary, and its values", Occurs::once},
@@ -449,7 +449,7 @@ CommandSpec compare_spec() {
        program_option,
        allow_programs_option,
        jobs_option,
-       format_option},
+       json_option},
       execute_compare};
 }
 

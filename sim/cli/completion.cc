@@ -8,6 +8,7 @@
 // An entry is "WORD", "WORD:DESCRIPTION", "<file>" or "<dir>".
 #include "sim/base/embedded.h"
 #include "sim/cli/commands.h"
+#include "sim/cli/options.h"
 #include "sim/explore/invocation.h"
 
 namespace ballast {
@@ -89,9 +90,8 @@ ExitCode execute_completion(const Arguments& arguments) {
   table.add("top 1", commands);
   table.add_command("top", program_spec().options);
   const std::string script(embedded_files("sim/cli/shells/completion." + shell)[0].text);
-  return print(replaced(replaced(script, "@PROGRAM@", own_name()), "@TABLE@\n", table.text()))
-             ? ExitCode::held
-             : ExitCode::io_error;
+  return print_document(
+      arguments, replaced(replaced(script, "@PROGRAM@", own_name()), "@TABLE@\n", table.text()));
 }
 
 }  // namespace
@@ -104,7 +104,8 @@ CommandSpec completion_spec() {
           "  ballast completion zsh > completion.zsh && source completion.zsh\n"
           "  ballast completion fish | source\n\n"
           "In zsh, run compinit first. cmake --install installs all three scripts.",
-          {{"SHELL", "", "The shell that will read the script", Occurs::once, shell_names}},
+          {{"SHELL", "", "The shell that will read the script", Occurs::once, shell_names},
+           json_option},
           execute_completion};
 }
 

@@ -29,13 +29,13 @@ fs::path file_of_allowed_programs() {
   return folder.is_absolute() ? folder / "ballast" / "allowed-programs.jsonl" : fs::path();
 }
 
-std::string folder_of(const foreign::Launch& launch) {
+std::string folder_of(const external::Launch& launch) {
   std::error_code ignored;
   return fs::weakly_canonical(fs::absolute(launch.directory, ignored), ignored).string();
 }
 
 // The line that allows this launch: all that the user agrees to.
-std::string entry_of(const foreign::Launch& launch) {
+std::string entry_of(const external::Launch& launch) {
   std::string line;
   JsonWriter w(line);
   w.begin_object().member("folder", folder_of(launch)).member("command", launch.command);
@@ -52,7 +52,7 @@ bool is_remembered(const std::string& entry) {
   return false;
 }
 
-bool user_agrees(const foreign::Launch& launch) {
+bool user_agrees(const external::Launch& launch) {
   if (isatty(STDIN_FILENO) == 0 || isatty(STDERR_FILENO) == 0) return false;
   std::string question = "The scenario names a program, which would run with all your rights:\n";
   question += "  command      " + visible(launch.command) + "\n";
@@ -75,10 +75,10 @@ bool contains(const std::vector<std::string>& entries, const std::string& entry)
 }  // namespace
 
 UserConsent::UserConsent() : allows_all_(variable("BALLAST_ALLOW_PROGRAMS") == "1") {
-  foreign::set_consent(this);
+  external::set_consent(this);
 }
 
-UserConsent::~UserConsent() { foreign::set_consent(nullptr); }
+UserConsent::~UserConsent() { external::set_consent(nullptr); }
 
 void UserConsent::read(const CommandSpec& command, const Arguments& arguments) {
   use_ = command.programs;
@@ -91,7 +91,7 @@ void UserConsent::read(const CommandSpec& command, const Arguments& arguments) {
   }
 }
 
-bool UserConsent::allows(const foreign::Launch& launch) {
+bool UserConsent::allows(const external::Launch& launch) {
   if (allows_all_) return true;
   const std::string entry = entry_of(launch);
   const std::lock_guard lock(mutex_);
@@ -106,7 +106,7 @@ bool UserConsent::allows(const foreign::Launch& launch) {
   return allowed;
 }
 
-void remember_consent(const foreign::Launch& launch) {
+void remember_consent(const external::Launch& launch) {
   const std::string entry = entry_of(launch);
   if (is_remembered(entry)) return;
   const fs::path path = file_of_allowed_programs();

@@ -7,12 +7,12 @@
 #include <vector>
 
 #include "sim/cli/arguments.h"
-#include "sim/foreign/consent.h"
+#include "sim/external/consent.h"
 
 namespace ballast {
 
 // While this object lives, it decides which programs start.
-class UserConsent final : public foreign::Consent {
+class UserConsent final : public external::Consent {
  public:
   UserConsent();
   UserConsent(const UserConsent&) = delete;
@@ -21,7 +21,7 @@ class UserConsent final : public foreign::Consent {
   // Reads --program and --allow-programs, if the command has them.
   void read(const CommandSpec& command, const Arguments& arguments);
 
-  bool allows(const foreign::Launch& launch) override;
+  bool allows(const external::Launch& launch) override;
   bool is_optional() const override { return use_ == ProgramUse::if_allowed; }
 
  private:
@@ -34,7 +34,7 @@ class UserConsent final : public foreign::Consent {
 };
 
 // Allows a command in a folder from now on, in the user's configuration. Warns if that fails.
-void remember_consent(const foreign::Launch& launch);
+void remember_consent(const external::Launch& launch);
 
 // Returns the options by which the user has allowed programs, each with a leading space, for a
 // printed command that runs the same programs. Such a command never goes into a file.

@@ -69,16 +69,16 @@ struct PathReport {
       totals += std::string(enumerators(tracing::Delay{})[i]) + " " + rounded(sums[i]);
     }
     if (!totals.empty()) out += "  total   " + totals + "\n";
-    constexpr std::size_t most_shown = 5;
+    constexpr std::size_t max_shown = 5;
     std::size_t failures = 0;
     for (const tracing::Span& call : spans) {
-      if (failure(call).empty() || ++failures > most_shown) continue;
+      if (failure(call).empty() || ++failures > max_shown) continue;
       out += "  failed  " + call.name + " from " + names.of(call.node) + " to " +
              names.of(call.peer) + " at " + to_brief_text(call.truth.start) + ": " + failure(call) +
              "\n";
     }
-    if (failures > most_shown)
-      out += "  failed  " + counted(failures - most_shown, "more call") + "\n";
+    if (failures > max_shown)
+      out += "  failed  " + counted(failures - max_shown, "more call") + "\n";
     return out + "  spans   " + command + "\n";
   }
 
@@ -141,7 +141,7 @@ CommandSpec critical_path_spec() {
            recordings_option,
            program_option,
            allow_programs_option,
-           format_option},
+           json_option},
           execute_critical_path};
 }
 

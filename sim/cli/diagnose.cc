@@ -264,7 +264,7 @@ ExitCode execute_diagnose(const Arguments& arguments) {
   const std::uint64_t pairs = arguments.number("--runs", 10, 100'000).value_or(40);
   const std::uint32_t jobs = jobs_of(arguments);
   if (arguments.has("--metrics") && format != Format::json)
-    throw UsageError{"--metrics needs --format json"};
+    throw UsageError{"--metrics needs --json"};
   Rerun rerun(arguments);
   Collector collector;
   const RunOutcome outcome = rerun.record(collector);
@@ -334,7 +334,7 @@ CommandSpec diagnose_spec() {
        program_option,
        allow_programs_option,
        jobs_option,
-       format_option},
+       json_option},
       diagnosis::execute_diagnose};
 }
 

@@ -107,7 +107,7 @@ CommandSpec diff_spec() {
            recordings_option,
            program_option,
            allow_programs_option,
-           format_option},
+           json_option},
           execute_diff};
 }
 

@@ -66,7 +66,7 @@ Exported export_history(Rerun& rerun, const Arguments& arguments) {
   return {text, static_cast<std::uint64_t>(std::count(text.begin(), text.end(), '\n'))};
 }
 
-struct Exporter {
+struct ExportFormat {
   std::string_view name;
   std::string_view file;    // the default name
   std::string_view prefix;  // see OutputFile::begins
@@ -77,18 +77,18 @@ struct Exporter {
 };
 
 constexpr std::array exporters{
-    Exporter{"zipkin", "zipkin.json", tracing::zipkin_prefix, "span",
-             "curl localhost:9411/api/v2/spans --json @", export_spans<tracing::to_zipkin>},
-    Exporter{"otlp", "otlp.json", tracing::otlp_prefix, "span",
-             "curl localhost:4318/v1/traces --json @", export_spans<tracing::to_otlp>},
-    Exporter{"openmetrics", "metrics.om", OpenMetrics::prefix, "sample",
-             "promtool tsdb create-blocks-from openmetrics ", export_metrics},
-    Exporter{"perfetto", "trace.pftrace", perfetto_prefix, "record", "",
-             export_records<to_perfetto, 200'000>, "https://ui.perfetto.dev"},
-    Exporter{"csv", "trace.csv", trace_csv_prefix, "record", "", export_records<to_csv, 200'000>,
-             "in SQLite, DuckDB, pandas or a spreadsheet"},
-    Exporter{"edn", "history.edn", edn_prefix, "line", "", export_history,
-             "with ballast check, Knossos or Elle"}};
+    ExportFormat{"zipkin", "zipkin.json", tracing::zipkin_prefix, "span",
+                 "curl localhost:9411/api/v2/spans --json @", export_spans<tracing::to_zipkin>},
+    ExportFormat{"otlp", "otlp.json", tracing::otlp_prefix, "span",
+                 "curl localhost:4318/v1/traces --json @", export_spans<tracing::to_otlp>},
+    ExportFormat{"openmetrics", "metrics.om", OpenMetrics::prefix, "sample",
+                 "promtool tsdb create-blocks-from openmetrics ", export_metrics},
+    ExportFormat{"perfetto", "trace.pftrace", perfetto_prefix, "record", "",
+                 export_records<to_perfetto, 200'000>, "https://ui.perfetto.dev"},
+    ExportFormat{"csv", "trace.csv", trace_csv_prefix, "record", "",
+                 export_records<to_csv, 200'000>, "in SQLite, DuckDB, pandas or a spreadsheet"},
+    ExportFormat{"edn", "history.edn", edn_prefix, "line", "", export_history,
+                 "with ballast check, Knossos or Elle"}};
 
 constexpr auto exporter_names = [] {
   std::array<std::string_view, exporters.size()> names;
@@ -98,7 +98,7 @@ constexpr auto exporter_names = [] {
 
 ExitCode execute_export(const Arguments& arguments) {
   const Format format = format_of(arguments);
-  const Exporter& to = exporters[parse_choice("--to", arguments.text("--to"), exporter_names)];
+  const ExportFormat& to = exporters[parse_choice("--to", arguments.text("--to"), exporter_names)];
   for (const std::string option : {"--request", "--slower-than", "--correct-clocks"}) {
     if (to.unit != "span" && arguments.has(option))
       throw UsageError{option + " needs spans: --to zipkin or --to otlp"};
@@ -164,7 +164,7 @@ CommandSpec export_spec() {
            recordings_option,
            program_option,
            allow_programs_option,
-           format_option},
+           json_option},
           execute_export};
 }
 

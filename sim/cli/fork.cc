@@ -29,7 +29,7 @@ std::string line(const ForkPoint& point) {
 void write(JsonWriter& w, const ForkPoint& point) {
   w.begin_object().member("time", point.at.ns).member("after_event", point.after_event);
   w.member("runs", point.runs).member("violated", point.violated);
-  w.member("another", point.another).end_object();
+  w.member("other_violations", point.another).end_object();
 }
 
 struct ForkReport {
@@ -141,7 +141,7 @@ CommandSpec fork_spec() {
            program_option,
            allow_programs_option,
            jobs_option,
-           format_option,
+           json_option,
            color_option},
           execute_fork};
 }

@@ -288,7 +288,7 @@ CommandSpec frontier_spec() {
        program_option,
        allow_programs_option,
        jobs_option,
-       format_option},
+       json_option},
       execute_frontier};
 }
 

@@ -9,7 +9,7 @@
 namespace ballast {
 namespace {
 
-constexpr std::size_t most_annotations = 10;
+constexpr std::size_t max_annotations = 10;
 
 std::string annotation(const std::string& file, const std::string& title,
                        const std::string& message) {
@@ -23,7 +23,7 @@ std::string github_annotations(const SweepResult& result) {
   std::string text;
   std::size_t written = 0;
   for (const CorpusCase& each : result.part().corpus) {
-    if (is_good(each.result) || written == most_annotations) continue;
+    if (is_good(each.result) || written == max_annotations) continue;
     text += annotation(each.file, "corpus", in_words(each));
     ++written;
   }
@@ -31,7 +31,7 @@ std::string github_annotations(const SweepResult& result) {
   for (const FailureKind& kind : result.totals().kinds) {
     const SweepCell& cell = result.plan().cells[static_cast<std::size_t>(kind.cell)];
     if (result.verdict_of(cell) == SweepResult::FileVerdict::as_expected) continue;
-    if (written++ >= most_annotations) break;
+    if (written++ >= max_annotations) break;
     text += annotation(cell.file, kind.property + " after " + kind.how,
                        kind.first.sentence + "\n" + share(kind, result.sum()) + "\n" +
                            run_command(cell, kind.first.seed));

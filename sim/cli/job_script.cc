@@ -19,7 +19,7 @@ std::string sweep_arguments(const SweepCommand& command, const std::string& seed
   for (const GridAxis& axis : command.grid) {
     std::string values;
     for (const std::string& value : axis.values) values += (values.empty() ? "" : ",") + value;
-    text += " --grid " + shell_quoted(axis.path + "=" + values);
+    text += " --vary " + shell_quoted(axis.path + "=" + values);
   }
   if (command.time) text += " --for " + to_text(*command.time);
   if (command.min_runs != 1) text += " --min-runs " + std::to_string(command.min_runs);

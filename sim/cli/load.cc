@@ -35,7 +35,7 @@ std::optional<Scenario> load_text(const ScenarioOptions& options, const std::str
   for (const std::string& assignment : options.set) editor.set(assignment, "--set", problems);
   std::vector<std::string> paths;
   for (const std::string& assignment : options.varied) {
-    paths.push_back(editor.set(assignment, options.varied_by, problems).value_or(""));
+    paths.push_back(editor.set(assignment, "--vary", problems).value_or(""));
   }
   std::optional<Scenario> scenario = editor.scenario(problems);
   if (problems.count() != before) return std::nullopt;
@@ -57,13 +57,13 @@ Loaded load(const ScenarioOptions& options, std::vector<std::string>* varied_pat
     loaded.code =
         file.status == FileStatus::too_large ? ExitCode::invalid_scenario : ExitCode::no_input;
     loaded.errors = "ballast: " + file.why + "\n";
+    loaded.problems.add({loaded.problems.add_source(options.file)}, file.why);
     return loaded;
   }
-  Problems problems;
-  loaded.scenario = load_text(options, file.text, problems, varied_paths);
+  loaded.scenario = load_text(options, file.text, loaded.problems, varied_paths);
   if (!loaded.scenario) {
     loaded.code = ExitCode::invalid_scenario;
-    loaded.errors = problems.to_text();
+    loaded.errors = loaded.problems.to_text();
     return loaded;
   }
   if (options.set.empty() && !options.until && options.program.empty()) return loaded;
@@ -147,7 +147,6 @@ Profile require_profile(const std::string& word) {
 ScenarioOptions with_varied(ScenarioOptions options, const std::string& path,
                             const std::string& value) {
   options.varied = {path + "=" + value};
-  options.varied_by = "--vary";
   return options;
 }
 

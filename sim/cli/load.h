@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/base/problems.h"
 #include "sim/cli/options.h"
 #include "sim/fault/profile.h"
 #include "sim/scenario/read_file.h"
@@ -19,6 +20,7 @@ struct Loaded {
   ExitCode code = ExitCode::held;
   // A digest of the changed scenario, in eight digits; empty if the options changed nothing.
   std::string changed;
+  Problems problems = {};  // the errors, one by one
 };
 
 // Drops the options that change the scenario.

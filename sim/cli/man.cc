@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "sim/cli/commands.h"
+#include "sim/cli/options.h"
 #include "sim/report/files/version.h"
 
 namespace ballast {
@@ -50,7 +51,7 @@ std::string roff_details(const CommandSpec& spec) {
   return text + ".PP\n" + roff_paragraphs(spec.examples);
 }
 
-ExitCode execute_man(const Arguments&) {
+ExitCode execute_man(const Arguments& arguments) {
   CommandSpec program = program_spec();
   program.options.push_back(help_option);
   // The page has no date, so that the same program always writes the same bytes.
@@ -72,13 +73,17 @@ ExitCode execute_man(const Arguments&) {
     }
     text += "\n.PP\n" + roff(spec.summary) + ".\n" + roff_details(spec);
   }
-  return print(text) ? ExitCode::held : ExitCode::io_error;
+  return print_document(arguments, text);
 }
 
 }  // namespace
 
 CommandSpec man_spec() {
-  return {"man", "Print the manual page", "Example:\n  ballast man | man -l -", {}, execute_man};
+  return {"man",
+          "Print the manual page",
+          "Example:\n  ballast man | man -l -",
+          {json_option},
+          execute_man};
 }
 
 }  // namespace ballast

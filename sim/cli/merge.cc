@@ -49,14 +49,14 @@ ExitCode execute_merge(const Arguments& arguments) {
 
 CommandSpec merge_spec() {
   return {"merge",
-          "Join the parts of a sweep and judge the whole",
+          "Join the parts of a sweep and check the whole",
           "Example:\n"
           "  ballast merge results/raft_leader_crash/sweep-1..1000.parts\n\n"
           "A directory without a part.json stands for its subdirectories.",
           {{"DIRS", "", "Directories of the parts", Occurs::at_least_once},
            out_option,
            quiet_option,
-           format_option,
+           json_option,
            color_option},
           execute_merge};
 }

@@ -1,4 +1,4 @@
-// `ballast new node`: copies a node and its scenario from sim/foreign/starters.
+// `ballast new node`: copies a node and its scenario from sim/external/starters.
 #include <filesystem>
 
 #include "sim/base/embedded.h"
@@ -51,7 +51,7 @@ std::string filled_in(std::string_view pattern, std::string_view placeholder,
 
 std::vector<OutputFile> starter_files(const Starter& starter, const std::string& folder,
                                       const std::string& name) {
-  const std::string root = "sim/foreign/starters/";
+  const std::string root = "sim/external/starters/";
   const std::string sources = root + std::string(starter.language);
   std::vector<OutputFile> files;
   const auto add = [&](std::string_view path, std::string_view text) {
@@ -128,12 +128,12 @@ CommandSpec new_spec() {
           "Write a node in your language, with a scenario that runs it",
           "Example:\n  ballast new node --language go mynode\n\n"
           "No file is overwritten. Ballast remembers that the new program may start.\n"
-          "sim/foreign/starters/README.md is the tutorial.",
+          "sim/external/starters/README.md is the tutorial.",
           {{"KIND", "", "The thing to write", Occurs::once, starter_kinds},
            {"NAME", "", "Folder to write to; its last part names the node", Occurs::once},
            {"--language", "", "Language of the node; default python", Occurs::at_most_once,
             starter_languages},
-           format_option},
+           json_option},
           execute_new};
 }
 

@@ -3,7 +3,7 @@
 #include <filesystem>
 
 #include "sim/cli/commands.h"
-#include "sim/foreign/line.h"
+#include "sim/external/line.h"
 #include "sim/report/files/smoke_test.h"
 
 namespace ballast {
@@ -17,8 +17,8 @@ std::string command_from(const std::vector<std::string>& words, const std::strin
   return shell_arguments(words).substr(1);
 }
 
-foreign::Launch launch_from(const Arguments& arguments) {
-  foreign::Launch launch;
+external::Launch launch_from(const Arguments& arguments) {
+  external::Launch launch;
   if (arguments.has("--directory")) launch.directory = arguments.text("--directory");
   if (std::error_code ignored; !std::filesystem::is_directory(launch.directory, ignored)) {
     reject_value("--directory", launch.directory, "a directory that exists");
@@ -28,7 +28,7 @@ foreign::Launch launch_from(const Arguments& arguments) {
   if (arguments.has("--config")) {
     const std::string text = arguments.text("--config");
     Value options;
-    if (!foreign::parse_line(text, options).empty() || !options.is(Value::Kind::object)) {
+    if (!external::parse_line(text, options).empty() || !options.is(Value::Kind::object)) {
       reject_value("--config", text, R"(a JSON object, as in '{"batch": 8}')");
     }
     launch.options.clear();
@@ -69,7 +69,7 @@ std::string smoke_test_text(const SmokeTest& result, const Painter& paint) {
   if (result.verdict != Verdict::violated && !result.checks.empty()) {
     std::string checks;
     for (const std::string& check : result.checks) checks += ", " + check;
-    text += wrap("  judged    ", checks.substr(2), 12);
+    text += wrap("  checked   ", checks.substr(2), 12);
   }
   if (!result.scenario.empty()) text += "  scenario  " + result.scenario + "\n";
   return text;
@@ -80,7 +80,7 @@ std::string smoke_test_json(const SmokeTest& result) {
   JsonWriter w(json, JsonWriter::Style::indented);
   w.begin_object().member("verdict", choices_of<Verdict>[static_cast<std::size_t>(result.verdict)]);
   if (!result.property.empty()) w.member("property", result.property);
-  w.member("sentence", utf8(result.sentence)).key("judged").begin_array();
+  w.member("sentence", utf8(result.sentence)).key("checked").begin_array();
   for (const std::string& check : result.checks) w.value(check);
   w.end_array().member("events", result.events).key("exchanges").begin_array();
   for (const Turn& turn : result.turns) {
@@ -116,14 +116,14 @@ CommandSpec node_spec() {
           "Examples:\n  ballast node 'python3 node.py'\n  ballast node --all -- ./mynode --flag\n\n"
           "The nodes boot, a client sends requests, and n1 restarts once. A second process gets\n"
           "every event and must give the same answer. In the output, > marks an event, < the\n"
-          "answer and ! standard error. sim/foreign/README.md describes the protocol.",
+          "answer and ! standard error. sim/external/README.md describes the protocol.",
           {{"COMMAND", "", "The program and its arguments", Occurs::at_least_once},
            {"--directory", "DIR", "Working directory of the program; default the current one"},
            {"--config", "JSON", R"(Options for the program, as in '{"batch": 8}')"},
            {"--nodes", "N", "Number of nodes; default 3"},
            {"--timeout", "TIME", "Real time that one answer may take; default 5s"},
            {"--all", "", "Show every exchange, not only the first of each kind"},
-           format_option,
+           json_option,
            color_option},
           execute_node,
           ProgramUse::typed};

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "sim/base/json_writer.h"
 #include "sim/explore/random_faults.h"
 
 namespace ballast {
@@ -47,7 +48,17 @@ bool expects_violation(const Arguments& arguments) {
   return !word.empty();
 }
 
-Format format_of(const Arguments& arguments) { return arguments.choice("--format", Format::text); }
+Format format_of(const Arguments& arguments) {
+  return arguments.has("--json") ? Format::json : Format::text;
+}
+
+ExitCode print_document(const Arguments& arguments, const std::string& text) {
+  if (format_of(arguments) == Format::text)
+    return print(text) ? ExitCode::held : ExitCode::io_error;
+  std::string json;
+  JsonWriter(json).begin_object().member("text", text).end_object();
+  return print(json + "\n") ? ExitCode::held : ExitCode::io_error;
+}
 
 Painter painter_of(const Arguments& arguments) {
   return Painter(arguments.choice("--color", ColorChoice::automatic));

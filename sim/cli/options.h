@@ -14,15 +14,14 @@
 
 namespace ballast {
 
-BALLAST_ENUM(Format, text, json);
+enum class Format : std::uint8_t { text, json };
 
 // A scenario file and the changes to apply to it.
 struct ScenarioOptions {
   std::string file;
   std::vector<std::string> set;          // path=value
   std::optional<Duration> until;         // shortens the run
-  std::vector<std::string> varied = {};  // path=value, after --set: a point of --grid or --vary
-  std::string_view varied_by = "--grid";
+  std::vector<std::string> varied = {};  // path=value, after --set: a point of --vary
   // The profile of random faults: a built-in name, a file, or "none". Empty means "default" in a
   // sweep of a scenario without faults, and "none" otherwise.
   std::string profile = {};
@@ -67,8 +66,7 @@ inline constexpr OptionSpec expect_option{"--expect", "violation",
 inline constexpr OptionSpec quiet_option{"-q,--quiet", "", "Show only the verdict"};
 inline constexpr OptionSpec jobs_option{"-j,--jobs", "N",
                                         "Number of parallel runs; default one per processor"};
-inline constexpr OptionSpec format_option =
-    choice_option<Format>("--format", "Output format; default text");
+inline constexpr OptionSpec json_option{"--json", "", "Print the result as JSON"};
 inline constexpr OptionSpec color_option =
     choice_option<ColorChoice>("--color", "When to use colour; default auto");
 
@@ -80,6 +78,8 @@ TraceLevel trace_of(const Arguments& arguments);
 std::uint64_t trace_cap_of(const Arguments& arguments);
 bool expects_violation(const Arguments& arguments);
 Format format_of(const Arguments& arguments);
+// Prints a text that has no structure, such as a script; with --json, as {"text": ...}.
+ExitCode print_document(const Arguments& arguments, const std::string& text);
 Painter painter_of(const Arguments& arguments);
 
 std::uint64_t whole_milliseconds(Duration duration);

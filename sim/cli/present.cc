@@ -203,9 +203,9 @@ std::string present(const Scenario& scenario, const RunOutcome& outcome, const S
     }
     text += measured(outcome.figures);
     const auto [something, nothing, explained] = judged(scenario, outcome);
-    if (!something.empty()) text += wrap("  judged       ", something, 15);
-    if (!nothing.empty()) text += wrap("  not judged   ", nothing, 15);
-    for (const std::string& each : explained) text += wrap("  not judged   ", each, 15);
+    if (!something.empty()) text += wrap("  checked      ", something, 15);
+    if (!nothing.empty()) text += wrap("  not checked  ", nothing, 15);
+    for (const std::string& each : explained) text += wrap("  not checked  ", each, 15);
   }
   text += verdict_line(scenario, outcome, paint) + "\n";
   if (outcome.verdict == Verdict::inconclusive) {

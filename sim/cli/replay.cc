@@ -20,8 +20,8 @@ std::string sentence(const Repro& expected, const RunOutcome& outcome, const Com
     return "reproduced, bit for bit (fingerprint " + to_hex(outcome.fingerprint) + ")" +
            (compared.same_program ? "" : ", by " + other);
   }
-  std::string why = "; first divergence between event " + with_commas(compared.parted_after) +
-                    " and " + with_commas(compared.parted_before);
+  std::string why = "; first divergence between event " + with_commas(compared.diverged_after) +
+                    " and " + with_commas(compared.diverged_before);
   if (expected.schema != Fingerprint::schema || expected.tool != tool_version()) {
     why +=
         " (it was written by " + expected.tool + ", this is " + std::string(tool_version()) + ")";
@@ -48,8 +48,8 @@ std::string as_json(const Repro& expected, const RunOutcome& outcome, const Comp
   w.member("fingerprint", std::string_view(to_hex(outcome.fingerprint)));
   w.member("verdict", name_of(outcome.verdict));
   if (!compared.same_fingerprint) {
-    w.member("parted_after", compared.parted_after);
-    w.member("parted_before", compared.parted_before);
+    w.member("diverged_after", compared.diverged_after);
+    w.member("diverged_before", compared.diverged_before);
   }
   w.key("altered").begin_array();
   for (const Altered& each : altered) {
@@ -77,7 +77,7 @@ ExitCode execute_replay(const Arguments& arguments) {
     return ExitCode::invalid_scenario;
   }
   set_replay_command(arguments.command_line().c_str());
-  StoryTeller teller(repro->scenario);
+  StoryBuilder teller(repro->scenario);
   const bool violated = repro->verdict == Verdict::violated;
   const RunOutcome outcome = run(repro->scenario, {violated ? &teller : nullptr, true, nullptr});
   set_replay_command(nullptr);
@@ -121,7 +121,7 @@ CommandSpec replay_spec() {
           {{"PATH", "", "The directory of a run, or a repro.json", Occurs::once},
            program_option,
            allow_programs_option,
-           format_option,
+           json_option,
            color_option},
           execute_replay};
 }

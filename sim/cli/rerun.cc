@@ -48,7 +48,7 @@ tracing::TracedRun Rerun::trace() {
   record(tracer);
   tracing::TracedRun traced = tracer.take();
   if (traced.full) {
-    complain("ballast: tracing stopped after " + with_commas(tracing::Tracer::most_records) +
+    complain("ballast: tracing stopped after " + with_commas(tracing::Tracer::max_records) +
              " steps and spans; trace the rest with --from " + to_text(traced.ended - Time{}) +
              "\n");
   }

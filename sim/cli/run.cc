@@ -153,7 +153,7 @@ CommandSpec run_spec() {
            expect_option,
            quiet_option,
            {"--no-check", "", "Disable all checks, to measure their cost"},
-           format_option,
+           json_option,
            color_option},
           execute_run};
 }

@@ -31,7 +31,7 @@ std::vector<NodeId> shown_nodes(const Arguments& arguments, const Scenario& scen
 }
 
 bool is_witness(const Excerpt& excerpt, const TraceRecord& record) {
-  if (record.what != OccurrenceKind::stated && record.what != OccurrenceKind::broke_rule)
+  if (record.what != OccurrenceKind::stated && record.what != OccurrenceKind::assertion_failed)
     return false;
   for (const Violation& violation : excerpt.outcome.violations) {
     for (const EventId witness : violation.witnesses) {
@@ -46,14 +46,14 @@ class TextDiagram {
   TextDiagram(const Excerpt& excerpt, const std::vector<NodeId>& chosen)
       : excerpt_(excerpt), columns_(excerpt.nodes + 1) {
     // A large run has lanes only for its busiest nodes. The other nodes share the last lane.
-    std::vector<std::size_t> uses(columns_.size(), excerpt.nodes <= most_lanes);
+    std::vector<std::size_t> uses(columns_.size(), excerpt.nodes <= max_lanes);
     for (const TraceRecord& record : excerpt.records) {
       ++uses[record.node.value];
       ++uses[record.peer.value];
     }
     for (const NodeId node : chosen) uses[node.value] += 2 * excerpt.records.size();
     uses[0] = 0;
-    for (std::size_t lane = 0; lane < most_lanes; ++lane) {
+    for (std::size_t lane = 0; lane < max_lanes; ++lane) {
       const auto busiest = std::max_element(uses.begin(), uses.end());
       columns_[static_cast<std::size_t>(busiest - uses.begin())] = std::exchange(*busiest, 0);
     }
@@ -97,7 +97,7 @@ class TextDiagram {
   }
 
  private:
-  static constexpr std::size_t most_lanes = 10;
+  static constexpr std::size_t max_lanes = 10;
   static constexpr std::size_t header_every = 50;
 
   static std::string clock_text(Time at) { return fixed_point(at.ns / 1000, 6); }
@@ -247,7 +247,7 @@ CommandSpec show_spec() {
        recordings_option,
        program_option,
        allow_programs_option,
-       format_option,
+       json_option,
        color_option},
       execute_show};
 }

@@ -53,7 +53,7 @@ std::string as_text(const Shrunk& shrunk, const ShrunkFiles& files, const std::s
   std::string text = files.scenario + "\n";
   text += paint(Color::green, "SHRUNK") + "  " + first.property + ": " +
           in_words(shrunk.after, shrunk.before) + "\n";
-  for (const Necessity& need : shrunk.necessity) {
+  for (const Ablation& need : shrunk.ablation) {
     text += "  " + need.item + "\n    without it: " + in_words(need) + "\n";
   }
   text += "  searched     " + with_commas(shrunk.runs) + " runs, " + with_commas(shrunk.diverged) +
@@ -82,10 +82,10 @@ std::string as_json(const Shrunk& shrunk, const ShrunkFiles& files, const std::s
   w.member("runs", shrunk.runs).member("diverged", shrunk.diverged);
   w.member("complete", shrunk.complete);
   w.member("fingerprint", std::string_view(to_hex(shrunk.outcome.fingerprint)));
-  w.key("necessity").begin_array();
-  for (const Necessity& need : shrunk.necessity) {
+  w.key("ablation").begin_array();
+  for (const Ablation& need : shrunk.ablation) {
     w.begin_object().member("item", std::string_view(need.item));
-    w.member("without_it", std::string_view(in_words(need))).end_object();
+    w.member("verdict_without", std::string_view(in_words(need))).end_object();
   }
   w.end_array().member("scenario", std::string_view(place + ".json")).end_object();
   return text + "\n";
@@ -163,7 +163,7 @@ CommandSpec shrink_spec() {
            program_option,
            allow_programs_option,
            jobs_option,
-           format_option,
+           json_option,
            color_option},
           execute_shrink};
 }

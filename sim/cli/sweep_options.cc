@@ -65,16 +65,16 @@ std::string parse_shard(std::string_view text, Shard& out) {
 
 void read_grid(const Arguments& arguments, SweepCommand& command) {
   std::uint64_t cells = command.files.size();
-  for (const std::string& word : arguments.all("--grid")) {
+  for (const std::string& word : arguments.all("--vary")) {
     GridAxis axis;
     const std::string error = parse_grid(word, axis);
-    if (!error.empty()) throw UsageError{"--grid: " + error};
+    if (!error.empty()) throw UsageError{"--vary: " + error};
     cells = std::min<std::uint64_t>(cells * axis.values.size(), 1'000'000);
     command.grid.push_back(std::move(axis));
   }
-  if (cells > GridAxis::most_cells) {
-    throw UsageError{"the sweep has more than " + with_commas(GridAxis::most_cells) +
-                     " cells: files times the values of each --grid"};
+  if (cells > GridAxis::max_cells) {
+    throw UsageError{"the sweep has more than " + with_commas(GridAxis::max_cells) +
+                     " cells: files times the values of each --vary"};
   }
 }
 
@@ -153,7 +153,7 @@ CommandSpec sweep_spec() {
       "Run scenarios with many seeds, in parallel",
       "Examples:\n"
       "  ballast sweep scenarios/raft/*.json --seeds 1..1000\n"
-      "  ballast sweep FILE --seeds 1..100 --grid network.loss=0:0.3:0.05 --jobs 1\n"
+      "  ballast sweep FILE --seeds 1..100 --vary network.loss=0:0.3:0.05 --jobs 1\n"
       "  ballast sweep FILE --seeds 1..1000000 --emit slurm --shards 16 > sweep.sh\n\n"
       "The results are the same for any number of jobs, and for any number of merged shards.",
       {files_option,
@@ -165,7 +165,7 @@ CommandSpec sweep_spec() {
        allow_programs_option,
        {"--seeds", "A..B", "A range (1..1000), one seed (7, 0x1f) or a list (1..10,99)",
         Occurs::once},
-       {"--grid", "PATH=FROM:TO:STEP|A,B,C", "Also sweep over these values; may be repeated",
+       {"--vary", "PATH=FROM:TO:STEP|A,B,C", "Also sweep over these values; may be repeated",
         Occurs::any_number},
        jobs_option,
        {"--for", "TIME", "Start no run after this much wall-clock time, as in 10m"},
@@ -183,7 +183,7 @@ CommandSpec sweep_spec() {
        out_option,
        expect_option,
        quiet_option,
-       format_option,
+       json_option,
        color_option},
       execute_sweep};
 }

@@ -15,7 +15,7 @@
 namespace ballast {
 namespace {
 
-constexpr std::size_t most_cells_shown = 40;
+constexpr std::size_t max_cells_shown = 40;
 
 // A table whose first column is flush left and whose others are flush right.
 std::string table(const std::vector<std::vector<std::string>>& rows) {
@@ -46,7 +46,7 @@ std::string figure(Duration value, const OverRuns& of_runs) {
 
 std::string cells(const SweepResult& result) {
   const SweepPlan& plan = result.plan();
-  const std::size_t shown = std::min(plan.cells.size(), most_cells_shown);
+  const std::size_t shown = std::min(plan.cells.size(), max_cells_shown);
   std::vector<std::vector<std::string>> rows{
       {"", "runs", "held", "violated", "inconclusive", "failed", "open", "ok/s", "p50", "p99"}};
   for (std::size_t i = 0; i < shown; ++i) {
@@ -85,7 +85,7 @@ std::string measured(const SweepResult& result) {
       continue;
     }
     std::vector<std::vector<std::string>> rows;
-    for (std::size_t cell = 0; cell < std::min(plan.cells.size(), most_cells_shown); ++cell) {
+    for (std::size_t cell = 0; cell < std::min(plan.cells.size(), max_cells_shown); ++cell) {
       rows.push_back({"  " + visible(label(plan, plan.cells[cell])),
                       figure_words(unit, result.totals().cells[cell].figure(i))});
     }
@@ -290,7 +290,7 @@ std::string present_shard(const SweepPart& part, const std::string& results) {
   const std::string less = shortfall(part);
   return "shard " + std::to_string(part.shard.index) + " of " + std::to_string(part.shard.count) +
          ": " + (less.empty() ? counted(part.rows, "run") : less) +
-         "; ballast merge judges all shards together\n" + labelled("results", visible(results));
+         "; ballast merge checks all shards together\n" + labelled("results", visible(results));
 }
 
 ExitCode show_sweep(const SweepResult& result, const std::string& path, Format format, bool quiet,

@@ -81,7 +81,7 @@ class Planner {
   void check_axis(std::size_t axis) const {
     const std::vector<std::string>& paths = out_.plan.paths;
     if (std::count(paths.begin(), paths.end(), paths[axis]) > 1) {
-      throw UsageError{"--grid names " + paths[axis] + " twice"};
+      throw UsageError{"--vary names " + paths[axis] + " twice"};
     }
     if (command_.grid[axis].values.size() < 2) return;
     std::map<std::vector<std::string>, std::string> digests;  // by file and other values
@@ -90,7 +90,7 @@ class Planner {
       line[axis] = cell.file;
       if (digests.emplace(std::move(line), cell.digest).first->second != cell.digest) return;
     }
-    throw UsageError{"--grid " + command_.grid[axis].path +
+    throw UsageError{"--vary " + command_.grid[axis].path +
                      " has no effect: all its values give the same scenario; another option or "
                      "setting, such as workload.load, may override it"};
   }

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "sim/base/assert.h"
+#include "sim/base/json_writer.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/load.h"
 #include "sim/explore/invocation.h"
@@ -15,74 +16,94 @@
 namespace ballast {
 namespace {
 
-// Collects the algorithms' summaries of their configuration, one line per group.
-std::string summaries_of(const Scenario& scenario) {
-  std::string text;
+// The algorithms' summaries of their configuration, one line per group.
+std::vector<std::string> summaries_of(const Scenario& scenario) {
+  std::vector<std::string> lines;
   std::uint32_t first = 1;
   for (const NodeGroup& group : scenario.groups) {
     const std::string summary =
         group.algorithm->options(group.config).summary(scenario.peers_of(group));
-    if (!summary.empty()) text += "  " + to_text(NodeId{first}) + ": " + summary + "\n";
-    if (const foreign::Program* program = program_of(group)) {
-      text += "  " + visible(group.name) + ": " + visible(program->launch().command) +
-              (program->has_answered()
-                   ? " answers as " + program->hello().name
-                   : " was not started, so its options, operations and timers are not checked; "
-                     "--allow-programs starts it") +
-              "\n";
+    if (!summary.empty()) lines.push_back(to_text(NodeId{first}) + ": " + summary);
+    if (const external::Program* program = program_of(group)) {
+      lines.push_back(
+          visible(group.name) + ": " + visible(program->launch().command) +
+          (program->has_answered()
+               ? " answers as " + program->hello().name
+               : " was not started, so its options, operations and timers are not checked; "
+                 "--allow-programs starts it"));
     }
     first += group.count;
   }
-  return text;
+  return lines;
 }
 
 // A missing file takes priority over an invalid one.
 ExitCode both(ExitCode a, ExitCode b) { return std::max(a, b); }
 
-ExitCode execute_validate(const Arguments& arguments) {
+// Adds to the file's JSON object what a command has to say about a valid scenario, and returns the
+// same as text.
+using Examine = std::string (*)(const std::string& file, const Scenario& scenario, JsonWriter& w);
+
+ExitCode for_each_file(const Arguments& arguments, Examine examine) {
+  const bool as_json = format_of(arguments) == Format::json;
+  std::string json;
+  JsonWriter w(json, JsonWriter::Style::indented);
+  w.begin_object().key("files").begin_array();
   ExitCode code = ExitCode::held;
   for (const std::string& file : arguments.all("FILES")) {
     ScenarioOptions options{file, {}, std::nullopt};
     options.recordings = arguments.text("--recordings");
     options.program = arguments.text("--program");
     const Loaded loaded = load(options);
-    if (!loaded.scenario) {
-      complain(loaded.errors);
-    } else {
-      const Scenario& scenario = *loaded.scenario;
-      const std::string offered = overload_warning(scenario).empty() ? load_of(scenario) : "";
-      std::string text = visible(file) + ": ok" + (offered.empty() ? "" : "; " + offered) + "\n";
-      std::vector<std::string> notes = notes_of(scenario);
-      if (std::string split = votes_will_split(scenario); !split.empty())
-        notes.push_back(std::move(split));
-      for (const std::string& note : notes) text += "  note: " + visible(note) + "\n";
-      if (!print(text + summaries_of(scenario))) return ExitCode::io_error;
-    }
     code = both(code, loaded.code);
+    w.begin_object().member("file", visible(file)).member("valid", loaded.scenario.has_value());
+    if (loaded.scenario) {
+      const std::string text = examine(file, *loaded.scenario, w);
+      if (!as_json && !print(text)) return ExitCode::io_error;
+    } else {
+      write_json(w.key("errors"), loaded.problems);
+      complain(loaded.errors);
+    }
+    w.end_object();
   }
-  return code;
+  w.end_array().end_object();
+  return !as_json || print(json + "\n") ? code : ExitCode::io_error;
 }
 
-// The verdicts of the runs do not affect the exit code.
-ExitCode execute_fingerprints(const Arguments& arguments) {
-  ExitCode code = ExitCode::held;
-  for (const std::string& file : arguments.all("FILES")) {
-    ScenarioOptions options{file, {}, std::nullopt};
-    options.recordings = arguments.text("--recordings");
-    options.program = arguments.text("--program");
-    const Loaded loaded = load(options);
-    code = both(code, loaded.code);
-    if (!loaded.scenario) {
-      complain(loaded.errors);
-      continue;
-    }
-    const std::string again = own_command("run") + shell_quoted(file);
-    set_replay_command(again.c_str());
-    const RunOutcome outcome = run(*loaded.scenario);
-    set_replay_command(nullptr);
-    if (!print(to_hex(outcome.fingerprint) + " " + visible(file) + "\n")) return ExitCode::io_error;
+std::string validate(const std::string& file, const Scenario& scenario, JsonWriter& w) {
+  const std::string offered = overload_warning(scenario).empty() ? load_of(scenario) : "";
+  std::string text = visible(file) + ": ok" + (offered.empty() ? "" : "; " + offered) + "\n";
+  if (!offered.empty()) w.member("load", offered);
+  std::vector<std::string> notes = notes_of(scenario);
+  if (std::string split = votes_will_split(scenario); !split.empty())
+    notes.push_back(std::move(split));
+  w.key("notes").begin_array();
+  for (const std::string& note : notes) {
+    w.value(visible(note));
+    text += "  note: " + visible(note) + "\n";
   }
-  return code;
+  w.end_array().key("groups").begin_array();
+  for (const std::string& line : summaries_of(scenario)) {
+    w.value(line);
+    text += "  " + line + "\n";
+  }
+  w.end_array();
+  return text;
+}
+
+// The verdict of the run does not affect the exit code.
+std::string fingerprint(const std::string& file, const Scenario& scenario, JsonWriter& w) {
+  const std::string again = own_command("run") + shell_quoted(file);
+  set_replay_command(again.c_str());
+  const std::string hex = to_hex(run(scenario).fingerprint);
+  set_replay_command(nullptr);
+  w.member("fingerprint", hex);
+  return hex + " " + visible(file) + "\n";
+}
+
+ExitCode execute_validate(const Arguments& arguments) { return for_each_file(arguments, validate); }
+ExitCode execute_fingerprints(const Arguments& arguments) {
+  return for_each_file(arguments, fingerprint);
 }
 
 }  // namespace
@@ -91,7 +112,7 @@ CommandSpec validate_spec() {
   return {"validate",
           "Check scenario files and report every error",
           "Example:\n  ballast validate scenarios/raft/*.json",
-          {files_option, recordings_option, program_option, allow_programs_option},
+          {files_option, recordings_option, program_option, allow_programs_option, json_option},
           execute_validate,
           ProgramUse::if_allowed};
 }
@@ -100,7 +121,7 @@ CommandSpec fingerprints_spec() {
   return {"fingerprints",
           "Run scenarios and show only their fingerprints",
           "Example:\n  ballast fingerprints scenarios/quick/*.json",
-          {files_option, recordings_option, program_option, allow_programs_option},
+          {files_option, recordings_option, program_option, allow_programs_option, json_option},
           execute_fingerprints};
 }
 

@@ -4,7 +4,7 @@
 
 #include "sim/base/assert.h"
 #include "sim/base/read.h"
-#include "sim/protocol/corpora.h"
+#include "sim/protocol/catalogues.h"
 #include "sim/scenario/json.h"
 
 namespace ballast {
@@ -93,7 +93,7 @@ std::optional<Scenario> BugCatalogue::correct(const MutantInfo& mutant, Problems
 
 BugCatalogue built_in_bugs() {
   BugCatalogue catalogue;
-  for (const std::string_view text : bug_corpora()) {
+  for (const std::string_view text : bug_catalogues()) {
     Problems problems;
     const bool good = catalogue.add(text, "bugs.json", problems);
     SIM_ASSERT(good, "the corpora that algorithms register can be read");

@@ -15,8 +15,11 @@
 namespace ballast {
 
 // Classifies a mutant by the median number of events until its first violation, with all checks on:
-// up to 10^3 for R0, 10^4 for R1, 10^5 for R2, 10^6 for R3, and more for R4.
-BALLAST_ENUM(Rarity, R0, R1, R2, R3, R4);
+// up to 10^3, and so on. The last class also holds all that are rarer.
+enum class Rarity : std::uint8_t { e3, e4, e5, e6, e7 };
+constexpr auto enumerators(Rarity) {
+  return std::array<std::string_view, 5>{"1e3", "1e4", "1e5", "1e6", "1e7"};
+}
 
 struct MutantInfo {
   std::string id;
@@ -24,7 +27,7 @@ struct MutantInfo {
   std::string property;
   std::vector<std::string> needs;
   std::uint32_t smallest = 3;
-  Rarity rarity = Rarity::R2;
+  Rarity rarity = Rarity::e5;
   bool equivalent = false;
   bool survives = false;
   std::string option = "bug";
@@ -46,7 +49,8 @@ struct MutantInfo {
           .needed(),
       field("needs", &MutantInfo::needs, "The faults and options that expose the bug."),
       field("smallest", &MutantInfo::smallest, "The fewest nodes with which it shows."),
-      field("class", &MutantInfo::rarity, "How rare it is, R0 to R4."),
+      field("class", &MutantInfo::rarity,
+            "A bound on the median number of events until it is found."),
       field("equivalent", &MutantInfo::equivalent,
             "Whether the mutant is harmless: any violation is then a false alarm."),
       field("survives", &MutantInfo::survives,

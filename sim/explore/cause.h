@@ -10,10 +10,10 @@ namespace ballast {
 // The cause of a failure holds no seed, time, node number or count. A sweep groups its violated
 // runs by cause, and shrinking accepts only candidates with the same cause.
 struct Cause {
-  std::string algorithms;    // of all groups, each with its mutant if it has one
-  std::string property;      // the first property that was violated
-  std::string rule;          // tells apart the ways in which the property can be violated
-  Diagnosis diagnosis = {};  // for a lack of progress: the faults that keep it going
+  std::string algorithms;     // of all groups, each with its mutant if it has one
+  std::string property;       // the first property that was violated
+  std::string rule;           // tells apart the ways in which the property can be violated
+  StallCause diagnosis = {};  // for a lack of progress: the faults that keep it going
 
   friend bool operator==(const Cause&, const Cause&) = default;
 };

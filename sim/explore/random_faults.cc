@@ -50,8 +50,8 @@ Duration slowest_path(const Scenario& s) {
   Time last;
   for (std::uint32_t from = 1; from <= s.server_count(); ++from) {
     for (std::uint32_t to = 1; to <= s.server_count(); ++to) {
-      const Passage passage = network.send({from}, {to}, Time{});
-      if (passage.arrivals > 0) last = std::max(last, passage.at[0]);
+      const Delivery delivery = network.send({from}, {to}, Time{});
+      if (delivery.arrivals > 0) last = std::max(last, delivery.at[0]);
     }
   }
   return std::min(last - Time{}, longest_wait);
@@ -129,7 +129,7 @@ void vary_network(Scenario& s, Stream& random) {
 // not be judged after it.
 bool destroys_quorum(const Fault& fault, const Scenario& s) {
   const auto* rot = fault.action.get_if<BitRot>();
-  if (rot == nullptr || rot->finding != Finding::refuse) return false;
+  if (rot == nullptr || rot->on_recovery != Finding::refuse) return false;
   const Group group = s.node_groups().front();
   if (group.nodes.size() < 3) return false;  // damage is bounded to a minority anyway
   return std::none_of(group.nodes.begin(), group.nodes.end(), [&](NodeId lost) {
@@ -226,16 +226,16 @@ Scenario with_random_faults(const Scenario& scenario, const Profile& profile, st
   s.seed = seed;
   s.has_random_faults = true;
   Stream random(seed, Purpose::swarm, 0);
-  const bool other_options = profile.knobs.happens(random.next());
+  const bool other_options = profile.vary_options.happens(random.next());
   const bool other_network = profile.network.happens(random.next());
   if (other_network) vary_network(s, random);
   if (other_options) vary_options(s, random);
   Stream length(seed, Purpose::swarm, 2);
-  if (profile.shorter.happens(length.next()) && may_end_early(s)) shorten(s, length);
+  if (profile.short_run_share.happens(length.next()) && may_end_early(s)) shorten(s, length);
   Stream clients(seed, Purpose::swarm, 3);
-  if (profile.waiting.happens(clients.next())) disable_client_timeout(s);
+  if (profile.no_timeout_share.happens(clients.next())) disable_client_timeout(s);
   Stream schedule(seed, Purpose::swarm, 1);
-  if (profile.untimed.happens(schedule.next())) add_heavy_tailed_delays(s);
+  if (profile.asynchronous_share.happens(schedule.next())) add_heavy_tailed_delays(s);
   NemesisContext context;
   context.members = s.groups.front().count;
   context.servers = s.server_count();
@@ -255,7 +255,7 @@ Scenario with_random_faults(const Scenario& scenario, const Profile& profile, st
   }
   if (adds_liveness(profile, s)) {
     s.check.liveness = Liveness{};
-    s.check.liveness->patience = profile.liveness;
+    s.check.liveness->timeout_multiple = profile.liveness;
     s.check.liveness->optional = s.until || s.workload->is_finite();
     s.check.progress.reset();
   }

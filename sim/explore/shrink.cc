@@ -13,14 +13,14 @@ namespace ballast {
 namespace {
 
 // These limits stop a candidate that runs much longer than the best scenario so far.
-constexpr std::uint64_t most_times_events = 4;
+constexpr std::uint64_t max_times_events = 4;
 constexpr std::uint64_t spare_events = 20'000;
 // A schedule of this size is easy to read. Larger schedules get the more expensive passes.
 constexpr std::uint64_t enough_items = 10;
-constexpr std::uint64_t most_orders = 3;
+constexpr std::uint64_t max_orders = 3;
 constexpr std::uint64_t other_seeds = 16;
 // The budget of one strategy, in events, before the search tries another.
-constexpr std::uint64_t most_shrink_events = 8'000'000;
+constexpr std::uint64_t max_shrink_events = 8'000'000;
 
 Duration rounded_up(Time at, Duration unit) {
   const Duration above = saturating_add(at, {unit.ns - 1}) - Time{};
@@ -126,7 +126,7 @@ ShrinkSearch::Trial ShrinkSearch::judge(std::optional<Scenario> candidate) const
   if (!candidate || !is_valid(*candidate)) return trial;
   const BudgetSpec budget = candidate->budget;
   candidate->budget.events =
-      std::min(budget.events, most_times_events * result_.outcome.counters.events + spare_events);
+      std::min(budget.events, max_times_events * result_.outcome.counters.events + spare_events);
   RunOutcome outcome = run(*candidate, {nullptr, true, options_.interrupted, {}});
   candidate->budget = budget;
   trial.events = outcome.counters.events;
@@ -226,18 +226,18 @@ bool ShrinkSearch::make_explicit() {
 void ShrinkSearch::search() {
   const Scenario failing = result_.scenario;
   const RunOutcome outcome = result_.outcome;
-  limit_ = most_shrink_events;
+  limit_ = max_shrink_events;
   fix_and_reduce();
   if (!result_.reproduced || items() <= enough_items || !has_dynamic_faults(failing)) {
     // No other strategy applies, so finish this one without a budget.
     limit_ = no_limit;
-    if (result_.reproduced && spent_ >= most_shrink_events) reduce();
+    if (result_.reproduced && spent_ >= max_shrink_events) reduce();
     result_.complete = !trials_.out_of_time();
     return;
   }
   const Found bound = keep();
   adopt({failing, outcome});
-  limit_ = spent_ + 3 * most_shrink_events;
+  limit_ = spent_ + 3 * max_shrink_events;
   resample();
   const Found drawn = keep();
   limit_ = no_limit;
@@ -408,7 +408,7 @@ void ShrinkSearch::drop_operations() {
   drop_operations_in_order(0);
   // The minimum depends on the order of removals. If the result is still large, retry in shuffled
   // orders and with the original duration, which lets a later operation show the failure.
-  for (std::uint64_t order = 1; order <= most_orders && items() > enough_items; ++order) {
+  for (std::uint64_t order = 1; order <= max_orders && items() > enough_items; ++order) {
     const Scenario found = result_.scenario;
     const RunOutcome outcome = result_.outcome;
     const std::uint64_t least = items();
@@ -481,13 +481,13 @@ void ShrinkSearch::explain() {
   std::vector<std::size_t> idle;
   for (std::size_t i = 0; i < count; ++i) {
     if (trials[i].answer == Answer::untried) continue;
-    Necessity& need = result_.necessity.emplace_back();
+    Ablation& need = result_.ablation.emplace_back();
     need.item = items.text(i);
     if (trials[i].answer == Answer::same) {
-      need.answer = Necessity::Answer::violated;
+      need.answer = Ablation::Answer::violated;
       idle.push_back(i);
     } else if (trials[i].answer == Answer::diverged) {
-      need.answer = Necessity::Answer::another;
+      need.answer = Ablation::Answer::another;
       const std::string& property = trials[i].outcome.violations.front().property;
       if (property != cause_.property) need.property = property;
     }
@@ -498,7 +498,7 @@ void ShrinkSearch::explain() {
       if (i == j || trials_.out_of_time()) continue;
       const Trial both = judge(items.without({std::max(i, j), std::min(i, j)}));
       ++result_.runs;
-      if (both.answer != Answer::same) result_.necessity[i].jointly.push_back(items.text(j));
+      if (both.answer != Answer::same) result_.ablation[i].jointly.push_back(items.text(j));
     }
   }
 }
@@ -510,18 +510,18 @@ Shrunk shrink(const Scenario& failing, const RunOutcome& outcome, const ShrinkOp
   Shrunk result = search.take();
   if (result.reproduced && options.explain) {
     // The explanation has its own time limit, so that it also follows a search that timed out.
-    result.necessity = necessity(result.scenario, result.outcome, options);
-    result.runs += result.necessity.size();
+    result.ablation = ablation(result.scenario, result.outcome, options);
+    result.runs += result.ablation.size();
   }
   result.after = size_of(result.scenario);
   return result;
 }
 
-std::vector<Necessity> necessity(const Scenario& failing, const RunOutcome& outcome,
-                                 const ShrinkOptions& options) {
+std::vector<Ablation> ablation(const Scenario& failing, const RunOutcome& outcome,
+                               const ShrinkOptions& options) {
   ShrinkSearch search(failing, outcome, options);
   search.explain();
-  return search.take().necessity;
+  return search.take().ablation;
 }
 
 }  // namespace ballast

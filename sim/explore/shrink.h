@@ -45,7 +45,7 @@ struct ScheduleSize {
 //   holds      no property is violated
 //   violated   the failure remains, unless an item of `jointly` is removed too
 //   another    the run fails with another cause; `property` is set if that differs too
-struct Necessity {
+struct Ablation {
   enum class Answer : std::uint8_t { holds, violated, another };
   std::string item;  // as written in the scenario
   Answer answer = Answer::holds;
@@ -63,7 +63,7 @@ struct Shrunk {
   std::uint64_t runs = 0;      // candidates that a sequential search would have run
   std::uint64_t diverged = 0;  // candidates that failed with another cause
   bool complete = false;       // false if time ran out
-  std::vector<Necessity> necessity;
+  std::vector<Ablation> ablation;
 };
 
 // REQUIRES that the outcome comes from a run of `failing` and holds a violation. Unless time runs
@@ -72,8 +72,8 @@ Shrunk shrink(const Scenario& failing, const RunOutcome& outcome, const ShrinkOp
 
 // Reruns the scenario without each fault, operation and scripted message. REQUIRES the same as
 // shrink().
-std::vector<Necessity> necessity(const Scenario& failing, const RunOutcome& outcome,
-                                 const ShrinkOptions& options);
+std::vector<Ablation> ablation(const Scenario& failing, const RunOutcome& outcome,
+                               const ShrinkOptions& options);
 
 // Returns the comment lines at the top of shrunk.json.
 std::vector<std::string> remarks(const Shrunk& shrunk);

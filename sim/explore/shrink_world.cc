@@ -7,16 +7,16 @@
 #include <utility>
 
 #include "sim/explore/shrink_search.h"
-#include "sim/foreign/dialect.h"
+#include "sim/external/dialect.h"
 #include "sim/scenario/json.h"
 
 namespace ballast {
 namespace {
 
 // With more explicit messages than this, a distribution is easier to read.
-constexpr std::size_t most_messages = 6;
+constexpr std::size_t max_messages = 6;
 // Latencies are not made explicit in a run with more messages than this.
-constexpr std::size_t most_delays = 3000;
+constexpr std::size_t max_delays = 3000;
 
 class SendRecorder : public Recorder {
  public:
@@ -30,7 +30,7 @@ class OperationRecorder final : public SendRecorder {
       : servers_(scenario.server_count()), dialect_(scenario.dialect()) {}
   void see(const Occurrence& seen, const World& world) override {
     if (seen.node.value <= servers_) return;
-    const auto message = foreign::client_message(dialect_, seen, world);
+    const auto message = external::client_message(dialect_, seen, world);
     if (!message || message->is_final) return;
     const Request& request = message->request;
     if (!known_.insert(request.id).second) return;
@@ -41,7 +41,7 @@ class OperationRecorder final : public SendRecorder {
 
  private:
   std::uint32_t servers_;
-  const foreign::Dialect* dialect_;
+  const external::Dialect* dialect_;
   std::set<RequestId> known_;
 };
 
@@ -53,16 +53,16 @@ class FateRecorder final : public SendRecorder {
     if (seen.peer == seen.node) return;
     const std::string_view name = world.pools()[seen.payload].message_name(seen.payload.slot);
     const std::uint64_t nth = ++sent_[{seen.node, seen.peer, std::string(name)}];
-    const Passage& passage = *seen.passage;
+    const Delivery& delivery = *seen.delivery;
     MessageSpec fate;
     fate.from = Selector::of({seen.node});
     fate.to = Selector::of({seen.peer});
     fate.message = name;
     fate.nth = nth;
-    fate.lost = passage.arrivals == 0;
-    if (fate.lost && passage.reason != DropReason::lost) return;
-    if (delays_ && passage.arrivals > 0) fate.delay = passage.at[0] - seen.at;
-    if (passage.arrivals == 2) fate.copy = passage.at[1] - seen.at;
+    fate.lost = delivery.arrivals == 0;
+    if (fate.lost && delivery.reason != DropReason::lost) return;
+    if (delays_ && delivery.arrivals > 0) fate.delay = delivery.at[0] - seen.at;
+    if (delivery.arrivals == 2) fate.copy = delivery.at[1] - seen.at;
     if (fate.lost || fate.delay || fate.copy) fates.push_back(std::move(fate));
   }
   std::vector<MessageSpec> fates;
@@ -81,9 +81,9 @@ std::vector<ScriptedOperation> operations_in(const Scenario& scenario) {
 }
 
 std::vector<MessageSpec> fates_in(const Scenario& scenario, bool delays) {
-  FateRecorder passages(delays);
-  run(scenario, {&passages, true, nullptr, {}});
-  return std::move(passages.fates);
+  FateRecorder deliveries(delays);
+  run(scenario, {&deliveries, true, nullptr, {}});
+  return std::move(deliveries.fates);
 }
 
 // --- Workload and network ------------------------------------------------------------------------
@@ -136,7 +136,7 @@ bool ShrinkSearch::pin(const std::function<void(NetworkSpec&)>& simplify) {
   const RunOutcome outcome = result_.outcome;
   const bool still_fails = attempt_change([&](Scenario& s) { simplify(s.network); });
   if (still_fails) drop_messages();
-  if (still_fails && result_.scenario.network.messages.size() <= most_messages) return true;
+  if (still_fails && result_.scenario.network.messages.size() <= max_messages) return true;
   result_.scenario = before;
   result_.outcome = outcome;
   return false;
@@ -156,7 +156,7 @@ void ShrinkSearch::pin_messages() {
   if (constant) return;
   const Duration median = now.latency.at(std::uint64_t{1} << 63);
   std::vector<MessageSpec> fates = fates_in(result_.scenario, true);
-  if (fates.size() > most_delays) return;
+  if (fates.size() > max_delays) return;
   pin([&](NetworkSpec& network) {
     network.messages = std::move(fates);
     network.latency = Distribution::constant(median);

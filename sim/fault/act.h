@@ -58,7 +58,7 @@ struct SelectorContext {
 };
 
 // Makes a fault explicit: replaces each selector by nodes, and makes all random choices. Returns
-// false, and leaves the stream unchanged, if the fault has no target now. If a Disturb fails only
+// false, and leaves the stream unchanged, if the fault has no target now. If a FireTimer fails only
 // for lack of a timer, `without_timer` receives its nodes.
 bool resolve(FaultAction& action, const SelectorContext& context, Stream& random,
              std::vector<NodeId>& without_timer);
@@ -96,8 +96,8 @@ Wake begin(const Cut& cut, FaultContext& context);
 Wake begin(const Bridge& bridge, FaultContext& context);
 Wake begin(const Flap& flap, FaultContext& context);
 Wake begin(const LinksOnly& links_only, FaultContext& context);
-Wake begin(const Deaf& deaf, FaultContext& context);
-Wake begin(const Mute& mute, FaultContext& context);
+Wake begin(const DropInbound& drop, FaultContext& context);
+Wake begin(const DropOutbound& drop, FaultContext& context);
 Wake begin(const Swizzle& swizzle, FaultContext& context);
 Wake begin(const Crash& crash, FaultContext& context);
 Wake begin(const Restart& restart, FaultContext& context);
@@ -110,7 +110,7 @@ Wake begin(const CrashLoop& loop, FaultContext& context);
 Wake begin(const SlowNode& slow, FaultContext& context);
 Wake begin(const Wipe& wipe, FaultContext& context);
 Wake begin(const Rollback& rollback, FaultContext& context);
-Wake begin(const Disturb& disturb, FaultContext& context);
+Wake begin(const FireTimer& fire, FaultContext& context);
 Wake begin(const Administer& order, FaultContext& context);
 Wake begin(const DiskStall& stall, FaultContext& context);
 Wake begin(const WriteError& error, FaultContext& context);

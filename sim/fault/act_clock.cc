@@ -32,7 +32,7 @@ Wake begin(const ClockFreeze& freeze, FaultContext& context) {
 }
 
 Wake begin(const LateTimers& timers, FaultContext& context) {
-  impose(context, timers.nodes, condition::LateTimers{timers.late});
+  impose(context, timers.nodes, condition::LateTimers{timers.delay});
   return std::nullopt;
 }
 

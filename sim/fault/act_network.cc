@@ -84,11 +84,11 @@ Wake cut_one_way(const Selector& nodes, bool inbound, FaultContext& context) {
   return cut_links(std::move(links), context);
 }
 
-Wake begin(const Deaf& deaf, FaultContext& context) {
-  return cut_one_way(deaf.nodes, true, context);
+Wake begin(const DropInbound& drop, FaultContext& context) {
+  return cut_one_way(drop.nodes, true, context);
 }
-Wake begin(const Mute& mute, FaultContext& context) {
-  return cut_one_way(mute.nodes, false, context);
+Wake begin(const DropOutbound& drop, FaultContext& context) {
+  return cut_one_way(drop.nodes, false, context);
 }
 
 Wake begin(const LinksOnly& links_only, FaultContext& context) {

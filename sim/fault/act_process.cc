@@ -165,9 +165,9 @@ std::optional<std::uint32_t> find_timer(const World& world, NodeId node, std::st
   return best;
 }
 
-Wake begin(const Disturb& disturb, FaultContext& context) {
-  for (const NodeId node : nodes_of(disturb.nodes)) {
-    if (const auto timer = find_timer(context.world, node, disturb.timer)) {
+Wake begin(const FireTimer& fire, FaultContext& context) {
+  for (const NodeId node : nodes_of(fire.nodes)) {
+    if (const auto timer = find_timer(context.world, node, fire.timer)) {
       context.world.fire_now(node, *timer);
     }
   }
@@ -177,10 +177,10 @@ Wake begin(const Disturb& disturb, FaultContext& context) {
 Wake begin(const Administer& order, FaultContext& context) {
   Command command;
   command.operation = Operation::administer;
-  command.key = static_cast<std::uint64_t>(order.what);
-  if (order.who) {
-    const std::vector<NodeId> who = nodes_of(*order.who);
-    const bool a_set = order.what == Administration::set_voters;
+  command.key = static_cast<std::uint64_t>(order.command);
+  if (order.node) {
+    const std::vector<NodeId> who = nodes_of(*order.node);
+    const bool a_set = order.command == Administration::set_voters;
     for (const NodeId node : who) {
       command.value = a_set ? command.value | std::int64_t{1} << (node.value - 1) : node.value;
     }
@@ -190,7 +190,7 @@ Wake begin(const Administer& order, FaultContext& context) {
 }
 
 Wake begin(const RateChange& rate, FaultContext& context) {
-  impose(context, rate.clients, condition::Pace{rate.factor});
+  impose(context, rate.clients, condition::RateMultiplier{rate.factor});
   return std::nullopt;
 }
 

@@ -30,7 +30,7 @@ Wake begin(const LyingDisk& lying, FaultContext& context) {
 Wake begin(const BitRot& rot, FaultContext& context) {
   const std::vector<NodeId> nodes = nodes_of(rot.nodes);
   for (std::size_t i = 0; i < nodes.size(); ++i) {
-    context.world.rot(nodes[i], rot.records[i], rot.finding);
+    context.world.rot(nodes[i], rot.records[i], rot.on_recovery);
   }
   return std::nullopt;
 }
@@ -38,7 +38,7 @@ Wake begin(const BitRot& rot, FaultContext& context) {
 Wake begin(const MisdirectedWrite& write, FaultContext& context) {
   const std::vector<NodeId> nodes = nodes_of(write.nodes);
   for (std::size_t i = 0; i < nodes.size(); ++i) {
-    context.world.misdirect(nodes[i], write.records[i], write.onto[i], write.finding);
+    context.world.misdirect(nodes[i], write.records[i], write.onto[i], write.on_recovery);
   }
   return std::nullopt;
 }

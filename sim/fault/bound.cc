@@ -31,7 +31,7 @@ bool DamageBound::admit(FaultAction& action, const std::vector<Group>& groups) {
         const auto at = static_cast<std::ptrdiff_t>(i);
         parts.erase(parts.begin() + at);
         // Remove the node's random choices too.
-        if constexpr (requires { held.finding; }) held.records.erase(held.records.begin() + at);
+        if constexpr (requires { held.on_recovery; }) held.records.erase(held.records.begin() + at);
         if constexpr (requires { held.onto; }) held.onto.erase(held.onto.begin() + at);
       }
       return !parts.empty();

@@ -70,13 +70,13 @@ struct ClockFreeze {
 
 struct LateTimers {
   Selector nodes;
-  Distribution late = Distribution::uniform({}, {100'000'000});
+  Distribution delay = Distribution::uniform({}, {100'000'000});
   static constexpr std::string_view name = "late_timers";
   static constexpr std::string_view doc =
       "Timers that the nodes set during the fault fire late, each by a random delay.";
   static constexpr auto fields =
       Fields{field("nodes", &LateTimers::nodes, "The affected nodes.").needed(),
-             field("late", &LateTimers::late, "The added delay.")};
+             field("delay", &LateTimers::delay, "The added delay.")};
 };
 
 }  // namespace ballast

@@ -32,13 +32,13 @@ struct FaultKinds {
 using AnyFault = FaultKinds<Partition, Isolate, Cut, Bridge, Flap, Crash, Restart, Pause, SlowDisk,
                             ClockJump, ClockDrift,
                             // partitions by their shape
-                            LinksOnly, Split, ClientOnly, Deaf, Mute, MajoritiesRing, Chain, Star,
-                            ConstrainedElection, OldLeaderBridge, TwoLeaf,
+                            LinksOnly, Split, ClientOnly, DropInbound, DropOutbound, MajoritiesRing,
+                            Chain, Star, ConstrainedElection, OldLeaderBridge, TwoLeaf,
                             // conditions of links
                             LinkDelay, LinkLoss, LinkDuplicate, LinkReplay, LinkReorder,
                             LinkCorrupt, LinkClog, LinkBandwidth, Swizzle,
                             // processes, disks, clocks and clients
-                            CrashAtWrite, CrashLoop, SlowNode, Wipe, Rollback, Disturb, DiskStall,
+                            CrashAtWrite, CrashLoop, SlowNode, Wipe, Rollback, FireTimer, DiskStall,
                             WriteError, DiskFull, LyingDisk, BitRot, MisdirectedWrite, ClockStrobe,
                             ClockFreeze, LateTimers, RateChange, DoubleSubmit, Administer>;
 

@@ -37,8 +37,8 @@ FaultInjector::FaultInjector(std::vector<Fault> schedule, std::vector<Group> gro
         if (part.role > Role::random && part.role != Role::trigger)
           facts_ |= RoleTracker::everything();
         needs.leader |= part.role == Role::leader || part.role == Role::follower;
-        needs.writer |= part.role == Role::pending;
-        needs.any_event |= part.role == Role::pending || part.role == Role::laggard;
+        needs.writer |= part.role == Role::unflushed;
+        needs.any_event |= part.role == Role::unflushed || part.role == Role::shortest_log;
       }
     });
   }
@@ -159,7 +159,7 @@ bool FaultInjector::may_have_target(const Waiting& waiting, const World& world) 
   const std::size_t index = waiting.firing.index;
   if (waiting.failed_at != changes(world) || needs_[index].any_event) return true;
   for (const NodeId node : waiting.without_timer) {
-    if (find_timer(world, node, schedule_[index].action.get<Disturb>().timer)) return true;
+    if (find_timer(world, node, schedule_[index].action.get<FireTimer>().timer)) return true;
   }
   return false;
 }

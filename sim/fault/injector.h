@@ -53,7 +53,7 @@ class FaultInjector {
   // Call at the end of the run: records waiting and untriggered faults as not fired.
   void finish();
 
-  void hear(const HeardFact& heard) { roles_.hear(heard); }
+  void hear(const StatedFact& heard) { roles_.hear(heard); }
   void crashed(NodeId node) { roles_.crashed(node); }
   void booted(NodeId node, Time at) { roles_.booted(node, at); }
   const RoleTracker& roles() const { return roles_; }
@@ -88,7 +88,7 @@ class FaultInjector {
     Time since;
     // The value of changes() at the last attempt that failed.
     std::uint64_t failed_at = ~std::uint64_t{0};
-    // The nodes that a Disturb chose in that attempt, none of which had the timer set.
+    // The nodes that a FireTimer chose in that attempt, none of which had the timer set.
     std::vector<NodeId> without_timer = {};
   };
   // The conditions that a fault needs to find a target, as its selectors show them.

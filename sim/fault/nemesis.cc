@@ -17,8 +17,8 @@ class FamilyGenerator {
       : profile_(profile),
         context_(context),
         random_(seed, Purpose::nemesis, static_cast<std::uint64_t>(family) + 1),
-        gap_(scaled(profile.gap)),
-        dwell_(scaled(profile.dwell)) {
+        gap_(scaled(profile.interval)),
+        dwell_(scaled(profile.duration)) {
     if (family == Family::triggered) gap_.ns /= 4;  // most triggers never fire
     gap_ = std::max(gap_, Duration{context.duration.ns / max_faults_per_family});
   }
@@ -31,7 +31,7 @@ class FamilyGenerator {
       fault.optional = true;
       fault.action = draw_action(family);
       const Duration lasts = dwell();
-      if (has_duration(fault.action) && !chance(profile_.endless)) fault.lasts = lasts;
+      if (has_duration(fault.action) && !chance(profile_.permanent_share)) fault.lasts = lasts;
       complete_options(fault, lasts);
       if (family == Family::triggered) add_trigger(fault);
       faults.push_back(std::move(fault));
@@ -87,8 +87,8 @@ class FamilyGenerator {
       return Selector::of({NodeId{context_.members + 1 + nth}});
     }
     if (!chance(profile_.targeted)) return Selector::of(Role::any);
-    constexpr std::array roles{Role::leader, Role::leader, Role::follower, Role::pending,
-                               Role::laggard};
+    constexpr std::array roles{Role::leader, Role::leader, Role::follower, Role::unflushed,
+                               Role::shortest_log};
     return Selector::of(roles[random_.below(roles.size())]);
   }
   NodeId client() {
@@ -235,7 +235,7 @@ FaultAction FamilyGenerator::network(Family family) {
     if (one_in(2)) {
       LinkReplay replay;
       replay.rate = share();
-      replay.hold = Distribution::uniform({}, {timeout_scale().ns * 10});
+      replay.delay = Distribution::uniform({}, {timeout_scale().ns * 10});
       return at(replay);
     }
     LinkDuplicate duplicate;
@@ -280,7 +280,7 @@ FaultAction FamilyGenerator::crash() {
 
 FaultAction FamilyGenerator::torn() {
   if (one_in(3)) {
-    Crash crash = on<Crash>(Selector::of(Role::pending));
+    Crash crash = on<Crash>(Selector::of(Role::unflushed));
     crash.unflushed = one_in(2) ? Unflushed::subset : Unflushed::prefix;
     crash.torn = Torn::detected;
     return crash;
@@ -325,7 +325,7 @@ FaultAction FamilyGenerator::clocks() {
       return on<ClockFreeze>(one());
     case 3: {
       LateTimers late = on<LateTimers>(one());
-      late.late = Distribution::uniform({}, timeout_scale());
+      late.delay = Distribution::uniform({}, timeout_scale());
       return late;
     }
     default: {
@@ -339,7 +339,7 @@ FaultAction FamilyGenerator::clocks() {
 
 FaultAction FamilyGenerator::triggered() {
   // The leader, the node that has just written something, or any node.
-  constexpr std::array roles{Role::leader, Role::leader, Role::pending, Role::any};
+  constexpr std::array roles{Role::leader, Role::leader, Role::unflushed, Role::any};
   const Selector target =
       hits_other_groups() ? one() : Selector::of(roles[random_.below(roles.size())]);
   switch (random_.below(4)) {
@@ -348,7 +348,7 @@ FaultAction FamilyGenerator::triggered() {
     case 1:
       return on<Pause>(target);
     case 2:
-      return on<Mute>(target);
+      return on<DropOutbound>(target);
     default:
       return on<Crash>(target);
   }
@@ -396,8 +396,8 @@ FaultAction FamilyGenerator::draw_action(Family family) {
         cut.to = Selector::of(Role::random);
         return cut;
       }
-      if (one_in(2)) return on<Deaf>(one());
-      return on<Mute>(one());
+      if (one_in(2)) return on<DropInbound>(one());
+      return on<DropOutbound>(one());
     case Family::partial:
       return shape();
     case Family::flapping:
@@ -422,10 +422,10 @@ FaultAction FamilyGenerator::draw_action(Family family) {
     case Family::clock:
       return clocks();
     case Family::leadership: {
-      Disturb disturb = on<Disturb>(Selector::of(Role::any));
+      FireTimer fire = on<FireTimer>(Selector::of(Role::any));
       if (!context_.timers.empty())
-        disturb.timer = context_.timers[random_.below(context_.timers.size())];
-      return disturb;
+        fire.timer = context_.timers[random_.below(context_.timers.size())];
+      return fire;
     }
     case Family::load: {
       RateChange rate;
@@ -439,12 +439,12 @@ FaultAction FamilyGenerator::draw_action(Family family) {
       return triggered();
     case Family::amnesia:
       return amnesia();
-    case Family::lies:
+    case Family::lying_disk:
       return on<LyingDisk>(some());
     case Family::corruption:
       if (one_in(3)) {
         BitRot rot = on<BitRot>(Selector::of(Role::any));
-        rot.finding = Finding::undetected;
+        rot.on_recovery = Finding::undetected;
         return rot;
       }
       return network(family);
@@ -461,16 +461,17 @@ std::vector<Family> swarm(const Profile& profile, std::uint64_t seed) {
   std::vector<Family> families = profile.families;
   // Triggered faults are enabled independently of the other families.
   const bool has_triggered = std::erase(families, Family::triggered) > 0;
-  if (profile.few.happens(random.next()) && families.size() > 3) {
+  if (profile.few_families_share.happens(random.next()) && families.size() > 3) {
     const std::size_t count = 1 + random.below(3);
     for (std::size_t i = 0; i < count; ++i) {
       std::swap(families[i], families[i + random.below(families.size() - i)]);
     }
     families.resize(count);
   } else {
-    std::erase_if(families, [&](Family) { return !profile.chance.happens(random.next()); });
+    std::erase_if(families,
+                  [&](Family) { return !profile.family_probability.happens(random.next()); });
   }
-  if (has_triggered && profile.triggered.happens(random.next()))
+  if (has_triggered && profile.triggered_share.happens(random.next()))
     families.push_back(Family::triggered);
   std::stable_sort(families.begin(), families.end());
   return families;

@@ -22,7 +22,8 @@ struct NemesisContext {
   bool all_groups = false;          // faults also hit the servers outside the first group
 };
 
-// The families enabled for this seed: each with the profile's `chance`, or one to three of them.
+// The families enabled for this seed: each with the profile's `family_probability`, or one to three
+// of them.
 std::vector<Family> swarm(const Profile& profile, std::uint64_t seed);
 
 // The schedule, sorted by time. Each family has its own random stream, so removing one family

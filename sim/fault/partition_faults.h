@@ -63,22 +63,22 @@ struct ClientOnly {
       Fields{field("nodes", &ClientOnly::nodes, "The nodes that clients cannot reach.")};
 };
 
-struct Deaf {
+struct DropInbound {
   Selector nodes;
-  static constexpr std::string_view name = "deaf";
+  static constexpr std::string_view name = "drop_inbound";
   static constexpr std::string_view doc =
       "The nodes receive nothing, not even from clients, but can still send.";
   static constexpr auto fields =
-      Fields{field("nodes", &Deaf::nodes, "The nodes that can only send.").needed()};
+      Fields{field("nodes", &DropInbound::nodes, "The nodes that can only send.").needed()};
 };
 
-struct Mute {
+struct DropOutbound {
   Selector nodes;
-  static constexpr std::string_view name = "mute";
+  static constexpr std::string_view name = "drop_outbound";
   static constexpr std::string_view doc =
       "All messages from the nodes are lost, even to clients, but the nodes still receive.";
   static constexpr auto fields =
-      Fields{field("nodes", &Mute::nodes, "The nodes that can only receive.").needed()};
+      Fields{field("nodes", &DropOutbound::nodes, "The nodes that can only receive.").needed()};
 };
 
 struct MajoritiesRing {
@@ -114,7 +114,7 @@ struct Star {
 };
 
 struct ConstrainedElection {
-  Selector center = Selector::of(Role::laggard);
+  Selector center = Selector::of(Role::shortest_log);
   Selector nodes = Selector::all();
   static constexpr std::string_view name = "constrained_election";
   static constexpr std::string_view doc =

@@ -157,24 +157,24 @@ struct Rollback {
   bool leaves_model() const { return !share.is_zero() || records.value_or(0) > 0; }
 };
 
-struct Disturb {
+struct FireTimer {
   Selector nodes;
   std::string timer{};
   static constexpr bool instant = true;
-  static constexpr std::string_view name = "disturb";
+  static constexpr std::string_view name = "fire_timer";
   static constexpr std::string_view doc =
       "Fires a timer of each node early; on a Raft follower this starts a needless election. Waits "
       "for a node whose timer is set. Has no duration.";
   static constexpr auto fields =
-      Fields{field("nodes", &Disturb::nodes, "The affected nodes.").needed(),
-             field("timer", &Disturb::timer,
+      Fields{field("nodes", &FireTimer::nodes, "The affected nodes.").needed(),
+             field("timer", &FireTimer::timer,
                    "The name of the timer; by default the timer that is due last.")};
 };
 
 struct Administer {
   Selector nodes;
-  Administration what = Administration::transfer_leadership;
-  std::optional<Selector> who{};
+  Administration command = Administration::transfer_leadership;
+  std::optional<Selector> node{};
   static constexpr bool instant = true;
   static constexpr std::string_view name = "administer";
   static constexpr std::string_view doc =
@@ -183,8 +183,8 @@ struct Administer {
       "command. Has no duration.";
   static constexpr auto fields =
       Fields{field("nodes", &Administer::nodes, "The nodes that receive the command.").needed(),
-             field("what", &Administer::what, "The command."),
-             field("who", &Administer::who,
+             field("command", &Administer::command, "The command."),
+             field("node", &Administer::node,
                    "The node that the command refers to. For set_voters: all new voters, up to "
                    "n63. For transfer_leadership: by default the leader chooses.")};
 };

@@ -38,41 +38,13 @@ namespace ballast {
 //   leadership  needless elections
 //   load        bursts of requests
 //   client      clients that crash or send duplicates
-//   triggered   "ambush" in JSON: faults on an uncommitted entry, two leaders at once, and so on
+//   triggered   faults on an uncommitted entry, two leaders at once, and so on
 //   amnesia     disks that are lost, or go back in time
-//   lies        disks that claim to have written
+//   lying_disk  disks that claim to have written
 //   corruption  messages and records that change unnoticed
-enum class Family : std::uint8_t {
-  partition,
-  one_way,
-  partial,
-  flapping,
-  delay,
-  loss,
-  duplicate,
-  reorder,
-  clog,
-  bandwidth,
-  crash,
-  torn,
-  pause,
-  slow,
-  disk,
-  clock,
-  leadership,
-  load,
-  client,
-  triggered,
-  amnesia,
-  lies,
-  corruption
-};
-constexpr auto enumerators(Family) {
-  return std::array<std::string_view, 23>{
-      "partition",  "one_way",   "partial", "flapping", "delay",   "loss", "duplicate", "reorder",
-      "clog",       "bandwidth", "crash",   "torn",     "pause",   "slow", "disk",      "clock",
-      "leadership", "load",      "client",  "ambush",   "amnesia", "lies", "corruption"};
-}
+BALLAST_ENUM(Family, partition, one_way, partial, flapping, delay, loss, duplicate, reorder, clog,
+             bandwidth, crash, torn, pause, slow, disk, clock, leadership, load, client, triggered,
+             amnesia, lying_disk, corruption);
 constexpr bool is_outside_model(Family family) { return family >= Family::amnesia; }
 
 // A range of times, in multiples of the algorithm's inactivity timeout.
@@ -90,18 +62,18 @@ struct Profile {
   std::string title;
   std::string description;
   std::vector<Family> families;
-  Ratio chance{1, 2};
-  Ratio few{1, 4};
-  Ratio triggered{1, 2};
-  Multiples gap{{1, 1}, {20, 1}};
-  Multiples dwell{{1, 10}, {10, 1}};
-  Ratio endless{1, 16};
+  Ratio family_probability{1, 2};
+  Ratio few_families_share{1, 4};
+  Ratio triggered_share{1, 2};
+  Multiples interval{{1, 1}, {20, 1}};
+  Multiples duration{{1, 10}, {10, 1}};
+  Ratio permanent_share{1, 16};
   Ratio targeted{1, 2};
-  Ratio knobs{1, 2};
+  Ratio vary_options{1, 2};
   Ratio network{1, 2};
-  Ratio untimed{0, 1};
-  Ratio shorter{0, 1};
-  Ratio waiting{0, 1};
+  Ratio asynchronous_share{0, 1};
+  Ratio short_run_share{0, 1};
+  Ratio no_timeout_share{0, 1};
   Ratio all_down{1, 8};
   std::uint32_t liveness = 200;
   static constexpr std::string_view name = "profile";
@@ -112,37 +84,40 @@ struct Profile {
       field("name", &Profile::title, "The name of the profile.").needed(),
       field("description", &Profile::description, "The purpose of the profile."),
       field("families", &Profile::families,
-            "The kinds of faults that a run may have. amnesia, lies and corruption are outside the "
+            "The kinds of faults that a run may have. amnesia, lying_disk and corruption are "
+            "outside the "
             "fault model: safety is still checked, liveness is waived, and the verdict says so."),
-      field("chance", &Profile::chance, "The probability that a run enables each family."),
-      field("few", &Profile::few,
-            "The share of runs that enable only one to three families, regardless of `chance`."),
-      field("ambushes", &Profile::triggered,
+      field("family_probability", &Profile::family_probability,
+            "The probability that a run enables each family."),
+      field("few_families_share", &Profile::few_families_share,
+            "The share of runs that enable only one to three families, regardless of "
+            "`family_probability`."),
+      field("triggered_share", &Profile::triggered_share,
             "The share of runs that also have triggered faults, such as a crash during an "
-            "election. Needs \"ambush\" in `families`."),
-      field("gap", &Profile::gap,
+            "election. Needs \"triggered\" in `families`."),
+      field("interval", &Profile::interval,
             "The mean time between two faults of a family, drawn log-uniformly once for each run "
             "and family."),
-      field("dwell", &Profile::dwell, "The mean duration of a fault, drawn like `gap`."),
-      field("endless", &Profile::endless,
+      field("duration", &Profile::duration, "The mean duration of a fault, drawn like `interval`."),
+      field("permanent_share", &Profile::permanent_share,
             "The share of faults that never end: no heal, no restart."),
       field("targeted", &Profile::targeted,
             "The share of faults that choose their target by role: the leader, a follower, a node "
             "with unflushed writes, or the node with the shortest log."),
       field(
-          "knobs", &Profile::knobs,
+          "vary_options", &Profile::vary_options,
           "The share of runs that also randomise the algorithms' options (timeouts, batch sizes)."),
       field("network", &Profile::network,
             "The share of runs that also randomise the network's delay, loss and duplication."),
-      field("untimed", &Profile::untimed,
+      field("asynchronous_share", &Profile::asynchronous_share,
             "The share of runs in which each message has a log-uniform delay of up to the "
             "inactivity timeout, so that any message in flight may arrive next."),
-      field("shorter", &Profile::shorter,
+      field("short_run_share", &Profile::short_run_share,
             "The share of runs that end early, at a log-uniform time from two inactivity timeouts "
             "on, but not before the scenario's own faults end. A run keeps its full duration if it "
             "has no clients, is measured (`statistics`), has clients that follow a script, a curve "
             "or a recording, or is checked for availability during faults."),
-      field("waiting", &Profile::waiting,
+      field("no_timeout_share", &Profile::no_timeout_share,
             "The share of runs whose clients never time out. Applies only if the scenario keeps "
             "the default `timeout`."),
       field("all_down", &Profile::all_down,

@@ -53,11 +53,11 @@ bool draw_choices(Crash& crash, const World&, Stream& random) {
   return true;
 }
 
-bool draw_choices(Disturb& disturb, const World& world, Stream&) {
-  std::erase_if(disturb.nodes.parts, [&](const Selector::Part& part) {
-    return !find_timer(world, part.node, disturb.timer);
+bool draw_choices(FireTimer& fire, const World& world, Stream&) {
+  std::erase_if(fire.nodes.parts, [&](const Selector::Part& part) {
+    return !find_timer(world, part.node, fire.timer);
   });
-  return !disturb.nodes.parts.empty();
+  return !fire.nodes.parts.empty();
 }
 
 template <class Action>

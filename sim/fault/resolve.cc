@@ -52,12 +52,12 @@ bool resolve_role(Role role, bool up, const SelectorContext& context, Stream& ra
   std::erase_if(wanted, [&](NodeId node) {
     return std::find(out.begin(), out.end(), node) != out.end() || context.world.is_up(node) != up;
   });
-  // "laggard" and "newest" compare only the eligible nodes.
-  const bool compared = role == Role::laggard || role == Role::newest;
+  // "shortest_log" and "last_booted" compare only the eligible nodes.
+  const bool compared = role == Role::shortest_log || role == Role::last_booted;
   const std::vector<NodeId> among = compared ? wanted : members;
   std::erase_if(wanted, [&](NodeId node) {
-    return role == Role::pending ? !context.world.is_writing(node)
-                                 : !context.roles.has_role(role, node, among);
+    return role == Role::unflushed ? !context.world.is_writing(node)
+                                   : !context.roles.has_role(role, node, among);
   });
   std::size_t count = 1;
   if (role == Role::minority) count = (members.size() - 1) / 2;
@@ -122,7 +122,7 @@ bool resolve(FaultAction& action, const SelectorContext& context, Stream& random
   }
   if (auto* swizzle = resolved.get_if<Swizzle>()) draw_spans(*swizzle, drawn);
   if (!good || !resolve_shape(resolved, context, drawn)) return false;
-  if (const auto* disturb = resolved.get_if<Disturb>()) without_timer = nodes_of(disturb->nodes);
+  if (const auto* fire = resolved.get_if<FireTimer>()) without_timer = nodes_of(fire->nodes);
   if (!resolve_random_choices(resolved, context.world, drawn)) return false;
   action = std::move(resolved);
   random = drawn;

@@ -41,7 +41,7 @@ bool RoleTracker::follow_log(const Fact& fact, State& state) {
   return true;
 }
 
-void RoleTracker::hear(const HeardFact& heard) {
+void RoleTracker::hear(const StatedFact& heard) {
   State& state = state_of(heard.node);
   if (follow_log(*heard.fact, state)) return;
   ++changes_;
@@ -89,9 +89,9 @@ bool RoleTracker::has_role(Role role, NodeId node, const std::vector<NodeId>& am
       return leader(among) && leader(among) != node;
     case Role::candidate:
       return is_candidate(node);
-    case Role::laggard:
+    case Role::shortest_log:
       return extreme([&](NodeId a, NodeId b) { return log_length(a) < log_length(b); });
-    case Role::newest:
+    case Role::last_booted:
       return extreme([&](NodeId a, NodeId b) { return booted_at(a) > booted_at(b); });
     case Role::balancer:
       return balances(node);
@@ -102,7 +102,7 @@ bool RoleTracker::has_role(Role role, NodeId node, const std::vector<NodeId>& am
     case Role::minority:
     case Role::majority:
     case Role::random:
-    case Role::pending:
+    case Role::unflushed:
       break;
     case Role::trigger:  // the injector resolves this role
       return false;

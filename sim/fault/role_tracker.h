@@ -17,11 +17,11 @@ class RoleTracker {
   static FactSet leadership() { return facts<Elected, SteppedDown>(); }
   static FactSet everything();
 
-  void hear(const HeardFact& heard);
+  void hear(const StatedFact& heard);
   void crashed(NodeId node);
   void booted(NodeId node, Time at);
 
-  // Counts the changes of all roles but "laggard", which changes with every entry of a log.
+  // Counts the changes of all roles but "shortest_log", which changes with every entry of a log.
   std::uint64_t changes() const { return changes_; }
 
   // Whether the node has the role or, for a randomly chosen role, is eligible for it.

@@ -11,22 +11,22 @@ namespace ballast {
 
 // A role selects nodes of the scenario's first group, unless noted below. Roles follow from the
 // facts stated up to the moment at which the fault fires.
-//   leader       elected in the highest term of all
-//   follower     a random one of the others, while there is a leader
-//   any          a random one; "one" is read as the same
-//   all          all of them
-//   minority     a random minority, as large as possible: 2 of 5, 1 of 4
-//   majority     a random majority, as small as possible: 3 of 5, 3 of 4
-//   random       a random number of them, from one to all
-//   candidate    stands for election; a random one of several
-//   laggard      has the shortest log; a random one of several
-//   newest       booted last; a random one of several
-//   pending      has unflushed records; a random one of several
-//   balancer     balances, in any group; a random one of several
-//   lock_holder  holds a lock, in any group, clients included; a random one of several
-//   trigger      the node, in any group, of the event that triggered the fault
-BALLAST_ENUM(Role, leader, follower, any, all, minority, majority, random, candidate, laggard,
-             newest, pending, balancer, lock_holder, trigger);
+//   leader        elected in the highest term of all
+//   follower      a random one of the others, while there is a leader
+//   any           a random one; "one" is read as the same
+//   all           all of them
+//   minority      a random minority, as large as possible: 2 of 5, 1 of 4
+//   majority      a random majority, as small as possible: 3 of 5, 3 of 4
+//   random        a random number of them, from one to all
+//   candidate     stands for election; a random one of several
+//   shortest_log  has the shortest log; a random one of several
+//   last_booted   booted last; a random one of several
+//   unflushed     has unflushed records; a random one of several
+//   balancer      balances, in any group; a random one of several
+//   lock_holder   holds a lock, in any group, clients included; a random one of several
+//   trigger       the node, in any group, of the event that triggered the fault
+BALLAST_ENUM(Role, leader, follower, any, all, minority, majority, random, candidate, shortest_log,
+             last_booted, unflushed, balancer, lock_holder, trigger);
 
 // A set of nodes. Written as a number or name (3, "n3", "c1"), as the name of a group or of a zone,
 // as a role, or as a list of these.

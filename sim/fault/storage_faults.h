@@ -81,7 +81,7 @@ struct LyingDisk {
 
 struct BitRot {
   Selector nodes;
-  Finding finding = Finding::refuse;
+  Finding on_recovery = Finding::refuse;
   std::vector<std::uint64_t> records{};
   bool bounded = true;
   static constexpr bool instant = true;
@@ -91,7 +91,7 @@ struct BitRot {
       "from a crash. Waits for a node that has a durable record. Has no duration.";
   static constexpr auto fields = Fields{
       field("nodes", &BitRot::nodes, "The affected nodes.").needed(),
-      field("finding", &BitRot::finding,
+      field("on_recovery", &BitRot::on_recovery,
             "The effect on recovery: the node detects the damage and stays down (refuse); it "
             "truncates the journal before the record (truncate); or it recovers the record with a "
             "changed field (undetected). The last two are outside the fault model."),
@@ -100,12 +100,12 @@ struct BitRot {
             "by default."),
       field("bounded", &BitRot::bounded,
             "Whether to spare nodes so that a run damages at most a minority.")};
-  bool leaves_model() const { return finding != Finding::refuse || !bounded; }
+  bool leaves_model() const { return on_recovery != Finding::refuse || !bounded; }
 };
 
 struct MisdirectedWrite {
   Selector nodes;
-  Finding finding = Finding::refuse;
+  Finding on_recovery = Finding::refuse;
   std::vector<std::uint64_t> records{};
   std::vector<std::uint64_t> onto{};
   bool bounded = true;
@@ -117,7 +117,7 @@ struct MisdirectedWrite {
       "durable records. Has no duration.";
   static constexpr auto fields =
       Fields{field("nodes", &MisdirectedWrite::nodes, "The affected nodes.").needed(),
-             field("finding", &MisdirectedWrite::finding,
+             field("on_recovery", &MisdirectedWrite::on_recovery,
                    "The effect on recovery: the node detects the damage and stays down (refuse); "
                    "it truncates the journal before the earlier record (truncate); or it recovers "
                    "the later record in place of the earlier one, and the journal ends where the "
@@ -129,7 +129,7 @@ struct MisdirectedWrite {
                    "The index of the overwritten record on each node. Random by default."),
              field("bounded", &MisdirectedWrite::bounded,
                    "Whether to spare nodes so that a run damages at most a minority.")};
-  bool leaves_model() const { return finding != Finding::refuse || !bounded; }
+  bool leaves_model() const { return on_recovery != Finding::refuse || !bounded; }
 };
 
 }  // namespace ballast

@@ -54,7 +54,7 @@ struct RecordedOperation {
 };
 
 // Something that happened beside the operations, such as a fault.
-struct Remark {
+struct Note {
   Time at;
   std::string action;  // such as "start-partition"
   std::string value = {};
@@ -85,7 +85,7 @@ struct History {
   // lock has [holder, token]. A multi-register has a list of [key, value], where the key null gives
   // the default. Objects without an entry start empty.
   std::vector<Word> initial;
-  std::vector<Remark> remarks;
+  std::vector<Note> remarks;
   std::uint32_t events = 0;        // calls and returns
   std::uint32_t failed_reads = 0;  // they are not among the operations
   TimeUnit unit = TimeUnit::nanosecond;

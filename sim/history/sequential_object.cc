@@ -176,13 +176,13 @@ std::string SequentialObject::say() const {
   const bool holds_words =
       model_ == Model::queue || model_ == Model::set || model_ == Model::multi_register;
   if (!holds_words) return values_->say(value_);
-  constexpr std::size_t most_said = 8;
+  constexpr std::size_t max_said = 8;
   std::string text;
   const std::span<const Word> all = words();
-  for (std::size_t i = 0; i < all.size() && i < most_said; ++i) {
+  for (std::size_t i = 0; i < all.size() && i < max_said; ++i) {
     text += (i > 0 ? " " : "") + values_->say(all[i]);
   }
-  if (all.size() > most_said) text += " ...";
+  if (all.size() > max_said) text += " ...";
   return "[" + text + "]";
 }
 

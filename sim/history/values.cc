@@ -14,7 +14,7 @@ std::uint64_t edge(Word element, bool text) {
   return static_cast<std::uint64_t>(element) ^ (text ? character_mark : 0);
 }
 
-constexpr std::size_t most_shown = 12;
+constexpr std::size_t max_shown = 12;
 
 }  // namespace
 
@@ -83,7 +83,7 @@ std::string Values::say(Word w) const {
   if (!is_list(w)) return std::to_string(w);
   std::string text = "[";
   const std::vector<Word> all = elements(w);
-  const std::size_t skipped = all.size() > most_shown ? all.size() - most_shown : 0;
+  const std::size_t skipped = all.size() > max_shown ? all.size() - max_shown : 0;
   if (skipped > 0) text += "... ";
   for (std::size_t i = skipped; i < all.size(); ++i) text += (i > skipped ? " " : "") + say(all[i]);
   return text + "]";

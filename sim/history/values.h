@@ -22,7 +22,7 @@ constexpr Word unreadable = INT64_MIN + (Word{1} << 34);
 // lists share their prefixes.
 class Values {
  public:
-  static constexpr Word most_integer = (Word{1} << 61) - 1;
+  static constexpr Word max_integer = (Word{1} << 61) - 1;
 
   Word text(std::string_view characters);
   Word list(std::span<const Word> elements);

@@ -89,7 +89,7 @@ struct FrozenClock {
 };
 
 // Multiplies a client's request rate.
-struct Pace {
+struct RateMultiplier {
   static constexpr std::string_view name = "pace";
   static constexpr FaultTarget target = FaultTarget::load;
   Ratio factor{1, 1};
@@ -109,7 +109,7 @@ struct DoubleSubmit {
 using NodeCondition =
     std::variant<condition::SlowFlush, condition::Stall, condition::LyingFlush, condition::FullDisk,
                  condition::CrashOnWrite, condition::SlowSteps, condition::LateTimers,
-                 condition::Drift, condition::FrozenClock, condition::Pace,
+                 condition::Drift, condition::FrozenClock, condition::RateMultiplier,
                  condition::DoubleSubmit>;
 
 // Identifies an imposed condition. The number 0 means none.
@@ -157,12 +157,12 @@ struct NodeFaultCounts {
   std::uint64_t records_mutated = 0;      // recovered with a changed field
   std::uint64_t records_unreadable = 0;   // found damaged by a recovery
   std::uint64_t records_rolled_back = 0;  // durable, but lost by a wipe, rollback or truncation
-  std::uint64_t records_betrayed = 0;     // reported durable by a lying flush, and lost
+  std::uint64_t records_lost_after_flush = 0;  // reported durable by a lying flush, and lost
   std::uint64_t starts_refused = 0;
   std::uint64_t writes_failed = 0;
   std::uint64_t crashes_on_write = 0;
   std::uint64_t flushes_stalled = 0;
-  std::uint64_t flushes_lied = 0;
+  std::uint64_t flushes_faked = 0;
   std::uint64_t flushes_slowed = 0;
   std::uint64_t steps_slowed = 0;
   std::uint64_t timers_late = 0;
@@ -171,19 +171,19 @@ struct NodeFaultCounts {
   std::uint64_t clocks_set = 0;
   std::uint64_t pauses = 0;
   std::uint64_t submitted_twice = 0;
-  static constexpr std::string_view name = "misfortunes";
+  static constexpr std::string_view name = "fault_counts";
   static constexpr auto fields =
       Fields{field("records_survived", &NodeFaultCounts::records_survived),
              field("records_torn", &NodeFaultCounts::records_torn),
              field("records_mutated", &NodeFaultCounts::records_mutated),
              field("records_unreadable", &NodeFaultCounts::records_unreadable),
              field("records_rolled_back", &NodeFaultCounts::records_rolled_back),
-             field("records_betrayed", &NodeFaultCounts::records_betrayed),
+             field("records_lost_after_flush", &NodeFaultCounts::records_lost_after_flush),
              field("starts_refused", &NodeFaultCounts::starts_refused),
              field("writes_failed", &NodeFaultCounts::writes_failed),
              field("crashes_on_write", &NodeFaultCounts::crashes_on_write),
              field("flushes_stalled", &NodeFaultCounts::flushes_stalled),
-             field("flushes_lied", &NodeFaultCounts::flushes_lied),
+             field("flushes_faked", &NodeFaultCounts::flushes_faked),
              field("flushes_slowed", &NodeFaultCounts::flushes_slowed),
              field("steps_slowed", &NodeFaultCounts::steps_slowed),
              field("timers_late", &NodeFaultCounts::timers_late),

@@ -29,8 +29,8 @@ Duration transmission(std::uint64_t bytes, const Rate& rate) {
   return {static_cast<std::int64_t>(std::min(ns, most))};
 }
 
-void add_arrival(Passage& passage, Time at) {
-  if (passage.arrivals < Passage::most) passage.at[passage.arrivals++] = at;
+void add_arrival(Delivery& delivery, Time at) {
+  if (delivery.arrivals < Delivery::most) delivery.at[delivery.arrivals++] = at;
 }
 
 // A message passing through the conditions of one link. Each act() applies one kind of condition
@@ -43,16 +43,16 @@ struct Transit {
   const Network& network;
   NodeId from;  // of the link
   NodeId to;
-  Passage& passage;
+  Delivery& delivery;
   std::vector<Time>& late;  // replays
   // For each copy, its arrival less its delay on this link.
-  std::array<Time, Passage::most> entered{now, now, now, now};
+  std::array<Time, Delivery::most> entered{now, now, now, now};
   Duration wait{};     // until it has left the link's queues
   Duration sending{};  // the part of `wait` in which it is being sent
 
   void lose(DropReason reason) {
-    passage.arrivals = 0;
-    passage.reason = reason;
+    delivery.arrivals = 0;
+    delivery.reason = reason;
   }
 
   // The condition's random word number `which` for this message: each kind of decision has its own.
@@ -71,17 +71,18 @@ struct Transit {
           [&](const auto& held) {
             using Condition = std::remove_cvref_t<decltype(held)>;
             if constexpr (std::is_same_v<Condition, condition::Loss>) advance_chain(imposed, held);
-            if (passage.arrivals == 0 || !act(imposed, held)) return;
-            passage.acted = static_cast<std::uint16_t>(passage.acted | condition_bit<Condition>());
+            if (delivery.arrivals == 0 || !act(imposed, held)) return;
+            delivery.acted =
+                static_cast<std::uint16_t>(delivery.acted | condition_bit<Condition>());
           },
           imposed.condition);
     }
   }
 
   bool act(const ImpairedLink::Imposed& imposed, const condition::Delay& delay) {
-    for (std::size_t i = 0; i < passage.arrivals; ++i) {
-      const Duration span = times(passage.at[i] - entered[i], delay.factor);
-      passage.at[i] =
+    for (std::size_t i = 0; i < delivery.arrivals; ++i) {
+      const Duration span = times(delivery.at[i] - entered[i], delay.factor);
+      delivery.at[i] =
           saturating_add(saturating_add(entered[i], span), delay.add.at(drawn(imposed, i)));
     }
     return true;
@@ -92,22 +93,22 @@ struct Transit {
   }
   bool act(const ImpairedLink::Imposed& imposed, const condition::Duplicate& duplicate) {
     if (!duplicate.rate.happens(drawn(imposed, 0))) return false;
-    if (passage.arrivals < Passage::most) entered[passage.arrivals] = entered[0];
-    add_arrival(passage,
+    if (delivery.arrivals < Delivery::most) entered[delivery.arrivals] = entered[0];
+    add_arrival(delivery,
                 saturating_add(entered[0], network.copy_delay(from, to, drawn(imposed, 1))));
     return true;
   }
   bool act(const ImpairedLink::Imposed& imposed, const condition::Replay& replay) {
     if (!replay.rate.happens(drawn(imposed, 0))) return false;
-    late.push_back(saturating_add(entered[0], replay.hold.at(drawn(imposed, 1))));
+    late.push_back(saturating_add(entered[0], replay.delay.at(drawn(imposed, 1))));
     return true;
   }
   bool act(const ImpairedLink::Imposed& imposed, const condition::Reorder& reorder) {
     if (!reorder.share.happens(drawn(imposed, 0))) return false;
     const auto choices = static_cast<std::uint64_t>(reorder.window.ns) + 1;
     const Duration extra{static_cast<std::int64_t>(scale(drawn(imposed, 1), choices))};
-    for (std::size_t i = 0; i < passage.arrivals; ++i) {
-      passage.at[i] = saturating_add(passage.at[i], extra);
+    for (std::size_t i = 0; i < delivery.arrivals; ++i) {
+      delivery.at[i] = saturating_add(delivery.at[i], extra);
     }
     return true;
   }
@@ -117,7 +118,7 @@ struct Transit {
     if (corrupt.detected) {
       lose(DropReason::corrupted);
     } else {
-      passage.damage = drawn(imposed, 1) | 1;
+      delivery.damage = drawn(imposed, 1) | 1;
     }
     return corrupt.detected;
   }
@@ -236,7 +237,7 @@ Duration Network::copy_delay(NodeId from, NodeId to, std::uint64_t word) const {
 // A routed message joins the bandwidth queues of all its hops when it is sent. A place that was
 // reserved for a later time would keep the link idle while other messages wait.
 void Network::impair(NodeId from, NodeId to, std::uint64_t number, Time now, std::uint64_t bytes,
-                     bool fifo, Passage& passage) {
+                     bool fifo, Delivery& delivery) {
   std::vector<Time> late;
   Time dequeued = now;
   const auto pass = [&](Transit& transit) {
@@ -247,24 +248,24 @@ void Network::impair(NodeId from, NodeId to, std::uint64_t number, Time now, std
   for_each_hop(from, to, [&](NodeId here, NodeId next) {
     ++hop;
     if (!link(here, next).impaired) return;
-    Transit transit{number, mix(entity(from, to)), now, bytes, *this, here, next, passage, late};
+    Transit transit{number, mix(entity(from, to)), now, bytes, *this, here, next, delivery, late};
     const Duration delay =
         profile(here, next).latency.at(hop_word(Purpose::hop_delay, from, to, hop, number));
-    for (std::size_t i = 0; i < passage.arrivals; ++i) {
-      transit.entered[i] = std::max(now, passage.at[i] - delay);
+    for (std::size_t i = 0; i < delivery.arrivals; ++i) {
+      transit.entered[i] = std::max(now, delivery.at[i] - delay);
     }
     pass(transit);
   });
   if (link(from, to).impaired) {
-    Transit transit{number, 0, now, bytes, *this, from, to, passage, late};
+    Transit transit{number, 0, now, bytes, *this, from, to, delivery, late};
     pass(transit);
   }
-  if (passage.arrivals == 0) return;
-  for (std::size_t i = 0; i < passage.arrivals; ++i) {
-    passage.at[i] = saturating_add(passage.at[i], dequeued - now);
-    if (fifo) keep_order(link(from, to), passage.at[i]);
+  if (delivery.arrivals == 0) return;
+  for (std::size_t i = 0; i < delivery.arrivals; ++i) {
+    delivery.at[i] = saturating_add(delivery.at[i], dequeued - now);
+    if (fifo) keep_order(link(from, to), delivery.at[i]);
   }
-  for (const Time at : late) add_arrival(passage, at);
+  for (const Time at : late) add_arrival(delivery, at);
 }
 
 bool acts(const LinkCondition& condition) {

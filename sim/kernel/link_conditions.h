@@ -72,14 +72,14 @@ struct Duplicate {
 
 struct Replay {
   Ratio rate;
-  Distribution hold = Distribution::uniform({0}, {5'000'000'000});
+  Distribution delay = Distribution::uniform({0}, {5'000'000'000});
   static constexpr std::string_view name = "replay";
   static constexpr std::string_view doc =
       "A copy of a message arrives much later, perhaps in another term or after its receiver has "
       "restarted. These copies ignore the order of fifo links.";
   static constexpr auto fields =
       Fields{field("rate", &Replay::rate, "The share of messages that is replayed.").needed(),
-             field("hold", &Replay::hold, "The delay of the copy.")};
+             field("delay", &Replay::delay, "The delay of the copy.")};
   bool acts() const { return !rate.is_zero(); }
 };
 
@@ -147,7 +147,7 @@ constexpr std::size_t link_condition_kinds = std::variant_size_v<LinkCondition>;
 constexpr std::array<std::string_view, link_condition_kinds> link_condition_names{
     "latency", "loss", "duplicate", "replay", "reorder", "corrupt", "clog", "bandwidth"};
 
-// The bit of a kind of condition in Passage::acted.
+// The bit of a kind of condition in Delivery::acted.
 template <class Condition, std::size_t kind = 0>
 constexpr std::uint16_t condition_bit() {
   if constexpr (std::is_same_v<Condition, std::variant_alternative_t<kind, LinkCondition>>) {

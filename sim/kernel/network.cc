@@ -76,45 +76,45 @@ void Network::keep_order(Link& link, Time& arrival) {
   link.last_arrival = arrival;
 }
 
-Passage Network::send_slow(NodeId from, NodeId to, Time now, std::uint64_t bytes) {
+Delivery Network::send_slow(NodeId from, NodeId to, Time now, std::uint64_t bytes) {
   Link& used = link(from, to);
   const std::uint64_t number = used.count++;
   bool fifo = profiles_[used.profile].fifo;
-  Passage passage = used.routed ? send_along_route(from, to, number, now, fifo)
-                                : send_directly(from, to, used, number, now);
+  Delivery delivery = used.routed ? send_along_route(from, to, number, now, fifo)
+                                  : send_directly(from, to, used, number, now);
   if (may_meet_conditions(from, to)) {
-    impair(from, to, number, now, bytes, fifo, passage);
+    impair(from, to, number, now, bytes, fifo, delivery);
   } else if (fifo) {
-    for (std::size_t i = 0; i < passage.arrivals; ++i) keep_order(used, passage.at[i]);
+    for (std::size_t i = 0; i < delivery.arrivals; ++i) keep_order(used, delivery.at[i]);
   }
-  return passage;
+  return delivery;
 }
 
-Passage Network::send_directly(NodeId from, NodeId to, Link& used, std::uint64_t number,
-                               Time now) const {
+Delivery Network::send_directly(NodeId from, NodeId to, Link& used, std::uint64_t number,
+                                Time now) const {
   if (used.cuts > 0) return {0, DropReason::cut, 0, {}, 0};
   const Behaviour& behaviour = profiles_[used.profile];
   if (!behaviour.loss.is_zero() &&
       behaviour.loss.happens(draw(stream_key(seed_, Purpose::loss, entity(from, to)), number))) {
     return {0, DropReason::lost, 0, {}, 0};
   }
-  Passage passage{1, DropReason::lost, 0, {}, 0};
-  passage.at[0] = saturating_add(now, behaviour.latency.at(draw(key_of(used, from, to), number)));
+  Delivery delivery{1, DropReason::lost, 0, {}, 0};
+  delivery.at[0] = saturating_add(now, behaviour.latency.at(draw(key_of(used, from, to), number)));
   if (!behaviour.duplicate.is_zero() &&
       behaviour.duplicate.happens(
           draw(stream_key(seed_, Purpose::duplicate, entity(from, to)), number))) {
-    passage.arrivals = 2;
+    delivery.arrivals = 2;
     const std::uint64_t copies = stream_key(seed_, Purpose::copy_delay, entity(from, to));
-    passage.at[1] = saturating_add(now, behaviour.latency.at(draw(copies, number)));
+    delivery.at[1] = saturating_add(now, behaviour.latency.at(draw(copies, number)));
   }
-  return passage;
+  return delivery;
 }
 
-Passage Network::send_along_route(NodeId from, NodeId to, std::uint64_t number, Time now,
-                                  bool& fifo) {
+Delivery Network::send_along_route(NodeId from, NodeId to, std::uint64_t number, Time now,
+                                   bool& fifo) {
   if (!link(from, to).via) return {0, DropReason::unreachable, 0, {}, 0};
   if (is_cut(from, to)) return {0, DropReason::cut, 0, {}, 0};
-  Passage passage{1, DropReason::lost, 0, {now, now}, 0};
+  Delivery delivery{1, DropReason::lost, 0, {now, now}, 0};
   bool duplicated = false;
   fifo = true;
   std::uint64_t hop = 0;
@@ -124,13 +124,14 @@ Passage Network::send_along_route(NodeId from, NodeId to, std::uint64_t number, 
     ++hop;
     duplicated |= behaviour.duplicate.happens(word(Purpose::duplicate));
     fifo &= behaviour.fifo;
-    passage.at[0] = saturating_add(passage.at[0], behaviour.latency.at(word(Purpose::hop_delay)));
-    passage.at[1] = saturating_add(passage.at[1], behaviour.latency.at(word(Purpose::copy_delay)));
+    delivery.at[0] = saturating_add(delivery.at[0], behaviour.latency.at(word(Purpose::hop_delay)));
+    delivery.at[1] =
+        saturating_add(delivery.at[1], behaviour.latency.at(word(Purpose::copy_delay)));
     return behaviour.loss.happens(word(Purpose::loss));
   });
   if (lost) return {0, DropReason::lost, 0, {}, 0};
-  passage.arrivals = duplicated ? 2 : 1;
-  return passage;
+  delivery.arrivals = duplicated ? 2 : 1;
+  return delivery;
 }
 
 }  // namespace ballast

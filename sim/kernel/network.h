@@ -35,7 +35,7 @@ struct LinkProfile {
 };
 
 // The outcome of sending one message: no arrival, one, or several.
-struct Passage {
+struct Delivery {
   static constexpr std::size_t most = 4;  // further copies are not made
   std::uint8_t arrivals = 0;
   DropReason reason = DropReason::lost;  // where arrivals is 0
@@ -134,7 +134,7 @@ class Network {
 
   // Decides the fate of the next message on this link, sent at `now`; its size matters to the
   // condition Bandwidth only.
-  Passage send(NodeId from, NodeId to, Time now, std::uint64_t bytes = 0) {
+  Delivery send(NodeId from, NodeId to, Time now, std::uint64_t bytes = 0) {
     if (const std::optional<Time> arrival = try_send_fast(from, to, now)) {
       return {1, DropReason::lost, 0, {*arrival}, 0};
     }
@@ -206,15 +206,15 @@ class Network {
                          std::uint64_t number) const {
     return draw(stream_key(seed_, purpose, mix(entity(from, to)) + hop), number);
   }
-  Passage send_slow(NodeId from, NodeId to, Time now, std::uint64_t bytes);
-  Passage send_directly(NodeId from, NodeId to, Link& used, std::uint64_t number, Time now) const;
-  Passage send_along_route(NodeId from, NodeId to, std::uint64_t number, Time now, bool& fifo);
+  Delivery send_slow(NodeId from, NodeId to, Time now, std::uint64_t bytes);
+  Delivery send_directly(NodeId from, NodeId to, Link& used, std::uint64_t number, Time now) const;
+  Delivery send_along_route(NodeId from, NodeId to, std::uint64_t number, Time now, bool& fifo);
   static void keep_order(Link& link, Time& arrival);
   std::uint64_t condition_key(const ImpairedLink& link, const LinkCondition& condition, NodeId from,
                               NodeId to, Time now) const;
-  // Applies the conditions of the route, and then its fifo order, to a passage.
+  // Applies the conditions of the route, and then its fifo order, to a delivery.
   void impair(NodeId from, NodeId to, std::uint64_t number, Time now, std::uint64_t bytes,
-              bool fifo, Passage& passage);
+              bool fifo, Delivery& delivery);
 
   std::uint64_t seed_ = 0;
   std::uint32_t nodes_ = 0;

@@ -24,7 +24,7 @@ class World;
 //   sent        a message left its node
 //   dropped     a message will not arrive
 //   flushed     a step's records became durable, and its facts and messages leave now
-//   broke_rule  an algorithm's ensure() failed
+//   assertion_failed  an algorithm's ensure() failed
 //   crashed, paused, resumed, cut, healed, clock_set   a fault, or its end
 //   imposed, lifted   a condition of a link, or one of a node, named by the sentence. A
 //                     command is imposed and lifted at once.
@@ -40,7 +40,7 @@ enum class OccurrenceKind : std::uint8_t {
   sent,
   dropped,
   flushed,
-  broke_rule,
+  assertion_failed,
   crashed,
   paused,
   resumed,
@@ -55,9 +55,9 @@ enum class OccurrenceKind : std::uint8_t {
 };
 constexpr auto enumerators(OccurrenceKind) {
   return std::array<std::string_view, 20>{
-      "booted",    "received",   "fired",   "persisted", "stated",  "sent",   "dropped",
-      "flushed",   "broke_rule", "crashed", "paused",    "resumed", "cut",    "healed",
-      "clock_set", "imposed",    "lifted",  "corrupted", "damaged", "refused"};
+      "booted",    "received",         "fired",   "persisted", "stated",  "sent",   "dropped",
+      "flushed",   "assertion_failed", "crashed", "paused",    "resumed", "cut",    "healed",
+      "clock_set", "imposed",          "lifted",  "corrupted", "damaged", "refused"};
 }
 
 using OccurrenceMask = std::uint32_t;
@@ -76,14 +76,14 @@ struct Occurrence {
   NodeId peer;                           // received: the sender; of a link: the receiving end
   PayloadRef payload;                    // received, sent, dropped, corrupted: the current content
   std::uint64_t message = 0;             // the message's number, shared by its duplicates
-  const Passage* passage = nullptr;      // sent: the outcome
+  const Delivery* delivery = nullptr;    // sent: the outcome
   DropReason reason = DropReason::lost;  // dropped
   std::uint64_t timer_key = 0;           // fired
   std::uint32_t timer = 0;               // fired
   const Fact* fact = nullptr;            // stated
-  std::string_view sentence;             // broke_rule, imposed, lifted, damaged
-  std::string_view evidence;             // broke_rule: see Effects::evidence
-  bool wrong_setting = false;            // broke_rule: see Effects::wrong_setting
+  std::string_view sentence;             // assertion_failed, imposed, lifted, damaged
+  std::string_view evidence;             // assertion_failed: see Effects::evidence
+  bool wrong_setting = false;            // assertion_failed: see Effects::wrong_setting
   Duration step;                         // clock_set
   const LinkCondition* condition = nullptr;  // imposed, lifted: of a link
   FaultTarget target = FaultTarget::link;    // imposed, lifted

@@ -216,9 +216,9 @@ void World::start(NodeId id) {
   if (!effects_.broken_rule.empty()) {
     discard(effects_);
     fingerprint_.fold(digest(effects_.broken_rule));
-    if (watched(OccurrenceKind::broke_rule)) {
+    if (watched(OccurrenceKind::assertion_failed)) {
       capture_state(node);
-      Occurrence seen = occurrence(OccurrenceKind::broke_rule, id, step);
+      Occurrence seen = occurrence(OccurrenceKind::assertion_failed, id, step);
       const std::string sentence = std::string(effects_.broken_rule) + effects_.detail;
       seen.evidence = effects_.evidence;
       seen.wrong_setting = effects_.wrong_setting;
@@ -234,8 +234,8 @@ void World::start(NodeId id) {
 }
 
 void World::count_goals(Node& node, std::uint64_t reached) {
-  node.reached.resize(most_goals);
-  for (std::size_t goal = 0; goal < most_goals; ++goal) node.reached[goal] += reached >> goal & 1;
+  node.reached.resize(max_goals);
+  for (std::size_t goal = 0; goal < max_goals; ++goal) node.reached[goal] += reached >> goal & 1;
 }
 
 void World::apply_timers(Node& node, NodeId id, EventId step) {
@@ -394,32 +394,32 @@ void World::state(NodeId id, const Effects& effects, std::size_t facts, EventId 
   }
   const bool impaired = network_.may_meet_conditions(from, outgoing.to);
   const std::uint64_t bytes = impaired ? pool.bytes_of(outgoing.payload.slot) : 0;
-  Passage passage = network_.send(from, outgoing.to, now_, bytes);
-  if (passage.acted != 0) count_conditions(passage.acted);
+  Delivery delivery = network_.send(from, outgoing.to, now_, bytes);
+  if (delivery.acted != 0) count_conditions(delivery.acted);
   if (!message_fates_.empty()) {
     message_fates_.change(from, outgoing.to, pool.message_name(outgoing.payload.slot), now_,
-                          passage);
+                          delivery);
   }
   if (watched(OccurrenceKind::sent)) {
     Occurrence seen = occurrence(OccurrenceKind::sent, from, step);
     seen.peer = outgoing.to;
     seen.payload = outgoing.payload;
     seen.message = message;
-    seen.passage = &passage;
+    seen.delivery = &delivery;
     seen.state = state;
     show(seen);
   }
-  if (passage.arrivals == 0) {
-    drop(from, outgoing.to, outgoing.payload, message, passage.reason, last_event());
+  if (delivery.arrivals == 0) {
+    drop(from, outgoing.to, outgoing.payload, message, delivery.reason, last_event());
     return;
   }
-  if (passage.damage != 0) damage(from, outgoing, message, passage.damage);
-  if (passage.arrivals > 1) {
+  if (delivery.damage != 0) damage(from, outgoing, message, delivery.damage);
+  if (delivery.arrivals > 1) {
     ++counters_.duplicated;
-    pool.retain(outgoing.payload.slot, passage.arrivals - 1u);
+    pool.retain(outgoing.payload.slot, delivery.arrivals - 1u);
   }
-  for (std::size_t copy = 0; copy < passage.arrivals; ++copy) {
-    schedule_delivery(from, outgoing, message, passage.at[copy]);
+  for (std::size_t copy = 0; copy < delivery.arrivals; ++copy) {
+    schedule_delivery(from, outgoing, message, delivery.at[copy]);
   }
 }
 

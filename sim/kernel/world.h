@@ -20,7 +20,7 @@
 #include "sim/kernel/condition.h"
 #include "sim/kernel/event_queue.h"
 #include "sim/kernel/handler_watch.h"
-#include "sim/kernel/message_fates.h"
+#include "sim/kernel/message_overrides.h"
 #include "sim/kernel/network.h"
 #include "sim/kernel/observer.h"
 #include "sim/protocol/host/process.h"
@@ -79,7 +79,7 @@ class World {
   void set_members(const std::vector<NodeId>& nodes, std::vector<NodeId> members);
   void set_network(Network network);
   // Overrides the network's random choices for single messages.
-  void set_message_fates(MessageFates fates) { message_fates_ = std::move(fates); }
+  void set_message_fates(MessageOverrides fates) { message_fates_ = std::move(fates); }
   // Boots every node, in order, at time 0.
   void boot();
 
@@ -132,8 +132,8 @@ class World {
   std::vector<ActiveCondition> conditions(NodeId node) const;
 
   // Heals one directed link of every cut and condition, or lifts every condition of a node.
-  void mend(NodeId from, NodeId to);
-  void mend(NodeId node);
+  void heal_all(NodeId from, NodeId to);
+  void heal_all(NodeId node);
 
   // Corrupts a durable record, counted from 0. The damage shows only when the node recovers.
   // Returns false, and does nothing, if the record is not durable.
@@ -417,7 +417,7 @@ class World {
   HashIndex keyed_timers_;  // the armed timers that have keys
   ProxyCalls proxy_calls_;
   Network network_;
-  MessageFates message_fates_;
+  MessageOverrides message_fates_;
   Pools pools_;
   EventQueue queue_;
   Slab<Event> events_;

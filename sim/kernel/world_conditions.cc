@@ -21,7 +21,8 @@ bool changes_nothing(const NodeCondition& what) {
   if (const auto* timers = std::get_if<condition::LateTimers>(&what)) {
     return timers->late.max() == Duration{};
   }
-  if (const auto* pace = std::get_if<condition::Pace>(&what)) return pace->factor == Ratio{1, 1};
+  if (const auto* pace = std::get_if<condition::RateMultiplier>(&what))
+    return pace->factor == Ratio{1, 1};
   if (const auto* twice = std::get_if<condition::DoubleSubmit>(&what)) {
     return twice->share.is_zero();
   }
@@ -150,8 +151,8 @@ void World::refresh_drift(Node& node, NodeId id) {
 
 void World::refresh_load(Node& node) {
   Load load;
-  if (const Imposed* pace = newest<condition::Pace>(node)) {
-    load.pace = std::get<condition::Pace>(pace->what).factor;
+  if (const Imposed* pace = newest<condition::RateMultiplier>(node)) {
+    load.pace = std::get<condition::RateMultiplier>(pace->what).factor;
   }
   if (const Imposed* twice = newest<condition::DoubleSubmit>(node)) {
     load.twice = std::get<condition::DoubleSubmit>(twice->what).share;
@@ -290,7 +291,7 @@ void World::report_durable(Node& node, std::uint64_t records) {
     if (node.replaced_by < records) drop_replaced(node);
     return;
   }
-  counters_.node_faults.flushes_lied += records > std::max(node.durable, node.reported_durable);
+  counters_.node_faults.flushes_faked += records > std::max(node.durable, node.reported_durable);
   node.reported_durable = records;
 }
 

@@ -33,7 +33,8 @@ void World::survive(Node& node, NodeId id, CrashStyle style) {
       ++node.durable;
     }
   }
-  count.records_betrayed += node.reported_durable - std::min(node.reported_durable, node.durable);
+  count.records_lost_after_flush +=
+      node.reported_durable - std::min(node.reported_durable, node.durable);
   node.reported_durable = 0;
 }
 

@@ -134,13 +134,13 @@ void World::lift(const LinkConditionId& id) {
   }
 }
 
-void World::mend(NodeId from, NodeId to) {
+void World::heal_all(NodeId from, NodeId to) {
   while (network_.cuts(from, to) > 0) heal(from, to);
   if (!network_.is_impaired(from, to)) return;
   for (const LinkConditionId& id : network_.conditions(from, to)) lift(id);
 }
 
-void World::mend(NodeId id) {
+void World::heal_all(NodeId id) {
   while (!at(id).conditions.empty()) lift(ConditionId{id, at(id).conditions.back().number});
 }
 

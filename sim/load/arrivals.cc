@@ -7,7 +7,8 @@
 namespace ballast {
 
 std::string Bursts::problem() const {
-  if (rate.is_zero() && rest.is_zero()) return "rate and rest are both 0: nothing would ever come";
+  if (rate.is_zero() && base_rate.is_zero())
+    return "rate and base_rate are both 0: nothing would ever come";
   return {};
 }
 

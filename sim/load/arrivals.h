@@ -16,7 +16,7 @@ namespace ballast {
 // at the same times for all clients.
 struct Bursts {
   Rate rate{100, {1'000'000'000}};
-  Rate rest;
+  Rate base_rate;
   Distribution on = Distribution::exponential({100'000'000});
   Distribution off = Distribution::exponential({900'000'000});
   static constexpr std::string_view name = "bursts";
@@ -24,7 +24,7 @@ struct Bursts {
       "A Poisson process that alternates between two rates, starting with a burst.";
   static constexpr auto fields =
       Fields{field("rate", &Bursts::rate, "The total arrival rate during a burst."),
-             field("rest", &Bursts::rest, "The total arrival rate between bursts."),
+             field("base_rate", &Bursts::base_rate, "The total arrival rate between bursts."),
              field("on", &Bursts::on, "The length of a burst; at least a microsecond."),
              field("off", &Bursts::off, "The time between bursts; at least a microsecond.")};
   std::string problem() const;
@@ -32,14 +32,14 @@ struct Bursts {
 
 struct MmppState {
   Rate rate;
-  Duration stay{1'000'000'000};
+  Duration holding_time{1'000'000'000};
   static constexpr std::string_view name = "state";
   static constexpr std::string_view doc = "A state of a Markov-modulated Poisson process.";
-  static constexpr auto fields =
-      Fields{field("rate", &MmppState::rate, "The total arrival rate in this state.").needed(),
-             field("stay", &MmppState::stay, "The mean of the exponential holding time.")
-                 .at_least(1'000)
-                 .needed()};
+  static constexpr auto fields = Fields{
+      field("rate", &MmppState::rate, "The total arrival rate in this state.").needed(),
+      field("holding_time", &MmppState::holding_time, "The mean of the exponential holding time.")
+          .at_least(1'000)
+          .needed()};
 };
 
 struct Mmpp {
@@ -79,7 +79,7 @@ struct RateCurve {
 
 struct Diurnal {
   Rate mean{100, {1'000'000'000}};
-  Ratio swing{1, 2};
+  Ratio amplitude{1, 2};
   Duration period{86'400'000'000'000};
   Duration peak{43'200'000'000'000};
   static constexpr std::string_view name = "diurnal";
@@ -88,7 +88,7 @@ struct Diurnal {
       "interpolated linearly between 96 points per period.";
   static constexpr auto fields =
       Fields{field("mean", &Diurnal::mean, "The mean arrival rate of all clients together."),
-             field("swing", &Diurnal::swing, "The amplitude, as a share of the mean."),
+             field("amplitude", &Diurnal::amplitude, "The amplitude, as a share of the mean."),
              field("period", &Diurnal::period, "The length of a day.").at_least(1'000'000),
              field("peak", &Diurnal::peak,
                    "The time of the highest rate, from the start of the workload.")};

@@ -319,7 +319,7 @@ void Client::deliver(NodeId from, PayloadRef payload, StepContext& context) {
   } else {
     return;  // no known leader: the retry will go to the next server
   }
-  if (session.redirections++ < most_redirections) send(index, context);
+  if (session.redirections++ < max_redirections) send(index, context);
 }
 
 // Sends future requests to the server that answered. Late answers count too; otherwise a server

@@ -57,7 +57,7 @@ class Client final : public Process {
   static constexpr std::uint32_t deadline_timer = 1;
   static constexpr std::uint32_t first_session_timer = 2;
   // Redirects are followed at once; this limit stops redirect loops.
-  static constexpr std::uint32_t most_redirections = 4;
+  static constexpr std::uint32_t max_redirections = 4;
 
   struct Session {
     bool busy = false;

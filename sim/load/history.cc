@@ -15,7 +15,7 @@ namespace ballast {
   return of_client[request.session];
 }
 
-HistoryLine HistoryRecorder::hear(const HeardFact& heard) {
+HistoryLine HistoryRecorder::hear(const StatedFact& heard) {
   if (const auto* begun = heard.fact->get_if<Invoked>()) {
     Session& s = session(begun->request);
     SIM_ASSERT(!s.open, "a session has one operation open at a time");

@@ -28,7 +28,7 @@ class HistoryRecorder {
   explicit HistoryRecorder(bool keep, Duration timeout = {}) : keep_(keep), timeout_(timeout) {}
 
   // Records the fact and returns its line, which is valid until the next call.
-  HistoryLine hear(const HeardFact& heard);
+  HistoryLine hear(const StatedFact& heard);
   // The open operations of a crashed client end as unknown; they are returned.
   std::vector<ClientOperation> crashed(NodeId client, Time at);
 

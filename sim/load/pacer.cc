@@ -86,14 +86,14 @@ using pacing::Switching;
 // --- Arrival processes ---------------------------------------------------------------------------
 
 Pacer::Pacer(const Bursts& law, std::uint32_t clients)
-    : law_(Switching{{share_of(law.rate, clients), share_of(law.rest, clients)},
+    : law_(Switching{{share_of(law.rate, clients), share_of(law.base_rate, clients)},
                      {law.on, law.off}}) {}
 
 Pacer::Pacer(const Mmpp& law, std::uint32_t clients) {
   Switching states;
   for (const MmppState& state : law.states) {
     states.rates.push_back(share_of(state.rate, clients));
-    states.stays.push_back(Distribution::exponential(state.stay));
+    states.stays.push_back(Distribution::exponential(state.holding_time));
   }
   law_ = std::move(states);
 }
@@ -111,7 +111,7 @@ Pacer::Pacer(const Diurnal& law, std::uint32_t clients) {
     const std::int64_t height = cosine(n % points);
     const auto size = static_cast<std::uint64_t>(height < 0 ? -height : height);
     const auto swing =
-        static_cast<std::uint64_t>(static_cast<Wide>(law.swing.of(middle)) * size >> 20);
+        static_cast<std::uint64_t>(static_cast<Wide>(law.amplitude.of(middle)) * size >> 20);
     return height < 0 ? middle - std::min(swing, middle)
                       : middle + std::min(swing, max_word - middle);
   };

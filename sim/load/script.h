@@ -111,12 +111,12 @@ struct Release {
 };
 
 struct Administer {
-  Administration what = Administration::transfer_leadership;
+  Administration command = Administration::transfer_leadership;
   std::int64_t value = 0;
   static constexpr std::string_view name = "administer";
   static constexpr std::string_view doc = "Sends an administrative command to the group.";
   static constexpr auto fields =
-      Fields{field("what", &Administer::what, "The command."),
+      Fields{field("command", &Administer::command, "The command."),
              field("value", &Administer::value,
                    "The number of the node that the command refers to; for set_voters, the sum of "
                    "2^(n-1) over all new voters n.")};

@@ -15,7 +15,7 @@ constexpr std::string_view untyped = "untyped message";
 
 Value parsed(std::string_view json) {
   Value v;
-  foreign::parse_line(json, v);
+  external::parse_line(json, v);
   return v;
 }
 
@@ -41,7 +41,7 @@ void put(Value& object, std::string_view key, std::string_view json) {
 }
 
 std::optional<std::int64_t> integer_of(const Value& v) {
-  constexpr std::int64_t most = history::Values::most_integer;
+  constexpr std::int64_t most = history::Values::max_integer;
   const char* end = v.text.data() + v.text.size();
   std::int64_t number = 0;
   const auto [stop, error] = std::from_chars(v.text.data(), end, number);
@@ -64,21 +64,22 @@ std::string canonical(const Value& v) {
   return text + "}";
 }
 
-foreign::Item item_of(Value body) {
+external::Item item_of(Value body) {
   const Value& type = get(body, "type");
-  if (!type.is(Value::Kind::string) || !foreign::is_plain_name(type.text) || type.text == untyped) {
+  if (!type.is(Value::Kind::string) || !external::is_plain_name(type.text) ||
+      type.text == untyped) {
     return {untyped, to_json(body)};
   }
   const std::string_view name = Blob(take(body, "type").text).bytes();
   return {name, to_json(body)};
 }
 
-Value body_of(const foreign::Item& item) {
+Value body_of(const external::Item& item) {
   std::string json;
   JsonWriter w(json);
   w.begin_object();
   if (item.type != untyped) w.member("type", item.type);
-  foreign::write_body(w, item.body);
+  external::write_body(w, item.body);
   w.end_object();
   return parsed(json);
 }

@@ -3,8 +3,8 @@
 
 #include <optional>
 
-#include "sim/foreign/item.h"
-#include "sim/foreign/line.h"
+#include "sim/external/item.h"
+#include "sim/external/line.h"
 
 namespace ballast::maelstrom {
 
@@ -27,7 +27,7 @@ std::optional<std::int64_t> integer_of(const Value& v);
 std::string canonical(const Value& v);
 
 // An item's type is the member "type" of the body.
-foreign::Item item_of(Value body);
-Value body_of(const foreign::Item& item);
+external::Item item_of(Value body);
+Value body_of(const external::Item& item);
 
 }  // namespace ballast::maelstrom

@@ -10,8 +10,8 @@
 namespace ballast::maelstrom {
 namespace {
 
-using foreign::excerpt;
-using foreign::ProgramError;
+using external::excerpt;
+using external::ProgramError;
 
 // The sender of `init` and `topology`, which do not cross the simulated network.
 constexpr std::string_view setup_client = "c0";
@@ -38,7 +38,7 @@ bool are_neighbours(Neighbours shape, std::int64_t a, std::int64_t b, std::int64
 // A life of a node, from `boot` to a crash.
 class NodeLife {
  public:
-  NodeLife(const foreign::Launch& launch, const Options& options, const Value& boot)
+  NodeLife(const external::Launch& launch, const Options& options, const Value& boot)
       : options_(options),
         self_(number(boot, "self")),
         servers_(std::ssize(get(boot, "members").children)),
@@ -63,7 +63,7 @@ class NodeLife {
           program_.run({number(event, "now")}, {number(event, "monotonic")}, timer);
       if (output.empty()) break;
       for (std::string_view rest = output; !rest.empty();)
-        pass_on(foreign::take_line(rest), effects);
+        pass_on(external::take_line(rest), effects);
     }
     const std::optional<Duration> sleep = program_.sleep();
     if (!awaited_.empty() && !has_sent_ && (!sleep || number(event, "monotonic") > longest_setup)) {
@@ -128,7 +128,7 @@ class NodeLife {
   void pass_on(std::string_view line, JsonWriter& effects) {
     if (line.empty()) return;
     Value message;
-    if (!foreign::parse_line(line, message).empty() ||
+    if (!external::parse_line(line, message).empty() ||
         !get(message, "body").is(Value::Kind::object) ||
         !get(message, "src").is(Value::Kind::string) ||
         !get(message, "dest").is(Value::Kind::string)) {
@@ -152,7 +152,7 @@ class NodeLife {
     } else if (source != id_of(self_)) {
       put(body, other_source, to_json(source));
     }
-    const foreign::Item item = item_of(std::move(body));
+    const external::Item item = item_of(std::move(body));
     effects.begin_object().member("do", "send");
     effects.member("to", is_service(destination) ? servers_ + 1 : node_of(destination));
     effects.member("type", item.type).key("body").raw(item.body).end_object();
@@ -200,9 +200,9 @@ class NodeLife {
   std::map<std::string, std::string> calls_;  // to services: the node's msg_id by ours
 };
 
-class Bridge final : public foreign::Channel {
+class Bridge final : public external::Channel {
  public:
-  explicit Bridge(const foreign::Launch& launch)
+  explicit Bridge(const external::Launch& launch)
       : launch_(launch), options_(parse_options(launch.options)) {}
 
   std::string_view ask(std::string_view line) override try {
@@ -245,7 +245,7 @@ class Bridge final : public foreign::Channel {
     w.member("linearizable", options_.workload == WorkloadKind::lin_kv);
   }
 
-  foreign::Launch launch_;
+  external::Launch launch_;
   Options options_;
   std::optional<NodeLife> life_;
   std::string answer_;
@@ -254,8 +254,8 @@ class Bridge final : public foreign::Channel {
 
 }  // namespace
 
-std::unique_ptr<foreign::Channel> open_bridge(const foreign::Launch& launch) {
-  return std::unique_ptr<foreign::Channel>(new Bridge(launch));
+std::unique_ptr<external::Channel> open_bridge(const external::Launch& launch) {
+  return std::unique_ptr<external::Channel>(new Bridge(launch));
 }
 
 }  // namespace ballast::maelstrom

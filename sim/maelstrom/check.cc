@@ -94,11 +94,11 @@ class MaelstromCheck final : public RunCheck {
 
   // Reads once, or polls a log until nothing new comes. Returns whether that succeeded.
   bool read_to_end(NodeId server, std::uint64_t key, RunExtension& extension) {
-    constexpr int most_failures = 10;  // in a row: the scenario's own message loss goes on
+    constexpr int max_failures = 10;  // in a row: the scenario's own message loss goes on
     std::int64_t offset = 0;
     // A log has no more messages than there were sends, unless the node invents some.
     std::size_t polls_left = sends_;
-    for (int failures = 0; failures < most_failures && !stopped_;) {
+    for (int failures = 0; failures < max_failures && !stopped_;) {
       const std::size_t number = calls_.size();
       const Time end = saturating_add(run_.world.now(), run_.scenario.workload->timeout);
       maelstrom::begin_final_read(run_.world, {servers_ + 1}, server, key, offset);

@@ -1,5 +1,5 @@
 // Makes Maelstrom's protocol available to scenarios.
-#include "sim/foreign/dialect.h"
+#include "sim/external/dialect.h"
 
 #include "sim/maelstrom/bridge.h"
 #include "sim/maelstrom/harness.h"
@@ -8,7 +8,7 @@
 namespace ballast::maelstrom {
 namespace {
 
-class MaelstromDialect final : foreign::Dialect {
+class MaelstromDialect final : external::Dialect {
  public:
   MaelstromDialect() {}
 
@@ -22,7 +22,7 @@ class MaelstromDialect final : foreign::Dialect {
   }
   std::string fit(const std::any& config, Workload& workload) const override {
     if (options_of(config)->workload != WorkloadKind::lin_kv) {
-      return "of Maelstrom's workloads, linearizable judges only lin-kv";
+      return "of Maelstrom's workloads, linearizable applies only to lin-kv";
     }
     if (workload.operations.total() == 0 && !workload.script) {
       workload.operations = {.read = 1, .write = 1, .cas = 1};
@@ -30,7 +30,7 @@ class MaelstromDialect final : foreign::Dialect {
     return {};
   }
 
-  std::unique_ptr<foreign::Channel> open(const foreign::Launch& launch) const override {
+  std::unique_ptr<external::Channel> open(const external::Launch& launch) const override {
     return open_bridge(launch);
   }
   std::unique_ptr<Process> make_server(std::unique_ptr<Process> program,
@@ -42,15 +42,15 @@ class MaelstromDialect final : foreign::Dialect {
     return maelstrom::make_client(*options_of(config), settings);
   }
 
-  std::optional<foreign::ClientMessage> translate(const Occurrence& message,
-                                                  const World& world) const override {
+  std::optional<external::ClientMessage> translate(const Occurrence& message,
+                                                   const World& world) const override {
     const Call* call = find_call(world, message);
     if (call == nullptr) return std::nullopt;
     const bool is_error =
         world.pools()[message.payload].message_name(message.payload.slot) == "error";
-    return foreign::ClientMessage{{call->id, call->command},
-                                  {is_error ? Outcome::failed : Outcome::ok, 0, {}},
-                                  call->is_final};
+    return external::ClientMessage{{call->id, call->command},
+                                   {is_error ? Outcome::failed : Outcome::ok, 0, {}},
+                                   call->is_final};
   }
   std::string history_members(const World& world, const RequestId& id,
                               bool succeeded) const override {

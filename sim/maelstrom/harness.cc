@@ -3,14 +3,14 @@
 #include <set>
 
 #include "sim/base/text.h"
-#include "sim/foreign/child.h"
+#include "sim/external/child.h"
 #include "sim/maelstrom/body.h"
 #include "sim/maelstrom/services.h"
 
 namespace ballast::maelstrom {
 namespace {
 
-using foreign::Item;
+using external::Item;
 
 // Passes everything on to a process without a journal.
 class Wrapper : public Process {
@@ -200,7 +200,7 @@ class MaelstromClient final : public Wrapper {
   }
 
   void object(NodeId from, const Value& reply, const std::string& expected, StepContext& context) {
-    evidence_ = ", but " + to_text(from) + " sent " + foreign::excerpt(to_json(reply));
+    evidence_ = ", but " + to_text(from) + " sent " + external::excerpt(to_json(reply));
     context.effects->broken_rule = "a reply has the form that Maelstrom prescribes";
     context.effects->detail = ": expected " + expected;
     context.effects->evidence = evidence_;

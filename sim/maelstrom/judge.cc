@@ -3,7 +3,7 @@
 #include <map>
 #include <set>
 
-#include "sim/foreign/child.h"
+#include "sim/external/child.h"
 #include "sim/maelstrom/body.h"
 
 namespace ballast::maelstrom {
@@ -36,7 +36,7 @@ Finding judge_echoes(const Calls& calls) {
     const std::string sent = to_json(get(call.request, "echo"));
     const std::string echoed = to_json(get(call.reply, "echo"));
     if (!succeeded(call) || sent == echoed) continue;
-    return {&call, {"{} has {} instead of {}", reply_to(call), foreign::excerpt(echoed), sent}};
+    return {&call, {"{} has {} instead of {}", reply_to(call), external::excerpt(echoed), sent}};
   }
   return {};
 }
@@ -48,7 +48,7 @@ Finding judge_ids(const Calls& calls) {
     const std::string id = canonical(get(call.reply, "id"));
     if (const RecordedCall* first = std::exchange(given[id], &call)) {
       return {&call,
-              {"the id {} was given out twice: in {}, and in {}", foreign::excerpt(id),
+              {"the id {} was given out twice: in {}, and in {}", external::excerpt(id),
                reply_to(*first), reply_to(call)}};
     }
   }
@@ -76,7 +76,7 @@ Finding judge_set(WorkloadKind workload, const Calls& calls) {
     op.ended = call.operation.returned;
     op.line = static_cast<std::uint32_t>(call.operation.number + 1);
     if (adds) {
-      op.argument = call.command.value % history::Values::most_integer;
+      op.argument = call.command.value % history::Values::max_integer;
       continue;
     }
     op.result = word_of(result_of(workload, call), set.values);
@@ -86,7 +86,8 @@ Finding judge_set(WorkloadKind workload, const Calls& calls) {
     }
     if (!call.is_final) continue;
     put_in_order(set);
-    for (const history::Breach& breach : judge_workload(set, history::Model::set_full).breaches) {
+    for (const history::Violation& breach :
+         judge_workload(set, history::Model::set_full).breaches) {
       Sentence sentence("{} lacks an element. {}", reply_to(call), breach.sentence);
       for (const std::uint32_t i : breach.operations)
         sentence.about(calls[set.operations[i].line - 1].id);
@@ -98,20 +99,20 @@ Finding judge_set(WorkloadKind workload, const Calls& calls) {
 
 // A final read is the sum of all acknowledged deltas and of any of those with an unknown outcome.
 Finding judge_counter(const Calls& calls) {
-  constexpr std::size_t most_sums = 4096;  // beyond that, only the bounds are checked
+  constexpr std::size_t max_sums = 4096;  // beyond that, only the bounds are checked
   std::int64_t certain = 0, below = 0, above = 0;
   std::set<std::int64_t> sums{0};
   for (const RecordedCall& call : calls) {
     const std::int64_t delta = call.command.value;
     if (!is(call, "add") || failed(call)) continue;
     (succeeded(call) ? certain : delta < 0 ? below : above) += delta;
-    if (succeeded(call) || sums.size() > most_sums) continue;
+    if (succeeded(call) || sums.size() > max_sums) continue;
     for (const std::int64_t sum : std::set(sums)) sums.insert(sum + delta);
   }
   for (const RecordedCall& call : calls) {
     if (!call.is_final || !succeeded(call)) continue;
     const std::int64_t rest = call.operation.result - certain;
-    if (sums.size() > most_sums ? below <= rest && rest <= above : sums.contains(rest)) continue;
+    if (sums.size() > max_sums ? below <= rest && rest <= above : sums.contains(rest)) continue;
     Sentence sentence("{} has the value {}, but the acknowledged deltas add up to {}",
                       reply_to(call), call.operation.result, certain);
     if (below != above) sentence += ", and those of unknown outcome do not explain the difference";
@@ -162,7 +163,7 @@ class LogJudge {
 
   static std::int64_t offset_in(const Call& call) {
     return integer_of(get(call.request, "offsets").children[0])
-        .value_or(history::Values::most_integer);
+        .value_or(history::Values::max_integer);
   }
   Sentence told(std::int64_t offset) const {
     const Entry& entry = log_.at(offset);
@@ -286,7 +287,7 @@ Finding judge_isolation(const Calls& calls, history::TransactionModel model,
     for (std::size_t i = 0; i < anomaly.transactions.size(); ++i) {
       const RecordedCall& call = calls[all.transactions[anomaly.transactions[i]].line - 1];
       finding.sentence += Sentence("; T{} is {} at {}", i + 1,
-                                   foreign::excerpt(to_json(steps_of(call))), call.server)
+                                   external::excerpt(to_json(steps_of(call))), call.server)
                               .about(call.id);
       if (succeeded(call) &&
           (finding.call == nullptr || finding.call->operation.returned < call.operation.returned))
@@ -296,8 +297,8 @@ Finding judge_isolation(const Calls& calls, history::TransactionModel model,
     return finding;
   }
   if (verdict.answer == history::Holds::yes) return {};
-  return {nullptr,
-          verdict.doubts.empty() ? "the isolation level is undecided" : verdict.doubts.front()};
+  return {nullptr, verdict.unchecked.empty() ? "the isolation level is undecided"
+                                             : verdict.unchecked.front()};
 }
 
 }  // namespace

@@ -1,6 +1,6 @@
 #include "sim/maelstrom/options.h"
 
-#include "sim/foreign/program.h"
+#include "sim/external/program.h"
 #include "sim/maelstrom/body.h"
 #include "sim/maelstrom/bridge.h"
 
@@ -32,8 +32,8 @@ Options parse_options(std::string_view json) {
 }
 
 std::optional<Options> options_of(const std::any& config) {
-  const foreign::Settings* settings = foreign::settings_of(config);
-  if (settings == nullptr || settings->program->launch().speaks != dialect) return std::nullopt;
+  const external::Settings* settings = external::settings_of(config);
+  if (settings == nullptr || settings->program->launch().protocol != dialect) return std::nullopt;
   return parse_options(settings->program->launch().options);
 }
 

@@ -13,7 +13,7 @@
 #include <fstream>
 #include <system_error>
 
-#include "sim/foreign/cannot_start.h"
+#include "sim/external/cannot_start.h"
 
 namespace ballast::maelstrom {
 
@@ -23,7 +23,7 @@ extern const unsigned preload_size;
 
 namespace {
 
-static_assert(control_descriptor == foreign::Child::first_inherited);
+static_assert(control_descriptor == external::Child::first_inherited);
 
 constexpr const char* library_name = "ballast-preload";
 constexpr std::int64_t wall_origin = 1'704'067'200'000'000'000;  // 2024-01-01
@@ -33,11 +33,12 @@ constexpr std::int64_t cost_of_input = 1'000;
 // A program that polls in a busy loop would stop time, so idle polls cost 1, 2, ... milliseconds.
 // The first ones are free, because event loops poll between their tasks.
 constexpr std::int64_t free_polls = 16;
-constexpr std::int64_t most_milliseconds_per_poll = 8;
+constexpr std::int64_t max_milliseconds_per_poll = 8;
 
 void require(bool succeeded) {
   if (succeeded) return;
-  throw foreign::ProgramError{foreign::cannot_start, ": " + std::generic_category().message(errno)};
+  throw external::ProgramError{external::cannot_start,
+                               ": " + std::generic_category().message(errno)};
 }
 
 // Gives the children of this thread the same addresses in every run, where the kernel allows it.
@@ -54,12 +55,12 @@ class FixedAddresses {
 
 }  // namespace
 
-Stepper::Stepper(const foreign::Launch& launch, std::uint64_t seed) {
+Stepper::Stepper(const external::Launch& launch, std::uint64_t seed) {
   int ends[2];
   require(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) == 0);
   control_.reset(ends[0]);
   their_control_.reset(ends[1]);  // stays open, so that only Child notices the program's end
-  foreign::Descriptor library;
+  external::Descriptor library;
   library.reset(memfd_create(library_name, MFD_CLOEXEC));
   require(library.get() >= 0 && ::write(library.get(), preload_image, preload_size) ==
                                     static_cast<ssize_t>(preload_size));
@@ -101,7 +102,7 @@ std::optional<Duration> Stepper::sleep() const {
   if (deadline_ == control_no_deadline) return std::nullopt;
   if (*deadline_ > now_.monotonic) return Duration{*deadline_ - now_.monotonic};
   return Duration{1'000'000} *
-         std::clamp<std::int64_t>(idle_polls_ - free_polls, 0, most_milliseconds_per_poll);
+         std::clamp<std::int64_t>(idle_polls_ - free_polls, 0, max_milliseconds_per_poll);
 }
 
 // Writes at most one line, and only into an empty pipe: a program that calls select() before a
@@ -127,16 +128,16 @@ void Stepper::await_wait() try {
     if (question == control_loaded) answer();
   }
   if (question == control_thread) {
-    throw foreign::ProgramError{
+    throw external::ProgramError{
         not_covered, ": it starts a thread",
         "; a Maelstrom node must have one thread, such as a loop around select()"};
   }
   deadline_ = question;
   idle_polls_ = question == now_.monotonic ? idle_polls_ + 1 : 0;
-} catch (foreign::ProgramError& error) {
+} catch (external::ProgramError& error) {
   if (!error.timed_out) throw;
   if (!has_library()) {
-    throw foreign::ProgramError{
+    throw external::ProgramError{
         not_covered, ": it is linked statically, or ignores LD_PRELOAD",
         "; a Maelstrom node must be linked dynamically with glibc, which rules out Go"};
   }

@@ -3,7 +3,7 @@
 
 #include <optional>
 
-#include "sim/foreign/child.h"
+#include "sim/external/child.h"
 #include "sim/maelstrom/control.h"
 
 namespace ballast::maelstrom {
@@ -14,7 +14,7 @@ constexpr std::string_view not_covered = "Ballast cannot simulate this program";
 class Stepper {
  public:
   // The constructor and run() throw ProgramError.
-  Stepper(const foreign::Launch& launch, std::uint64_t seed);
+  Stepper(const external::Launch& launch, std::uint64_t seed);
 
   void queue_line(const std::string& line) { input_.append(line) += '\n'; }
   // Runs the program until it waits for a later time or for more input. Returns the whole lines
@@ -30,8 +30,8 @@ class Stepper {
   void await_wait();
   bool has_library() const;
 
-  foreign::Descriptor control_, their_control_;
-  std::optional<foreign::Child> child_;
+  external::Descriptor control_, their_control_;
+  std::optional<external::Child> child_;
   ControlAnswer now_{};
   std::int64_t busy_ = 0;  // the nanoseconds that reading has cost; they add to both clocks
   std::optional<long long> deadline_;  // nothing before the first wait

@@ -51,12 +51,12 @@ std::vector<std::uint64_t> Histogram::state() const {
 }
 
 std::optional<Histogram> Histogram::from(const std::vector<std::uint64_t>& state) {
-  constexpr std::size_t most_buckets = std::size_t{64} << sub_bits;
+  constexpr std::size_t max_buckets = std::size_t{64} << sub_bits;
   if (state.size() < 4 || state.size() % 2 != 0) return std::nullopt;
   Histogram h;
   for (std::size_t i = 4; i < state.size(); i += 2) {
     const std::uint64_t where = state[i];
-    if (where >= most_buckets || where < h.buckets_.size()) return std::nullopt;
+    if (where >= max_buckets || where < h.buckets_.size()) return std::nullopt;
     h.buckets_.resize(static_cast<std::size_t>(where) + 1);
     h.buckets_.back() = state[i + 1];
     h.count_ += state[i + 1];

@@ -24,7 +24,7 @@ void OverRuns::add(std::uint64_t value) {
 }
 
 void OverRuns::add(const OverRuns& other) {
-  if (runs_ + other.runs_ > most_runs) return;
+  if (runs_ + other.runs_ > max_runs) return;
   runs_ += other.runs_;
   sum_ += other.sum_;
   squares_low_ += other.squares_low_;

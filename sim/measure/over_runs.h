@@ -15,7 +15,7 @@ class OverRuns {
   // Larger values are clamped to this: 73 minutes in nanoseconds.
   static constexpr std::uint64_t most = std::uint64_t{1} << 42;
   // Further runs are ignored, because the sums might overflow.
-  static constexpr std::uint64_t most_runs = std::uint64_t{1} << 20;
+  static constexpr std::uint64_t max_runs = std::uint64_t{1} << 20;
 
   void add(std::uint64_t value);
   void add(const OverRuns& other);

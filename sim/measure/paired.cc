@@ -17,7 +17,7 @@ std::vector<Difference> differences(std::span<const std::vector<std::int64_t>> v
   std::vector<Difference> all;
   for (std::size_t a = 0; a < values.size(); ++a) {
     for (std::size_t b = a + 1; b < values.size(); ++b) {
-      if (values.size() > most_paired_ways && a > 0) continue;
+      if (values.size() > max_paired_ways && a > 0) continue;
       Difference& pair = all.emplace_back();
       pair.a = a;
       pair.b = b;

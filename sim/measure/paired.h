@@ -26,7 +26,7 @@ std::vector<Difference> differences(std::span<const std::vector<std::int64_t>> v
                                     Ratio confidence);
 
 // The largest number of alternatives for which all pairs are compared.
-inline constexpr std::size_t most_paired_ways = 5;
+inline constexpr std::size_t max_paired_ways = 5;
 
 // The Bonferroni correction: the confidence that each interval needs for this joint confidence.
 Ratio for_all(Ratio confidence, std::uint64_t intervals);

@@ -11,8 +11,8 @@ namespace ballast {
 namespace {
 
 constexpr std::size_t least_batches = 20;
-constexpr std::size_t most_batches = 30;
-constexpr std::int64_t most_lag_1_milli = 200;
+constexpr std::size_t max_batches = 30;
+constexpr std::int64_t max_lag_1_milli = 200;
 constexpr unsigned checks_in_a_row = 3;
 
 // The run length, in correlation times, that a reliable interval needs. When waiting is rare, a few
@@ -20,7 +20,7 @@ constexpr unsigned checks_in_a_row = 3;
 // and the interval, and would stop too early. Its short batches are skewed, so the required length
 // grows with the skewness, up to the maximum at a skewness of 1.
 constexpr std::uint64_t least_correlation_times = 200;
-constexpr std::uint64_t most_correlation_times = 600;
+constexpr std::uint64_t max_correlation_times = 600;
 constexpr std::size_t short_batches = 80;
 
 // Maps a job's random word to an exponential size, which resembles most service times. Any mapping
@@ -60,14 +60,14 @@ std::size_t warmup_cells(std::span<const std::int64_t> means) {
 }  // namespace
 
 SteadyState::SteadyState(const StatisticsSpec& spec, const KnownMeans& known)
-    : spec_(spec), cells_(most_cells), segments_(most_cells / cells_per_segment) {
+    : spec_(spec), cells_(max_cells), segments_(max_cells / cells_per_segment) {
   if (spec.max_requests) most_ = *spec.max_requests;
   if (spec.control_variates) known_ = known;
 }
 
 void SteadyState::began(Time at, std::uint64_t others, std::uint64_t hardness) {
   if (began_ == most_) return;
-  if (cell_of(began_) == most_cells) double_cells();
+  if (cell_of(began_) == max_cells) double_cells();
   Cell& cell = cells_[cell_of(began_)];
   if (began_ % cell_size() == 0) cell.at = at;
   cell.until = at;
@@ -90,8 +90,8 @@ void SteadyState::ended(std::uint64_t number, bool ok, Duration latency) {
 }
 
 void SteadyState::double_cells() {
-  for (std::size_t i = 0; i < most_cells; ++i) {
-    if (i >= most_cells / 2) {
+  for (std::size_t i = 0; i < max_cells; ++i) {
+    if (i >= max_cells / 2) {
       cells_[i] = {};
       continue;
     }
@@ -119,7 +119,7 @@ void SteadyState::double_cells() {
 
 std::size_t SteadyState::full_cells() const {
   std::size_t full = 0;
-  while (full < most_cells && cells_[full].ended == cell_size()) ++full;
+  while (full < max_cells && cells_[full].ended == cell_size()) ++full;
   return full;
 }
 
@@ -239,9 +239,9 @@ std::vector<Control> SteadyState::controls_of(const Batches& batches,
 
 SteadyState::Batches SteadyState::batches_of(std::size_t first, std::size_t full,
                                              const KnownMeans& known) const {
-  std::size_t cells = std::max<std::size_t>(1, (full - first + most_batches - 1) / most_batches);
+  std::size_t cells = std::max<std::size_t>(1, (full - first + max_batches - 1) / max_batches);
   Batches batches = batches_of_size(first, full, cells, known);
-  while (batches.mean.lag_1_milli >= most_lag_1_milli) {
+  while (batches.mean.lag_1_milli >= max_lag_1_milli) {
     cells += (cells + 1) / 2;
     if ((full - first) / cells < least_batches) break;
     batches = batches_of_size(first, full, cells, known);
@@ -345,7 +345,7 @@ void SteadyState::add_quantile(Metric metric, std::size_t begin, std::size_t end
     of_segments.push_back(static_cast<std::int64_t>(segments_[i].share_up_to(value)));
   }
   std::vector<std::int64_t> shares;
-  std::size_t each = (of_segments.size() + most_batches - 1) / most_batches;
+  std::size_t each = (of_segments.size() + max_batches - 1) / max_batches;
   while (of_segments.size() / each >= least_batches) {
     shares.clear();
     for (std::size_t i = of_segments.size() % each; i < of_segments.size(); i += each) {
@@ -353,7 +353,7 @@ void SteadyState::add_quantile(Metric metric, std::size_t begin, std::size_t end
       for (std::size_t j = 0; j < each; ++j) sum += of_segments[i + j];
       shares.push_back(sum / static_cast<std::int64_t>(each));
     }
-    if (lag_1_milli(shares) < most_lag_1_milli) break;
+    if (lag_1_milli(shares) < max_lag_1_milli) break;
     each += (each + 1) / 2;
   }
   // A reliable quantile needs at least 100 values above it.
@@ -384,8 +384,8 @@ void SteadyState::add_needed(const Batches& batches, std::size_t full,
     report.skewness_milli = batches_of_size(batches.first, full, cells, known_).mean.skewness_milli;
   }
   const auto skewness = static_cast<std::uint64_t>(std::abs(report.skewness_milli));
-  const std::uint64_t times = std::clamp(most_correlation_times * skewness / 1'000,
-                                         least_correlation_times, most_correlation_times);
+  const std::uint64_t times = std::clamp(max_correlation_times * skewness / 1'000,
+                                         least_correlation_times, max_correlation_times);
   report.needed = times * correlation_time(batches);
 }
 
@@ -406,7 +406,7 @@ void SteadyState::add_problems(bool settled, std::size_t batches, StatisticsRepo
         with_commas(report.needed) + " are needed for an interval that covers the truth as often " +
         "as it says");
   }
-  if (report.lag_1_milli >= most_lag_1_milli) {
+  if (report.lag_1_milli >= max_lag_1_milli) {
     add("successive batches are correlated (lag-1 correlation " +
         fixed_point(report.lag_1_milli, 3) + "): the true interval is wider than the one shown");
   }

@@ -92,7 +92,7 @@ class SteadyState {
   StatisticsReport report() const;
 
  private:
-  static constexpr std::size_t most_cells = 1024;
+  static constexpr std::size_t max_cells = 1024;
   static constexpr std::size_t cells_per_segment = 8;  // a segment has a histogram
   struct Cell {
     Time at;                  // when its first operation began

@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::uint64_t one = std::uint64_t{1} << 60;
 constexpr std::uint64_t two_over_pi = 0xA2F9836E4E44152;  // Q60
-constexpr std::uint64_t most_degrees = 1'000;
+constexpr std::uint64_t max_degrees = 1'000;
 
 constexpr std::uint64_t times(std::uint64_t a, std::uint64_t b) {
   return static_cast<std::uint64_t>(static_cast<Wide>(a) * b >> 60);
@@ -42,7 +42,7 @@ std::uint64_t angle(std::uint64_t sine, std::uint64_t cosine) {
 // Abramowitz and Stegun, 26.7.3 and 26.7.4: finite sums in the powers of cos^2, where the tangent
 // of the angle is t / sqrt(degrees).
 std::uint64_t student_share(StandardErrors t, std::uint64_t degrees) {
-  const std::uint64_t n = std::min(degrees, most_degrees);
+  const std::uint64_t n = std::min(degrees, max_degrees);
   const Wide square = static_cast<Wide>(t) * t;
   const Wide whole = static_cast<Wide>(n) << 2 * standard_error_bits;
   const auto cosine_squared = static_cast<std::uint64_t>((whole << 60) / (whole + square));

@@ -182,7 +182,7 @@ function listExamples() {
   const list = byId("examples");
   for (const value of shipped.keys()) {
     const [folder] = value.split("/");
-    const label = folder === "foreign" ? "foreign (command line only)" : folder;
+    const label = folder === "external" ? "external (command line only)" : folder;
     if (list.lastElementChild.label !== label) list.append(element("optgroup", { label }));
     list.lastElementChild.append(element("option", { value }, value));
   }

@@ -46,7 +46,7 @@ export class Simulator {
   // Returns the JSON output of `ballast shrink`, with the `text` of the smallest scenario.
   async shrink(scenario, signal) {
     const read = { text: "shrunk.json" };
-    const options = ["--jobs", "1", "--for", shrinkFor, "--out", read.text, "--format", "json"];
+    const options = ["--jobs", "1", "--for", shrinkFor, "--out", read.text, "--json"];
     const result = await this.#execute("shrink", scenario, options, read, signal);
     if (result.code !== 0) throw new Error(result.stderr);
     return { ...JSON.parse(result.stdout), ...result.files };

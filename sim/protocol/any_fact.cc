@@ -30,7 +30,7 @@ void FactKind::enlist() {
     }
     if (other->name < name) ++place;
   }
-  if (all.size() == FactSet::most_kinds) throw std::logic_error("too many kinds of facts");
+  if (all.size() == FactSet::max_kinds) throw std::logic_error("too many kinds of facts");
   index = all.size();
   all.insert(place, this);
 }

@@ -16,7 +16,7 @@
 #include "sim/base/assert.h"
 #include "sim/base/blob.h"
 #include "sim/base/describe.h"
-#include "sim/protocol/account.h"
+#include "sim/protocol/reported_state.h"
 
 namespace ballast {
 
@@ -58,7 +58,7 @@ class FactKind {
   virtual std::vector<Subject> topics(const Fact& fact) const = 0;
   virtual std::vector<Subject> related(const Fact& fact) const = 0;
   // REQUIRES changes_account.
-  virtual AccountPart update(StatedAccount& account, const Fact& fact) const = 0;
+  virtual ReportedPart update(StatedAccount& account, const Fact& fact) const = 0;
   // REQUIRES executes_command.
   virtual ValueDigest executed(const Fact& fact) const = 0;
   virtual std::optional<RaisedAlert> alert(const Fact& /*fact*/) const { return std::nullopt; }
@@ -81,7 +81,7 @@ class FactKind {
 
   ~FactKind() = default;
   // Adds this kind to fact_kinds(). Throws std::logic_error if its name or its code is taken, or
-  // if there are FactSet::most_kinds already.
+  // if there are FactSet::max_kinds already.
   void enlist();
   [[noreturn]] static void throw_unregistered(std::string_view fact);
 };
@@ -141,7 +141,7 @@ class Fact {
 static_assert(std::is_trivially_copyable_v<Fact>);
 
 // A fact with its origin: the node that stated it, the time, the event, and the cause of the event.
-struct HeardFact {
+struct StatedFact {
   const Fact* fact = nullptr;
   EventId event;
   EventId cause;
@@ -154,7 +154,7 @@ struct HeardFact {
 // be a global.
 class FactSet {
  public:
-  static constexpr std::size_t most_kinds = 1024;
+  static constexpr std::size_t max_kinds = 1024;
 
   FactSet() = default;
   FactSet(std::initializer_list<const FactKind*> kinds);
@@ -177,7 +177,7 @@ class FactSet {
  private:
   static std::uint64_t bit(const FactKind& kind) { return std::uint64_t{1} << kind.index % 64; }
 
-  std::uint64_t words_[most_kinds / 64] = {};
+  std::uint64_t words_[max_kinds / 64] = {};
 };
 
 template <class... Fs>

@@ -205,13 +205,14 @@ struct VotersChanged {
 // The simulator finds balancers and measures the load of endpoints by these facts.
 
 // The rule by which a balancer picks among the endpoints that it considers up.
-//   nothing          no rule that can be checked
-//   turns            round robin
-//   weighted_turns   smooth weighted round robin
-//   chance           uniformly at random, independently of earlier picks
-//   weighted_chance  at random in proportion to the weights, independently of earlier picks
-//   fewest_active    an endpoint with the fewest unfinished requests
-BALLAST_ENUM(PickRule, nothing, turns, weighted_turns, chance, weighted_chance, fewest_active);
+//   nothing               no rule that can be checked
+//   round_robin           round robin
+//   weighted_round_robin  smooth weighted round robin
+//   random                uniformly at random, independently of earlier picks
+//   weighted_random       at random in proportion to the weights, independently of earlier picks
+//   least_requests        an endpoint with the fewest unfinished requests
+BALLAST_ENUM(PickRule, nothing, round_robin, weighted_round_robin, random, weighted_random,
+             least_requests);
 
 // The balancer picks endpoints by this rule from now on.
 struct PolicySet {

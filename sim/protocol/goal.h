@@ -21,6 +21,6 @@ struct GoalInfo {
   std::optional<Operation> needs = {};
 };
 
-constexpr std::size_t most_goals = 64;
+constexpr std::size_t max_goals = 64;
 
 }  // namespace ballast

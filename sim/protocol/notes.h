@@ -38,7 +38,7 @@ class Notes {
   // Notes a setting whatever its value.
   void add(std::string_view setting, std::string predicate) const;
 
-  // The notes on a struct within these options, such as "detector" or "illnesses.0".
+  // The notes on a struct within these options, such as "detector" or "gray_failures.0".
   template <Described T>
   Notes within(std::string_view name, const T& given, const T& usual = {}) const {
     return within(name, changed_fields(given, usual));

@@ -12,7 +12,7 @@ namespace ballast {
 
 // A client sends a prompt as a job (Operation::work). The comments name the fields of the Command.
 struct Prompt {
-  static constexpr std::uint32_t most_tokens = 4'000'000;
+  static constexpr std::uint32_t max_tokens = 4'000'000;
 
   std::uint64_t session = 0;  // work: identifies the conversation
   std::uint32_t system = 0;   // key: the number of the system prompt

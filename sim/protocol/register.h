@@ -52,7 +52,7 @@ class Register {
   static constexpr bool takes_requests = requires { &P::on_request; };
   static_assert(takes_requests || std::empty(P::operations),
                 "an algorithm that lists operations has on_request()");
-  static_assert(std::size(P::goals) <= most_goals, "a step keeps a bit for each goal");
+  static_assert(std::size(P::goals) <= max_goals, "a step keeps a bit for each goal");
 
   static const AlgorithmConfig& view(const std::any& config) {
     return *std::any_cast<Config>(&config);

@@ -51,8 +51,9 @@ struct FactOptions {
 
   FactActivity activity = FactActivity::none;
   // For a fact that changes the node's term, log or commit index: applies the change and returns
-  // the part that changed. The check state_matches_facts and selectors such as "laggard" use it.
-  AccountPart (*account)(const F&, StatedAccount&) = nullptr;
+  // the part that changed. The check state_matches_facts and selectors such as "shortest_log" use
+  // it.
+  ReportedPart (*account)(const F&, StatedAccount&) = nullptr;
   // For algorithms without a common log: the digest of the request that the node has executed. The
   // order of execution speeds up the linearizability check.
   ValueDigest (*executed)(const F&) = nullptr;
@@ -112,7 +113,7 @@ class RegisterFact final : FactKind {
   Topics related(const Fact& fact) const override {
     return options_.related ? options_.related(fact.unchecked<F>()) : Topics();
   }
-  AccountPart update(StatedAccount& account, const Fact& fact) const override {
+  ReportedPart update(StatedAccount& account, const Fact& fact) const override {
     return options_.account(fact.unchecked<F>(), account);
   }
   ValueDigest executed(const Fact& fact) const override {

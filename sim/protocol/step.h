@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "sim/base/random.h"
-#include "sim/protocol/account.h"
 #include "sim/protocol/host/effects.h"
 #include "sim/protocol/host/proxy_calls.h"
+#include "sim/protocol/reported_state.h"
 
 namespace ballast {
 

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "sim/base/assert.h"
-#include "sim/foreign/dialect.h"
+#include "sim/external/dialect.h"
 #include "sim/load/client.h"
 #include "sim/protocol/host/sidecar.h"
 #include "sim/run/run.h"
@@ -85,7 +85,7 @@ void add_clients(const Scenario& s, const std::vector<Group>& groups,
   const auto target = std::find_if(groups.begin(), groups.end(), [&](const Group& group) {
     return group.name == s.workload->target;
   });
-  const foreign::Dialect* dialect = s.dialect();
+  const external::Dialect* dialect = s.dialect();
   for (std::uint32_t i = 0; i < s.workload->clients; ++i) {
     NodeSettings settings;
     settings.name = "c" + std::to_string(i + 1);
@@ -155,13 +155,13 @@ void apply_links(const NetworkSpec& spec, const std::vector<Group>& groups, Netw
   }
 }
 
-MessageFates fates_of(const NetworkSpec& spec) {
-  std::vector<MessageFate> fates;
+MessageOverrides fates_of(const NetworkSpec& spec) {
+  std::vector<MessageOverride> fates;
   for (const MessageSpec& each : spec.messages) {
     fates.push_back({each.from.parts.front().node, each.to.parts.front().node, each.message,
                      each.nth, each.lost, each.delay, each.copy});
   }
-  return MessageFates(std::move(fates));
+  return MessageOverrides(std::move(fates));
 }
 
 }  // namespace

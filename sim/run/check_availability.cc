@@ -12,7 +12,8 @@ class AvailabilityCheck final : public RunCheck {
  public:
   explicit AvailabilityCheck(const RunContext& run)
       : RunCheck(Availability::name, run),
-        limit_(inactivity_timeout_of(run.scenario) * run.scenario.check.availability->patience) {
+        limit_(inactivity_timeout_of(run.scenario) *
+               run.scenario.check.availability->timeout_multiple) {
     run.observer.listen(*this);
   }
 
@@ -50,7 +51,7 @@ class AvailabilityCheck final : public RunCheck {
       answers_ = 0;
       undecided("no operation was answered after " + to_text(since) +
                 ", but the run ended before the limit of " + to_text(limit_) +
-                "; raise \"duration\", or lower \"patience\"");
+                "; raise \"duration\", or lower \"timeout_multiple\"");
     } else if (answers_ == 0) {
       undecided("no operation was answered while a quorum was connected");
     }

@@ -10,12 +10,12 @@ namespace ballast {
 namespace {
 
 bool outsiders_may_disrupt(const Scenario& scenario) {
-  switch (scenario.check.liveness->outsiders) {
-    case Outsiders::disruptive:
+  switch (scenario.check.liveness->outside_core) {
+    case OutsideCore::disruptive:
       return true;
-    case Outsiders::cut_off:
+    case OutsideCore::cut_off:
       return false;
-    case Outsiders::declared:
+    case OutsideCore::automatic:
       break;
   }
   return std::all_of(scenario.groups.begin(), scenario.groups.end(), [](const NodeGroup& group) {
@@ -69,7 +69,7 @@ class LivenessCheck final : public RunCheck {
       : RunCheck(Liveness::name, run),
         spec_(*run.scenario.check.liveness),
         servers_(run.scenario.server_count()),
-        budget_(inactivity_timeout_of(run.scenario) * spec_.patience) {}
+        budget_(inactivity_timeout_of(run.scenario) * spec_.timeout_multiple) {}
 
   void on_operation(const HistoryLine& line) override {
     const ClientOperation& op = *line.operation;
@@ -119,7 +119,7 @@ class LivenessCheck final : public RunCheck {
 
   void reduce_load() {
     for (std::uint32_t client = servers_ + 1; client <= run_.world.node_count(); ++client) {
-      run_.world.impose({client}, condition::Pace{{1, slowdown_}});
+      run_.world.impose({client}, condition::RateMultiplier{{1, slowdown_}});
     }
   }
 
@@ -172,7 +172,7 @@ class LivenessCheck final : public RunCheck {
   // Whether nodes kept competing during the silence. Only then can random timeouts excuse it: a
   // leader that repeats one message forever is stuck, even if it may be deposed some day.
   bool nodes_competed() const {
-    return (run_.observer.stated(contests_) - contests_before_) * 10 >= spec_.patience;
+    return (run_.observer.stated(contests_) - contests_before_) * 10 >= spec_.timeout_multiple;
   }
 
   void judge_silence(const ProgressDeadline& deadline) {
@@ -191,7 +191,8 @@ class LivenessCheck final : public RunCheck {
     }
     if (!unanswered_ && !waiting) {
       return undecided("the latest operation was answered, but the clients began no other for " +
-                           to_text(deadline.silence()) + "; raise \"patience\" or the request rate",
+                           to_text(deadline.silence()) +
+                           "; raise \"timeout_multiple\" or the request rate",
                        spec_.optional);
     }
     if (!has_quorums(core_, world, run_.observer.voters())) {

@@ -46,14 +46,14 @@ bool misses_deadline(const Scenario& scenario, Time healed) {
 
 // No fault is left to repair, so the experiments replay the run. Each omits one more kind of fault,
 // and the omission stands if the deadline is still missed.
-Diagnosis diagnose_aftermath(const RunContext& context, Time healed) {
+StallCause diagnose_after_faults(const RunContext& context, Time healed) {
   Scenario needed = context.scenario;
   needed.faults.clear();
   for (const FiredFault& each : context.injector.fired()) {
     // Event numbers shift with every omission.
     if (each.fired) needed.faults.emplace_back(each.fault).after_event.reset();
   }
-  Diagnosis diagnosis;
+  StallCause diagnosis;
   for (std::size_t kind = AnyFault::names.size(); kind-- > 0;) {
     Scenario without = needed;
     const auto omitted =
@@ -62,7 +62,7 @@ Diagnosis diagnose_aftermath(const RunContext& context, Time healed) {
     if (misses_deadline(without, healed)) {
       needed = std::move(without);
     } else {
-      diagnosis.kind = Diagnosis::Kind::aftermath;
+      diagnosis.kind = StallCause::Kind::after_faults;
       diagnosis.ended_faults.push_back(AnyFault::names[kind]);
     }
   }
@@ -98,7 +98,7 @@ class ProgressCheck final : public RunCheck {
     raise(Sentence("the last fault ended at {}, but of the operations begun from {} on none was "
                    "answered within {}",
                    *healed, first_.attempt, within),
-          deadline, StallEvidence{first_.attempt, diagnose_aftermath(run_, *healed)});
+          deadline, StallEvidence{first_.attempt, diagnose_after_faults(run_, *healed)});
   }
 
   void report() override { tally(decided_); }

@@ -43,13 +43,13 @@ std::uint64_t answered_without_faults(const Scenario& scenario, Time from, Time 
 
 // No fault is left to repair, so each experiment replays the run without one kind of fault. A
 // replay that still fails diagnoses its own, smaller set of faults in the same way.
-Diagnosis diagnose_lasting_harm(const RunContext& context, Time healed) {
+StallCause diagnose_lasting_harm(const RunContext& context, Time healed) {
   Scenario replay = context.scenario;
   replay.check = {};
   replay.check.recovery = context.scenario.check.recovery;
   replay.statistics.reset();
   replay.duration = healed - Time{};
-  Diagnosis diagnosis;
+  StallCause diagnosis;
   for (std::size_t kind = AnyFault::names.size(); kind-- > 0;) {
     bool omitted = false;
     replay.faults.clear();
@@ -64,7 +64,7 @@ Diagnosis diagnose_lasting_harm(const RunContext& context, Time healed) {
     }
     if (!omitted) continue;
     if (const RunOutcome outcome = run(replay); outcome.stall) return outcome.stall->diagnosis;
-    diagnosis.kind = Diagnosis::Kind::aftermath;
+    diagnosis.kind = StallCause::Kind::after_faults;
     diagnosis.ended_faults.push_back(AnyFault::names[kind]);
   }
   return diagnosis;
@@ -82,7 +82,8 @@ class RecoveryCheck final : public RunCheck {
     if (!core.why_none.empty()) return undecided(core.why_none);
     heal(with_reserves(core), scenario.server_count(), true, run_.world);
     run_.observer.metrics().stop_statistics();
-    const Duration period = inactivity_timeout_of(scenario) * scenario.check.recovery->patience;
+    const Duration period =
+        inactivity_timeout_of(scenario) * scenario.check.recovery->timeout_multiple;
     const Time healed = run_.world.now();
     const Time from = saturating_add(healed, period);
     const Time to = saturating_add(from, period);

@@ -12,8 +12,9 @@ class StableLeaderCheck final : public RunCheck {
  public:
   explicit StableLeaderCheck(const RunContext& run)
       : RunCheck(StableLeader::name, run),
-        tenure_(inactivity_timeout_of(run.scenario) * run.scenario.check.stable_leader->lasts),
-        limit_(inactivity_timeout_of(run.scenario) * run.scenario.check.stable_leader->patience) {}
+        tenure_(inactivity_timeout_of(run.scenario) * run.scenario.check.stable_leader->min_tenure),
+        limit_(inactivity_timeout_of(run.scenario) *
+               run.scenario.check.stable_leader->timeout_multiple) {}
 
   bool watches_events() const override { return true; }
 
@@ -35,7 +36,7 @@ class StableLeaderCheck final : public RunCheck {
     if (is_leaderless()) return undecided("the nodes answer without electing a leader");
     undecided("the run ended before a leader was in office for " + to_text(tenure_) +
               ", and before a connected quorum had lasted for the limit of " + to_text(limit_) +
-              "; raise \"duration\", or lower \"lasts\" or \"patience\"");
+              "; raise \"duration\", or lower \"min_tenure\" or \"timeout_multiple\"");
   }
 
   void report() override { tally(last_stable_ != Time{}); }

@@ -11,15 +11,15 @@ bool are_connected(NodeId a, NodeId b, const Network& network) {
   return !network.is_cut(a, b) && !network.is_cut(b, a);
 }
 
-bool has_quorums(const std::vector<NodeId>& nodes, std::span<const Electorate> voters) {
+bool has_quorums(const std::vector<NodeId>& nodes, std::span<const Voters> voters) {
   return std::all_of(voters.begin(), voters.end(),
-                     [&](const Electorate& group) { return group.can_go_on(nodes); });
+                     [&](const Voters& group) { return group.can_go_on(nodes); });
 }
 
 // Searches by backtracking for fully connected quorums among the nodes. The first `chosen` of them
 // are fixed, and connected to all others.
 bool holds_connected_quorums(std::vector<NodeId> nodes, std::size_t chosen,
-                             std::span<const Electorate> voters, const Network& network) {
+                             std::span<const Voters> voters, const Network& network) {
   if (!has_quorums(nodes, voters)) return false;
   for (; chosen < nodes.size(); ++chosen) {
     const NodeId next = nodes[chosen];
@@ -37,7 +37,7 @@ bool holds_connected_quorums(std::vector<NodeId> nodes, std::size_t chosen,
 }
 
 bool has_connected_quorum(const Scenario& scenario, const World& world,
-                          std::span<const Electorate> voters) {
+                          std::span<const Voters> voters) {
   const auto works = [&](NodeId node) {
     return world.is_up(node) && !world.is_paused(node) && world.process(node).remembers();
   };

@@ -7,8 +7,8 @@
 
 namespace ballast {
 
-std::vector<Electorate> electorates(const Scenario& scenario) {
-  std::vector<Electorate> all;
+std::vector<Voters> electorates(const Scenario& scenario) {
+  std::vector<Voters> all;
   for (const Group& group : scenario.node_groups()) all.emplace_back(group);
   return all;
 }
@@ -16,14 +16,14 @@ std::vector<Electorate> electorates(const Scenario& scenario) {
 namespace {
 
 // A node that has lost its state does not count: it needs a quorum of others to recover.
-bool can_go_on(std::vector<NodeId> nodes, const World& world, const Electorate& voters) {
+bool can_go_on(std::vector<NodeId> nodes, const World& world, const Voters& voters) {
   std::erase_if(nodes, [&](NodeId node) { return !world.process(node).remembers(); });
   return voters.can_go_on(std::move(nodes));
 }
 
 // Explains why no healing lets the group make progress; empty if some healing does.
 std::string why_no_core(const NodeGroup& group, const std::vector<NodeId>& able, const World& world,
-                        const Electorate& voters) {
+                        const Voters& voters) {
   const std::string of_all = " of the " + std::to_string(group.count) + " nodes of \"" + group.name;
   if (!voters.can_go_on(able)) {
     return "only " + std::to_string(able.size()) + of_all +
@@ -62,8 +62,7 @@ void add_routers(Core& core, const Network& network) {
 
 }  // namespace
 
-Core choose_core(const Scenario& scenario, const World& world,
-                 const std::vector<Electorate>& voters) {
+Core choose_core(const Scenario& scenario, const World& world, const std::vector<Voters>& voters) {
   Core core;
   Stream random(scenario.seed, Purpose::core, 0);
   std::uint32_t next = 1;
@@ -96,7 +95,7 @@ Core choose_core(const Scenario& scenario, const World& world,
   return core;
 }
 
-bool widen(Core& core, const World& world, const std::vector<Electorate>& voters) {
+bool widen(Core& core, const World& world, const std::vector<Voters>& voters) {
   const std::size_t before = core.nodes.size();
   for (std::size_t g = 0; g < core.reserves.size(); ++g) {
     std::vector<NodeId>& reserve = core.reserves[g];
@@ -117,7 +116,7 @@ std::vector<NodeId> with_reserves(const Core& core) {
   return all;
 }
 
-bool has_quorums(const Core& core, const World& world, const std::vector<Electorate>& voters) {
+bool has_quorums(const Core& core, const World& world, const std::vector<Voters>& voters) {
   for (std::size_t g = 0; g < core.reserves.size(); ++g) {
     if (!can_go_on(core.nodes, world, voters[g])) return false;
   }
@@ -136,20 +135,20 @@ void heal(const std::vector<NodeId>& core, std::uint32_t servers, bool may_disru
   for (const NodeId from : core) {
     for (const NodeId to : core) {
       if (from == to) continue;
-      world.mend(from, to);
+      world.heal_all(from, to);
       // A router that cannot start stays outside the core.
-      world.network().for_each_hop(from, to, [&](NodeId a, NodeId b) { world.mend(a, b); });
+      world.network().for_each_hop(from, to, [&](NodeId a, NodeId b) { world.heal_all(a, b); });
     }
   }
   // A server outside the core may be the legitimate leader, so clients must reach it.
   for (std::uint32_t n = 1; n <= servers && may_disrupt; ++n) {
     for (std::uint32_t client = servers + 1; client <= world.node_count(); ++client) {
-      world.mend({n}, {client});
-      world.mend({client}, {n});
+      world.heal_all({n}, {client});
+      world.heal_all({client}, {n});
     }
   }
   for (const NodeId node : core) {
-    world.mend(node);
+    world.heal_all(node);
     while (world.is_paused(node)) world.resume(node);
     world.restart(node);
   }

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/check/electorate.h"
+#include "sim/check/voters.h"
 #include "sim/kernel/world.h"
 #include "sim/scenario/scenario.h"
 
@@ -21,19 +21,18 @@ struct Core {
 };
 
 // Returns the initial voters of each group.
-std::vector<Electorate> electorates(const Scenario& scenario);
+std::vector<Voters> electorates(const Scenario& scenario);
 
 // Picks a random quorum of each group from the nodes that can start. A group behind a balancer
 // is taken whole, unless its nodes are independent or a failure detector finds the broken ones.
-Core choose_core(const Scenario& scenario, const World& world,
-                 const std::vector<Electorate>& voters);
+Core choose_core(const Scenario& scenario, const World& world, const std::vector<Voters>& voters);
 
 // Adds reserves until the core holds a quorum of the current voters, and the nodes on the routes
 // within it. Returns whether it added any.
-bool widen(Core& core, const World& world, const std::vector<Electorate>& voters);
+bool widen(Core& core, const World& world, const std::vector<Voters>& voters);
 
 // Whether the core holds a quorum of the current voters of every group.
-bool has_quorums(const Core& core, const World& world, const std::vector<Electorate>& voters);
+bool has_quorums(const Core& core, const World& world, const std::vector<Voters>& voters);
 
 // Returns all nodes that can start.
 std::vector<NodeId> with_reserves(const Core& core);

@@ -22,7 +22,7 @@ class DecidedLog {
     const std::uint64_t slot = decided.slot.value;
     ++decisions_;
     if (slot - 1 >= values_.size()) {
-      if (slot == 0 || slot > decisions_ + most_ahead) return;
+      if (slot == 0 || slot > decisions_ + max_ahead) return;
       values_.resize(slot);
     }
     if (values_[slot - 1] == 0) values_[slot - 1] = decided.value.value;
@@ -43,8 +43,8 @@ class DecidedLog {
   void assign_slots(std::deque<ClientOperation>& operations) const;
 
  private:
-  static constexpr std::uint64_t most_ahead = 100'000;  // of a slot before the count of decisions
-  std::vector<std::uint64_t> values_;                   // by slot, or in the order of execution
+  static constexpr std::uint64_t max_ahead = 100'000;  // of a slot before the count of decisions
+  std::vector<std::uint64_t> values_;                  // by slot, or in the order of execution
   std::uint64_t decisions_ = 0;
   DigestSet executed_;
 };

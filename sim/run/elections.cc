@@ -7,7 +7,7 @@
 #include "sim/base/mean.h"
 #include "sim/base/parse.h"
 #include "sim/base/text.h"
-#include "sim/check/electorate.h"
+#include "sim/check/voters.h"
 
 namespace ballast {
 namespace {
@@ -37,7 +37,7 @@ std::optional<Timeouts> timeouts_of(const Scenario& scenario) {
   for (const NodeGroup& group : scenario.groups) {
     if (group.traits().election_timeout) {
       const std::size_t g = static_cast<std::size_t>(&group - scenario.groups.data());
-      Timeouts all{{}, Electorate(scenario.node_groups()[g]).fewest()};
+      Timeouts all{{}, Voters(scenario.node_groups()[g]).fewest()};
       for (std::uint32_t i = 0; i < group.count; ++i) {
         all.of_nodes.push_back(*group.traits(group.config_of({first + i})).election_timeout);
       }

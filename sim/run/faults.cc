@@ -11,9 +11,9 @@ constexpr OccurrenceMask of_clocks = mask_of(OccurrenceKind::imposed) |
                                      mask_of(OccurrenceKind::lifted) |
                                      mask_of(OccurrenceKind::clock_set);
 
-std::optional<Time> last_arrival(const Passage& passage) {
-  if (passage.arrivals == 0) return std::nullopt;
-  return *std::max_element(passage.at.begin(), passage.at.begin() + passage.arrivals);
+std::optional<Time> last_arrival(const Delivery& delivery) {
+  if (delivery.arrivals == 0) return std::nullopt;
+  return *std::max_element(delivery.at.begin(), delivery.at.begin() + delivery.arrivals);
 }
 
 // Whether the node's clock runs otherwise from now on than the checks assume.
@@ -89,7 +89,7 @@ void notify_checks(Checks& checks, std::size_t group, const Occurrence& seen, co
   checks.guarded({nullptr, seen.event, seen.cause, seen.at, seen.node, seen.life}, [&] {
     if (seen.what == OccurrenceKind::sent) {
       for (FactListener* watcher : checks.message_watchers()) {
-        watcher->sent(seen.node, seen.peer, seen.at, last_arrival(*seen.passage));
+        watcher->sent(seen.node, seen.peer, seen.at, last_arrival(*seen.delivery));
       }
       return;
     }

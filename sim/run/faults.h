@@ -24,8 +24,8 @@ std::vector<FaultPeriod> follow_faults(FaultTimeline& timeline, const Occurrence
 // The occurrences that notify_checks() needs for these checks.
 OccurrenceMask wanted_by(const Checks& checks);
 
-// Tells the checks about an occurrence. Ignores facts, which go to Checks::hear(). `group` is the
-// group of the occurrence's node.
+// Tells the checks about an occurrence. Ignores facts, which go to Checks::hear(). `group` is
+// the group of the occurrence's node.
 void notify_checks(Checks& checks, std::size_t group, const Occurrence& seen, const World& world);
 
 }  // namespace ballast

@@ -14,13 +14,13 @@ namespace ballast {
 
 // The duration of a leader change, from the start of the run or from when the previous leader
 // crashed or stepped down. `followed` is the time that Figure 16 of the Raft paper measures.
-struct Succession {
+struct LeaderChange {
   Duration elected;   // until this leader was elected
   Duration followed;  // until every other member of its group that is up had heard from it
   Term term;          // of the new leader
 };
 
-// A succession is complete when all followers have heard from the new leader. Replacing a leader
+// A leader_change is complete when all followers have heard from the new leader. Replacing a leader
 // that is still in office, as in a partition, is not measured, because it has no clear start.
 class Leadership {
  public:
@@ -61,8 +61,8 @@ class Leadership {
   std::optional<Time> in_office_since() const {
     return since_ < Time::max() ? std::optional<Time>(since_) : std::nullopt;
   }
-  // The longest complete succession; the earliest one if there is a tie.
-  const std::optional<Succession>& longest() const { return longest_; }
+  // The longest complete leader_change; the earliest one if there is a tie.
+  const std::optional<LeaderChange>& longest() const { return longest_; }
 
  private:
   void lose(Time at) {
@@ -75,7 +75,7 @@ class Leadership {
     if (std::erase(unaware_, node) > 0 && unaware_.empty()) conclude(at);
   }
   void conclude(Time at) {
-    const Succession now{since_ - *vacant_since_, at - *vacant_since_, term_};
+    const LeaderChange now{since_ - *vacant_since_, at - *vacant_since_, term_};
     if (!longest_ || now.followed > longest_->followed) longest_ = now;
     vacant_since_.reset();
   }
@@ -87,7 +87,7 @@ class Leadership {
   EventId event_;                              // of the election
   std::optional<Time> vacant_since_ = Time{};  // nothing while all follow a leader
   std::vector<NodeId> unaware_;
-  std::optional<Succession> longest_;
+  std::optional<LeaderChange> longest_;
 };
 
 }  // namespace ballast

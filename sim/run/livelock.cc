@@ -12,7 +12,7 @@ void LivelockDetector::look(const World& world, std::uint32_t servers) {
     world.process({node}).add_state_to(state);
   }
   const std::uint64_t digest = state.digest();
-  if (digest == last_ || seen_.size() >= most_kept) return;
+  if (digest == last_ || seen_.size() >= max_kept) return;
   last_ = digest;
   ++changes_;
   ++seen_[digest];

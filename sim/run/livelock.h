@@ -16,7 +16,7 @@ class LivelockDetector {
   Sentence verdict() const;
 
  private:
-  static constexpr std::size_t most_kept = 1 << 16;
+  static constexpr std::size_t max_kept = 1 << 16;
   std::map<std::uint64_t, std::uint64_t> seen_;  // visits, by digest of the state
   std::uint64_t last_ = 0;
   std::uint64_t changes_ = 0;

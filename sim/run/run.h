@@ -131,9 +131,9 @@ struct RunOutcome {
   std::optional<Duration> recovery;
 
   // The longest change of leaders; nothing if no leader was heard by all.
-  std::optional<Succession> succession;
+  std::optional<LeaderChange> leader_change;
   // The election time of the leader that is in office at the end, if any.
-  std::optional<Time> led_since;
+  std::optional<Time> leader_since;
 
   // Whether the verdict is the one that the scenario expects; true if it expects none.
   bool as_expected = true;

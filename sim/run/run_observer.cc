@@ -63,9 +63,9 @@ RunObserver::RunObserver(const Scenario& scenario, const RunOptions& options,
 OccurrenceMask RunObserver::wants() const {
   sees_messages_ = leadership_.awaits();
   const OccurrenceMask own = mask_of(OccurrenceKind::stated) | mask_of(OccurrenceKind::crashed) |
-                             mask_of(OccurrenceKind::booted) | mask_of(OccurrenceKind::broke_rule) |
-                             wanted_by(checks_) | injector_.occurrences() |
-                             (watches_links_ ? changing : 0) |
+                             mask_of(OccurrenceKind::booted) |
+                             mask_of(OccurrenceKind::assertion_failed) | wanted_by(checks_) |
+                             injector_.occurrences() | (watches_links_ ? changing : 0) |
                              (sees_messages_ ? mask_of(OccurrenceKind::received) : 0);
   return recorder_ == nullptr ? own : own | recorder_->wants();
 }
@@ -79,7 +79,7 @@ OccurrenceMask RunObserver::wants() const {
 
 // Every fact passes through this function.
 [[gnu::always_inline]] inline void RunObserver::hear(const Occurrence& seen, const World& world) {
-  const HeardFact heard{seen.fact, seen.event, seen.cause, seen.at, seen.node, seen.life};
+  const StatedFact heard{seen.fact, seen.event, seen.cause, seen.at, seen.node, seen.life};
   const std::size_t group = group_of_[seen.node.value];
   const FactKind& kind = seen.fact->kind();
   checks_.hear(group, heard);
@@ -127,7 +127,7 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
     injector_.booted(seen.node, seen.at);
     note_speaker(seen.node, group_of_[seen.node.value]);
     changes_ += voters_[group_of_[seen.node.value]].forget(seen.node);
-  } else if (seen.what == OccurrenceKind::broke_rule) {
+  } else if (seen.what == OccurrenceKind::assertion_failed) {
     // As a C string, the rule becomes the pattern that identifies the failure.
     Sentence sentence(std::string(seen.sentence).c_str());
     sentence += std::string(seen.evidence);
@@ -154,15 +154,15 @@ void RunObserver::compare_accounts(const World& world) {
 // The node's account differs from its facts or throws, or its algorithm has no account.
 [[gnu::noinline]] void RunObserver::report_account(NodeId node, const World& world) {
   const std::size_t group = group_of_[node.value];
-  const HeardFact here{nullptr, world.last_event(), {}, world.now(), node, world.life(node)};
+  const StatedFact here{nullptr, world.last_event(), {}, world.now(), node, world.life(node)};
   const auto compare = [&] {
-    const std::optional<Account> held = world.process(node).account();
+    const std::optional<ReportedState> held = world.process(node).account();
     held ? checks_.accounts(group)->compare(*held, here) : checks_.stop_comparing(group);
   };
   checks_.guarded(here, compare, "account");
 }
 
-[[gnu::noinline]] void RunObserver::follow_leader(const HeardFact& heard, const World& world) {
+[[gnu::noinline]] void RunObserver::follow_leader(const StatedFact& heard, const World& world) {
   if (const auto* elected = heard.fact->get_if<Elected>()) {
     ++elections_;
     const bool stood = candidacy_.node == heard.node && candidacy_.term == elected->term;
@@ -230,8 +230,8 @@ void RunObserver::report(RunOutcome& outcome) const {
   outcome.elections = elections_;
   outcome.candidacies = stated(facts<Campaigned>());
   outcome.leaderless = leaderless_;
-  outcome.succession = leadership_.longest();
-  outcome.led_since = leadership_.in_office_since();
+  outcome.leader_change = leadership_.longest();
+  outcome.leader_since = leadership_.in_office_since();
   outcome.decisions = decisions();
   outcome.routed = routed_;
 }

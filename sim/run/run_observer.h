@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "sim/check/checks.h"
-#include "sim/check/electorate.h"
+#include "sim/check/voters.h"
 #include "sim/run/client_metrics.h"
 #include "sim/run/decided_log.h"
 #include "sim/run/leadership.h"
@@ -57,7 +57,7 @@ class RunObserver final : public Observer {
   std::deque<ClientOperation> take_operations() { return history_.take(); }
   const DecidedLog& log() const { return log_; }
   const Leadership& leadership() const { return leadership_; }
-  const std::vector<Electorate>& voters() const { return voters_; }  // by group
+  const std::vector<Voters>& voters() const { return voters_; }  // by group
   std::uint64_t elections() const { return elections_; }
   std::uint64_t decisions() const;
   std::uint64_t stated(const FactSet& kinds) const { return checks_.stated(kinds); }
@@ -77,7 +77,7 @@ class RunObserver final : public Observer {
   void compare_accounts(const World& world);
   void compare_account(NodeId node, const World& world);
   void report_account(NodeId node, const World& world);
-  void follow_leader(const HeardFact& heard, const World& world);
+  void follow_leader(const StatedFact& heard, const World& world);
   void record(const HistoryLine& line);
   void crashed(const Occurrence& seen);
 
@@ -98,8 +98,8 @@ class RunObserver final : public Observer {
   std::size_t target_ = ~std::size_t{0};  // the group that clients call, if the history is kept
   DecidedLog log_;                        // of the target group
 
-  std::vector<Electorate> voters_;
-  FactSet membership_facts_ = Electorate::interests();
+  std::vector<Voters> voters_;
+  FactSet membership_facts_ = Voters::interests();
   bool watches_links_;
   std::uint64_t changes_ = 0;
 

@@ -117,16 +117,16 @@ bool repair(Obstacle obstacle, World& world) {
 
 // `recovers` runs a copy of a world, and returns whether the stall ends there.
 template <class Experiment>
-Diagnosis diagnose(World world, const Experiment& recovers) {
+StallCause diagnose(World world, const Experiment& recovers) {
   std::vector<Obstacle> in_force;  // last kind first
   World healthy = world;
   for (std::size_t i = enumerators(Obstacle{}).size(); i-- > 0;) {
     const auto obstacle = static_cast<Obstacle>(i);
     if (repair(obstacle, healthy)) in_force.push_back(obstacle);
   }
-  if (!recovers(healthy)) return {Diagnosis::Kind::stuck};
-  if (recovers(world)) return {Diagnosis::Kind::transient};
-  Diagnosis diagnosis{Diagnosis::Kind::blocked};
+  if (!recovers(healthy)) return {StallCause::Kind::stuck};
+  if (recovers(world)) return {StallCause::Kind::transient};
+  StallCause diagnosis{StallCause::Kind::blocked};
   for (const Obstacle obstacle : in_force) {
     World repaired = world;
     repair(obstacle, repaired);
@@ -144,7 +144,8 @@ Diagnosis diagnose(World world, const Experiment& recovers) {
 
 std::optional<Obstacle> obstacle_of(const NodeCondition& c) {
   using std::holds_alternative;
-  if (holds_alternative<condition::Pace>(c) || holds_alternative<condition::DoubleSubmit>(c))
+  if (holds_alternative<condition::RateMultiplier>(c) ||
+      holds_alternative<condition::DoubleSubmit>(c))
     return std::nullopt;
   const bool timing =
       holds_alternative<condition::SlowSteps>(c) || holds_alternative<condition::LateTimers>(c) ||

@@ -26,25 +26,25 @@ constexpr auto enumerators(Obstacle) {
 // Changes to a client's load are not obstacles: repairing them would only add requests.
 std::optional<Obstacle> obstacle_of(const NodeCondition& c);
 
-struct Diagnosis {
+struct StallCause {
   enum class Kind : std::uint8_t {
-    none,       // no experiments were made
-    transient,  // answers resume without any repair
-    blocked,    // answers resume after a repair
-    stuck,      // answers do not resume, even with every fault repaired
-    aftermath   // all faults have ended, but answers come in time only in a run without some
+    none,         // no experiments were made
+    transient,    // answers resume without any repair
+    blocked,      // answers resume after a repair
+    stuck,        // answers do not resume, even with every fault repaired
+    after_faults  // all faults have ended, but answers come in time only in a run without some
   };
   Kind kind = Kind::none;
   std::vector<Obstacle> obstacles = {};  // if blocked: a minimal set that keeps the stall going
-  std::vector<std::string_view> ended_faults = {};  // if aftermath: a minimal set of fault names
+  std::vector<std::string_view> ended_faults = {};  // if after_faults: a minimal set of fault names
 
-  friend bool operator==(const Diagnosis&, const Diagnosis&) = default;
+  friend bool operator==(const StallCause&, const StallCause&) = default;
 };
 
 // The evidence for a violation of progress, liveness, availability, stable_leader or recovery.
 struct StallEvidence {
   Time since;  // the start of the period without enough progress
-  Diagnosis diagnosis = {};
+  StallCause diagnosis = {};
   std::vector<NodeId> flushing = {};             // the nodes that wait for their disks
   std::vector<NodeId> damaged = {};              // the nodes that cannot start
   std::vector<ActiveCondition> conditions = {};  // faults of disks, clocks and processors

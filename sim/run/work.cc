@@ -53,7 +53,7 @@ std::string idleness(const Scenario& scenario, const RunOutcome& outcome) {
   }
   for (const CheckTally& tally : outcome.checks) {
     if (tally.decided == 0)
-      return "no operation was asked for, and " + tally.property + " judged nothing";
+      return "no operation was asked for, and " + tally.property + " checked nothing";
   }
   return {};
 }
@@ -136,7 +136,7 @@ void judge_checks(const Scenario& scenario, RunOutcome& outcome) {
     return;
   if (reasons.empty()) {
     reasons = named ? "; name checks that concern these algorithms, or leave out \"check\""
-                    : "; the nodes stated no fact that a check judges";
+                    : "; the nodes stated no fact that a check reads";
   }
   outcome.lack("no check decided anything" + reasons);
 }

@@ -9,7 +9,7 @@
 namespace ballast {
 namespace {
 
-constexpr std::size_t most_edges = 50'000;
+constexpr std::size_t max_edges = 50'000;
 
 class CrossValidator {
  public:
@@ -65,7 +65,7 @@ class CrossValidator {
   }
 
   void check_groups() {
-    if (const auto most = most_nodes_in(scenario_.network.topology); nodes() > most) {
+    if (const auto most = max_nodes_in(scenario_.network.topology); nodes() > most) {
       wrong(scenario_.groups.front().at, "the scenario has " + std::to_string(nodes()) +
                                              " nodes; at most " + std::to_string(most) +
                                              " are supported in such a network");
@@ -195,9 +195,9 @@ class CrossValidator {
   void check_network() {
     NetworkSpec& network = scenario_.network;
     if (const auto* list = std::get_if<EdgeList>(&network.topology)) {
-      if (list->edges.size() > most_edges) {
+      if (list->edges.size() > max_edges) {
         wrong(places_.network, "network.topology has " + std::to_string(list->edges.size()) +
-                                   " links; at most " + std::to_string(most_edges) +
+                                   " links; at most " + std::to_string(max_edges) +
                                    " are supported");
       }
       for (const Edge& edge : list->edges) {
@@ -355,8 +355,8 @@ class CrossValidator {
       if (write->records.size() != write->onto.size()) {
         wrong(fault.where, "misdirected_write: \"records\" and \"onto\" go together");
       }
-    } else if (const auto* disturb = fault.action.get_if<Disturb>()) {
-      check_timer(fault, *disturb);
+    } else if (const auto* fire = fault.action.get_if<FireTimer>()) {
+      check_timer(fault, *fire);
     } else if (const auto* restart = fault.action.get_if<Restart>()) {
       for (const Selector::Part& part : restart->nodes.parts) {
         const bool by_role = !part.node && part.group.empty();
@@ -403,8 +403,8 @@ class CrossValidator {
                            std::to_string(nodes.parts.size()) + " nodes");
   }
 
-  void check_timer(const Fault& fault, const Disturb& disturb) {
-    if (disturb.timer.empty()) return;
+  void check_timer(const Fault& fault, const FireTimer& fire) {
+    if (fire.timer.empty()) return;
     std::vector<std::string> known;
     for (const NodeGroup& group : scenario_.groups) {
       if (is_unstarted(group)) return;
@@ -416,11 +416,11 @@ class CrossValidator {
     if (const AlgorithmInfo* detector = scenario_.detector.algorithm) {
       for (const std::string_view timer : detector->timers) known.emplace_back(timer);
     }
-    if (std::find(known.begin(), known.end(), disturb.timer) != known.end()) return;
+    if (std::find(known.begin(), known.end(), fire.timer) != known.end()) return;
     const std::vector<std::string_view> words(known.begin(), known.end());
     wrong(fault.where,
-          "disturb: there is no timer " + in_quotes(disturb.timer) + "; there are " + one_of(words),
-          closest(disturb.timer, words));
+          "fire: there is no timer " + in_quotes(fire.timer) + "; there are " + one_of(words),
+          closest(fire.timer, words));
   }
 
   void check_fact(const Fault& fault, std::string_view name) {

@@ -10,10 +10,10 @@
 
 namespace ballast {
 
-constexpr std::uint32_t most_nodes = 200'000;
+constexpr std::uint32_t max_nodes = 200'000;
 // Other topologies allow fewer nodes, because their routing table is quadratic.
-inline std::uint32_t most_nodes_in(const TopologySpec& topology) {
-  return std::holds_alternative<FullMesh>(topology) ? most_nodes : 2'000;
+inline std::uint32_t max_nodes_in(const TopologySpec& topology) {
+  return std::holds_alternative<FullMesh>(topology) ? max_nodes : 2'000;
 }
 
 // The positions of the scenario's sections, for error messages.

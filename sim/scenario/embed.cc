@@ -140,7 +140,7 @@ class Embedder {
  private:
   static constexpr std::string_view azure_header = "TIMESTAMP,ContextTokens,GeneratedTokens";
   // Every run of a sweep copies the trace, and every result holds it.
-  static constexpr std::size_t most_trace_bytes = 16'000'000;
+  static constexpr std::size_t max_trace_bytes = 16'000'000;
   static constexpr std::size_t request_bytes = 160;
   static constexpr std::size_t hash_bytes = 14;  // without the digits
 
@@ -162,7 +162,7 @@ class Embedder {
       for (const Value& each : request.children) {
         for (const Value& hash : each.children) bytes += hash_bytes + hash.text.size();
       }
-      if (bytes > most_trace_bytes) {
+      if (bytes > max_trace_bytes) {
         return problems_.add({source_, 0, 0}, "the trace is too long; keep its first " +
                                                   std::to_string(out.children.size()) +
                                                   " requests");
@@ -172,11 +172,11 @@ class Embedder {
   }
 
   void azure_trace(const std::string& text, Value& out) {
-    constexpr std::size_t most_rows = most_trace_bytes / request_bytes;
+    constexpr std::size_t max_rows = max_trace_bytes / request_bytes;
     const std::vector<CsvRow> rows = rows_of(text);
-    if (rows.size() < 2 || rows.size() > most_rows + 1) {
+    if (rows.size() < 2 || rows.size() > max_rows + 1) {
       return problems_.add({source_, 0, 0},
-                           "a trace must have 1 to " + std::to_string(most_rows) + " rows");
+                           "a trace must have 1 to " + std::to_string(max_rows) + " rows");
     }
     source_ = problems_.add_source(path_, text);
     std::int64_t first = 0;
@@ -240,9 +240,9 @@ class Embedder {
       any = any || column != known.end();
       has_needed = has_needed || (column != known.end() && column->member == needed);
     }
-    if (rows.size() > most_csv_rows + 1) {
+    if (rows.size() > max_csv_rows + 1) {
       problems_.add({source_, 0, 0},
-                    "more than " + std::to_string(most_csv_rows) + " rows, which is the limit");
+                    "more than " + std::to_string(max_csv_rows) + " rows, which is the limit");
     } else if (has_needed) {
       source_ = problems_.add_source(path_, text);
       for (std::size_t i = 0; i < columns.size(); ++i) {

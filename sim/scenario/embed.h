@@ -9,7 +9,7 @@
 
 namespace ballast {
 
-constexpr std::size_t most_csv_rows = 200'000;
+constexpr std::size_t max_csv_rows = 200'000;
 
 // Replaces the names of files by their content: {"replay": "requests.csv"} as the workload's
 // arrivals, {"trace": "trace.jsonl"} in its inference, and {"recorded": "times.csv"} in place of

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "sim/base/text.h"
-#include "sim/foreign/dialect.h"
+#include "sim/external/dialect.h"
 #include "sim/protocol/prompt.h"
 #include "sim/scenario/offered_load.h"
 #include "sim/scenario/programs.h"
@@ -407,7 +407,7 @@ class IdleFault {
     return strobe.by == Duration{} ? "by is 0" : "";
   }
   std::string of(const LateTimers& timers) const {
-    return timers.late == Distribution{} ? "late is 0" : "";
+    return timers.delay == Distribution{} ? "late is 0" : "";
   }
 
   std::string of(const Administer& order) const {
@@ -436,7 +436,7 @@ class IdleFault {
 
   std::string of(const DoubleSubmit& twice) const {
     if (!may_hit_client(twice.clients)) return "it names no client";
-    if (const foreign::Dialect* dialect = s_.dialect())
+    if (const external::Dialect* dialect = s_.dialect())
       return "a client of " + std::string(dialect->name()) + " sends each request once";
     return twice.share.is_zero() ? "share is 0" : "";
   }

@@ -26,7 +26,7 @@ Wide mean_rate(const Arrivals& arrivals) {
     const auto on = static_cast<std::uint64_t>(mean_of(bursts->on).ns);
     const auto off = static_cast<std::uint64_t>(mean_of(bursts->off).ns);
     if (on + off == 0) return 0;
-    return (milli(bursts->rate) * on + milli(bursts->rest) * off) / (on + off);
+    return (milli(bursts->rate) * on + milli(bursts->base_rate) * off) / (on + off);
   }
   return 0;
 }
@@ -105,7 +105,7 @@ std::string apply_load(Scenario& scenario) {
   } else if (auto* diurnal = std::get_if<Diurnal>(&workload.arrivals)) {
     set(diurnal->mean, wanted);
   } else if (auto* bursts = std::get_if<Bursts>(&workload.arrivals); bursts && mean > 0) {
-    for (Rate* rate : {&bursts->rate, &bursts->rest}) {
+    for (Rate* rate : {&bursts->rate, &bursts->base_rate}) {
       const Wide milli = milli_ns * rate->count / static_cast<std::uint64_t>(rate->per.ns);
       set(*rate, wanted / mean * milli + wanted % mean * milli / mean);
     }

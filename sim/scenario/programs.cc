@@ -5,9 +5,9 @@
 #include <filesystem>
 
 #include "sim/base/escape.h"
-#include "sim/foreign/cannot_start.h"
-#include "sim/foreign/consent.h"
-#include "sim/foreign/dialect.h"
+#include "sim/external/cannot_start.h"
+#include "sim/external/consent.h"
+#include "sim/external/dialect.h"
 #include "sim/scenario/json.h"
 
 namespace ballast {
@@ -44,11 +44,11 @@ std::string path_from_here(const fs::path& directory) {
 
 bool holds_program(const fs::path& directory, const std::string& command) try {
   std::error_code ignored;
-  for (const std::string& word : foreign::words_of(command)) {
+  for (const std::string& word : external::words_of(command)) {
     if (!word.starts_with('/') && fs::is_regular_file(directory / word, ignored)) return true;
   }
   return false;
-} catch (const foreign::ProgramError&) {
+} catch (const external::ProgramError&) {
   return false;  // read_program() reports the malformed command
 }
 
@@ -90,7 +90,7 @@ std::string directory_of(const Value& group, const std::string& file) {
   return path_from_here(path).empty() ? relocated(path, command, file) : path;
 }
 
-std::string recorded_directory(const foreign::Launch& launch) {
+std::string recorded_directory(const external::Launch& launch) {
   if (launch.directory.starts_with('/')) return launch.directory;
   return std::string(start_directory) + (launch.directory == "." ? "" : "/" + launch.directory);
 }
@@ -119,17 +119,17 @@ void locate_program(Value& group, const std::string& file, Problems& problems) {
 }
 
 // Writes the keys that say what is started.
-void write_launch(JsonWriter& w, const foreign::Launch& launch) {
-  const foreign::Launch usual;
+void write_launch(JsonWriter& w, const external::Launch& launch) {
+  const external::Launch usual;
   w.member("program", launch.command).member("directory", recorded_directory(launch));
   if (!launch.environment.empty()) write_json(w.key("environment"), launch.environment);
-  if (launch.speaks != usual.speaks) w.member("speaks", launch.speaks);
+  if (launch.protocol != usual.protocol) w.member("protocol", launch.protocol);
   if (launch.timeout != usual.timeout) write_json(w.key("timeout"), launch.timeout);
 }
 
-void replace_launch(Value& group, const foreign::Launch& launch) {
+void replace_launch(Value& group, const external::Launch& launch) {
   std::erase_if(group.children, [](const Value& member) {
-    constexpr std::string_view keys[] = {"program", "directory", "environment", "speaks",
+    constexpr std::string_view keys[] = {"program", "directory", "environment", "protocol",
                                          "timeout"};
     return std::count(std::begin(keys), std::end(keys), member.key) > 0;
   });
@@ -148,15 +148,15 @@ void replace_launch(Value& group, const foreign::Launch& launch) {
 // Finds the swept program that stands for the program of a recorded group: by the name of the
 // scenario, or by the directory and the command; the name of the group breaks ties. Returns null if
 // the group belongs to another program, whose directory exists here too.
-const foreign::Launch* counterpart(const Value& group, const std::string& scenario_name,
-                                   const std::string& file, const std::vector<Scenario>& swept) {
+const external::Launch* counterpart(const Value& group, const std::string& scenario_name,
+                                    const std::string& file, const std::vector<Scenario>& swept) {
   const std::string directory = directory_of(group, file);
-  const foreign::Launch* best = nullptr;
+  const external::Launch* best = nullptr;
   std::array<bool, 4> best_match{};
   for (const Scenario& scenario : swept) {
     for (const NodeGroup& candidate : scenario.groups) {
       if (program_of(candidate) == nullptr) continue;
-      const foreign::Launch& launch = program_of(candidate)->launch();
+      const external::Launch& launch = program_of(candidate)->launch();
       std::error_code ignored;
       const std::array match{
           scenario.name == scenario_name, fs::equivalent(launch.directory, directory, ignored),
@@ -177,7 +177,7 @@ bool is_variable_name(std::string_view name) {
   return !name.empty() && std::all_of(name.begin(), name.end(), fits);
 }
 
-void read_environment(const Value& group, ObjectReader& object, foreign::Launch& launch,
+void read_environment(const Value& group, ObjectReader& object, external::Launch& launch,
                       Reader& r) {
   object.may_have("environment", launch.environment);
   const Reader::Level level = r.enter("environment");
@@ -190,12 +190,13 @@ void read_environment(const Value& group, ObjectReader& object, foreign::Launch&
   }
 }
 
-std::vector<foreign::Settings*> all_settings(Scenario& scenario) {
-  std::vector<foreign::Settings*> all;
+std::vector<external::Settings*> all_settings(Scenario& scenario) {
+  std::vector<external::Settings*> all;
   for (NodeGroup& group : scenario.groups) {
     if (program_of(group) == nullptr) continue;
-    all.push_back(foreign::settings_of(group.config));
-    for (NodeVariant& variant : group.variants) all.push_back(foreign::settings_of(variant.config));
+    all.push_back(external::settings_of(group.config));
+    for (NodeVariant& variant : group.variants)
+      all.push_back(external::settings_of(variant.config));
   }
   return all;
 }
@@ -235,7 +236,7 @@ std::string adopt_programs(Value& recorded, const std::string& file,
   const std::string name = recorded.find("name") == nullptr ? "" : recorded.find("name")->text;
   for (Value* group : groups_in(recorded)) {
     if (!has_program(*group)) continue;
-    const foreign::Launch* launch = counterpart(*group, name, file, swept);
+    const external::Launch* launch = counterpart(*group, name, file, swept);
     if (launch == nullptr) {
       return "no scenario of this sweep has its program, " +
              in_quotes(group->find("program")->text) + " in " + visible(directory_of(*group, file));
@@ -247,18 +248,18 @@ std::string adopt_programs(Value& recorded, const std::string& file,
 
 void read_program(const Value& value, ObjectReader& object, NodeGroup& group, Reader& r) {
   const Value& command = *value.find("program");
-  foreign::Launch launch;
+  external::Launch launch;
   bool check_determinism = false;
   object.must_have("program", launch.command);
   object.may_have("directory", launch.directory);
   read_environment(value, object, launch, r);
   object.may_have("timeout", launch.timeout, answer_timeouts);
   object.may_have("check_determinism", check_determinism);
-  if (const Value* speaks = object.take("speaks")) {
-    const Reader::Level level = r.enter("speaks");
+  if (const Value* protocol = object.take("protocol")) {
+    const Reader::Level level = r.enter("protocol");
     std::size_t index = 0;
-    if (!read_word(*speaks, index, r, foreign::protocol_names())) return object.fail();
-    launch.speaks = speaks->text;
+    if (!read_word(*protocol, index, r, external::protocol_names())) return object.fail();
+    launch.protocol = protocol->text;
   }
   if (const Value* algorithm = value.find("algorithm")) {
     r.error(algorithm->key_at, std::string(r.path()) + " has an algorithm and a program; keep one");
@@ -272,39 +273,39 @@ void read_program(const Value& value, ObjectReader& object, NodeGroup& group, Re
     return object.fail();
   }
   Value options{Value::Kind::object};
-  if (const Value* config = value.find("config")) foreign::merge_options(options, *config);
+  if (const Value* config = value.find("config")) external::merge_options(options, *config);
   launch.options = to_json(options);
-  if (const foreign::Dialect* dialect = foreign::find_dialect(launch.speaks)) {
+  if (const external::Dialect* dialect = external::find_dialect(launch.protocol)) {
     const Reader::Level level = r.enter("config");
-    options.at = value.find("speaks")->at;
+    options.at = value.find("protocol")->at;
     if (!dialect->read_options(options, r)) return object.fail();
   }
   try {
-    group.algorithm = &foreign::Program::of(launch).algorithm();
-  } catch (const foreign::ProgramError& error) {
-    const bool refused = error.rule == foreign::not_allowed;
-    if (!refused || !foreign::is_consent_optional()) {
+    group.algorithm = &external::Program::of(launch).algorithm();
+  } catch (const external::ProgramError& error) {
+    const bool refused = error.rule == external::not_allowed;
+    if (!refused || !external::is_consent_optional()) {
       r.error(command.at, std::string(r.path()) + ": " + error.text());
       return object.fail();
     }
-    group.algorithm = &foreign::Program::unstarted(launch).algorithm();
+    group.algorithm = &external::Program::unstarted(launch).algorithm();
   }
   group.config = group.algorithm->config.defaults;
-  foreign::settings_of(group.config)->check_determinism = check_determinism;
+  external::settings_of(group.config)->check_determinism = check_determinism;
 }
 
 bool fit_to_dialect(Scenario& scenario, Position checks, Reader& r) {
   bool good = true;
   for (const NodeGroup& group : scenario.groups) {
-    const foreign::Dialect* dialect = foreign::dialect_of(group.config);
+    const external::Dialect* dialect = external::dialect_of(group.config);
     if (dialect == nullptr) continue;
     const std::string name(dialect->name());
-    const std::string speaks = "nodes." + group.name + " speaks " + name + ", and so ";
+    const std::string protocol = "nodes." + group.name + " protocol " + name + ", and so ";
     if (scenario.groups.size() > 1 || !group.variants.empty()) {
-      good = r.error(group.at, speaks + "must be the only group, without variants");
+      good = r.error(group.at, protocol + "must be the only group, without variants");
     }
     if (!scenario.workload) {
-      return r.error(group.at, speaks + "needs clients, as in \"workload\": {\"clients\": " +
+      return r.error(group.at, protocol + "needs clients, as in \"workload\": {\"clients\": " +
                                    std::to_string(group.count) + "}");
     }
     Workload& workload = *scenario.workload;
@@ -320,7 +321,7 @@ bool fit_to_dialect(Scenario& scenario, Position checks, Reader& r) {
 }
 
 void write_algorithm(JsonWriter& w, const NodeGroup& group) {
-  const foreign::Settings* settings = foreign::settings_of(group.config);
+  const external::Settings* settings = external::settings_of(group.config);
   if (settings == nullptr) {
     w.member("algorithm", group.algorithm->name);
     return;
@@ -330,10 +331,10 @@ void write_algorithm(JsonWriter& w, const NodeGroup& group) {
 }
 
 std::vector<FieldInfo> program_fields() {
-  const foreign::Launch usual;
+  const external::Launch usual;
   return {FieldInfo::optional("program", type_info<std::string>(),
                               "In place of an algorithm: the command that starts a program in any "
-                              "language; see sim/foreign/README.md."),
+                              "language; see sim/external/README.md."),
           FieldInfo::optional("directory", type_info<std::string>(),
                               "The program's working directory, relative to the scenario's file; "
                               "\"$PWD/node\" is relative to where Ballast is started.",
@@ -342,8 +343,8 @@ std::vector<FieldInfo> program_fields() {
                               "The names of your environment variables that the program gets, "
                               "besides PATH, HOME, TMPDIR, LANG, LC_ALL and LC_CTYPE.",
                               "[]"),
-          FieldInfo::optional("speaks", TypeInfo::word(foreign::protocol_names()),
-                              "The program's protocol.", to_json(usual.speaks)),
+          FieldInfo::optional("protocol", TypeInfo::word(external::protocol_names()),
+                              "The program's protocol.", to_json(usual.protocol)),
           FieldInfo::optional("timeout", type_info<Duration>(answer_timeouts),
                               "The real time that one answer of the program may take.",
                               to_json(usual.timeout)),
@@ -352,8 +353,8 @@ std::vector<FieldInfo> program_fields() {
                               "false")};
 }
 
-const foreign::Program* program_of(const NodeGroup& group) {
-  const foreign::Settings* settings = foreign::settings_of(group.config);
+const external::Program* program_of(const NodeGroup& group) {
+  const external::Settings* settings = external::settings_of(group.config);
   return settings == nullptr ? nullptr : settings->program;
 }
 
@@ -364,7 +365,7 @@ bool is_unstarted(const NodeGroup& group) {
 std::string programs_digest(const Scenario& scenario) {
   Fingerprint all;
   for (const NodeGroup& group : scenario.groups) {
-    if (const foreign::Program* program = program_of(group)) all.fold(program->digest());
+    if (const external::Program* program = program_of(group)) all.fold(program->digest());
   }
   return all.words() == 0 ? "" : to_hex(all.value());
 }
@@ -372,7 +373,7 @@ std::string programs_digest(const Scenario& scenario) {
 std::string identity_of(const Scenario& scenario) {
   std::string text = resolved_json(scenario);
   for (const NodeGroup& group : scenario.groups) {
-    if (const foreign::Program* program = program_of(group)) {
+    if (const external::Program* program = program_of(group)) {
       const std::string member = "\"directory\": " + to_json(recorded_directory(program->launch()));
       text.erase(text.find(member), member.size());
     }
@@ -380,13 +381,13 @@ std::string identity_of(const Scenario& scenario) {
   return text + programs_digest(scenario);
 }
 
-Scenario with_listener(Scenario scenario, foreign::Listener& listener) {
-  for (foreign::Settings* settings : all_settings(scenario)) settings->listener = &listener;
+Scenario with_listener(Scenario scenario, external::Listener& listener) {
+  for (external::Settings* settings : all_settings(scenario)) settings->listener = &listener;
   return scenario;
 }
 
 Scenario with_determinism_check(Scenario scenario) {
-  for (foreign::Settings* settings : all_settings(scenario)) settings->check_determinism = true;
+  for (external::Settings* settings : all_settings(scenario)) settings->check_determinism = true;
   return scenario;
 }
 

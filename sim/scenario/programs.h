@@ -1,10 +1,10 @@
-// The groups of a scenario that programs run; see sim/foreign/README.md.
+// The groups of a scenario that programs run; see sim/external/README.md.
 #pragma once
 
 #include <string>
 #include <vector>
 
-#include "sim/foreign/program.h"
+#include "sim/external/program.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast {
@@ -35,7 +35,7 @@ void write_algorithm(JsonWriter& w, const NodeGroup& group);
 std::vector<FieldInfo> program_fields();
 
 // Null if the group runs a built-in algorithm.
-const foreign::Program* program_of(const NodeGroup& group);
+const external::Program* program_of(const NodeGroup& group);
 // Whether the group runs a program that was not allowed to start, so that nothing is known of it.
 bool is_unstarted(const NodeGroup& group);
 // A hash of the files of all programs, in hexadecimal; empty if the scenario has no program.
@@ -44,7 +44,7 @@ std::string programs_digest(const Scenario& scenario);
 std::string identity_of(const Scenario& scenario);
 
 // The same scenario, whose runs tell the listener every exchange with a program.
-Scenario with_listener(Scenario scenario, foreign::Listener& listener);
+Scenario with_listener(Scenario scenario, external::Listener& listener);
 // The same scenario with "check_determinism" for every program.
 Scenario with_determinism_check(Scenario scenario);
 

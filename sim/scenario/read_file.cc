@@ -39,7 +39,7 @@ std::string reason_to_refuse(int file) {
 
 }  // namespace
 
-FileText read_file(const std::string& path, std::size_t most_bytes) {
+FileText read_file(const std::string& path, std::size_t max_bytes) {
   const std::string shown = visible(path) + ": ";
   const auto failure = [&](int error) {
     const bool missing = error == ENOENT || error == ENOTDIR;
@@ -58,18 +58,18 @@ FileText read_file(const std::string& path, std::size_t most_bytes) {
   FileText out;
   std::error_code unknown;
   const std::uintmax_t size = std::filesystem::file_size(path, unknown);
-  if (!unknown && size <= most_bytes) out.text.reserve(static_cast<std::size_t>(size) + 1);
+  if (!unknown && size <= max_bytes) out.text.reserve(static_cast<std::size_t>(size) + 1);
   std::array<char, 65'536> part;
   std::size_t got = part.size();
-  while (got == part.size() && out.text.size() <= most_bytes) {
+  while (got == part.size() && out.text.size() <= max_bytes) {
     got = std::fread(part.data(), 1, part.size(), file.get());
     out.text.append(part.data(), got);
   }
   if (std::ferror(file.get()) != 0) return failure(errno);
-  if (out.text.size() > most_bytes) {
+  if (out.text.size() > max_bytes) {
     return {FileStatus::too_large,
             {},
-            shown + "the file is larger than " + std::to_string(most_bytes >> 20) + " MiB"};
+            shown + "the file is larger than " + std::to_string(max_bytes >> 20) + " MiB"};
   }
   return out;
 }

@@ -21,7 +21,7 @@ struct FileText {
   std::string text = {};
   std::string why = {};
 };
-FileText read_file(const std::string& path, std::size_t most_bytes = usual_file_bytes);
+FileText read_file(const std::string& path, std::size_t max_bytes = usual_file_bytes);
 
 // A result, a part or a corpus may come from a stranger, so Ballast follows no symbolic link to a
 // name that it has chosen itself. Both return an error message if they find a link, else nothing.

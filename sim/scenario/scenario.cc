@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "sim/base/sort.h"
-#include "sim/foreign/dialect.h"
+#include "sim/external/dialect.h"
 
 namespace ballast {
 
@@ -20,8 +20,8 @@ std::uint32_t Scenario::server_count() const {
   return count;
 }
 
-const foreign::Dialect* Scenario::dialect() const {
-  return foreign::dialect_of(groups.front().config);
+const external::Dialect* Scenario::dialect() const {
+  return external::dialect_of(groups.front().config);
 }
 
 void Scenario::end_at(Duration end) {

@@ -23,7 +23,7 @@
 
 namespace ballast {
 
-namespace foreign {
+namespace external {
 class Dialect;
 }
 
@@ -100,7 +100,7 @@ struct ZoneLatency {
              field("latency", &ZoneLatency::latency, "The one-way delay.").needed()};
 };
 
-// The fate of one message, see kernel/message_fates.h.
+// The fate of one message, see kernel/message_overrides.h.
 struct MessageSpec {
   Selector from;
   Selector to;
@@ -211,18 +211,18 @@ struct Progress {
 };
 
 // Whether nodes outside the healed core may disrupt it.
-//   declared     yes, if all algorithms declare that they tolerate disruptive servers
-//   disruptive   yes, over the links that they still have; "meddle" in JSON
+//   auto         yes, if all algorithms declare that they tolerate disruptive servers
+//   disruptive   yes, over the links that they still have
 //   cut_off      no
-enum class Outsiders : std::uint8_t { declared, disruptive, cut_off };
-constexpr auto enumerators(Outsiders) {
-  return std::array<std::string_view, 3>{"declared", "meddle", "cut_off"};
+enum class OutsideCore : std::uint8_t { automatic, disruptive, cut_off };
+constexpr auto enumerators(OutsideCore) {
+  return std::array<std::string_view, 3>{"auto", "disruptive", "cut_off"};
 }
 
 struct Liveness {
-  std::uint32_t patience = 50;
+  std::uint32_t timeout_multiple = 50;
   std::uint32_t operations = 3;
-  Outsiders outsiders = Outsiders::declared;
+  OutsideCore outside_core = OutsideCore::automatic;
   bool optional = false;
   static constexpr std::string_view name = "liveness";
   static constexpr std::string_view doc =
@@ -231,57 +231,58 @@ struct Liveness {
       "succeed, each within a time limit of the previous success. The limit extends up to twenty "
       "times while decisions and growing logs show that a backlog is being processed.";
   static constexpr auto fields = Fields{
-      field("patience", &Liveness::patience,
+      field("timeout_multiple", &Liveness::timeout_multiple,
             "The time limit, in multiples of the algorithm's inactivity timeout, such as Raft's "
             "longest election timeout.")
           .at_least(1)
           .at_most(1'000'000),
       field("operations", &Liveness::operations, "How many operations must be answered.")
           .at_least(1),
-      field("outsiders", &Liveness::outsiders,
+      field("outside_core", &Liveness::outside_core,
             "Whether nodes outside the core may disrupt it over their remaining links: yes "
-            "(meddle), no (cut_off), or only if the algorithms declare that they tolerate "
-            "disruptive servers (declared). Raft without PreVote and CheckQuorum does not."),
+            "(disruptive), no (cut_off), or only if the algorithms declare that they tolerate "
+            "disruptive servers (auto). Raft without PreVote and CheckQuorum does not."),
       field("optional", &Liveness::optional,
-            "Whether a run may hold although this check had nothing to judge. A sweep that adds "
+            "Whether a run may hold although this check had nothing to check. A sweep that adds "
             "the check sets this if the workload or the run ends early.")};
 };
 
 struct Availability {
-  std::uint32_t patience = 50;
+  std::uint32_t timeout_multiple = 50;
   static constexpr std::string_view name = "availability";
   static constexpr std::string_view doc =
       "Liveness during faults: while a quorum of each group's voters is up, and its members "
       "and some client all reach each other, the time between answered operations stays within a "
       "limit.";
   static constexpr auto fields =
-      Fields{field("patience", &Availability::patience,
+      Fields{field("timeout_multiple", &Availability::timeout_multiple,
                    "The time limit, in inactivity timeouts; see liveness.")
                  .at_least(1)
                  .at_most(1'000'000)};
 };
 
 struct StableLeader {
-  std::uint32_t lasts = 10;
-  std::uint32_t patience = 50;
+  std::uint32_t min_tenure = 10;
+  std::uint32_t timeout_multiple = 50;
   static constexpr std::string_view name = "stable_leader";
   static constexpr std::string_view doc =
       "Liveness during faults: while a quorum of each group's voters is up, and its members "
       "and some client all reach each other, the time without a stable leader stays within a "
       "limit.";
   static constexpr auto fields =
-      Fields{field("lasts", &StableLeader::lasts,
+      Fields{field("min_tenure", &StableLeader::min_tenure,
                    "How long a node must lead the highest term to count as stable, in inactivity "
                    "timeouts; see liveness.")
                  .at_least(1)
                  .at_most(1'000'000),
-             field("patience", &StableLeader::patience, "The time limit, in the same unit.")
+             field("timeout_multiple", &StableLeader::timeout_multiple,
+                   "The time limit, in the same unit.")
                  .at_least(1)
                  .at_most(1'000'000)};
 };
 
 struct Recovery {
-  std::uint32_t patience = 50;
+  std::uint32_t timeout_multiple = 50;
   Ratio share{1, 2};
   static constexpr std::string_view name = "recovery";
   static constexpr std::string_view doc =
@@ -290,7 +291,7 @@ struct Recovery {
       "reach a share of the throughput of the same run without faults. The comparison doubles the "
       "cost of a run.";
   static constexpr auto fields =
-      Fields{field("patience", &Recovery::patience,
+      Fields{field("timeout_multiple", &Recovery::timeout_multiple,
                    "The length of each period, in inactivity timeouts; see liveness.")
                  .at_least(1)
                  .at_most(1'000'000),
@@ -421,7 +422,7 @@ struct Scenario {
   };
   std::optional<Repetition> unsafe_repetition(const NodeGroup& asked, Operation operation) const;
   // The dialect that the servers and clients speak; null for Ballast's own protocol.
-  const foreign::Dialect* dialect() const;
+  const external::Dialect* dialect() const;
   // The groups of servers as seen from `own`, which is one of `groups`.
   Peers peers_of(const NodeGroup& own) const;
 };

@@ -36,7 +36,7 @@ TypeInfo group_info() {
   config.chosen_by = "algorithm";
   TypeInfo group = TypeInfo::object(
       "group", "Nodes that run the same algorithm.",
-      {FieldInfo::optional("count", type_info<std::uint32_t>({1, most_nodes}),
+      {FieldInfo::optional("count", type_info<std::uint32_t>({1, max_nodes}),
                            "The number of nodes.", "1"),
        FieldInfo::optional("algorithm", TypeInfo::word(names),
                            "The algorithm that the nodes run; required without `program`."),
@@ -132,7 +132,7 @@ TypeInfo scenario_info() {
        FieldInfo::optional("faults", type_info<std::vector<Fault>>(), "The fault schedule."),
        field_info("has_random_faults", usual.has_random_faults,
                   "Marks a scenario to which a profile has added faults. Objectives for the "
-                  "scenario's own faults are then not judged. This key adds no faults."),
+                  "scenario's own faults are then not checked. This key adds no faults."),
        FieldInfo::optional(
            "check", TypeInfo::list_of(check_info()),
            "The properties to check. If no safety check is named, all of them run. The entry "

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "sim/foreign/dialect.h"
+#include "sim/external/dialect.h"
 #include "sim/protocol/checking/checker.h"
 #include "sim/scenario/cross_validation.h"
 #include "sim/scenario/notes.h"
@@ -79,7 +79,7 @@ bool read_group(std::string_view name, const Value& v, NodeGroup& group, Reader&
   group.name = name;
   group.at = v.key_at;
   ObjectReader object(v, r);
-  object.may_have("count", group.count, {1, most_nodes});
+  object.may_have("count", group.count, {1, max_nodes});
   const Value* algorithm = object.take("algorithm");
   if (object.take("program") != nullptr) {
     read_program(v, object, group, r);
@@ -213,7 +213,8 @@ bool read_checks(const Value& v, CheckSpec& check, Reader& r) {
 bool is_property(const Value& expect, std::string_view name, Reader& r) {
   std::vector<std::string_view> names = check_names();
   names.push_back("ensure");
-  for (const foreign::Dialect* dialect : foreign::dialects()) names.push_back(dialect->property());
+  for (const external::Dialect* dialect : external::dialects())
+    names.push_back(dialect->property());
   if (std::find(names.begin(), names.end(), name) != names.end()) return true;
   const Reader::Level level = r.enter("expect");
   const Reader::Level member = r.enter("property");

@@ -20,7 +20,7 @@ constexpr std::array<std::string_view, 19> top_level_keys{
     "workload", "faults", "has_random_faults", "check",   "expect",   "statistics",
     "budget"};
 
-constexpr std::size_t most_listed_paths = 10;
+constexpr std::size_t max_listed_paths = 10;
 
 std::string_view first_step(std::string_view path) { return path.substr(0, path.find('.')); }
 
@@ -143,10 +143,10 @@ std::optional<std::string> ScenarioEditor::full_path(const std::string& name, Po
   if (found.size() == 1) return found.front();
   if (found.size() > 1) {
     std::string text = "several settings have this name; expected one of ";
-    for (std::size_t i = 0; i < std::min(found.size(), most_listed_paths); ++i) {
+    for (std::size_t i = 0; i < std::min(found.size(), max_listed_paths); ++i) {
       text += (i == 0 ? "" : ", ") + found[i];
     }
-    problems.add(at, found.size() > most_listed_paths ? text + ", ..." : text);
+    problems.add(at, found.size() > max_listed_paths ? text + ", ..." : text);
   } else if (resolved) {
     problems.add(at,
                  "the scenario has no such setting; a new one needs its full path, such as "

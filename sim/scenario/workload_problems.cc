@@ -87,7 +87,7 @@ class WorkloadValidator {
     const ModelOption judged = scenario_.check.linearizable->model;
     const auto model = model_that_knows(std::array{operation});
     if (knows(model_of(judged), operation) || !model) return;
-    wrong(places_.check, "linearizable judges by the model " + in_quotes(name_of(judged)) +
+    wrong(places_.check, "linearizable uses the model " + in_quotes(name_of(judged)) +
                              ", which does not know " + in_quotes(name_of(operation)) + " of " +
                              std::string(who) + "; the model " + in_quotes(name_of(*model)) +
                              " does");

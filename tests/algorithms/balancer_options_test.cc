@@ -374,8 +374,8 @@ TEST_CASE("slow start: the weight of an endpoint that came back grows with time"
 }
 
 TEST_CASE("autoscaling uses as many endpoints as the load asks for, once they have started") {
-  BalancerBench balancer(R"({"autoscale": {"target": 1, "interval": "10s", "start_up": "5s",
-    "settle": "25s"}, "timeout": "1000s"})");
+  BalancerBench balancer(R"({"autoscale": {"target": 1, "interval": "10s", "startup_time": "5s",
+    "stabilization_window": "25s"}, "timeout": "1000s"})");
   CHECK(balancer.up(0));
   CHECK(!balancer.up(1));
   for (std::uint64_t i = 1; i <= 3; ++i) balancer.ask_for(i);  // three at a time

@@ -93,7 +93,7 @@ TEST_CASE("a balancer starts by stating its rule and its endpoints, and probes t
   config.weights = {5, 1, 2};
   BalancerBench balancer(config);
   const auto step = balancer.start();
-  CHECK(step.fact<PolicySet>().rule == PickRule::weighted_chance);
+  CHECK(step.fact<PolicySet>().rule == PickRule::weighted_random);
   REQUIRE(step.stated<WeightSet>() == 3);
   CHECK(step.fact<WeightSet>(0).endpoint == n2);  // it does not count itself
   CHECK(step.fact<WeightSet>(0).weight == 5);

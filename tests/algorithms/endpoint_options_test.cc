@@ -1,4 +1,4 @@
-// Disciplines, illnesses, reports and cancellation of an endpoint.
+// Disciplines, gray_failures, reports and cancellation of an endpoint.
 #include <doctest/doctest.h>
 
 #include <map>
@@ -148,11 +148,12 @@ TEST_CASE("only the balancer that sent a request cancels it") {
   CHECK(endpoint.state().in_progress == 1);
 }
 
-// --- Illness -------------------------------------------------------------------------------------
+// --- GrayFailure
+// -------------------------------------------------------------------------------------
 
 TEST_CASE("a black hole fails requests at once, while probes find it well") {
   EndpointWithOptions endpoint(
-      R"({"illnesses": [{"kind": "black_hole", "from": "1s", "for": "1s"}]})");
+      R"({"gray_failures": [{"kind": "black_hole", "from": "1s", "for": "1s"}]})");
   CHECK(endpoint.take(1).replies.empty());
   endpoint.at(1_s);
   const auto step = endpoint.take(2);
@@ -165,20 +166,20 @@ TEST_CASE("a black hole fails requests at once, while probes find it well") {
 }
 
 TEST_CASE("a zombie works on requests and then fails them") {
-  EndpointWithOptions endpoint(R"({"illnesses": [{"kind": "zombie"}]})");
+  EndpointWithOptions endpoint(R"({"gray_failures": [{"kind": "zombie"}]})");
   CHECK(endpoint.take(1).timer(EndpointTimer::done)->min == 12_ms);
   CHECK(endpoint.receive(n1, Probe{1}).messages<ProbeReply>() == 1);
   CHECK(failed(endpoint.finish(12_ms)) == Tickets{1});
 }
 
 TEST_CASE("a slow endpoint multiplies the service time of new requests") {
-  EndpointWithOptions endpoint(R"({"illnesses": [{"kind": "slow", "factor": 3}]})");
+  EndpointWithOptions endpoint(R"({"gray_failures": [{"kind": "slow", "factor": 3}]})");
   CHECK(endpoint.take(1).timer(EndpointTimer::done)->min == 36_ms);
 }
 
-TEST_CASE("an illness may affect only a share of the requests") {
+TEST_CASE("a gray failure may affect only a share of the requests") {
   EndpointWithOptions endpoint(
-      R"({"illnesses": [{"kind": "black_hole", "share": "25%"}], "service": "0s"})");
+      R"({"gray_failures": [{"kind": "black_hole", "share": "25%"}], "service": "0s"})");
   int failures = 0;
   for (std::uint64_t i = 1; i <= 4'000; ++i) {
     failures += failed(endpoint.take(i)).size() == 1;
@@ -189,7 +190,7 @@ TEST_CASE("an illness may affect only a share of the requests") {
 }
 
 TEST_CASE("a client that asks directly is told of failures") {
-  EndpointWithOptions endpoint(R"({"illnesses": [{"kind": "black_hole"}]})");
+  EndpointWithOptions endpoint(R"({"gray_failures": [{"kind": "black_hole"}]})");
   const auto step = endpoint.ask({{client, 0, 1}, {Operation::work, 0, 0, 0, 0}});
   REQUIRE(step.replies.size() == 1);
   CHECK(step.replies[0].response.outcome == Outcome::failed);
@@ -313,9 +314,9 @@ TEST_CASE("kinds of requests have service times of their own, in proportion to t
   CHECK(config.capacity() / 1'000 == 190);
 }
 
-TEST_CASE("midway: requests take a lock one at a time, and keep their servers meanwhile") {
+TEST_CASE("shared_resource: requests take a lock one at a time, and keep their servers meanwhile") {
   // 6 ms, 4 ms with the lock, and 6 ms; two servers.
-  EndpointWithOptions endpoint(R"({"concurrency": 2, "midway": {"takes": "4ms"}})");
+  EndpointWithOptions endpoint(R"({"concurrency": 2, "shared_resource": {"hold_time": "4ms"}})");
   endpoint.take(1);
   endpoint.take(2);
   endpoint.take(3);
@@ -336,8 +337,8 @@ TEST_CASE("midway: requests take a lock one at a time, and keep their servers me
   CHECK(busy() == 0);
 }
 
-TEST_CASE("midway: a cancelled request releases the lock or leaves its queue") {
-  EndpointWithOptions endpoint(R"({"concurrency": 3, "midway": {"takes": "4ms"}})");
+TEST_CASE("shared_resource: a cancelled request releases the lock or leaves its queue") {
+  EndpointWithOptions endpoint(R"({"concurrency": 3, "shared_resource": {"hold_time": "4ms"}})");
   for (std::uint64_t ticket = 1; ticket <= 3; ++ticket) endpoint.take(ticket);
   endpoint.finish(6_ms);  // 1 has the lock, 2 and 3 wait for it
   endpoint.cancel(2);
@@ -350,14 +351,16 @@ TEST_CASE("midway: a cancelled request releases the lock or leaves its queue") {
   CHECK(done(last) == Tickets{3});
 }
 
-TEST_CASE("midway: the lock's throughput bounds the capacity") {
+TEST_CASE("shared_resource: the lock's throughput bounds the capacity") {
   const auto capacity = [](std::string_view options) {
     const auto reading = read_text<EndpointConfig>(options);
     REQUIRE(reading.problems == "");
     return reading.value.capacity() / 1'000;
   };
-  CHECK(capacity(R"({"service": "6ms", "midway": {"takes": "4ms"}})") == 100);
-  CHECK(capacity(R"({"service": "6ms", "concurrency": 9, "midway": {"takes": "4ms"}})") == 250);
+  CHECK(capacity(R"({"service": "6ms", "shared_resource": {"hold_time": "4ms"}})") == 100);
+  CHECK(capacity(
+            R"({"service": "6ms", "concurrency": 9, "shared_resource": {"hold_time": "4ms"}})") ==
+        250);
 }
 
 }  // namespace

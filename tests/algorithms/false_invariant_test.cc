@@ -24,10 +24,10 @@ namespace {
 class VotesGranted final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
-    to.hear<TermStarted, VoteGranted, Appended, Truncated, Committed>(this);
+    to.subscribe<TermStarted, VoteGranted, Appended, Truncated, Committed>(this);
   }
 
-  void on(const Fact&, const HeardFact& heard) {
+  void on(const Fact&, const StatedFact& heard) {
     Node& node = nodes_[heard.node];
     if (const auto* started = heard.fact->get_if<TermStarted>()) {
       node.term = started->term;

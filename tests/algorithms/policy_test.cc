@@ -63,21 +63,21 @@ TEST_CASE("every mistake in the choice of a policy is reported, with what was me
 }
 
 TEST_CASE("a policy rejects a per-endpoint option of the wrong length") {
-  const auto misfit = [](std::string_view text, std::size_t endpoints) {
-    return make_policy(choice(text))->misfit(endpoints, endpoints);
+  const auto validate = [](std::string_view text, std::size_t endpoints) {
+    return make_policy(choice(text))->validate(endpoints, endpoints);
   };
-  CHECK(misfit(R"({"priority": {"levels": [0, 1]}})", 3) ==
+  CHECK(validate(R"({"priority": {"levels": [0, 1]}})", 3) ==
         "priority.levels has values for 2 endpoints, but there are 3");
-  CHECK(misfit(R"({"zone_aware": {"zones": [0, 1, 2], "balancers": [1, 1]}})", 3) ==
+  CHECK(validate(R"({"zone_aware": {"zones": [0, 1, 2], "balancers": [1, 1]}})", 3) ==
         "zone_aware.balancers leaves out a zone that has endpoints");
-  CHECK(misfit(R"({"locality_load": {"zones": [0, 1], "zone": 2}})", 2) ==
+  CHECK(validate(R"({"locality_load": {"zones": [0, 1], "zone": 2}})", 2) ==
         "locality_load.zone has no endpoint");
-  CHECK(misfit(R"({"maglev": {"table_size": 7}})", 8) ==
+  CHECK(validate(R"({"maglev": {"table_size": 7}})", 8) ==
         "maglev: the table is smaller than the number of endpoints");
-  for (const std::string_view name : policy_names()) CHECK(misfit(usable(name), 3) == "");
+  for (const std::string_view name : policy_names()) CHECK(validate(usable(name), 3) == "");
   const auto nginx = make_policy(choice(R"({"ring_hash": {"dialect": "nginx"}})"));
-  CHECK(nginx->misfit(1, 52'428) == "");
-  CHECK(nginx->misfit(1, 52'429) ==
+  CHECK(nginx->validate(1, 52'428) == "");
+  CHECK(nginx->validate(1, 52'429) ==
         "ring_hash: nginx lays 160 points for each unit of weight; 52,429 units are more than the "
         "8,388,608 points that a ring may have");
 }

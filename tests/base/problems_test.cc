@@ -87,7 +87,7 @@ TEST_CASE("a million errors are counted and the first hundred are shown" *
   const std::uint32_t file = problems.add_source("s.json", "x");
   for (int i = 0; i < 1'000'000; ++i) problems.add({file, 1, 1}, std::to_string(i));
   CHECK(problems.count() == 1'000'000);
-  CHECK(problems.sorted().size() == Problems::most_kept);
+  CHECK(problems.sorted().size() == Problems::max_kept);
   const std::string text = problems.to_text();
   CHECK(text.find("The first 100 of 1,000,000 are shown.\n1,000,000 errors; nothing was run.\n") !=
         std::string::npos);
@@ -96,11 +96,11 @@ TEST_CASE("a million errors are counted and the first hundred are shown" *
 TEST_CASE("a repeated error is reported once") {
   Problems problems;
   for (int i = 0; i < 1'000; ++i) {
-    const std::uint32_t option = problems.add_source("--grid x");
+    const std::uint32_t option = problems.add_source("--vary x");
     problems.add({option, 0, 0}, i % 2 == 0 ? "even" : "odd");
   }
   CHECK(problems.to_text() ==
-        "--grid x: error: even\n--grid x: error: odd\n2 errors; nothing was run.\n");
+        "--vary x: error: even\n--vary x: error: odd\n2 errors; nothing was run.\n");
 }
 
 TEST_CASE("positions outside the text are harmless") {

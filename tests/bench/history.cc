@@ -292,7 +292,7 @@ void measure(const std::string& name, const Wanted& wanted) {
               static_cast<double>(spent) / 1e3,
               static_cast<double>(wanted.operations) / static_cast<double>(spent),
               static_cast<unsigned long long>(check.nodes()),
-              static_cast<double>(check.most_bytes()) / 1048576.0,
+              static_cast<double>(check.max_bytes()) / 1048576.0,
               std::string(name_of(check.answer())).c_str());
   std::fflush(stdout);
   for (const ObjectVerdict& verdict : check.objects()) {
@@ -341,7 +341,7 @@ void measure_reading(const Wanted& wanted) {
   if (!history) return;
   LinearizabilityCheck check(*history, wanted.model, {});
   check.finish();
-  std::printf("%-44s %9.2f ms %27s %s\n", "10^6 from JSON Lines: read and judged (1 s)",
+  std::printf("%-44s %9.2f ms %27s %s\n", "10^6 from JSON Lines: read and checked (1 s)",
               static_cast<double>(microseconds(begin)) / 1e3, "",
               std::string(name_of(check.answer())).c_str());
 }

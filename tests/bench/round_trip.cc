@@ -1,4 +1,4 @@
-// The cost of one event and one answer: through two bare pipes, through foreign::Child, and as a
+// The cost of one event and one answer: through two bare pipes, through external::Child, and as a
 // whole event of a run. This executable is also the child, which answers without reading the event.
 // Run it on one processor: taskset -c 0 bench_round_trip
 #include <sys/resource.h>
@@ -9,8 +9,8 @@
 #include <cstdlib>
 
 #include "sim/base/escape.h"
-#include "sim/foreign/child.h"
-#include "sim/foreign/consent.h"
+#include "sim/external/child.h"
+#include "sim/external/consent.h"
 #include "sim/run/run.h"
 #include "sim/scenario/json.h"
 
@@ -58,7 +58,7 @@ void bare_pipes(const std::string&) {
 }
 
 void through_child(const std::string& command) {
-  foreign::Child child({command});
+  external::Child child({command});
   for (int i = 0; i < trips; ++i) {
     child.write_line(event.substr(0, event.size() - 1));
     child.read_line();
@@ -99,7 +99,7 @@ void measure(const char* name, void (*way)(const std::string&), const std::strin
 
 int main(int argc, char** argv) {
   using namespace ballast;
-  foreign::allow_all_programs();
+  external::allow_all_programs();
   if (argc > 1) {
     serve(STDIN_FILENO, STDOUT_FILENO);
     return 0;

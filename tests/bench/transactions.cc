@@ -22,7 +22,7 @@ TransactionHistory generate(std::uint64_t count, std::uint64_t clients, bool ske
   Stream random(1, Purpose::operation, 0);
   TransactionHistory history;
   constexpr std::uint32_t active = 32;
-  constexpr std::uint32_t most_appends = 64;
+  constexpr std::uint32_t max_appends = 64;
   std::vector<std::uint32_t> keys;
   std::vector<std::uint32_t> appends(active, 0);
   std::vector<Word> lists(active, nil);
@@ -47,7 +47,7 @@ TransactionHistory generate(std::uint64_t count, std::uint64_t clients, bool ske
         ++appends[slot];
       }
       history.micro_ops.push_back(micro);
-      if (appends[slot] < most_appends) continue;
+      if (appends[slot] < max_appends) continue;
       keys[slot] = static_cast<std::uint32_t>(history.keys.size());
       history.keys.push_back(std::to_string(keys[slot]));
       appends[slot] = 0;

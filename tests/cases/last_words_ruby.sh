@@ -9,7 +9,7 @@ printf '\tfrom node.rb:9:in <main>\n' >&2; exit 1
 E
 cat > s.json <<'E'
 { "name": "last words", "duration": "1s", "workload": { "clients": 1 },
-  "nodes": { "server": { "count": 1, "program": "sh node.sh", "speaks": "maelstrom",
+  "nodes": { "server": { "count": 1, "program": "sh node.sh", "protocol": "maelstrom",
                          "config": { "workload": "echo" } } } }
 E
 "$ballast" run s.json 2>&1 | tr -s ' \n' ' ' | grep -q 'NoMethodError'

@@ -262,7 +262,7 @@ TEST_CASE("healthy picks: a pick of an endpoint that the balancer considers down
 // --- Picks least loaded --------------------------------------------------------------------------
 
 struct LeastLoaded : Claims {
-  explicit LeastLoaded(PickRule rule = PickRule::fewest_active)
+  explicit LeastLoaded(PickRule rule = PickRule::least_requests)
       : Claims("picks_least_loaded", balancers) {
     state(n1, PolicySet{rule});
     for (const NodeId endpoint : {n2, n3, n4}) state(n1, HealthSet{endpoint, true});
@@ -315,8 +315,8 @@ TEST_CASE("least loaded: endpoints that are down do not count") {
   CHECK(!claims.accepted());
 }
 
-TEST_CASE("least loaded: other rules are not judged") {
-  LeastLoaded claims(PickRule::turns);
+TEST_CASE("least loaded: other rules are not checked") {
+  LeastLoaded claims(PickRule::round_robin);
   for (std::uint64_t n = 1; n <= 5; ++n) claims.send(n, n2);
   CHECK(claims.accepted());
 }
@@ -325,7 +325,7 @@ TEST_CASE("least loaded: a crash resets the counts") {
   LeastLoaded claims;
   claims.send(1, n2);
   claims.crash(n1);
-  claims.state(n1, PolicySet{PickRule::fewest_active});
+  claims.state(n1, PolicySet{PickRule::least_requests});
   for (const NodeId endpoint : {n2, n3}) claims.state(n1, HealthSet{endpoint, true});
   claims.send(1, n2);
   CHECK(claims.accepted());
@@ -352,7 +352,7 @@ struct Weights : Claims {
 };
 
 TEST_CASE("weights honoured: turns are equal, to within one pick") {
-  Weights claims(PickRule::turns, {5, 1, 1});
+  Weights claims(PickRule::round_robin, {5, 1, 1});
   claims.picks("abcabcabcab");
   claims.state(n1, HealthSet{n4, false});
   claims.picks("abababa");
@@ -376,14 +376,14 @@ TEST_CASE("weights honoured: smooth turns") {
   for (const auto& [weights, round] :
        std::vector<std::pair<std::vector<std::uint64_t>, std::string>>{
            {{5, 1, 1}, "aabacaa"}, {{4, 2, 1}, "abacaba"}, {{3, 3, 1}, "abcabab"}}) {
-    Weights claims(PickRule::weighted_turns, weights);
+    Weights claims(PickRule::weighted_round_robin, weights);
     for (int i = 0; i < 100; ++i) claims.picks(round);
     CHECK(claims.accepted());
   }
 }
 
 TEST_CASE("weights honoured: turns that ignore the weights") {
-  Weights claims(PickRule::weighted_turns, {5, 1, 1});
+  Weights claims(PickRule::weighted_round_robin, {5, 1, 1});
   claims.picks("ab");
   CHECK(claims.violation().sentence.text() ==
         "n1 sent n3 more requests than its share: 1 of 2 since its endpoints last changed, for a "
@@ -391,7 +391,7 @@ TEST_CASE("weights honoured: turns that ignore the weights") {
 }
 
 TEST_CASE("weights honoured: turns that come in a row instead of being spread") {
-  Weights claims(PickRule::weighted_turns, {5, 1, 1});
+  Weights claims(PickRule::weighted_round_robin, {5, 1, 1});
   claims.picks("aa");
   CHECK(claims.accepted());
   claims.picks("a");
@@ -400,7 +400,7 @@ TEST_CASE("weights honoured: turns that come in a row instead of being spread") 
 
 TEST_CASE("weights honoured: a heavy endpoint that waits for all the light ones") {
   Weights claims(
-      PickRule::weighted_turns,
+      PickRule::weighted_round_robin,
       std::vector<std::uint64_t>{20, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1});
   claims.picks("abcdefghijklmnopqrst");  // none of them has got more than its share
   CHECK(claims.accepted());
@@ -411,7 +411,7 @@ TEST_CASE("weights honoured: a heavy endpoint that waits for all the light ones"
 }
 
 TEST_CASE("weights honoured: smooth turns carry over from one set of endpoints to the next") {
-  Weights claims(PickRule::weighted_turns, {5, 1, 1});
+  Weights claims(PickRule::weighted_round_robin, {5, 1, 1});
   claims.picks("aa");
   claims.state(n1, HealthSet{n2, false});
   claims.picks("bcbc");
@@ -421,7 +421,7 @@ TEST_CASE("weights honoured: smooth turns carry over from one set of endpoints t
 }
 
 TEST_CASE("weights honoured: a new weight counts from then on") {
-  Weights claims(PickRule::weighted_turns, {1, 1});
+  Weights claims(PickRule::weighted_round_robin, {1, 1});
   claims.picks("abab");
   claims.state(n1, WeightSet{n2, 3});
   claims.picks("abaaabaaabaa");
@@ -439,11 +439,11 @@ std::string drawn(std::uint64_t seed, const std::string& urn, int count) {
 
 TEST_CASE("weights honoured: weighted and uniform random picks") {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-    Weights weighted(PickRule::weighted_chance, {5, 2, 1});
+    Weights weighted(PickRule::weighted_random, {5, 2, 1});
     weighted.picks(drawn(seed, "aaaaabbc", 20'000));
     weighted.finish();
     CHECK(weighted.accepted());
-    Weights even(PickRule::chance, {5, 2, 1});
+    Weights even(PickRule::random, {5, 2, 1});
     even.picks(drawn(seed, "abc", 20'000));
     even.finish();
     CHECK(even.accepted());
@@ -452,17 +452,17 @@ TEST_CASE("weights honoured: weighted and uniform random picks") {
 
 TEST_CASE("weights honoured: random picks that ignore the weights") {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-    Weights claims(PickRule::weighted_chance, {5, 1, 1});
+    Weights claims(PickRule::weighted_random, {5, 1, 1});
     claims.picks(drawn(seed, "abc", 500));
     CHECK(!claims.accepted());
-    Weights even(PickRule::chance, {5, 1, 1});
+    Weights even(PickRule::random, {5, 1, 1});
     even.picks(drawn(seed, "aaaaabc", 500));
     CHECK(!even.accepted());
   }
 }
 
-TEST_CASE("weights honoured: a late bias is judged against the whole run") {
-  Weights claims(PickRule::chance, {1, 1, 1});
+TEST_CASE("weights honoured: a late bias is checked against the whole run") {
+  Weights claims(PickRule::random, {1, 1, 1});
   claims.picks(drawn(3, "abc", 3'000));
   claims.state(n1, HealthSet{n4, false});
   claims.picks(drawn(4, "ab", 3'000));
@@ -474,8 +474,8 @@ TEST_CASE("weights honoured: a late bias is judged against the whole run") {
         "10^9: 600.00");
 }
 
-TEST_CASE("weights honoured: the end of the run is judged too") {
-  Weights claims(PickRule::chance, {1, 1, 1});
+TEST_CASE("weights honoured: the end of the run is checked too") {
+  Weights claims(PickRule::random, {1, 1, 1});
   claims.picks(std::string(143, 'a'));
   CHECK(claims.accepted());  // looked at every 48 picks
   claims.finish();
@@ -483,7 +483,7 @@ TEST_CASE("weights honoured: the end of the run is judged too") {
 }
 
 TEST_CASE("weights honoured: rules that promise no shares are not held to any") {
-  for (const PickRule rule : {PickRule::nothing, PickRule::fewest_active}) {
+  for (const PickRule rule : {PickRule::nothing, PickRule::least_requests}) {
     Weights claims(rule, {1, 1, 1});
     claims.picks(std::string(1'000, 'a'));
     claims.finish();
@@ -492,7 +492,7 @@ TEST_CASE("weights honoured: rules that promise no shares are not held to any") 
 }
 
 TEST_CASE("a copy of a check gives the same verdict") {
-  Weights weights(PickRule::turns, {1, 1});
+  Weights weights(PickRule::round_robin, {1, 1});
   weights.picks("ab");
   weights.fork();
   weights.picks("aa");

@@ -69,7 +69,7 @@ TEST_CASE("never commit entries of earlier terms: the term of the election count
   CHECK_FALSE(claims.accepted());
 }
 
-TEST_CASE("a check has judged only its own facts, not all that its trackers hear") {
+TEST_CASE("a check has checked only its own facts, not all that its trackers hear") {
   Checks checks = checks_for(group, {"commit_monotonic", "leader_term_durable"});
   const auto heard_after = [&](const Fact& fact) {
     checks.hear(0, {&fact, {1}, {}, {}, n1, {1}});
@@ -181,7 +181,7 @@ TEST_CASE("quorum log: a committed entry is on the disks of a majority") {
     claims.state(n1, committed(9, 1));
     CHECK(mentions(claims, "none of 5 nodes has it on disk"));
   }
-  SUBCASE("a late fact about an old commitment is not judged again") {
+  SUBCASE("a late fact about an old commitment is not checked again") {
     append_on(claims, {n4}, 1, {1, 1});
     claims.state(n1, committed(2, 1));
     claims.state(n5, committed(1, 1));
@@ -205,7 +205,7 @@ TEST_CASE("quorum log: a leader may count by a change that no follower has heard
     claims.state(n2, committed(2, 1));
     CHECK(claims.accepted());
   }
-  SUBCASE("the leader's own fact is judged by the voters that it has stated") {
+  SUBCASE("the leader's own fact is checked by the voters that it has stated") {
     claims.state(n3, committed(2, 1));
     append_on(claims, {n2}, 2, {1});
     claims.state(n1, truncated(1));

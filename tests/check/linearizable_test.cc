@@ -323,7 +323,7 @@ TEST_CASE("a hard key does not hide a failing key, and an exhausted budget is re
   CHECK(check_linearizable(hard, 1000).answer == Linearizability::no);
 }
 
-TEST_CASE("many operations that are open at once are judged") {
+TEST_CASE("many operations that are open at once are checked") {
   Operations crowd;
   for (std::int64_t i = 0; i < 200; ++i) crowd.push_back(write(1 + i % 7, 0, 1000));
   CHECK(linearizable(crowd));

@@ -32,8 +32,8 @@ struct SecondElected {
 
 // Counts the leases, and finds the exclusive ones notable.
 struct LeaseCount final : FactListener {
-  void subscribe(Subscriptions& to) override { to.hear<Leased>(this); }
-  Notable on(const Leased& leased, const HeardFact&) {
+  void subscribe(Subscriptions& to) override { to.subscribe<Leased>(this); }
+  Notable on(const Leased& leased, const StatedFact&) {
     ++count;
     return Notable{!leased.shared};
   }
@@ -43,9 +43,9 @@ struct LeaseCount final : FactListener {
 struct OneLease final : Checker {
   void subscribe(Subscriptions& to) override {
     leases = to.tracker<LeaseCount>();
-    to.hear_notable<Leased>(this);
+    to.subscribe_notable<Leased>(this);
   }
-  void on(const Leased&, const HeardFact& heard) {
+  void on(const Leased&, const StatedFact& heard) {
     if (leases->count > 1) raise(heard, Sentence("{} leases", leases->count));
   }
   LeaseCount* leases = nullptr;

@@ -103,7 +103,7 @@ TEST_CASE("asked as promised: the highest ballot counts, not the first or the la
   }
 }
 
-TEST_CASE("asked as promised: a ballot that is over is not judged by later votes") {
+TEST_CASE("asked as promised: a ballot that is over is not checked by later votes") {
   Claims claims("asked_as_promised", three);
   for (const NodeId node : {n1, n2}) claims.state(node, promise(b1));
   for (const NodeId node : {n1, n2}) claims.state(node, promise(b2));
@@ -113,7 +113,7 @@ TEST_CASE("asked as promised: a ballot that is over is not judged by later votes
   CHECK(claims.accepted());
 }
 
-TEST_CASE("asked as promised: each slot is judged separately, by its own voters") {
+TEST_CASE("asked as promised: each slot is checked separately, by its own voters") {
   Claims claims("asked_as_promised", five);
   claims.state(n1, VotersChanged{Slot{0}, 0b00111});
   claims.state(n1, VotersChanged{Slot{10}, 0b11111});

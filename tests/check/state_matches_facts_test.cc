@@ -12,8 +12,8 @@ constexpr NodeId n2{2};
 const Group pair{"server", {n1, n2}};
 
 // A voter of Raft in term 2, with three entries of which two are committed.
-Account voter() {
-  Account held;
+ReportedState voter() {
+  ReportedState held;
   held.term = {2};
   held.voted_for = n2;
   held.last_index = {3};
@@ -35,7 +35,7 @@ TEST_CASE("state matches facts: a node changes its state without a fact") {
   tell_voter(claims);
   claims.hold(n1, voter());
   REQUIRE(claims.accepted());
-  Account held = voter();
+  ReportedState held = voter();
   SUBCASE("its term") {
     held.term = {3};
     claims.hold(n1, held);
@@ -62,7 +62,7 @@ TEST_CASE("state matches facts: the state after a restart") {
   claims.state(n1, Elected{{2}});
   SUBCASE("the commit index and the leadership are volatile") {
     claims.crash(n1);
-    Account held = voter();
+    ReportedState held = voter();
     held.commit_index = {};
     claims.hold(n1, held);
     CHECK(claims.accepted());
@@ -70,14 +70,14 @@ TEST_CASE("state matches facts: the state after a restart") {
   SUBCASE("what a snapshot stands for stays committed") {
     claims.state(n1, SnapshotTaken{{1}, {2}, 0});
     claims.crash(n1);
-    Account held = voter();
+    ReportedState held = voter();
     held.commit_index = {1};
     claims.hold(n1, held);
     CHECK(claims.accepted());
   }
   SUBCASE("the vote is durable") {
     claims.crash(n1);
-    Account held = voter();
+    ReportedState held = voter();
     held.commit_index = {};
     held.voted_for = {};
     claims.hold(n1, held);
@@ -92,7 +92,7 @@ TEST_CASE("state matches facts: acceptors") {
   claims.state(n1, Promised{{1, n1}, {}, {}});
   claims.state(n1, Accepted{{1, n1}, {5}});
   claims.state(n1, Promised{{2, n2}, {1, n1}, {5}});
-  Account held;
+  ReportedState held;
   held.promised = {2, n2};
   held.accepted = {1, n1};
   held.value = {5};

@@ -42,7 +42,7 @@ class Check(Case):
         self.assertIn("had completed before the read began", text)
 
     def test_json_holds_the_core(self):
-        report = json.loads(self.check(STALE, "--format", "json", code=1).stdout)
+        report = json.loads(self.check(STALE, "--json", code=1).stdout)
         self.assertEqual(report["verdict"], "not linearizable")
         core = report["violations"][0]["core"]
         self.assertEqual([each["value"] for each in core], [1, 2, 1])
@@ -78,7 +78,7 @@ class Check(Case):
         self.assertIn("bounded-staleness=2 holds", text)
         self.assertIn("read-your-writes holds", text)
         self.check(STALE, *words[2:])
-        reports = json.loads(self.check(STALE, "--format", "json", *words[2:]).stdout)
+        reports = json.loads(self.check(STALE, "--json", *words[2:]).stdout)
         self.assertEqual([each["consistency"] for each in reports],
                          ["sequential", "bounded-staleness=2", "read-your-writes"])
 
@@ -120,7 +120,7 @@ class Check(Case):
         self.assertIn("G2-item", text)
         self.assertIn("T1 < T2 (rw): it read key x as nothing", text)
         self.transactions(skew, "--isolation", "snapshot-isolation")
-        report = json.loads(self.transactions(skew, "--format", "json", code=1).stdout)
+        report = json.loads(self.transactions(skew, "--json", code=1).stdout)
         self.assertEqual(report["strongest"], ["snapshot-isolation"])
         self.transactions(skew, "--consistency", "causal", code=64)
         self.check(STALE, "--isolation", "serializable", code=64)
@@ -185,7 +185,7 @@ class Check(Case):
                "{:type :invoke, :f :read, :value [2 nil], :process 3, :time 107}\r\n"
                "{:type :info, :f :read, :value [2 nil], :process 3, :time 108, :error :timeout}\r\n"
                "{:type :info, :f :stop, :process :nemesis, :time 110, :value {:a #{1 2}}}\r\n")
-        words = ("--partition", "value", "--format", "json")
+        words = ("--partition", "value", "--json")
         for text in (edn, "\ufeff" + edn):
             report = json.loads(self.check(text, *words, model="cas-register").stdout)
             self.assertEqual((report["verdict"], report["objects"]), ("linearizable", 2))
@@ -205,9 +205,9 @@ class Check(Case):
             self.assertIn("unknown: h.jsonl has no operation that may have happened",
                           self.check(text, code=2).stdout)
             self.check(text, "--consistency", "session", code=2)
-            report = json.loads(self.check(text, "--format", "json", code=2).stdout)
+            report = json.loads(self.check(text, "--json", code=2).stdout)
             self.assertEqual((report["verdict"], report["operations"]), ("unknown", 0))
-        self.assertIn("nothing was judged", self.check("", model="list-append", code=2).stdout)
+        self.assertIn("nothing was checked", self.check("", model="list-append", code=2).stdout)
         written = failed.replace('"fail"', '"ok"')
         self.check(written)
         unread = written + failed.replace('"write","value":1', '"read"')
@@ -251,11 +251,11 @@ class Check(Case):
 
     def test_one_array_of_json_is_as_good_as_lines(self):
         operations = STALE.replace("\n", ",\n")[:-2]
-        told = self.check(STALE, "--format", "json", code=1).stdout
-        self.assertEqual(self.check("[" + operations + "]\n", "--format", "json", code=1).stdout,
+        told = self.check(STALE, "--json", code=1).stdout
+        self.assertEqual(self.check("[" + operations + "]\n", "--json", code=1).stdout,
                          told)
         spread = " [\n" + operations.replace(", ", ",\r\n  ") + "\n]"
-        report = json.loads(self.check(spread, "--format", "json", code=1).stdout)
+        report = json.loads(self.check(spread, "--json", code=1).stdout)
         self.assertEqual(report["verdict"], "not linearizable")
         text = '{"process":0,"type":"invoke","f":"write","value":"}]\\"{"}'
         self.check("[" + text + "]", code=2)  # read, but nothing succeeded
@@ -269,7 +269,7 @@ class Check(Case):
         named = STALE.replace('"process": 1', '"process": "client-a"')
         told = self.check(named, code=1).stdout
         self.assertIn("process client-a", told)
-        report = json.loads(self.check(named, "--format", "json", code=1).stdout)
+        report = json.loads(self.check(named, "--json", code=1).stdout)
         self.assertIn("client-a", [each["process"] for each in report["violations"][0]["core"]])
         self.assertIn("process client-a", self.check(named, "--consistency", "monotonic-reads",
                                                      "--consistency", "sequential").stdout + told)
@@ -316,7 +316,7 @@ class Check(Case):
                         "value": None if f == "read" and kind == "invoke" else value}))
         events.sort(key=lambda event: event[:2])
         text = "".join(json.dumps(each) + "\n" for _, _, each in events)
-        for more in ((), ("--memory", "64kB"), ("--format", "json")):
+        for more in ((), ("--memory", "64kB"), ("--json",)):
             said = {self.check(text, "--jobs", str(jobs), *more, code=1).stdout
                     for jobs in (1, 2, 7, 0)}
             self.assertEqual(len(said), 1)

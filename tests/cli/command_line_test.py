@@ -201,12 +201,12 @@ class Files(Case):
         self.same_directories("one", "two")
 
     def test_json_on_stdout_is_the_summary(self):
-        shown = self.ballast("run", self.small, "--format", "json", "--out", "out").stdout
+        shown = self.ballast("run", self.small, "--json", "--out", "out").stdout
         self.assertEqual(shown, (self.folder / "out/summary.json").read_text())
 
     def test_fingerprints(self):
         lines = self.ballast("fingerprints", self.small, "bug.json").stdout.splitlines()
-        shown = self.ballast("run", self.small, "--format", "json").stdout
+        shown = self.ballast("run", self.small, "--json").stdout
         self.assertEqual(lines[0], json.loads(shown)["fingerprint"] + " small.json")
         self.assertEqual(len(lines), 2)
         self.ballast("fingerprints", "nowhere", self.small, code=66)
@@ -233,7 +233,7 @@ class Replay(Case):
         self.write("mended.json", json.dumps(repro))
         shown = self.ballast("replay", "mended.json", code=4).stdout
         self.assertTrue(shown.startswith("not reproduced; first divergence between event "), shown)
-        again = self.ballast("replay", "mended.json", "--format", "json", code=4).stdout
+        again = self.ballast("replay", "mended.json", "--json", code=4).stdout
         answer = json.loads(again)
         self.assertEqual((answer["reproduced"], answer["verdict"]), (False, "held"))
 
@@ -254,7 +254,7 @@ class Replay(Case):
                         shown = self.ballast("replay", folder, code=4).stdout
                         self.assertIn(f"{name} is not what this run writes: line {at:,} ", shown)
                     answer = json.loads(
-                        self.ballast("replay", folder, "--format", "json", code=4).stdout)
+                        self.ballast("replay", folder, "--json", code=4).stdout)
                     self.assertEqual(answer["altered"], [{"file": name, "line": 1}])
                     path.write_text(text)
         (self.folder / "held" / "trace.jsonl").unlink()
@@ -338,7 +338,7 @@ class Texts(Case):
 
     def test_a_complete_id_selects_one_mutant(self):
         for word, count in ("paxos.shared_ballots", 1), ("paxos.shared_ballot", 2):
-            listed = self.ballast("bugs", "list", word, "--format", "json").stdout
+            listed = self.ballast("bugs", "list", word, "--json").stdout
             self.assertEqual(len(json.loads(listed)), count)
 
     def test_schema(self):

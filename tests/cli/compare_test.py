@@ -34,10 +34,10 @@ class Compare(Case):
     def test_policies_are_told_apart_on_the_same_jobs(self):
         words = ("compare", "equal.json", "--until", "4s", "--seeds", "1..6", "--vary",
                  "policy=random,round_robin,least_loaded")
-        told = json.loads(self.ballast(*words, "--format", "json").stdout)
+        told = json.loads(self.ballast(*words, "--json").stdout)
         self.assertEqual(told["path"], "nodes.balancer.config.policy")
         self.assertTrue(told["same_jobs"])
-        self.assertIsNone(told["doubt"])
+        self.assertIsNone(told["warning"])
         measures = {each["name"]: each for each in told["measures"]}
         self.assertEqual(list(measures), ["mean", "p50", "p99", "throughput"])
         mean = {each["of"]: each["value"] for each in measures["mean"]["values"]}
@@ -56,13 +56,13 @@ class Compare(Case):
         self.assertRegex(shown, r"still open at the end\n  2 +[678]\d\.\d %")
         self.assertNotIn("p99", shown)
         self.assertEqual((self.folder / "saved/summary.json").read_text(),
-                         self.ballast(*words, "p50", "--format", "json").stdout)
+                         self.ballast(*words, "p50", "--json").stdout)
         told = self.ballast(*words, "maen,thruput", code=64).stderr
         self.assertRegex(told, '"maen"; did you mean.*mean.*\n.*"thruput"')
 
     def test_an_irrelevant_setting_makes_no_real_difference(self):
         told = json.loads(self.ballast(
-            "compare", "equal.json", "--until", "2s", "--seeds", "1..4", "--format", "json",
+            "compare", "equal.json", "--until", "2s", "--seeds", "1..4", "--json",
             "--vary", "queue_limit=1000000,2000000").stdout)
         self.assertFalse(any(d["real"] for m in told["measures"] for d in m["differences"]))
 
@@ -122,7 +122,7 @@ class Failures(Case):
     def test_latencies_are_not_compared_if_failures_differ(self):
         words = ("compare", "dead.json", "--vary", "policy=round_robin,least_loaded", "--seeds",
                  "1..4")
-        told = json.loads(self.ballast(*words, "--format", "json").stdout)
+        told = json.loads(self.ballast(*words, "--json").stdout)
         robin, least = told["failed"]["values"]
         self.assertAlmostEqual(robin["share"], 1 / 6, delta=0.01)
         self.assertLess(least["share"], 0.05)
@@ -146,13 +146,13 @@ class Failures(Case):
 
     def test_a_cell_has_one_p99(self):
         policies = "round_robin,least_loaded"
-        shown = self.ballast("sweep", "dead.json", "--profile", "none", "--seeds", "1..4", "--grid",
+        shown = self.ballast("sweep", "dead.json", "--profile", "none", "--seeds", "1..4", "--vary",
                              "nodes.balancer.config.policy=" + policies, "--out", "out").stdout
         with open(self.folder / "out/grid.csv", newline="", encoding="utf-8") as file:
             cells = list(csv.DictReader(file))
         markdown = (self.folder / "out/summary.md").read_text()
         compared = json.loads(self.ballast("compare", "dead.json", "--vary", "policy=" + policies,
-                                           "--seeds", "1..4", "--format", "json").stdout)
+                                           "--seeds", "1..4", "--json").stdout)
         p99 = next(each for each in compared["measures"] if each["name"] == "p99")
         for cell, value in zip(cells, p99["values"]):
             self.assertEqual(int(cell["p99_ns"]), value["value"])
@@ -188,9 +188,9 @@ class NothingToCompare(Case):
 
 class Statistics(Case):
     def test_a_run_says_its_intervals_and_keeps_its_fingerprint(self):
-        plain = json.loads(self.ballast("run", "equal.json", "--format", "json").stdout)
+        plain = json.loads(self.ballast("run", "equal.json", "--json").stdout)
         self.assertNotIn("statistics", plain)
-        told = json.loads(self.ballast("run", "equal.json", "--format", "json", "--set",
+        told = json.loads(self.ballast("run", "equal.json", "--json", "--set",
                                        "statistics={}").stdout)
         self.assertEqual(told["fingerprint"], plain["fingerprint"])
         mean = told["statistics"]["latency"]["mean"]
@@ -201,7 +201,7 @@ class Statistics(Case):
 
     def test_a_run_ends_when_it_is_precise_enough(self):
         precise = json.loads(self.ballast(
-            "run", "equal.json", "--format", "json", "--set",
+            "run", "equal.json", "--json", "--set",
             'statistics={"precision": "10%"}', "--set", "duration=100s").stdout)
         self.assertTrue(precise["statistics"]["converged"])
         self.assertLess(precise["time"], 100_000_000_000)

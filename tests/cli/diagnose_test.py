@@ -50,10 +50,10 @@ class Case(unittest.TestCase):
         return done.stdout + done.stderr
 
     def observe(self, faults, *words, **changes):
-        return json.loads(self.call(faults, "--observed", "--format=json", *words, **changes))
+        return json.loads(self.call(faults, "--observed", "--json", *words, **changes))
 
     def rerun(self, faults, *words, **changes):
-        return json.loads(self.call(faults, "--runs=10", "--format=json", *words, **changes))
+        return json.loads(self.call(faults, "--runs=10", "--json", *words, **changes))
 
 
 class Observed(Case):
@@ -64,7 +64,7 @@ class Observed(Case):
 
     def test_each_family_shows_in_its_own_signal(self):
         for action, signal in [({"pause": 2}, "down"), ({"disk_stall": 2}, "flush_time"),
-                               ({"mute": 2}, "lost"),
+                               ({"drop_outbound": 2}, "lost"),
                                ({"latency": {"from": 2, "add": "20ms"}}, "transit_time")]:
             with self.subTest(action):
                 self.assert_blames(self.observe([fault(**action)]), "n2", signal)
@@ -73,7 +73,7 @@ class Observed(Case):
         self.assert_blames(blink, "n2", "restarts")
 
     def test_a_gray_failure_needs_no_fault(self):
-        ill = balanced(illnesses=[{"kind": "zombie", "from": "1s"}])
+        ill = balanced(gray_failures=[{"kind": "zombie", "from": "1s"}])
         self.assert_blames(self.rerun([], clock=None, **ill), "n3", "upstream_errors")
 
     def test_a_clock_jump_is_not_a_slow_link(self):
@@ -153,7 +153,7 @@ class Reruns(Case):
         self.assertIn("a partition separated n1 from n3 for", report["sentence"])
 
     def test_faults_that_each_suffice(self):
-        report = self.rerun([fault(mute=2), fault(disk_stall=2)])
+        report = self.rerun([fault(drop_outbound=2), fault(disk_stall=2)])
         self.assertEqual([(each["alone"], each["confirmed"]) for each in report["reruns"]],
                          [(True, True)] * 2)
 

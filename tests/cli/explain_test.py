@@ -59,7 +59,7 @@ class Shrink(Case):
         self.assertEqual(outputs[0], outputs[1])
 
     def test_out_may_name_a_file_and_the_format_may_be_json(self):
-        shown = self.ballast("shrink", "bug.json", "--out", "a/small.json", "--format", "json")
+        shown = self.ballast("shrink", "bug.json", "--out", "a/small.json", "--json")
         summary = json.loads(shown.stdout)
         self.assertEqual(summary["after"]["faults"], 2)
         self.assertEqual(summary["scenario"], "a/small.json")
@@ -75,7 +75,7 @@ class Shrink(Case):
 
 class Fork(Case):
     def test_the_curve_rises_to_a_turning_point(self):
-        shown = self.ballast("fork", "bug.json", "--seeds", 20, "--format", "json").stdout
+        shown = self.ballast("fork", "bug.json", "--seeds", 20, "--json").stdout
         found = json.loads(shown)
         curve = found["curve"]
         self.assertGreater(len(curve), 4)
@@ -104,7 +104,7 @@ class Diff(Case):
         self.ballast("run", "bug.json", "--out", "failed")
         self.ballast("diff", "bug.json", "failed")
         parted = json.loads(
-            self.ballast("diff", "bug.json", "bug.json@6", "--format", "json", code=1).stdout)
+            self.ballast("diff", "bug.json", "bug.json@6", "--json", code=1).stdout)
         self.assertNotEqual(parted["a"], parted["b"])
         self.assertLess(parted["before"][-1]["event"], parted["event"])
         self.assertEqual(min(each[0]["event"] for each in (parted["a"], parted["b"])),
@@ -123,7 +123,7 @@ class Frontier(Case):
     def test_the_smallest_intensity_that_breaks_is_bracketed(self):
         file = str(BUGS / "raft_no_up_to_date_check.json")
         shown = self.ballast("frontier", file, "--vary", "faults.0.for=1ms:1s", "--seeds", "1..5",
-                             "--format", "json").stdout
+                             "--json").stdout
         found = json.loads(shown)
         low, high = (float(found[key].removesuffix("ms")) for key in ("holds_at", "breaks_at"))
         self.assertLessEqual(high - low, 1.0)
@@ -141,8 +141,8 @@ class Frontier(Case):
                       "endpoint": {"count": 3, "algorithm": "endpoint",
                                    "config": {"service": "10ms"}}},
             "workload": {"clients": 1, "arrivals": {"periodic": "450/s"}}}))
-        done = self.ballast("frontier", "pool.json", "--vary", vary, "--seeds", "1..2", "--format",
-                            "json", *(f"--require={each}" for each in required), code=code)
+        done = self.ballast("frontier", "pool.json", "--vary", vary, "--seeds", "1..2", "--json",
+                            *(f"--require={each}" for each in required), code=code)
         return done.stderr if code else json.loads(done.stdout)
 
     def test_the_fewest_servers_that_meet_a_requirement(self):

@@ -16,7 +16,7 @@ import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 BALLAST = ""
-JSON = "--format", "json"
+JSON = ("--json",)
 EPOCH, MS = 1_577_836_800 * 10**9, 10**6
 SERVER, CLIENT, PRODUCER, CONSUMER = 2, 3, 4, 5
 RAFT = {"name": "traced", "seed": 1, "duration": "1s",

@@ -104,7 +104,7 @@ class InitialState(Foreign):
     def test_a_violation_that_it_would_explain_says_so(self):
         text = operation(0, "read", None, 0) + operation(1, "write", 5)
         self.assertIn("--initial 0\n", self.check("register", text, code=1).stdout)
-        told = json.loads(self.check("register", text, "--format", "json", code=1).stdout)
+        told = json.loads(self.check("register", text, "--json", code=1).stdout)
         self.assertEqual(told["explained_by_initial"], 0)
         both = operation(0, "read", None, "it's", key="a") + operation(0, "read", None, 2, key="b")
         line = self.check("register", both, code=1).stdout.splitlines()[-1]
@@ -155,7 +155,7 @@ class NothingSucceeded(Foreign):
             for end in ("info", "fail"):
                 text = "".join(operation(process, f, value, end=end) for process in range(4))
                 with self.subTest(model=model, end=end):
-                    self.assertIn("nothing was judged", self.check(model, text, code=2).stdout)
+                    self.assertIn("nothing was checked", self.check(model, text, code=2).stdout)
 
 
 class Spellings(Foreign):

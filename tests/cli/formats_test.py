@@ -54,7 +54,7 @@ class Case(command_line_test.Case):
         return list(map(json.loads, (self.folder / "run/trace.jsonl").read_text().splitlines()))[1:]
 
     def export(self, to, *words):
-        shown = self.ballast("export", "--to", to, *words, "--format", "json").stdout
+        shown = self.ballast("export", "--to", to, *words, "--json").stdout
         return self.folder / json.loads(shown)["file"]
 
 
@@ -157,7 +157,7 @@ class Consumers(Case):
         node = shlex.join([sys.executable, "-S", f"{ROOT}/tests/maelstrom/node.py",
                            "txn-list-append", "memory"])
         self.write("txn.json", json.dumps({**SMALL, "nodes": {"server": {
-            "count": 2, "program": node, "speaks": "maelstrom",
+            "count": 2, "program": node, "protocol": "maelstrom",
             "config": {"workload": "txn-list-append"}}}}))
         file = self.export("edn", "txn.json", "--allow-programs")
         self.assertRegex(file.read_text(), r":f :txn, :value \[\[:append \d")

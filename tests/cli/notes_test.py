@@ -58,7 +58,7 @@ SHARDS = changed(cluster("shard_directory", 1, b={"algorithm": "shard_server", "
 ENDPOINT = changed(cluster("endpoint", 1), {"faults": []})
 BALANCER = changed(cluster("balancer", 1, b={"algorithm": "endpoint", "count": 4}), {
     "nodes.a.members": ["b"], "workload.arrivals.poisson": "200/s", "workload.keys": 50,
-    "nodes.b.config.illnesses": [{"kind": "zombie", "share": "20%"}], "faults.0.crash": 2})
+    "nodes.b.config.gray_failures": [{"kind": "zombie", "share": "20%"}], "faults.0.crash": 2})
 INFERENCE = changed(cluster("inference_server", 1), {
     "workload.inference": {"answer": 10}, "workload.arrivals.poisson": "10/s", "faults": []})
 ROUTER = changed(BALANCER, {"nodes.b": {"algorithm": "inference_server", "count": 4},
@@ -142,7 +142,8 @@ UNUSED = [
     (ENDPOINT, {".kinds": [{"service": "5ms"}]}, {".service": "1ms"}),
     (ENDPOINT, {".discipline": "processor_sharing"}, {".max_wait": "1ms"}),
     (ENDPOINT, {".queue_limit": 0}, {".max_wait": "1ms", ".discipline": "lifo"}),
-    (ENDPOINT, {".illnesses": [{"kind": "zombie", "share": "50%"}]}, {".illnesses.0.factor": 3}),
+    (ENDPOINT, {".gray_failures": [{"kind": "zombie", "share": "50%"}]},
+     {".gray_failures.0.factor": 3}),
     (BALANCER, {"nodes.b.config.reports": {}}, {"nodes.b.config.reports.interval": "1ms"}),
     (INFERENCE, {}, {".transfer_token": "1ms", "workload.inference.think": "1s",
                      "workload.inference.context": 5, "workload.inference.trace_block": 5}),
@@ -161,7 +162,7 @@ UNUSED = [
     (cluster("paxos"), {}, {"workload.keys": 5, ".unsafe_quorums": True}),
     (ENDPOINT, {}, {"workload.retry_after": "1ms", "workload.retry_budget": "1%",
                     "disk.flush": "1s", "nodes.a.disk.flush": "1s"}),
-    (ENDPOINT, {".illnesses": []}, {".illnesses.0": {"kind": "slow", "from": "50s"}}),
+    (ENDPOINT, {".gray_failures": []}, {".gray_failures.0": {"kind": "slow", "from": "50s"}}),
     (RAFT, {"expect.verdict": "held"}, {"expect.property": "agreement"}),
     (RAFT, {"network.links": []}, {"network.links.0": {"from": 1, "to": 2}}),
     (RAFT, {"network.messages": []},
@@ -178,11 +179,11 @@ IDLE_FAULTS = [
     (RAFT, {"workload.arrivals": {"closed": 1}}, {"rate": 10}),
     (RAFT, {"workload.start": "0s", "workload.stop": "100ms"}, {"rate": 10}),
     (RAFT, {}, {"rate": {"clients": 2}}), (RAFT, {}, {"double_submit": 0}),
-    (STORE, {}, {"administer": {"nodes": 2, "what": "remove", "who": 3}}),
+    (STORE, {}, {"administer": {"nodes": 2, "command": "remove", "node": 3}}),
     (BALANCER, {}, {"slow_disk": "b"}), (BALANCER, {}, {"disk_full": "all"}),
     (RAFT, {}, {"loss": 0}), (RAFT, {}, {"latency": {"nodes": 2}}),
     (RAFT, {}, {"clock_jump": {"nodes": 2, "by": "0s"}}),
-    (RAFT, {}, {"late_timers": {"nodes": 2, "late": "0s"}}),
+    (RAFT, {}, {"late_timers": {"nodes": 2, "delay": "0s"}}),
 ]
 
 
@@ -350,7 +351,7 @@ class Commands(NotesCase):
 
     def test_sweep_merge_and_compare_show_each_note_once(self):
         path, seeds = self.file(self.WEIGHTED), ("--seeds", "1..2")
-        shown = self.shown("sweep", path, *seeds, "--grid", "network.loss=0,1%")
+        shown = self.shown("sweep", path, *seeds, "--vary", "network.loss=0,1%")
         self.assertEqual(shown.count(self.NOTE), 1)
         self.ballast("sweep", path, *seeds, "--shard", "1/1", "--out", "part")
         self.assertIn(self.NOTE, self.shown("merge", "part", "--out", "merged"))

@@ -100,7 +100,7 @@ class FilesOfOthers(OutputCase):
         for _ in range(2):
             self.ballast("run", "bug.json", "--out", "run", "--trace", "full", code=1)
             self.ballast("shrink", "run", "--for", "1s")
-            self.ballast("sweep", "bug.json", "--grid", "network.loss=0,1%", "--seeds", "1..4",
+            self.ballast("sweep", "bug.json", "--vary", "network.loss=0,1%", "--seeds", "1..4",
                          "--profile", "none", "--out", "sweep", "--shrink", "1s", code=1)
             self.ballast("sweep", "bug.json", "--seeds", "1..4", "--shard", "1/1", "--out", "part",
                          "--profile", "none", "--shrink", "1s")
@@ -315,7 +315,7 @@ class Names(OutputCase):
             self.assertNotIn(character, text)
 
     def test_terminal_output_is_escaped(self):
-        grid = ("--grid", "network.loss=0,1%")
+        grid = ("--vary", "network.loss=0,1%")
         shown = [
             self.ballast("run", self.odd, "--out", "run"),
             self.ballast("run", self.odd, "--out", "run", "-q"),
@@ -350,7 +350,7 @@ class Names(OutputCase):
     def test_files_are_escaped(self):
         github = {**self.plain, "GITHUB_ACTIONS": "true",
                   "GITHUB_STEP_SUMMARY": str(self.folder / "step.md")}
-        shown = self.ballast("sweep", self.odd, self.broken, "--grid", "network.loss=0,1%",
+        shown = self.ballast("sweep", self.odd, self.broken, "--vary", "network.loss=0,1%",
                              "--seeds", "1..3", "--profile", "none", "--out", "sweep",
                              "--shrink", "1s", env=github, code=1).stdout
         self.harmless(shown, commands=True)

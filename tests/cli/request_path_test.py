@@ -51,7 +51,8 @@ class AnyGroup(Case):
                     self.play(scenario, 0)
 
     def test_every_policy_serves_a_store(self):
-        names = re.findall(r"^ *(\w+)  ", run("list", "policies").stdout, re.M)
+        names = [each["name"]
+                 for each in json.loads(run("list", "policies", "--json").stdout)["policies"]]
         self.assertGreater(len(names), 40)
         needs = {"priority": {"levels": [0, 0, 1]}, "locality_load": {"zones": [0, 0, 1]},
                  "zone_aware": {"zones": [0, 0, 1], "balancers": [1, 1]}}
@@ -73,7 +74,7 @@ class AnyGroup(Case):
         self.assertEqual(senders, {"n1", "n2"})
 
     def test_a_program_behind_retries_keeps_its_promise_only_if_it_removes_duplicates(self):
-        starter = (ROOT / "sim/foreign/starters/python/node.py").read_text()
+        starter = (ROOT / "sim/external/starters/python/node.py").read_text()
         scenario = before("raft", {"retries": 1})
         scenario["nodes"]["store"] = {"count": 3, "program": "python3 node.py"}
         (self.folder / "node.py").write_text(starter)

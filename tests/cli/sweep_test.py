@@ -62,7 +62,7 @@ class Bytes(SweepCase):
                 self.same_directories("jobs-1", "jobs-8")
 
     def test_merged_shards_give_the_bytes_of_one_process(self):
-        grid = [self.small, "bug.json", "--grid", "network.loss=0:0.04:0.02", "--grid",
+        grid = [self.small, "bug.json", "--vary", "network.loss=0:0.04:0.02", "--vary",
                 'network.latency={"uniform":["1ms","4ms"]},{"uniform":["5ms","30ms"]}']
         for words, code, shards in [([self.small], 0, 3), (["bug.json"], 0, 4), (grid, 0, 5),
                                     (["bug.json", "--set", "expect=null"], 1, 2),
@@ -131,7 +131,7 @@ class Bytes(SweepCase):
 
 class Grid(SweepCase):
     def test_every_cell_is_run_with_every_seed_and_counted(self):
-        shown = self.sweep(self.small, "bug.json", "--seeds", "1..8", "--grid",
+        shown = self.sweep(self.small, "bug.json", "--seeds", "1..8", "--vary",
                            "network.loss=0:0.1:0.05", "--out", "out")
         rows = self.rows("out/runs.csv")
         cells = self.rows("out/grid.csv")
@@ -160,23 +160,23 @@ class Grid(SweepCase):
         self.assertGreater(int(cells[2]["dropped"]), int(cells[1]["dropped"]))
 
     def test_a_cell_is_the_run_that_its_arguments_say(self):
-        self.sweep(self.small, "--seeds", "3", "--grid", "nodes.server.count=3,5", "--out", "out")
+        self.sweep(self.small, "--seeds", "3", "--vary", "nodes.server.count=3,5", "--out", "out")
         row = self.rows("out/runs.csv")[1]
         cell = self.read("out/summary.json")["cells"][1]
         run = self.ballast("run", cell["file"], "--seed", "3", *cell["arguments"].split(),
-                           "--format", "json").stdout
+                           "--json").stdout
         self.assertEqual(json.loads(run)["fingerprint"], row["fingerprint"])
 
     def test_every_invalid_value_is_reported_before_any_run(self):
-        wrong = self.ballast("sweep", self.small, "--seeds", "1..4", "--grid",
-                             "network.loss=90%:110%:10%", "--grid", "network.los=1%,2%", "--grid",
+        wrong = self.ballast("sweep", self.small, "--seeds", "1..4", "--vary",
+                             "network.loss=90%:110%:10%", "--vary", "network.los=1%,2%", "--vary",
                              "workload.clients=1,2", code=65).stderr
-        self.assertIn("--grid network.loss: error: network.loss is \"110%\"", wrong)
+        self.assertIn("--vary network.loss: error: network.loss is \"110%\"", wrong)
         self.assertIn('did you mean "loss"?', wrong)
         self.assertIn("2 errors; nothing was run.", wrong)
-        for words, text in [(["--grid", "x=1:2:0"], "invalid step"),
-                            (["--grid", "ties=fifo", "--grid", "ties=shuffled"], "twice"),
-                            (["--grid", "a=1:999:1", "--grid", "b=1:999:1"], "more than 2,000"),
+        for words, text in [(["--vary", "x=1:2:0"], "invalid step"),
+                            (["--vary", "ties=fifo", "--vary", "ties=shuffled"], "twice"),
+                            (["--vary", "a=1:999:1", "--vary", "b=1:999:1"], "more than 2,000"),
                             (["--for", "3"], "--for is"), (["--min-runs", "0"], "--min-runs is"),
                             (["--shard", "4/3"], "--shard: "), (["--shards", "3"], "--emit"),
                             (["--emit", "slurn", "--shards", "3"], "did you mean slurm?"),
@@ -198,7 +198,7 @@ class Verdicts(SweepCase):
         failing = [row for row in rows if row["verdict"] == "violated"]
         summary = self.read("out/summary.json")
         self.assertEqual(summary["violated"], len(failing))
-        self.assertEqual(summary["made_twice"], 4)
+        self.assertEqual(summary["determinism_checks"], 4)
         kind, = summary["failures"]
         self.assertEqual(kind["runs"], len(failing))
         self.assertEqual({row["failure"] for row in failing}, {kind["id"]})
@@ -212,7 +212,7 @@ class Verdicts(SweepCase):
         self.assertIn("bit for bit", self.ballast("replay", "out/" + kind["directory"]).stdout)
         self.assertIn("ballast replay out/" + kind["directory"], shown)
         self.assertIn(f"{len(failing)} of 60 runs: failure probability ", shown)
-        again = self.ballast(*kind["again"].split()[1:]).stdout
+        again = self.ballast(*kind["replay_command"].split()[1:]).stdout
         self.assertIn("vote_once_per_term", again)
 
     def test_the_command_of_a_story_works_in_its_folder(self):
@@ -327,7 +327,7 @@ class Corpus(SweepCase):
 class ShortNames(SweepCase):
     def test_a_grid_is_the_same_sweep_by_either_name(self):
         for out, path in (("short", "loss"), ("full", "network.loss")):
-            self.sweep(self.small, "--seeds", "1..2", "--grid", path + "=0,5%", "--out", out)
+            self.sweep(self.small, "--seeds", "1..2", "--vary", path + "=0,5%", "--out", out)
         self.assertEqual(self.rows("short/runs.csv"), self.rows("full/runs.csv"))
 
     def test_a_name_may_stand_for_another_path_in_each_file(self):
@@ -335,23 +335,23 @@ class ShortNames(SweepCase):
             self.write(group + ".json", json.dumps({
                 "name": group, "duration": "1s", "nodes": {group: {"algorithm": "raft"}},
                 "check": ["election_safety"]}))
-        self.sweep("a.json", "b.json", "--seeds", "1", "--grid", "count=1,3", "--out", "out")
+        self.sweep("a.json", "b.json", "--seeds", "1", "--vary", "count=1,3", "--out", "out")
         self.assertEqual([row["count"] for row in self.rows("out/runs.csv")], ["1", "3", "1", "3"])
 
     def test_an_axis_that_another_setting_overrides_is_refused(self):
         for first, second, sentence in [("loss=1%", "network.loss=2%,3%", "network.loss twice"),
                                         ("rate=5/s,9/s", "poisson=2/s,3/s", "rate has no effect"),
                                         ("poisson=2/s,3/s", "rate=5/s,9/s", "poisson has no")]:
-            told = self.ballast("sweep", self.small, "--seeds", "1", "--grid", first, "--grid",
+            told = self.ballast("sweep", self.small, "--seeds", "1", "--vary", first, "--vary",
                                 second, code=64)
             self.assertIn(sentence, told.stderr)
 
     def test_compare_and_frontier_take_short_names(self):
         compared = self.ballast("compare", self.small, "--vary", "rate=20/s,40/s", "--seeds",
-                                "1..2", "--format", "json")
+                                "1..2", "--json")
         self.assertIn('"workload.arrivals.poisson.rate"', compared.stdout)
         found = self.ballast("frontier", self.small, "--vary", "loss=0%:1%", "--seeds", "1",
-                             "--format", "json")
+                             "--json")
         self.assertEqual(json.loads(found.stdout)["path"], "network.loss")
 
 
@@ -484,7 +484,7 @@ class Ci(SweepCase):
         self.assertEqual(markdown, (self.folder / "out/summary.md").read_text())
         self.assertTrue(markdown.startswith("## VIOLATED: "))
         self.assertNotIn("::error", self.sweep(*words, code=1))
-        json.loads(self.sweep(*words, "--format", "json", code=1, env=github))
+        json.loads(self.sweep(*words, "--json", code=1, env=github))
 
     def test_a_balancer_without_retries_need_not_retry(self):
         scenario = command_line_test.ROOT / "scenarios/detection/balancer_health.json"
@@ -495,7 +495,7 @@ class Ci(SweepCase):
         shutil.copy(self.folder / self.small, self.folder / odd)
         for engine in ("slurm", "parallel"):
             script = self.sweep(odd, "--seeds", "1..9", "--emit", engine, "--shards", "3",
-                                "--grid", "network.loss=0:0.1:0.1")
+                                "--vary", "network.loss=0:0.1:0.1")
             subprocess.run(["bash", "-n"], input=script, text=True, check=True)
             self.assertIn("/3", script)
         workflow = self.sweep(self.small, "--seeds", "1..9", "--emit", "github", "--shards", "3",
@@ -508,7 +508,7 @@ class Ci(SweepCase):
     def test_the_makefile_gives_the_same_bytes(self):
         odd = "with 'quotes' and $dollars.json"
         shutil.copy(self.folder / self.small, self.folder / odd)
-        sweep = (odd, "--seeds", "1..9", "--grid", "network.loss=0:0.1:0.1")
+        sweep = (odd, "--seeds", "1..9", "--vary", "network.loss=0:0.1:0.1")
         script = self.sweep(*sweep, "--emit", "make", "--shards", "3", "--out", "out")
         self.write("sweep.mk", script)
         subprocess.run(["make", "-j2", "-f", "sweep.mk"], cwd=self.folder, check=True,

@@ -74,7 +74,7 @@ class Texts(Case):
 
     def test_paging_reaches_every_record(self):
         def page(*words):
-            return json.loads(self.ballast(*words, "--format", "json").stdout)
+            return json.loads(self.ballast(*words, "--json").stdout)
         everything = set(map(str, page("show", "bug.json")["records"]))
         for way, start in [("earlier", ""), ("later", "--from 0s")]:
             seen, shown = set(), {way: "ballast show bug.json --limit 4 " + start}

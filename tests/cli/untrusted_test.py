@@ -309,7 +309,8 @@ class Results(Case):
             self.assertNotIn("touch forged", (self.here / "merged" / name).read_text())
         forge(arguments=["--set", "a; touch forged"], file="--allow-programs")
         self.ballast("merge parts --out merged", 1)
-        again = json.loads((self.here / "merged/summary.json").read_text())["failures"][0]["again"]
+        summary = json.loads((self.here / "merged/summary.json").read_text())
+        again = summary["failures"][0]["replay_command"]
         self.assertEqual(shlex.split(again)[2::4], ["./--allow-programs", "a; touch forged"])
 
     def test_what_a_run_writes_is_read_whatever_its_size(self):

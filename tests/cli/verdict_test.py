@@ -64,10 +64,10 @@ class Case(simulator.Case):
 
 class NoFalsePass(Case):
     def test_a_deadline_after_the_end_decides_nothing(self):
-        self.play(RESIZE, 2, "not judged reconciled: the cluster must have settled by")
+        self.play(RESIZE, 2, "not checked reconciled: the cluster must have settled by")
         self.assertEqual(self.summary()["checks"], {"reconciled": 0})
         self.play(RESIZE, 1, "VIOLATED reconciled", duration="15m")
-        self.play(RESIZE, 0, "not judged reconciled", check=[])
+        self.play(RESIZE, 0, "not checked reconciled", check=[])
         self.play(RESIZE, 0, "reconciled: the run was cut short", check=[], options="--until 200s")
         self.play(RESIZE, 2, "INCONCLUSIVE: reconciled", check=["reconciled", "attempt_fencing"])
         self.play(PAGED, 2, "Down of n2 is due by 140.000 s", duration="50s")
@@ -78,7 +78,7 @@ class NoFalsePass(Case):
 
     def test_a_named_check_must_decide_something(self):
         self.play(RAFT, 2, "no check decided anything", check=["fencing", "shard_ownership"])
-        self.play(RAFT, 0, "not judged fencing", check=["fencing", "agreement"])
+        self.play(RAFT, 0, "not checked fencing", check=["fencing", "agreement"])
         for name, check in (("detection/swim", "detector_own_pause"),
                             ("balancing/random", "picks_least_loaded"),
                             ("balancing/two_choices", "weights_honoured"),
@@ -93,7 +93,7 @@ class NoFalsePass(Case):
             self.play({"nodes": nodes}, 2, f"{algorithm} had nothing to do", duration="1ms")
             self.play({"nodes": nodes}, 2, "had nothing to do", network={"loss": "100%"})
             self.play({"nodes": nodes}, 0)
-            self.play({"nodes": nodes}, 0, "not judged detector_completeness",
+            self.play({"nodes": nodes}, 0, "not checked detector_completeness",
                       faults=[{"at": "9990ms", "crash": 1}])
         monitor = {"algorithm": "monitor", "config": {"interval": "1m"}}
         self.play(RAFT, 2, "monitor had nothing to do", nodes={**RAFT["nodes"], "m": monitor})
@@ -131,7 +131,7 @@ class NoFalsePass(Case):
         watching = {"detects_within": "1h", "recovers_within": "1h", "max_delay": "1s"}
         areas = {
             "quick/raft_five_nodes": [{"elected": {"term": 1}}], "quick/paxos_duel": [],
-            "balancing/random": [{"policy_set": {"rule": "chance"}}],
+            "balancing/random": [{"policy_set": {"rule": "random"}}],
             "replication/primary_backup": [], "locks/chubby": [],
             "placement/consistent_hashing": [], "monitoring/crash": [], "recovery/node_crash": [],
             "detection/swim": [{"believes": {"member": 1}}, {"watching": watching}]}
@@ -159,14 +159,14 @@ class NoFalsePass(Case):
         self.assertEqual(self.summary()["starved"], self.summary()["inconclusive"])
         self.assertIn('errors="0"', (self.folder / "out/junit.xml").read_text())
         # The work of one cell excuses no other cell.
-        self.sweep(RAFT, 20, 2, options="--profile none --grid operations.write=1,1000000",
+        self.sweep(RAFT, 20, 2, options="--profile none --vary operations.write=1,1000000",
                    workload=rare)
         self.sweep(RAFT, 5, 2, "the budget", options="--profile none", budget={"events": 300})
 
 
 class NoFalseAccusation(Case):
     def test_max_fails_may_skip_an_endpoint(self):
-        ill = {"illnesses": [{"kind": "black_hole", "from": "1s", "for": "1s"}]}
+        ill = {"gray_failures": [{"kind": "black_hole", "from": "1s", "for": "1s"}]}
         policy = {"smooth_weighted_round_robin": {"max_fails": 1}}
         self.play({"duration": "5s", "workload": {"arrivals": {"periodic": "10/s"}}, "nodes": {
             "balancer": {"algorithm": "balancer", "members": ["well", "ill"],
@@ -182,7 +182,7 @@ class NoFalseAccusation(Case):
 
     def test_a_sweep_demands_no_progress_that_the_scenario_rules_out(self):
         for config in ({"per_try_timeout": "30ms"}, {"autoscale": {}},
-                       {"autoscale": {"start_up": "5m"}}):
+                       {"autoscale": {"startup_time": "5m"}}):
             self.sweep(RAFT, 40, (0, 2), " 0 violated", nodes={
                 "balancer": {"algorithm": "balancer", "members": ["e"], "config": config},
                 "e": {"count": 6, "algorithm": "endpoint", "config": {"service": "1ms"}}})
@@ -213,14 +213,14 @@ class NoFalseAccusation(Case):
                          "timeout": "30s", "retry_after": "100ms"},
             "faults": [{"at": "30s", "slow_disk": {"nodes": 1, "flush": "600ms"}, "for": "40s"}]},
             0)
-        self.assertEqual(self.summary()["figures"]["false_alerts"], 0)
+        self.assertEqual(self.summary()["metrics"]["false_alerts"], 0)
         trace = (self.folder / "out/trace.jsonl").read_text()
         self.assertIn(f'"alertname":"{alert}"', trace)
         self.assertIn('"what":"imposed","name":"slow_flush"', trace)
 
     def test_an_expected_page_belongs_to_the_faults_of_the_scenario(self):
         self.play(PAGED, 0)
-        self.sweep(PAGED, 8, (0, 2), " 0 violated", "no run judged fault_alerted",
+        self.sweep(PAGED, 8, (0, 2), " 0 violated", "no run checked fault_alerted",
                    options="--profile default")
         self.play(PAGED, 2, "no such fault happened", faults=[])
         self.play(PAGED, 1, "was not paged", options="--set rules.0.for=5m")
@@ -255,7 +255,7 @@ class NoFalseAccusation(Case):
         script = [{"at": f"{295 + 5 * i}ms", "client": i, "propose": i} for i in (1, 2, 3)]
         self.sweep(paxos, 300, 0, workload={"clients": 3, "script": script})
         self.sweep(paxos, 300, 0, workload={"clients": 3, "stop": "1s"})
-        self.sweep(RAFT, 50, 0, "check.progress is not judged", check=[{"progress": "1s"}],
+        self.sweep(RAFT, 50, 0, "check.progress is not checked", check=[{"progress": "1s"}],
                    workload={"script": [{"at": "1s", "write": 1}, {"at": "2s", "read": 0}]})
         self.sweep(paxos, 5, 2, "no operation was begun", check=["liveness"],
                    workload={"clients": 3, "script": script})
@@ -290,13 +290,13 @@ class Figures(Case):
             self.play({"nodes": {"gpu": {"algorithm": "inference_server"}}, "duration": duration,
                        "workload": {"arrivals": {"periodic": "1/s"}, "stop": "40s",
                                     "timeout": "1m", "inference": {"warmup": "0s"}}}, 0)
-            self.assertAlmostEqual(self.summary()["figures"]["goodput"], 1, delta=0.25)
+            self.assertAlmostEqual(self.summary()["metrics"]["goodput"], 1, delta=0.25)
 
     def test_open_requests_show_in_every_table(self):
         queue = {"duration": "2s", "workload": {"arrivals": {"periodic": "500/s"}},
                  "nodes": {"e": {"algorithm": "endpoint", "config": {"service": "10ms"}}}}
         self.assertRegex(self.play(queue, 0), r"open at the end \(80\.\d %\)")
-        self.assertRegex(self.sweep(queue, 1, 0, options="--profile none --grid rate=50/s,500/s"),
+        self.assertRegex(self.sweep(queue, 1, 0, options="--profile none --vary rate=50/s,500/s"),
                          r"failed open .* 80\.\d % .* sign of overload")
         self.assertRegex((self.folder / "out/summary.md").read_text(), r"\| 80\.\d % \|")
         self.assertRegex(self.ballast("compare s.json --vary rate=50/s,500/s --seeds 1..2", 0),

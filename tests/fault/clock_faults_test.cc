@@ -111,17 +111,17 @@ TEST_CASE("disturb fires a timer early") {
     step.set_timer(Bell::second, 2_s);
   };
   const std::string commanded = "10ms n1 imposed fire_timer\n10ms n1 lifted fire_timer\n";
-  FaultFixture by_name({fault(10_ms, Disturb{only({n1, n2}), "first"})}, 1, stubs);
+  FaultFixture by_name({fault(10_ms, FireTimer{only({n1, n2}), "first"})}, 1, stubs);
   by_name.run_until(3_s);
   CHECK(by_name.seen() == commanded + "10ms n1 fired first\n2s n1 fired second\n");
   CHECK(by_name.world().counters().node_faults.timers_forced == 1);
-  CHECK(by_name.injector.fired().front().fault.action.get<Disturb>().nodes == only({n1}));
+  CHECK(by_name.injector.fired().front().fault.action.get<FireTimer>().nodes == only({n1}));
 
-  FaultFixture last({fault(10_ms, Disturb{only({n1})})}, 1, stubs);
+  FaultFixture last({fault(10_ms, FireTimer{only({n1})})}, 1, stubs);
   last.run_until(3_s);
   CHECK(last.seen() == commanded + "10ms n1 fired second\n1s n1 fired first\n");
 
-  FaultFixture nobody({fault(10_ms, Disturb{only({n2})})}, 1, stubs);
+  FaultFixture nobody({fault(10_ms, FireTimer{only({n2})})}, 1, stubs);
   nobody.run_until(6_s);
   REQUIRE(nobody.injector.fired().size() == 1);
   CHECK(!nobody.injector.fired().front().fired);

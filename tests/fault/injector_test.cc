@@ -257,8 +257,8 @@ TEST_CASE("a waiting fault is tried again when what it waits for appears") {
   };
   const auto nothing = [](FaultFixture&) {};
   const Crash candidate{by_role({Role::candidate})};
-  CHECK(fires_after(Disturb{only({n1}), "second"}, nothing));
-  CHECK(fires_after(Crash{by_role({Role::pending})}, nothing));
+  CHECK(fires_after(FireTimer{only({n1}), "second"}, nothing));
+  CHECK(fires_after(Crash{by_role({Role::unflushed})}, nothing));
   CHECK(fires_after(Restart{by_role({Role::any})}, [](FaultFixture& f) { f.world().crash(n2); }));
   CHECK(fires_after(candidate, [](FaultFixture& f) { f.say(n2, Campaigned{{1}}); }));
   CHECK(!fires_after(candidate, nothing));

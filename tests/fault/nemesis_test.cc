@@ -45,7 +45,7 @@ TEST_CASE("every built-in profile can be read, and the default profile omits no 
     CHECK(find_profile(each.name)->title == each.name);
   }
   for (const std::string_view name :
-       {"calm", "default", "storm", "storage", "clocks", "partial-partitions", "beyond"}) {
+       {"mild", "default", "heavy", "storage", "clocks", "partial-partitions", "outside_model"}) {
     CHECK(names.count(name) == 1);
   }
   const std::vector<Family> usual = find_profile("default")->families;
@@ -94,8 +94,8 @@ TEST_CASE("in each run whole families are off, and each is on in some") {
 }
 
 TEST_CASE("removing one family leaves the other families' faults unchanged") {
-  Profile all = *find_profile("storm");
-  all.chance = {1, 1};
+  Profile all = *find_profile("heavy");
+  all.family_probability = {1, 1};
   Profile fewer = all;
   std::erase(fewer.families, Family::crash);
   const std::vector<Fault> with = nemesis(all, context(), 3);
@@ -121,7 +121,7 @@ TEST_CASE("faults stay within the run, last, and leave the model only if the pro
       }
     }
     CAPTURE(each.name);
-    CHECK(left == (each.name == "beyond"));
+    CHECK(left == (each.name == "outside_model"));
   }
 }
 

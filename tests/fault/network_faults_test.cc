@@ -82,8 +82,8 @@ const std::vector<Case>& cases() {
       {"constrained_election", R"("constrained_election": {})"},
       {"old_leader_bridge", R"("old_leader_bridge": {})"},
       {"two_leaf", R"("two_leaf": {})"},
-      {"deaf", R"("deaf": "follower")"},
-      {"mute", R"("mute": "leader")"}};
+      {"drop_inbound", R"("drop_inbound": "follower")"},
+      {"drop_outbound", R"("drop_outbound": "leader")"}};
   return all;
 }
 
@@ -110,7 +110,7 @@ TEST_CASE(
     CHECK(sweep(scenario_text("raft", bug, nodes, "5s", ""), 1, 20).violated == 0);
   }
   for (const Case& c : cases()) {
-    if (c.name == "constrained_election" || c.name == "mute") continue;  // see below
+    if (c.name == "constrained_election" || c.name == "drop_outbound") continue;  // see below
     CAPTURE(c.name);
     Tally tally;
     // Try seeds, alternating the group size, until one exposes the bug.
@@ -128,7 +128,7 @@ TEST_CASE("a mute or isolated leader is replaced") {
     return run(scenario_of(scenario_text("raft", "none", 5, "4s", faults))).elections;
   };
   CHECK(elections("") == 1);
-  CHECK(elections(R"({"at": "2s", "mute": "leader", "for": "1s"})") == 2);
+  CHECK(elections(R"({"at": "2s", "drop_outbound": "leader", "for": "1s"})") == 2);
   CHECK(elections(R"({"at": "2s", "constrained_election": {}, "for": "1s"})") >= 2);
 }
 
@@ -136,7 +136,7 @@ TEST_CASE("correct Raft and Paxos are safe under each network fault") {
   std::vector<Case> all = cases();
   all.push_back({"duplicate", R"("duplicate": "60%")", "duplicate"});
   all.push_back(
-      {"replay", R"("replay": {"rate": "40%", "hold": {"uniform": ["0s", "1s"]}})", "replay"});
+      {"replay", R"("replay": {"rate": "40%", "delay": {"uniform": ["0s", "1s"]}})", "replay"});
   all.push_back({"client_only", R"("client_only": "all")"});
   for (const Case& c : all) {
     CAPTURE(c.name);
@@ -165,7 +165,7 @@ TEST_CASE("a promise that does not survive a crash is broken by a message from b
            more + R"(], "check": ["promise_never_lowered"]})";
   };
   const std::string replay = R"(, {"at": "0s", "for": "1s",
-      "replay": {"rate": 1, "hold": {"uniform": ["20ms", "200ms"]}}})";
+      "replay": {"rate": 1, "delay": {"uniform": ["20ms", "200ms"]}}})";
   CHECK(sweep(paxos("promise_not_persisted", ""), 1, 40).violated == 0);
   CHECK(sweep(paxos("promise_not_persisted", replay), 1, 40).violated > 0);
   CHECK(sweep(paxos("none", replay), 1, 40).violated == 0);

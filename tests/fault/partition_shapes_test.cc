@@ -72,8 +72,8 @@ TEST_CASE("links_only cuts what it does not keep, among its nodes and no others"
 }
 
 TEST_CASE("deaf nodes can only send and mute nodes can only receive, also with clients") {
-  FaultFixture fixture(
-      {fault(1_s, Deaf{only({n2})}, 1_s), fault(3_s, Mute{by_role({Role::leader})}, 1_s)});
+  FaultFixture fixture({fault(1_s, DropInbound{only({n2})}, 1_s),
+                        fault(3_s, DropOutbound{by_role({Role::leader})}, 1_s)});
   fixture.run_until(1_s);
   CHECK(fixture.cuts() == "1>2 2<3 2<4 2<5 2<6");
   fixture.elect(n4, 1);
@@ -145,7 +145,9 @@ TEST_CASE("in a star all reach one follower and nobody else; the middle can be n
   CHECK(named.sees()[3].size() == 5);
 }
 
-TEST_CASE("in a constrained election the leader reaches nobody, and the laggard all others") {
+TEST_CASE(
+    "in a constrained election the leader reaches nobody, and the node with the shortest log all "
+    "others") {
   Partitioned partitioned(ConstrainedElection{}, 5, 1, n3);
   CHECK(partitioned.degrees() == Degrees{3, 1, 1, 1, 0});
   CHECK(partitioned.sees()[3].size() == 1);

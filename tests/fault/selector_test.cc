@@ -53,13 +53,13 @@ TEST_CASE("a candidate stands for election, until it is elected or gives up") {
   CHECK_FALSE(elected.injector.fired()[0].fired);
 }
 
-TEST_CASE("the laggard has the shortest log, as its appends and truncations say") {
+TEST_CASE("shortest_log compares the logs, as its appends and truncations say") {
   std::vector<std::pair<NodeId, Fact>> logs;
   for (const NodeId node : {n1, n2, n3, n4, n5}) logs.push_back({node, Appended{{9}, {1}, {7}}});
   logs.push_back({n3, Truncated{{4}}});
-  CHECK(hits(Role::laggard, logs) == std::set<Nodes>{{n3}});
+  CHECK(hits(Role::shortest_log, logs) == std::set<Nodes>{{n3}});
   logs.push_back({n5, Truncated{{4}}});
-  CHECK(hits(Role::laggard, logs) == std::set<Nodes>{{n3}, {n5}});
+  CHECK(hits(Role::shortest_log, logs) == std::set<Nodes>{{n3}, {n5}});
 }
 
 TEST_CASE("balancer selects a node that set a policy, and lock_holder one that holds a lock") {
@@ -73,14 +73,14 @@ TEST_CASE("balancer selects a node that set a policy, and lock_holder one that h
 }
 
 TEST_CASE("the newest node is the one that booted last") {
-  FaultFixture fixture({fault(1_s, Crash{by_role({Role::newest})})});
+  FaultFixture fixture({fault(1_s, Crash{by_role({Role::last_booted})})});
   fixture.injector.booted(n4, Time{} + 500_ms);
   fixture.run_until(2_s);
   CHECK(hit_by(fixture) == Nodes{n4});
 }
 
 TEST_CASE("pending means a node whose disk has not caught up") {
-  FaultFixture fixture({fault(1_s, Crash{by_role({Role::pending})})});
+  FaultFixture fixture({fault(1_s, Crash{by_role({Role::unflushed})})});
   fixture.run_until(7_s);
   CHECK_FALSE(fixture.injector.fired()[0].fired);  // idle nodes write nothing
 }

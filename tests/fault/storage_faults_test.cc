@@ -54,21 +54,21 @@ TEST_CASE("a lying disk says that a write is durable, and a crash shows that it 
   CHECK(lie.heard() == 9);  // at once, whatever a flush takes
   lie.run_until(96_ms);
   CHECK(lie.recovered().empty());  // n2 relies on records that do not exist
-  CHECK(lie.acted().records_betrayed == 9);
-  CHECK(lie.acted().flushes_lied == 9);
+  CHECK(lie.acted().records_lost_after_flush == 9);
+  CHECK(lie.acted().flushes_faked == 9);
   CHECK(lie.fired().outside_model);
 
   Writing truth({crash_at(95_ms)}, 1, 1, slow);
   truth.run_until(96_ms);
   CHECK(truth.heard() <= truth.recovered().size());
-  CHECK(truth.acted().records_betrayed == 0);
+  CHECK(truth.acted().records_lost_after_flush == 0);
   CHECK(!truth.fired().outside_model);
 
   // The acknowledged records become durable when the fault ends.
   Writing kept({fault(5_ms, LyingDisk{only({n1})}, 80_ms), crash_at(88_ms)});
   kept.run_until(89_ms);
   CHECK(kept.recovered() == up_to(8));
-  CHECK(kept.acted().records_betrayed == 0);
+  CHECK(kept.acted().records_lost_after_flush == 0);
 }
 
 TEST_CASE("a write error crashes the node and loses its unflushed records") {
@@ -146,8 +146,8 @@ TEST_CASE("a node that finds a corrupt record never starts again") {
 }
 
 TEST_CASE("a corrupt record ends the journal, or comes back changed") {
-  const auto rotted = [](Finding finding) {
-    return Writing({fault(55_ms, BitRot{only({n1}), finding, {2}}), crash_at(95_ms)});
+  const auto rotted = [](Finding on_recovery) {
+    return Writing({fault(55_ms, BitRot{only({n1}), on_recovery, {2}}), crash_at(95_ms)});
   };
   Writing truncated = rotted(Finding::truncate);
   truncated.run_until(96_ms);
@@ -185,9 +185,9 @@ TEST_CASE("bit rot waits for a durable record") {
 }
 
 TEST_CASE("a misdirected write damages two records") {
-  const auto misdirected = [](Finding finding) {
+  const auto misdirected = [](Finding on_recovery) {
     return Writing(
-        {fault(75_ms, MisdirectedWrite{only({n1}), finding, {4}, {1}}), crash_at(95_ms)});
+        {fault(75_ms, MisdirectedWrite{only({n1}), on_recovery, {4}, {1}}), crash_at(95_ms)});
   };
   Writing refused = misdirected(Finding::refuse);
   refused.run_until(100_ms);

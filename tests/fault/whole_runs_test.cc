@@ -52,7 +52,7 @@ TEST_CASE("a fault of zero intensity leaves the fingerprint unchanged") {
     const std::uint64_t without = run(cluster(algorithm, none)).fingerprint;
     for (const std::string fault :
          {R"("slow_node": { "nodes": "all", "service": "0s" }, "for": "1s")",
-          R"("late_timers": { "nodes": "all", "late": "0s" }, "for": "1s")",
+          R"("late_timers": { "nodes": "all", "delay": "0s" }, "for": "1s")",
           R"("slow_disk": { "nodes": "all", "flush": { "uniform": ["0ms", "4ms"] } }, "for": "1s")",
           R"("clock_jump": { "nodes": "all", "by": "0s" })",
           R"("clock_drift": { "nodes": "all", "ppm": 0 }, "for": "1s")",
@@ -79,7 +79,7 @@ TEST_CASE("correct algorithms are safe under all faults within their model") {
     { "at": "700ms", "crash_loop": { "nodes": "any", "times": 4 } },
     { "at": "800ms", "clock_freeze": { "nodes": "any", "catch_up": false }, "for": "200ms" },
     { "at": "900ms", "write_error": { "nodes": "any", "nth": 2, "down": "30ms" } },
-    { "at": "950ms", "disturb": "all" },
+    { "at": "950ms", "fire_timer": "all" },
     { "at": "1s", "double_submit": "1/2", "for": "1s" },
     { "at": "1050ms", "rate": 5, "for": "500ms" },
     { "at": "1100ms", "disk_full": "any", "for": "200ms" },
@@ -110,7 +110,8 @@ TEST_CASE("correct algorithms are safe under all faults within their model") {
   // Every kind of fault took effect.
   for_each_field(sum, [&](const auto& field, const auto& total) {
     const std::set<std::string_view> others{"records_mutated", "records_rolled_back",
-                                            "records_betrayed", "flushes_lied", "flushes_slowed"};
+                                            "records_lost_after_flush", "flushes_faked",
+                                            "flushes_slowed"};
     CAPTURE(field.name);
     if (!others.contains(field.name)) CHECK(total > 0);
   });
@@ -126,8 +127,8 @@ TEST_CASE("faults outside the model break correct algorithms") {
   const std::string lie =
       R"({ "at": "300ms", "lying_disk": { "nodes": "all", "bounded": false } },)";
   const std::string rot = R"(
-    { "at": "750ms", "bit_rot": { "nodes": "all", "finding": "@" } },
-    { "at": "1150ms", "bit_rot": { "nodes": "all", "finding": "@", "bounded": false } },)";
+    { "at": "750ms", "bit_rot": { "nodes": "all", "on_recovery": "@" } },
+    { "at": "1150ms", "bit_rot": { "nodes": "all", "on_recovery": "@", "bounded": false } },)";
   const auto count = [](const Scenario& scenario) {
     int violated = 0;
     for (std::uint64_t seed = 1; seed <= 20; ++seed) {
@@ -262,9 +263,9 @@ TEST_CASE("a recorded schedule reproduces the run, including its random choices"
     { "at": "500ms", "crash": { "nodes": ["any", "any"], "unflushed": "prefix",
       "stagger": "80ms" }, "for": "250ms" },
     { "at": "600ms", "late_timers": "any", "for": "500ms" },
-    { "at": "900ms", "bit_rot": { "nodes": "follower", "finding": "truncate" } },
+    { "at": "900ms", "bit_rot": { "nodes": "follower", "on_recovery": "truncate" } },
     { "at": "950ms", "misdirected_write": "follower" },
-    { "at": "980ms", "disturb": "follower" },
+    { "at": "980ms", "fire_timer": "follower" },
     { "at": "1s", "wipe": ["leader", "any", "any"], "for": "100ms" },
     { "at": "1400ms", "crash": "all", "for": "20ms" })";
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {

@@ -227,7 +227,7 @@ void both_verdicts(const WeakShape& shape, F checked, G plainly_so, bool may_be_
     const History history = weak_history(shape, seed);
     const ConsistencyVerdict verdict = checked(history);
     INFO("seed ", seed, "\n", words_of(history));
-    for (const Breach& breach : verdict.breaches) INFO(breach.sentence);
+    for (const Violation& breach : verdict.breaches) INFO(breach.sentence);
     REQUIRE(checked(with_first_value(history)).answer == verdict.answer);
     const bool holds = plainly_so(history);
     if (verdict.answer == Holds::unknown && may_be_unknown) continue;
@@ -256,7 +256,7 @@ void against_definition(Consistency model, WriteOrder writes, const WeakShape& s
 
 }  // namespace
 
-TEST_CASE("session guarantees are judged as their definitions say") {
+TEST_CASE("session guarantees are checked as their definitions say") {
   const WeakShape shape;
   const WeakShape one_key{6, 3, 1, true, false};
   for (const Consistency model :
@@ -270,13 +270,13 @@ TEST_CASE("session guarantees are judged as their definitions say") {
   against_definition(Consistency::monotonic_reads, WriteOrder::any, one_key);
 }
 
-TEST_CASE("causal consistency is judged as its definition says") {
+TEST_CASE("causal consistency is checked as its definition says") {
   both_verdicts(
       {8, 3, 2, true, false}, [](const History& h) { return judge_causal(h, 0); },
       [](const History& h) { return plainly_causal(Plain(h)); });
 }
 
-TEST_CASE("sequential consistency is judged as every interleaving says") {
+TEST_CASE("sequential consistency is checked as every interleaving says") {
   const auto plain = [](Model model) {
     return [model](const History& h) {
       const SequentialObject machine(model, h.values, h.initial_of(0));
@@ -399,7 +399,7 @@ TEST_CASE("states that are large count against the memory of a search") {
   CHECK(judge_sequential(history, Model::queue, {256 * megabyte}).answer == Holds::yes);
 }
 
-TEST_CASE("bounded staleness is judged as the plain search says" * doctest::test_suite("long")) {
+TEST_CASE("bounded staleness is checked as the plain search says" * doctest::test_suite("long")) {
   for (std::uint64_t versions = 1; versions <= 3; ++versions) {
     CAPTURE(versions);
     WantedConsistency bound = wanted(Consistency::bounded_staleness);

@@ -226,12 +226,12 @@ TEST_CASE("a history whose log is known needs no search") {
     }
   }
 }
-TEST_CASE("registers are judged as the plain search judges them") { compare(Model::reg); }
-TEST_CASE("registers with cas are judged as the plain search judges them") {
+TEST_CASE("registers are checked as the plain search checks them") { compare(Model::reg); }
+TEST_CASE("registers with cas are checked as the plain search checks them") {
   compare(Model::cas_register);
 }
-TEST_CASE("keys are judged as the plain search judges them") { compare(Model::kv); }
-TEST_CASE("queues are judged as the plain search judges them") {
+TEST_CASE("keys are checked as the plain search checks them") { compare(Model::kv); }
+TEST_CASE("queues are checked as the plain search checks them") {
   compare(Model::queue);
   // Distinct values never need the search.
   for (const Shape& shape : {Shape{9, 4, 0, 0, 3, true}, Shape{10, 5, 0, 3, 4, true},
@@ -240,7 +240,7 @@ TEST_CASE("queues are judged as the plain search judges them") {
     CHECK(undecided(Model::queue, shape) == 0);
   }
 }
-TEST_CASE("locks are judged as the plain search judges them") {
+TEST_CASE("locks are checked as the plain search checks them") {
   compare(Model::lock);
   // Histories without unknown operations never need the search.
   for (const std::uint64_t clients : {3u, 4u, 6u}) {
@@ -249,25 +249,25 @@ TEST_CASE("locks are judged as the plain search judges them") {
     CHECK(undecided(Model::lock, shape) == 0);
   }
 }
-TEST_CASE("locks with tokens are judged as the plain search judges them") {
+TEST_CASE("locks with tokens are checked as the plain search checks them") {
   compare(Model::fenced_lock, {8, 4, 3, 4, 8, true, true}, 1);
   compare(Model::fenced_lock, {9, 3, 2, 2, 8, true, true}, 1'000'000);
   const Shape known{10, 4, 3, 0, 6, true, true, 1};
   compare(Model::fenced_lock, known, 5'000'000);
   CHECK(undecided(Model::fenced_lock, known) == 0);
 }
-TEST_CASE("decisions are judged as the plain search judges them") {
+TEST_CASE("decisions are checked as the plain search checks them") {
   compare(Model::consensus, {8, 4, 3, 4, 8, true}, 1);
   compare(Model::consensus, {9, 5, 0, 2, 8, true}, 1'000'000);
 }
-TEST_CASE("registers that transactions use together are judged as the plain search judges them") {
+TEST_CASE("registers that transactions use together are checked as the plain search checks them") {
   compare(Model::multi_register, {6, 3, 3, 4, 6, true}, 1);
   compare(Model::multi_register, {8, 4, 2, 4, 8, true}, 1'000'000);
   compare(Model::multi_register, {8, 4, 0, 3, 8, true}, 2'000'000);
 }
-TEST_CASE("counters are judged as the plain search judges them") { compare(Model::counter); }
-TEST_CASE("sets are judged as the plain search judges them") { compare(Model::set); }
-TEST_CASE("appended lists are judged as the plain search judges them") {
+TEST_CASE("counters are checked as the plain search checks them") { compare(Model::counter); }
+TEST_CASE("sets are checked as the plain search checks them") { compare(Model::set); }
+TEST_CASE("appended lists are checked as the plain search checks them") {
   compare(Model::append_list);
 }
 

@@ -190,7 +190,7 @@ TEST_CASE("a value that was written too often gives a doubt, not an anomaly") {
   const TransactionVerdict verdict =
       judge_transactions(history, list, Isolation::strict_serializable);
   CHECK(verdict.answer == Holds::unknown);
-  CHECK(verdict.doubts.size() == 1);
+  CHECK(verdict.unchecked.size() == 1);
 }
 
 TEST_CASE("a cycle is explained transaction by transaction") {

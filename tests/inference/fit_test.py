@@ -42,7 +42,7 @@ class Fit(unittest.TestCase):
 
     def fit(self, rows, header=HEADER, code=0):
         done = subprocess.run(
-            [sys.executable, ROOT / "scripts/fit_inference.py", "/dev/stdin", "--format=json"],
+            [sys.executable, ROOT / "scripts/fit_inference.py", "/dev/stdin", "--json"],
             input="\n".join([header, *(",".join(map(str, row)) for row in rows)]),
             capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, code, done.stderr)

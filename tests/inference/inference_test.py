@@ -40,7 +40,7 @@ class Run(dict):
         for record in (json.loads(line) for line in trace.splitlines() if '"stated"' in line):
             facts = requests.setdefault(str(record["fields"].get("request")), {})
             facts[record["name"]] = dict(record["fields"], at=record["time"])
-        super().__init__(summary["figures"])
+        super().__init__(summary["metrics"])
         self.operations = summary["operations"]
         self.requests = [facts for facts in requests.values() if "invoked" in facts]
 

@@ -22,15 +22,15 @@ constexpr std::uint64_t seed = 7;
 LinkProfile jitter(bool fifo = false) { return {Distribution::uniform(1_ms, 9_ms), {}, {}, fifo}; }
 LinkProfile constant() { return {Distribution::constant(5_ms), {}, {}, false}; }
 
-std::vector<Passage> send_many(Network& network, int count, std::uint64_t bytes = 8) {
-  std::vector<Passage> all;
+std::vector<Delivery> send_many(Network& network, int count, std::uint64_t bytes = 8) {
+  std::vector<Delivery> all;
   for (int i = 0; i < count; ++i) {
     all.push_back(network.send(n1, n2, Time{} + 1_ms * i, bytes));
   }
   return all;
 }
 
-bool same(const Passage& a, const Passage& b) {
+bool same(const Delivery& a, const Delivery& b) {
   return a.arrivals == b.arrivals && a.at == b.at && a.damage == b.damage;
 }
 
@@ -51,9 +51,9 @@ TEST_CASE("a delay multiplies what the link draws and adds to it") {
   for (int i = 0; i < 100; ++i) {
     const Time now = Time{} + 1_s * i;
     const Duration drawn = plain.send(n1, n2, now).at[0] - now;
-    const Passage passage = slow.send(n1, n2, now);
-    CHECK(passage.at[0] - now == Duration{drawn.ns * 3 / 2} + 7_ms);
-    CHECK(passage.acted == condition_bit<condition::Delay>());
+    const Delivery delivery = slow.send(n1, n2, now);
+    CHECK(delivery.at[0] - now == Duration{drawn.ns * 3 / 2} + 7_ms);
+    CHECK(delivery.acted == condition_bit<condition::Delay>());
   }
 }
 
@@ -64,9 +64,9 @@ TEST_CASE("a loss with correlation loses exactly its rate, and in bursts") {
     Network network(seed, 2, constant());
     network.impose(n1, n2, {}, condition::Loss{{1, 5}, {static_cast<std::uint64_t>(rho), 100}});
     std::vector<std::int64_t> lost;
-    for (const Passage& passage : send_many(network, n)) {
-      lost.push_back(passage.arrivals == 0);
-      if (passage.arrivals == 0) CHECK(passage.reason == DropReason::lost);
+    for (const Delivery& delivery : send_many(network, n)) {
+      lost.push_back(delivery.arrivals == 0);
+      if (delivery.arrivals == 0) CHECK(delivery.reason == DropReason::lost);
     }
     const std::int64_t total = std::count(lost.begin(), lost.end(), 1);
     // The variance of the mean of a chain is (1 + rho) / (1 - rho) times that of independent draws.
@@ -92,33 +92,33 @@ TEST_CASE("full correlation decides once; a rate of 0 loses nothing and a rate o
     for (const std::uint64_t rho : {0u, 1u}) {
       Network network(seed, 2, constant());
       network.impose(n1, n2, {}, condition::Loss{{rate, 1}, {rho, 1}});
-      for (const Passage& p : send_many(network, 100)) CHECK(p.arrivals == 1 - rate);
+      for (const Delivery& p : send_many(network, 100)) CHECK(p.arrivals == 1 - rate);
     }
   }
   Network stuck(seed, 2, constant());
   stuck.impose(n1, n2, {}, condition::Loss{{1, 2}, {1, 1}});
   const auto all = send_many(stuck, 100);
   CHECK(std::all_of(all.begin(), all.end(),
-                    [&](const Passage& p) { return p.arrivals == all[0].arrivals; }));
+                    [&](const Delivery& p) { return p.arrivals == all[0].arrivals; }));
 }
 
 TEST_CASE("duplicates and replays are further arrivals, one with a fresh delay, one late") {
   Network network(seed, 2, jitter());
   const auto duplicate = network.impose(n1, n2, {}, condition::Duplicate{{1, 4}});
   int twice = 0;
-  for (const Passage& passage : send_many(network, 20'000)) twice += passage.arrivals == 2;
+  for (const Delivery& delivery : send_many(network, 20'000)) twice += delivery.arrivals == 2;
   check_share(twice, 20'000, 1, 4);
   network.lift(duplicate);
   network.impose(n1, n2, {}, condition::Replay{{1, 10}, Distribution::uniform(1_s, 3_s)});
   int late = 0;
   for (int i = 0; i < 20'000; ++i) {
     const Time now = Time{} + 1_ms * i;
-    const Passage passage = network.send(n1, n2, now);
-    CHECK(passage.at[0] <= now + 9_ms);
-    if (passage.arrivals == 1) continue;
+    const Delivery delivery = network.send(n1, n2, now);
+    CHECK(delivery.at[0] <= now + 9_ms);
+    if (delivery.arrivals == 1) continue;
     ++late;
-    CHECK(passage.at[1] >= now + 1_s);
-    CHECK(passage.at[1] <= now + 3_s);
+    CHECK(delivery.at[1] >= now + 1_s);
+    CHECK(delivery.at[1] <= now + 3_s);
   }
   check_share(late, 20'000, 1, 10);
 }
@@ -149,10 +149,10 @@ TEST_CASE("a fifo link keeps its order under every condition but replays") {
   network.impose(n1, n2, {}, condition::Bandwidth{{1000, 1_s}, 0, Overflow::tail});
   network.impose(n1, n2, {}, condition::Delay{Distribution::uniform({}, 30_ms), {1, 1}});
   Time last{-1};
-  for (const Passage& passage : send_many(network, 2000)) {
-    for (std::size_t i = 0; i < passage.arrivals; ++i) {
-      CHECK(passage.at[i] > last);
-      last = passage.at[i];
+  for (const Delivery& delivery : send_many(network, 2000)) {
+    for (std::size_t i = 0; i < delivery.arrivals; ++i) {
+      CHECK(delivery.at[i] > last);
+      last = delivery.at[i];
     }
   }
 }
@@ -161,17 +161,17 @@ TEST_CASE("detected damage drops the message, undetected damage is left to the w
   Network network(seed, 2, constant());
   const auto id = network.impose(n1, n2, {}, condition::Corrupt{{1, 4}, true});
   int dropped = 0;
-  for (const Passage& passage : send_many(network, 10'000)) {
-    dropped += passage.arrivals == 0;
-    if (passage.arrivals == 0) CHECK(passage.reason == DropReason::corrupted);
+  for (const Delivery& delivery : send_many(network, 10'000)) {
+    dropped += delivery.arrivals == 0;
+    if (delivery.arrivals == 0) CHECK(delivery.reason == DropReason::corrupted);
   }
   check_share(dropped, 10'000, 1, 4);
   network.lift(id);
   network.impose(n1, n2, {}, condition::Corrupt{{1, 4}, false});
   int damaged = 0;
-  for (const Passage& passage : send_many(network, 10'000)) {
-    CHECK(passage.arrivals == 1);
-    damaged += passage.damage != 0;
+  for (const Delivery& delivery : send_many(network, 10'000)) {
+    CHECK(delivery.arrivals == 1);
+    damaged += delivery.damage != 0;
   }
   check_share(damaged, 10'000, 1, 4);
 }
@@ -182,11 +182,11 @@ TEST_CASE("a slow link sends one message after the other, and a full queue loses
   // 8 ms each on the wire, and 5 ms more on the way.
   std::vector<Duration> arrivals;
   for (int i = 0; i < 5; ++i) {
-    const Passage passage = network.send(n1, n2, Time{}, 8);
-    if (passage.arrivals == 1) {
-      arrivals.push_back(passage.at[0] - Time{});
+    const Delivery delivery = network.send(n1, n2, Time{}, 8);
+    if (delivery.arrivals == 1) {
+      arrivals.push_back(delivery.at[0] - Time{});
     } else {
-      CHECK(passage.reason == DropReason::overflow);
+      CHECK(delivery.reason == DropReason::overflow);
     }
   }
   CHECK(arrivals == std::vector<Duration>{13_ms, 21_ms, 29_ms});
@@ -206,10 +206,10 @@ TEST_CASE("random early drop keeps a queue from filling, and tail drop does not"
     const auto which = static_cast<std::size_t>(overflow);
     for (int i = 0; i < 4000; ++i) {
       const Time now = Time{} + 500_us * i;
-      const Passage passage = network.send(n1, n2, now, 8);
-      lost[which] += passage.arrivals == 0;
-      if (passage.arrivals == 0) continue;
-      longest[which] = std::max(longest[which], (passage.at[0] - now - 5_ms).ns / 1'000'000);
+      const Delivery delivery = network.send(n1, n2, now, 8);
+      lost[which] += delivery.arrivals == 0;
+      if (delivery.arrivals == 0) continue;
+      longest[which] = std::max(longest[which], (delivery.at[0] - now - 5_ms).ns / 1'000'000);
     }
   }
   CHECK(longest[0] == 20);
@@ -234,8 +234,8 @@ TEST_CASE("a condition's draws are independent of other conditions, cuts and lin
     if (i % 100 == 50) crowded.cut(n1, n2);
     if (i % 100 == 60) crowded.heal(n1, n2);
     crowded.send(n1, n3, now);
-    const Passage a = alone.send(n1, n2, now);
-    const Passage b = crowded.send(n1, n2, now);
+    const Delivery a = alone.send(n1, n2, now);
+    const Delivery b = crowded.send(n1, n2, now);
     // A message that arrives under all conditions arrives at the same time under the single one.
     if (b.arrivals == 0) continue;
     ++compared;

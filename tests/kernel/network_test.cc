@@ -18,12 +18,12 @@ constexpr std::uint64_t seed = 7;
 LinkProfile constant(Duration latency) { return {Distribution::constant(latency), {}, {}, false}; }
 LinkProfile jitter() { return {Distribution::uniform(1_ms, 9_ms), {}, {}, false}; }
 
-bool same(const Passage& a, const Passage& b) {
+bool same(const Delivery& a, const Delivery& b) {
   return a.arrivals == b.arrivals && a.at == b.at && (a.arrivals > 0 || a.reason == b.reason);
 }
 
-std::vector<Passage> send_many(Network& network, NodeId from, NodeId to, int count) {
-  std::vector<Passage> all;
+std::vector<Delivery> send_many(Network& network, NodeId from, NodeId to, int count) {
+  std::vector<Delivery> all;
   for (int i = 0; i < count; ++i) all.push_back(network.send(from, to, Time{} + 1_s * i));
   return all;
 }
@@ -41,9 +41,9 @@ void check_share(std::int64_t count, std::int64_t n, std::int64_t percent) {
 
 TEST_CASE("a message takes the time that its link draws, and none to its own node") {
   Network network(seed, 3, constant(5_ms));
-  const Passage passage = network.send(n1, n2, Time{} + 1_s);
-  CHECK(passage.arrivals == 1);
-  CHECK(passage.at[0] == Time{} + 1005_ms);
+  const Delivery delivery = network.send(n1, n2, Time{} + 1_s);
+  CHECK(delivery.arrivals == 1);
+  CHECK(delivery.at[0] == Time{} + 1005_ms);
   CHECK(network.send(n3, n3, Time{} + 1_s).at[0] == Time{} + 1_s);
 }
 
@@ -59,10 +59,10 @@ TEST_CASE("the fate of a link's i-th message depends on the seed, the link and i
     const Time now = Time{} + 1_s * i;
     for (int k = 0; k < i % 3; ++k) busy.send(n3, n2, now);
     busy.send(n2, n1, now);
-    const Passage passage = quiet.send(n1, n2, now);
-    CHECK(same(busy.send(n1, n2, now), passage));
-    CHECK(same(larger.send(n1, n2, now), passage));
-    equal += same(other.send(n1, n2, now), passage);
+    const Delivery delivery = quiet.send(n1, n2, now);
+    CHECK(same(busy.send(n1, n2, now), delivery));
+    CHECK(same(larger.send(n1, n2, now), delivery));
+    equal += same(other.send(n1, n2, now), delivery);
   }
   CHECK(equal < count / 2);
 }
@@ -85,10 +85,10 @@ TEST_CASE("links lose and duplicate at the configured rates") {
   const int n = 100'000;
   int lost = 0;
   int twice = 0;
-  for (const Passage& passage : send_many(network, n1, n2, n)) {
-    lost += passage.arrivals == 0;
-    twice += passage.arrivals == 2;
-    if (passage.arrivals == 0) CHECK(passage.reason == DropReason::lost);
+  for (const Delivery& delivery : send_many(network, n1, n2, n)) {
+    lost += delivery.arrivals == 0;
+    twice += delivery.arrivals == 2;
+    if (delivery.arrivals == 0) CHECK(delivery.reason == DropReason::lost);
   }
   check_share(lost, n, 30);
   check_share(twice, n, 7);  // of what is not lost
@@ -100,11 +100,11 @@ TEST_CASE("a fault of probability zero is no fault, and shifts no other draw") {
   Network lossy(seed, 2, {Distribution::uniform(1_ms, 9_ms), {1, 3}, {1, 3}, false});
   for (int i = 0; i < 1000; ++i) {
     const Time now = Time{} + 1_s * i;
-    const Passage passage = plain.send(n1, n2, now);
-    CHECK(same(zero.send(n1, n2, now), passage));
+    const Delivery delivery = plain.send(n1, n2, now);
+    CHECK(same(zero.send(n1, n2, now), delivery));
     // Messages that survive a lossy link keep their delays.
-    const Passage rough = lossy.send(n1, n2, now);
-    if (rough.arrivals > 0) CHECK(rough.at[0] == passage.at[0]);
+    const Delivery rough = lossy.send(n1, n2, now);
+    if (rough.arrivals > 0) CHECK(rough.at[0] == delivery.at[0]);
   }
 }
 
@@ -114,9 +114,9 @@ TEST_CASE("a certain loss loses everything, a certain duplicate has a delay of i
   int equal = 0;
   for (int i = 0; i < 100; ++i) {
     CHECK(lossy.send(n1, n2, {}).arrivals == 0);
-    const Passage passage = doubling.send(n1, n2, {});
-    CHECK(passage.arrivals == 2);
-    equal += passage.at[0] == passage.at[1];
+    const Delivery delivery = doubling.send(n1, n2, {});
+    CHECK(delivery.arrivals == 2);
+    equal += delivery.at[0] == delivery.at[1];
   }
   CHECK(equal == 0);
 }
@@ -126,16 +126,16 @@ TEST_CASE("a fifo link never lets a message, or a copy, overtake another, not ev
   Time last{-1};
   for (int i = 0; i < 1000; ++i) {
     const Time now = Time{} + 100_us * (i / 2);  // two at a time
-    const Passage passage = network.send(n1, n2, now);
-    for (std::size_t copy = 0; copy < passage.arrivals; ++copy) {
-      CHECK(passage.at[copy] > last);
-      CHECK(passage.at[copy] >= now + 1_ms);
-      last = passage.at[copy];
+    const Delivery delivery = network.send(n1, n2, now);
+    for (std::size_t copy = 0; copy < delivery.arrivals; ++copy) {
+      CHECK(delivery.at[copy] > last);
+      CHECK(delivery.at[copy] >= now + 1_ms);
+      last = delivery.at[copy];
     }
   }
   // Links without fifo do reorder.
   Network free(seed, 2, jitter());
-  const Passage first = free.send(n1, n2, {});
+  const Delivery first = free.send(n1, n2, {});
   bool overtaken = false;
   for (int i = 0; i < 20; ++i) overtaken |= free.send(n1, n2, {}).at[0] < first.at[0];
   CHECK(overtaken);
@@ -147,7 +147,7 @@ TEST_CASE("a link carries nothing until it is healed as often as it was cut, one
   network.cut(n1, n2);
   CHECK(network.is_cut(n1, n2));
   CHECK(!network.is_cut(n2, n1));
-  const Passage cut = network.send(n1, n2, {});
+  const Delivery cut = network.send(n1, n2, {});
   CHECK(cut.arrivals == 0);
   CHECK(cut.reason == DropReason::cut);
   CHECK(network.send(n2, n1, {}).arrivals == 1);
@@ -163,8 +163,8 @@ TEST_CASE("a cut does not change the fate of the messages after it") {
   for (int i = 0; i < 100; ++i) {
     if (i == 20) broken.cut(n1, n2);
     if (i == 40) broken.heal(n1, n2);
-    const Passage a = whole.send(n1, n2, {});
-    const Passage b = broken.send(n1, n2, {});
+    const Delivery a = whole.send(n1, n2, {});
+    const Delivery b = broken.send(n1, n2, {});
     CHECK(same(a, b) == (i < 20 || i >= 40));
   }
 }
@@ -225,7 +225,7 @@ TEST_CASE(
   Network doubling = chain({Distribution::constant(4_ms), {}, {1, 1}, false});
   const int n = 10'000;
   int lost = 0;
-  for (const Passage& passage : send_many(lossy, n1, n4, n)) lost += passage.arrivals == 0;
+  for (const Delivery& delivery : send_many(lossy, n1, n4, n)) lost += delivery.arrivals == 0;
   check_share(lost, n, 50);
   CHECK(doubling.send(n1, n4, {}).arrivals == 2);
 
@@ -289,7 +289,7 @@ TEST_CASE("the fate of a message does not depend on the number of other nodes") 
     if (i == 25'000) {
       for (Network* network : {&few, &many}) network->reseed(seed + 1);
     }
-    const Passage expected = few.send(from, to, Time{} + 1_ms * i, 100);
+    const Delivery expected = few.send(from, to, Time{} + 1_ms * i, 100);
     if (!same(expected, many.send(from, to, Time{} + 1_ms * i, 100))) ++differences;
     if (few.is_cut(from, to) != many.is_cut(from, to)) ++differences;
     if (few.is_impaired(from, to) != many.is_impaired(from, to)) ++differences;

@@ -26,12 +26,12 @@ Network laid_out(const TopologySpec& spec, std::uint32_t nodes, std::uint32_t fu
 }
 
 int hops(Network& network, std::uint32_t from, std::uint32_t to) {
-  const Passage passage = network.send({from}, {to}, {});
-  if (passage.arrivals == 0) {
-    CHECK(passage.reason == DropReason::unreachable);
+  const Delivery delivery = network.send({from}, {to}, {});
+  if (delivery.arrivals == 0) {
+    CHECK(delivery.reason == DropReason::unreachable);
     return apart;
   }
-  return static_cast<int>((passage.at[0] - Time{}) / 1_ms);
+  return static_cast<int>((delivery.at[0] - Time{}) / 1_ms);
 }
 
 // Whether the pair has a link of its own: exactly those that are one hop apart.
@@ -225,7 +225,9 @@ Network line_with(LinkCondition condition) {
   return network;
 }
 
-Passage across(LinkCondition condition) { return line_with(std::move(condition)).send(n1, n4, {}); }
+Delivery across(LinkCondition condition) {
+  return line_with(std::move(condition)).send(n1, n4, {});
+}
 
 }  // namespace
 
@@ -234,7 +236,7 @@ TEST_CASE("each condition of a link acts on the messages that are routed over it
   CHECK(across(condition::Loss{all, {}}).arrivals == 0);
   CHECK(line_with(condition::Loss{all, {}}).send(n4, n1, {}).arrivals == 1);
   CHECK(across(condition::Delay{Distribution::constant(7_ms), {5, 1}}).at[0] == Time{} + 14_ms);
-  const Passage twice = across(condition::Duplicate{all});
+  const Delivery twice = across(condition::Duplicate{all});
   CHECK(twice.arrivals == 2);
   CHECK(twice.at[1] == Time{} + 3_ms);
   CHECK(across(condition::Replay{all, Distribution::constant(1_s)}).at[1] == Time{} + 1002_ms);
@@ -279,10 +281,10 @@ TEST_CASE("the draws on a hop depend neither on other conditions nor on other tr
   crowded.impose(n1, n2, {}, condition::Corrupt{{1, 2}, true});
   int lost = 0, differently = 0;
   for (int i = 0; i < 400; ++i) {
-    const Passage expected = alone.send(n1, n4, {});
+    const Delivery expected = alone.send(n1, n4, {});
     differently += crowded.send(n2, n4, {}).arrivals != expected.arrivals;
-    const Passage passage = crowded.send(n1, n4, {});
-    if (passage.reason != DropReason::corrupted) CHECK(passage.arrivals == expected.arrivals);
+    const Delivery delivery = crowded.send(n1, n4, {});
+    if (delivery.reason != DropReason::corrupted) CHECK(delivery.arrivals == expected.arrivals);
     lost += expected.arrivals == 0;
   }
   CHECK((lost > 150 && lost < 250));

@@ -393,7 +393,7 @@ TEST_CASE("a step that breaks a rule sends no messages and states no facts") {
                            }),
                            {}}});
   sim.run_until(5_ms);
-  CHECK(sim.seen() == "0s n1 booted\n0s n1 broke_rule stubs are silent\n0s n2 booted\n");
+  CHECK(sim.seen() == "0s n1 booted\n0s n1 assertion_failed stubs are silent\n0s n2 booted\n");
   CHECK(sim.world.pools().in_use() == 0);
 }
 
@@ -404,15 +404,17 @@ TEST_CASE("an exception in a handler breaks a rule, whatever is thrown") {
     CHECK(sim.world.pools().in_use() == 0);
     return sim.seen();
   };
-  CHECK(seen([](StubNode&, Steps& step) {
-          step.send(n2, Note{7});
-          throw std::out_of_range("no such key");
-        }) ==
-        "0s n1 booted\n0s n1 broke_rule on_recover and on_start throw no exception, but threw "
-        "std::out_of_range: no such key\n0s n2 booted\n");
-  CHECK(seen([](StubNode&, Steps&) { throw 42; }) ==
-        "0s n1 booted\n0s n1 broke_rule on_recover and on_start throw no exception, but threw "
-        "int\n0s n2 booted\n");
+  CHECK(
+      seen([](StubNode&, Steps& step) {
+        step.send(n2, Note{7});
+        throw std::out_of_range("no such key");
+      }) ==
+      "0s n1 booted\n0s n1 assertion_failed on_recover and on_start throw no exception, but threw "
+      "std::out_of_range: no such key\n0s n2 booted\n");
+  CHECK(
+      seen([](StubNode&, Steps&) { throw 42; }) ==
+      "0s n1 booted\n0s n1 assertion_failed on_recover and on_start throw no exception, but threw "
+      "int\n0s n2 booted\n");
 }
 
 TEST_CASE("a message to a node that does not exist breaks a rule") {
@@ -420,7 +422,8 @@ TEST_CASE("a message to a node that does not exist breaks a rule") {
     TestWorld sim(
         {.stubs = {starting([=](StubNode&, Steps& step) { step.send(nobody, Note{7}); }), {}}});
     CHECK(sim.seen() ==
-          "0s n1 booted\n0s n1 broke_rule a message is sent to a node that exists\n0s n2 booted\n");
+          "0s n1 booted\n0s n1 assertion_failed a message is sent to a node that exists\n0s n2 "
+          "booted\n");
     CHECK(sim.world.pools().in_use() == 0);
   }
 }

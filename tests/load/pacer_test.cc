@@ -204,7 +204,7 @@ TEST_CASE("arrivals depend on the seed, and a late start sees the rest of the cu
 
 TEST_CASE("invalid arrival processes are reported") {
   CHECK(Bursts{{0, 1_s}, {0, 1_s}, {}, {}}.problem() ==
-        "rate and rest are both 0: nothing would ever come");
+        "rate and base_rate are both 0: nothing would ever come");
   CHECK(Mmpp{{{{1, 1_s}, 1_s}}}.problem() == "there are fewer than two states; poisson has one");
   CHECK(curve({{2_s, {1, 1_s}}, {1_s, {1, 1_s}}}).problem() ==
         "point 2 is at 1s, before the one before it at 2s");

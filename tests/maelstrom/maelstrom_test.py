@@ -66,7 +66,7 @@ class Case(unittest.TestCase):
         self.addCleanup(shutil.rmtree, self.folder)
 
     def write(self, kind, program, count=1, config=(), group=(), **members):
-        server = {"count": count, "program": program, "speaks": "maelstrom",
+        server = {"count": count, "program": program, "protocol": "maelstrom",
                   "config": {"workload": kind, **dict(config)}, **dict(group)}
         workload = {"clients": count, "keys": 2, "arrivals": {"poisson": "20/s"}}
         (self.folder / "s.json").write_text(json.dumps({

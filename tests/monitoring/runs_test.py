@@ -34,7 +34,7 @@ class Case(unittest.TestCase):
         self.assertEqual(done.returncode != 0, bool(error), done.stdout)
         if error:
             return self.assertIn(error, " ".join(done.stdout.split()))
-        return json.loads((self.out / "summary.json").read_text())["figures"]
+        return json.loads((self.out / "summary.json").read_text())["metrics"]
 
     def pages(self):
         lines = (self.out / "trace.jsonl").read_text().splitlines()

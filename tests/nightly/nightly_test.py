@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The runner of scripts/nightly, and the verdicts of scripts/innocent.
+"""The runner of scripts/nightly, and the verdicts of scripts/false_alarms.
 
   nightly_test.py BALLAST
 """
@@ -117,13 +117,13 @@ class Scripts(InFolder):
 
     def test_a_failed_configuration_is_kept_and_repeats(self):
         for ending in ("exit 1", "exit 4", "exit 70", "kill -9 $$"):
-            done = self.script("innocent", ending, "--configurations", "1")
+            done = self.script("false_alarms", ending, "--configurations", "1")
             self.assertEqual(done.returncode, 1)
             self.assertRegex(done.stdout, r"FAILED: .* sweep .*1\.json --profile default --seeds")
             self.assertTrue((self.out / "1.json").exists())
-        shown = {self.script("innocent", "", "--show", "7").stdout for _ in range(2)}
+        shown = {self.script("false_alarms", "", "--show", "7").stdout for _ in range(2)}
         self.assertEqual(len(shown), 1)
-        self.assertIn("innocent 7", shown.pop())
+        self.assertIn("configuration 7", shown.pop())
 
     def test_an_inconclusive_sweep_fails_its_step(self):
         summary = '{"runs": 9, "cells": [{"arguments": ""}]}'

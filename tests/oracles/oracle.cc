@@ -101,8 +101,8 @@ void check(const Claim& claim) {
   const double sigma = error > 0 ? (measured - claim.exact) / error : 0;
   INFO("measured ", measured, " +- ", half, ", exact ", claim.exact, ", ", sigma, " sigma");
   // With few requests, the standard error is itself imprecise.
-  const double most_off = (sanitized ? 5 : 3.3) * error;
-  CHECK(std::abs(measured - claim.exact) <= std::max(most_off, claim.slack * claim.exact));
+  const double max_off = (sanitized ? 5 : 3.3) * error;
+  CHECK(std::abs(measured - claim.exact) <= std::max(max_off, claim.slack * claim.exact));
   // An interval that is wide enough covers anything.
   CHECK((half < 0.2 * claim.exact || sanitized));
   add_row(claim, measured, half, sigma, outcome.statistics->measured);

@@ -156,7 +156,7 @@ class Pages(PageCase):
         self.assertEqual(len(set(self.js("views.map(view => view.parts.diagram.offsetTop)"))), 1)
 
     def test_a_sweep_links_to_its_failures(self):
-        self.ballast("sweep", "bug.json", "--seeds", "1..4", "--grid", "network.loss=0%,5%",
+        self.ballast("sweep", "bug.json", "--seeds", "1..4", "--vary", "network.loss=0%,5%",
                      "--out", "sweep")
         self.open("sweep/report.html")
         self.assertEqual(self.texts(".grid td:first-child"), ["0%", "5%"])

@@ -112,7 +112,7 @@ test("queues agree with endpoints.csv, and operations with the history", () => {
     const { exact: queue, sampled } = run.queues.find(({ name }) => name === row.node);
     assert.ok(Math.abs(queue.mean(0, run.end) - row.mean_under_way_milli / 1000) < 0.002);
     assert.ok(Math.abs(queue.mean(80e6, 400e6) - sampled.mean(80e6, 400e6)) < 0.002);
-    assert.equal(Math.max(...queue.lengths), Number(row.most_under_way));
+    assert.equal(Math.max(...queue.lengths), Number(row.max_under_way));
   }
   const begun = [];
   const wanted = run.lines("history.jsonl").flatMap(({ type, process, time }) => {

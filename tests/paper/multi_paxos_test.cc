@@ -44,7 +44,7 @@ class MultiPaxosGroup : public Cluster<MultiPaxos> {
       deliver<multi_paxos::Prepare>(node, acceptor);
       deliver<Promise>(acceptor, node);
     }
-    while (drop_if([&](const Letter& letter) {
+    while (drop_if([&](const Envelope& letter) {
       return std::holds_alternative<multi_paxos::Prepare>(letter.message);
     })) {
     }

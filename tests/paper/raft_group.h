@@ -24,7 +24,7 @@ class RaftGroup : public Cluster<Raft> {
       deliver<raft::RequestVote>(node, voter);
       deliver<raft::VoteReply>(voter, node);
     }
-    while (drop_if([&](const Letter& letter) {
+    while (drop_if([&](const Envelope& letter) {
       return letter.from == node && std::holds_alternative<raft::RequestVote>(letter.message);
     })) {
     }

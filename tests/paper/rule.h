@@ -12,9 +12,9 @@ namespace ballast {
 // The story is told of the algorithm as published, and of each mistake that leaves the rule out:
 // true if the rule has held.
 template <class Bug, class Story>
-void check_rule(Story holds, std::initializer_list<Bug> without_it) {
+void check_rule(Story holds, std::initializer_list<Bug> verdict_without) {
   CHECK(holds(Bug{}));
-  for (const Bug bug : without_it) {
+  for (const Bug bug : verdict_without) {
     CAPTURE(bug);
     CHECK_FALSE(holds(bug));
   }

@@ -113,7 +113,7 @@ TEST_CASE("requests that meet a stale map are refused, retried and answered") {
 TEST_CASE("a drained server can die without loss, even with a single replica") {
   const std::string crash = R"({"at": "2s", "crash": 2}])";
   const std::string drain =
-      R"({"at": "1s", "administer": {"nodes": "directory", "what": "remove", "who": 2}},)";
+      R"({"at": "1s", "administer": {"nodes": "directory", "command": "remove", "node": 2}},)";
   const std::string single = option + "replicas=1";
   CHECK(figure(held("consistent_hashing", {single, "faults=[" + crash}), "data_loss") == 1);
   CHECK(figure(held("consistent_hashing", {single, "faults=[" + drain + crash}), "data_loss") == 0);

@@ -156,8 +156,8 @@ class Playground(unittest.TestCase):
 
     def test_programs_are_refused_with_the_reason(self):
         self.open()
-        for path in sorted(ROOT.glob("scenarios/foreign/*.json")):
-            self.assertEqual(self.choose(f"foreign/{path.stem}"), "Cannot run")
+        for path in sorted(ROOT.glob("scenarios/external/*.json")):
+            self.assertEqual(self.choose(f"external/{path.stem}"), "Cannot run")
             self.assertIn("a browser cannot start a program", self.text(".error"))
             self.assertEqual(len(self.texts(".error")), 1, self.text("#report"))
 

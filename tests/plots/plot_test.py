@@ -45,8 +45,8 @@ class Plots(unittest.TestCase):
         cls.ballast("run", "balance.json", "--out", "run")
         cls.grid = cls.ballast(
             "sweep", "balance.json", "--profile", "none", "--seeds", "1..3", "--out", "grid",
-            "--grid", "workload.arrivals.poisson=50/s,250/s,150/s",
-            "--grid", "nodes.balancer.config.policy=random,least_loaded")
+            "--vary", "workload.arrivals.poisson=50/s,250/s,150/s",
+            "--vary", "nodes.balancer.config.policy=random,least_loaded")
 
     @classmethod
     def ballast(cls, *words):
@@ -69,8 +69,8 @@ class Plots(unittest.TestCase):
 
     def test_a_sweep_of_a_failure_detector_gives_its_curve(self):
         self.ballast("sweep", ROOT / "scenarios/detection/heartbeat.json", "--seeds", "1..2",
-                     "--grid", "nodes.member.config.detector.timeout=2s,4s", "--out", "detector")
-        self.assertLessEqual({"detection", "figures"}, self.drawn("detector"))
+                     "--vary", "nodes.member.config.detector.timeout=2s,4s", "--out", "detector")
+        self.assertLessEqual({"detection", "metrics"}, self.drawn("detector"))
 
     def test_each_result_gives_every_kind_that_it_has_data_for(self):
         self.assertEqual(self.drawn("raft"), {"cdf", "ccdf", "time", "elections", "messages"})
@@ -130,7 +130,7 @@ class Plots(unittest.TestCase):
 
     def test_a_comparison_is_one_picture_with_its_intervals(self):
         told = json.loads(self.ballast(
-            "compare", "balance.json", "--plot", "--measures", "mean", "--format", "json", "--vary",
+            "compare", "balance.json", "--plot", "--measures", "mean", "--json", "--vary",
             'policy=random,{"power_of_d_choices":{"choices":2}},{"random":{}}'))
         saved = self.folder / "results/balance/compare-policy"
         self.assertEqual(sorted(os.listdir(saved / "plots")), ["compare.png", "compare.svg"])
@@ -154,7 +154,7 @@ class Plots(unittest.TestCase):
     def test_an_inference_run_shows_every_request_or_refuses(self):
         words = ("run", ROOT / "scenarios/inference/load_counted_late.json", "--out", "gpus",
                  "--until=30s", "--set=nodes.router.config.timeout=8s", "--trace=facts")
-        counts = json.loads(self.ballast(*words, "--format=json"))["operations"]
+        counts = json.loads(self.ballast(*words, "--json"))["operations"]
         tokens, loads = inference.over_time(data.read(self.folder / "gpus")).axes
         served, failed, waiting, _ = (len(line.get_xdata()) for line in tokens.lines)
         self.assertEqual(served + failed + waiting, counts["invoked"])
@@ -226,7 +226,7 @@ class Plots(unittest.TestCase):
             self.assertEqual(result.stdout, "")
             self.assertIn(line, result.stderr)
 
-        says(["raft", "heat"], "heat: takes a sweep with two --grid axes")
+        says(["raft", "heat"], "heat: takes a sweep with two --vary axes")
         says(["grid", "time"], "time: metrics.csv is missing; only single runs write it")
         says(["nowhere"], "nowhere: no such directory")
         says([str(ROOT / "scripts")], "neither a run nor a sweep wrote this")

@@ -32,7 +32,7 @@ class Run:
         violations = summary["violations"]
         verdict = violations[0]["property"] if violations else summary["verdict"]
         assert verdict == (breaks or "held"), f"{settings}\n{done.stdout}"
-        self.figures = summary["figures"]
+        self.figures = summary["metrics"]
 
     def seconds(self, figure):
         return self.figures[f"{figure}_ns"] / 1e9

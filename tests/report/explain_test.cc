@@ -101,11 +101,11 @@ TEST_CASE("a shrunk failure is written beside it: scenario, repro and story") {
   CHECK(std::filesystem::exists(directory.place("failures/x/violation.md")));
 }
 
-TEST_CASE("the necessity of a fault is put into words") {
-  CHECK(in_words(Necessity{"x", Necessity::Answer::holds, "", {}}) == "holds");
-  CHECK(in_words(Necessity{"x", Necessity::Answer::another, "agreement", {}}) ==
+TEST_CASE("the ablation of a fault is put into words") {
+  CHECK(in_words(Ablation{"x", Ablation::Answer::holds, "", {}}) == "holds");
+  CHECK(in_words(Ablation{"x", Ablation::Answer::another, "agreement", {}}) ==
         "violates agreement instead");
-  CHECK(in_words(Necessity{"x", Necessity::Answer::violated, "", {"y", "z"}}) ==
+  CHECK(in_words(Ablation{"x", Ablation::Answer::violated, "", {"y", "z"}}) ==
         "still violated, but not without y or z");
 }
 

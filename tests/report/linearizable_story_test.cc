@@ -40,7 +40,7 @@ TEST_CASE("a history that cannot be explained is told by the operations on that 
     "workload": { "clients": 2, "arrivals": { "poisson": "20/s" },
                   "operations": { "read": 1, "write": 1 } },
     "check": [ { "linearizable": "register" } ] })");
-  StoryTeller teller(scenario);
+  StoryBuilder teller(scenario);
   const RunOutcome outcome = run(scenario, {&teller, true, nullptr});
   REQUIRE(outcome.verdict == Verdict::violated);
   const Story story = teller.tell(outcome);

@@ -104,14 +104,14 @@ TEST_CASE("a replay that differs is reported with the place of the divergence") 
   const RunOutcome changed = run(other);
   const Comparison compared = compare(*expected, changed);
   CHECK_FALSE(compared.same_fingerprint);
-  CHECK(compared.parted_after > 1'000);
-  CHECK(compared.parted_before > compared.parted_after);
-  CHECK(compared.parted_before < changed.counters.events);
+  CHECK(compared.diverged_after > 1'000);
+  CHECK(compared.diverged_before > compared.diverged_after);
+  CHECK(compared.diverged_before < changed.counters.events);
 }
 
 TEST_CASE("a file that is not a result is refused with a reason") {
   for (const std::string_view text :
-       {"", "{}", "[1]", R"({"format": 2})", R"({"format": 1, "tool": "x", "verdict": "held"})",
+       {"", "{}", "[1]", R"({"format": 3})", R"({"format": 1, "tool": "x", "verdict": "held"})",
         R"({"format": 1, "tool": "x", "verdict": "held", "fingerprint": "12"})"}) {
     Problems problems;
     CHECK_FALSE(read_repro({"repro.json", std::string(text)}, problems).has_value());

@@ -20,7 +20,7 @@ constexpr std::string_view spread_scenario = R"({
   "workload": { "arrivals": { "periodic": "10/s" } } })";
 
 // A statement of node 1, the balancer.
-void state(Spread& spread, const Fact& fact, Duration at) {
+void state(EndpointLoad& spread, const Fact& fact, Duration at) {
   Occurrence seen;
   seen.what = OccurrenceKind::stated;
   seen.fact = &fact;
@@ -53,7 +53,7 @@ TEST_CASE("failed requests are included in the latencies, and counted separately
 }
 
 TEST_CASE("requests are counted while they are in flight") {
-  Spread spread;
+  EndpointLoad spread;
   spread.begin(scenario_of(spread_scenario));
   CHECK(!spread.heard_any());
   state(spread, Routed{{1}, {}, {2}}, 1_s);
@@ -66,8 +66,8 @@ TEST_CASE("requests are counted while they are in flight") {
   CHECK(spread.queue_csv(Time{} + 10_s) ==
         "under_way,time_ns\n0,21000000000\n1,7000000000\n2,2000000000\n");
   CHECK(spread.endpoints_csv(Time{} + 10_s) ==
-        "node,routed,mean_under_way_milli,most_under_way\nn2,2,600,2\nn3,1,500,1\nn4,0,0,0\n");
-  const Spread::Interval interval = spread.take_interval();
+        "node,routed,mean_under_way_milli,max_under_way\nn2,2,600,2\nn3,1,500,1\nn4,0,0,0\n");
+  const EndpointLoad::Interval interval = spread.take_interval();
   CHECK(interval.routed == 3);
   CHECK(interval.most == 2);
   CHECK(spread.take_interval().routed == 0);
@@ -76,7 +76,7 @@ TEST_CASE("requests are counted while they are in flight") {
 TEST_CASE("a key has moved if its request goes to another endpoint than the previous one") {
   std::string text(spread_scenario);
   text.replace(text.find("\"arrivals\""), 0, "\"keys\": 9, ");
-  Spread spread;
+  EndpointLoad spread;
   spread.begin(scenario_of(text));
   const auto ask = [&](std::uint64_t request, std::uint64_t key, std::uint32_t endpoint) {
     const RequestId id{{5}, 0, request};
@@ -96,7 +96,7 @@ TEST_CASE("a key has moved if its request goes to another endpoint than the prev
   state(spread, Routed{{6}, {{6}, 0, 4}, {2}}, 2_s);  // of a client that asked nothing
   CHECK(spread.take_interval().moved == 1);
   // Where there is one key, requests for it go anywhere.
-  Spread one;
+  EndpointLoad one;
   one.begin(scenario_of(spread_scenario));
   state(one, Routed{{1}, {{5}, 0, 1}, {2}}, 1_s);
   state(one, Routed{{2}, {{5}, 0, 2}, {3}}, 1_s);
@@ -104,7 +104,7 @@ TEST_CASE("a key has moved if its request goes to another endpoint than the prev
 }
 
 TEST_CASE("a crash of a balancer ends its requests in flight") {
-  Spread spread;
+  EndpointLoad spread;
   spread.begin(scenario_of(spread_scenario));
   state(spread, Routed{{1}, {}, {2}}, 1_s);
   Occurrence crash;
@@ -126,7 +126,7 @@ TEST_CASE("a run is recorded with the spread of its requests, and is the same ru
   const std::string queue = recording.spread().queue_csv(outcome.ended);
   CHECK(queue.find("\n1,114000000\n") != std::string::npos);
   CHECK(recording.spread().endpoints_csv(outcome.ended).find("n2,7,") != std::string::npos);
-  CHECK(recording.metrics_csv().find("nodes_up,routed,most_routed,moved\n") != std::string::npos);
+  CHECK(recording.metrics_csv().find("nodes_up,routed,max_routed,moved\n") != std::string::npos);
 }
 
 TEST_CASE("the time without a leader is measured") {

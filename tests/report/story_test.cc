@@ -18,7 +18,7 @@ struct Told {
 };
 
 Told tell(const Scenario& scenario) {
-  StoryTeller teller(scenario);
+  StoryBuilder teller(scenario);
   Told told;
   told.outcome = run(scenario, {&teller, true, nullptr});
   REQUIRE(told.outcome.verdict == Verdict::violated);
@@ -72,7 +72,7 @@ TEST_CASE(
     const Told told = tell(shipped("bugs/" + std::string(file) + ".json"));
     const std::vector<StoryRow>& rows = told.story.rows;
     CHECK(rows.size() >= 5);
-    CHECK(rows.size() <= StoryTeller::most_rows);
+    CHECK(rows.size() <= StoryBuilder::max_rows);
     CHECK(std::any_of(rows.begin(), rows.end(), [](const StoryRow& r) { return r.clashes; }));
     CHECK(std::is_sorted(rows.begin(), rows.end(),
                          [](const StoryRow& a, const StoryRow& b) { return a.event < b.event; }));

@@ -49,8 +49,8 @@ class TermCounter : public Algorithm {
   void on_message(NodeId, const Message&, Step<TermCounter>&) {}
   void on_request(const Request&, Step<TermCounter>&) {}
   State state() const { return {term_}; }
-  Account account() const {
-    Account held;
+  ReportedState account() const {
+    ReportedState held;
     held.term = is_liar_ && term_.value >= config_.from_term ? term_.next() : term_;
     return held;
   }

@@ -131,7 +131,7 @@ TEST_CASE("a load at or above capacity is allowed, with a note") {
 
 TEST_CASE("with all endpoints ejected, requests are rejected unless panic mode routes them") {
   const std::string eject = R"("policy": "random", "outlier": {"max_share": 1})";
-  const std::string ill = R"("illnesses": [{"kind": "black_hole", "from": "1s"}])";
+  const std::string ill = R"("gray_failures": [{"kind": "black_hole", "from": "1s"}])";
   const RunOutcome nobody = balanced_run({eject, ill});
   CHECK(nobody.violations.empty());
   // Each of the three is ejected after five failures.

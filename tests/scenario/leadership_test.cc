@@ -27,7 +27,7 @@ Leadership led_by_the_first() {
 
 }  // namespace
 
-TEST_CASE("leadership: the first succession counts from the start of the run") {
+TEST_CASE("leadership: the first leader_change counts from the start of the run") {
   const Leadership group = led_by_the_first();
   REQUIRE(group.longest());
   CHECK(group.longest()->elected == 10_ms);
@@ -57,7 +57,7 @@ TEST_CASE("leadership: messages sent before the election do not announce the lea
   CHECK(group.awaits());
 }
 
-TEST_CASE("leadership: a leader that is deposed before all follow it completes no succession") {
+TEST_CASE("leadership: a leader that is deposed before all follow it completes no leader_change") {
   Leadership group = led_by_the_first();
   group.crashed(leader_a, at(100));
   group.elected(Term{2}, leader_b, at(250), EventId{200}, {third});
@@ -102,7 +102,7 @@ TEST_CASE("leadership: an election in an earlier term is ignored") {
   CHECK(group.since() == at(10));
 }
 
-TEST_CASE("leadership: a single node completes its succession at once") {
+TEST_CASE("leadership: a single node completes its leader_change at once") {
   Leadership group;
   group.elected(Term{1}, leader_a, at(10), EventId{100}, {});
   CHECK(group.longest()->followed == 10_ms);

@@ -50,7 +50,7 @@ TEST_CASE("servers that have answered the last request are not blamed for idle c
   const RunOutcome outcome = run(scenario_from(R"({ "name": "rare requests", "duration": "19s",
     "nodes": { "server": { "count": 3, "algorithm": "raft" } },
     "workload": { "clients": 1, "arrivals": { "periodic": "1/10s" } },
-    "check": [ { "liveness": { "patience": 20 } } ] })"));
+    "check": [ { "liveness": { "timeout_multiple": 20 } } ] })"));
   CHECK(outcome.verdict == Verdict::inconclusive);
 }
 
@@ -85,7 +85,7 @@ TEST_CASE("an algorithm that makes no progress after healing violates liveness")
   // part of the scenario, so healing does not change them.
   Scenario s = scenario("");
   s.network.latency = Distribution::constant(400_ms);
-  s.check.liveness->patience = 20;
+  s.check.liveness->timeout_multiple = 20;
   const RunOutcome outcome = run(s);
   REQUIRE(outcome.verdict == Verdict::violated);
   CHECK(outcome.violations.front().property == "liveness");
@@ -95,7 +95,8 @@ TEST_CASE("an algorithm that makes no progress after healing violates liveness")
   CHECK(sentence.find("livelock") != std::string::npos);
 }
 
-TEST_CASE("liveness is not judged without a quorum, outside the fault model or with idle clients") {
+TEST_CASE(
+    "liveness is not checked without a quorum, outside the fault model or with idle clients") {
   Scenario rotten = scenario(
       R"({ "at": "1s", "bit_rot": { "nodes": [1, 2, 3], "bounded": false } },
          { "at": "2s", "crash": [1, 2, 3], "for": "100ms" })");
@@ -129,7 +130,7 @@ TEST_CASE("a slow leader outside the core does not count as stuck") {
                   "max_entries_per_message": 1, "pre_vote": true, "check_quorum": true } } },
     "workload": { "clients": 2, "arrivals": { "poisson": "20/s" } },
     "faults": [ { "at": "3s", "latency": { "add": "400ms" } } ],
-    "check": [ { "liveness": { "patience": 100 } } ] })";
+    "check": [ { "liveness": { "timeout_multiple": 100 } } ] })";
   Scenario limping = scenario_from(text);
   for (std::uint64_t seed = 1; seed <= 8; ++seed) {  // with seed 4, the core is the other two
     CAPTURE(seed);
@@ -174,13 +175,13 @@ TEST_CASE("a membership change may take effect after the core is chosen") {
       "operations": { "read": 1, "write": 1 } },
     "faults": [
       { "at": "200ms", "every": { "uniform": ["10ms", "400ms"] }, "optional": true,
-        "administer": { "nodes": "leader", "what": "set_voters", "who": [1, 4, 5] } },
+        "administer": { "nodes": "leader", "command": "set_voters", "node": [1, 4, 5] } },
       { "at": "300ms", "every": { "uniform": ["10ms", "400ms"] }, "optional": true,
-        "administer": { "nodes": "leader", "what": "set_voters", "who": [1, 2, 3] } },
+        "administer": { "nodes": "leader", "command": "set_voters", "node": [1, 2, 3] } },
       { "at": "200ms", "every": { "uniform": ["10ms", "400ms"] }, "optional": true,
-        "administer": { "nodes": "leader", "what": "remove", "who": 3 } },
+        "administer": { "nodes": "leader", "command": "remove", "node": 3 } },
       { "at": "200ms", "every": { "uniform": ["10ms", "400ms"] }, "optional": true,
-        "administer": { "nodes": "leader", "what": "add_voter", "who": 4 } } ] })";
+        "administer": { "nodes": "leader", "command": "add_voter", "node": 4 } } ] })";
   CHECK(run(with_random_faults(scenario_from(text), *find_profile("default"), 193'007)).verdict ==
         Verdict::held);
 }
@@ -193,7 +194,7 @@ TEST_CASE("committing a backlog of instances counts as progress") {
     "disk": { "flush": { "uniform": ["200us", "2ms"] } },
     "workload": { "clients": 5, "arrivals": { "poisson": "60/s" }, "keys": 2,
       "operations": { "read": 1, "write": 1 } },
-    "check": [ { "liveness": { "patience": 4 } } ] })";
+    "check": [ { "liveness": { "timeout_multiple": 4 } } ] })";
   CHECK(run(with_random_faults(scenario_from(text), *find_profile("default"), 2)).verdict ==
         Verdict::held);
 }
@@ -227,13 +228,13 @@ TEST_CASE("requests that are repeated to each new leader do not pile up in its l
       "operations": { "read": 1, "write": 1 } },
     "faults": [
       { "at": "200ms", "every": { "uniform": ["10ms", "400ms"] }, "optional": true,
-        "administer": { "nodes": "leader", "what": "set_voters", "who": [1, 4, 5] } },
+        "administer": { "nodes": "leader", "command": "set_voters", "node": [1, 4, 5] } },
       { "at": "300ms", "every": { "uniform": ["10ms", "400ms"] }, "optional": true,
-        "administer": { "nodes": "leader", "what": "set_voters", "who": [1, 2, 3] } },
+        "administer": { "nodes": "leader", "command": "set_voters", "node": [1, 2, 3] } },
       { "at": "200ms", "every": { "uniform": ["10ms", "400ms"] }, "optional": true,
-        "administer": { "nodes": "all", "what": "remove", "who": 3 } },
+        "administer": { "nodes": "all", "command": "remove", "node": 3 } },
       { "at": "200ms", "every": { "uniform": ["10ms", "400ms"] }, "optional": true,
-        "administer": { "nodes": "all", "what": "add_voter", "who": 4 } } ] })";
+        "administer": { "nodes": "all", "command": "add_voter", "node": 4 } } ] })";
   CHECK(run(with_random_faults(scenario_from(members), *find_profile("default"), 334)).verdict ==
         Verdict::held);
   const std::string disks = read_file("scenarios/raft/power_failure.json").text;
@@ -290,7 +291,7 @@ TEST_CASE("availability is required during faults while a majority is connected"
 
 TEST_CASE("a sweep's scenario is explicit, and its faults depend only on the seed") {
   const Scenario base = scenario("");
-  const Profile profile = *find_profile("storm");
+  const Profile profile = *find_profile("heavy");
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     CAPTURE(seed);
     const Scenario chaos = with_random_faults(base, profile, seed);
@@ -316,17 +317,20 @@ TEST_CASE("a sweep's scenario is explicit, and its faults depend only on the see
 
 TEST_CASE("progress during faults is required only while a quorum of voters is connected") {
   const auto verdict = [](const std::string& algorithm, const std::string& faults) {
-    const Scenario s = scenario_from(R"({ "name": "voters", "duration": "20s",
-      "nodes": { "server": )" + algorithm +
-                                     R"( }, "network": { "latency": "2ms" },
+    const Scenario s =
+        scenario_from(R"({ "name": "voters", "duration": "20s",
+      "nodes": { "server": )" +
+                      algorithm +
+                      R"( }, "network": { "latency": "2ms" },
       "workload": { "clients": 2, "arrivals": { "poisson": "20/s" } },
-      "faults": [)" + faults + R"(], "check": [ { "availability": { "patience": 20 } } ] })");
+      "faults": [)" + faults +
+                      R"(], "check": [ { "availability": { "timeout_multiple": 20 } } ] })");
     return run(s).verdict;
   };
   const std::string raft = R"({ "count": 3, "algorithm": "raft" })";
   const std::string remove = R"({ "at": "1s", "administer": { "nodes": "leader",
-      "what": "transfer_leadership", "who": 1 } }, { "at": "3s", "crash": 2 },
-    { "at": "4s", "administer": { "nodes": "leader", "what": "remove", "who": 2 } },)";
+      "command": "transfer_leadership", "node": 1 } }, { "at": "3s", "crash": 2 },
+    { "at": "4s", "administer": { "nodes": "leader", "command": "remove", "node": 2 } },)";
   // n2 has not heard that it was removed.
   CHECK(verdict(raft, remove + R"({ "at": "6s", "crash": 1 }, { "at": "7s", "restart": 2 })") ==
         Verdict::held);
@@ -338,8 +342,9 @@ TEST_CASE("progress during faults is required only while a quorum of voters is c
     CHECK(verdict(three_of_five, R"({ "at": "3s", "crash": [3, 4, 5] })") == Verdict::held);
   }
   // The only remaining voter must make progress alone.
-  CHECK(verdict(raft, remove + R"({ "at": "6s", "administer": { "nodes": "leader", "what": "remove",
-      "who": 3 } }, { "at": "8s", "crash": 3 })") == Verdict::held);
+  CHECK(verdict(raft,
+                remove + R"({ "at": "6s", "administer": { "nodes": "leader", "command": "remove",
+      "node": 3 } }, { "at": "8s", "crash": 3 })") == Verdict::held);
 }
 
 TEST_CASE("the core is a quorum of the current voters") {
@@ -349,7 +354,7 @@ TEST_CASE("the core is a quorum of the current voters") {
     s.seed = seed;
     World world = build_world(s);
     world.boot();
-    std::vector<Electorate> voters = electorates(s);
+    std::vector<Voters> voters = electorates(s);
     const Fact two{Reconfigured{{5}, 0b00011, 0, 0}};  // the others were removed, and n5 missed it
     for (std::uint32_t node = 1; node <= 4; ++node) {
       voters[0].hear({&two, {}, {}, {}, {node}, {1}});
@@ -367,7 +372,7 @@ TEST_CASE("a core takes in more nodes as voters change") {
   Scenario s = scenario("");
   World world = build_world(s);
   world.boot();
-  std::vector<Electorate> voters = electorates(s);
+  std::vector<Voters> voters = electorates(s);
   Core core{{{1}, {2}, {3}, {6}, {7}}, {{{5}, {4}}}, {}};
   CHECK_FALSE(widen(core, world, voters));
   const Fact others{Reconfigured{{5}, 0b11001, 0, 0}};
@@ -415,7 +420,7 @@ TEST_CASE("a request from before the healing must be answered if its client stil
   s.network.latency = Distribution::constant(400_ms);
   s.workload->arrivals = Closed{1, Distribution::constant(10_ms)};
   s.workload->timeout = 1'000'000_s;
-  s.check.liveness->patience = 20;
+  s.check.liveness->timeout_multiple = 20;
   const RunOutcome outcome = run(s);
   REQUIRE(outcome.verdict == Verdict::violated);
   CHECK(outcome.violations.front().property == "liveness");

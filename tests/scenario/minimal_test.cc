@@ -51,8 +51,8 @@ std::string check_round_trip(const Scenario& scenario) {
 
 TEST_CASE("minimal form: every shipped scenario reads back") {
   for (const auto& folder : std::filesystem::directory_iterator("scenarios")) {
-    // The programs of scenarios/foreign may not be installed.
-    if (!folder.is_directory() || folder.path().filename() == "foreign") continue;
+    // The programs of scenarios/external may not be installed.
+    if (!folder.is_directory() || folder.path().filename() == "external") continue;
     for (const auto& entry : std::filesystem::directory_iterator(folder)) {
       if (entry.path().extension() != ".json") continue;
       const std::string file = entry.path().lexically_relative("scenarios").string();

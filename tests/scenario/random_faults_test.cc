@@ -28,8 +28,8 @@ const std::string with_clients =
 // Collects the durations that the seeds draw, with all other variation disabled.
 std::set<std::int64_t> drawn_lengths(const Scenario& base, Ratio shorter = {1, 1}) {
   Profile profile = *find_profile("default");
-  profile.knobs = profile.network = {0, 1};
-  profile.shorter = shorter;
+  profile.vary_options = profile.network = {0, 1};
+  profile.short_run_share = shorter;
   std::set<std::int64_t> all;
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
     all.insert(with_random_faults(base, profile, seed).duration.ns);
@@ -114,7 +114,7 @@ TEST_CASE("a run is not shortened if its duration matters") {
 
 TEST_CASE("even the shortest run has a liveness phase") {
   Profile profile = *find_profile("default");
-  profile.shorter = {1, 1};
+  profile.short_run_share = {1, 1};
   std::uint64_t brief = 0;
   for (std::uint64_t seed = 1; seed <= 40; ++seed) {
     CAPTURE(seed);
@@ -132,8 +132,8 @@ TEST_CASE("even the shortest run has a liveness phase") {
 TEST_CASE("a request without a timeout counts only the time that it has waited") {
   const Scenario base = swept(with_clients + R"(, "faults": [ { "at": "1s", "crash": [1, 2] } ])");
   Profile profile = *find_profile("default");
-  profile.knobs = profile.network = profile.shorter = {0, 1};
-  profile.waiting = {1, 1};
+  profile.vary_options = profile.network = profile.short_run_share = {0, 1};
+  profile.no_timeout_share = {1, 1};
   profile.liveness = 0;
   Scenario waits = with_random_faults(base, profile, 1);
   waits.faults = base.faults;

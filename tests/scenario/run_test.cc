@@ -301,7 +301,7 @@ TEST_CASE("progress is violated if nothing is answered in time once the last fau
   CHECK(text.find("none was answered within 2s") != std::string::npos);
 }
 
-TEST_CASE("progress is judged only if the world was healed, and for long enough") {
+TEST_CASE("progress is checked only if the world was healed, and for long enough") {
   Scenario s = scenario(Manner::sulking);
   s.check.progress.emplace().within = 2_s;
   s.faults.push_back(fault(1_s, Isolate{only(3)}));
@@ -326,7 +326,7 @@ TEST_CASE("progress counts from the first operation that could show it") {
   CHECK(judged(s) == "held");
 }
 
-TEST_CASE("progress is judged even if another check of the whole run is undecided") {
+TEST_CASE("progress is checked even if another check of the whole run is undecided") {
   Scenario s = scenario(Manner::sulking);
   s.workload->operations = {1, 1, 1, 0, 0};
   s.check.linearizable.emplace().budget = 1;

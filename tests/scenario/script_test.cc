@@ -102,7 +102,7 @@ TEST_CASE("the error for an unsupported operation names a machine or model that 
                     "\"queue\" it would") != std::string::npos);
   const std::string judged = problems_of(scripted, {asked, "nodes.server.config.machine=queue",
                                                     R"(check=[{"linearizable": "register"}])"});
-  CHECK(judged.find("linearizable judges by the model \"register\", which does not know "
+  CHECK(judged.find("linearizable uses the model \"register\", which does not know "
                     "\"enqueue\" of workload.script; the model \"queue\" does") !=
         std::string::npos);
 }

@@ -130,8 +130,8 @@ TEST_CASE("settings: assigning a setting its own value changes no shipped scenar
   for (const auto& entry : std::filesystem::recursive_directory_iterator("scenarios")) {
     const std::filesystem::path& file = entry.path();
     const std::string folder = file.parent_path().filename().string();
-    // The programs of scenarios/foreign may not be installed.
-    if (file.extension() != ".json" || folder == "scenarios" || folder == "foreign") continue;
+    // The programs of scenarios/external may not be installed.
+    if (file.extension() != ".json" || folder == "scenarios" || folder == "external") continue;
     const std::string text = read_file(file.string()).text;
     const std::string resolved = resolved_json(scenario_of(text));
     std::vector<std::string> assignments;

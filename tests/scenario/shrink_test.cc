@@ -55,9 +55,9 @@ TEST_CASE("every mutant's scenario shrinks to a few lines that read back to the 
     const bool is_figure_8 = file == "raft_commit_prior_term.json";
     const bool is_sutra = file == "epaxos_one_ballot_variable.json";
     CHECK(shrunk.after.items() <= (is_figure_8 ? 12 : is_sutra ? 22 : 10));
-    CHECK(shrunk.necessity.size() == shrunk.after.items());
-    for (const Necessity& need : shrunk.necessity) {
-      CHECK_MESSAGE(need.answer != Necessity::Answer::violated, need.item);
+    CHECK(shrunk.ablation.size() == shrunk.after.items());
+    for (const Ablation& need : shrunk.ablation) {
+      CHECK_MESSAGE(need.answer != Ablation::Answer::violated, need.item);
     }
     // The option that enables the mutant survives shrinking.
     const std::string text = minimal_json(read);
@@ -112,7 +112,7 @@ TEST_CASE("the result does not depend on the number of jobs") {
   const Shrunk three = shrink_all(scenario, {3, 0, nullptr, true});
   CHECK(resolved_json(one.scenario) == resolved_json(three.scenario));
   CHECK(one.runs == three.runs);
-  CHECK(one.necessity.size() == three.necessity.size());
+  CHECK(one.ablation.size() == three.ablation.size());
 }
 
 TEST_CASE("a search that is interrupted says that it is not complete") {
@@ -133,11 +133,11 @@ TEST_CASE("two redundant faults are reported as jointly necessary") {
   scenario.faults.back().at = Time{} + 192_ms;
   const RunOutcome outcome = run(scenario);
   REQUIRE(outcome.verdict == Verdict::violated);
-  const std::vector<Necessity> needs = necessity(scenario, outcome, no_bound);
+  const std::vector<Ablation> needs = ablation(scenario, outcome, no_bound);
   REQUIRE(needs.size() == 3);
-  CHECK(needs[0].answer == Necessity::Answer::holds);
+  CHECK(needs[0].answer == Ablation::Answer::holds);
   for (const std::size_t i : {std::size_t{1}, std::size_t{2}}) {
-    CHECK(needs[i].answer == Necessity::Answer::violated);
+    CHECK(needs[i].answer == Ablation::Answer::violated);
     REQUIRE(needs[i].jointly.size() == 1);
     CHECK(needs[i].jointly[0] == needs[3 - i].item);
   }

@@ -25,7 +25,7 @@ Scenario coordinated(const std::string& faults) {
                           "config": { "mode": "direct", "probe_failures": 1000 } },
                "coordinator": { "count": 1, "algorithm": "raft" } },
     "workload": { "clients": 1, "arrivals": { "poisson": "20/s" }, "operations": { "write": 1 } },
-    "check": [ { "availability": { "patience": 2 } } ], "faults": [)" +
+    "check": [ { "availability": { "timeout_multiple": 2 } } ], "faults": [)" +
                        faults + "]}");
 }
 
@@ -34,7 +34,7 @@ Scenario blocking(const std::string& faults) {
   return scenario_from(R"({ "name": "blocking", "duration": "6s",
     "nodes": { "server": { "count": 3, "algorithm": "two_phase_commit" } },
     "workload": { "clients": 1, "arrivals": { "poisson": "20/s" } },
-    "check": [ { "availability": { "patience": 2 } } ], "faults": [)" +
+    "check": [ { "availability": { "timeout_multiple": 2 } } ], "faults": [)" +
                        faults + "]}");
 }
 
@@ -45,20 +45,20 @@ Scenario pinned(const std::string& faults) {
                  "mode": "direct", "policy": "first", "probe_failures": 1000 } },
                "e": { "count": 3, "algorithm": "endpoint" } },
     "workload": { "clients": 1, "arrivals": { "poisson": "20/s" }, "attempts": 100 },
-    "check": [ { "availability": { "patience": 2 } } ], "faults": [)" +
+    "check": [ { "availability": { "timeout_multiple": 2 } } ], "faults": [)" +
                        faults + "]}");
 }
 
-Diagnosis diagnosis_of(const Scenario& scenario) {
+StallCause diagnosis_of(const Scenario& scenario) {
   const RunOutcome outcome = run(scenario);
   REQUIRE(outcome.stall.has_value());
   return outcome.stall->diagnosis;
 }
 
-Diagnosis blocked_by(Obstacle obstacle) { return {Diagnosis::Kind::blocked, {obstacle}}; }
+StallCause blocked_by(Obstacle obstacle) { return {StallCause::Kind::blocked, {obstacle}}; }
 
 std::string stall_story_of(const Scenario& scenario) {
-  StoryTeller teller(scenario);
+  StoryBuilder teller(scenario);
   const RunOutcome outcome = run(scenario, {&teller});
   REQUIRE(outcome.verdict == Verdict::violated);
   return violation_md(scenario, teller.tell(outcome));
@@ -84,9 +84,9 @@ TEST_CASE("stall: the diagnosis names the blocking fault and ignores a harmless 
 TEST_CASE("stall: no fault is blamed if the stall ends by itself, or if no repair ends it") {
   Scenario slow = coordinated(harmless_drift);
   slow.network.latency = Distribution::constant(700_ms);
-  CHECK(diagnosis_of(slow) == Diagnosis{Diagnosis::Kind::transient});
+  CHECK(diagnosis_of(slow) == StallCause{StallCause::Kind::transient});
   slow.network.latency = Distribution::constant(100_s);
-  CHECK(diagnosis_of(slow) == Diagnosis{Diagnosis::Kind::stuck});
+  CHECK(diagnosis_of(slow) == StallCause{StallCause::Kind::stuck});
 }
 
 TEST_CASE("stall: a cut-off participant does not shrink into a slow disk") {
@@ -134,7 +134,7 @@ TEST_CASE("stall: a retry storm after a pause does not shrink into one after slo
                "endpoint": { "algorithm": "endpoint", "config": { "service": "10ms" } } },
     "workload": { "clients": 1, "arrivals": { "periodic": "60/s" }, "timeout": "750ms",
                   "retry_after": "250ms", "attempts": 3 },
-    "check": [ { "recovery": { "patience": 4, "share": "90%" } } ],
+    "check": [ { "recovery": { "timeout_multiple": 4, "share": "90%" } } ],
     "faults": [ { "at": "1s", "pause": 2, "for": "2s" },
                 { "at": "1s", "latency": "600ms", "for": "2s" } ] })");
   check_keeps_first_fault(s);
@@ -147,7 +147,7 @@ TEST_CASE("stall: leaders that slow disks unseat do not shrink into lossy links"
   const Scenario s = scenario_from(R"({ "name": "unstable", "duration": "6s",
     "nodes": { "server": { "count": 3, "algorithm": "raft" } },
     "workload": { "clients": 1, "arrivals": { "poisson": "5/s" }, "operations": { "write": 1 } },
-    "check": [ { "stable_leader": { "lasts": 3, "patience": 12 } } ],
+    "check": [ { "stable_leader": { "min_tenure": 3, "timeout_multiple": 12 } } ],
     "faults": [ { "at": "0s", "slow_disk": { "nodes": "all", "flush": "400ms" } },
                 { "at": "0s", "loss": "95%" } ] })");
   check_keeps_first_fault(s);

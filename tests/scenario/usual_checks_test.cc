@@ -98,7 +98,7 @@ TEST_CASE("every shipped scenario of consensus and locks checks its client histo
   for (const auto& entry : fs::recursive_directory_iterator("scenarios")) {
     const std::string file = fs::relative(entry.path(), "scenarios").string();
     if (entry.path().extension() != ".json" || file == "schema.json") continue;
-    if (file.starts_with("foreign/")) continue;  // see tests/foreign/rafts_test.py
+    if (file.starts_with("external/")) continue;  // see tests/external/rafts_test.py
     const Scenario scenario = shipped(file);
     if (!scenario.workload) continue;
     const auto& operations = scenario.workload->operations;

@@ -82,14 +82,14 @@ TEST_CASE("a run without requests is inconclusive") {
   // A scenario that checks only elections needs no clients.
   CHECK(verdict_of(raft(usual, R"(, "check": ["election_safety"])")) == "held");
   CHECK(verdict_of(raft(usual, R"(, "check": ["election_safety", "promise_never_lowered"])")) ==
-        "inconclusive; no operation was asked for, and promise_never_lowered judged nothing");
+        "inconclusive; no operation was asked for, and promise_never_lowered checked nothing");
   CHECK(verdict_of(
             raft(usual, R"(, "workload": { "arrivals": { "poisson": "50/s" }, "start": "9s" })")) ==
         "inconclusive; no operation was asked for: clients begin at 9.000 s, and the run ended at "
         "2.000 s");
 }
 
-TEST_CASE("the checks of the whole run report how much they judged") {
+TEST_CASE("the checks of the whole run report how much they checked") {
   Scenario scenario = raft(R"(["150ms", "300ms"])",
                            asked + R"(, "check": ["agreement", { "linearizable": "register" },
       { "progress": { "within": "1s" } }, { "availability": {} }])");

@@ -90,7 +90,7 @@ class GroupPlayer final : public Player {
   }
 
  private:
-  using Letter = typename Cluster<P>::Letter;
+  using Envelope = typename Cluster<P>::Envelope;
   using Taken = typename Cluster<P>::Taken;
 
   // Runs a command whose output is the steps that it causes. Returns false for any other verb.
@@ -175,7 +175,7 @@ class GroupPlayer final : public Player {
     }
     std::uint64_t last = 0;
     if (!group_.in_flight().empty()) last = group_.in_flight().back().number;
-    const auto which = [&](const Letter& letter) {
+    const auto which = [&](const Envelope& letter) {
       return letter.number <= last && (number == 0 || letter.number == number) &&
              (!from || letter.from == from) && (!to || letter.to == to) &&
              (kind.empty() || name_of(letter.message) == kind);
@@ -242,7 +242,7 @@ class GroupPlayer final : public Player {
 
   // --- The trace -------------------------------------------------------------------------------
 
-  std::string text_of(const Letter& letter) const {
+  std::string text_of(const Envelope& letter) const {
     return to_text(letter.from) + "->" + to_text(letter.to) + " #" + std::to_string(letter.number) +
            " " + words_.sentence(letter.message);
   }

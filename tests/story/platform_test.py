@@ -130,7 +130,7 @@ class Story(unittest.TestCase):
 
     def test_8_telemetry_alone_names_the_paused_machine_first(self):
         printed = subprocess.check_output(
-            [BALLAST, "diagnose", f"{SCENARIO}@{self.seed}", "--observed", "--format=json"])
+            [BALLAST, "diagnose", f"{SCENARIO}@{self.seed}", "--observed", "--json"])
         first = json.loads(printed)["suspects"][:len(MACHINE)]
         self.assertEqual({s["place"] for s in first}, {f"n{node}" for node in MACHINE})
         self.assertAlmostEqual(first[0]["evidence"][0]["from_ns"] / 1e9, PAUSED, delta=2)
@@ -180,7 +180,7 @@ class Variations(unittest.TestCase):
     def test_random_options_leave_the_masters_agreed_on_the_lock_delay(self):
         faults = [{"at": "8s", "crash": EAST_AGENT}, {"at": "32s", "crash": MASTER}]
         with tempfile.NamedTemporaryFile("w", suffix=".json") as profile:
-            json.dump({"name": "options", "knobs": 1, "network": 0, "liveness": 0}, profile)
+            json.dump({"name": "options", "vary_options": 1, "network": 0, "liveness": 0}, profile)
             profile.flush()
             run = Run("--profile", profile.name, duration="80s", faults=faults)
         holders = {c["session"] for c in run.records("cell_changed", kind="grant")}

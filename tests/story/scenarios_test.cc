@@ -23,8 +23,8 @@ std::vector<std::string> shipped(const std::string& folder = "") {
        std::filesystem::recursive_directory_iterator(root / "scenarios" / folder)) {
     const std::string name = entry.path().filename().string();
     if (entry.path().extension() != ".json" || name.ends_with("schema.json")) continue;
-    // These programs may not be built: see tests/foreign/rafts_test.py.
-    if (entry.path().parent_path().filename() == "foreign") continue;
+    // These programs may not be built: see tests/external/rafts_test.py.
+    if (entry.path().parent_path().filename() == "external") continue;
     files.push_back(std::filesystem::relative(entry.path(), root).string());
   }
   std::sort(files.begin(), files.end());

@@ -45,15 +45,15 @@ struct Accountant : Broken {
   static constexpr std::string_view name = "accountant";
   static constexpr std::string_view summary = "Throws an exception in account().";
   void on_request(const Request&, Step<Accountant>&) {}
-  Account account() const { throw std::out_of_range("no account"); }
+  ReportedState account() const { throw std::out_of_range("no account"); }
 };
 
 // Throws in the function that has the name of its group.
 class ThrowingCheck final : public Checker {
  public:
   explicit ThrowingCheck(const Group& group) : where_(group.name) {}
-  void subscribe(Subscriptions& to) override { to.hear<TermStarted>(this); }
-  void on(const TermStarted&, const HeardFact&) { throw_in("on"); }
+  void subscribe(Subscriptions& to) override { to.subscribe<TermStarted>(this); }
+  void on(const TermStarted&, const StatedFact&) { throw_in("on"); }
   void crashed(NodeId, Time) override { throw_in("crashed"); }
   void finish(Time, EventId) override { throw_in("finish"); }
 

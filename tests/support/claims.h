@@ -36,7 +36,7 @@ class Claims {
     checks_.crashed(0, node, at_);
   }
   // The checker compares what the node holds with what it has stated.
-  void hold(NodeId node, const Account& held) {
+  void hold(NodeId node, const ReportedState& held) {
     checks_.accounts(0)->compare(held, {nullptr, last_, {}, at_, node, life(node)});
   }
   // The node's clock jumps, and then runs with this drift.

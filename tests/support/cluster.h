@@ -37,7 +37,7 @@ class Cluster {
   using Result = typename Bench<P>::Result;
 
   // A message in flight. Letters are numbered from 1 in sending order.
-  struct Letter {
+  struct Envelope {
     std::uint64_t number = 0;
     NodeId from;
     NodeId to;
@@ -69,7 +69,7 @@ class Cluster {
   bool deliver_if(Which which) {
     const auto found = std::find_if(flight_.begin(), flight_.end(), which);
     if (found == flight_.end()) return false;
-    const Letter letter = std::move(*found);
+    const Envelope letter = std::move(*found);
     flight_.erase(found);
     hand_over(letter);
     return true;
@@ -85,7 +85,7 @@ class Cluster {
   bool double_if(Which which) {
     const auto found = std::find_if(flight_.begin(), flight_.end(), which);
     if (found == flight_.end()) return false;
-    hand_over(Letter(*found));
+    hand_over(Envelope(*found));
     return true;
   }
 
@@ -112,15 +112,15 @@ class Cluster {
   // Delivers letters, oldest first, until none is in flight; if nodes are given, only letters
   // between them. Throws std::logic_error if this does not terminate.
   void settle() {
-    settle_if([](const Letter&) { return true; });
+    settle_if([](const Envelope&) { return true; });
   }
   void settle(const std::vector<NodeId>& among) {
     const auto has = [&](NodeId node) {
       return std::find(among.begin(), among.end(), node) != among.end();
     };
-    settle_if([&](const Letter& letter) { return has(letter.from) && has(letter.to); });
+    settle_if([&](const Envelope& letter) { return has(letter.from) && has(letter.to); });
   }
-  const std::deque<Letter>& in_flight() const { return flight_; }
+  const std::deque<Envelope>& in_flight() const { return flight_; }
 
   // Cuts the node off, including its messages in flight.
   void isolate(NodeId node) { at(node).isolated = true; }
@@ -233,7 +233,7 @@ class Cluster {
 
   template <class... Kind>
   static auto on_way(NodeId from, NodeId to) {
-    return [=](const Letter& letter) {
+    return [=](const Envelope& letter) {
       return letter.from == from && letter.to == to &&
              (std::holds_alternative<Kind>(letter.message) && ...);
     };
@@ -246,7 +246,7 @@ class Cluster {
     }
   }
 
-  void hand_over(const Letter& letter) {
+  void hand_over(const Envelope& letter) {
     const bool arrives = at(letter.to).up && !at(letter.to).isolated && !at(letter.from).isolated;
     const std::string why = "<- " + to_text(letter.from) + " #" + std::to_string(letter.number) +
                             " " + std::string(name_of(letter.message));
@@ -307,7 +307,7 @@ class Cluster {
   Group group_{"server", {}};
   Checks checks_{{}, 0, {}};
   std::vector<Place> places_;
-  std::deque<Letter> flight_;
+  std::deque<Envelope> flight_;
   std::uint64_t letters_ = 0;
   std::vector<Answer> answers_;
   std::vector<Taken> taken_;

@@ -79,8 +79,8 @@ class Ordeal {
   bool falls_silent(int rounds, std::vector<typename P::Timer> running, IsHeartbeat is_heartbeat) {
     int last_word = 0;
     for (int round = 0; round < rounds && checks_.violations().empty(); ++round) {
-      const std::vector<Letter> arrived = all_arrives();
-      for (const Letter& letter : arrived) {
+      const std::vector<Envelope> arrived = all_arrives();
+      for (const Envelope& letter : arrived) {
         if (!is_heartbeat(letter.message)) last_word = round;
       }
       if (!arrived.empty()) continue;
@@ -107,7 +107,7 @@ class Ordeal {
   enum Action { deliver, lose, duplicate, fire_timer, flush, crash, boot, request, cut, actions };
   static constexpr std::size_t timers = enumerators(typename P::Timer{}).size();
 
-  struct Letter {
+  struct Envelope {
     NodeId from;
     NodeId to;
     typename P::Message message;
@@ -130,13 +130,13 @@ class Ordeal {
   };
 
   // Flushes all disks and delivers all messages in flight. Returns those messages.
-  std::vector<Letter> all_arrives() {
+  std::vector<Envelope> all_arrives() {
     for (const NodeId node : group_.nodes) {
       while (!at(node).unwritten.empty()) write_next(node);
     }
-    std::vector<Letter> arriving;
+    std::vector<Envelope> arriving;
     arriving.swap(network_);
-    for (const Letter& letter : arriving) deliver_letter(letter);
+    for (const Envelope& letter : arriving) deliver_letter(letter);
     return arriving;
   }
 
@@ -176,7 +176,7 @@ class Ordeal {
       case duplicate:
         // Limit the messages in flight, so that duplicates do not crowd out everything else.
         if (network_.empty() || network_.size() > 200) return;
-        return deliver_letter(Letter(network_[random_.below(network_.size())]));
+        return deliver_letter(Envelope(network_[random_.below(network_.size())]));
       case fire_timer:
         return fire(node, random_.below(timers));
       case flush:
@@ -217,15 +217,15 @@ class Ordeal {
   }
 
   // Removes a letter from the network; an empty letter if there is none.
-  Letter take_letter() {
+  Envelope take_letter() {
     if (network_.empty()) return {};
     const std::size_t which = random_.below(network_.size());
     std::swap(network_[which], network_.back());
-    Letter letter = std::move(network_.back());
+    Envelope letter = std::move(network_.back());
     network_.pop_back();
     return letter;
   }
-  void deliver_letter(const Letter& letter) {
+  void deliver_letter(const Envelope& letter) {
     if (!letter.to || !at(letter.to).up || cut_[letter.from.value - 1][letter.to.value - 1]) return;
     take(letter.to, at(letter.to).bench.receive(letter.from, letter.message));
   }
@@ -285,7 +285,7 @@ class Ordeal {
   Group group_{"server", {}};
   std::array<std::uint64_t, actions> weights_ = {};
   std::vector<Place> places_;
-  std::vector<Letter> network_;
+  std::vector<Envelope> network_;
   std::vector<std::vector<bool>> cut_;  // by sender, then by receiver
   Checks checks_{{}, 0, {}};
   EventId event_;

@@ -132,7 +132,7 @@ class Log final : public Observer {
         return " " + std::to_string(seen.records) + " " + std::string(seen.sentence);
       case OccurrenceKind::refused:
         return " " + std::to_string(seen.records);
-      case OccurrenceKind::broke_rule:
+      case OccurrenceKind::assertion_failed:
         return " " + std::string(seen.sentence);
       case OccurrenceKind::booted:
       case OccurrenceKind::flushed:

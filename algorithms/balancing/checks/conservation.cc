@@ -17,12 +17,12 @@ class Conservation final : public Checker {
   explicit Conservation(const Group& group) : balancers_(group.nodes) {}
 
   void subscribe(Subscriptions& to) override {
-    to.hear<HealthSet, Admitted, Routed, Ended>(this);
+    to.subscribe<HealthSet, Admitted, Routed, Ended>(this);
     to.faults(this);
   }
 
   template <class F>
-  void on(const F& fact, const HeardFact& heard) {
+  void on(const F& fact, const StatedFact& heard) {
     BalancerState& state = states_[heard.node];
     if (const Admission* late = overdue(state, heard.at)) return report_overdue(*late, heard);
     state.heard = heard.at;
@@ -85,9 +85,9 @@ class Conservation final : public Checker {
   }
 
   // A health check only shows that the balancer is running.
-  void record(const HealthSet&, BalancerState&, const HeardFact&) {}
+  void record(const HealthSet&, BalancerState&, const StatedFact&) {}
 
-  void record(const Admitted& admitted, BalancerState& state, const HeardFact& heard) {
+  void record(const Admitted& admitted, BalancerState& state, const StatedFact& heard) {
     if (admitted.ticket != state.admissions.next()) {
       return raise(
           heard,
@@ -101,7 +101,7 @@ class Conservation final : public Checker {
     admission.deadline = admitted.deadline;
   }
 
-  void record(const Routed& routed, BalancerState& state, const HeardFact& heard) {
+  void record(const Routed& routed, BalancerState& state, const StatedFact& heard) {
     Admission* admission = state.admissions.find(routed.ticket);
     if (admission == nullptr || admission->ended || admission->request != routed.request) {
       return raise(
@@ -111,7 +111,7 @@ class Conservation final : public Checker {
     admission->endpoint = routed.endpoint;
   }
 
-  void record(const Ended& ended, BalancerState& state, const HeardFact& heard) {
+  void record(const Ended& ended, BalancerState& state, const StatedFact& heard) {
     Admission* admission = state.admissions.find(ended.ticket);
     decided();
     const char* wrong = mistake(ended, admission, state);
@@ -124,7 +124,7 @@ class Conservation final : public Checker {
   }
 
   [[gnu::noinline]] void report_ending(const Ended& ended, const Admission* admission,
-                                       const char* wrong, const HeardFact& heard) const {
+                                       const char* wrong, const StatedFact& heard) const {
     Sentence sentence(wrong, Sentence("{} ended {} (ticket {}) at {} as {}", heard.node,
                                       ended.request, ended.ticket, heard.at, ended.ending));
     if (admission == nullptr) return raise(heard, sentence);
@@ -149,7 +149,7 @@ class Conservation final : public Checker {
     return nullptr;
   }
 
-  [[gnu::noinline]] void report_overdue(const Admission& admission, const HeardFact& heard) const {
+  [[gnu::noinline]] void report_overdue(const Admission& admission, const StatedFact& heard) const {
     const Sentence sent = admission.endpoint ? Sentence(", sent it to {}", admission.endpoint) : "";
     raise(heard,
           Sentence("{} admitted {} at {} with a deadline of {}{} and has not ended it by {}",

@@ -11,13 +11,13 @@ namespace {
 class EjectsOutliers final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
-    to.hear<EjectionRuleSet, HealthSet, Admitted, Routed, Ended>(this);
+    to.subscribe<EjectionRuleSet, HealthSet, Admitted, Routed, Ended>(this);
   }
 
-  void on(const EjectionRuleSet& rule, const HeardFact& heard) {
+  void on(const EjectionRuleSet& rule, const StatedFact& heard) {
     balancers_[heard.node].consecutive = rule.consecutive;
   }
-  void on(const HealthSet& health, const HeardFact& heard) {
+  void on(const HealthSet& health, const StatedFact& heard) {
     Known& known = balancers_[heard.node];
     Endpoint& endpoint = known.endpoints[health.endpoint];
     if (endpoint.up == health.up) return;
@@ -26,7 +26,7 @@ class EjectsOutliers final : public Checker {
     known.changed = heard.event;
   }
   template <class F>
-  void on(const F& fact, const HeardFact& heard) {
+  void on(const F& fact, const StatedFact& heard) {
     Known& known = balancers_[heard.node];
     if (known.consecutive > 0) follow(fact, known, heard);
   }
@@ -50,15 +50,15 @@ class EjectsOutliers final : public Checker {
     TicketTable<Admission> admissions;
   };
 
-  void follow(const Admitted& admitted, Known& known, const HeardFact&) {
+  void follow(const Admitted& admitted, Known& known, const StatedFact&) {
     if (admitted.ticket == known.admissions.next()) known.admissions.admit();
   }
-  void follow(const Routed& routed, Known& known, const HeardFact&) {
+  void follow(const Routed& routed, Known& known, const StatedFact&) {
     if (Admission* admission = known.admissions.find(routed.ticket)) {
       admission->endpoint = routed.endpoint;
     }
   }
-  [[gnu::noinline]] void follow(const Ended& ended, Known& known, const HeardFact& heard) {
+  [[gnu::noinline]] void follow(const Ended& ended, Known& known, const StatedFact& heard) {
     Admission* admission = known.admissions.find(ended.ticket);
     if (admission == nullptr || admission->ended) return;
     const NodeId node = admission->endpoint;
@@ -88,7 +88,7 @@ class EjectsOutliers final : public Checker {
 const RegisterCheck<EjectsOutliers> ejects_outliers_check({
     .name = "ejects_outliers",
     .summary = "While all endpoints are up, one that fails too often in a row is ejected. "
-               "Judges balancers without retries, hedging and a panic threshold.",
+               "Checks balancers without retries, hedging and a panic threshold.",
     .source = "Envoy, outlier detection: consecutive 5xx",
     .rank = 450,
     .counts_decisions = true,

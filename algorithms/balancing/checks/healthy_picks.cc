@@ -7,14 +7,14 @@ namespace {
 
 class HealthyPicks final : public Checker {
  public:
-  void subscribe(Subscriptions& to) override { to.hear<HealthSet, Routed>(this); }
+  void subscribe(Subscriptions& to) override { to.subscribe<HealthSet, Routed>(this); }
 
-  void on(const HealthSet& health, const HeardFact& heard) {
+  void on(const HealthSet& health, const StatedFact& heard) {
     down_[heard.node][health.endpoint] = health.up ? Down{} : Down{heard.event, heard.at};
   }
   void crashed(NodeId node, Time /*at*/) override { down_[node] = {}; }
 
-  void on(const Routed& routed, const HeardFact& heard) {
+  void on(const Routed& routed, const StatedFact& heard) {
     decided();
     const Down& down = down_[heard.node][routed.endpoint];
     if (!down.event) return;

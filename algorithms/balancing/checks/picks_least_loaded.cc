@@ -9,18 +9,18 @@
 namespace ballast {
 namespace {
 
-// Judges balancers whose rule is fewest_active. Only endpoints that are up count.
+// Judges balancers whose rule is least_requests. Only endpoints that are up count.
 class PicksLeastLoaded final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
-    to.hear<PolicySet, HealthSet, Admitted, Routed, Ended>(this);
+    to.subscribe<PolicySet, HealthSet, Admitted, Routed, Ended>(this);
   }
 
-  void on(const PolicySet& policy, const HeardFact& heard) {
-    states_[heard.node].applies = policy.rule == PickRule::fewest_active;
+  void on(const PolicySet& policy, const StatedFact& heard) {
+    states_[heard.node].applies = policy.rule == PickRule::least_requests;
   }
   template <class F>
-  void on(const F& fact, const HeardFact& heard) {
+  void on(const F& fact, const StatedFact& heard) {
     BalancerState& state = states_[heard.node];
     if (state.applies) record(fact, state, heard);
   }
@@ -38,7 +38,7 @@ class PicksLeastLoaded final : public Checker {
     bool ended = false;
   };
   struct BalancerState {
-    bool applies = false;  // the balancer's rule is fewest_active
+    bool applies = false;  // the balancer's rule is least_requests
     std::vector<Endpoint> endpoints;
     PerNode<std::uint32_t> numbers;  // of endpoints, from 1
     TicketTable<Admission> admissions;
@@ -60,15 +60,15 @@ class PicksLeastLoaded final : public Checker {
     }
   };
 
-  void record(const HealthSet& health, BalancerState& state, const HeardFact&) {
+  void record(const HealthSet& health, BalancerState& state, const StatedFact&) {
     state.endpoint(health.endpoint).up = health.up;
   }
 
-  void record(const Admitted& admitted, BalancerState& state, const HeardFact&) {
+  void record(const Admitted& admitted, BalancerState& state, const StatedFact&) {
     if (admitted.ticket == state.admissions.next()) state.admissions.admit();
   }
 
-  void record(const Ended& ended, BalancerState& state, const HeardFact& heard) {
+  void record(const Ended& ended, BalancerState& state, const StatedFact& heard) {
     Admission* admission = state.admissions.find(ended.ticket);
     if (admission == nullptr || admission->ended) return;
     state.leave(*admission, heard.event);
@@ -76,7 +76,7 @@ class PicksLeastLoaded final : public Checker {
     state.admissions.drop_ended();
   }
 
-  void record(const Routed& routed, BalancerState& state, const HeardFact& heard) {
+  void record(const Routed& routed, BalancerState& state, const StatedFact& heard) {
     Admission* admission = state.admissions.find(routed.ticket);
     if (admission == nullptr || admission->ended) return;
     state.leave(*admission, heard.event);  // a retry leaves its previous endpoint
@@ -89,7 +89,7 @@ class PicksLeastLoaded final : public Checker {
   }
 
   void judge(const Endpoint& picked, const Routed& routed, const BalancerState& state,
-             const HeardFact& heard) {
+             const StatedFact& heard) {
     const Endpoint* least = &picked;
     for (const Endpoint& other : state.endpoints) {
       if (other.up && other.active < least->active) least = &other;

@@ -43,10 +43,13 @@ struct Ledger {
   WideSigned most = 0;      // round robin: the most that an endpoint may be owed
   WideSigned least = 0;     // and how far ahead, as a negative number
 
-  bool takes_turns() const { return rule == PickRule::turns || rule == PickRule::weighted_turns; }
-  bool by_chance() const { return rule == PickRule::chance || rule == PickRule::weighted_chance; }
+  bool takes_turns() const {
+    return rule == PickRule::round_robin || rule == PickRule::weighted_round_robin;
+  }
+  bool by_chance() const { return rule == PickRule::random || rule == PickRule::weighted_random; }
   std::uint64_t weight(const Share& share) const {
-    const bool weighted = rule == PickRule::weighted_turns || rule == PickRule::weighted_chance;
+    const bool weighted =
+        rule == PickRule::weighted_round_robin || rule == PickRule::weighted_random;
     return weighted ? share.weight : 1;
   }
 
@@ -82,7 +85,7 @@ struct Ledger {
         share.owed = owed(share);
       }
       // Round robin starts again when the set changes: a skipped endpoint is owed nothing.
-      if (rule == PickRule::turns) share.owed = 0;
+      if (rule == PickRule::round_robin) share.owed = 0;
       share.picks = 0;
     }
     picks = 0;
@@ -125,7 +128,7 @@ struct Ledger {
       highest = std::max(average(sum, j), highest + average(w, j + 1));
     }
     most = highest / 65'536;
-    if (rule == PickRule::turns) {  // one round, in which each endpoint is picked once
+    if (rule == PickRule::round_robin) {  // one round, in which each endpoint is picked once
       most = n - 1;
       least = -most;
     }
@@ -161,27 +164,27 @@ class WeightsHonoured final : public Checker {
   explicit WeightsHonoured(const Group& group) : balancers_(group.nodes) {}
 
   void subscribe(Subscriptions& to) override {
-    to.hear<PolicySet, WeightSet, HealthSet, Routed>(this);
+    to.subscribe<PolicySet, WeightSet, HealthSet, Routed>(this);
   }
 
-  void on(const PolicySet& policy, const HeardFact& heard) {
+  void on(const PolicySet& policy, const StatedFact& heard) {
     Ledger& ledger = ledgers_[heard.node];
     ledger = {};
     ledger.rule = policy.rule;
   }
-  void on(const WeightSet& weight, const HeardFact& heard) {
+  void on(const WeightSet& weight, const StatedFact& heard) {
     Ledger& ledger = ledgers_[heard.node];
     ledger.end_period();
     ledger.share(weight.endpoint).weight = weight.weight;
   }
-  void on(const HealthSet& health, const HeardFact& heard) {
+  void on(const HealthSet& health, const StatedFact& heard) {
     Ledger& ledger = ledgers_[heard.node];
     ledger.end_period();
     ledger.share(health.endpoint).up = health.up;
   }
   void crashed(NodeId node, Time /*at*/) override { ledgers_[node] = {}; }
 
-  void on(const Routed& routed, const HeardFact& heard) {
+  void on(const Routed& routed, const StatedFact& heard) {
     Ledger& ledger = ledgers_[heard.node];
     if (routed.redirected || (!ledger.takes_turns() && !ledger.by_chance())) return;
     if (!ledger.period_begun) ledger.begin_period();
@@ -207,7 +210,7 @@ class WeightsHonoured final : public Checker {
 
  private:
   // Returns false if it has reported a violation.
-  bool judge_all(const Ledger& ledger, const HeardFact& heard) const {
+  bool judge_all(const Ledger& ledger, const StatedFact& heard) const {
     if (!ledger.period_begun) return true;
     for (const Share& share : ledger.shares) {
       if (!share.up) continue;
@@ -225,7 +228,7 @@ class WeightsHonoured final : public Checker {
   }
 
   void report(const Share& share, const Ledger& ledger, WideSigned limit,
-              const HeardFact& heard) const {
+              const StatedFact& heard) const {
     const WideSigned owed = ledger.owed(share);
     const WideSigned one = ledger.takes_turns() ? static_cast<WideSigned>(ledger.total)
                                                 : static_cast<WideSigned>(1) << fraction_bits;

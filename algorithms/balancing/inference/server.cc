@@ -102,7 +102,7 @@ void InferenceServer::take(const Request& request, Io& io) {
   const Prompt prompt = Prompt::of(request.command);
   const std::uint32_t generated = prompt.prefilled ? 1 : 0;
   const bool is_valid = config_.prompts && prompt.tokens > 0 && prompt.answer > generated &&
-                        std::max(prompt.tokens, prompt.answer) <= Prompt::most_tokens;
+                        std::max(prompt.tokens, prompt.answer) <= Prompt::max_tokens;
   if (!is_valid || cache_.blocks_for(prompt.tokens + prompt.answer - 1) > cache_.capacity() ||
       waiting_.size() >= config_.queue_limit) {
     return io.reply(request.id, {Outcome::failed, 0, {}}, io.return_path());

@@ -11,7 +11,7 @@ struct LeastLoaded final : PolicyOf<LeastLoaded> {
   static constexpr std::string_view summary =
       "The endpoint with the fewest unfinished requests; one of them at random if there are more.";
   static constexpr std::string_view source = "join the shortest queue (JSQ)";
-  static constexpr PickRule rule = PickRule::fewest_active;
+  static constexpr PickRule rule = PickRule::least_requests;
   static constexpr auto fields = Fields{};
 
   Weighing weighing() const override { return Weighing::none; }

@@ -54,7 +54,7 @@ struct LocalityLoad final : PolicyOf<LocalityLoad, Options> {
       Fields{field("zones", &LocalityLoad::zones), field("reports", &LocalityLoad::reports),
              field("smoothed", &LocalityLoad::smoothed)};
 
-  std::string misfit(std::size_t endpoints, std::uint64_t /*weight*/) const override {
+  std::string validate(std::size_t endpoints, std::uint64_t /*weight*/) const override {
     std::string text = one_for_each("locality_load.zones", options.zones.size(), endpoints);
     if (text.empty() && options.zone >= group_count(options.zones)) {
       text = "locality_load.zone has no endpoint";

@@ -33,7 +33,7 @@ struct Maglev final : PolicyOf<Maglev, Options> {
 
   std::vector<std::uint32_t> endpoints;  // by slot
 
-  std::string misfit(std::size_t count, std::uint64_t /*weight*/) const override {
+  std::string validate(std::size_t count, std::uint64_t /*weight*/) const override {
     return count > options.table_size ? "maglev: the table is smaller than the number of endpoints"
                                       : "";
   }

@@ -42,7 +42,7 @@ struct Priority final : PolicyOf<Priority, Options> {
   std::uint64_t total = 0;
   static constexpr auto fields = Fields{field("levels", &Priority::levels)};
 
-  std::string misfit(std::size_t endpoints, std::uint64_t /*weight*/) const override {
+  std::string validate(std::size_t endpoints, std::uint64_t /*weight*/) const override {
     return one_for_each("priority.levels", options.levels.size(), endpoints);
   }
 

@@ -8,7 +8,7 @@ struct Random final : PolicyOf<Random> {
   static constexpr std::string_view summary =
       "Each endpoint is equally likely, whatever its weight or load.";
   static constexpr std::string_view source = "Envoy, load_balancers.rst";
-  static constexpr PickRule rule = PickRule::chance;
+  static constexpr PickRule rule = PickRule::random;
   static constexpr auto fields = Fields{};
 
   Weighing weighing() const override { return Weighing::none; }

@@ -15,13 +15,13 @@ namespace {
 //          points before and after
 BALLAST_ENUM(Dialect, envoy, nginx, haproxy);
 
-constexpr std::uint64_t most_points = 8'388'608;  // as Envoy has it
+constexpr std::uint64_t max_points = 8'388'608;  // as Envoy has it
 constexpr std::uint64_t nginx_points = 160;
 
 struct Options {
   Dialect dialect = Dialect::envoy;
   std::uint64_t min_ring_size = 1'024;
-  std::uint64_t max_ring_size = most_points;
+  std::uint64_t max_ring_size = max_points;
   RingHash hash_function = RingHash::xx_hash;
   std::uint64_t salt = 0;
 
@@ -36,11 +36,11 @@ struct Options {
       field("min_ring_size", &Options::min_ring_size,
             "The smallest ring, for the dialect envoy. gRPC has the same default.")
           .at_least(1)
-          .at_most(most_points),
+          .at_most(max_points),
       field("max_ring_size", &Options::max_ring_size,
             "The largest ring, for the dialect envoy. gRPC's default is 4096.")
           .at_least(1)
-          .at_most(most_points),
+          .at_most(max_points),
       field("hash_function", &Options::hash_function, "The hash function, for the dialect envoy."),
       field("salt", &Options::salt, "Moves all points: each value gives a different ring.")};
 };
@@ -59,10 +59,10 @@ struct RingHashPolicy final : PolicyOf<RingHashPolicy, Options> {
   SmoothTurns turns;  // nginx's fallback
   static constexpr auto fields = Fields{field("turns", &RingHashPolicy::turns)};
 
-  std::string misfit(std::size_t /*endpoints*/, std::uint64_t weight) const override {
-    if (options.dialect != Dialect::nginx || weight <= most_points / nginx_points) return {};
+  std::string validate(std::size_t /*endpoints*/, std::uint64_t weight) const override {
+    if (options.dialect != Dialect::nginx || weight <= max_points / nginx_points) return {};
     return "ring_hash: nginx lays 160 points for each unit of weight; " + with_commas(weight) +
-           " units are more than the " + with_commas(most_points) + " points that a ring may have";
+           " units are more than the " + with_commas(max_points) + " points that a ring may have";
   }
 
   void changed(const Change& change) override {

@@ -20,7 +20,7 @@ struct RoundRobin final : PolicyOf<RoundRobin, Options> {
   static constexpr std::string_view summary =
       "Each endpoint in its turn, in ascending order, whatever its weight or load.";
   static constexpr std::string_view source = "every balancer has it";
-  static constexpr PickRule rule = PickRule::turns;
+  static constexpr PickRule rule = PickRule::round_robin;
 
   // The next pick is the first endpoint that is up, from this one on.
   std::uint32_t next = options.random_start ? undecided : 0;

@@ -55,7 +55,7 @@ struct ZoneAware final : PolicyOf<ZoneAware, Options> {
       Fields{field("zones", &ZoneAware::zones), field("all", &ZoneAware::all),
              field("active", &ZoneAware::active)};
 
-  std::string misfit(std::size_t endpoints, std::uint64_t /*weight*/) const override {
+  std::string validate(std::size_t endpoints, std::uint64_t /*weight*/) const override {
     std::string text = one_for_each("zone_aware.zones", options.zones.size(), endpoints);
     if (text.empty() && group_count(options.zones) > options.balancers.size()) {
       text = "zone_aware.balancers leaves out a zone that has endpoints";

@@ -16,7 +16,7 @@ using epaxos::Validating;
 namespace {
 
 // Limits the concurrent recoveries for each owner: a long outage leaves many stuck instances.
-constexpr std::size_t most_recovered_at_once = 64;
+constexpr std::size_t max_recovered_at_once = 64;
 
 // The number of scans for which an instance is left to an owner that still sends messages. If the
 // owner is late because of overload, a recovery makes that worse.
@@ -51,7 +51,7 @@ void Epaxos::scan_for_stuck(Step_& step) {
   for (std::size_t i = 0; i < members_.size(); ++i) {
     std::size_t found = 0;
     for (std::uint64_t number = committed_[i] + 1;
-         number <= highest_[i] && found < most_recovered_at_once; ++number) {
+         number <= highest_[i] && found < max_recovered_at_once; ++number) {
       const Instance instance{members_[i], number};
       if (!may_need_recovery(instance)) continue;
       now.push_back(instance);

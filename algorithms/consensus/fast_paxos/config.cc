@@ -36,7 +36,7 @@ std::string Config::validate(const Peers& peers) const {
 }
 
 Traits Config::traits() const {
-  return {.inactivity_timeout = std::max(inquire.max, take_over.max),
+  return {.inactivity_timeout = std::max(inquiry_interval.max, takeover_timeout.max),
           .quorums = quorums,
           .removes_duplicates = true};
 }
@@ -51,8 +51,8 @@ bool Config::can_reach(std::size_t goal) const {
 void Config::vary(Stream& random, Duration round_trip) {
   paxos::vary_wait(retransmit, 10'000'000, 999'999'999, random, round_trip);
   paxos::vary_wait(back_off, 1'000'000, 99'999'999, random, round_trip);
-  paxos::vary_wait(take_over, 10'000'000, 1'999'999'999, random, round_trip);
-  paxos::vary_wait(inquire, 50'000'000, 1'999'999'999, random, round_trip);
+  paxos::vary_wait(takeover_timeout, 10'000'000, 1'999'999'999, random, round_trip);
+  paxos::vary_wait(inquiry_interval, 50'000'000, 1'999'999'999, random, round_trip);
   // An option that the scenario has set keeps its value.
   const std::uint64_t other = 1 + random.below(2);
   const std::uint64_t turns = log_uniform(random, 1, 8);

@@ -29,8 +29,8 @@ struct Config : AlgorithmConfig {
   DurationRange retransmit = {{150'000'000}, {200'000'000}};
   DurationRange back_off = {{10'000'000}, {100'000'000}};
   std::uint32_t back_off_doublings = 5;
-  DurationRange take_over = {{300'000'000}, {600'000'000}};
-  DurationRange inquire = {{300'000'000}, {500'000'000}};
+  DurationRange takeover_timeout = {{300'000'000}, {600'000'000}};
+  DurationRange inquiry_interval = {{300'000'000}, {500'000'000}};
   Bug bug = {};
 
   Traits traits() const override;
@@ -82,11 +82,11 @@ struct Config : AlgorithmConfig {
       field("back_off_doublings", &Config::back_off_doublings,
             "The maximum number of times that back_off is doubled.")
           .at_most(16),
-      field("take_over", &Config::take_over,
+      field("takeover_timeout", &Config::takeover_timeout,
             "How long a proposer waits for a decision before it coordinates a round itself.")
           .at_least(1'000)
           .at_most(3'600'000'000'000),
-      field("inquire", &Config::inquire,
+      field("inquiry_interval", &Config::inquiry_interval,
             "How often a learner that does not know the decision asks for it.")
           .at_least(1'000)
           .at_most(3'600'000'000'000),

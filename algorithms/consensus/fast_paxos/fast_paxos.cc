@@ -45,7 +45,7 @@ void FastPaxos::on_recover(const Record& record) {
 // "This is normally done when c is selected to be leader, before any values are proposed" (3.1).
 void FastPaxos::on_start(Step<FastPaxos>& step) {
   if (acceptor_.vote) step.reach(Goal::vote_recovered);
-  step.set_timer(Timer::inquire, config_.inquire);
+  step.set_timer(Timer::inquire, config_.inquiry_interval);
   const bool is_first = step.members().front() == step.self();
   if (is_first && coordinator_.round == 0) start_turn(step);
 }
@@ -75,7 +75,7 @@ void FastPaxos::on_timer(Timer timer, Step<FastPaxos>& step) {
       return;
     case Timer::inquire:
       step.broadcast(Inquire{});
-      step.set_timer(Timer::inquire, config_.inquire);
+      step.set_timer(Timer::inquire, config_.inquiry_interval);
       return;
   }
 }
@@ -93,7 +93,7 @@ void FastPaxos::on_request(const Request& request, Step<FastPaxos>& step) {
   proposer_.own = request.command.value;
   step.observe(Proposed{paxos::digest_of(*proposer_.own)});
   paxos::send_to_all(Propose{*proposer_.own}, step);
-  step.set_timer(Timer::take_over, config_.take_over);
+  step.set_timer(Timer::take_over, config_.takeover_timeout);
 }
 
 }  // namespace ballast::fast_paxos

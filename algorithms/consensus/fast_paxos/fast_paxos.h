@@ -85,7 +85,7 @@ class FastPaxos : public WithMutants<FastPaxos> {
   // request changes nothing.
   void on_request(const Request& request, Step<FastPaxos>& step);
   State state() const;
-  Account account() const { return paxos::account_of(acceptor_.promised, acceptor_.vote); }
+  ReportedState account() const { return paxos::account_of(acceptor_.promised, acceptor_.vote); }
 
  protected:
   // Each virtual function is one rule of the paper.

@@ -28,8 +28,8 @@ State MultiPaxos::state() const {
   return shown;
 }
 
-Account MultiPaxos::account() const {
-  Account held;
+ReportedState MultiPaxos::account() const {
+  ReportedState held;
   held.promised = promised_;
   held.last_slot = checkpoint_;
   for (auto at = slots_.rbegin(); at != slots_.rend(); ++at) {

@@ -74,7 +74,7 @@ class MultiPaxos : public WithMutants<MultiPaxos> {
   void on_timer(Timer timer, Step<MultiPaxos>& step);
   void on_request(const Request& request, Step<MultiPaxos>& step);
   State state() const;
-  Account account() const;
+  ReportedState account() const;
 
  protected:
   // Each virtual function is one rule of the papers.

@@ -17,7 +17,7 @@ void vary_wait(DurationRange& range, std::uint64_t least, std::uint64_t most, St
 void Config::vary(Stream& random, Duration round_trip) {
   vary_wait(retransmit, 10'000'000, 999'999'999, random, round_trip);
   vary_wait(back_off, 1'000'000, 99'999'999, random, round_trip);
-  vary_wait(inquire, 50'000'000, 1'999'999'999, random, round_trip);
+  vary_wait(inquiry_interval, 50'000'000, 1'999'999'999, random, round_trip);
 }
 
 }  // namespace ballast::paxos

@@ -17,13 +17,14 @@ struct Config : AlgorithmConfig {
   DurationRange retransmit = {{150'000'000}, {200'000'000}};
   DurationRange back_off = {{10'000'000}, {100'000'000}};
   std::uint32_t back_off_doublings = 5;
-  DurationRange inquire = {{300'000'000}, {500'000'000}};
+  DurationRange inquiry_interval = {{300'000'000}, {500'000'000}};
   QuorumSystem quorums;
   bool unsafe_quorums = false;
   Bug bug = {};
 
   Traits traits() const override {
-    return {.inactivity_timeout = inquire.max, .quorums = quorums, .removes_duplicates = true};
+    return {
+        .inactivity_timeout = inquiry_interval.max, .quorums = quorums, .removes_duplicates = true};
   }
   std::string validate(const Peers& peers) const override {
     return quorum_problem(quorums, peers.members().size(), unsafe_quorums);
@@ -47,7 +48,7 @@ struct Config : AlgorithmConfig {
       field("back_off_doublings", &Config::back_off_doublings,
             "The maximum number of times that back_off is doubled.")
           .at_most(16),
-      field("inquire", &Config::inquire,
+      field("inquiry_interval", &Config::inquiry_interval,
             "How often a learner that does not know the decision asks for it.")
           .at_least(1'000)
           .at_most(3'600'000'000'000),

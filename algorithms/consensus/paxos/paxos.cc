@@ -25,7 +25,7 @@ State Paxos::state() const { return {proposer_, acceptor_, learner_}; }
 
 void Paxos::on_start(Step<Paxos>& step) {
   if (acceptor_.promised != Ballot{}) step.reach(Goal::promise_recovered);
-  step.set_timer(Timer::inquire, config_.inquire);
+  step.set_timer(Timer::inquire, config_.inquiry_interval);
 }
 
 void Paxos::on_message(NodeId from, const Message& message, Step<Paxos>& step) {
@@ -49,7 +49,7 @@ void Paxos::on_timer(Timer timer, Step<Paxos>& step) {
       return start_ballot(step);
     case Timer::inquire:
       step.broadcast(Inquire{});
-      step.set_timer(Timer::inquire, config_.inquire);
+      step.set_timer(Timer::inquire, config_.inquiry_interval);
       return;
   }
 }

@@ -96,7 +96,7 @@ class Paxos : public WithMutants<Paxos> {
   // request changes nothing.
   void on_request(const Request& request, Step<Paxos>& step);
   State state() const;
-  Account account() const { return account_of(acceptor_.promised, acceptor_.vote); }
+  ReportedState account() const { return account_of(acceptor_.promised, acceptor_.vote); }
 
  protected:
   // Each virtual function is one rule of the paper; paxos.cc quotes it.

@@ -42,8 +42,8 @@ void add_waiting(std::vector<RequestId>& waiting, const RequestId& id) {
   waiting.push_back(id);
 }
 
-Account account_of(const Ballot& promised, const std::optional<Vote>& vote) {
-  Account held;
+ReportedState account_of(const Ballot& promised, const std::optional<Vote>& vote) {
+  ReportedState held;
   held.promised = promised;
   if (vote) {
     held.accepted = vote->ballot;

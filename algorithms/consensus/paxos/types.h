@@ -6,8 +6,8 @@
 #include <span>
 #include <vector>
 
-#include "sim/protocol/account.h"
 #include "sim/protocol/fact.h"
+#include "sim/protocol/reported_state.h"
 #include "sim/protocol/step.h"
 
 namespace ballast::paxos {
@@ -163,7 +163,7 @@ std::vector<NodeId> acceptors_of(const Promises& promises);
 // Adds a request to those that wait for the decision, in place of any other of its session.
 void add_waiting(std::vector<RequestId>& waiting, const RequestId& id);
 
-// Summarises an acceptor's state, for comparison with its facts (sim/protocol/account.h).
-Account account_of(const Ballot& promised, const std::optional<Vote>& vote);
+// Summarises an acceptor's state, for comparison with its facts (sim/protocol/reported_state.h).
+ReportedState account_of(const Ballot& promised, const std::optional<Vote>& vote);
 
 }  // namespace ballast::paxos

@@ -132,8 +132,8 @@ Raft::State Raft::state() const {
   return shown;
 }
 
-Account Raft::account() const {
-  Account held;
+ReportedState Raft::account() const {
+  ReportedState held;
   held.term = term_;
   held.voted_for = voted_for_;
   held.last_index = log_.last_index();

@@ -186,8 +186,8 @@ class Raft : public WithMutants<Raft> {
   void on_message(NodeId from, const Message& message, Step<Raft>& step);
   void on_timer(Timer timer, Step<Raft>& step);
   void on_request(const Request& request, Step<Raft>& step);
-  State state() const;      // for traces and stories
-  Account account() const;  // for the check state_matches_facts
+  State state() const;            // for traces and stories
+  ReportedState account() const;  // for the check state_matches_facts
 
  protected:
   // Figure 4: the transitions between roles.

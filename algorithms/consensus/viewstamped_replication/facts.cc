@@ -14,7 +14,7 @@ const RegisterFact<ViewChangeBegun> view_change_begun_fact({
     .account =
         [](const ViewChangeBegun& f, StatedAccount& account) {
           account.stated.term = f.view;
-          return AccountPart::term;
+          return ReportedPart::term;
         },
 });
 
@@ -29,7 +29,7 @@ const RegisterFact<ViewEntered> view_entered_fact({
         [](const ViewEntered& f, StatedAccount& account) {
           account.on_disk = false;  // a replica keeps its log in memory
           account.stated.term = f.view;
-          return AccountPart::term;
+          return ReportedPart::term;
         },
 });
 
@@ -43,7 +43,7 @@ const RegisterFact<Logged> logged_fact({
     .account =
         [](const Logged& f, StatedAccount& account) {
           account.stated.last_index = {f.slot.value};
-          return AccountPart::log;
+          return ReportedPart::log;
         },
 });
 
@@ -61,7 +61,7 @@ const RegisterFact<LogCut> log_cut_fact({
     .account =
         [](const LogCut& f, StatedAccount& account) {
           account.stated.last_index = {f.last_kept.value};
-          return AccountPart::log;
+          return ReportedPart::log;
         },
 });
 
@@ -75,7 +75,7 @@ const RegisterFact<CommitAdvanced> commit_advanced_fact({
     .account =
         [](const CommitAdvanced& f, StatedAccount& account) {
           account.stated.commit_index = {f.slot.value};
-          return AccountPart::commit;
+          return ReportedPart::commit;
         },
 });
 

@@ -19,7 +19,7 @@ using viewstamped_replication::ViewChange;
 
 namespace {
 
-constexpr std::size_t most_prepared_again = 64;
+constexpr std::size_t max_prepared_again = 64;
 
 ValueDigest value_of(const Request& request) { return {digest(request)}; }
 
@@ -226,7 +226,7 @@ void ViewstampedReplication::prepare_again(Step_& step) {
   for (std::size_t i = 0; i < step.members().size(); ++i) {
     if (step.members()[i] == step.self() || primary->prepared[i] >= log_.last()) continue;
     const OpNumber known = std::max(primary->prepared[i], log_.base);
-    std::vector<Request> missing = log_.after(known, most_prepared_again);
+    std::vector<Request> missing = log_.after(known, max_prepared_again);
     if (missing.empty()) continue;
     step.send(step.members()[i],
               viewstamped_replication::Prepare{view_, known.next(), std::move(missing), commit_});

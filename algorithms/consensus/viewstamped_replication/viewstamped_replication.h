@@ -185,8 +185,8 @@ class ViewstampedReplication : public WithMutants<ViewstampedReplication> {
   void on_timer(Timer timer, Step<ViewstampedReplication>& step);
   virtual void on_request(const Request& request, Step<ViewstampedReplication>& step);
   State state() const;
-  Account account() const {
-    Account held;
+  ReportedState account() const {
+    ReportedState held;
     held.term = view_;
     held.last_index = {log_.last().value};
     held.commit_index = {commit_.value};

@@ -9,7 +9,7 @@
 namespace ballast::detection {
 namespace {
 
-Sentence marks(const Believes& fact, const HeardFact& heard) {
+Sentence marks(const Believes& fact, const StatedFact& heard) {
   return Sentence("{} marks {} as {}", heard.node, fact.member, fact.belief)
       .about(beliefs_about(fact.member));
 }
@@ -21,9 +21,9 @@ struct StatedBelief {
 
 class OwnIncarnation final : public Checker {
  public:
-  void subscribe(Subscriptions& to) override { to.hear<Believes>(this); }
+  void subscribe(Subscriptions& to) override { to.subscribe<Believes>(this); }
 
-  void on(const Believes& fact, const HeardFact& heard) {
+  void on(const Believes& fact, const StatedFact& heard) {
     StatedBelief& highest = highest_[fact.member];
     // Every member is known to have reached the first incarnation.
     if (fact.member != heard.node && fact.belief.incarnation > Belief{}.incarnation) decided();
@@ -44,10 +44,10 @@ class OwnIncarnation final : public Checker {
 
 class OverrideOrder final : public Checker {
  public:
-  void subscribe(Subscriptions& to) override { to.hear<Believes>(this); }
+  void subscribe(Subscriptions& to) override { to.subscribe<Believes>(this); }
   void crashed(NodeId node, Time) override { held_[node] = {}; }
 
-  void on(const Believes& fact, const HeardFact& heard) {
+  void on(const Believes& fact, const StatedFact& heard) {
     StatedBelief& held = held_[heard.node][fact.member];
     if (held.event) decided();
     if (fact.belief < (fact.revocable ? Belief{held.belief.incarnation} : held.belief)) {
@@ -64,14 +64,14 @@ class OverrideOrder final : public Checker {
 
 class ProbedFirst final : public Checker {
  public:
-  void subscribe(Subscriptions& to) override { to.hear<Believes, ProbeEnded>(this); }
+  void subscribe(Subscriptions& to) override { to.subscribe<Believes, ProbeEnded>(this); }
 
-  void on(const ProbeEnded& probe, const HeardFact&) {
+  void on(const ProbeEnded& probe, const StatedFact&) {
     decided();
     if (!probe.answered) missed_[probe.member].push_back(probe.incarnation);
   }
 
-  void on(const Believes& fact, const HeardFact& heard) {
+  void on(const Believes& fact, const StatedFact& heard) {
     if (fact.revocable || fact.belief.status == Status::alive) return;
     const std::vector<std::uint32_t>& missed = missed_[fact.member];
     if (std::find(missed.rbegin(), missed.rend(), fact.belief.incarnation) != missed.rend()) return;

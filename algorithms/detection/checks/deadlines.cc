@@ -8,17 +8,17 @@ namespace {
 
 // Guarantees refer to local clocks. The slack allows for a permanent drift of up to 20 %.
 bool has_passed(Duration bound, Time since, Time now) {
-  return since != Truth::never && now - since > bound + bound / 4;
+  return since != GroundTruth::never && now - since > bound + bound / 4;
 }
 
 // Judges each of an observer's beliefs once in every period, and at the end of the run.
 class DeadlineCheck : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
-    truth_ = to.tracker<Truth>();
-    to.hear<Watching>(this);
+    truth_ = to.tracker<GroundTruth>();
+    to.subscribe<Watching>(this);
   }
-  void on(const Watching&, const HeardFact& heard) {
+  void on(const Watching&, const StatedFact& heard) {
     if (truth_->covers(heard.node)) judge(heard);
   }
   void finish(Time at, EventId last) override {
@@ -31,12 +31,12 @@ class DeadlineCheck : public Checker {
   // Explains why the observer should have changed its belief by now, if it should.
   virtual std::optional<Sentence> overdue(NodeId observer, NodeId member, Time now) const = 0;
 
-  const Truth* truth_ = nullptr;
+  const GroundTruth* truth_ = nullptr;
 
  private:
-  bool judge(const HeardFact& heard) {
+  bool judge(const StatedFact& heard) {
     for (const NodeId member : truth_->detectors()) {
-      const Truth::Pair& view = truth_->pair(heard.node, member);
+      const GroundTruth::Pair& view = truth_->pair(heard.node, member);
       const auto why = view.belief ? overdue(heard.node, member, heard.at) : std::nullopt;
       if (!why) continue;
       raise(heard,
@@ -52,14 +52,14 @@ class DeadlineCheck : public Checker {
 // A node can detect a crash on its own, so neither loss nor a partition excuses it.
 class Completeness final : public DeadlineCheck {
   std::optional<Sentence> overdue(NodeId observer, NodeId member, Time now) const override {
-    const Truth::Pair& view = truth_->pair(observer, member);
+    const GroundTruth::Pair& view = truth_->pair(observer, member);
     const Time crashed = truth_->node(member).down_since;
-    if (crashed == Truth::never) return std::nullopt;
+    if (crashed == GroundTruth::never) return std::nullopt;
     if (view.belief->status == Status::failed) {
       decided();
       return std::nullopt;
     }
-    const Truth::Node& node = truth_->node(observer);
+    const GroundTruth::Node& node = truth_->node(observer);
     const Duration bound = node.guarantees.detects_within;
     const Time since =
         std::max({crashed, view.last_arrival, view.not_failed_since, node.healthy_since});
@@ -74,11 +74,11 @@ class Completeness final : public DeadlineCheck {
 
 class TimelyRecovery final : public DeadlineCheck {
   std::optional<Sentence> overdue(NodeId observer, NodeId member, Time now) const override {
-    const Truth::Pair& view = truth_->pair(observer, member);
+    const GroundTruth::Pair& view = truth_->pair(observer, member);
     // A member that does not list the observer owes it no sign of life.
     if (!truth_->pair(member, observer).belief) return std::nullopt;
-    const Truth::Node& a = truth_->node(observer);
-    const Truth::Node& b = truth_->node(member);
+    const GroundTruth::Node& a = truth_->node(observer);
+    const GroundTruth::Node& b = truth_->node(member);
     const Duration bound = std::max(a.guarantees.recovers_within, b.guarantees.recovers_within);
     const Time calm =
         std::max({a.healthy_since, b.healthy_since, truth_->connected_since(observer, member)});
@@ -97,17 +97,17 @@ class TimelyRecovery final : public DeadlineCheck {
 class OwnPause final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
-    truth_ = to.tracker<Truth>();
-    to.hear<Believes, Watching>(this);
+    truth_ = to.tracker<GroundTruth>();
+    to.subscribe<Believes, Watching>(this);
   }
 
-  void on(const Watching&, const HeardFact& heard) {
+  void on(const Watching&, const StatedFact& heard) {
     if (ends_long_pause(heard)) decided();
   }
 
-  void on(const Believes& fact, const HeardFact& heard) {
+  void on(const Believes& fact, const StatedFact& heard) {
     if (fact.belief.status == Status::alive || !ends_long_pause(heard)) return;
-    const Truth::Node& node = truth_->node(heard.node);
+    const GroundTruth::Node& node = truth_->node(heard.node);
     raise(heard,
           Sentence("{} marks {} as {} the moment it resumes, although it was itself paused for {}",
                    heard.node, fact.member, fact.belief.status, heard.at - node.paused_at)
@@ -115,15 +115,15 @@ class OwnPause final : public Checker {
   }
 
  private:
-  bool ends_long_pause(const HeardFact& heard) const {
+  bool ends_long_pause(const StatedFact& heard) const {
     if (!truth_->covers(heard.node)) return false;
-    const Truth::Node& node = truth_->node(heard.node);
+    const GroundTruth::Node& node = truth_->node(heard.node);
     const Duration noticed = node.guarantees.notices_pause;
     return noticed != Duration{} && heard.at == node.resumed_at &&
            has_passed(noticed, node.paused_at, heard.at);
   }
 
-  const Truth* truth_ = nullptr;
+  const GroundTruth* truth_ = nullptr;
 };
 
 const RegisterCheck<Completeness> completeness_check({

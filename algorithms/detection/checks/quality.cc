@@ -46,12 +46,12 @@ class Quality final : public Meter {
   }
 
   void subscribe(Subscriptions& to) override {
-    to.hear<Believes, ProbeEnded>(this);
+    to.subscribe<Believes, ProbeEnded>(this);
     to.faults(this);
     to.messages(this);
   }
 
-  void on(const Believes& fact, const HeardFact& heard) {
+  void on(const Believes& fact, const StatedFact& heard) {
     if (!is_measured(heard.node) || !is_measured(fact.member)) return;
     View& view = view_of(heard.node, fact.member);
     const Status before = view.status.value_or(Status::alive);
@@ -70,7 +70,7 @@ class Quality final : public Meter {
     }
   }
 
-  void on(const ProbeEnded& probe, const HeardFact&) {
+  void on(const ProbeEnded& probe, const StatedFact&) {
     if (!is_measured(probe.member) || !nodes_[probe.member.value].up) return;
     ++probes_;
     missed_probes_ += !probe.answered;

@@ -21,24 +21,24 @@ bool only_detects(const Group& group) {
   return group.algorithm == "heartbeat" || group.algorithm == "swim";
 }
 
-Truth::Truth(std::span<const Group> groups)
+GroundTruth::GroundTruth(std::span<const Group> groups)
     : detectors_(detector_nodes(groups)),
       nodes_(detectors_.empty() ? 0 : detectors_.back().value + 1),
       pairs_(nodes_.size() * nodes_.size()) {}
 
-void Truth::subscribe(Subscriptions& to) {
-  to.hear<Believes, Watching>(this);
+void GroundTruth::subscribe(Subscriptions& to) {
+  to.subscribe<Believes, Watching>(this);
   if (detectors_.empty()) return;
   to.faults(this);
   to.messages(this);
 }
 
-Time Truth::connected_since(NodeId a, NodeId b) const {
+Time GroundTruth::connected_since(NodeId a, NodeId b) const {
   if (pair(a, b).link_faults > 0 || pair(b, a).link_faults > 0) return never;
   return std::max({pair(a, b).timely_since, pair(b, a).timely_since, last_link_fault_});
 }
 
-void Truth::on(const Believes& fact, const HeardFact& heard) {
+void GroundTruth::on(const Believes& fact, const StatedFact& heard) {
   if (!covers(heard.node) || !covers(fact.member)) return;
   Pair& view = pairs_[index(heard.node, fact.member)];
   const bool is_new = !view.belief || view.belief->incarnation < fact.belief.incarnation;
@@ -48,14 +48,14 @@ void Truth::on(const Believes& fact, const HeardFact& heard) {
   view.stated = heard.event;
 }
 
-void Truth::on(const Watching& fact, const HeardFact& heard) {
+void GroundTruth::on(const Watching& fact, const StatedFact& heard) {
   if (!covers(heard.node)) return;
   Node& node = nodes_[heard.node.value];
   node.guarantees = fact;
   if (node.faults == 0) node.healthy_since = std::min(node.healthy_since, heard.at);
 }
 
-void Truth::crashed(NodeId id, Time at) {
+void GroundTruth::crashed(NodeId id, Time at) {
   if (!covers(id)) return;
   Node& node = nodes_[id.value];
   node.down_since = at;
@@ -64,7 +64,7 @@ void Truth::crashed(NodeId id, Time at) {
 }
 
 // A detector writes nothing, and uses the monotonic clock, whose drift its guarantees allow for.
-void Truth::on_fault(const FaultPeriod& fault, Time at) {
+void GroundTruth::on_fault(const FaultPeriod& fault, Time at) {
   if (fault.target == FaultTarget::link) return on_link_fault(fault, at);
   if (!covers(fault.node)) return;
   Node& node = nodes_[fault.node.value];
@@ -80,7 +80,7 @@ void Truth::on_fault(const FaultPeriod& fault, Time at) {
   }
 }
 
-void Truth::on_link_fault(const FaultPeriod& fault, Time at) {
+void GroundTruth::on_link_fault(const FaultPeriod& fault, Time at) {
   last_link_fault_ = at;
   if (!covers(fault.node) || !covers(fault.peer)) return;
   Pair& link = pairs_[index(fault.peer, fault.node)];
@@ -89,7 +89,7 @@ void Truth::on_link_fault(const FaultPeriod& fault, Time at) {
   if (!fault.is_open()) link.last_arrival = std::max(link.last_arrival, at);
 }
 
-void Truth::sent(NodeId from, NodeId to, Time at, std::optional<Time> arrives) {
+void GroundTruth::sent(NodeId from, NodeId to, Time at, std::optional<Time> arrives) {
   if (!covers(from) || !covers(to)) return;
   Pair& link = pairs_[index(to, from)];
   if (arrives) link.last_arrival = std::max(link.last_arrival, *arrives);

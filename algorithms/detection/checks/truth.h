@@ -10,7 +10,7 @@
 
 namespace ballast::detection {
 
-class Truth final : public FactListener {
+class GroundTruth final : public FactListener {
  public:
   static constexpr Time never = Time::max();
 
@@ -35,7 +35,7 @@ class Truth final : public FactListener {
     Time timely_since;  // no message has been lost or late since then
   };
 
-  explicit Truth(std::span<const Group> groups);
+  explicit GroundTruth(std::span<const Group> groups);
 
   // The nodes that run a detector, alone or as a sidecar. The accessors REQUIRE these.
   const std::vector<NodeId>& detectors() const { return detectors_; }
@@ -46,8 +46,8 @@ class Truth final : public FactListener {
   Time connected_since(NodeId a, NodeId b) const;
 
   void subscribe(Subscriptions& to) override;
-  void on(const Believes& fact, const HeardFact& heard);
-  void on(const Watching& fact, const HeardFact& heard);
+  void on(const Believes& fact, const StatedFact& heard);
+  void on(const Watching& fact, const StatedFact& heard);
   void crashed(NodeId id, Time at) override;
   void on_fault(const FaultPeriod& fault, Time at) override;
   void sent(NodeId from, NodeId to, Time at, std::optional<Time> arrives) override;

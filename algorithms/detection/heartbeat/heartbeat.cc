@@ -10,8 +10,8 @@ Traits Config::traits() const {
 }
 
 void Config::vary(Stream& random, Duration round_trip) {
-  const auto intervals = [&](std::uint64_t least_tenths, std::uint64_t most_tenths) {
-    const auto tenths = static_cast<std::int64_t>(log_uniform(random, least_tenths, most_tenths));
+  const auto intervals = [&](std::uint64_t least_tenths, std::uint64_t max_tenths) {
+    const auto tenths = static_cast<std::int64_t>(log_uniform(random, least_tenths, max_tenths));
     return std::min(detector.interval * tenths / 10 + round_trip, Duration{one_hour});
   };
   detector.timeout = intervals(11, 100);

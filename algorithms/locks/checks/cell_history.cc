@@ -67,10 +67,10 @@ const CellHistory::Entry* CellHistory::version_after(KeyId key, Revision revisio
 
 void Cells::subscribe(Subscriptions& to) {
   leases_ = to.tracker<Leases>();
-  to.hear<CellChanged>(this);
+  to.subscribe<CellChanged>(this);
 }
 
-Notable Cells::on(const CellChanged& change, const HeardFact& heard) {
+Notable Cells::on(const CellChanged& change, const StatedFact& heard) {
   return of(change).add({change, heard.at, heard.event}) ? Notable::yes : Notable::no;
 }
 

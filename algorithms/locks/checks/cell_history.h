@@ -53,7 +53,7 @@ class CellHistory {
 class Cells final : public FactListener {
  public:
   void subscribe(Subscriptions& to) override;
-  Notable on(const CellChanged& change, const HeardFact& heard);
+  Notable on(const CellChanged& change, const StatedFact& heard);
 
   CellHistory& of(const CellChanged& change) { return cells_[change.cell]; }
   CellHistory& of_client(NodeId client);

@@ -49,9 +49,9 @@ bool intrudes(const Action& other, const Action& first, const Action& second) {
 
 class Fencing final : public Checker {
  public:
-  void subscribe(Subscriptions& to) override { to.hear<Guarded>(this); }
+  void subscribe(Subscriptions& to) override { to.subscribe<Guarded>(this); }
 
-  void on(const Guarded& access, const HeardFact& heard) {
+  void on(const Guarded& access, const StatedFact& heard) {
     if (!access.accepted) return;
     std::vector<Action>& latest = accepted_.of(access.key, heard.node);
     for (const Action& before : latest) {
@@ -81,9 +81,9 @@ const RegisterCheck<Fencing> fencing_check({
 // Follows from fencing, but also judges locks without tokens.
 class ExclusiveWrites final : public Checker {
  public:
-  void subscribe(Subscriptions& to) override { to.hear<Guarded>(this); }
+  void subscribe(Subscriptions& to) override { to.subscribe<Guarded>(this); }
 
-  void on(const Guarded& access, const HeardFact& heard) {
+  void on(const Guarded& access, const StatedFact& heard) {
     if (!access.accepted) return;
     std::vector<Action>& latest = accepted_.of(access.key, heard.node);
     const Action action{access.client, access.section, heard.at, heard.event, access.shared};
@@ -118,10 +118,10 @@ class OneValidHolder final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     cells_ = to.tracker<Cells>();
-    to.hear<LockUsed>(this);
+    to.subscribe<LockUsed>(this);
   }
 
-  void on(const LockUsed& use, const HeardFact& heard) {
+  void on(const LockUsed& use, const StatedFact& heard) {
     const Action action{heard.node,
                         use.section,
                         heard.at,

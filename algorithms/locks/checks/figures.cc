@@ -24,10 +24,10 @@ class HolderMeter final : public Meter {
  public:
   void subscribe(Subscriptions& to) override {
     cells_ = to.tracker<Cells>();
-    to.hear<LockGranted, LockReleased, Guarded>(this);
+    to.subscribe<LockGranted, LockReleased, Guarded>(this);
   }
 
-  void on(const LockGranted& granted, const HeardFact& heard) {
+  void on(const LockGranted& granted, const StatedFact& heard) {
     Lock& lock = lock_of(granted.holder, granted.lock);
     const auto* grant = cells_->of_client(granted.holder).at(granted.token);
     const bool shared = grant != nullptr && grant->kind == ChangeKind::grant_shared;
@@ -39,10 +39,10 @@ class HolderMeter final : public Meter {
     recovery_time_ += heard.at - *lock.holder_crashed;
     lock.holder_crashed.reset();
   }
-  void on(const LockReleased& released, const HeardFact&) {
+  void on(const LockReleased& released, const StatedFact&) {
     lock_of(released.holder, released.lock).drop(released.holder);
   }
-  void on(const Guarded& write, const HeardFact&) { refused_ += !write.accepted; }
+  void on(const Guarded& write, const StatedFact&) { refused_ += !write.accepted; }
   void crashed(NodeId node, Time at) override {
     for (auto& [key, lock] : locks_) {
       if (lock.drop(node) && lock.writers.empty() && lock.readers.empty()) lock.holder_crashed = at;
@@ -94,20 +94,20 @@ constexpr FigureInfo cache_hits{"cache_hits", FigureUnit::share,
 class SessionMeter final : public Meter {
  public:
   void subscribe(Subscriptions& to) override {
-    to.hear<CellChanged, SessionChanged, FileRead>(this);
+    to.subscribe<CellChanged, SessionChanged, FileRead>(this);
   }
 
-  void on(const CellChanged& change, const HeardFact&) {
+  void on(const CellChanged& change, const StatedFact&) {
     if (change.revision <= revisions_[change.cell]) return;
     revisions_[change.cell] = change.revision;
     masters_ += change.kind == ChangeKind::elect;
     expired_ += change.kind == ChangeKind::expire;
     revoked_ += change.kind == ChangeKind::revoke;
   }
-  void on(const SessionChanged& change, const HeardFact&) {
+  void on(const SessionChanged& change, const StatedFact&) {
     jeopardies_ += change.state == SessionState::jeopardy;
   }
-  void on(const FileRead& read, const HeardFact&) {
+  void on(const FileRead& read, const StatedFact&) {
     ++reads_;
     hits_ += read.cache != Caching::none;
   }

@@ -11,10 +11,10 @@ class CacheConsistency final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     cells_ = to.tracker<Cells>();
-    to.hear<FileRead>(this);
+    to.subscribe<FileRead>(this);
   }
 
-  void on(const FileRead& read, const HeardFact& heard) {
+  void on(const FileRead& read, const StatedFact& heard) {
     CellHistory& cell = cells_->of_client(heard.node);
     const auto* version = cell.version_at(read.key, read.as_of);
     const std::int64_t value = version == nullptr ? 0 : version->value;
@@ -59,11 +59,11 @@ class EphemeralFiles final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     cells_ = to.tracker<Cells>();
-    to.hear_notable<CellChanged>(this);
-    to.hear<FileRead>(this);
+    to.subscribe_notable<CellChanged>(this);
+    to.subscribe<FileRead>(this);
   }
 
-  void on(const CellChanged& change, const HeardFact& heard) {
+  void on(const CellChanged& change, const StatedFact& heard) {
     if (change.kind != ChangeKind::remove) return;
     CellHistory& cell = cells_->of(change);
     const auto* file = cell.version_at(change.key, change.revision - 1);
@@ -74,7 +74,7 @@ class EphemeralFiles final : public Checker {
           {file->event});
   }
 
-  void on(const FileRead& read, const HeardFact& heard) {
+  void on(const FileRead& read, const StatedFact& heard) {
     CellHistory& cell = cells_->of_client(heard.node);
     const auto* file = cell.version_at(read.key, read.as_of);
     const auto* expiry = file == nullptr ? nullptr : cell.end_of(file->session);

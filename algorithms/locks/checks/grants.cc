@@ -9,10 +9,10 @@ class LockGrant final : public Checker {
   void subscribe(Subscriptions& to) override {
     cells_ = to.tracker<Cells>();
     leases_ = to.tracker<Leases>();
-    to.hear_notable<CellChanged>(this);
+    to.subscribe_notable<CellChanged>(this);
   }
 
-  void on(const CellChanged& change, const HeardFact& heard) {
+  void on(const CellChanged& change, const StatedFact& heard) {
     if (!grants_lock(change.kind)) return;
     CellHistory& cell = cells_->of(change);
     if (const auto* expiry = cell.end_of(change.session)) {
@@ -69,10 +69,10 @@ class LockHeld final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     cells_ = to.tracker<Cells>();
-    to.hear<LockUsed>(this);
+    to.subscribe<LockUsed>(this);
   }
 
-  void on(const LockUsed& use, const HeardFact& heard) {
+  void on(const LockUsed& use, const StatedFact& heard) {
     CellHistory& cell = cells_->of_client(heard.node);
     if (!use.session || cell.end_of(use.session) != nullptr) return;
     const CellHistory::Key& lock = cell.of(use.key);

@@ -5,9 +5,9 @@
 
 namespace ballast::locks {
 
-void Leases::subscribe(Subscriptions& to) { to.hear<LeaseRequested>(this); }
+void Leases::subscribe(Subscriptions& to) { to.subscribe<LeaseRequested>(this); }
 
-void Leases::on(const LeaseRequested& request, const HeardFact& heard) {
+void Leases::on(const LeaseRequested& request, const StatedFact& heard) {
   terms_[heard.node] = {request, heard.node, heard.at};
 }
 

@@ -18,7 +18,7 @@ class Leases final : public FactListener {
   };
 
   void subscribe(Subscriptions& to) override;
-  void on(const LeaseRequested& request, const HeardFact& heard);
+  void on(const LeaseRequested& request, const StatedFact& heard);
   void clock_changed(NodeId node, const ClockChange& change) override;
 
   // The latest lease that the client has asked for.

@@ -14,19 +14,19 @@ class LeaseOrder final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     cells_ = to.tracker<Cells>();
-    to.hear<LockUsed, FileRead>(this);
+    to.subscribe<LockUsed, FileRead>(this);
   }
 
-  void on(const LockUsed& use, const HeardFact& heard) {
+  void on(const LockUsed& use, const StatedFact& heard) {
     judge(use.session, "lock", use.key, heard);
   }
-  void on(const FileRead& read, const HeardFact& heard) {
+  void on(const FileRead& read, const StatedFact& heard) {
     if (read.cache == Caching::none) return;
     judge(read.session, "its copy of file", read.key, heard);
   }
 
  private:
-  void judge(SessionId session, const char* what, KeyId key, const HeardFact& heard) const {
+  void judge(SessionId session, const char* what, KeyId key, const StatedFact& heard) const {
     const auto* expiry = cells_->of_client(heard.node).end_of(session);
     if (expiry == nullptr || cells_->excused(cells_->lease_of(heard.node), session)) return;
     raise(heard,
@@ -52,10 +52,10 @@ class GracePeriod final : public Checker {
   void subscribe(Subscriptions& to) override {
     cells_ = to.tracker<Cells>();
     leases_ = to.tracker<Leases>();
-    to.hear<SessionChanged>(this);
+    to.subscribe<SessionChanged>(this);
   }
 
-  void on(const SessionChanged& change, const HeardFact& heard) {
+  void on(const SessionChanged& change, const StatedFact& heard) {
     const std::optional<Time> since = std::exchange(jeopardy_[heard.node], std::nullopt);
     if (change.state == SessionState::jeopardy) jeopardy_[heard.node] = heard.at;
     if (since || change.state == SessionState::expired) decided();
@@ -93,11 +93,11 @@ class SessionHealth final : public Checker {
   }
   void subscribe(Subscriptions& to) override {
     cells_ = to.tracker<Cells>();
-    to.hear_notable<CellChanged>(this);
-    if (has_cell_) to.hear<detection::Believes>(this);
+    to.subscribe_notable<CellChanged>(this);
+    if (has_cell_) to.subscribe<detection::Believes>(this);
   }
 
-  void on(const detection::Believes& fact, const HeardFact& heard) {
+  void on(const detection::Believes& fact, const StatedFact& heard) {
     Time& until = failed_until_[{heard.node, fact.member}];
     if (fact.belief.status == detection::Status::failed) {
       until = Time::max();
@@ -106,7 +106,7 @@ class SessionHealth final : public Checker {
     }
   }
 
-  void on(const CellChanged& change, const HeardFact& heard) {
+  void on(const CellChanged& change, const StatedFact& heard) {
     if (change.kind != ChangeKind::revoke) return;
     decided();
     const CellHistory& cell = cells_->of(change);

@@ -15,19 +15,19 @@ using AlertKey = std::pair<NodeId, std::uint64_t>;
 class AlertTiming final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
-    to.hear<ConditionHeld, AlertChanged, RulesEvaluated>(this);
+    to.subscribe<ConditionHeld, AlertChanged, RulesEvaluated>(this);
   }
-  void on(const ConditionHeld& held, const HeardFact& heard) {
+  void on(const ConditionHeld& held, const StatedFact& heard) {
     Course& course = alerts_[{heard.node, digest(held.alert)}];
     course.rule = held;
     course.holds = true;
   }
-  void on(const AlertChanged& changed, const HeardFact& heard) {
+  void on(const AlertChanged& changed, const StatedFact& heard) {
     Course& course = alerts_[{heard.node, digest(changed.alert)}];
     course.rule.alert = changed.alert;
     course.fires = changed.firing;
   }
-  void on(const RulesEvaluated& evaluated, const HeardFact& heard) {
+  void on(const RulesEvaluated& evaluated, const StatedFact& heard) {
     for (auto& [key, c] : alerts_) {
       if (key.first != heard.node) continue;
       if (c.holds != c.held) {
@@ -74,8 +74,8 @@ struct ActiveAlerts final : FactListener {
     Time since;
     EventId event;
   };
-  void subscribe(Subscriptions& to) override { to.hear<AlertActive>(this); }
-  void on(const AlertActive& fact, const HeardFact& heard) {
+  void subscribe(Subscriptions& to) override { to.subscribe<AlertActive>(this); }
+  void on(const AlertActive& fact, const StatedFact& heard) {
     all[{heard.node, digest(fact.alert)}] = {fact, heard.at, heard.event};
   }
   void crashed(NodeId node, Time) override {
@@ -90,9 +90,9 @@ class PageCurrent final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     active_ = to.tracker<ActiveAlerts>();
-    to.hear<AlertSent>(this);
+    to.subscribe<AlertSent>(this);
   }
-  void on(const AlertSent& sent, const HeardFact& heard) {
+  void on(const AlertSent& sent, const StatedFact& heard) {
     const ActiveAlerts::Entry& entry = active_->all[{heard.node, digest(sent.alert)}];
     if (entry.stated.active) return;
     raise(heard,
@@ -113,16 +113,16 @@ const RegisterCheck<PageCurrent> page_current(
 class PageDelivered final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
-    truth_ = to.tracker<Truth>();
+    truth_ = to.tracker<GroundTruth>();
     active_ = to.tracker<ActiveAlerts>();
-    to.hear<Paged, RulesEvaluated>(this);
+    to.subscribe<Paged, RulesEvaluated>(this);
   }
-  void on(const Paged& paged, const HeardFact& heard) {
+  void on(const Paged& paged, const StatedFact& heard) {
     decided();
     told_until_[{heard.node, digest(paged.alert)}] =
         paged.news == News::resolved ? heard.at : Time::max();
   }
-  void on(const RulesEvaluated&, const HeardFact& heard) {
+  void on(const RulesEvaluated&, const StatedFact& heard) {
     if (!truth_->keeps_time(heard.node)) return;
     for (const auto& [key, entry] : active_->all) {
       const AlertActive& alert = entry.stated;
@@ -144,7 +144,7 @@ class PageDelivered final : public Checker {
   }
 
  private:
-  const Truth* truth_ = nullptr;
+  const GroundTruth* truth_ = nullptr;
   const ActiveAlerts* active_ = nullptr;
   std::map<AlertKey, Time> told_until_;
 };
@@ -159,16 +159,16 @@ const RegisterCheck<PageDelivered> page_delivered(
 class PageOnce final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
-    truth_ = to.tracker<Truth>();
-    to.hear<PageLogged, PageSent>(this);
+    truth_ = to.tracker<GroundTruth>();
+    to.subscribe<PageLogged, PageSent>(this);
   }
-  void on(const PageLogged& page, const HeardFact& heard) {
+  void on(const PageLogged& page, const StatedFact& heard) {
     Logged& last = log_[page.group];
     if (last.by && std::pair(page.at, page.firing) <= std::pair(last.page.at, last.page.firing))
       return;
     last = {page, heard.node, heard.at, heard.event};
   }
-  void on(const PageSent& page, const HeardFact& heard) {
+  void on(const PageSent& page, const StatedFact& heard) {
     const Logged& last = log_[page.group];
     if (!last.by || last.page.firing != page.firing || last.page.at <= page.repeats_until) return;
     if (heard.at <= last.at + truth_->slowest() || !truth_->calm({last.by, heard.node}, last.at))
@@ -188,7 +188,7 @@ class PageOnce final : public Checker {
     Time at;
     EventId event;
   };
-  const Truth* truth_ = nullptr;
+  const GroundTruth* truth_ = nullptr;
   std::map<GroupId, Logged> log_;
 };
 const RegisterCheck<PageOnce> page_once(

@@ -19,8 +19,8 @@ struct Announcements final : FactListener {
     bool duplicate = false;  // the pager's last word on the alert was "firing" already
     bool concerns(NodeId node) const { return !node || !alert.instance || alert.instance == node; }
   };
-  void subscribe(Subscriptions& to) override { to.hear<Paged>(this); }
-  void on(const Paged& paged, const HeardFact& heard) {
+  void subscribe(Subscriptions& to) override { to.subscribe<Paged>(this); }
+  void on(const Paged& paged, const StatedFact& heard) {
     const std::uint64_t key = digest(paged.alert) + heard.node.value;
     if (paged.opens_page) ++pages;
     if (paged.news == News::resolved) firing.erase(key);
@@ -35,11 +35,11 @@ struct Announcements final : FactListener {
 class FaultAlerted final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
-    truth_ = to.tracker<Truth>();
+    truth_ = to.tracker<GroundTruth>();
     told_ = to.tracker<Announcements>();
-    to.hear<AlertExpected>(this);
+    to.subscribe<AlertExpected>(this);
   }
-  void on(const AlertExpected& expected, const HeardFact& heard) {
+  void on(const AlertExpected& expected, const StatedFact& heard) {
     expected_[{heard.node, digest(expected)}] = expected;
   }
   void finish(Time at, EventId last) override {
@@ -51,7 +51,7 @@ class FaultAlerted final : public Checker {
   }
 
  private:
-  void judge(const AlertExpected& expected, const HeardFact& end) const {
+  void judge(const AlertExpected& expected, const StatedFact& end) const {
     const NodeId node = expected.alert.instance;
     for (const FaultPeriod& e : truth_->faults()) {
       if (class_of(e) == expected.fault && (!node || e.node == node || e.peer == node))
@@ -62,7 +62,7 @@ class FaultAlerted final : public Checker {
         expected.alert, expected.fault));
   }
 
-  void judge(AlertExpected expected, const FaultPeriod& fault, const HeardFact& end) const {
+  void judge(AlertExpected expected, const FaultPeriod& fault, const StatedFact& end) const {
     if (!fault.peer) expected.alert.instance = fault.node;
     const Time deadline = fault.from + expected.within;
     const Announcements::Entry* first = nullptr;
@@ -93,7 +93,7 @@ class FaultAlerted final : public Checker {
     raise(end, late, {first ? first->event : EventId{}});
   }
 
-  const Truth* truth_ = nullptr;
+  const GroundTruth* truth_ = nullptr;
   const Announcements* told_ = nullptr;
   std::map<std::pair<NodeId, std::uint64_t>, AlertExpected> expected_;
 };
@@ -124,7 +124,7 @@ constexpr FigureInfo duplicate_alerts{
 class AlertMeter final : public Meter {
  public:
   void subscribe(Subscriptions& to) override {
-    truth_ = to.tracker<Truth>();
+    truth_ = to.tracker<GroundTruth>();
     told_ = to.tracker<Announcements>();
   }
   void report(Figures& out, Time) override {
@@ -151,8 +151,8 @@ class AlertMeter final : public Meter {
 
  private:
   static bool follows(const Announcements::Entry& told, const FaultPeriod& fault) {
-    constexpr Duration aftermath{600'000'000'000};
-    return class_of(fault) && fault.from <= told.at && told.at - aftermath <= fault.until;
+    constexpr Duration grace_period{600'000'000'000};
+    return class_of(fault) && fault.from <= told.at && told.at - grace_period <= fault.until;
   }
 
   void report_crashes(Figures& out) const {
@@ -173,7 +173,7 @@ class AlertMeter final : public Meter {
     out.set(unalerted_crashes, crashes - alerted);
   }
 
-  const Truth* truth_ = nullptr;
+  const GroundTruth* truth_ = nullptr;
   const Announcements* told_ = nullptr;
 };
 const RegisterMeter<AlertMeter> alert_meter({"pager"},

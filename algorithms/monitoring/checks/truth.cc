@@ -27,20 +27,20 @@ std::optional<FaultClass> class_of(const FaultPeriod& fault) {
   }
 }
 
-Truth::Truth(std::span<const Group> groups) {
+GroundTruth::GroundTruth(std::span<const Group> groups) {
   for (const Group& group : groups) {
     if (group.algorithm != "monitor" && group.algorithm != "pager") continue;
     for (const NodeId node : group.nodes) alerting_.push_back(node);
   }
 }
 
-void Truth::subscribe(Subscriptions& to) {
+void GroundTruth::subscribe(Subscriptions& to) {
   if (alerting_.empty()) return;
   faults_ = to.faults(this);
   to.messages(this);
 }
 
-bool Truth::calm(const std::vector<NodeId>& nodes, Time since) const {
+bool GroundTruth::calm(const std::vector<NodeId>& nodes, Time since) const {
   for (const NodeId from : nodes) {
     for (const NodeId to : nodes) {
       if (faults_ != nullptr && faults_->held_since(from, from == to ? NodeId{} : to, since))
@@ -52,16 +52,16 @@ bool Truth::calm(const std::vector<NodeId>& nodes, Time since) const {
   return true;
 }
 
-bool Truth::keeps_time(NodeId node) const { return !among(wrong_clocks_, node); }
+bool GroundTruth::keeps_time(NodeId node) const { return !among(wrong_clocks_, node); }
 
-void Truth::clock_changed(NodeId node, const ClockChange& change) {
+void GroundTruth::clock_changed(NodeId node, const ClockChange& change) {
   const bool drifts = std::max(change.drift_ppb, -change.drift_ppb) > 100'000'000;
   if ((drifts || change.stopped || change.jump.ns != 0) && among(alerting_, node) &&
       keeps_time(node))
     wrong_clocks_.push_back(node);
 }
 
-void Truth::sent(NodeId from, NodeId to, Time at, std::optional<Time> arrives) {
+void GroundTruth::sent(NodeId from, NodeId to, Time at, std::optional<Time> arrives) {
   if (!among(alerting_, from) || !among(alerting_, to)) return;
   if (arrives && *arrives - at <= slowest_) return;
   if (arrives && calm({from, to}, at)) {

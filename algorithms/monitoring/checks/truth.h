@@ -10,9 +10,9 @@
 
 namespace ballast::monitoring {
 
-class Truth final : public FactListener {
+class GroundTruth final : public FactListener {
  public:
-  explicit Truth(std::span<const Group> groups);
+  explicit GroundTruth(std::span<const Group> groups);
   void subscribe(Subscriptions& to) override;
 
   // The faults of the whole world, in the order of their beginnings.

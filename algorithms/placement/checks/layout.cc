@@ -3,15 +3,15 @@
 namespace ballast::placement {
 
 void Layout::subscribe(Subscriptions& to) {
-  to.hear<ServerLocated, ServerMarked, ShardPlaced, ShardCopied, EditCommitted, MapPublished,
-          PlacementSettled>(this);
+  to.subscribe<ServerLocated, ServerMarked, ShardPlaced, ShardCopied, EditCommitted, MapPublished,
+               PlacementSettled>(this);
 }
 
-void Layout::on(const ServerLocated& located, const HeardFact& heard) {
+void Layout::on(const ServerLocated& located, const StatedFact& heard) {
   boots_.push_back({heard.node, located.life, located.location});
 }
 
-Notable Layout::on(const EditCommitted& edit, const HeardFact& heard) {
+Notable Layout::on(const EditCommitted& edit, const StatedFact& heard) {
   if (edit.number > edits_) {
     edits_ = edit.number;
     editor_ = heard.node;
@@ -21,7 +21,7 @@ Notable Layout::on(const EditCommitted& edit, const HeardFact& heard) {
   return is_current(heard.node);
 }
 
-Notable Layout::on(const ServerMarked& marked, const HeardFact& heard) {
+Notable Layout::on(const ServerMarked& marked, const StatedFact& heard) {
   if (is_current(heard.node) == Notable::no) return Notable::no;
   Member entry{marked.server, marked.life, {}, marked.up, marked.in};
   for (const Member& boot : boots_) {
@@ -32,7 +32,7 @@ Notable Layout::on(const ServerMarked& marked, const HeardFact& heard) {
   return Notable::yes;
 }
 
-Notable Layout::on(const ShardPlaced& placed, const HeardFact& heard) {
+Notable Layout::on(const ShardPlaced& placed, const StatedFact& heard) {
   if (is_current(heard.node) == Notable::no) return Notable::no;
   const Shard shard{placed.shard,    placed.last,    placed.epoch,
                     placed.replicas, placed.learner, placed.weight};
@@ -48,7 +48,7 @@ Notable Layout::on(const ShardPlaced& placed, const HeardFact& heard) {
   return Notable::yes;
 }
 
-void Layout::on(const ShardCopied& copied, const HeardFact& heard) {
+void Layout::on(const ShardCopied& copied, const StatedFact& heard) {
   if (copied.complete && version(copied.epoch).shard.learner == heard.node) {
     versions_[copied.epoch].copied = true;
   }

@@ -26,14 +26,14 @@ class Layout final : public FactListener {
   };
 
   void subscribe(Subscriptions& to) override;
-  void on(const ServerLocated& located, const HeardFact& heard);
-  void on(const ShardCopied& copied, const HeardFact& heard);
+  void on(const ServerLocated& located, const StatedFact& heard);
+  void on(const ShardCopied& copied, const StatedFact& heard);
   // The directory's facts are notable unless they repeat an edit or come from a replaced node.
-  Notable on(const EditCommitted& edit, const HeardFact& heard);
-  Notable on(const MapPublished&, const HeardFact& heard) { return is_current(heard.node); }
-  Notable on(const PlacementSettled&, const HeardFact& heard) { return is_current(heard.node); }
-  Notable on(const ServerMarked& marked, const HeardFact& heard);
-  Notable on(const ShardPlaced& placed, const HeardFact& heard);
+  Notable on(const EditCommitted& edit, const StatedFact& heard);
+  Notable on(const MapPublished&, const StatedFact& heard) { return is_current(heard.node); }
+  Notable on(const PlacementSettled&, const StatedFact& heard) { return is_current(heard.node); }
+  Notable on(const ServerMarked& marked, const StatedFact& heard);
+  Notable on(const ShardPlaced& placed, const StatedFact& heard);
 
   const std::vector<Shard>& shards() const { return map_.shards(); }
   // The first version with this epoch; an empty one if there is none.

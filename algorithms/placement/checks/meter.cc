@@ -40,19 +40,19 @@ class PlacementMeter final : public Meter {
  public:
   void subscribe(Subscriptions& to) override {
     layout_ = to.tracker<Layout>();
-    to.hear<ServerLocated, ShardCopied, KeyServed, RouteRefused, HotKey, Invoked>(this);
-    to.hear_notable<ShardPlaced, PlacementSettled>(this);
+    to.subscribe<ServerLocated, ShardCopied, KeyServed, RouteRefused, HotKey, Invoked>(this);
+    to.subscribe_notable<ShardPlaced, PlacementSettled>(this);
   }
 
   void crashed(NodeId node, Time) override { crashed_.insert(node.value); }
-  void on(const ServerLocated&, const HeardFact& heard) { crashed_.erase(heard.node.value); }
-  void on(const ShardCopied& copied, const HeardFact&) { bytes_ += copied.bytes; }
-  void on(const RouteRefused&, const HeardFact&) { ++refused_; }
-  void on(const PlacementSettled&, const HeardFact& heard) { end_rebalancing(heard.at); }
+  void on(const ServerLocated&, const StatedFact& heard) { crashed_.erase(heard.node.value); }
+  void on(const ShardCopied& copied, const StatedFact&) { bytes_ += copied.bytes; }
+  void on(const RouteRefused&, const StatedFact&) { ++refused_; }
+  void on(const PlacementSettled&, const StatedFact& heard) { end_rebalancing(heard.at); }
 
   // A server that works off a backlog finds cool keys hot. So a key counts only if the clients
   // exceeded the limit too, between two reports.
-  void on(const HotKey& hot, const HeardFact& heard) {
+  void on(const HotKey& hot, const StatedFact& heard) {
     Demand& demand = demands_[hot.key];
     const Duration span = std::max(heard.at - demand.since, hot.window);
     if (WideSigned{demand.requests} * hot.window.ns > WideSigned{hot.limit} * span.ns) {
@@ -60,13 +60,13 @@ class PlacementMeter final : public Meter {
     }
     demand = {heard.at};
   }
-  void on(const Invoked& invoked, const HeardFact&) {
+  void on(const Invoked& invoked, const StatedFact&) {
     const KeyId key{invoked.key};
     if (demands_.find(key) != nullptr) ++demands_[key].requests;
   }
 
   // Counts by the second, so that a hot spot stays visible even if it moves.
-  void on(const KeyServed&, const HeardFact& heard) {
+  void on(const KeyServed&, const StatedFact& heard) {
     const std::int64_t number = heard.at.ns / 1'000'000'000;
     if (number != second_.number) second_ = {number};
     ++answers_;
@@ -75,7 +75,7 @@ class PlacementMeter final : public Meter {
     ++answers_of_busiest_;
   }
 
-  void on(const ShardPlaced& placed, const HeardFact& heard) {
+  void on(const ShardPlaced& placed, const StatedFact& heard) {
     const Shard before = layout_->predecessor().shard;
     if (!before.epoch) first_sets_.insert(placed.replicas.set_hash());
     if (placed.replicas.contains(before.learner)) ++copies_;

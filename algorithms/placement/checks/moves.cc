@@ -10,10 +10,10 @@ class CopiesKept final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     layout_ = to.tracker<Layout>();
-    to.hear_notable<ShardPlaced>(this);
+    to.subscribe_notable<ShardPlaced>(this);
   }
 
-  void on(const ShardPlaced& placed, const HeardFact& heard) {
+  void on(const ShardPlaced& placed, const StatedFact& heard) {
     const auto [before, event, copied] = layout_->predecessor();
     if (!before.epoch) return;
     for (const NodeId server : placed.replicas) {
@@ -51,18 +51,18 @@ class MovesNeeded final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     layout_ = to.tracker<Layout>();
-    to.hear_notable<EditCommitted, ServerMarked, ShardPlaced>(this);
+    to.subscribe_notable<EditCommitted, ServerMarked, ShardPlaced>(this);
   }
 
   void crashed(NodeId node, Time) override {
     if (node == directory_) changes_.clear();
   }
-  void on(const EditCommitted& edit, const HeardFact&) {
+  void on(const EditCommitted& edit, const StatedFact&) {
     if (edit.takeover) changes_.clear();
   }
-  void on(const ServerMarked&, const HeardFact&) { changes_.clear(); }
+  void on(const ServerMarked&, const StatedFact&) { changes_.clear(); }
 
-  void on(const ShardPlaced& placed, const HeardFact& heard) {
+  void on(const ShardPlaced& placed, const StatedFact& heard) {
     directory_ = heard.node;
     const Shard before = layout_->predecessor().shard;
     const Shard after = layout_->version(placed.epoch).shard;
@@ -84,7 +84,7 @@ class MovesNeeded final : public Checker {
     EventId event;
   };
 
-  void note(Token shard, NodeId server, const HeardFact& heard) {
+  void note(Token shard, NodeId server, const StatedFact& heard) {
     for (const Change& earlier : changes_) {
       if (earlier.shard != shard || earlier.server != server) continue;
       raise(

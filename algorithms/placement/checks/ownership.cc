@@ -10,11 +10,11 @@ class ShardOwnership final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     layout_ = to.tracker<Layout>();
-    to.hear_notable<ShardPlaced, MapPublished>(this);
-    to.hear<EditCommitted, KeyServed>(this);
+    to.subscribe_notable<ShardPlaced, MapPublished>(this);
+    to.subscribe<EditCommitted, KeyServed>(this);
   }
 
-  void on(const EditCommitted& edit, const HeardFact& heard) {
+  void on(const EditCommitted& edit, const StatedFact& heard) {
     if (edit.number > edits_.size()) {
       edits_.push_back(edit.content);
       committed_in_.push_back(heard.event);
@@ -27,7 +27,7 @@ class ShardOwnership final : public Checker {
     }
   }
 
-  void on(const ShardPlaced& placed, const HeardFact& heard) {
+  void on(const ShardPlaced& placed, const StatedFact& heard) {
     if (placed.epoch <= latest_) {
       raise(heard,
             Sentence("shard {} gets epoch {}, but the map had reached epoch {}", placed.shard,
@@ -37,7 +37,7 @@ class ShardOwnership final : public Checker {
     latest_ = placed.epoch;
   }
 
-  void on(const MapPublished& map, const HeardFact& heard) {
+  void on(const MapPublished& map, const StatedFact& heard) {
     std::uint64_t next = 0;
     Shard previous;
     for (const Shard& shard : layout_->shards()) {
@@ -59,7 +59,7 @@ class ShardOwnership final : public Checker {
           {layout_->version(previous.epoch).placed});
   }
 
-  void on(const KeyServed& served, const HeardFact& heard) {
+  void on(const KeyServed& served, const StatedFact& heard) {
     const Layout::Version version = layout_->version(served.epoch);
     const Shard& shard = version.shard;
     if (shard.primary() == heard.node && shard.first <= served.token && served.token <= shard.last)
@@ -94,17 +94,17 @@ class ShardFencing final : public Checker {
   }
 
   void subscribe(Subscriptions& to) override {
-    to.hear<KeyServed>(this);
-    if (sharded_) to.hear<Invoked>(this);  // other runs shall not pay for each request
+    to.subscribe<KeyServed>(this);
+    if (sharded_) to.subscribe<Invoked>(this);  // other runs shall not pay for each request
   }
 
-  void on(const Invoked& invoked, const HeardFact&) {
+  void on(const Invoked& invoked, const StatedFact&) {
     Floor& floor = by_session_[session_of(invoked.request)];
     floor = by_key_[invoked.key];
     floor.sequence = invoked.request.sequence;
   }
 
-  void on(const KeyServed& served, const HeardFact& heard) {
+  void on(const KeyServed& served, const StatedFact& heard) {
     Floor& newest = by_key_[served.key.value];
     if (served.epoch > newest.epoch) newest = {served.epoch, heard.node, heard.event};
     const Floor& floor = by_session_[session_of(served.request)];

@@ -13,10 +13,10 @@ class ReplicasApart final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     layout_ = to.tracker<Layout>();
-    to.hear_notable<PlacementSettled>(this);
+    to.subscribe_notable<PlacementSettled>(this);
   }
 
-  void on(const PlacementSettled& settled, const HeardFact& heard) {
+  void on(const PlacementSettled& settled, const StatedFact& heard) {
     const std::vector<NodeId> servers = layout_->eligible();
     const Layout::Domains available = layout_->domains(servers);
     for (const Shard& shard : layout_->shards()) {
@@ -34,7 +34,7 @@ class ReplicasApart final : public Checker {
   }
 
  private:
-  void report(const Shard& shard, const Sentence& shortfall, const HeardFact& heard) const {
+  void report(const Shard& shard, const Sentence& shortfall, const StatedFact& heard) const {
     Sentence sentence("rebalancing has ended, but shard {} uses only {}", shard.first, shortfall);
     for (const NodeId server : shard.replicas) {
       sentence += Sentence("; {} is on {}", server, layout_->member(server).location);
@@ -57,10 +57,10 @@ class ShardsBalanced final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     layout_ = to.tracker<Layout>();
-    to.hear_notable<PlacementSettled>(this);
+    to.subscribe_notable<PlacementSettled>(this);
   }
 
-  void on(const PlacementSettled& settled, const HeardFact& heard) {
+  void on(const PlacementSettled& settled, const StatedFact& heard) {
     if (!settled.balanced) return;
     decided();
     FlatMap<NodeId, std::uint64_t> loads;

@@ -16,13 +16,13 @@ struct Ledger final : FactListener {
     EventId started;
   };
 
-  void subscribe(Subscriptions& to) override { to.hear<Change, Policy, AttemptStatus>(this); }
-  void on(const Policy& stated, const HeardFact&) { policy = stated; }
-  void on(const Change& change, const HeardFact&) {
+  void subscribe(Subscriptions& to) override { to.subscribe<Change, Policy, AttemptStatus>(this); }
+  void on(const Policy& stated, const StatedFact&) { policy = stated; }
+  void on(const Change& change, const StatedFact&) {
     before = cluster.task(change.task);
     cluster.apply(change);
   }
-  void on(const AttemptStatus& now, const HeardFact& heard) {
+  void on(const AttemptStatus& now, const StatedFact& heard) {
     std::erase_if(runs,
                   [&](const Run& run) { return run.task == now.task && run.worker == heard.node; });
     if (now.status == Status::running)

@@ -36,7 +36,7 @@ class RecoveryMeter final : public Meter {
  public:
   void subscribe(Subscriptions& to) override {
     ledger_ = to.tracker<Ledger>();
-    to.hear<Change, AttemptStatus, EffectJudged>(this);
+    to.subscribe<Change, AttemptStatus, EffectJudged>(this);
     to.faults(this);
   }
 
@@ -50,7 +50,7 @@ class RecoveryMeter final : public Meter {
       if (task.node == node) outage_.begin(task.id.value, at);
     }
   }
-  void on(const Change& change, const HeardFact& heard) {
+  void on(const Change& change, const StatedFact& heard) {
     if (change.action == Action::mark_unknown) detection_.end(change.node.value, heard.at);
     if (change.action == Action::delete_volume) outage_.began[change.task.value].reset();
     evictions_ += change.action == Action::evict;
@@ -60,11 +60,11 @@ class RecoveryMeter final : public Meter {
       if (task.status == Status::copying) copying_.begin(0, heard.at);
     }
   }
-  void on(const AttemptStatus& now, const HeardFact& heard) {
+  void on(const AttemptStatus& now, const StatedFact& heard) {
     if (now.status == Status::running) outage_.end(now.task.value, heard.at);
     crashes_ += now.status == Status::backing_off;
   }
-  void on(const EffectJudged& effect, const HeardFact&) {
+  void on(const EffectJudged& effect, const StatedFact&) {
     fenced_ += !effect.accepted && effect.attempt < ledger_->cluster.task(effect.task).attempt;
   }
 

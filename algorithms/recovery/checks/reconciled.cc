@@ -18,7 +18,7 @@ class Reconciled final : public Checker {
   }
   void subscribe(Subscriptions& to) override {
     ledger_ = to.tracker<Ledger>();
-    to.hear<Change, AttemptStatus>(this);
+    to.subscribe<Change, AttemptStatus>(this);
     if (!store_) return;
     to.faults(this);
     to.messages(this);
@@ -40,10 +40,10 @@ class Reconciled final : public Checker {
       disturb(arrives.value_or(at));
   }
 
-  void on(const AttemptStatus& now, const HeardFact& heard) {
+  void on(const AttemptStatus& now, const StatedFact& heard) {
     if (now.status == Status::backing_off) disturb(heard.at);
   }
-  void on(const Change& change, const HeardFact& heard) {
+  void on(const Change& change, const StatedFact& heard) {
     // A failure detector has its own deadlines and checks.
     const bool verdict =
         change.action == Action::mark_unknown || change.action == Action::mark_ready;

@@ -11,9 +11,9 @@ class AttemptFencing final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     ledger_ = to.tracker<Ledger>();
-    to.hear<Change, EffectJudged>(this);
+    to.subscribe<Change, EffectJudged>(this);
   }
-  void on(const Change& change, const HeardFact& heard) {
+  void on(const Change& change, const StatedFact& heard) {
     const Task& before = ledger_->before;
     if (change.action == Action::assign && change.attempt <= before.attempt) {
       raise(heard, Sentence("{}, but the task has already had attempt {}", change, before.attempt));
@@ -22,7 +22,7 @@ class AttemptFencing final : public Checker {
       raise(heard, Sentence("{}, which was already complete", change));
     }
   }
-  void on(const EffectJudged& effect, const HeardFact& heard) {
+  void on(const EffectJudged& effect, const StatedFact& heard) {
     const Task task = ledger_->cluster.task(effect.task);
     if (!effect.accepted || effect.attempt >= task.attempt) return;
     raise(
@@ -46,9 +46,9 @@ class ExclusiveTasks final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     ledger_ = to.tracker<Ledger>();
-    to.hear<AttemptStatus>(this);
+    to.subscribe<AttemptStatus>(this);
   }
-  void on(const AttemptStatus& now, const HeardFact& heard) {
+  void on(const AttemptStatus& now, const StatedFact& heard) {
     if (now.status != Status::running || !ledger_->cluster.task(now.task).exclusive) return;
     for (const Ledger::Run& run : ledger_->runs) {
       if (run.task != now.task || run.worker == heard.node) continue;
@@ -72,9 +72,9 @@ class WantedKept final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     ledger_ = to.tracker<Ledger>();
-    to.hear<Change>(this);
+    to.subscribe<Change>(this);
   }
-  void on(const Change& change, const HeardFact& heard) {
+  void on(const Change& change, const StatedFact& heard) {
     const Task& task = ledger_->before;
     if (task.wanted.identity == 0) return;
     if (change.action == Action::delete_volume && task.volume.identity == task.wanted.identity) {
@@ -108,13 +108,13 @@ class EvictionBudget final : public Checker {
   }
   void subscribe(Subscriptions& to) override {
     ledger_ = to.tracker<Ledger>();
-    to.hear<Change>(this);
+    to.subscribe<Change>(this);
   }
   void clock_changed(NodeId node, const ClockChange& change) override {
     const bool gains = change.jump > Duration{} || change.stopped || change.drift_ppb > 10'000'000;
     fast_clock_ |= gains && controllers_.contains(node.value);
   }
-  void on(const Change& change, const HeardFact& heard) {
+  void on(const Change& change, const StatedFact& heard) {
     if (change.action == Action::mark_unknown) marks_[change.node.value] = {heard.at, heard.event};
     if (change.action != Action::evict) return;
     const Machine machine = ledger_->cluster.machine(change.node);

@@ -23,8 +23,8 @@ struct Copies final : FactListener {
     Copy on(NodeId node) const { return copies.find(node) ? *copies.find(node) : Copy{}; }
   };
 
-  void subscribe(Subscriptions& to) override { to.hear<VersionStored>(this); }
-  void on(const VersionStored& stored, const HeardFact& heard) {
+  void subscribe(Subscriptions& to) override { to.subscribe<VersionStored>(this); }
+  void on(const VersionStored& stored, const StatedFact& heard) {
     Key& key = keys[stored.key];
     key.replicas = stored.replicas;
     key.copies[heard.node] = {stored.siblings, stored.version, heard.event};
@@ -38,10 +38,10 @@ class ReplicasConverge final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     copies_ = to.tracker<Copies>();
-    to.hear<AntiEntropy>(this);
+    to.subscribe<AntiEntropy>(this);
   }
 
-  void on(const AntiEntropy& exchange, const HeardFact& heard) {
+  void on(const AntiEntropy& exchange, const StatedFact& heard) {
     const EventId reverse = exchanges_[{exchange.peer, heard.node}].copied_since;
     Exchange& own = exchanges_[{heard.node, exchange.peer}];
     if (!exchange.finished) own = {exchange.tag, heard.event, own.copied_since};

@@ -45,19 +45,19 @@ class CostMeter final : public Meter {
   }
 
   void subscribe(Subscriptions& to) override {
-    to.hear<Invoked, Returned>(this);
+    to.subscribe<Invoked, Returned>(this);
     to.messages(this);
   }
 
   void sent(NodeId from, NodeId to, Time, std::optional<Time>) override {
     messages_ += from != to && on_data_path_[from] && on_data_path_[to];
   }
-  void on(const Invoked& invoked, const HeardFact& heard) {
+  void on(const Invoked& invoked, const StatedFact& heard) {
     open_[session_of(invoked.request)] = {invoked, heard.at, heard.event, last_write_[invoked.key]};
     has_deletes_ |= invoked.operation == Operation::delete_;
     if (invoked.operation != Operation::read && !waiting_since_) waiting_since_ = heard.at;
   }
-  void on(const Returned& returned, const HeardFact& heard) {
+  void on(const Returned& returned, const StatedFact& heard) {
     if (returned.outcome != Completion::ok) return;
     const Open& open = open_[session_of(returned.request)];
     if (open.call.operation == Operation::read) {
@@ -134,26 +134,26 @@ class LossMeter final : public Meter {
   void subscribe(Subscriptions& to) override {
     logs_ = to.tracker<NodeLogs>();
     writes_ = to.tracker<PrecedingWrites>();
-    to.hear<ViewChosen, Elected, WriteAcknowledged, QuorumWritten, VersionDropped>(this);
+    to.subscribe<ViewChosen, Elected, WriteAcknowledged, QuorumWritten, VersionDropped>(this);
   }
 
   // Several monitors may announce the same view.
-  void on(const ViewChosen& view, const HeardFact&) {
+  void on(const ViewChosen& view, const StatedFact&) {
     unclean_ += view.unclean && view.epoch > chosen_;
     chosen_ = std::max(chosen_, view.epoch);
   }
-  void on(const Elected& elected, const HeardFact& heard) {
+  void on(const Elected& elected, const StatedFact& heard) {
     if (elected.term < epoch_ ||
         !std::binary_search(replicas_.begin(), replicas_.end(), heard.node))
       return;
     epoch_ = elected.term;
     primary_ = heard.node;
   }
-  void on(const WriteAcknowledged& write, const HeardFact&) { acknowledged_.push_back(write); }
-  void on(const QuorumWritten& write, const HeardFact&) {
+  void on(const WriteAcknowledged& write, const StatedFact&) { acknowledged_.push_back(write); }
+  void on(const QuorumWritten& write, const StatedFact&) {
     if (write.version < writes_->before(write.request).version) outdated_.insert(write.request);
   }
-  void on(const VersionDropped& old, const HeardFact&) { keeps_siblings_ = old.by_vector_clock; }
+  void on(const VersionDropped& old, const StatedFact&) { keeps_siblings_ = old.by_vector_clock; }
 
   // A retried write may be in the log several times, and is lost only if no copy is left.
   void report(Figures& out, Time) override {

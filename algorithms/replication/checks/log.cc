@@ -11,9 +11,9 @@ namespace {
 
 class OneViewPerEpoch final : public Checker {
  public:
-  void subscribe(Subscriptions& to) override { to.hear<ViewChosen>(this); }
+  void subscribe(Subscriptions& to) override { to.subscribe<ViewChosen>(this); }
 
-  void on(const ViewChosen& view, const HeardFact& heard) {
+  void on(const ViewChosen& view, const StatedFact& heard) {
     auto& [first, event] = views_[view.epoch];
     if (first.epoch && first != view) {
       raise(heard,
@@ -40,19 +40,19 @@ class InSyncComplete final : public Checker {
       : replicas_(nodes_running("replica", groups)) {}
 
   void subscribe(Subscriptions& to) override {
-    to.hear<ViewChosen>(this);
+    to.subscribe<ViewChosen>(this);
     if (replicas_.empty()) return;
     logs_ = to.tracker<NodeLogs>();
-    to.hear<Committed, Truncated>(this);
+    to.subscribe<Committed, Truncated>(this);
   }
 
-  void on(const ViewChosen& view, const HeardFact& heard) {
+  void on(const ViewChosen& view, const StatedFact& heard) {
     if (view.epoch <= epoch_) return;
     epoch_ = view.epoch;
     in_sync_ = view.in_sync_nodes();
     check(heard);
   }
-  void on(const Committed& committed, const HeardFact& heard) {
+  void on(const Committed& committed, const StatedFact& heard) {
     if (committed.index <= index_ ||
         !std::binary_search(replicas_.begin(), replicas_.end(), heard.node))
       return;
@@ -61,11 +61,11 @@ class InSyncComplete final : public Checker {
     committed_in_ = heard.event;
     check(heard);
   }
-  void on(const Truncated&, const HeardFact& heard) { check(heard); }
+  void on(const Truncated&, const StatedFact& heard) { check(heard); }
 
  private:
   // By log matching, comparing the last committed entry is enough.
-  void check(const HeardFact& heard) const {
+  void check(const StatedFact& heard) const {
     for (const NodeId node : in_sync_) {
       if (!index_ || logs_->stated_term(node, index_) == written_in_) continue;
       return raise(heard,
@@ -99,21 +99,21 @@ class LossDeclared final : public Checker {
       : replicas_(nodes_running("replica", groups)) {}
 
   void subscribe(Subscriptions& to) override {
-    to.hear<ViewChosen>(this);
+    to.subscribe<ViewChosen>(this);
     if (replicas_.empty()) return;
     logs_ = to.tracker<NodeLogs>();
-    to.hear<WriteAcknowledged, Elected>(this);
+    to.subscribe<WriteAcknowledged, Elected>(this);
   }
 
-  void on(const ViewChosen& view, const HeardFact&) {
+  void on(const ViewChosen& view, const StatedFact&) {
     epochs_[view.epoch].clean = view.in_sync != 0 && !view.unclean;
   }
-  void on(const WriteAcknowledged& write, const HeardFact& heard) {
+  void on(const WriteAcknowledged& write, const StatedFact& heard) {
     Reign& reign = epochs_[write.epoch];
     if (write.index > reign.last_write.index) reign = {reign.clean, write, heard.event};
   }
   // By log matching, comparing the last acknowledged write is enough.
-  void on(const Elected& elected, const HeardFact& heard) {
+  void on(const Elected& elected, const StatedFact& heard) {
     if (!std::binary_search(replicas_.begin(), replicas_.end(), heard.node)) return;
     for (Term epoch = elected.term; epochs_[epoch].clean; --epoch.value) {
       const Reign earlier = epochs_[{epoch.value - 1}];
@@ -154,17 +154,17 @@ class LocalReads final : public Checker {
       : replicas_(nodes_running("replica", groups)) {}
 
   void subscribe(Subscriptions& to) override {
-    to.hear<ReadLocally>(this);
+    to.subscribe<ReadLocally>(this);
     if (replicas_.empty()) return;
     writes_ = to.tracker<PrecedingWrites>();
-    to.hear<Committed>(this);
+    to.subscribe<Committed>(this);
   }
 
-  void on(const Committed& committed, const HeardFact& heard) {
+  void on(const Committed& committed, const StatedFact& heard) {
     if (std::binary_search(replicas_.begin(), replicas_.end(), heard.node))
       committed_ = std::max(committed_, committed.index);
   }
-  void on(const ReadLocally& read, const HeardFact& heard) {
+  void on(const ReadLocally& read, const StatedFact& heard) {
     if (writes_ == nullptr) return;
     if (read.applied > committed_) {
       return raise(

@@ -34,17 +34,17 @@ class PrecedingWrites final : public FactListener {
   };
 
   void subscribe(Subscriptions& to) override {
-    to.hear<Invoked, WriteAcknowledged, QuorumWritten>(this);
+    to.subscribe<Invoked, WriteAcknowledged, QuorumWritten>(this);
   }
 
-  void on(const Invoked& invoked, const HeardFact&) {
+  void on(const Invoked& invoked, const StatedFact&) {
     sessions_[session_of(invoked.request)] = {invoked.request.sequence, latest_[invoked.key]};
   }
-  void on(const WriteAcknowledged& write, const HeardFact& heard) {
+  void on(const WriteAcknowledged& write, const StatedFact& heard) {
     Write& latest = latest_[write.key.value];
     if (write.index > latest.index) latest = {heard.event, write.index, write.epoch, {}};
   }
-  void on(const QuorumWritten& write, const HeardFact& heard) {
+  void on(const QuorumWritten& write, const StatedFact& heard) {
     Write& latest = latest_[write.key.value];
     if (write.version > latest.version) latest = {heard.event, {}, {}, write.version};
   }

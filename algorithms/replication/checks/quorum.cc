@@ -13,10 +13,10 @@ class QuorumsOverlap final : public Checker {
 
   void subscribe(Subscriptions& to) override {
     if (applies_) writes_ = to.tracker<PrecedingWrites>();
-    to.hear<QuorumRead>(this);
+    to.subscribe<QuorumRead>(this);
   }
 
-  void on(const QuorumRead& read, const HeardFact& heard) {
+  void on(const QuorumRead& read, const StatedFact& heard) {
     if (!applies_) return;
     const PrecedingWrites::Write write = writes_->before(read.request);
     if (read.version >= write.version) return;
@@ -45,12 +45,14 @@ ValueDigest identify(KeyId key, const Version& version, NodeId holder = {}) {
 
 class SiblingsKept final : public Checker {
  public:
-  void subscribe(Subscriptions& to) override { to.hear<VersionReplaced, VersionDropped>(this); }
+  void subscribe(Subscriptions& to) override {
+    to.subscribe<VersionReplaced, VersionDropped>(this);
+  }
 
-  void on(const VersionReplaced& old, const HeardFact&) {
+  void on(const VersionReplaced& old, const StatedFact&) {
     replaced_.insert(identify(old.key, old.version));
   }
-  void on(const VersionDropped& old, const HeardFact& heard) {
+  void on(const VersionDropped& old, const StatedFact& heard) {
     if (!old.by_vector_clock || replaced_.contains(identify(old.key, old.version))) return;
     raise(heard, Sentence("{} dropped {} of key {}, which no later write had read", heard.node,
                           old.version, old.key));
@@ -68,12 +70,12 @@ const RegisterCheck<SiblingsKept> siblings_kept_check({
 
 class NoResurrection final : public Checker {
  public:
-  void subscribe(Subscriptions& to) override { to.hear<VersionDropped, VersionStored>(this); }
+  void subscribe(Subscriptions& to) override { to.subscribe<VersionDropped, VersionStored>(this); }
 
-  void on(const VersionDropped& old, const HeardFact& heard) {
+  void on(const VersionDropped& old, const StatedFact& heard) {
     dropped_.insert(identify(old.key, old.version, heard.node));
   }
-  void on(const VersionStored& stored, const HeardFact& heard) {
+  void on(const VersionStored& stored, const StatedFact& heard) {
     if (!dropped_.contains(identify(stored.key, stored.version, heard.node))) return;
     raise(heard,
           Sentence("{} stored {} under key {} again, after it was overwritten or deleted there",

@@ -48,7 +48,7 @@ class SweepEngine {
 
  private:
   // Workers pause when this many rows are waiting for a slow predecessor.
-  static constexpr std::uint64_t most_pending = 1024;
+  static constexpr std::uint64_t max_pending = 1024;
 
   void work() {
     try {
@@ -71,7 +71,7 @@ class SweepEngine {
   // Claims the next run of this part. `place` is its row number.
   bool take(std::uint64_t& place, std::uint64_t& run) {
     std::unique_lock lock(mutex_);
-    room_.wait(lock, [this] { return stop_ || taken_ - part_.rows < most_pending; });
+    room_.wait(lock, [this] { return stop_ || taken_ - part_.rows < max_pending; });
     if (stop_ || is_interrupted() || time_is_over()) return false;
     while (next_ < runs_.size() && !runs_.belongs(next_, part_.shard)) ++next_;
     if (next_ >= runs_.size()) return false;

@@ -46,7 +46,7 @@ struct Quantity {
 };
 
 std::optional<Quantity> parse_quantity(std::string_view text) {
-  constexpr std::size_t most_digits = 17;
+  constexpr std::size_t max_digits = 17;
   Quantity q;
   const bool negative = !text.empty() && text[0] == '-';
   if (negative) text.remove_prefix(1);
@@ -64,7 +64,7 @@ std::optional<Quantity> parse_quantity(std::string_view text) {
       break;
     }
   }
-  if (digits == 0 || digits > most_digits || (point && q.decimals == 0)) return std::nullopt;
+  if (digits == 0 || digits > max_digits || (point && q.decimals == 0)) return std::nullopt;
   if (negative) q.digits = -q.digits;
   q.unit = text;
   return q;
@@ -126,9 +126,9 @@ std::string parse_range(std::string_view text, const std::vector<std::string_vie
   }
   if (steps->by <= 0) return in_quotes(text) + " has an invalid step; expected a step above 0";
   if (steps->from > steps->to) return in_quotes(text) + " counts down; expected the smaller first";
-  constexpr auto most = static_cast<WideSigned>(GridAxis::most_values);
+  constexpr auto most = static_cast<WideSigned>(GridAxis::max_values);
   if ((steps->to - steps->from) / steps->by >= most) {
-    return in_quotes(text) + " is more than " + with_commas(GridAxis::most_values) + " values";
+    return in_quotes(text) + " is more than " + with_commas(GridAxis::max_values) + " values";
   }
   for (WideSigned at = steps->from; at <= steps->to; at += steps->by) {
     out.values.push_back(steps->text(at));
@@ -148,8 +148,8 @@ std::string parse_grid(std::string_view text, GridAxis& out) {
   const std::vector<std::string_view> list = split(values, ',');
   const std::vector<std::string_view> range = split(values, ':');
   if (list.size() == 1 && range.size() == 3) return parse_range(values, range, out);
-  if (list.size() > GridAxis::most_values) {
-    return in_quotes(text) + " is more than " + with_commas(GridAxis::most_values) + " values";
+  if (list.size() > GridAxis::max_values) {
+    return in_quotes(text) + " is more than " + with_commas(GridAxis::max_values) + " values";
   }
   for (const std::string_view value : list) {
     if (value.empty()) return in_quotes(text) + " has an empty value";

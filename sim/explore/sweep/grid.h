@@ -8,14 +8,14 @@
 
 namespace ballast {
 
-// A --grid option: a path in the scenario, and the values to try there.
+// A --vary option: a path in the scenario, and the values to try there.
 struct GridAxis {
   std::string path;
   std::vector<std::string> values;
 
   // Limits on the values of one axis and on the cells of a sweep.
-  static constexpr std::size_t most_values = 1'000;
-  static constexpr std::size_t most_cells = 2'000;
+  static constexpr std::size_t max_values = 1'000;
+  static constexpr std::size_t max_cells = 2'000;
 };
 
 // Parses a list ("nodes.server.count=3,5,7") or an inclusive range FROM:TO:STEP

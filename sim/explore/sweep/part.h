@@ -44,7 +44,7 @@ struct CorpusCase {
 BALLAST_ENUM(SweepEnd, running, all_made, at_failure, time_over, interrupted, covered);
 
 struct SweepPart {
-  static constexpr std::uint64_t known_format = 1;
+  static constexpr std::uint64_t known_format = 2;
 
   std::uint64_t format = known_format;
   SweepPlan plan;

@@ -18,7 +18,7 @@ void LoadedPlan::add_cell(SweepCell cell, Scenario scenario, std::optional<Profi
   cell.notes = notes_of(scenario);
   if (profile && scenario.check.progress && adds_liveness(*profile, scenario)) {
     cell.notes.push_back(
-        "check.progress is not judged under random faults; liveness takes its place");
+        "check.progress is not checked under random faults; liveness takes its place");
   }
   if (profile) cell.profile = to_json(*profile);
   cell.digest = to_hex(digest(identity_of(scenario) + cell.profile));

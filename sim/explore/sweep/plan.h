@@ -69,7 +69,7 @@ struct SweepPlan {
              field("seeds", &SweepPlan::seeds).needed(),
              field("paths", &SweepPlan::paths).needed(),
              field("cells", &SweepPlan::cells).needed(),
-             field("figures", &SweepPlan::figures).needed(),
+             field("metrics", &SweepPlan::figures).needed(),
              field("corpus", &SweepPlan::corpus).needed(),
              field("place", &SweepPlan::place).needed(),
              field("fail_fast", &SweepPlan::fail_fast).needed(),

@@ -60,7 +60,7 @@ const std::string_view row_columns =
     "seed,verdict,property,failure,events,sim_ns,ok,fail,info,open,failed_share,mean_ns,p50_ns,"
     "p99_ns,p999_ns,max_ns,sent,dropped,duplicated,crashes,records_lost,elections,decisions,routed,"
     "faults,recovery_ns,"
-    "elected_ns,followed_ns,term,led_since_ns,workload_ok,workload_ns,fingerprint";
+    "elected_ns,followed_ns,term,leader_since_ns,workload_ok,workload_ns,fingerprint";
 
 SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
                    const Scenario& scenario, const RunOutcome& outcome, bool random_faults) {
@@ -113,13 +113,13 @@ SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
     row.csv += "," + std::to_string(number);
   }
   row.csv += "," + (row.recovery ? std::to_string(row.recovery->ns) : "");
-  if (const auto& change = outcome.succession) {
+  if (const auto& change = outcome.leader_change) {
     row.csv += "," + std::to_string(change->elected.ns) + "," +
                std::to_string(change->followed.ns) + "," + std::to_string(change->term.value);
   } else {
     row.csv += ",,,";
   }
-  row.csv += "," + (outcome.led_since ? std::to_string(outcome.led_since->ns) : "");
+  row.csv += "," + (outcome.leader_since ? std::to_string(outcome.leader_since->ns) : "");
   row.csv += "," + std::to_string(row.workload.ok) + "," + std::to_string(row.workload.ns);
   row.csv += "," + to_hex(outcome.fingerprint);
   enter_figures(plan, outcome.figures, row);

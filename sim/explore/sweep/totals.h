@@ -169,7 +169,7 @@ struct CellTotals {
              field("p50", &CellTotals::p50).needed(),
              field("p99", &CellTotals::p99).needed(),
              field("throughput", &CellTotals::throughput).needed(),
-             field("figures", &CellTotals::figures).needed()};
+             field("metrics", &CellTotals::figures).needed()};
 
  private:
   void add_latencies(const SweepRow& row);
@@ -199,7 +199,7 @@ struct FailureKind {
 // The totals of a sweep. Rows must be added in run order; parts may be added in any order.
 struct SweepTotals {
   // At most this many distinct failures get a directory.
-  static constexpr std::size_t most_written = 20;
+  static constexpr std::size_t max_written = 20;
 
   std::vector<CellTotals> cells;
   std::vector<FailureKind> kinds;  // in the order of their first runs
@@ -216,11 +216,11 @@ struct SweepTotals {
   std::vector<GoalTotal> goals() const;  // of all cells together
   // The kind with this id, or null.
   FailureKind* find(const std::string& id);
-  std::size_t written() const { return kinds.size() < most_written ? kinds.size() : most_written; }
+  std::size_t written() const { return kinds.size() < max_written ? kinds.size() : max_written; }
 
   static constexpr auto fields = Fields{
       field("cells", &SweepTotals::cells).needed(), field("kinds", &SweepTotals::kinds).needed(),
-      field("made_twice", &SweepTotals::repeated).needed(),
+      field("determinism_checks", &SweepTotals::repeated).needed(),
       field("diverged", &SweepTotals::diverged).needed(),
       field("first_diverged", &SweepTotals::first_diverged).needed()};
 

@@ -16,10 +16,10 @@ constexpr int letter = 7;         // approximate width of a character
 constexpr int label_height = 18;  // of a line of labels of bands
 constexpr int axis_height = 26;
 constexpr int tick_distance = 110;
-constexpr int most_aside = 20;  // how far an arrow bends
-constexpr int repeat = 600;     // a long bar or band repeats its label
-constexpr std::size_t most_bands = 60;
-constexpr std::size_t most_numbered = 99;  // longer orders are drawn without numbers
+constexpr int max_aside = 20;  // how far an arrow bends
+constexpr int repeat = 600;    // a long bar or band repeats its label
+constexpr std::size_t max_bands = 60;
+constexpr std::size_t max_numbered = 99;  // longer orders are drawn without numbers
 
 std::string attribute(std::string_view name, std::int64_t value) {
   return " " + std::string(name) + "=\"" + std::to_string(value) + "\"";
@@ -175,7 +175,7 @@ class Chart {
     chosen.insert(explanation_.maybe.begin(), explanation_.maybe.end());
     if (explanation_.stuck != never) chosen.insert(explanation_.stuck);
     const std::uint32_t until = is_stuck() ? stuck().returned : history_.events;
-    std::size_t spare = most_drawn;
+    std::size_t spare = max_drawn;
     for (auto at = operations.rbegin(); at != operations.rend() && spare > 0; ++at) {
       if (history_.operations[*at].called > until) continue;
       chosen.insert(*at);
@@ -190,7 +190,7 @@ class Chart {
     const Time first = scale_.columns().front().at;
     const Time last = scale_.columns().back().at;
     for (const Band& band : bands) {
-      if (band.to < first || band.from > last || bands_.size() == most_bands) continue;
+      if (band.to < first || band.from > last || bands_.size() == max_bands) continue;
       Placed placed{band, scale_.x_at(band.from), scale_.x_at(band.to)};
       const int width = static_cast<int>(label_of(band).size()) * letter + 8;
       std::size_t line = 0;
@@ -320,7 +320,7 @@ class Chart {
       latest[i] = call;
       if (is_drawn(explanation_.order[i])) ++all[scale_.column_of(call)];
     }
-    const bool numbered = explanation_.order.size() <= most_numbered;
+    const bool numbered = explanation_.order.size() <= max_numbered;
     std::string points;
     std::string dots;
     std::map<std::size_t, std::size_t> so_far;
@@ -358,14 +358,14 @@ class Chart {
       const auto at = [&](std::uint32_t index, int part) {
         const RecordedOperation& op = history_.operations[index];
         const int from = scale_.x_of(op.called);
-        return from + std::min(Rows::end_of(scale_, op) - from, most_aside * 4) * part / 4;
+        return from + std::min(Rows::end_of(scale_, op) - from, max_aside * 4) * part / 4;
       };
       const int x1 = at(each.from, 3);
       const int x2 = at(each.to, 1);
       const int y1 = rows_.y_of(each.from) + rows_.bar_height() / 2;
       const int y2 = rows_.y_of(each.to) + rows_.bar_height() / 2;
-      const int aside = y1 == y2 ? 0 : y1 < y2 ? -most_aside : most_aside;
-      const int bend = y1 != y2 ? 0 : x1 < x2 ? most_aside : -most_aside;
+      const int aside = y1 == y2 ? 0 : y1 < y2 ? -max_aside : max_aside;
+      const int bend = y1 != y2 ? 0 : x1 < x2 ? max_aside : -max_aside;
       const int x = (x1 + x2) / 2 + aside;
       const int y = (y1 + y2) / 2 + bend;
       const auto place = [](int a, int b) { return std::to_string(a) + "," + std::to_string(b); };
@@ -420,7 +420,7 @@ std::vector<Band> bands_of(const History& history) {
   std::vector<Band> bands;
   std::map<std::string, std::size_t> standing;  // by the word that began it
   std::map<std::string, std::size_t> over;
-  for (const Remark& remark : history.remarks) {
+  for (const Note& remark : history.remarks) {
     const std::string& word = remark.action;
     const std::string began = opened_by(word);
     if (word.starts_with("start") || word == "pause" || word == "kill") {

@@ -10,7 +10,7 @@
 namespace ballast::history {
 
 // The limit on the operations drawn for one object. The chart keeps those nearest to the failure.
-constexpr std::size_t most_drawn = 400;
+constexpr std::size_t max_drawn = 400;
 
 // Names the row of an operation: its client if the history names clients, else its process.
 std::string row_of(const History& history, const RecordedOperation& op);

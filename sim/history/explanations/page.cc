@@ -10,7 +10,7 @@
 namespace ballast::history {
 namespace {
 
-constexpr std::size_t most_sections = 5;  // for linearizable objects
+constexpr std::size_t max_sections = 5;  // for linearizable objects
 
 constexpr std::string_view head = R"(<!doctype html>
 <html lang="en"><head><meta name="generator" content="ballast"><meta charset="utf-8">
@@ -162,7 +162,7 @@ void add_to(Page& page, const Judgement& judgement) {
   }
   if (!judgement.explanations.empty()) return;
   for (const ObjectVerdict& verdict : check.objects()) {
-    if (verdict.answer != Linearizability::yes || page.sections.size() == most_sections) continue;
+    if (verdict.answer != Linearizability::yes || page.sections.size() == max_sections) continue;
     PageSection section;
     section.explanation.object = verdict.object;
     section.explanation.order = verdict.witness;

@@ -9,7 +9,7 @@
 namespace ballast::history {
 namespace {
 
-constexpr std::size_t most_listed = 20;  // operations of a core, keys
+constexpr std::size_t max_listed = 20;  // operations of a core, keys
 
 std::string object_name(const History& history, std::uint32_t object) {
   const std::string& name = history.objects[object];
@@ -58,11 +58,11 @@ void add_list(std::string& text, const History& history, const std::string& head
               const std::vector<std::uint32_t>& operations) {
   if (operations.empty()) return;
   text += "  " + heading + "\n";
-  for (std::size_t i = 0; i < operations.size() && i < most_listed; ++i) {
+  for (std::size_t i = 0; i < operations.size() && i < max_listed; ++i) {
     text += "    " + line_of(history, operations[i]) + "\n";
   }
-  if (operations.size() > most_listed) {
-    text += "    and " + std::to_string(operations.size() - most_listed) + " more\n";
+  if (operations.size() > max_listed) {
+    text += "    and " + std::to_string(operations.size() - max_listed) + " more\n";
   }
 }
 
@@ -151,11 +151,11 @@ std::string as_text(const Judgement& judgement) {
   }
   if (undecided.empty()) return text;
   text += "\nundecided within the limits: ";
-  for (std::size_t i = 0; i < undecided.size() && i < most_listed; ++i) {
+  for (std::size_t i = 0; i < undecided.size() && i < max_listed; ++i) {
     text += (i > 0 ? ", " : "") + undecided[i];
   }
-  if (undecided.size() > most_listed) {
-    text += " and " + std::to_string(undecided.size() - most_listed) + " more";
+  if (undecided.size() > max_listed) {
+    text += " and " + std::to_string(undecided.size() - max_listed) + " more";
   }
   return text + "\n";
 }

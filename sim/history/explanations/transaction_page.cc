@@ -10,7 +10,7 @@
 namespace ballast::history {
 namespace {
 
-constexpr std::size_t most_around = 60;  // transactions that are drawn besides those of an anomaly
+constexpr std::size_t max_around = 60;  // transactions that are drawn besides those of an anomaly
 
 History as_operations(const TransactionHistory& transactions) {
   History history;
@@ -44,7 +44,7 @@ std::vector<std::uint32_t> with_neighbours(const TransactionHistory& history,
     for (const MicroOp* m = history.begin_of(t); m != history.end_of(t); ++m) keys.insert(m->key);
   }
   std::set<std::uint32_t> chosen(core.begin(), core.end());
-  const std::size_t most = chosen.size() + most_around;
+  const std::size_t most = chosen.size() + max_around;
   for (std::uint32_t i = 0; i < history.transactions.size() && chosen.size() < most; ++i) {
     const Transaction& t = history.transactions[i];
     if (t.called > to || t.returned < from || t.returned == never) continue;
@@ -89,7 +89,8 @@ std::string as_html(const TransactionHistory& history, TransactionModel model, I
       std::string(name_of(wanted)) + " " + std::string(name_of(verdict.answer)) + ": " +
       with_commas(history.transactions.size()) + " transactions on " +
       with_commas(history.keys.size()) + " keys as " + std::string(name_of(model)));
-  for (const std::string& doubt : verdict.doubts) page.findings.push_back("not judged: " + doubt);
+  for (const std::string& doubt : verdict.unchecked)
+    page.findings.push_back("not checked: " + doubt);
   for (const Anomaly& anomaly : verdict.anomalies) {
     PageSection section = section_of(history, anomaly);
     section.explanation.object = static_cast<std::uint32_t>(drawn.objects.size());

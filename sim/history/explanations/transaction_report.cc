@@ -85,10 +85,10 @@ std::string as_text(const TransactionHistory& history, TransactionModel model, I
             number_of(verdict.anomaly_count - verdict.anomalies.size(), "anomaly", "anomalies") +
             " more\n";
   }
-  if (verdict.doubts.empty() || verdict.answer == Holds::no) return text;
-  text += "\nnot judged:\n";
-  for (std::size_t i = 0; i < verdict.doubts.size() && i < most_of_them; ++i) {
-    text += "  " + verdict.doubts[i] + "\n";
+  if (verdict.unchecked.empty() || verdict.answer == Holds::no) return text;
+  text += "\nnot checked:\n";
+  for (std::size_t i = 0; i < verdict.unchecked.size() && i < most_of_them; ++i) {
+    text += "  " + verdict.unchecked[i] + "\n";
   }
   return text;
 }
@@ -128,8 +128,8 @@ std::string as_json(const TransactionHistory& history, TransactionModel model, I
     for (const std::string& reason : anomaly.reasons) w.value(std::string_view(reason));
     w.end_array().end_object();
   }
-  w.end_array().key("not_judged").begin_array();
-  for (const std::string& doubt : verdict.doubts) w.value(std::string_view(doubt));
+  w.end_array().key("not_checked").begin_array();
+  for (const std::string& doubt : verdict.unchecked) w.value(std::string_view(doubt));
   w.end_array().end_object();
   return text + "\n";
 }

@@ -9,7 +9,7 @@
 namespace ballast::history {
 namespace {
 
-constexpr std::size_t most_lines = 20;
+constexpr std::size_t max_lines = 20;
 
 std::string some(std::size_t n, const std::string& what) {
   return with_commas(n) + " " + what + (n == 1 ? "" : "s");
@@ -31,9 +31,9 @@ std::string as_text(const WeakJudgement& judgement) {
   std::string text = headline(judgement);
   if (verdict.configurations > 0) text += ", " + some(verdict.configurations, "configuration");
   text += "\n";
-  for (const Breach& breach : verdict.breaches) {
+  for (const Violation& breach : verdict.breaches) {
     text += "\n" + breach.sentence + "\n";
-    for (std::size_t i = 0; i < breach.operations.size() && i < most_lines; ++i) {
+    for (std::size_t i = 0; i < breach.operations.size() && i < max_lines; ++i) {
       text += "    " + line_of(*judgement.history, breach.operations[i]) + "\n";
     }
   }
@@ -43,14 +43,14 @@ std::string as_text(const WeakJudgement& judgement) {
   const auto add = [&](const std::string& heading, const std::vector<std::string>& sentences) {
     if (sentences.empty()) return;
     text += "\n" + heading + "\n";
-    for (std::size_t i = 0; i < sentences.size() && i < most_lines; ++i) {
+    for (std::size_t i = 0; i < sentences.size() && i < max_lines; ++i) {
       text += "  " + sentences[i] + "\n";
     }
-    if (sentences.size() > most_lines) {
-      text += "  and " + some(sentences.size() - most_lines, "such sentence") + " more\n";
+    if (sentences.size() > max_lines) {
+      text += "  and " + some(sentences.size() - max_lines, "such sentence") + " more\n";
     }
   };
-  add("not judged:", verdict.doubts);
+  add("not checked:", verdict.unchecked);
   add("notes:", verdict.notes);
   return text;
 }
@@ -68,7 +68,7 @@ std::string as_json(const WeakJudgement& judgement) {
   w.member("configurations", verdict.configurations);
   w.member("violation_count", verdict.breach_count);
   w.key("violations").begin_array();
-  for (const Breach& breach : verdict.breaches) {
+  for (const Violation& breach : verdict.breaches) {
     w.begin_object();
     w.member("key", std::string_view(history.objects[breach.object]));
     w.member("why", std::string_view(breach.sentence));
@@ -82,7 +82,7 @@ std::string as_json(const WeakJudgement& judgement) {
     for (const std::string& sentence : sentences) w.value(std::string_view(sentence));
     w.end_array();
   };
-  add("not_judged", verdict.doubts);
+  add("not_checked", verdict.unchecked);
   add("notes", verdict.notes);
   if (!judgement.initial.empty()) w.key("explained_by_initial").raw(judgement.initial);
   w.end_object();
@@ -93,7 +93,7 @@ void add_to(Page& page, const WeakJudgement& judgement) {
   const History& history = *judgement.history;
   const std::vector<std::vector<std::uint32_t>> all = by_object(history);
   page.findings.push_back(headline(judgement));
-  for (const Breach& breach : judgement.verdict.breaches) {
+  for (const Violation& breach : judgement.verdict.breaches) {
     PageSection section;
     section.explanation.object = breach.object;
     section.explanation.core = breach.operations;

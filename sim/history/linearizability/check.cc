@@ -109,7 +109,7 @@ class LinearizabilityCheck::Turns final : public Work {
 
 // Gives the next few objects a turn each. Returns the number of configurations visited.
 std::uint64_t LinearizabilityCheck::turns(Workers& workers) {
-  const std::size_t many = std::min(most_at_once, pending_.size() - next_);
+  const std::size_t many = std::min(max_at_once, pending_.size() - next_);
   const std::uint64_t left = limits_.bytes > held_bytes_ ? limits_.bytes - held_bytes_ : 0;
   const bool alone = pending_.size() == 1 && held_bytes_ == pending_[0].bytes;
   marks_.resize(std::max(marks_.size(), workers.count()));
@@ -128,7 +128,7 @@ std::uint64_t LinearizabilityCheck::turns(Workers& workers) {
     later.object = pending.object;
     deferred_.push_back(std::move(later));
   }
-  most_bytes_ = std::max(most_bytes_, peak);
+  max_bytes_ = std::max(max_bytes_, peak);
   return spent;
 }
 

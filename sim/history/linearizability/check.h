@@ -50,7 +50,7 @@ class LinearizabilityCheck {
   Linearizability answer() const;
   const std::vector<ObjectVerdict>& objects() const { return verdicts_; }
   std::uint64_t nodes() const;
-  std::uint64_t most_bytes() const { return most_bytes_; }  // peak of all searches together
+  std::uint64_t max_bytes() const { return max_bytes_; }  // peak of all searches together
 
  private:
   struct Pending {
@@ -63,7 +63,7 @@ class LinearizabilityCheck {
     bool starved = false;  // its share of the memory was not enough
   };
   // The size of a batch of turns. It does not depend on the number of workers.
-  static constexpr std::size_t most_at_once = 64;
+  static constexpr std::size_t max_at_once = 64;
   static constexpr std::uint64_t longest_turn = std::uint64_t{1} << 18;  // keeps deadlines accurate
 
   class Turns;
@@ -86,7 +86,7 @@ class LinearizabilityCheck {
   std::size_t next_ = 0;              // index into pending_
   std::uint64_t turn_length_ = 4096;  // configurations in this round of turns
   std::uint64_t held_bytes_ = 0;      // by the searches that are not over
-  std::uint64_t most_bytes_ = 0;
+  std::uint64_t max_bytes_ = 0;
   std::vector<std::vector<std::uint8_t>> marks_;  // by worker
   bool logged_ = false;                           // whether any log position is known
 };

@@ -73,7 +73,7 @@ class Relaxed {
     }
     const std::unique_ptr<AnySearch> search = make_search(part_, model_, rest, track);
     judgement.answer =
-        search->run(std::min(most_nodes, budget_ - std::min(budget_, spent_)), most_bytes);
+        search->run(std::min(max_nodes, budget_ - std::min(budget_, spent_)), max_bytes);
     spent_ += search->nodes();
     if (judgement.answer == SearchStatus::yes) judgement.order = search->witness();
     if (judgement.answer == SearchStatus::no && track) {
@@ -230,8 +230,8 @@ class Relaxed {
     return op.action == Action::read || op.action == Action::dequeue ? op.result : op.argument;
   }
 
-  static constexpr std::uint64_t most_nodes = 100'000;
-  static constexpr std::uint64_t most_bytes = std::uint64_t{1} << 29;
+  static constexpr std::uint64_t max_nodes = 100'000;
+  static constexpr std::uint64_t max_bytes = std::uint64_t{1} << 29;
 
   Model model_;
   Word first_ = nil;  // what the object held before all operations

@@ -20,26 +20,26 @@ class Bounds {
  public:
   // Before anything is added the sum is `first`.
   explicit Bounds(Word first)
-      : least_(first), least_raised_(first), most_(first), most_lowered_(first) {}
+      : least_(first), least_raised_(first), most_(first), max_lowered_(first) {}
   // Records a read. `over` sums the additions that ended before its call, and `begun` those that
   // began before its return.
   void saw(Word sum, const Sums& over, const Sums& begun) {
     least_ = std::max(least_, sum - over.lowered);
     least_raised_ = std::max(least_raised_, sum - over.lowered - begun.raised);
     most_ = std::min(most_, sum - over.raised);
-    most_lowered_ = std::min(most_lowered_, sum - over.raised - begun.lowered);
+    max_lowered_ = std::min(max_lowered_, sum - over.raised - begun.lowered);
   }
   // Whether a later read may return `sum`. The arguments are those of saw().
   bool allow(Word sum, const Sums& over, const Sums& begun) const {
     return sum >= std::max(least_, least_raised_ + over.raised) + begun.lowered &&
-           sum <= std::min(most_, most_lowered_ + over.lowered) + begun.raised;
+           sum <= std::min(most_, max_lowered_ + over.lowered) + begun.raised;
   }
 
  private:
   Word least_;
   Word least_raised_;  // excludes the positive additions
   Word most_;
-  Word most_lowered_;
+  Word max_lowered_;
 };
 
 // Whether no sum can overflow.
@@ -49,7 +49,7 @@ bool is_small(const History& history, const std::vector<std::uint32_t>& operatio
     const RecordedOperation& op = history.operations[index];
     if (op.action != Action::add) continue;
     magnitude += static_cast<std::uint64_t>(op.argument < 0 ? -op.argument : op.argument);
-    if (magnitude > static_cast<std::uint64_t>(Values::most_integer)) return false;
+    if (magnitude > static_cast<std::uint64_t>(Values::max_integer)) return false;
   }
   return true;
 }

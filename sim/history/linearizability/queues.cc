@@ -29,7 +29,7 @@ struct Interval {
 };
 
 // The enqueue and the dequeue of one value. A value that stays is dequeued at infinity.
-struct Passage {
+struct Delivery {
   std::uint32_t enqueue = never;  // steps
   std::uint32_t dequeue = never;
   Interval in;
@@ -74,15 +74,15 @@ class Queue {
   // Returns false if the algorithm does not apply to these operations.
   bool collect() {
     const auto count = static_cast<std::uint32_t>(object_.steps.size());
-    passages_.reserve(count / 2 + 1);
+    deliveries_.reserve(count / 2 + 1);
     for (std::uint32_t i = 0; i < count; ++i) {
       const RecordedOperation& each = op(i);
       if (each.action == Action::enqueue) {
-        Passage& passage = passage_of(each.argument);
-        if (each.outcome == Observed::refused || passage.enqueue != never) return false;
-        passage.enqueue = i;
-        passage.in = interval(i);
-        passage.certain = each.known();
+        Delivery& delivery = delivery_of(each.argument);
+        if (each.outcome == Observed::refused || delivery.enqueue != never) return false;
+        delivery.enqueue = i;
+        delivery.in = interval(i);
+        delivery.certain = each.known();
       } else if (each.action != Action::dequeue) {
         return false;
       } else if (each.outcome == Observed::refused) {
@@ -90,26 +90,27 @@ class Queue {
       } else if (!each.known()) {
         takers_.push_back(i);
       } else {
-        Passage& passage = passage_of(each.result);
-        taken_twice_ |= passage.is_taken();
-        passage.dequeue = i;
-        passage.out = interval(i);
+        Delivery& delivery = delivery_of(each.result);
+        taken_twice_ |= delivery.is_taken();
+        delivery.dequeue = i;
+        delivery.out = interval(i);
       }
     }
     // An unknown enqueue whose value was never dequeued need not have happened.
-    std::erase_if(passages_, [](const Passage& each) { return !each.certain && !each.is_taken(); });
+    std::erase_if(deliveries_,
+                  [](const Delivery& each) { return !each.certain && !each.is_taken(); });
     return true;
   }
-  Passage& passage_of(Word value) {
+  Delivery& delivery_of(Word value) {
     const std::uint32_t number = values_.number(value);
-    if (number == passages_.size()) passages_.emplace_back();
-    return passages_[number];
+    if (number == deliveries_.size()) deliveries_.emplace_back();
+    return deliveries_[number];
   }
 
   // A value is enqueued before it is dequeued.
   bool tighten() {
     if (taken_twice_) return false;
-    for (Passage& each : passages_) {
+    for (Delivery& each : deliveries_) {
       if (each.enqueue == never || each.out.end < each.in.call) {
         blame({each.dequeue, each.enqueue});
         return false;
@@ -123,15 +124,15 @@ class Queue {
   // A value must have left the queue before any value that was certainly enqueued after it.
   void set_due() {
     std::vector<SortEntry> taken;  // by the call of the enqueue
-    for (std::uint32_t i = 0; i < passages_.size(); ++i) {
-      if (passages_[i].is_taken()) taken.push_back({passages_[i].in.call, i});
+    for (std::uint32_t i = 0; i < deliveries_.size(); ++i) {
+      if (deliveries_[i].is_taken()) taken.push_back({deliveries_[i].in.call, i});
     }
     sort_ascending(taken);
     std::vector<Moment> first_out(taken.size() + 1, never_ends);
     for (std::size_t i = taken.size(); i-- > 0;) {
-      first_out[i] = std::min(first_out[i + 1], passages_[taken[i].index].out.end);
+      first_out[i] = std::min(first_out[i + 1], deliveries_[taken[i].index].out.end);
     }
-    for (Passage& each : passages_) {
+    for (Delivery& each : deliveries_) {
       if (each.is_taken()) continue;
       const auto later =
           std::upper_bound(taken.begin(), taken.end(), each.in.end,
@@ -146,7 +147,7 @@ class Queue {
   bool find_empty_moments() {
     const std::size_t events = object_.events.size();
     std::vector<std::int32_t> held(events + 1, 0);  // changes
-    for (const Passage& each : passages_) {
+    for (const Delivery& each : deliveries_) {
       if (!each.is_taken() || each.in.end >= each.out.call) continue;
       ++held[position(each.in.end)];
       --held[position(each.out.call)];
@@ -164,12 +165,12 @@ class Queue {
   // The value whose enqueue ends first is due first, so unknown dequeues take values in that order.
   bool count_takers(const std::vector<bool>& no_value) {
     std::vector<SortEntry> left;  // values not known to be taken, by the ends of their enqueues
-    for (std::uint32_t i = 0; i < passages_.size(); ++i) {
-      if (!passages_[i].is_taken()) left.push_back({passages_[i].in.end, i});
+    for (std::uint32_t i = 0; i < deliveries_.size(); ++i) {
+      if (!deliveries_[i].is_taken()) left.push_back({deliveries_[i].in.end, i});
     }
     sort_ascending(left);
     for (std::size_t i = 0; i < left.size(); ++i) {
-      const Moment due = passages_[left[i].index].due;
+      const Moment due = deliveries_[left[i].index].due;
       const bool in_time = i < takers_.size() && interval(takers_[i]).call < due;
       if (due != never_ends && !in_time) return false;
     }
@@ -211,8 +212,8 @@ class Queue {
   // Unknown dequeues take what is due first.
   bool take() {
     std::vector<SortEntry> due;
-    for (std::uint32_t i = 0; i < passages_.size(); ++i) {
-      Passage& each = passages_[i];
+    for (std::uint32_t i = 0; i < deliveries_.size(); ++i) {
+      Delivery& each = deliveries_[i];
       if (each.is_taken()) continue;
       const std::size_t next = empties_before(each.in.end);
       if (next < empties_.size()) each.due = std::min(each.due, empties_[next].at);
@@ -221,7 +222,7 @@ class Queue {
     sort_ascending(due);
     for (std::size_t i = 0; i < due.size(); ++i) {
       if (i == takers_.size() || interval(takers_[i]).call > due[i].at) return false;
-      Passage& each = passages_[due[i].index];
+      Delivery& each = deliveries_[due[i].index];
       each.dequeue = takers_[i];
       each.out = {std::max(interval(takers_[i]).call, each.in.call), never_ends};
     }
@@ -230,7 +231,7 @@ class Queue {
 
   // Narrows the intervals so that no value is in the queue during an empty dequeue.
   void bound() {
-    for (Passage& each : passages_) {
+    for (Delivery& each : deliveries_) {
       const std::size_t next = empties_before(each.out.call);
       if (next > 0) each.in.call = std::max(each.in.call, empties_[next - 1].at + 1);
       if (next == empties_.size()) continue;
@@ -242,25 +243,25 @@ class Queue {
   // Orders the values greedily. Returns false if two values must each precede the other.
   bool put_in_line() {
     const auto by = [this](auto key) {
-      std::vector<SortEntry> order(passages_.size());
-      for (std::uint32_t i = 0; i < order.size(); ++i) order[i] = {key(passages_[i]), i};
+      std::vector<SortEntry> order(deliveries_.size());
+      for (std::uint32_t i = 0; i < order.size(); ++i) order[i] = {key(deliveries_[i]), i};
       sort_ascending(order);
       return order;
     };
-    const std::vector<SortEntry> by_call = by([](const Passage& p) { return p.in.call; });
-    const std::vector<SortEntry> by_in = by([](const Passage& p) { return p.in.end; });
-    const std::vector<SortEntry> by_out = by([](const Passage& p) { return p.out.end; });
-    std::vector<bool> gone(passages_.size(), false);
+    const std::vector<SortEntry> by_call = by([](const Delivery& p) { return p.in.call; });
+    const std::vector<SortEntry> by_in = by([](const Delivery& p) { return p.in.end; });
+    const std::vector<SortEntry> by_out = by([](const Delivery& p) { return p.out.end; });
+    std::vector<bool> gone(deliveries_.size(), false);
     std::vector<std::pair<Moment, std::uint32_t>> ready;  // a heap, by the call of the dequeue
     std::size_t called = 0;
     std::size_t in = 0;
     std::size_t out = 0;
-    line_.reserve(passages_.size());
-    while (line_.size() < passages_.size()) {
+    line_.reserve(deliveries_.size());
+    while (line_.size() < deliveries_.size()) {
       while (gone[by_in[in].index]) ++in;
       while (gone[by_out[out].index]) ++out;
       for (; called < by_call.size(); ++called) {
-        const Passage& each = passages_[by_call[called].index];
+        const Delivery& each = deliveries_[by_call[called].index];
         if (each.in.call > by_in[in].at) break;
         ready.emplace_back(each.out.call, by_call[called].index);
         std::push_heap(ready.begin(), ready.end(), std::greater<>());
@@ -268,8 +269,8 @@ class Queue {
       if (ready.empty() || ready.front().first > by_out[out].at) {
         // The value that must be enqueued first is dequeued after a value that cannot be enqueued
         // yet.
-        const Passage& first_out = passages_[by_out[out].index];
-        const Passage& first_in = passages_[by_in[in].index];
+        const Delivery& first_out = deliveries_[by_out[out].index];
+        const Delivery& first_in = deliveries_[by_in[in].index];
         blame({first_out.dequeue, first_out.enqueue, first_in.dequeue, first_in.enqueue});
         return false;
       }
@@ -295,13 +296,13 @@ class Queue {
     Moment in = 0;
     Moment out = 0;
     for (const std::uint32_t number : line_) {
-      const Passage& each = passages_[number];
+      const Delivery& each = deliveries_[number];
       in = std::max(in, each.in.call);
       moves.push_back({in, each.enqueue});
     }
     in = 0;
     for (const std::uint32_t number : line_) {
-      const Passage& each = passages_[number];
+      const Delivery& each = deliveries_[number];
       in = std::max(in, each.in.call);
       if (!each.is_taken()) continue;
       out = std::max({out, in, each.out.call});
@@ -322,12 +323,12 @@ class Queue {
   std::vector<RecordedOperation> first_;  // enqueues of the initial values: the first steps
   Object object_;
   WordTable values_;
-  std::vector<Passage> passages_;
+  std::vector<Delivery> deliveries_;
   bool taken_twice_ = false;
   std::vector<SortEntry> empties_;         // dequeues that found nothing
   std::vector<std::uint32_t> takers_;      // unknown dequeues, by call
   std::vector<std::uint32_t> next_empty_;  // by event: the next after which the queue may be empty
-  std::vector<std::uint32_t> line_;        // of passages
+  std::vector<std::uint32_t> line_;        // of deliveries
   std::vector<std::uint32_t> because_;     // operations
 };
 

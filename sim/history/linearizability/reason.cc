@@ -10,7 +10,7 @@
 namespace ballast::history {
 namespace {
 
-constexpr std::size_t most_core = 100;  // operations
+constexpr std::size_t max_core = 100;  // operations
 
 class Reason {
  public:
@@ -22,7 +22,7 @@ class Reason {
         all_(all),
         explanation_(explanation) {
     // Matching patterns in a large core costs too much, so use only the failing operation.
-    if (explanation.core.size() <= most_core) {
+    if (explanation.core.size() <= max_core) {
       for (const std::uint32_t index : explanation.core) {
         core_.push_back(&history.operations[index]);
       }

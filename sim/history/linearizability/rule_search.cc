@@ -87,7 +87,7 @@ void SearchState::remember() {
     deepest_kept_ = false;
     deepest_states_.clear();
   }
-  if (position_ != deepest_ || deepest_states_.size() == most_states) return;
+  if (position_ != deepest_ || deepest_states_.size() == max_states) return;
   if (std::find(deepest_states_.begin(), deepest_states_.end(), state_) == deepest_states_.end()) {
     deepest_states_.push_back(state_);
   }

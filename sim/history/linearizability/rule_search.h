@@ -53,7 +53,7 @@ class SearchState : public AnySearch {
     std::uint32_t until = 0;
     std::uint32_t kind = 0;
   };
-  static constexpr std::size_t most_states = 8;
+  static constexpr std::size_t max_states = 8;
 
   static std::uint64_t bit(std::uint32_t place) { return std::uint64_t{1} << (place % 64); }
   const ObjectStep& step(std::uint32_t index) const { return object_.steps[index]; }
@@ -128,7 +128,7 @@ class SearchState : public AnySearch {
   UsedSets sets_;
   std::uint64_t nodes_ = 0;
   std::uint64_t limit_ = 0;
-  std::uint64_t most_bytes_ = 0;
+  std::uint64_t max_bytes_ = 0;
 
   std::uint32_t deepest_ = 0;
   bool deepest_kept_ = false;
@@ -161,7 +161,7 @@ class Search final : public SearchState {
   SearchStatus run(std::uint64_t nodes, std::uint64_t bytes) override {
     if (answer_ != SearchStatus::running) return answer_;
     limit_ = nodes_ + nodes;
-    most_bytes_ = bytes;
+    max_bytes_ = bytes;
     if (!begun_) {
       begun_ = true;
       apply_pure();
@@ -250,7 +250,7 @@ class Search final : public SearchState {
     }
     state_ = rules_.canonical(state_, position_);
     if ((++nodes_ & 1023) == 0 || seen_.growth() > (std::uint64_t{1} << 20)) {
-      if (bytes() + seen_.growth() > most_bytes_) {
+      if (bytes() + seen_.growth() > max_bytes_) {
         answer_ = SearchStatus::out_of_memory;
         return true;
       }

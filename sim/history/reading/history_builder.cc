@@ -21,7 +21,7 @@ bool repeats_argument(Action action, Model model) {
          (action == Action::add && model != Model::counter);
 }
 
-bool is_integer(Word w) { return w > -Values::most_integer && w < Values::most_integer; }
+bool is_integer(Word w) { return w > -Values::max_integer && w < Values::max_integer; }
 
 }  // namespace
 
@@ -322,7 +322,7 @@ History HistoryBuilder::finish() {
     operation.invoked = final_time(operation.invoked);
     operation.ended = final_time(operation.ended);
   }
-  for (Remark& remark : history_.remarks) remark.at = final_time(remark.at);
+  for (Note& remark : history_.remarks) remark.at = final_time(remark.at);
   return std::move(history_);
 }
 

@@ -250,7 +250,7 @@ class EdnReader {
     if (digits.size() > 1 && digits.ends_with('N')) digits.remove_suffix(1);
     const char* end = digits.data() + digits.size();
     const auto [stop, error] = std::from_chars(digits.data(), end, out.integer);
-    const bool fits = out.integer > -Values::most_integer && out.integer < Values::most_integer;
+    const bool fits = out.integer > -Values::max_integer && out.integer < Values::max_integer;
     if (error == std::errc() && stop == end && fits) {
       out.kind = Datum::Kind::integer;
       return true;

@@ -93,7 +93,7 @@ class FlatLine {
       out = values_.text(truth);
       return take(truth);
     }
-    return integer(out) && out > -Values::most_integer && out < Values::most_integer;
+    return integer(out) && out > -Values::max_integer && out < Values::max_integer;
   }
   bool list(std::vector<Word>& out) {
     out.clear();
@@ -159,8 +159,8 @@ class FlatLine {
     }
     if (key == "session") return line.has_session = word(line.session);
     if (key == "sum") {
-      return line.has_sum = word(line.sum) && line.sum > -Values::most_integer &&
-                            line.sum < Values::most_integer;
+      return line.has_sum = word(line.sum) && line.sum > -Values::max_integer &&
+                            line.sum < Values::max_integer;
     }
     std::string_view ignored;
     std::int64_t number = 0;
@@ -185,7 +185,7 @@ class Tree final : public JsonHandler {
     return add({.kind = Datum::Kind::boolean, .integer = value ? 1 : 0});
   }
   bool integer(std::int64_t value) override {
-    if (value <= -Values::most_integer || value >= Values::most_integer) {
+    if (value <= -Values::max_integer || value >= Values::max_integer) {
       return other(std::to_string(value));
     }
     return add({.kind = Datum::Kind::integer, .integer = value});

@@ -10,7 +10,7 @@
 namespace ballast::history {
 namespace {
 
-constexpr std::uint32_t most_of_a_kind = 8;  // anomalies that are kept
+constexpr std::uint32_t max_of_a_kind = 8;  // anomalies that are kept
 
 std::string place_of(const Transaction& t, const Values& values) {
   return t.line > 0 ? "line " + std::to_string(t.line)
@@ -56,7 +56,7 @@ Dependencies::Dependencies(const TransactionHistory& history, TransactionModel m
 void Dependencies::add(AnomalyKind kind, std::vector<std::uint32_t> transactions,
                        std::string reason) {
   ++anomaly_count_;
-  if (of_kind_[static_cast<std::size_t>(kind)]++ >= most_of_a_kind) return;
+  if (of_kind_[static_cast<std::size_t>(kind)]++ >= max_of_a_kind) return;
   anomalies_.push_back({kind, ExtraOrder::nothing, std::move(transactions), {reason}, {}, reason});
 }
 
@@ -98,18 +98,18 @@ void Dependencies::collect_writes() {
       const bool lists = model_ == TransactionModel::list_append;
       if (!lists && at == fresh && micro->value == history_.initially(micro->key)) {
         write.ambiguous = true;
-        doubts_.push_back("key " + history_.keys[micro->key] + " held " +
-                          history_.values.say(micro->value) + " from the start, and " + locate(t) +
-                          " wrote it, so it is unknown which of them a read saw");
+        unchecked_.push_back("key " + history_.keys[micro->key] + " held " +
+                             history_.values.say(micro->value) + " from the start, and " +
+                             locate(t) + " wrote it, so it is unknown which of them a read saw");
         doubted[micro->key] = true;
       }
       if (at != fresh) {
         write.ambiguous = writes_[at].ambiguous = true;
         if (!doubted[micro->key]) {
-          doubts_.push_back("key " + history_.keys[micro->key] + ": " +
-                            history_.values.say(micro->value) + " was written twice (" +
-                            locate(writes_[at].transaction) + ", " + locate(t) +
-                            "), so it is unknown which of them a read saw");
+          unchecked_.push_back("key " + history_.keys[micro->key] + ": " +
+                               history_.values.say(micro->value) + " was written twice (" +
+                               locate(writes_[at].transaction) + ", " + locate(t) +
+                               "), so it is unknown which of them a read saw");
         }
         doubted[micro->key] = true;
       }

@@ -43,7 +43,7 @@ class Dependencies {
   const OrderGraph& graph() const { return graph_; }
   const std::vector<Anomaly>& anomalies() const { return anomalies_; }
   std::uint64_t anomaly_count() const { return anomaly_count_; }
-  const std::vector<std::string>& doubts() const { return doubts_; }
+  const std::vector<std::string>& unchecked() const { return unchecked_; }
   // Whether the transaction committed or one of its writes was observed.
   bool happened(std::uint32_t transaction) const { return happened_[transaction]; }
   const std::vector<LooseWrites>& loose_writes() const { return loose_; }
@@ -147,7 +147,7 @@ class Dependencies {
   std::vector<Anomaly> anomalies_;
   std::uint64_t anomaly_count_ = 0;
   std::array<std::uint32_t, enumerators(AnomalyKind{}).size()> of_kind_{};
-  std::vector<std::string> doubts_;
+  std::vector<std::string> unchecked_;
   std::vector<LooseWrites> loose_;  // by key, where there are two or more
 
   std::vector<std::uint32_t> length_;  // of lists, by their numbers

@@ -6,9 +6,9 @@ namespace ballast::history {
 
 EqualWrites::EqualWrites(const TransactionHistory& history, TransactionModel model)
     : history_(history), model_(model), values_(history.values) {
-  constexpr std::size_t most_copied = 4'000'000;  // micro-operations of all ways
-  constexpr std::size_t most_tried = 4096;
-  most_ways_ = std::clamp<std::size_t>(most_copied / (history.micro_ops.size() + 1), 1, most_tried);
+  constexpr std::size_t max_copied = 4'000'000;  // micro-operations of all ways
+  constexpr std::size_t max_tried = 4096;
+  max_ways_ = std::clamp<std::size_t>(max_copied / (history.micro_ops.size() + 1), 1, max_tried);
   find_writes();
   if (is_list()) {
     open_lists();
@@ -17,7 +17,7 @@ EqualWrites::EqualWrites(const TransactionHistory& history, TransactionModel mod
   }
   std::vector<Word> chosen;
   find_ways(chosen);
-  if (ways_.size() > most_ways_) ways_.clear();
+  if (ways_.size() > max_ways_) ways_.clear();
 }
 
 void EqualWrites::find_writes() {
@@ -123,7 +123,7 @@ void EqualWrites::open_lists() {
 
 // An element of a list is there once for each time that it was appended.
 void EqualWrites::find_ways(std::vector<Word>& chosen) {
-  if (ways_.size() > most_ways_) return;
+  if (ways_.size() > max_ways_) return;
   if (chosen.size() == open_.size()) return ways_.push_back(chosen);
   const std::vector<Word>& candidates = open_[chosen.size()].candidates;
   bool any = false;

@@ -54,7 +54,7 @@ class EqualWrites {
   std::set<Word> taken_;
   std::vector<Open> open_;
   std::map<std::uint32_t, std::vector<Word>> lists_;  // the longest, by key
-  std::size_t most_ways_ = 0;
+  std::size_t max_ways_ = 0;
   std::vector<std::vector<Word>> ways_;  // a candidate for each entry of open_
 };
 

@@ -9,8 +9,8 @@ namespace {
 
 using Kinds = OrderGraph::Kinds;
 
-constexpr std::size_t most_cycles = 4;  // of a kind
-constexpr std::uint64_t most_steps = std::uint64_t{1} << 26;
+constexpr std::size_t max_cycles = 4;  // of a kind
+constexpr std::uint64_t max_steps = std::uint64_t{1} << 26;
 
 constexpr Kinds set(Dependency kind) { return OrderGraph::set_of(kind); }
 
@@ -76,9 +76,9 @@ class CycleSearch {
 
   // Reports G2-item: the shortest cycles that have two adjacent anti-dependencies.
   void show_adjacent(ExtraOrder what, const OrderGraph::Components& among, Kinds anti, Kinds all) {
-    std::uint64_t budget = most_steps;
+    std::uint64_t budget = max_steps;
     bool other = false;
-    for (const auto& cycle : graph_.cycles(among, anti, all, 0, most_cycles, budget)) {
+    for (const auto& cycle : graph_.cycles(among, anti, all, 0, max_cycles, budget)) {
       const std::vector<OrderGraph::Arc> arcs = between_transactions(cycle);
       if (has_two_adjacent(arcs)) {
         add(in_words(AnomalyKind::g2_item, what, arcs));
@@ -110,8 +110,8 @@ class CycleSearch {
 
   bool show(AnomalyKind kind, ExtraOrder what, const OrderGraph::Components& among, Kinds first,
             Kinds rest, Kinds apart) {
-    std::uint64_t budget = most_steps;
-    for (const auto& cycle : graph_.cycles(among, first, rest, apart, most_cycles, budget)) {
+    std::uint64_t budget = max_steps;
+    for (const auto& cycle : graph_.cycles(among, first, rest, apart, max_cycles, budget)) {
       add(in_words(kind, what, between_transactions(cycle)));
     }
     return found(kind);

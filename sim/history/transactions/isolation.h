@@ -97,7 +97,7 @@ struct TransactionVerdict {
   Holds answer = Holds::unknown;
   std::vector<Anomaly> anomalies;  // a few of each kind
   std::uint64_t anomaly_count = 0;
-  std::vector<std::string> doubts;
+  std::vector<std::string> unchecked;
   std::vector<Isolation> strongest;  // that no anomaly refutes
   std::vector<Isolation> refuted;
   std::uint64_t dependencies = 0;

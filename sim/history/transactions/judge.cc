@@ -9,7 +9,7 @@
 namespace ballast::history {
 namespace {
 
-constexpr std::uint64_t most_work = std::uint64_t{1} << 28;
+constexpr std::uint64_t max_work = std::uint64_t{1} << 28;
 // Up to this many transactions, the search tries all levels, not only the requested one.
 constexpr std::size_t small = 200;
 
@@ -27,24 +27,24 @@ class Judge {
   TransactionVerdict run() {
     verdict_.anomalies = dependencies_.anomalies();
     verdict_.anomaly_count = dependencies_.anomaly_count();
-    verdict_.doubts = dependencies_.doubts();
+    verdict_.unchecked = dependencies_.unchecked();
     for (const OrderGraph::Arc& arc : dependencies_.graph().arcs()) {
       verdict_.dependencies +=
           arc.kind == ww || arc.kind == ww_later || arc.kind == wr || arc.kind == rw ? 1 : 0;
     }
     find_cycles(history_, dependencies_, verdict_);
-    Holds answer = verdict_.doubts.empty() ? Holds::yes : Holds::unknown;
+    Holds answer = verdict_.unchecked.empty() ? Holds::yes : Holds::unknown;
     if (answer == Holds::yes && !is_serial_in_time()) answer = search_orders();
     if (answer == Holds::unknown && wanted_ == Isolation::read_uncommitted && is_register()) {
       answer = Holds::yes;  // this level may read any written value
     }
     list_isolations();
     verdict_.answer = is_refuted(wanted_) ? Holds::no : answer;
-    if (verdict_.answer == Holds::yes) verdict_.doubts.clear();
+    if (verdict_.answer == Holds::yes) verdict_.unchecked.clear();
     return std::move(verdict_);
   }
 
-  bool has_equal_writes() const { return !dependencies_.doubts().empty(); }
+  bool has_equal_writes() const { return !dependencies_.unchecked().empty(); }
 
  private:
   bool is_register() const { return model_ == TransactionModel::rw_register; }
@@ -80,7 +80,7 @@ class Judge {
         if (!is_wanted) continue;
         answer = found;
         if (found != Holds::unknown) continue;
-        verdict_.doubts.push_back(
+        verdict_.unchecked.push_back(
             "neither an order of the writes that explains what was read nor a contradiction was "
             "found among " +
             with_commas(history_.transactions.size()) + " transactions before the search gave up");
@@ -187,7 +187,7 @@ std::vector<Isolation> strongest_of(std::vector<Isolation> all, Isolation wanted
 
 TransactionVerdict judge_transactions(const TransactionHistory& history, TransactionModel model,
                                       Isolation wanted) {
-  Judge judge(history, model, wanted, most_work);
+  Judge judge(history, model, wanted, max_work);
   TransactionVerdict verdict = judge.run();
   const bool forked =
       std::any_of(verdict.anomalies.begin(), verdict.anomalies.end(),
@@ -207,7 +207,7 @@ TransactionVerdict judge_transactions(const TransactionHistory& history, Transac
   std::vector<std::size_t> refuted(enumerators(Isolation{}).size(), 0);
   for (std::size_t way = 0; way < equal.ways(); ++way) {
     const TransactionHistory told_apart = equal.told_apart(way);
-    TransactionVerdict one = Judge(told_apart, model, wanted, most_work / equal.ways()).run();
+    TransactionVerdict one = Judge(told_apart, model, wanted, max_work / equal.ways()).run();
     for (const Isolation each : one.refuted) ++refuted[static_cast<std::size_t>(each)];
     if (way == 0 || is_better(one, verdict)) verdict = std::move(one);
   }

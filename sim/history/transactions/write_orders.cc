@@ -6,8 +6,8 @@ namespace ballast::history {
 namespace {
 
 constexpr std::uint32_t nowhere = 0xFFFFFFFF;
-constexpr std::size_t most_choices = 4'000'000;
-constexpr std::size_t most_bytes = std::size_t{256} << 20;  // of all attempts that are open
+constexpr std::size_t max_choices = 4'000'000;
+constexpr std::size_t max_bytes = std::size_t{256} << 20;  // of all attempts that are open
 
 }  // namespace
 
@@ -120,7 +120,7 @@ void WriteOrders::add_choices(const std::vector<std::uint32_t>& place_of) {
       }
     }
     if (here.writes.size() < 2) continue;
-    if (choices_.size() + here.writes.size() * here.writes.size() / 2 > most_choices) {
+    if (choices_.size() + here.writes.size() * here.writes.size() / 2 > max_choices) {
       too_many_ = true;
       return;
     }
@@ -172,7 +172,7 @@ std::vector<std::uint32_t> WriteOrders::in_order(
 
 Holds WriteOrders::exists(std::uint64_t& budget) const {
   const std::size_t events = members_.size() * (rules_.snapshots ? 2 : 1);
-  if (too_many_ || events * events / 8 > most_bytes) return Holds::unknown;
+  if (too_many_ || events * events / 8 > max_bytes) return Holds::unknown;
   std::vector<std::vector<std::uint32_t>> next(events);
   for (std::uint32_t i = 0; rules_.snapshots && i < members_.size(); ++i) {
     next[begin_of(i)].push_back(end_of(i));
@@ -236,7 +236,7 @@ Holds WriteOrders::search(Reach& reach, std::vector<Choice> open, std::size_t he
   if (open.empty()) return Holds::yes;
   if (can_follow_calls(reach, open, budget)) return Holds::yes;
   held_bytes += reach.bytes() + open.size() * sizeof(open[0]);
-  if (held_bytes > most_bytes) return Holds::unknown;
+  if (held_bytes > max_bytes) return Holds::unknown;
   const Choice choice = open.front();
   for (const Choice& each : {choice, Choice{choice.key, choice.second, choice.first}}) {
     if (budget == 0) return Holds::unknown;

@@ -7,9 +7,9 @@
 namespace ballast::history {
 namespace {
 
-constexpr std::size_t most_told = 12;       // transactions
-constexpr std::size_t most_sentences = 12;  // ways to choose
-constexpr std::uint64_t most_attempts = std::uint64_t{1} << 27;
+constexpr std::size_t max_told = 12;       // transactions
+constexpr std::size_t max_sentences = 12;  // ways to choose
+constexpr std::uint64_t max_attempts = std::uint64_t{1} << 27;
 
 std::string name_of_member(std::size_t member) { return "T" + std::to_string(member + 1); }
 
@@ -52,7 +52,7 @@ class WriteOrders::Proof {
       return {way};
     }
     const std::optional<Choice> next = best_choice();
-    if (!next || ++ways_ > most_sentences) {
+    if (!next || ++ways_ > max_sentences) {
       complete_ = false;
       return {};
     }
@@ -200,7 +200,7 @@ std::vector<std::string> WriteOrders::contradictions() const { return Proof(*thi
 
 Anomaly explain_no_order(const TransactionHistory& history, const Dependencies& dependencies,
                          OrderRules rules, std::vector<std::uint32_t> members) {
-  std::uint64_t budget = most_attempts;
+  std::uint64_t budget = max_attempts;
   const auto still_fails = [&](const std::vector<std::uint32_t>& some) {
     budget -= std::min<std::uint64_t>(budget, dependencies.graph().arcs().size());
     return WriteOrders(history, dependencies, rules, some).exists(budget) == Holds::no;
@@ -238,7 +238,7 @@ Anomaly explain_no_order(const TransactionHistory& history, const Dependencies& 
   anomaly.kind = rules.snapshots ? AnomalyKind::no_snapshot_order : AnomalyKind::no_serial_order;
   anomaly.extra = rules.extra;
   anomaly.transactions = members;
-  if (members.size() <= most_told) {
+  if (members.size() <= max_told) {
     anomaly.reasons = WriteOrders(history, dependencies, rules, members).contradictions();
   }
   if (anomaly.reasons.empty()) {

@@ -170,11 +170,11 @@ ConsistencyVerdict judge_causal(const History& history, std::uint64_t bytes) {
   ConsistencyVerdict verdict;
   verdict.breaches = reads.breaches;
   verdict.breach_count = reads.breach_count;
-  verdict.doubts = reads.doubts;
+  verdict.unchecked = reads.unchecked;
   Causality causality(history, reads);
   if (bytes > 0 && causality.bytes() > bytes) {
-    verdict.doubts.push_back("the clocks of " + std::to_string(causality.sessions().size()) +
-                             " sessions need more memory than the limit");
+    verdict.unchecked.push_back("the clocks of " + std::to_string(causality.sessions().size()) +
+                                " sessions need more memory than the limit");
   } else {
     if (causality.count()) causality.add_hidden();
     causality.words().report_cycles(causality.graph(), verdict);

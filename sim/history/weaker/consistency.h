@@ -62,7 +62,7 @@ struct WantedConsistency {
 std::string in_words(const WantedConsistency& wanted);
 
 // Operations that contradict the model together.
-struct Breach {
+struct Violation {
   std::uint32_t object = 0;
   std::vector<std::uint32_t> operations;  // by call
   std::string sentence;
@@ -70,14 +70,14 @@ struct Breach {
 
 struct ConsistencyVerdict {
   Holds answer = Holds::unknown;
-  std::vector<Breach> breaches;        // not more than `most_breaches`
+  std::vector<Violation> breaches;     // not more than `max_breaches`
   std::uint64_t breach_count = 0;      // all that were found
-  std::vector<std::string> doubts;     // what could not be judged; empty unless unknown or violated
+  std::vector<std::string> unchecked;  // what could not be judged; empty unless unknown or violated
   std::vector<std::string> notes;      // additional information
   std::vector<std::uint32_t> witness;  // a verified sequential order, if one exists
   std::uint64_t configurations = 0;
 };
-constexpr std::size_t most_breaches = 5;
+constexpr std::size_t max_breaches = 5;
 
 // Ends a search that takes too long. The caller supplies the clock.
 class Deadline {

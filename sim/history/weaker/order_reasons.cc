@@ -60,7 +60,7 @@ std::vector<OrderGraph::Arc> OrderReasons::between_operations(
   return result;
 }
 
-Breach OrderReasons::breach_of(const std::vector<OrderGraph::Arc>& cycle) const {
+Violation OrderReasons::breach_of(const std::vector<OrderGraph::Arc>& cycle) const {
   std::vector<OrderGraph::Arc> arcs = between_operations(cycle);
   // Start the cycle at the latest read.
   const auto weight = [&](const OrderGraph::Arc& arc) {
@@ -73,7 +73,7 @@ Breach OrderReasons::breach_of(const std::vector<OrderGraph::Arc>& cycle) const 
                                  return weight(a) < weight(b);
                                }),
               arcs.end());
-  Breach breach;
+  Violation breach;
   for (std::size_t i = 0; i < arcs.size(); ++i) {
     const OrderGraph::Arc& arc = arcs[i];
     breach.sentence += (i == 0 ? "" : i == 1 ? ", but " : ", and ") + sentence(arc);
@@ -99,9 +99,9 @@ void OrderReasons::report_cycles(const OrderGraph& graph, ConsistencyVerdict& ve
   constexpr OrderGraph::Kinds all = 0xFFFF & ~OrderGraph::set_of(OrderGraph::pass);
   const OrderGraph::Components components = graph.components(all);
   verdict.breach_count += components.count;
-  if (components.count == 0 || verdict.breaches.size() >= most_breaches) return;
+  if (components.count == 0 || verdict.breaches.size() >= max_breaches) return;
   std::uint64_t budget = std::uint64_t{1} << 24;
-  const std::size_t room = most_breaches - verdict.breaches.size();
+  const std::size_t room = max_breaches - verdict.breaches.size();
   for (const auto& cycle : graph.cycles(components, all, all, 0, room, budget)) {
     verdict.breaches.push_back(breach_of(cycle));
   }

@@ -48,7 +48,7 @@ class OrderReasons {
     return static_cast<std::uint32_t>(history_.operations.size() + object);
   }
   std::vector<OrderGraph::Arc> between_operations(std::vector<OrderGraph::Arc> cycle) const;
-  Breach breach_of(const std::vector<OrderGraph::Arc>& cycle) const;
+  Violation breach_of(const std::vector<OrderGraph::Arc>& cycle) const;
   std::string sentence(const OrderGraph::Arc& arc) const;
   std::string name(std::uint32_t node) const;
 

@@ -46,7 +46,7 @@ ReadsFrom find_writers(const History& history, bool by_time) {
   result.skipped.assign(history.objects.size(), false);
   std::vector<bool> doubted(history.objects.size(), false);
   const auto doubt = [&](std::uint32_t object, std::string sentence) {
-    if (!doubted[object]) result.doubts.push_back(of_key(history, object) + std::move(sentence));
+    if (!doubted[object]) result.unchecked.push_back(of_key(history, object) + std::move(sentence));
     doubted[object] = true;
   };
   for (const RecordedOperation& op : history.operations) {
@@ -77,7 +77,7 @@ ReadsFrom find_writers(const History& history, bool by_time) {
       result.writer[i] = last;
     } else if (candidates == 0) {
       ++result.breach_count;
-      if (result.breaches.size() == most_breaches) continue;
+      if (result.breaches.size() == max_breaches) continue;
       result.breaches.push_back({op.object,
                                  {i},
                                  of_key(history, op.object) + with_process(history, i) + " saw " +
@@ -129,15 +129,15 @@ std::string of_key(const History& history, std::uint32_t object) {
   return name.empty() ? "" : "key " + name + ": ";
 }
 
-void add_breach(ConsistencyVerdict& verdict, Breach breach) {
+void add_breach(ConsistencyVerdict& verdict, Violation breach) {
   ++verdict.breach_count;
-  if (verdict.breaches.size() < most_breaches) verdict.breaches.push_back(std::move(breach));
+  if (verdict.breaches.size() < max_breaches) verdict.breaches.push_back(std::move(breach));
 }
 
 void conclude(ConsistencyVerdict& verdict) {
-  verdict.answer = verdict.breach_count > 0  ? Holds::no
-                   : !verdict.doubts.empty() ? Holds::unknown
-                                             : Holds::yes;
+  verdict.answer = verdict.breach_count > 0     ? Holds::no
+                   : !verdict.unchecked.empty() ? Holds::unknown
+                                                : Holds::yes;
 }
 
 }  // namespace ballast::history

@@ -15,9 +15,9 @@ struct ReadsFrom {
   static constexpr std::uint32_t initial = 0xFFFFFFFE;  // a read of the initial value
 
   std::vector<std::uint32_t> writer;  // by operation
-  std::vector<Breach> breaches;       // reads without a possible writer
+  std::vector<Violation> breaches;    // reads without a possible writer
   std::uint64_t breach_count = 0;
-  std::vector<std::string> doubts;
+  std::vector<std::string> unchecked;
   std::vector<bool> skipped;  // by object: has appends, so is not checked
 };
 // `by_time`: whether a read that returned before a write was called cannot have seen it.
@@ -33,7 +33,7 @@ std::string with_process(const History& history, std::uint32_t index);
 // "key x: " where objects have names.
 std::string of_key(const History& history, std::uint32_t object);
 
-void add_breach(ConsistencyVerdict& verdict, Breach breach);
+void add_breach(ConsistencyVerdict& verdict, Violation breach);
 // Sets the answer: no if there is a breach, unknown if there is a doubt, and yes otherwise.
 void conclude(ConsistencyVerdict& verdict);
 

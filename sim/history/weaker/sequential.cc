@@ -279,8 +279,8 @@ namespace {
 // the orders of the objects by their linearization points.
 std::vector<std::uint32_t> linear_order(const History& history, Model model,
                                         const SearchLimits& limits) {
-  constexpr std::uint64_t most_nodes = 1'000'000;
-  LinearizabilityCheck check(history, model, {limits.bytes, most_nodes});
+  constexpr std::uint64_t max_nodes = 1'000'000;
+  LinearizabilityCheck check(history, model, {limits.bytes, max_nodes});
   while (check.advance(std::uint64_t{1} << 14) && limits.has_time()) {
   }
   std::vector<std::uint32_t> order;
@@ -349,7 +349,7 @@ class RelaxedHistory {
     }
   }
 
-  bool exhausted() const { return spent_ >= most_work || !limits_.has_time(); }
+  bool exhausted() const { return spent_ >= max_work || !limits_.has_time(); }
 
   // Relaxes each group of `size` operations that the failure does not need.
   void relax_pieces(std::size_t size) {
@@ -375,8 +375,8 @@ class RelaxedHistory {
   }
 
  private:
-  static constexpr std::uint64_t most_work = 4'000'000;  // operations looked at, and configurations
-  static constexpr std::uint64_t most_nodes = 20'000;
+  static constexpr std::uint64_t max_work = 4'000'000;  // operations looked at, and configurations
+  static constexpr std::uint64_t max_nodes = 20'000;
 
   void relax(const std::vector<std::uint32_t>& all) {
     std::size_t kept = 0;
@@ -404,7 +404,7 @@ class RelaxedHistory {
     Causality causality(part_, reads);
     ConsistencyVerdict ignored;
     if (!saturate(causality, limits_, ignored)) return ignored.breach_count > 0;
-    return plain_answer(part_, model_, reads, causality, most_nodes, limits_.bytes, spent_) ==
+    return plain_answer(part_, model_, reads, causality, max_nodes, limits_.bytes, spent_) ==
            SearchStatus::no;
   }
 
@@ -445,8 +445,8 @@ void search_order(const History& history, Model model, const ReadsFrom& reads,
     }
     add_breach(verdict, {history.operations[core[0]].object, core, sentence});
   } else {
-    verdict.doubts.push_back("the search for an order reached its limit after " +
-                             std::to_string(search.nodes()) + " configurations");
+    verdict.unchecked.push_back("the search for an order reached its limit after " +
+                                std::to_string(search.nodes()) + " configurations");
   }
 }
 

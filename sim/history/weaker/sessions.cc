@@ -73,7 +73,7 @@ class SessionGraph {
     ConsistencyVerdict verdict;
     verdict.breaches = reads_.breaches;
     verdict.breach_count = reads_.breach_count;
-    verdict.doubts = reads_.doubts;
+    verdict.unchecked = reads_.unchecked;
     order_.report_cycles(graph_, verdict);
     conclude(verdict);
     return verdict;

@@ -109,9 +109,9 @@ std::vector<std::uint32_t> replaced_since(const History& history, const ReadsFro
   return found;
 }
 
-Breach versions_breach(const History& history, const ReadsFrom& reads, std::uint32_t object,
-                       std::uint32_t stuck, std::uint64_t versions) {
-  Breach breach;
+Violation versions_breach(const History& history, const ReadsFrom& reads, std::uint32_t object,
+                          std::uint32_t stuck, std::uint64_t versions) {
+  Violation breach;
   breach.object = object;
   std::vector<std::uint32_t> since = replaced_since(history, reads, stuck, Time::max());
   if (looks(history.operations[stuck]) && since.size() >= versions) {
@@ -163,11 +163,11 @@ Holds holds_by_age(const History& history, Model model, Duration age, const Sear
   return static_cast<Holds>(check.answer());
 }
 
-Breach age_breach(const History& history, const History& shifted, Model model,
-                  const ObjectVerdict& found, const std::vector<std::uint32_t>& original,
-                  const ReadsFrom& reads, Duration age) {
+Violation age_breach(const History& history, const History& shifted, Model model,
+                     const ObjectVerdict& found, const std::vector<std::uint32_t>& original,
+                     const ReadsFrom& reads, Duration age) {
   const Explanation why = explain(shifted, model, found);
-  Breach breach;
+  Violation breach;
   breach.object = found.object;
   for (const std::uint32_t i : why.core) breach.operations.push_back(original[i]);
   sort_ascending(breach.operations);
@@ -202,9 +202,9 @@ void judge_by_age(const History& history, Model model, const WantedConsistency& 
   const ReadsFrom reads = find_writers(history);
   for (const ObjectVerdict& each : check.objects()) {
     if (each.answer == Linearizability::unknown) {
-      verdict.doubts.push_back(of_key(history, each.object) + "undecided within the limits");
+      verdict.unchecked.push_back(of_key(history, each.object) + "undecided within the limits");
     } else if (each.answer == Linearizability::no) {
-      if (verdict.breaches.size() == most_breaches) {
+      if (verdict.breaches.size() == max_breaches) {
         ++verdict.breach_count;
       } else {
         add_breach(verdict, age_breach(history, shifted, model, each, original, reads, wanted.age));
@@ -234,33 +234,33 @@ void judge_by_versions(const History& history, const WantedConsistency& wanted,
                        const SearchLimits& limits, ConsistencyVerdict& verdict) {
   VersionCheck check(history, limits);
   const ReadsFrom reads = find_writers(history);
-  constexpr std::uint64_t most_versions = 64;
+  constexpr std::uint64_t max_versions = 64;
   std::uint64_t enough = wanted.versions;
   bool knows_enough = true;
   for (std::uint32_t object = 0; object < check.objects(); ++object) {
     if (reads.skipped[object]) {
-      verdict.doubts.push_back(of_key(history, object) + "this model cannot check appends");
+      verdict.unchecked.push_back(of_key(history, object) + "this model cannot check appends");
       continue;
     }
     const Holds answer = check.holds(object, wanted.versions);
     if (answer == Holds::yes) continue;
     if (answer == Holds::unknown) {
-      verdict.doubts.push_back(of_key(history, object) + "undecided within the limits");
+      verdict.unchecked.push_back(of_key(history, object) + "undecided within the limits");
       continue;
     }
-    if (verdict.breaches.size() == most_breaches) {
+    if (verdict.breaches.size() == max_breaches) {
       ++verdict.breach_count;
       continue;
     }
     const std::uint32_t stuck = check.stuck(object, wanted.versions);
     add_breach(verdict, versions_breach(history, reads, object, stuck, wanted.versions));
-    while (knows_enough && enough < most_versions && check.holds(object, enough) != Holds::yes) {
+    while (knows_enough && enough < max_versions && check.holds(object, enough) != Holds::yes) {
       ++enough;
     }
-    knows_enough = knows_enough && enough < most_versions;
+    knows_enough = knows_enough && enough < max_versions;
   }
   verdict.configurations = check.nodes();
-  if (verdict.breach_count > 0 && verdict.breach_count <= most_breaches && knows_enough) {
+  if (verdict.breach_count > 0 && verdict.breach_count <= max_breaches && knows_enough) {
     verdict.notes.push_back("the history passes with a bound of " + with_commas(enough) +
                             " versions");
   }

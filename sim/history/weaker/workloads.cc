@@ -36,7 +36,8 @@ class Bank {
   }
 
   void judge(ConsistencyVerdict& verdict) {
-    if (reads_.empty()) verdict.doubts.push_back(of_key(history_, object_) + "no read succeeded");
+    if (reads_.empty())
+      verdict.unchecked.push_back(of_key(history_, object_) + "no read succeeded");
     if (total_ == nil) find_total();
     for (const std::uint32_t i : reads_) {
       const std::string wrong = error_in(i);
@@ -134,7 +135,7 @@ class LongFork {
   void judge(ConsistencyVerdict& verdict) {
     const std::uint32_t object = history_.operations[operations_.front()].object;
     const auto doubt = [&](const std::string& why) {
-      verdict.doubts.push_back(of_key(history_, object) + why);
+      verdict.unchecked.push_back(of_key(history_, object) + why);
     };
     std::set<Word> written;
     for (const std::uint32_t i : operations_) {
@@ -190,9 +191,9 @@ class LongFork {
     for (std::size_t i = 0; i < keys.size(); ++i) {
       if (a.first[i] == b.first[i]) continue;
       if (a.first[i] != nil && b.first[i] != nil) {
-        verdict.doubts.push_back(of_key(history_, object) + "register " +
-                                 history_.values.plain(keys[i]) +
-                                 " had more than one value, so that reads cannot be ordered");
+        verdict.unchecked.push_back(of_key(history_, object) + "register " +
+                                    history_.values.plain(keys[i]) +
+                                    " had more than one value, so that reads cannot be ordered");
         return;
       }
       (a.first[i] != nil ? only_a : only_b) = i;
@@ -265,8 +266,9 @@ class FullSet {
       }
     }
     if (stable == 0 && verdict.breach_count == 0) {
-      verdict.doubts.push_back(of_key(history_, history_.operations[operations_.front()].object) +
-                               "no element was read after it had been added");
+      verdict.unchecked.push_back(
+          of_key(history_, history_.operations[operations_.front()].object) +
+          "no element was read after it had been added");
     }
   }
 

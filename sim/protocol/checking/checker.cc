@@ -20,12 +20,12 @@ std::vector<CheckExtension>& all_check_extensions() {
 
 void Violations::raise(Violation violation) { raised_.push_back(std::move(violation)); }
 
-void Checker::raise(const HeardFact& heard, const Sentence& sentence,
+void Checker::raise(const StatedFact& heard, const Sentence& sentence,
                     std::initializer_list<EventId> witnesses) const {
   raise(heard, sentence, std::vector<EventId>(witnesses));
 }
 
-void Checker::raise(const HeardFact& heard, const Sentence& sentence,
+void Checker::raise(const StatedFact& heard, const Sentence& sentence,
                     std::vector<EventId> witnesses) const {
   std::erase(witnesses, EventId{});
   witnesses.push_back(heard.event);

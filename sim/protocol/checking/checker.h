@@ -2,9 +2,9 @@
 //
 //   class OneLeader final : public Checker {
 //    public:
-//     void subscribe(Subscriptions& to) override { to.hear<Elected>(this); }
+//     void subscribe(Subscriptions& to) override { to.subscribe<Elected>(this); }
 //
-//     void on(const Elected& elected, const HeardFact& heard) {
+//     void on(const Elected& elected, const StatedFact& heard) {
 //       const NodeId first = leaders_.try_emplace(elected.term, heard.node).first->second;
 //       if (first == heard.node) return;
 //       raise(heard, Sentence("{} and {} both lead term {}", first, heard.node, elected.term));
@@ -103,9 +103,9 @@ class Checker : public FactListener {
  protected:
   // Reports a violation that came to light at `heard`. The witnesses are the earlier events whose
   // facts clash with it; event 0 is ignored.
-  [[gnu::cold]] void raise(const HeardFact& heard, const Sentence& sentence,
+  [[gnu::cold]] void raise(const StatedFact& heard, const Sentence& sentence,
                            std::initializer_list<EventId> witnesses = {}) const;
-  [[gnu::cold]] void raise(const HeardFact& heard, const Sentence& sentence,
+  [[gnu::cold]] void raise(const StatedFact& heard, const Sentence& sentence,
                            std::vector<EventId> witnesses) const;
 
   // For a check with CheckInfo::counts_decisions: the property could have broken here.
@@ -152,24 +152,25 @@ enum class Notable : bool { no, yes };
 // Collects what one listener subscribes to.
 class Subscriptions {
  public:
-  // Calls `listener->on(const F&, const HeardFact&)` for each fact of these kinds.
+  // Calls `listener->on(const F&, const StatedFact&)` for each fact of these kinds.
   template <class... Fs, class L>
-  void hear(L* listener) {
+  void subscribe(L* listener) {
     (add(FactKind::of<Fs>(), {listener, &call<L, Fs>}, Notable::no), ...);
   }
-  // Like hear(), but skips the facts that no tracker finds notable.
+  // Like subscribe(), but skips the facts that no tracker finds notable.
   template <class... Fs, class L>
-  void hear_notable(L* listener) {
+  void subscribe_notable(L* listener) {
     (add(FactKind::of<Fs>(), {listener, &call<L, Fs>}, Notable::yes), ...);
   }
-  // Calls `listener->on(const Fact&, const HeardFact&)`, for a kind that is known only at run time.
+  // Calls `listener->on(const Fact&, const StatedFact&)`, for a kind that is known only at run
+  // time.
   template <class L>
-  void hear(L* listener, const FactKind& kind) {
+  void subscribe(L* listener, const FactKind& kind) {
     add(kind, {listener, &call<L, Fact>}, Notable::no);
   }
 
   // Returns the one tracker of class T in this scope. A tracker hears each fact before the
-  // checkers do. A tracker that builds on another one calls this before hear(). The story of a
+  // checkers do. A tracker that builds on another one calls this before subscribe(). The story of a
   // violation shows all facts of the tracker, or only the kinds Fs if any are named.
   template <class T, class... Fs>
   T* tracker() {
@@ -185,7 +186,7 @@ class Subscriptions {
 
   struct Handler {
     FactListener* listener;
-    Notable (*call)(FactListener*, const HeardFact&);
+    Notable (*call)(FactListener*, const StatedFact&);
   };
 
  protected:
@@ -196,7 +197,7 @@ class Subscriptions {
   virtual FactListener* find_tracker(const ListenerFactory& factory, const FactSet* judged) = 0;
 
   template <class L, class F>
-  static Notable call(FactListener* listener, const HeardFact& heard) {
+  static Notable call(FactListener* listener, const StatedFact& heard) {
     L& typed = static_cast<L&>(*listener);
     if constexpr (std::is_same_v<F, Fact>) {
       typed.on(*heard.fact, heard);

@@ -29,7 +29,7 @@ class CommittedLog {
   const std::vector<Mark>& marks() const { return marks_; }
 
   // Takes in a Committed and the log of its node. Returns whether the committed log has grown.
-  bool learn(const HeardFact& heard, const ShadowLog& log_of_node) {
+  bool learn(const StatedFact& heard, const ShadowLog& log_of_node) {
     const Committed& committed = heard.fact->unchecked<Committed>();
     const LogIndex index = std::min(committed.index, log_of_node.last_index());
     // Usually another node has already stated this much.
@@ -64,11 +64,11 @@ class Commitments final : public FactListener {
 
   void subscribe(Subscriptions& to) override {
     logs_ = to.tracker<NodeLogs>();
-    to.hear<Committed, SnapshotInstalled>(this);
+    to.subscribe<Committed, SnapshotInstalled>(this);
   }
 
   // A Committed is notable if the committed log grows, or if the node's commit index falls.
-  Notable on(const Committed& committed, const HeardFact& heard) {
+  Notable on(const Committed& committed, const StatedFact& heard) {
     grew_ = known_.learn(heard, logs_->of(heard.node));
     Latest& latest = latest_[heard.node];
     fell_ = committed.index < latest.index;
@@ -76,7 +76,7 @@ class Commitments final : public FactListener {
     latest = {committed.index, heard.event, heard.at};
     return Notable{grew_ || fell_};
   }
-  void on(const SnapshotInstalled& installed, const HeardFact& heard) {
+  void on(const SnapshotInstalled& installed, const StatedFact& heard) {
     logs_->fill_snapshot(heard.node, installed, known_.log());
   }
   void crashed(NodeId node, Time /*at*/) override { latest_[node] = {}; }

@@ -5,8 +5,8 @@
 //
 //   class AbortMeter final : public Meter {
 //    public:
-//     void subscribe(Subscriptions& to) override { to.hear<Ended>(this); }
-//     void on(const Ended& ended, const HeardFact&) { ++(ended.committed ? commits_ : aborts_); }
+//     void subscribe(Subscriptions& to) override { to.subscribe<Ended>(this); }
+//     void on(const Ended& ended, const StatedFact&) { ++(ended.committed ? commits_ : aborts_); }
 //     void report(Figures& out, Time) override { out.set(aborted, aborts_, aborts_ + commits_); }
 //     ...
 //   };

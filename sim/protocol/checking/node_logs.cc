@@ -5,10 +5,10 @@
 namespace ballast {
 
 void NodeLogs::subscribe(Subscriptions& to) {
-  to.hear<Appended, Truncated, SnapshotInstalled>(this);
+  to.subscribe<Appended, Truncated, SnapshotInstalled>(this);
 }
 
-Notable NodeLogs::on(const Appended& appended, const HeardFact& heard) {
+Notable NodeLogs::on(const Appended& appended, const StatedFact& heard) {
   Node& node = nodes_[heard.node];
   // The first entry after a snapshot is notable, even if its term is that of the snapshot.
   const bool follows_entry = appended.index > node.first_stated.next();
@@ -28,13 +28,13 @@ Notable NodeLogs::on(const Appended& appended, const HeardFact& heard) {
   return Notable::yes;
 }
 
-void NodeLogs::on(const Truncated& truncated, const HeardFact& heard) {
+void NodeLogs::on(const Truncated& truncated, const StatedFact& heard) {
   Node& node = nodes_[heard.node];
   note_removal(truncated.last_kept.next(), node);
   node.log.truncate(truncated.last_kept);
 }
 
-void NodeLogs::on(const SnapshotInstalled& installed, const HeardFact& heard) {
+void NodeLogs::on(const SnapshotInstalled& installed, const StatedFact& heard) {
   Node& node = nodes_[heard.node];
   note_removal(installed.index.next(), node);
   node.log.install(installed.index, installed.term);

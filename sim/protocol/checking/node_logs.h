@@ -20,9 +20,9 @@ class NodeLogs final : public FactListener {
 
   void subscribe(Subscriptions& to) override;
   // An entry is notable unless it directly follows an appended entry of the same term.
-  Notable on(const Appended& appended, const HeardFact& heard);
-  void on(const Truncated& truncated, const HeardFact& heard);
-  void on(const SnapshotInstalled& installed, const HeardFact& heard);
+  Notable on(const Appended& appended, const StatedFact& heard);
+  void on(const Truncated& truncated, const StatedFact& heard);
+  void on(const SnapshotInstalled& installed, const StatedFact& heard);
 
   const Change& change() const { return change_; }
   // The term of an entry as the node itself has stated it. Returns 0 outside the log, and for the

@@ -10,8 +10,8 @@ namespace ballast {
 
 class Proposals final : public FactListener {
  public:
-  void subscribe(Subscriptions& to) override { to.hear<Proposed>(this); }
-  void on(const Proposed& proposed, const HeardFact&) { recent_.push_back(proposed.value); }
+  void subscribe(Subscriptions& to) override { to.subscribe<Proposed>(this); }
+  void on(const Proposed& proposed, const StatedFact&) { recent_.push_back(proposed.value); }
 
   bool contains(ValueDigest value);
 

@@ -113,11 +113,11 @@ class Hosted final : public Process {
     return false;
   }
 
-  std::optional<Account> account() const override {
+  std::optional<ReportedState> account() const override {
     if constexpr (requires { node_->account(); }) return node_->account();
     return std::nullopt;
   }
-  bool holds([[maybe_unused]] const Account& stated) const override {
+  bool holds([[maybe_unused]] const ReportedState& stated) const override {
     if constexpr (requires { node_->account(); }) return node_->account() == stated;
     return false;
   }

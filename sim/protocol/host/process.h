@@ -7,8 +7,8 @@
 #include <optional>
 #include <string_view>
 
-#include "sim/protocol/account.h"
 #include "sim/protocol/host/normalised_state.h"
+#include "sim/protocol/reported_state.h"
 #include "sim/protocol/step.h"
 
 namespace ballast {
@@ -57,9 +57,9 @@ class Process {
   virtual void deliver(NodeId from, PayloadRef payload, StepContext& context) = 0;
   virtual void fire(std::uint32_t timer, StepContext& context) = 0;
   // The process's actual state, for comparison with its facts; nothing if it does not provide it.
-  virtual std::optional<Account> account() const { return std::nullopt; }
+  virtual std::optional<ReportedState> account() const { return std::nullopt; }
   // Whether account() equals the argument. This is faster, because it copies no account.
-  virtual bool holds(const Account&) const { return false; }
+  virtual bool holds(const ReportedState&) const { return false; }
 
   // Reseeds the process's own random streams. Clients have some; algorithms do not.
   virtual void reseed(std::uint64_t /*seed*/) {}

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "sim/protocol/corpora.h"
+#include "sim/protocol/catalogues.h"
 
 namespace ballast {
 namespace {
@@ -18,7 +18,7 @@ std::vector<CatalogueEntry>& all_entries() {
   static std::vector<CatalogueEntry> all;
   return all;
 }
-std::vector<std::string_view>& all_corpora() {
+std::vector<std::string_view>& all_catalogues() {
   static std::vector<std::string_view> all;
   return all;
 }
@@ -27,7 +27,7 @@ std::vector<std::string_view>& all_corpora() {
 
 std::span<const AlgorithmInfo> algorithms() { return all_algorithms(); }
 std::span<const CatalogueEntry> catalogue() { return all_entries(); }
-std::span<const std::string_view> bug_corpora() { return all_corpora(); }
+std::span<const std::string_view> bug_catalogues() { return all_catalogues(); }
 
 const AlgorithmInfo* find_algorithm(std::string_view name) {
   for (const AlgorithmInfo& info : all_algorithms()) {
@@ -44,7 +44,7 @@ void register_algorithm(AlgorithmInfo info) {
 }
 
 void register_bugs(std::string_view corpus) {
-  auto& all = all_corpora();
+  auto& all = all_catalogues();
   all.insert(std::lower_bound(all.begin(), all.end(), corpus), corpus);
 }
 

@@ -63,8 +63,8 @@ class WithSidecar final : public Process {
   }
   bool remembers() const override { return main_->remembers(); }
   std::string_view algorithm() const override { return main_->algorithm(); }
-  std::optional<Account> account() const override { return main_->account(); }
-  bool holds(const Account& stated) const override { return main_->holds(stated); }
+  std::optional<ReportedState> account() const override { return main_->account(); }
+  bool holds(const ReportedState& stated) const override { return main_->holds(stated); }
   std::uint64_t state_digest() const override { return main_->state_digest(); }
   void write_state(JsonWriter& w) const override { main_->write_state(w); }
   void add_state_to(NormalisedState& shape) const override { main_->add_state_to(shape); }

@@ -153,10 +153,10 @@ class Blame {
 
   // A link has two ends. A greedy vertex cover finds few nodes that explain all anomalous links.
   void blame_links(Signal signal) {
-    constexpr int most_blamed = 16;
+    constexpr int max_blamed = 16;
     std::vector<bool> blamed(telemetry_.jobs.size() + 1);
     std::int64_t factor = full_weight;
-    for (int round = 0; round < most_blamed; ++round) {
+    for (int round = 0; round < max_blamed; ++round) {
       const std::vector<Bundle> all = bundles(signal, blamed);
       std::uint32_t best = 1;
       for (std::uint32_t node = 2; node < all.size(); ++node) {

@@ -165,7 +165,7 @@ Confirmation confirm(const Scenario& scenario, const RunOutcome& outcome, const 
     const std::size_t rank = rank_of(test, question.ranking);
     while (at != tests.end() && rank_of(*at, question.ranking) < rank) ++at;
     tests.insert(at, test);
-    if (tests.size() > Confirmation::most_tested) tests.pop_back();
+    if (tests.size() > Confirmation::max_tested) tests.pop_back();
   }
   result.untested = happened.faults.size() - tests.size();
   const auto confirms_any = [&](std::vector<FaultTest>& these, bool alone) {

@@ -25,9 +25,9 @@ struct FaultTest {
 struct Confirmation {
   std::vector<FaultTest> tests;  // in the order of the ranking
   Time until;                    // the reruns end ten intervals after the incident was evident
-  std::size_t untested = 0;      // faults beyond most_tested
+  std::size_t untested = 0;      // faults beyond max_tested
   std::size_t later = 0;         // faults after the incident was evident; no rerun has them
-  static constexpr std::size_t most_tested = 12;
+  static constexpr std::size_t max_tested = 12;
 };
 
 struct Question {

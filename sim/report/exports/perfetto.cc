@@ -129,7 +129,7 @@ class Writer {
   std::string flows(const TraceRecord& record) {
     if (record.what != OccurrenceKind::sent && record.what != OccurrenceKind::received) return {};
     std::uint64_t& open = open_flows_[record.message];
-    const std::uint64_t base = record.message * Passage::most;
+    const std::uint64_t base = record.message * Delivery::most;
     if (record.what == OccurrenceKind::received)
       return open == 0 ? "" : fixed64(terminating_flow_ids, base + --open);
     std::string ids;

@@ -66,7 +66,7 @@ RecordingOptions recording_of(const std::string& trace) {
 
 // A program's last words may hold the real time or an address, as those of Go's log.Fatal do.
 std::string_view before_last_words(std::string_view line) {
-  constexpr std::string_view opening = R"("what":"broke_rule","rule":"the program ended)";
+  constexpr std::string_view opening = R"("what":"assertion_failed","rule":"the program ended)";
   const std::size_t at = line.find(opening);
   return at == std::string_view::npos ? line : line.substr(0, at + opening.size());
 }

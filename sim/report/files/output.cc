@@ -178,11 +178,11 @@ std::string host_name() {
 std::string process_name() { return host_name() + "-" + std::to_string(getpid()); }
 
 std::string followed(const std::string& path) {
-  constexpr int most_links = 40;  // the limit of Linux
+  constexpr int max_links = 40;  // the limit of Linux
   fs::path place = path;
   std::error_code error;
   for (int links = 0; fs::is_symlink(place, error); ++links) {
-    if (links == most_links) throw OutputError{true, path + ": " + reason(ELOOP)};
+    if (links == max_links) throw OutputError{true, path + ": " + reason(ELOOP)};
     const fs::path target = fs::read_symlink(place, error);
     if (error) throw OutputError{true, path + ": " + error.message()};
     place = target.is_absolute() ? target : place.parent_path() / target;

@@ -62,8 +62,9 @@ class Document {
 
 // The members that repro.json and summary.json share.
 void read_outcome(Document& document, Repro& out) {
-  constexpr std::uint64_t known_format = 1;
-  if (document.number("format") != known_format) document.refuse("format");
+  // A summary has format 2, which renamed no member that is read here.
+  const std::uint64_t format = document.number("format");
+  if (format != 1 && format != 2) document.refuse("format");
   out.tool = document.text("tool");
   out.fingerprint = document.hash("fingerprint");
   if (document.has("program_digest")) out.program_digest = document.text("program_digest");
@@ -209,14 +210,14 @@ Comparison compare(const Repro& expected, const RunOutcome& outcome) {
     const std::size_t i = static_cast<std::size_t>(events / a.interval) - 1;
     const std::size_t j = static_cast<std::size_t>(events / b.interval) - 1;
     if (i >= a.hashes.size() || j >= b.hashes.size()) {
-      result.parted_before = outcome.counters.events;
+      result.diverged_before = outcome.counters.events;
       return result;
     }
     if (a.hashes[i] != b.hashes[j]) {
-      result.parted_before = events;
+      result.diverged_before = events;
       return result;
     }
-    result.parted_after = events;
+    result.diverged_after = events;
   }
 }
 

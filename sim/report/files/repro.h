@@ -55,8 +55,8 @@ struct Comparison {
   bool same_fingerprint = false;
   bool same_violation = false;  // the same verdict, and the same property broke first
   // The runs diverge between these event numbers. Both are equal if the place is unknown.
-  std::uint64_t parted_after = 0;
-  std::uint64_t parted_before = 0;
+  std::uint64_t diverged_after = 0;
+  std::uint64_t diverged_before = 0;
 };
 Comparison compare(const Repro& expected, const RunOutcome& outcome);
 

@@ -373,8 +373,8 @@ void point_at(const std::string& name, const std::string& target) {
 namespace {
 
 // The tables for plots, if the run has data for them.
-void write_series(const Spread& spread, const RunOutcome& outcome, const ResultDirectory& directory,
-                  const std::string& prefix) {
+void write_series(const EndpointLoad& spread, const RunOutcome& outcome,
+                  const ResultDirectory& directory, const std::string& prefix) {
   const auto table = [&](std::string_view name, std::string_view columns, const std::string& rows) {
     if (!rows.empty()) directory.write(prefix + std::string(name), std::string(columns) + rows);
   };
@@ -421,7 +421,7 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
   result.summary = summary_json(scenario, result.outcome, with_history ? &kept : nullptr);
   directory.write(prefix + "summary.json", result.summary);
   if (result.outcome.verdict == Verdict::violated) {
-    StoryTeller teller(scenario);
+    StoryBuilder teller(scenario);
     const RunOutcome again = run(scenario, {&teller, options.check, nullptr, {}, wanted.progress});
     result.diverged |= again.fingerprint != result.outcome.fingerprint;
     if (!result.diverged) result.story = teller.tell(result.outcome);

@@ -17,9 +17,9 @@ std::string smallest(const Shrunk& shrunk, const std::string& place) {
   text += schedule.empty() ? ": no faults, only the random choices of seed " +
                                  std::to_string(shrunk.scenario.seed) + ".\n"
                            : ": " + markdown(schedule) + ".\n";
-  if (!shrunk.necessity.empty()) {
+  if (!shrunk.ablation.empty()) {
     text += "\n| item | without it |\n|---|---|\n";
-    for (const Necessity& need : shrunk.necessity) {
+    for (const Ablation& need : shrunk.ablation) {
       text += "| " + markdown_code(need.item) + " | " + markdown(in_words(need)) + " |\n";
     }
   }
@@ -40,14 +40,14 @@ std::string smallest(const Shrunk& shrunk, const std::string& place) {
 
 }  // namespace
 
-std::string in_words(const Necessity& need) {
+std::string in_words(const Ablation& need) {
   switch (need.answer) {
-    case Necessity::Answer::holds:
+    case Ablation::Answer::holds:
       return "holds";
-    case Necessity::Answer::another:
+    case Ablation::Answer::another:
       if (need.property.empty()) return "fails with another cause";
       return "violates " + need.property + " instead";
-    case Necessity::Answer::violated:
+    case Ablation::Answer::violated:
       break;
   }
   std::string text = "still violated";

@@ -30,6 +30,6 @@ void record_shrunk(const Shrunk& shrunk, const PageRun& full, const ResultDirect
 std::string schedule_in_words(const Scenario& scenario);
 
 // The verdict without this item, such as "holds", and any items that are needed jointly with it.
-std::string in_words(const Necessity& need);
+std::string in_words(const Ablation& need);
 
 }  // namespace ballast

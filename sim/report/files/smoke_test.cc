@@ -4,7 +4,7 @@
 
 #include "sim/base/escape.h"
 #include "sim/base/text.h"
-#include "sim/foreign/line.h"
+#include "sim/external/line.h"
 #include "sim/report/text/names.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/programs.h"
@@ -13,16 +13,16 @@ namespace ballast {
 namespace {
 
 // Keeps the first exchange of each kind, or all exchanges.
-class Conversation final : public foreign::Listener {
+class Conversation final : public external::Listener {
  public:
   explicit Conversation(bool all) : all_(all) {}
 
-  void hear(const foreign::Exchange& heard) override {
+  void hear(const external::Exchange& heard) override {
     last_ = {last_.number + 1, heard.node, utf8(heard.event), utf8(heard.answer), utf8(heard.log)};
     const std::size_t known = kinds_.size();
     Value event, answer;
-    if (foreign::parse_line(heard.event, event).empty()) learn_kind(event);
-    if (foreign::parse_line(heard.answer, answer).empty() && answer.find("effects") != nullptr) {
+    if (external::parse_line(heard.event, event).empty()) learn_kind(event);
+    if (external::parse_line(heard.answer, answer).empty() && answer.find("effects") != nullptr) {
       for (const Value& effect : answer.find("effects")->children) learn_kind(effect);
     }
     if (!heard.log.empty()) learn("log");
@@ -58,9 +58,9 @@ class Conversation final : public foreign::Listener {
 };
 
 // The scenario causes every kind of event: n1 restarts, and a client sends a few requests.
-std::string smoke_scenario(const foreign::Program& program, std::uint64_t nodes) {
-  const foreign::Launch& launch = program.launch();
-  const foreign::Hello& hello = program.hello();
+std::string smoke_scenario(const external::Program& program, std::uint64_t nodes) {
+  const external::Launch& launch = program.launch();
+  const external::Hello& hello = program.hello();
   const auto after = [&](int times) { return to_text(hello.patience * times); };
   std::string json;
   JsonWriter w(json);
@@ -81,12 +81,12 @@ std::string smoke_scenario(const foreign::Program& program, std::uint64_t nodes)
   return json;
 }
 
-std::optional<SmokeTest> talk(const foreign::Launch& launch, std::uint64_t nodes,
+std::optional<SmokeTest> talk(const external::Launch& launch, std::uint64_t nodes,
                               Conversation& conversation, Problems& problems) {
   SmokeTest result;
   try {
-    result.scenario = smoke_scenario(foreign::Program::of(launch, &conversation), nodes);
-  } catch (const foreign::ProgramError& error) {
+    result.scenario = smoke_scenario(external::Program::of(launch, &conversation), nodes);
+  } catch (const external::ProgramError& error) {
     conversation.keep_last();
     result.property = "hello";
     result.sentence = error.text();
@@ -117,7 +117,7 @@ std::optional<SmokeTest> talk(const foreign::Launch& launch, std::uint64_t nodes
 
 }  // namespace
 
-std::optional<SmokeTest> smoke_test(const foreign::Launch& launch, std::uint64_t nodes,
+std::optional<SmokeTest> smoke_test(const external::Launch& launch, std::uint64_t nodes,
                                     bool all_turns, Problems& problems) {
   Conversation conversation(all_turns);
   std::optional<SmokeTest> result = talk(launch, nodes, conversation, problems);

@@ -1,4 +1,4 @@
-// Runs a foreign program in a small scenario, and keeps both sides of the conversation.
+// Runs an external program in a small scenario, and keeps both sides of the conversation.
 #pragma once
 
 #include <cstdint>
@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/foreign/program.h"
+#include "sim/external/program.h"
 #include "sim/run/run.h"
 
 namespace ballast {
@@ -30,7 +30,7 @@ struct SmokeTest {
 
 // Keeps all turns, or else the first of each kind and the one that failed. Returns nothing and adds
 // to the problems if the program or its options make no valid scenario.
-std::optional<SmokeTest> smoke_test(const foreign::Launch& launch, std::uint64_t nodes,
+std::optional<SmokeTest> smoke_test(const external::Launch& launch, std::uint64_t nodes,
                                     bool all_turns, Problems& problems);
 
 }  // namespace ballast

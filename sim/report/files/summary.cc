@@ -54,7 +54,7 @@ void write_counts(JsonWriter& w, const RunOutcome& outcome) {
   w.member("restarts", counters.restarts).member("elections", outcome.elections);
   w.member("decisions", outcome.decisions).member("routed", outcome.routed);
   w.end_object();
-  w.key("misfortunes");
+  w.key("fault_counts");
   write_json(w, counters.node_faults);
 }
 
@@ -77,21 +77,21 @@ void write_operations(JsonWriter& w, const RunOutcome& outcome) {
 
 void write_figures(JsonWriter& w, const Figures& figures) {
   if (figures.all().empty()) return;
-  w.key("figures").begin_object();
+  w.key("metrics").begin_object();
   for (const auto& [info, value] : figures.all()) {
     w.key(figure_key(info.name, info.unit)).raw(figure_decimal(info.unit, value));
   }
   w.end_object();
 }
 
-void write_succession(JsonWriter& w, const RunOutcome& outcome) {
-  if (!outcome.succession) {
+void write_leader_change(JsonWriter& w, const RunOutcome& outcome) {
+  if (!outcome.leader_change) {
     w.null();
     return;
   }
-  w.begin_object().member("elected_ns", outcome.succession->elected.ns);
-  w.member("followed_ns", outcome.succession->followed.ns);
-  w.member("term", outcome.succession->term.value).end_object();
+  w.begin_object().member("elected_ns", outcome.leader_change->elected.ns);
+  w.member("followed_ns", outcome.leader_change->followed.ns);
+  w.member("term", outcome.leader_change->term.value).end_object();
 }
 
 void write_faults(JsonWriter& w, const RunOutcome& outcome) {
@@ -150,7 +150,7 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
   const Names names(scenario);
   std::string out;
   JsonWriter w(out, JsonWriter::Style::indented);
-  w.begin_object().member("format", 1).member("tool", tool_version());
+  w.begin_object().member("format", 2).member("tool", tool_version());
   w.member("scenario", std::string_view(scenario.name)).member("seed", scenario.seed);
   w.member("verdict", name_of(outcome.verdict));
   w.key("expected");
@@ -165,10 +165,10 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
   write_json(w, outcome.notes);
   w.key("recovery_ns");
   outcome.recovery ? w.value(outcome.recovery->ns) : w.null();
-  w.key("succession");
-  write_succession(w, outcome);
-  w.key("led_since");
-  outcome.led_since ? w.value(outcome.led_since->ns) : w.null();
+  w.key("leader_change");
+  write_leader_change(w, outcome);
+  w.key("leader_since");
+  outcome.leader_since ? w.value(outcome.leader_since->ns) : w.null();
   write_violations(w, names, outcome);
   w.member("time", outcome.ended.ns).member("events", outcome.counters.events);
   write_counts(w, outcome);

@@ -2,7 +2,7 @@
 import { padded } from "./axis.js";
 import { seconds } from "./text.js";
 
-const MOST_SCENES = 5;
+const MAX_SCENES = 5;
 const SCENE_WEIGHTS = new Map(Object.entries({
   truncated: 65, elected: 60, crashed: 50, paused: 50, damaged: 50, fault: 45, booted: 40,
   invoked: 10, returned: 10, received: 5, fired: 5,
@@ -50,7 +50,7 @@ function weighedRows(run) {
 function chooseScenes(rows) {
   const scenes = [];
   for (const row of [...rows].reverse().sort((a, b) => b.weight - a.weight)) {
-    if (scenes.length >= MOST_SCENES || (row.weight <= 10 && scenes.length >= 3)) break;
+    if (scenes.length >= MAX_SCENES || (row.weight <= 10 && scenes.length >= 3)) break;
     if (!scenes.some((scene) => scene.event === row.event)) scenes.push(row);
   }
   return scenes.sort((a, b) => a.event - b.event).map((scene, i) => {

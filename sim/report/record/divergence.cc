@@ -57,8 +57,8 @@ Divergence first_divergence(const Scenario& a, const Scenario& b, std::size_t co
   if (result.same) return result;
   const std::uint64_t longest = std::max(of_a.counters.events, of_b.counters.events);
   const std::uint64_t spare = 64 + context;
-  const std::uint64_t first = compared.parted_after > spare ? compared.parted_after - spare : 0;
-  const std::uint64_t last = std::min(std::max(compared.parted_before, first) + spare, longest);
+  const std::uint64_t first = compared.diverged_after > spare ? compared.diverged_after - spare : 0;
+  const std::uint64_t last = std::min(std::max(compared.diverged_before, first) + spare, longest);
   const std::vector<TraceRecord> in_a = records_of(a, first, last);
   const std::vector<TraceRecord> in_b = records_of(b, first, last);
   const auto [at_a, at_b] =
@@ -73,7 +73,7 @@ Divergence first_divergence(const Scenario& a, const Scenario& b, std::size_t co
   result.before.assign(at_a - known, at_a);
   result.a = take(at_a, in_a.end());
   result.b = take(at_b, in_b.end());
-  result.event = compared.parted_before;
+  result.event = compared.diverged_before;
   if (!result.a.empty()) result.event = result.a.front().event.value;
   if (!result.b.empty()) result.event = std::min(result.event, result.b.front().event.value);
   return result;

@@ -31,7 +31,7 @@ void EventLog::see(const Occurrence& seen, const World& world) {
   if (seen.fact != nullptr) {
     hear(seen);
   } else if (seen.what == OccurrenceKind::sent || seen.what == OccurrenceKind::received) {
-    if (const auto message = foreign::client_message(dialect_, seen, world)) {
+    if (const auto message = external::client_message(dialect_, seen, world)) {
       logged.request = message->request.id;
       logged.response = message->response;
     }
@@ -67,7 +67,7 @@ void EventLog::keep_records(TraceRecord& logged, const Occurrence& seen, const W
       one.end_object().end_object();
       w.raw(record);
       newest.push_back(std::move(record));
-      if (newest.size() > most_records) newest.pop_front();
+      if (newest.size() > max_records) newest.pop_front();
     }
     w.end_array();
   } else if (seen.what == OccurrenceKind::crashed) {
@@ -80,7 +80,7 @@ void EventLog::keep_records(TraceRecord& logged, const Occurrence& seen, const W
 }
 
 void EventLog::hear(const Occurrence& seen) {
-  const HeardFact heard{seen.fact, seen.event, seen.cause, seen.at, seen.node, seen.life};
+  const StatedFact heard{seen.fact, seen.event, seen.cause, seen.at, seen.node, seen.life};
   checks_.hear(group_of_[seen.node.value], heard);
   const Violations violations = std::exchange(checks_.violations(), {});
   for (const Violation& violation : violations.all()) {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "sim/check/checks.h"
-#include "sim/foreign/dialect.h"
+#include "sim/external/dialect.h"
 #include "sim/kernel/observer.h"
 #include "sim/report/record/trace_record.h"
 #include "sim/run/run.h"
@@ -63,7 +63,7 @@ class EventLog final : public Recorder {
 
  private:
   static constexpr std::size_t most = 400'000;
-  static constexpr std::size_t most_records = 64;
+  static constexpr std::size_t max_records = 64;
 
   void keep_records(TraceRecord& logged, const Occurrence& seen, const World& world);
   void hear(const Occurrence& seen);
@@ -73,7 +73,7 @@ class EventLog final : public Recorder {
   std::map<std::uint64_t, std::uint64_t> sendings_;  // position in the log, by message
   std::vector<std::deque<std::string>> records_;     // the newest of each node, as JSON
   std::vector<std::string> states_;                  // by node
-  const foreign::Dialect* dialect_;
+  const external::Dialect* dialect_;
   Checks checks_;
   std::vector<std::size_t> group_of_;  // by node
   std::vector<Violation> first_violations_;

@@ -1,22 +1,22 @@
 #include "sim/report/record/program_log.h"
 
 #include "sim/base/escape.h"
-#include "sim/foreign/conversation.h"
+#include "sim/external/conversation.h"
 #include "sim/run/run.h"
 
 namespace ballast {
 
-void ProgramLog::hear(const foreign::Exchange& exchange) {
-  constexpr std::size_t most_bytes = std::size_t{1} << 20;
+void ProgramLog::hear(const external::Exchange& exchange) {
+  constexpr std::size_t max_bytes = std::size_t{1} << 20;
   const std::string node = to_text(exchange.node);
   std::string& text = exchanges_.emplace_back();
   const auto add = [&](const char* mark, std::string_view line) {
     text.append(node).append(mark).append(line.data(), line.size()) += '\n';
   };
   add(" > ", exchange.event);
-  for (std::string_view log = exchange.log; !log.empty();) add(" ! ", foreign::take_line(log));
+  for (std::string_view log = exchange.log; !log.empty();) add(" ! ", external::take_line(log));
   if (!exchange.answer.empty()) add(" < ", exchange.answer);
-  for (bytes_ += text.size(); bytes_ > most_bytes && exchanges_.size() > 1; ++left_out_) {
+  for (bytes_ += text.size(); bytes_ > max_bytes && exchanges_.size() > 1; ++left_out_) {
     bytes_ -= exchanges_.front().size();
     exchanges_.pop_front();
   }
@@ -34,14 +34,14 @@ std::string ProgramLog::text() const {
 std::string why_not_deterministic(const Scenario& scenario) {
   if (programs_digest(scenario).empty()) return {};
   for (const Violation& found : run(with_determinism_check(scenario)).violations) {
-    if (found.sentence.pattern() != foreign::not_deterministic) continue;
+    if (found.sentence.pattern() != external::not_deterministic) continue;
     return Sentence("ballast: seed {}, {} at {}: {}\n", scenario.seed, found.node, found.at,
                     found.sentence)
         .text();
   }
   return "ballast: in one more run, two processes of the program gave the same answers. Unless a "
          "file that the program imports or starts has changed, look for " +
-         std::string(foreign::usual_causes) + "\n";
+         std::string(external::usual_causes) + "\n";
 }
 
 }  // namespace ballast

@@ -1,4 +1,4 @@
-// Reports on the programs of a run; see sim/foreign/README.md.
+// Reports on the programs of a run; see sim/external/README.md.
 #pragma once
 
 #include <deque>
@@ -9,9 +9,9 @@
 namespace ballast {
 
 // Keeps the last exchanges with all programs, for program.log.
-class ProgramLog final : public foreign::Listener {
+class ProgramLog final : public external::Listener {
  public:
-  void hear(const foreign::Exchange& exchange) override;
+  void hear(const external::Exchange& exchange) override;
   // Empty if no program ran.
   std::string text() const;
 

@@ -3,7 +3,7 @@
 #include <initializer_list>
 #include <ostream>
 
-#include "sim/foreign/dialect.h"
+#include "sim/external/dialect.h"
 #include "sim/measure/latency.h"
 
 namespace ballast {
@@ -18,7 +18,7 @@ Recording::Recording(const RecordingOptions& options, std::ostream* history)
       history_(history),
       metrics_(
           "from_ns,to_ns,invoked,ok,fail,info,failed_share,p50_ns,p99_ns,max_ns,sent,received,"
-          "dropped,elections,nodes_up,routed,most_routed,moved\n") {
+          "dropped,elections,nodes_up,routed,max_routed,moved\n") {
   if (!options.page) return;
   packed_occurrences_ =
       trace_.wants() | (options.trace >= TraceLevel::messages ? PackedTrace::links : 0);
@@ -64,7 +64,7 @@ void Recording::sample(const Sample& s) {
   for (const std::uint64_t count : {s.sent, s.received, s.dropped, s.elections}) {
     metrics_ += ',' + std::to_string(count);
   }
-  const Spread::Interval chosen = spread_.take_interval();
+  const EndpointLoad::Interval chosen = spread_.take_interval();
   for (const std::uint64_t count :
        {std::uint64_t{s.nodes_up}, chosen.routed, chosen.most, chosen.moved}) {
     metrics_ += ',' + std::to_string(count);

@@ -28,7 +28,7 @@ class Recording final : public Recorder {
   explicit Recording(const RecordingOptions& options, std::ostream* history = nullptr);
 
   OccurrenceMask wants() const override {
-    return trace_.wants() | Spread::wants() | packed_occurrences_;
+    return trace_.wants() | EndpointLoad::wants() | packed_occurrences_;
   }
   bool wants_states() const override { return trace_.wants_states(); }
   bool wants_next_state() const override { return trace_.wants_next_state(); }
@@ -36,7 +36,7 @@ class Recording final : public Recorder {
     if ((packed_occurrences_ & mask_of(seen.what)) != 0)
       packed_.see(seen, world, trace_.keeps_next());
     if ((trace_.wants() & mask_of(seen.what)) != 0) trace_.see(seen, world);
-    if ((Spread::wants() & mask_of(seen.what)) != 0) spread_.see(seen);
+    if ((EndpointLoad::wants() & mask_of(seen.what)) != 0) spread_.see(seen);
   }
   void begin(const Scenario& scenario, const World& world) override;
   void line(const HistoryLine& line) override;
@@ -46,8 +46,8 @@ class Recording final : public Recorder {
   const PackedTrace& packed() const { return packed_; }
   // A header line, and one line for each sample.
   const std::string& metrics_csv() const { return metrics_; }
-  const Spread& spread() const { return spread_; }
-  // Spread::request_times_json() at the end of each sample, as a JSON array.
+  const EndpointLoad& spread() const { return spread_; }
+  // EndpointLoad::request_times_json() at the end of each sample, as a JSON array.
   std::string request_times_json() const { return "[" + request_times_ + "]"; }
   // Flushes the rest of the history.
   void finish();
@@ -58,12 +58,12 @@ class Recording final : public Recorder {
   OccurrenceMask packed_occurrences_ = 0;
   std::ostream* history_;
   const World* world_ = nullptr;  // during the run
-  const foreign::Dialect* dialect_ = nullptr;
+  const external::Dialect* dialect_ = nullptr;
   std::string lines_;
   std::uint64_t next_line_ = 0;
   std::string metrics_;
   std::string request_times_;
-  Spread spread_;
+  EndpointLoad spread_;
 };
 
 // Keeps the last records of a trace that exceeds its cap. Their start is known only after the run,

@@ -51,7 +51,7 @@ std::string latency_rows(const Histogram& answered, const Histogram& failed,
   return text;
 }
 
-void Spread::begin(const Scenario& scenario) {
+void EndpointLoad::begin(const Scenario& scenario) {
   names_ = {""};
   group_of_ = {~std::size_t{0}};
   const std::vector<Group> groups = scenario.node_groups();
@@ -67,7 +67,7 @@ void Spread::begin(const Scenario& scenario) {
   if (keys > 1) place_of_.resize(keys);
 }
 
-void Spread::change(NodeId node, bool up, Time at) {
+void EndpointLoad::change(NodeId node, bool up, Time at) {
   Endpoint& endpoint = endpoints_[node.value];
   const auto held = static_cast<std::uint64_t>((at - endpoint.since).ns);
   const std::uint64_t length = std::min(endpoint.under_way, longest);
@@ -76,11 +76,11 @@ void Spread::change(NodeId node, bool up, Time at) {
   endpoint.request_time += static_cast<Wide>(endpoint.under_way) * held;
   endpoint.since = at;
   endpoint.under_way += up ? std::uint64_t{1} : ~std::uint64_t{0};
-  endpoint.most_under_way = std::max(endpoint.most_under_way, endpoint.under_way);
+  endpoint.max_under_way = std::max(endpoint.max_under_way, endpoint.under_way);
 }
 
 // The parts of a fan-out request share its key, and have the sequence numbers after its own.
-void Spread::place_key(const Routed& routed) {
+void EndpointLoad::place_key(const Routed& routed) {
   auto asked = key_of_.upper_bound(routed.request);
   if (asked == key_of_.begin()) return;
   const auto& [request, key] = *--asked;
@@ -90,7 +90,7 @@ void Spread::place_key(const Routed& routed) {
   place = routed.endpoint;
 }
 
-void Spread::see(const Occurrence& seen) {
+void EndpointLoad::see(const Occurrence& seen) {
   if (seen.what == OccurrenceKind::crashed) {
     for (const auto& [ticket, endpoint] : open_[seen.node.value]) change(endpoint, false, seen.at);
     open_[seen.node.value].clear();
@@ -122,7 +122,7 @@ void Spread::see(const Occurrence& seen) {
   }
 }
 
-Spread::Interval Spread::take_interval() {
+EndpointLoad::Interval EndpointLoad::take_interval() {
   Interval all;
   for (Endpoint& endpoint : endpoints_) {
     all.routed += endpoint.in_interval;
@@ -134,7 +134,7 @@ Spread::Interval Spread::take_interval() {
 }
 
 // Includes endpoints that were never picked, if another node of their group was.
-std::vector<std::size_t> Spread::those_routed_to() const {
+std::vector<std::size_t> EndpointLoad::those_routed_to() const {
   std::vector<bool> chosen(names_.size());  // by group
   for (std::size_t node = 1; node < endpoints_.size(); ++node) {
     if (endpoints_[node].routed > 0) chosen[group_of_[node]] = true;
@@ -146,20 +146,20 @@ std::vector<std::size_t> Spread::those_routed_to() const {
   return nodes;
 }
 
-std::string Spread::endpoints_csv(Time end) const {
-  std::string text = "node,routed,mean_under_way_milli,most_under_way\n";
+std::string EndpointLoad::endpoints_csv(Time end) const {
+  std::string text = "node,routed,mean_under_way_milli,max_under_way\n";
   for (const std::size_t node : those_routed_to()) {
     const Endpoint& endpoint = endpoints_[node];
     const Wide time = endpoint.request_time_at(end);
     const auto whole = std::max<std::uint64_t>(1, static_cast<std::uint64_t>(end.ns));
     text += names_[node] + "," + std::to_string(endpoint.routed) + "," +
             std::to_string(static_cast<std::uint64_t>(time * 1000 / whole)) + "," +
-            std::to_string(endpoint.most_under_way) + "\n";
+            std::to_string(endpoint.max_under_way) + "\n";
   }
   return text;
 }
 
-std::string Spread::request_times_json(Time now) const {
+std::string EndpointLoad::request_times_json(Time now) const {
   std::string text;
   JsonWriter w(text);
   w.begin_object();
@@ -171,7 +171,7 @@ std::string Spread::request_times_json(Time now) const {
   return text;
 }
 
-std::string Spread::queue_csv(Time end) const {
+std::string EndpointLoad::queue_csv(Time end) const {
   std::vector<std::uint64_t> time_at = time_at_;
   for (const std::size_t node : those_routed_to()) {
     const Endpoint& endpoint = endpoints_[node];

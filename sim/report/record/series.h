@@ -27,7 +27,7 @@ std::string latency_rows(const Histogram& answered, const Histogram& failed,
 // Counts the picks and the requests in flight for each endpoint, from the facts of balancers. A
 // request is in flight at the endpoint of its last attempt until it ends or its balancer crashes.
 // Work that an endpoint continues after the balancer gave up does not count.
-class Spread {
+class EndpointLoad {
  public:
   static constexpr OccurrenceMask wants() {
     return mask_of(OccurrenceKind::stated) | mask_of(OccurrenceKind::crashed);
@@ -62,7 +62,7 @@ class Spread {
     std::uint64_t routed = 0;
     std::uint64_t in_interval = 0;
     std::uint64_t under_way = 0;
-    std::uint64_t most_under_way = 0;
+    std::uint64_t max_under_way = 0;
     Wide request_time = 0;  // under_way times nanoseconds, up to `since`
     Time since;             // when under_way last changed
     Wide request_time_at(Time now) const {

@@ -20,7 +20,7 @@ constexpr OccurrenceMask faults =
     mask_of(OccurrenceKind::damaged) | mask_of(OccurrenceKind::refused);
 constexpr OccurrenceMask of_facts = faults | mask_of(OccurrenceKind::booted) |
                                     mask_of(OccurrenceKind::stated) |
-                                    mask_of(OccurrenceKind::broke_rule);
+                                    mask_of(OccurrenceKind::assertion_failed);
 constexpr OccurrenceMask of_messages =
     of_facts | mask_of(OccurrenceKind::sent) | mask_of(OccurrenceKind::received) |
     mask_of(OccurrenceKind::dropped) | mask_of(OccurrenceKind::corrupted);
@@ -106,7 +106,7 @@ void append_trace_details(std::string& out, const Occurrence& seen, const World&
     case OccurrenceKind::persisted:
       append_records(out, world.process(seen.node), seen.records);
       return;
-    case OccurrenceKind::broke_rule: {
+    case OccurrenceKind::assertion_failed: {
       JsonWriter w(out += ",\"rule\":");
       w.value(seen.sentence);
       return;
@@ -158,7 +158,7 @@ OccurrenceMask TraceSink::wants() const {
 
 void TraceSink::begin(const Scenario& scenario, const World& world) {
   JsonWriter w(about_);
-  w.begin_object().member("seq", 0).member("what", "trace").member("format", 1);
+  w.begin_object().member("seq", 0).member("what", "trace").member("format", 2);
   w.member("scenario", std::string_view(scenario.name)).member("seed", scenario.seed);
   w.member("level", name_of(level_));
   w.key("nodes").begin_object();

@@ -36,7 +36,7 @@ std::string occurrence_in_words(const Occurrence& seen, const World& world, cons
     case OccurrenceKind::crashed:
       return name + ", " + with_commas(seen.records) +
              (seen.what == OccurrenceKind::crashed ? " records lost" : " records");
-    case OccurrenceKind::broke_rule:
+    case OccurrenceKind::assertion_failed:
       return "broke its rule \"" + std::string(seen.sentence) + "\"";
     case OccurrenceKind::cut:
     case OccurrenceKind::healed:
@@ -76,7 +76,7 @@ TraceRecord TraceRecord::of(const Occurrence& seen, const World& world, JsonWrit
   record.message = seen.message;
   record.reason = seen.reason;
   record.records = seen.records;
-  if (seen.passage != nullptr) record.arrivals = seen.passage->arrivals;
+  if (seen.delivery != nullptr) record.arrivals = seen.delivery->arrivals;
   if (seen.fact != nullptr) {
     record.fact = *seen.fact;
     record.name = seen.fact->name();

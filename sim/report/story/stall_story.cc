@@ -27,9 +27,9 @@ Sentence response_phrase(const Response& response) {
   return response.leader ? Sentence("a redirect to {}", response.leader) : "\"no known leader\"";
 }
 
-class StallTeller {
+class StallStoryBuilder {
  public:
-  StallTeller(const StallEvidence& stall, Time end, const EventLog& log, const Names& names)
+  StallStoryBuilder(const StallEvidence& stall, Time end, const EventLog& log, const Names& names)
       : stall_(stall), log_(log), names_(names) {
     for (const TraceRecord& event : log.all()) {
       if (event.at <= end) events_.push_back(&event);
@@ -50,18 +50,18 @@ class StallTeller {
     if (const TraceRecord* invoked = oldest_unanswered()) tell_request(*invoked);
     tell_dropped_messages();
     if (outages.empty()) say("All nodes are up and connected");
-    for (std::size_t i = 0; i < std::min(outages.size(), most_outages); ++i) say(outages[i]);
-    if (outages.size() > most_outages)
-      say({"Further faults in force: {}", outages.size() - most_outages});
+    for (std::size_t i = 0; i < std::min(outages.size(), max_outages); ++i) say(outages[i]);
+    if (outages.size() > max_outages)
+      say({"Further faults in force: {}", outages.size() - max_outages});
     show_last_progress();
     show_repetitions();
     return story_;
   }
 
  private:
-  static constexpr std::size_t most_outages = 12;
-  static constexpr std::size_t most_servers = 3;
-  static constexpr std::size_t most_steps = 12;
+  static constexpr std::size_t max_outages = 12;
+  static constexpr std::size_t max_servers = 3;
+  static constexpr std::size_t max_steps = 12;
 
   // A sentence that is about no single event has its place at the start of the stall.
   void say(const Sentence& sentence, const TraceRecord* about = nullptr) {
@@ -80,23 +80,23 @@ class StallTeller {
     }
     const char* relief = stall_.awaits_leader ? "a leader stays in office" : "answers resume";
     switch (stall_.diagnosis.kind) {
-      case Diagnosis::Kind::none:
+      case StallCause::Kind::none:
         break;
-      case Diagnosis::Kind::transient:
+      case StallCause::Kind::transient:
         say({"The stall is temporary: in a longer run, {} without any repair", relief});
         break;
-      case Diagnosis::Kind::blocked:
+      case StallCause::Kind::blocked:
         say(
             {"The cause is {}: {} in a copy of the run with all faults repaired, but not if these "
              "remain",
              obstacles, relief});
         break;
-      case Diagnosis::Kind::stuck:
+      case StallCause::Kind::stuck:
         if (!any_outage) break;
         say({"{} in a copy of the run with all faults repaired",
              stall_.awaits_leader ? "No leader stayed in office" : "Answers did not resume"});
         break;
-      case Diagnosis::Kind::aftermath:
+      case StallCause::Kind::after_faults:
         say({"The cause is the earlier fault {}: a replay without it does not miss the deadline",
              obstacles});
         break;
@@ -162,7 +162,7 @@ class StallTeller {
     for (const bool holders : {true, false}) {
       for (const auto& [server, exchange] : exchanges) {
         if (exchange.attempt == nullptr || (exchange.held != nullptr) != holders) continue;
-        if (told++ < most_servers) tell_exchange(server, exchange);
+        if (told++ < max_servers) tell_exchange(server, exchange);
       }
     }
   }
@@ -224,7 +224,7 @@ class StallTeller {
   Sentence waits_for(const TraceRecord& arrival) {
     std::vector<const TraceRecord*> steps{&arrival};
     const TraceRecord* lost = nullptr;
-    for (std::size_t i = 0; i < steps.size() && i < most_steps; ++i) {
+    for (std::size_t i = 0; i < steps.size() && i < max_steps; ++i) {
       const TraceRecord& step = *steps[i];
       show(&step, 85);
       if (waits_for_disk(step)) {
@@ -243,7 +243,7 @@ class StallTeller {
               undelivered(*lost)};
     }
     if (steps.size() == 1) return "it sent no message for this request";
-    if (steps.size() > most_steps) return "the servers kept exchanging messages";
+    if (steps.size() > max_steps) return "the servers kept exchanging messages";
     const TraceRecord& last = *steps.back();
     return {"the exchange ended when {} received {} from {} at {}", last.node, last.name, last.peer,
             last.at};
@@ -317,7 +317,7 @@ class StallTeller {
 
 StallStory tell_stall(const StallEvidence& stall, Time end, const EventLog& log,
                       const Names& names) {
-  return StallTeller(stall, end, log, names).tell(outages_at(log.faults(), end));
+  return StallStoryBuilder(stall, end, log, names).tell(outages_at(log.faults(), end));
 }
 
 }  // namespace ballast

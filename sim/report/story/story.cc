@@ -14,11 +14,11 @@
 namespace ballast {
 namespace {
 
-constexpr int most_hops = 3;
-constexpr std::size_t most_losses = 4;
-constexpr std::size_t most_before = 3;
-constexpr std::size_t most_states = 9;
-constexpr std::size_t most_faults = 10;
+constexpr int max_hops = 3;
+constexpr std::size_t max_losses = 4;
+constexpr std::size_t max_before = 3;
+constexpr std::size_t max_states = 9;
+constexpr std::size_t max_faults = 10;
 constexpr std::size_t longest_state = 220;
 constexpr std::size_t longest_final_state = 600;
 constexpr int clash = 100;  // the weight of a row that cannot be left out
@@ -42,9 +42,9 @@ StoryLine line_at(const TraceRecord& logged, std::string text) {
 }
 
 // Selects the logged events that belong to the story of one violation.
-class Telling {
+class StoryDraft {
  public:
-  Telling(const Scenario& scenario, const EventLog& log, const RunOutcome& outcome)
+  StoryDraft(const Scenario& scenario, const EventLog& log, const RunOutcome& outcome)
       : scenario_(scenario),
         names_(scenario),
         log_(log),
@@ -66,7 +66,7 @@ class Telling {
     if (!subjects_.entries.empty()) story.entry = *subjects_.entries.begin();
     for (const Violation& violation : log_.violations()) {
       if (violation.property == violation_.property || violation.event > violation_.event) continue;
-      if (story.before.size() == most_before) break;
+      if (story.before.size() == max_before) break;
       story.before.push_back({violation.property + " at " + to_brief_text(violation.at) + ": " +
                                   names_.brief(violation.sentence),
                               violation.at, violation.event, violation.property,
@@ -85,7 +85,7 @@ class Telling {
     }
     weigh_node_faults(story);
     for (const NodeId node : subjects_.nodes) {
-      if (story.states.size() == most_states || names_.is_client(node)) continue;
+      if (story.states.size() == max_states || names_.is_client(node)) continue;
       if (log_.state(node).empty()) continue;
       const std::string state = state_in_words(log_.state(node), names_, longest_final_state);
       if (!state.empty()) story.states.push_back(names_.of(node) + ": " + state);
@@ -104,7 +104,7 @@ class Telling {
       const TraceRecord* last = nullptr;
       std::vector<const TraceRecord*> fitting;
       for (const TraceRecord* logged : log_.of(event)) {
-        if (logged->what == OccurrenceKind::broke_rule) fitting.push_back(logged);
+        if (logged->what == OccurrenceKind::assertion_failed) fitting.push_back(logged);
         if (!logged->fact) continue;
         if (property_.facts && !property_.facts->contains(logged->fact->kind())) continue;
         last = logged;
@@ -149,7 +149,7 @@ class Telling {
                        to_brief_text(witness.at) + " (event " + with_commas(witness.event.value) +
                        ")";
     EventId step = witness.cause;
-    for (int hop = 0; hop < most_hops; ++hop) {
+    for (int hop = 0; hop < max_hops; ++hop) {
       const TraceRecord* start = log_.start_of(step);
       if (start == nullptr) break;
       keep(start, 90 - hop);
@@ -161,7 +161,7 @@ class Telling {
               message_in_words(start->name, start->json, names_) + " from " +
               names_.of(start->peer);
       const TraceRecord* sending = log_.sending(start->message);
-      if (sending == nullptr || hop + 1 == most_hops) break;
+      if (sending == nullptr || hop + 1 == max_hops) break;
       text += ", which " + names_.of(start->peer) + " had sent at " + to_brief_text(sending->at);
       step = sending->cause;
     }
@@ -294,7 +294,7 @@ class Telling {
           logged.what == OccurrenceKind::damaged || logged.what == OccurrenceKind::refused;
       if (!is_fault && !reboot) continue;
       keep(&logged, 80);
-      if (story.losses.size() >= most_losses) continue;
+      if (story.losses.size() >= max_losses) continue;
       if (logged.what == OccurrenceKind::crashed)
         story.losses.push_back(line_at(logged, loss(logged)));
       if (reboot) {
@@ -325,7 +325,7 @@ class Telling {
       case OccurrenceKind::booted:
         return logged.life > Life{1} ? "started again" : "started";
       case OccurrenceKind::stated:
-      case OccurrenceKind::broke_rule:
+      case OccurrenceKind::assertion_failed:
         return deed(logged);
       case OccurrenceKind::crashed:
         return "crashed";
@@ -390,7 +390,7 @@ class Telling {
     for (const auto& [number, weight] : weights_) ranked.emplace_back(weight, number);
     std::stable_sort(ranked.begin(), ranked.end(), std::greater<>());
     std::vector<StoryRow> faults = fault_rows();
-    const std::size_t room = StoryTeller::most_rows - faults.size();
+    const std::size_t room = StoryBuilder::max_rows - faults.size();
     if (ranked.size() > room) {
       story.left_out = ranked.size() - room;
       ranked.resize(room);
@@ -430,7 +430,7 @@ class Telling {
       if (fault.lasts) text += names_.brief({", for {}", *fault.lasts});
       rows.push_back({fault.at, "", text, {fault.after_event.value_or(0)}, {}, false});
     }
-    if (rows.size() > most_faults) rows.erase(rows.begin(), rows.end() - most_faults);
+    if (rows.size() > max_faults) rows.erase(rows.begin(), rows.end() - max_faults);
     return rows;
   }
 
@@ -450,12 +450,12 @@ class Telling {
 
 }  // namespace
 
-Story StoryTeller::tell(const RunOutcome& outcome) const {
-  return Telling(scenario_, log_, outcome).tell();
+Story StoryBuilder::tell(const RunOutcome& outcome) const {
+  return StoryDraft(scenario_, log_, outcome).tell();
 }
 
 std::optional<Story> story_of(const Scenario& scenario) {
-  StoryTeller teller(scenario);
+  StoryBuilder teller(scenario);
   const RunOutcome outcome = run(scenario, {&teller});
   if (outcome.violations.empty()) return std::nullopt;
   return teller.tell(outcome);

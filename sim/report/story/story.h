@@ -49,11 +49,11 @@ struct Story {
 };
 
 // Listens to a run that ends in a violation and then tells its story.
-class StoryTeller final : public Recorder {
+class StoryBuilder final : public Recorder {
  public:
-  static constexpr std::size_t most_rows = 40;
+  static constexpr std::size_t max_rows = 40;
 
-  explicit StoryTeller(const Scenario& scenario) : scenario_(scenario), log_(scenario) {}
+  explicit StoryBuilder(const Scenario& scenario) : scenario_(scenario), log_(scenario) {}
 
   OccurrenceMask wants() const override { return log_.wants(); }
   bool wants_states() const override { return log_.wants_states(); }

@@ -13,7 +13,7 @@ namespace ballast {
 namespace {
 
 // Keeps summary.md well below GitHub's limit of 1 MiB.
-constexpr std::size_t most_rows = 500;
+constexpr std::size_t max_rows = 500;
 
 void write_kinds(JsonWriter& w, const SweepResult& result) {
   const SweepTotals& totals = result.totals();
@@ -31,7 +31,7 @@ void write_kinds(JsonWriter& w, const SweepResult& result) {
     w.member("sentence", std::string_view(kind.first.sentence));
     w.member("shrunk", std::string_view(kind.shrunk));
     w.member("shrunk_id", kind.shrunk.empty() ? std::string_view() : std::string_view(kind.id));
-    w.member("again", std::string_view(run_command(cell, kind.first.seed)));
+    w.member("replay_command", std::string_view(run_command(cell, kind.first.seed)));
     w.key("directory");
     i < totals.written() ? w.value(std::string_view(failure_folder(kind))) : w.null();
     w.end_object();
@@ -61,7 +61,7 @@ std::string cells_md(const SweepResult& result) {
     rule += "---:|";
   }
   text += rule + "\n";
-  const std::size_t shown = std::min(plan.cells.size(), most_rows);
+  const std::size_t shown = std::min(plan.cells.size(), max_rows);
   for (std::size_t i = 0; i < shown; ++i) {
     const CellTotals& cell = result.totals().cells[i];
     const LatencyFigures latency = cell.latency();
@@ -140,7 +140,7 @@ std::string figure_columns_of(const SweepPlan& plan, const CellTotals& cell) {
 
 void write_cell_figures(JsonWriter& w, const SweepPlan& plan, const CellTotals& cell) {
   if (plan.figures.empty()) return;
-  w.key("figures").begin_object();
+  w.key("metrics").begin_object();
   for (std::size_t i = 0; i < plan.figures.size(); ++i) {
     const auto& [name, unit] = plan.figures[i];
     w.key(figure_key(name, unit)).begin_object().member("unit", name_of(unit));
@@ -169,7 +169,7 @@ std::string sweep_json(const SweepResult& result) {
   const CellTotals& sum = result.sum();
   std::string text;
   JsonWriter w(text, JsonWriter::Style::indented);
-  w.begin_object().member("format", 1).member("tool", std::string_view(plan.tool));
+  w.begin_object().member("format", 2).member("tool", std::string_view(plan.tool));
   w.member("seeds", std::string_view(plan.seeds));
   w.member("complete", result.part().ended != SweepEnd::interrupted);
   w.member("ended", name_of(result.part().ended));
@@ -181,7 +181,7 @@ std::string sweep_json(const SweepResult& result) {
   w.member("starved", sum.starved).key("reservations");
   write_json(w, reservations(result));
   w.member("min_runs", plan.min_runs);
-  w.member("made_twice", result.totals().repeated);
+  w.member("determinism_checks", result.totals().repeated);
   w.member("diverged", result.totals().diverged);
   w.member("events", sum.events).member("ok", sum.ok).member("open", sum.open);
   w.member("elections", sum.elections).member("crashes", sum.crashes);

@@ -72,7 +72,7 @@ class PartCollector {
     }
     std::string missing;
     std::uint64_t more = count - std::min<std::uint64_t>(count, seen.size());
-    for (std::uint64_t i = 1, named = 0; i <= count && named < most_named; ++i) {
+    for (std::uint64_t i = 1, named = 0; i <= count && named < max_named; ++i) {
       if (seen.count(i) != 0) continue;
       missing += (missing.empty() ? "" : ", ") + std::to_string(i);
       ++named;
@@ -122,7 +122,7 @@ class PartCollector {
     }
   }
 
-  static constexpr std::uint64_t most_named = 20;  // missing shards to list in a message
+  static constexpr std::uint64_t max_named = 20;  // missing shards to list in a message
 
   std::vector<FoundPart> parts_;
   std::vector<std::string> wrong_;

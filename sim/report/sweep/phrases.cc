@@ -56,7 +56,7 @@ std::vector<std::string> reservations(const SweepResult& result) {
   std::vector<std::string> all;
   for (const CellTotals& cell : result.totals().cells) {
     for (const UndecidedTotal& each : cell.undecided) {
-      const std::string opening = "no run judged " + each.check;
+      const std::string opening = "no run checked " + each.check;
       const auto repeats = [&](const std::string& other) {
         return other.starts_with(opening + ";");
       };

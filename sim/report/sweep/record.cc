@@ -81,7 +81,7 @@ SweepPart record_sweep(const LoadedPlan& loaded, const Corpus& corpus,
   const std::uint64_t begun = wall_milliseconds();
   SweepPart part =
       checkpoint ? checkpoint->part : new_part(loaded, options.shard.value_or(Shard{}));
-  Journal journal(directory, part, checkpoint);
+  SweepLog journal(directory, part, checkpoint);
   try {
     if (part.shard.index == 1) part.corpus = replay_corpus(corpus, options.engine.interrupted);
     run_sweep(loaded, options.engine, part, journal);

@@ -6,7 +6,7 @@
 
 #include "sim/explore/sweep/engine.h"
 #include "sim/report/sweep/corpus.h"
-#include "sim/report/sweep/journal.h"
+#include "sim/report/sweep/sweep_log.h"
 
 namespace ballast {
 

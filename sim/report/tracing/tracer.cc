@@ -72,7 +72,7 @@ void Tracer::see(const Occurrence& seen, const World& world) {
   if (seen.what == OccurrenceKind::stated && seen.fact->get_if<Invoked>() != nullptr)
     ++invocations_;
   if (seen.at < from_ || seen.at > until_) return;
-  run_.full = run_.steps.size() + run_.spans.size() >= most_records;
+  run_.full = run_.steps.size() + run_.spans.size() >= max_records;
   if (run_.full) return;
   run_.ended = seen.at;
   Pause& pause = pauses_[seen.node.value];
@@ -231,7 +231,7 @@ void Tracer::sent(const Occurrence& seen) {
   message.paused =
       std::max(std::min(pause.to, seen.at) - std::max(pause.from, run_.steps[step].at), Duration{});
   message.due.fill(Time::max());
-  std::copy_n(seen.passage->at.begin(), seen.passage->arrivals, message.due.begin());
+  std::copy_n(seen.delivery->at.begin(), seen.delivery->arrivals, message.due.begin());
   message.call = answered_call(seen, scope, request);
   message.is_answer = message.call != none;
   if (message.is_answer) {

@@ -36,8 +36,8 @@ struct TracedMessage {
   std::string name;
   Time sent;
   Duration paused;  // the part of the time between step and sending in which the node was paused
-  std::array<Time, Passage::most> due{};  // of the copies in flight; Time::max() for the others
-  std::size_t call = none;                // the span that the message opens or answers
+  std::array<Time, Delivery::most> due{};  // of the copies in flight; Time::max() for the others
+  std::size_t call = none;                 // the span that the message opens or answers
   bool is_answer = false;
 };
 
@@ -46,14 +46,14 @@ struct TracedRun {
   std::vector<TracedStep> steps;
   std::vector<TracedMessage> messages;
   std::vector<Origin> returns;  // of the requests that returned, in order
-  bool full = false;            // the tracer stopped early, at Tracer::most_records
+  bool full = false;            // the tracer stopped early, at Tracer::max_records
   Time ended;
 };
 
 // Pass a Tracer to run() as the recorder, then call take().
 class Tracer final : public Recorder {
  public:
-  static constexpr std::size_t most_records = 500'000;  // steps and spans; bounds the memory
+  static constexpr std::size_t max_records = 500'000;  // steps and spans; bounds the memory
 
   // Traces the events between these two true times.
   explicit Tracer(Time from = {}, Time until = Time::max()) : from_(from), until_(until) {}

@@ -8,9 +8,9 @@ namespace {
 
 class TokensConserved final : public Checker {
  public:
-  void subscribe(Subscriptions& to) override { to.hear<Generated, EngineAudited>(this); }
+  void subscribe(Subscriptions& to) override { to.subscribe<Generated, EngineAudited>(this); }
 
-  void on(const Generated& f, const HeardFact& heard) {
+  void on(const Generated& f, const StatedFact& heard) {
     // The last token of an answer never passes through the model.
     const std::uint32_t needed = f.prompt + f.wanted - 1;
     if (f.generated != f.wanted) {
@@ -22,7 +22,7 @@ class TokensConserved final : public Checker {
                      heard.node, f.reused, f.computed, f.discarded, f.request, needed));
     }
   }
-  void on(const EngineAudited& f, const HeardFact& heard) {
+  void on(const EngineAudited& f, const StatedFact& heard) {
     if (f.scheduled == f.credited) return;
     raise(heard,
           Sentence("the steps of {} have computed {} tokens, but its requests have received {}",
@@ -32,9 +32,9 @@ class TokensConserved final : public Checker {
 
 class BlocksConserved final : public Checker {
  public:
-  void subscribe(Subscriptions& to) override { to.hear<EngineAudited>(this); }
+  void subscribe(Subscriptions& to) override { to.subscribe<EngineAudited>(this); }
 
-  void on(const EngineAudited& f, const HeardFact& heard) {
+  void on(const EngineAudited& f, const StatedFact& heard) {
     if (std::uint64_t{f.empty} + f.cached + f.unshared != f.capacity) {
       raise(heard, Sentence("{} has {} blocks, but counts {} empty, {} cached and {} private ones",
                             heard.node, f.capacity, f.empty, f.cached, f.unshared));

@@ -54,24 +54,25 @@ class InferenceMeter final : public Meter {
   }
 
   void subscribe(Subscriptions& to) override {
-    to.hear<ObjectiveSet, Invoked, FirstTokenSeen, Returned, Prefilled, Preempted, BusySet>(this);
+    to.subscribe<ObjectiveSet, Invoked, FirstTokenSeen, Returned, Prefilled, Preempted, BusySet>(
+        this);
   }
 
-  void on(const ObjectiveSet& objective, const HeardFact& heard) {
+  void on(const ObjectiveSet& objective, const StatedFact& heard) {
     objective_ = objective;
     nodes_[heard.node].is_client = true;
   }
-  void on(const Invoked& f, const HeardFact& heard) {
+  void on(const Invoked& f, const StatedFact& heard) {
     Node& node = nodes_[heard.node];
     if (!node.is_client) return;
     while (node.open.size() <= f.request.session) node.open.emplace_back();
     node.open[f.request.session] = {heard.at, Time::max(), f.expected};
     ++unanswered_;
   }
-  void on(const FirstTokenSeen& f, const HeardFact& heard) {
+  void on(const FirstTokenSeen& f, const StatedFact& heard) {
     if (Open* open = find(f.request)) open->first = heard.at;
   }
-  void on(const Returned& f, const HeardFact& heard) {
+  void on(const Returned& f, const StatedFact& heard) {
     Open* found = find(f.request);
     if (found == nullptr) return;
     const Open open = std::exchange(*found, {});
@@ -84,15 +85,17 @@ class InferenceMeter final : public Meter {
     tokens_ += static_cast<std::uint64_t>(open.answer);
     good_ += meets_objective(open, heard.at);
   }
-  void on(const Prefilled& f, const HeardFact& heard) {
+  void on(const Prefilled& f, const StatedFact& heard) {
     if (heard.at < objective_.from) return;
     prompt_tokens_ += f.prompt;
     cached_tokens_ += f.cached;
     ++prompts_;
-    most_prompts_ = std::max(most_prompts_, ++nodes_[heard.node].prompts);
+    max_prompts_ = std::max(max_prompts_, ++nodes_[heard.node].prompts);
   }
-  void on(const Preempted&, const HeardFact& heard) { preemptions_ += heard.at >= objective_.from; }
-  void on(const BusySet& f, const HeardFact& heard) {
+  void on(const Preempted&, const StatedFact& heard) {
+    preemptions_ += heard.at >= objective_.from;
+  }
+  void on(const BusySet& f, const StatedFact& heard) {
     rest(nodes_[heard.node], heard.at);
     if (f.busy) nodes_[heard.node].busy_since = heard.at;
   }
@@ -112,7 +115,7 @@ class InferenceMeter final : public Meter {
     out.set(tokens_per_second, Wide{tokens_} * 1'000'000'000, span);
     out.set(cache_hit_rate, cached_tokens_, prompt_tokens_);
     out.set(busy_share, busy_, span * servers_);
-    out.set(busiest_server, most_prompts_, prompts_);
+    out.set(busiest_server, max_prompts_, prompts_);
     out.set(preemptions, preemptions_);
   }
 
@@ -178,7 +181,7 @@ class InferenceMeter final : public Meter {
   std::uint64_t servers_ = 0;
   Histogram first_, between_, whole_;
   std::uint64_t good_ = 0, tokens_ = 0, prompt_tokens_ = 0, cached_tokens_ = 0;
-  std::uint64_t prompts_ = 0, most_prompts_ = 0, preemptions_ = 0;
+  std::uint64_t prompts_ = 0, max_prompts_ = 0, preemptions_ = 0;
   Wide busy_ = 0;
 };
 

@@ -14,13 +14,13 @@ class AskedAsPromised final : public Checker {
  public:
   explicit AskedAsPromised(const Group& group) : group_(group) {}
 
-  void subscribe(Subscriptions& to) override { to.hear<BallotJoined, InstanceAccepted>(this); }
+  void subscribe(Subscriptions& to) override { to.subscribe<BallotJoined, InstanceAccepted>(this); }
 
-  void on(const BallotJoined& joined, const HeardFact& heard) {
+  void on(const BallotJoined& joined, const StatedFact& heard) {
     join(instances_[joined.instance], heard.node, joined.ballot);
   }
 
-  void on(const InstanceAccepted& accepted, const HeardFact& heard) {
+  void on(const InstanceAccepted& accepted, const StatedFact& heard) {
     Known& known = instances_[accepted.instance];
     Replica& replica = join(known, heard.node, accepted.ballot);
     if (accepted.ballot > known.asked) {
@@ -53,7 +53,7 @@ class AskedAsPromised final : public Checker {
     return *at;
   }
 
-  void judge(const InstanceAccepted& asked, const Known& known, const HeardFact& heard) const {
+  void judge(const InstanceAccepted& asked, const Known& known, const StatedFact& heard) const {
     std::vector<NodeId> promised;
     const Replica* highest = nullptr;
     const Replica* agreeing = nullptr;  // with the highest vote for the same command

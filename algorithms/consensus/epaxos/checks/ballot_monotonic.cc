@@ -10,12 +10,12 @@ namespace {
 
 class BallotMonotonic final : public Checker {
  public:
-  void subscribe(Subscriptions& to) override { to.hear<BallotJoined, InstanceAccepted>(this); }
+  void subscribe(Subscriptions& to) override { to.subscribe<BallotJoined, InstanceAccepted>(this); }
 
-  void on(const BallotJoined& f, const HeardFact& heard) {
+  void on(const BallotJoined& f, const StatedFact& heard) {
     judge(f.instance, {f.ballot, std::nullopt, heard.event, heard.at, heard.life}, heard);
   }
-  void on(const InstanceAccepted& f, const HeardFact& heard) {
+  void on(const InstanceAccepted& f, const StatedFact& heard) {
     judge(f.instance, {f.ballot, f.value, heard.event, heard.at, heard.life}, heard);
   }
 
@@ -29,7 +29,7 @@ class BallotMonotonic final : public Checker {
     Life life;
   };
 
-  void judge(const Instance& instance, const Action& action, const HeardFact& heard) {
+  void judge(const Instance& instance, const Action& action, const StatedFact& heard) {
     Action& highest = highest_[heard.node][instance];
     if (action.ballot >= highest.ballot) {
       highest = action;

@@ -9,16 +9,18 @@ namespace {
 
 class CommittedIsFinal final : public Checker {
  public:
-  void subscribe(Subscriptions& to) override { to.hear<InstanceCommitted, InstanceAccepted>(this); }
+  void subscribe(Subscriptions& to) override {
+    to.subscribe<InstanceCommitted, InstanceAccepted>(this);
+  }
 
-  void on(const InstanceCommitted& f, const HeardFact& heard) {
+  void on(const InstanceCommitted& f, const StatedFact& heard) {
     Known& known = known_[f.instance];
     if (known.commit.node && known.commit.ballot <= f.ballot) return;
     known.commit = {f.ballot, f.value, f.attributes, heard.event, heard.at, heard.node};
     for (const Action& vote : known.votes) judge(f.instance, known.commit, vote, heard);
   }
 
-  void on(const InstanceAccepted& f, const HeardFact& heard) {
+  void on(const InstanceAccepted& f, const StatedFact& heard) {
     Known& known = known_[f.instance];
     const Action vote{f.ballot, f.value, f.attributes, heard.event, heard.at, heard.node};
     if (known.commit.node) judge(f.instance, known.commit, vote, heard);
@@ -48,7 +50,7 @@ class CommittedIsFinal final : public Checker {
   }
 
   void judge(const Instance& instance, const Action& commit, const Action& vote,
-             const HeardFact& heard) const {
+             const StatedFact& heard) const {
     if (vote.ballot < commit.ballot || agree(commit, vote)) return;
     raise(heard,
           Sentence("{} committed {} for {}, but {} accepted {}", commit.node, claim(commit),

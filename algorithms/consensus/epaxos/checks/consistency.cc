@@ -8,9 +8,9 @@ namespace {
 
 class Consistency final : public Checker {
  public:
-  void subscribe(Subscriptions& to) override { to.hear<InstanceCommitted>(this); }
+  void subscribe(Subscriptions& to) override { to.subscribe<InstanceCommitted>(this); }
 
-  void on(const InstanceCommitted& committed, const HeardFact& heard) {
+  void on(const InstanceCommitted& committed, const StatedFact& heard) {
     const Commit now{committed.value, committed.attributes, heard.event, heard.at, heard.node};
     const Commit& first = first_.try_emplace(committed.instance, now).first->second;
     const bool same_command = first.value == now.value;

@@ -13,9 +13,11 @@ class DecidedByQuorum final : public Checker {
  public:
   explicit DecidedByQuorum(const Group& group) : quorum_(majority(group.nodes.size())) {}
 
-  void subscribe(Subscriptions& to) override { to.hear<InstanceAccepted, InstanceCommitted>(this); }
+  void subscribe(Subscriptions& to) override {
+    to.subscribe<InstanceAccepted, InstanceCommitted>(this);
+  }
 
-  void on(const InstanceAccepted& accepted, const HeardFact& heard) {
+  void on(const InstanceAccepted& accepted, const StatedFact& heard) {
     Known& known = instances_[accepted.instance];
     const VoteTally::Vote vote{heard.node, accepted.ballot, accepted.value, accepted.attributes,
                                heard.event};
@@ -24,7 +26,7 @@ class DecidedByQuorum final : public Checker {
     if (alike_.size() >= quorum_) known.tally.choose(vote);
   }
 
-  void on(const InstanceCommitted& committed, const HeardFact& heard) {
+  void on(const InstanceCommitted& committed, const StatedFact& heard) {
     const Known& known = instances_[committed.instance];
     // The fast path commits in the first ballot, without any vote.
     if (committed.ballot == Ballot{} && !known.slow_path) return;

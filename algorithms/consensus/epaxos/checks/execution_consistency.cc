@@ -12,13 +12,15 @@ namespace {
 // key have one order, and each read has one position in it. The first execution fixes both.
 class ExecutionConsistency final : public Checker {
  public:
-  void subscribe(Subscriptions& to) override { to.hear<InstanceCommitted, InstanceExecuted>(this); }
+  void subscribe(Subscriptions& to) override {
+    to.subscribe<InstanceCommitted, InstanceExecuted>(this);
+  }
 
-  void on(const InstanceCommitted& committed, const HeardFact&) {
+  void on(const InstanceCommitted& committed, const StatedFact&) {
     committed_.try_emplace(committed.instance, committed.value);
   }
 
-  void on(const InstanceExecuted& executed, const HeardFact& heard) {
+  void on(const InstanceExecuted& executed, const StatedFact& heard) {
     const auto known = committed_.find(executed.instance);
     if (known == committed_.end() || known->second != executed.value) {
       const Sentence why = known == committed_.end() ? "when nobody had committed it"
@@ -48,7 +50,7 @@ class ExecutionConsistency final : public Checker {
     std::map<Instance, Execution> reads;
   };
 
-  void judge_change(const InstanceExecuted& executed, const HeardFact& heard) {
+  void judge_change(const InstanceExecuted& executed, const StatedFact& heard) {
     std::vector<Execution>& order = keys_[executed.key].changes;
     std::size_t& before = changes_[heard.node][executed.key];
     const Execution execution{executed.instance, before, heard.event, heard.at, heard.node};
@@ -60,7 +62,7 @@ class ExecutionConsistency final : public Checker {
     ++before;
   }
 
-  void judge_read(const InstanceExecuted& executed, const HeardFact& heard) {
+  void judge_read(const InstanceExecuted& executed, const StatedFact& heard) {
     const Execution execution{executed.instance, changes_[heard.node][executed.key], heard.event,
                               heard.at, heard.node};
     const auto [first, is_new] =
@@ -70,7 +72,7 @@ class ExecutionConsistency final : public Checker {
   }
 
   void report(const InstanceExecuted& executed, const Execution& first, const Execution& second,
-              const HeardFact& heard) const {
+              const StatedFact& heard) const {
     raise(
         heard,
         Sentence("two orders for key {}: {}, {}", KeyId{executed.key}, claim(first), claim(second)),

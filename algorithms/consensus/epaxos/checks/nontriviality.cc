@@ -9,10 +9,10 @@ class Nontriviality final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     proposals_ = to.tracker<Proposals>();
-    to.hear<InstanceCommitted>(this);
+    to.subscribe<InstanceCommitted>(this);
   }
 
-  void on(const InstanceCommitted& committed, const HeardFact& heard) {
+  void on(const InstanceCommitted& committed, const StatedFact& heard) {
     const bool is_no_op = !committed.value;
     if (is_no_op || proposals_->contains(committed.value)) return;
     raise(heard, Sentence("{} committed {} in {} at {}, which nobody had proposed", heard.node,

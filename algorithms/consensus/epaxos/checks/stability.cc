@@ -10,16 +10,18 @@ namespace {
 // After a replica has committed an instance, it neither commits it differently nor votes in it.
 class Stability final : public Checker {
  public:
-  void subscribe(Subscriptions& to) override { to.hear<InstanceCommitted, InstanceAccepted>(this); }
+  void subscribe(Subscriptions& to) override {
+    to.subscribe<InstanceCommitted, InstanceAccepted>(this);
+  }
 
-  void on(const InstanceCommitted& committed, const HeardFact& heard) {
+  void on(const InstanceCommitted& committed, const StatedFact& heard) {
     const Commit now{committed.value, committed.attributes, heard.event, heard.at};
     const Commit& first = commits_[heard.node].try_emplace(committed.instance, now).first->second;
     if (first.value == now.value && first.attributes == now.attributes) return;
     report(committed.instance, first, "committed", now, heard);
   }
 
-  void on(const InstanceAccepted& accepted, const HeardFact& heard) {
+  void on(const InstanceAccepted& accepted, const StatedFact& heard) {
     const auto& commits = commits_[heard.node];
     const auto first = commits.find(accepted.instance);
     if (first == commits.end()) return;
@@ -36,7 +38,7 @@ class Stability final : public Checker {
   };
 
   void report(const Instance& instance, const Commit& first, const char* verb, const Commit& now,
-              const HeardFact& heard) const {
+              const StatedFact& heard) const {
     raise(heard,
           Sentence("{} committed {} at {} in {}, and {} {} at {} there", heard.node,
                    command_words(first.value, first.attributes), first.at, instance, verb,

@@ -9,11 +9,11 @@ namespace {
 // Holds across crashes. For classic rounds, one_value_per_ballot implies it.
 class OneVotePerBallot final : public Checker {
  public:
-  void subscribe(Subscriptions& to) override { to.hear<RoundOpened, Accepted>(this); }
+  void subscribe(Subscriptions& to) override { to.subscribe<RoundOpened, Accepted>(this); }
 
-  void on(const RoundOpened& opened, const HeardFact&) { fast_rounds_[opened.ballot]; }
+  void on(const RoundOpened& opened, const StatedFact&) { fast_rounds_[opened.ballot]; }
 
-  void on(const Accepted& accepted, const HeardFact& heard) {
+  void on(const Accepted& accepted, const StatedFact& heard) {
     const auto round = fast_rounds_.find(accepted.ballot);
     if (round == fast_rounds_.end()) return;
     Vote& first = round->second[heard.node];

@@ -11,16 +11,16 @@ class CandidateTermNotInLog final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     to.tracker<NodeLogs, Appended>();  // an entry that continues its term is not notable
-    to.hear<Elected>(this);
-    to.hear_notable<Appended>(this);
+    to.subscribe<Elected>(this);
+    to.subscribe_notable<Appended>(this);
   }
 
-  void on(const Appended& appended, const HeardFact& heard) {
+  void on(const Appended& appended, const StatedFact& heard) {
     Seen& latest = latest_[heard.node];
     if (appended.term > latest.term) latest = {appended.term, heard.event};
   }
 
-  void on(const Elected& elected, const HeardFact& heard) {
+  void on(const Elected& elected, const StatedFact& heard) {
     const Seen& latest = latest_[heard.node];
     if (latest.term < elected.term) return;
     raise(heard,

@@ -17,13 +17,13 @@ class LeaderTermDurable final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     to.tracker<NodeLogs, Appended>();  // the first entry of a term is notable
-    to.hear<TermStarted, VoteGranted, Elected>(this);
-    to.hear_notable<Appended>(this);
+    to.subscribe<TermStarted, VoteGranted, Elected>(this);
+    to.subscribe_notable<Appended>(this);
   }
 
   // A fact is heard only when the records before it are durable, and so is the term that it names.
   template <class F>
-  void on(const F& fact, const HeardFact& heard) {
+  void on(const F& fact, const StatedFact& heard) {
     durable_[heard.node] = std::max(durable_[heard.node], fact.term);
     if constexpr (std::is_same_v<F, VoteGranted>) {
       if (fact.candidate != heard.node) votes_[fact.term].push_back({fact.candidate, heard.event});
@@ -31,7 +31,7 @@ class LeaderTermDurable final : public Checker {
   }
 
   // The leader may not be known yet, so any candidate that another node has voted for will do.
-  void on(const Appended& appended, const HeardFact& heard) {
+  void on(const Appended& appended, const StatedFact& heard) {
     const auto votes = votes_.find(appended.term);
     if (votes == votes_.end()) return;  // a single voter, or an initial log
     decided();

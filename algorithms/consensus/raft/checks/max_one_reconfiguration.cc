@@ -14,10 +14,10 @@ class MaxOneReconfiguration final : public Checker {
   void subscribe(Subscriptions& to) override {
     leaders_ = to.tracker<Leaders>();
     commitments_ = to.tracker<Commitments, Committed>();
-    to.hear<Reconfigured, SnapshotInstalled>(this);
+    to.subscribe<Reconfigured, SnapshotInstalled>(this);
   }
 
-  void on(const Reconfigured& reconfigured, const HeardFact& heard) {
+  void on(const Reconfigured& reconfigured, const StatedFact& heard) {
     const LogIndex before = std::exchange(latest_[heard.node], reconfigured.index);
     // Only a leader begins a change. It has stated those of earlier leaders before its election.
     if (!leaders_->term_of(heard) || reconfigured.index <= before) return;
@@ -29,7 +29,7 @@ class MaxOneReconfiguration final : public Checker {
 
   // After a snapshot or a restart the node states its configuration again: the entry that changed
   // it may be gone.
-  void on(const SnapshotInstalled&, const HeardFact& heard) { latest_[heard.node] = {}; }
+  void on(const SnapshotInstalled&, const StatedFact& heard) { latest_[heard.node] = {}; }
   void crashed(NodeId node, Time /*at*/) override { latest_[node] = {}; }
 
  private:

@@ -12,15 +12,15 @@ class NeverCommitEntryPrevTerms final : public Checker {
   void subscribe(Subscriptions& to) override {
     leaders_ = to.tracker<Leaders>();
     logs_ = to.tracker<NodeLogs>();
-    to.hear<Committed>(this);
+    to.subscribe<Committed>(this);
   }
 
-  void on(const Committed& committed, const HeardFact& heard) {
+  void on(const Committed& committed, const StatedFact& heard) {
     if (const Term leads = leaders_->term_of(heard)) check(leads, committed, heard);
   }
 
  private:
-  [[gnu::noinline]] void check(Term leads, const Committed& committed, const HeardFact& heard) {
+  [[gnu::noinline]] void check(Term leads, const Committed& committed, const StatedFact& heard) {
     const Term term = logs_->stated_term(heard.node, committed.index);
     if (!term || term == leads) return;
     raise(heard, Sentence("{}, leader of term {}, committed entry {} of term {} at {}, and no "

@@ -8,10 +8,10 @@ class AcknowledgedWriteNotLost final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     logs_ = to.tracker<ReplicaLogs>();
-    to.hear<ViewEntered>(this);
+    to.subscribe<ViewEntered>(this);
   }
 
-  void on(const ViewEntered& entered, const HeardFact& heard) {
+  void on(const ViewEntered& entered, const StatedFact& heard) {
     if (!entered.leads) return;
     // The primary of a stale view need not know what later views have committed.
     const ReplicaLogs::Mark* mark = logs_->committed_by(entered.view.previous());

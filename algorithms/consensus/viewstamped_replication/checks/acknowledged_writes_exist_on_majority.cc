@@ -12,10 +12,10 @@ class AcknowledgedWritesExistOnMajority final : public Checker {
 
   void subscribe(Subscriptions& to) override {
     logs_ = to.tracker<ReplicaLogs>();
-    to.hear<CommitAdvanced>(this);
+    to.subscribe<CommitAdvanced>(this);
   }
 
-  void on(const CommitAdvanced&, const HeardFact& heard) {
+  void on(const CommitAdvanced&, const StatedFact& heard) {
     const Slot slot = logs_->committed().last();
     if (slot == judged_) return;
     judged_ = slot;

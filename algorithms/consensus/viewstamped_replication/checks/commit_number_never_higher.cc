@@ -8,10 +8,10 @@ class CommitNumberNeverHigher final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     logs_ = to.tracker<ReplicaLogs>();
-    to.hear<CommitAdvanced>(this);
+    to.subscribe<CommitAdvanced>(this);
   }
 
-  void on(const CommitAdvanced& advanced, const HeardFact& heard) {
+  void on(const CommitAdvanced& advanced, const StatedFact& heard) {
     const ReplicaLog& log = logs_->of(heard.node);
     const bool beyond = advanced.slot > log.last();
     if (!beyond && log.digest(advanced.slot) == logs_->committed().digest(advanced.slot)) return;

@@ -14,15 +14,15 @@ class ElectedByQuorum final : public Checker {
   explicit ElectedByQuorum(const Group& group) : group_(group) {}
 
   void subscribe(Subscriptions& to) override {
-    to.hear<ViewChangeBegun, ViewEntered, Elected>(this);
+    to.subscribe<ViewChangeBegun, ViewEntered, Elected>(this);
   }
 
-  void on(const ViewChangeBegun& begun, const HeardFact& heard) {
+  void on(const ViewChangeBegun& begun, const StatedFact& heard) {
     votes_[begun.view].try_emplace(heard.node, heard.event);
   }
-  void on(const ViewEntered&, const HeardFact&) { has_views_ = true; }
+  void on(const ViewEntered&, const StatedFact&) { has_views_ = true; }
 
-  void on(const Elected& elected, const HeardFact& heard) {
+  void on(const Elected& elected, const StatedFact& heard) {
     // Other algorithms state Elected too, and the first view needs no view change.
     if (votes_.empty() || (has_views_ && elected.term == Term{1})) return;
     std::vector<NodeId> voters;

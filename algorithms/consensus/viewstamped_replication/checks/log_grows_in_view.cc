@@ -12,15 +12,15 @@ class LogGrowsInView final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     logs_ = to.tracker<ReplicaLogs>();
-    to.hear<Logged, LogCut, ViewEntered>(this);
+    to.subscribe<Logged, LogCut, ViewEntered>(this);
   }
 
-  void on(const Logged& logged, const HeardFact& heard) {
+  void on(const Logged& logged, const StatedFact& heard) {
     Node& node = nodes_[heard.node];
     if (logged.view == node.view) node.furthest = std::max(node.furthest, logged.slot);
   }
 
-  void on(const ViewEntered& entered, const HeardFact& heard) {
+  void on(const ViewEntered& entered, const StatedFact& heard) {
     Node& node = nodes_[heard.node];
     const Slot last = logs_->of(heard.node).last();
     if (entered.view == node.view && last < node.furthest) {
@@ -31,7 +31,7 @@ class LogGrowsInView final : public Checker {
     node = {entered.view, last};
   }
 
-  void on(const LogCut& cut, const HeardFact& heard) {
+  void on(const LogCut& cut, const StatedFact& heard) {
     if (!cut.view || cut.taken_over) return;
     const Term view = nodes_[heard.node].view;
     const auto action = [&] {

@@ -12,10 +12,10 @@ class NoLogDivergence final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
     logs_ = to.tracker<ReplicaLogs>();
-    to.hear<Logged, ViewEntered>(this);
+    to.subscribe<Logged, ViewEntered>(this);
   }
 
-  void on(const Logged& logged, const HeardFact& heard) {
+  void on(const Logged& logged, const StatedFact& heard) {
     const Slot end = logs_->change().old_last;
     if (logged.slot != end.next()) {
       raise(heard, Sentence("{} logged slot {} at {}, when its log ended at slot {}", heard.node,
@@ -23,7 +23,7 @@ class NoLogDivergence final : public Checker {
     }
     check(logged.view, logged.slot, heard);
   }
-  void on(const ViewEntered& entered, const HeardFact& heard) {
+  void on(const ViewEntered& entered, const StatedFact& heard) {
     check(entered.view, logs_->of(heard.node).last(), heard);
   }
 
@@ -36,7 +36,7 @@ class NoLogDivergence final : public Checker {
     NodeId node;
   };
 
-  void check(Term view, Slot slot, const HeardFact& heard) {
+  void check(Term view, Slot slot, const StatedFact& heard) {
     if (!slot) return;
     const std::uint64_t digest = logs_->of(heard.node).digest(slot);
     First& first = first_[view][slot];

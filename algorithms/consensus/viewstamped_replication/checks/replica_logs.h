@@ -74,14 +74,14 @@ class ReplicaLogs final : public FactListener {
     std::uint64_t first_removed = 0;  // the digest at the first removed slot; 0 for none
   };
 
-  void subscribe(Subscriptions& to) override { to.hear<Logged, LogCut, CommitAdvanced>(this); }
+  void subscribe(Subscriptions& to) override { to.subscribe<Logged, LogCut, CommitAdvanced>(this); }
 
-  void on(const Logged& logged, const HeardFact& heard) {
+  void on(const Logged& logged, const StatedFact& heard) {
     ReplicaLog& log = logs_[heard.node];
     change_ = {log.last(), 0};
     log.append(logged.slot, logged.value);
   }
-  void on(const LogCut& cut, const HeardFact& heard) {
+  void on(const LogCut& cut, const StatedFact& heard) {
     ReplicaLog& log = logs_[heard.node];
     change_ = {log.last(), log.digest(cut.last_kept.next())};
     if (cut.taken_over) {
@@ -90,7 +90,7 @@ class ReplicaLogs final : public FactListener {
       log.cut(cut.last_kept);
     }
   }
-  void on(const CommitAdvanced& advanced, const HeardFact& heard) {
+  void on(const CommitAdvanced& advanced, const StatedFact& heard) {
     learn(advanced, heard, logs_[heard.node]);
   }
 
@@ -106,7 +106,7 @@ class ReplicaLogs final : public FactListener {
   }
 
  private:
-  void learn(const CommitAdvanced& advanced, const HeardFact& heard, const ReplicaLog& log) {
+  void learn(const CommitAdvanced& advanced, const StatedFact& heard, const ReplicaLog& log) {
     // A view includes all earlier commitments, so both views and slots rise along the marks.
     const bool is_news = marks_.empty() || (advanced.slot > marks_.back().slot &&
                                             advanced.view >= marks_.back().view);

@@ -1,0 +1,385 @@
+"""The project's rules. Each yields (path, line, message), and carries small example trees that it
+must reject: `scripts/tidy.py --self-test` tries them one by one."""
+import ast
+import collections
+import difflib
+import pathlib
+import re
+from dataclasses import dataclass
+from typing import Callable
+
+from lint import prose
+from lint.bans import BANS, WORDS
+from lint.cxx import code_of, is_cxx, is_mutable_variable, scan
+
+FILE_LINES, FUNCTION_LINES, COLUMNS = 500, 70, 100
+
+TOP_LEVEL = {
+    "CMakeLists.txt", "CMakePresets.json", "README.md", "sim", "algorithms", "scenarios", "scripts",
+    "tests", "results", ".ci", ".clang-format", ".clang-tidy", ".gitignore", ".github",
+}
+
+# The parts that each part may include besides itself: dependencies point one way.
+CORE = ["sim/base", "sim/protocol"]
+BELOW = {
+    "sim/base": [],
+    "sim/protocol": ["sim/base"],
+    "algorithms": CORE,
+    "sim/kernel": CORE,
+    "sim/external": [*CORE, "sim/kernel", "sim/history", "sim/check", "sim/load"],
+    "sim/history": CORE,
+    "sim/check": [*CORE, "sim/kernel", "sim/history"],
+    "sim/measure": [*CORE, "sim/kernel"],
+    "sim/fault": [*CORE, "sim/kernel", "sim/check", "sim/measure"],
+    "sim/load": [*CORE, "sim/kernel", "sim/check", "sim/measure"],
+}
+BELOW["sim/scenario"] = [each for each in BELOW if each != "algorithms"]
+BELOW["sim/run"] = [*BELOW["sim/scenario"], "sim/scenario"]
+BELOW["sim/maelstrom"] = [*BELOW["sim/run"], "sim/run"]  # registers itself
+BELOW["sim/explore"] = [*BELOW["sim/run"], "sim/run"]
+BELOW["sim/report"] = [*BELOW["sim/explore"], "sim/explore"]
+BELOW["sim/cli"] = [*BELOW["sim/report"], "sim/report"]
+BELOW["sim/playground"] = []
+BELOW["tests"] = [*BELOW["sim/cli"], "sim/cli", "sim/maelstrom", "algorithms"]
+
+# External headers: (header pattern, paths that may include it, message).
+THIRD_PARTY = [
+    (r"CLI/", r"sim/cli/command_line\.cc$", "CLI11 stays in sim/cli/command_line.cc"),
+    (r"nlohmann/", r"(sim/base/json_parser\.cc|tests/.*)$",
+     "nlohmann/json stays in sim/base/json_parser.cc"),
+    (r"boost/", r"sim/kernel/topology\.cc$", "Boost.Graph stays in sim/kernel/topology.cc"),
+    (r"doctest/", r"tests/", "doctest stays in tests"),
+    (r"(sys/.*|unistd\.h|fcntl\.h|poll\.h|signal\.h|spawn\.h|csignal)$",
+     r"(sim/cli|tests)/|sim/scenario/read_file\.cc$|sim/report/files/output\.cc$"
+     r"|sim/(external/child|maelstrom/stepper)\.cc$",
+     "only sim/cli, and the code for files and child processes, talks to the operating system"),
+]
+
+
+class Tree:
+    """Files by path, as text."""
+
+    def __init__(self, files):
+        self.files = files
+        self.code = {path: code_of(text) for path, text in files.items() if is_cxx(path)}
+        self.folders = {str(up) for path in files for up in pathlib.PurePosixPath(path).parents}
+
+    def lines(self, path):
+        return enumerate(self.files[path].split("\n"), 1)
+
+    def by_hand(self):
+        """The hand-written files, without test inputs and golden outputs."""
+        for path in self.files:
+            name = path.split("/")[-1]
+            text = "." not in name or name.endswith(
+                (".h", ".cc", ".py", ".sh", ".cmake", ".md", ".txt", ".json", ".yml", ".js",
+                 ".css"))
+            if text and not re.match(r"tests/(.*/)?(bad|golden)/|results/", path):
+                yield path
+
+
+@dataclass(frozen=True)
+class Rule:
+    name: str
+    check: Callable
+    plants: tuple
+
+
+RULES = []
+
+
+def rule(name, *plants):
+    def add(check):
+        RULES.append(Rule(name, check, plants))
+        return check
+
+    return add
+
+
+def part(path):
+    first, _, rest = path.partition("/")
+    return f"{first}/{rest.split('/')[0]}" if first == "sim" else first
+
+
+# --- Layers and words ----------------------------------------------------------------------------
+
+
+@rule("layers",
+      {"sim/base/low.h": '// A.\n#pragma once\n#include "sim/kernel/world.h"\n'},
+      {"sim/cli/far.h": '// A.\n#pragma once\n#include "algorithms/echo.h"\n'},
+      {"sim/base/low.h": '// A.\n#pragma once\n#include "ids.h"\n'},
+      {"algorithms/echo.cc": '#include "sim/kernel/world.h"\n'},
+      {"sim/news/a.cc": "int x();\n"})
+def layers(tree):
+    for path in tree.code:
+        if part(path) not in BELOW:
+            yield path, 1, "no such part in the design"
+            continue
+        for number, line in tree.lines(path):
+            include = re.match(r'\s*#\s*include\s*"([^"]+)"', line)
+            if include and part(include[1]) not in [part(path), *BELOW[part(path)]]:
+                yield path, number, f"{part(path)} must not include {include[1]}"
+
+
+@rule("areas", {"algorithms/locks/a.cc": '#include "algorithms/balancing/policy.h"\n'},
+      {"algorithms/common/a.cc": '#include "algorithms/locks/config.h"\n'})
+def areas(tree):
+    """Deleting the folder of an area breaks no other one."""
+    for path in tree.code:
+        for number, line in tree.lines(path) if part(path) == "algorithms" else ():
+            include = re.match(r'\s*#\s*include\s*"algorithms/(\w+)/', line)
+            if include and include[1] not in (path.split("/")[1], "common"):
+                yield path, number, f"move what {include[1]} shares to algorithms/common"
+
+
+# The other folders of sim/history that each of its folders may include. "" is the shared
+# vocabulary at the top, and history.h is the header for the rest of the simulator.
+HISTORY_BELOW = {
+    "": [],
+    "reading": [""],
+    "linearizability": [""],
+    "transactions": [""],
+    "weaker": ["", "linearizability"],
+    "explanations": ["", "linearizability", "transactions", "weaker"],
+}
+HISTORY_BELOW["history.h"] = list(HISTORY_BELOW)
+
+
+def history_folder(path):
+    rest = path[len("sim/history/"):]
+    return rest if rest == "history.h" else rest.rpartition("/")[0]
+
+
+@rule("history layers",
+      {"sim/history/a.cc": '#include "sim/history/reading/read.h"\n'},
+      {"sim/history/reading/a.cc": '#include "sim/history/history.h"\n'},
+      {"sim/history/weaker/a.cc": '#include "sim/history/explanations/report.h"\n'},
+      {"sim/history/news/a.cc": "int x();\n"},
+      {"sim/run/a.cc": '#include "sim/history/linearizability/rule_search.h"\n'})
+def history_layers(tree):
+    for path in tree.code:
+        if part(path) == "tests":
+            continue
+        allowed = ["", "history.h"]
+        if part(path) == "sim/history":
+            folder = history_folder(path)
+            if folder not in HISTORY_BELOW:
+                yield path, 1, "sim/history has no such folder in the design"
+                continue
+            allowed = [folder, *HISTORY_BELOW[folder]]
+        for number, line in tree.lines(path):
+            include = re.match(r'\s*#\s*include\s*"(sim/history/[^"]+)"', line)
+            if include and history_folder(include[1]) not in allowed:
+                yield path, number, f"must not include {include[1]}: see sim/history/README.md"
+
+
+@rule("dependencies",
+      {"sim/scenario/json.h": "// A.\n#pragma once\n#include <nlohmann/json.hpp>\n"},
+      {"sim/base/low.cc": "#include <boost/graph/adjacency_list.hpp>\n"},
+      {"sim/report/a.cc": "#include <unistd.h>\n"},
+      {"sim/base/low.cc": "#include <zlib.h>\n"})
+def dependencies(tree):
+    for path, code in tree.code.items():
+        for include in re.finditer(r"^[ ]*#[ ]*include[ ]*<([^>]+)>", code, re.M):
+            name, number = include[1], code.count("\n", 0, include.start()) + 1
+            known = [entry for entry in THIRD_PARTY if re.match(entry[0], name)]
+            for _, where, why in known:
+                if not re.match(where, path):
+                    yield path, number, f"<{name}>: {why}"
+            if not known and re.search(r"/|\.h(pp)?$", name):
+                yield path, number, f"<{name}> is a dependency that the design does not name"
+
+
+def ban_rule(ban, texts):
+    @rule(ban.name, {"sim/kernel/planted.cc": ban.example + "\n"})
+    def check(tree):
+        for path, text in texts(tree):
+            if re.match(ban.where, path):
+                for number in ban.lines(text):
+                    yield path, number, f"instead: {ban.instead}"
+
+
+for each_ban in BANS:
+    ban_rule(each_ban, lambda tree: tree.code.items())
+for each_ban in WORDS:
+    ban_rule(each_ban, lambda tree: [(path, tree.files[path]) for path in tree.by_hand()])
+
+
+@rule("bare pronoun",
+      {"sim/base/a.cc": "// Who asks.\n"},
+      {"sim/base/a.cc": "int x();  // A count.\nint y();  // It grows.\n"},
+      {"sim/base/a.cc": "int x();  // A count.\n// They grow.\n"},
+      {"sim/base/a.cc": "// One that has crashed.\n"},
+      {"sim/base/a.cc": "// --- What is sent ---\n"},
+      {"sim/base/a.cc": 'void f() { field("node", node, "Whoever leads."); }\n'},
+      {"scripts/a.py": "x = 1  # That is enough.\n"},
+      {"scripts/a.py": 'def f():\n    """What is left."""\n'},
+      {"scripts/a": "#!/bin/sh\n# It builds.\n"},
+      {"tests/a.sh": "# It builds.\n"},
+      {"CMakeLists.txt": "# What is built.\n"},
+      {"sim/README.md": "# Title\nIt runs.\n"},
+      {"sim/README.md": "```\ncode\n```\n\n**Who** leads, decides.\n"})
+def bare_pronouns(tree):
+    for path in tree.by_hand():
+        for find in (prose.comment_blocks, prose.help_texts, prose.paragraphs):
+            for number, text in find(path, tree.files[path]):
+                if pronoun := prose.bare_pronoun(text):
+                    yield path, number, f'opens with "{pronoun}": name the subject'
+
+
+@rule("global", {"sim/base/g.cc": "namespace ballast {\nint runs = 0;\n}\n"},
+      {"algorithms/g.cc": "namespace {\nstd::vector<std::pair<int, int>> seen;\n}\n"})
+def mutable_globals(tree):
+    for path, code in tree.code.items():
+        for found in scan(code) if not path.startswith("tests/") else []:
+            if found.kind == "statement" and is_mutable_variable(found.text):
+                yield path, found.line, f"`{found.text[:50]}`: state belongs to the run"
+
+
+# --- Shape and size ------------------------------------------------------------------------------
+
+
+@rule("blanks", {"sim/README.md": "a\tb\n"}, {"sim/README.md": "a \n"}, {"sim/README.md": "a"},
+      {"sim/README.md": "a\r\n"}, {"sim/README.md": "a\n\n"})
+def blanks(tree):
+    for path in tree.by_hand():
+        text = tree.files[path]
+        if text and (not text.endswith("\n") or text.endswith("\n\n")):
+            yield path, text.count("\n") or 1, "a file ends with exactly one line break"
+        for number, line in tree.lines(path):
+            if "\t" in line or line != line.rstrip():
+                yield path, number, "a tab, or a blank at the end of the line"
+
+
+@rule("columns", {"sim/base/wide.cc": "int x;  // " + "x" * 90 + "\n"},
+      {"scripts/wide": "#!/bin/sh\n# " + "x" * 99 + "\n"})
+def columns(tree):
+    for path in tree.by_hand():
+        if not path.endswith((".md", ".json")):
+            for number, line in tree.lines(path):
+                if len(line) > COLUMNS:
+                    yield path, number, f"{len(line)} columns; the limit is {COLUMNS}"
+
+
+@rule("header", {"sim/base/a.h": "// A.\nint x();\n"}, {"sim/base/a.h": "#pragma once\n"})
+def headers(tree):
+    for path, text in tree.files.items():
+        if path.endswith(".h") and "\n#pragma once\n" not in text:
+            yield path, 1, "a header has #pragma once"
+        if path.endswith(".h") and not text.startswith("// "):
+            yield path, 1, "a header opens with a comment that says what it is for"
+
+
+@rule("file size", {"sim/base/long.cc": "int x();\n" * (FILE_LINES + 1)},
+      {"scripts/long.py": "pass\n" * (FILE_LINES + 1)})
+def file_size(tree):
+    """Counts lines of code: comments and blank lines are free. exceptions.py may allow more."""
+    for path, text in tree.files.items():
+        if path.endswith((".h", ".cc", ".py")):
+            code = tree.code[path] if is_cxx(path) else re.sub(r"(?m)^\s*#.*", "", text)
+            lines = sum(1 for line in code.split("\n") if line.strip())
+            if lines > FILE_LINES:
+                yield path, 1, (f"{lines} lines of code; the limit is {FILE_LINES}: split the file "
+                                "by idea, or give a reason in scripts/lint/exceptions.py")
+
+
+LONG_BODY = "  ;\n" * FUNCTION_LINES
+
+
+@rule("function size",
+      {"sim/base/long.cc": "namespace a {\nint f(int x) {\n" + LONG_BODY + "}\n}\n"},
+      {"sim/base/long.cc": "struct A {\n  A() : x_(1), y_{2} {\n" + LONG_BODY + "  }\n};\n"},
+      {"sim/base/long.cc": "template <class T>\nauto f(T t) -> T {\n" + LONG_BODY + "}\n"},
+      {"tests/base/long.cc": 'TEST_CASE("a") {\n' + LONG_BODY + "}\n"},
+      {"scripts/long.py": "def f():\n" + "    pass\n" * FUNCTION_LINES})
+def function_size(tree):
+    for path, name, line, lines in functions(tree):
+        if lines > FUNCTION_LINES:
+            yield path, line, f"{name} has {lines} lines; {FUNCTION_LINES} is long"
+
+
+def functions(tree):
+    for path, code in tree.code.items():
+        for found in scan(code):
+            if found.kind == "function":
+                yield path, found.name, found.line, found.lines
+    for path, text in tree.files.items():
+        if path.endswith(".py"):
+            for node in ast.walk(ast.parse(text)):
+                if isinstance(node, ast.FunctionDef):
+                    yield path, node.name, node.lineno, node.end_lineno - node.lineno + 1
+
+
+# --- Dead files and references -------------------------------------------------------------------
+
+
+@rule("unbuilt", {"tests/base/deep/a_test.cc": "int x();\n"}, {"tests/a_test.cc": "int x();\n"})
+def unbuilt(tree):
+    for path in tree.code:
+        if re.match(r"tests/.*\.cc$", path) and path.count("/") != 2:
+            yield path, 1, "nothing builds it: tests belong in tests/<folder>/*.cc"
+
+
+@rule("dead header", {"sim/base/lonely.h": "// A.\n#pragma once\n"})
+def dead_headers(tree):
+    included = {name for path in tree.code
+                for name in re.findall(r'^\s*#\s*include\s*"([^"]+)"', tree.files[path], re.M)}
+    for path in tree.code:
+        if path.endswith(".h") and path not in included and "precompiled" not in path:
+            yield path, 1, "nothing includes it"
+
+
+# The optional functions of an algorithm whose misspelling the compiler cannot see.
+HOOKS = ["on_start", "state", "account", "remembers", "has_declared_failed", "on_main_step"]
+
+
+@rule("misspelt hook", {"algorithms/a/a.cc": "struct A {\n  bool remembres() const;\n};\n"})
+def misspelt_hooks(tree):
+    """A misspelt member has nearly the name of an optional function, and nothing uses it."""
+    codes = {path: code for path, code in tree.code.items() if path.startswith("algorithms/")}
+    # A definition outside the class is no use.
+    text = re.sub(r"^\w.*?::\w+\(", "", "\n".join(codes.values()), flags=re.M)
+    uses = collections.Counter(re.findall(r"\w+", text))
+    member = re.compile(r"^ +(?!return)(?:[\w:<>,]+ )+(\w+)(?:\(|\[\]| =)", re.M)
+    for path, code in codes.items():
+        for line, found in prose.matches(member, code):
+            if uses[found[1]] == 1 and found[1] not in HOOKS:
+                for hook in difflib.get_close_matches(found[1], HOOKS, 1, 0.75):
+                    yield path, line, f"nothing uses {found[1]}; did you mean the hook {hook}?"
+
+
+@rule("dead reference", {"sim/README.md": "see [the clock](kernel/sundial.h)\n"},
+      {"sim/README.md": "see `sim/kernel/sundial.h`\n"},
+      {"sim/base/a.cc": "// See sim/decisions/sundial.md.\n"})
+def references(tree):
+    ours = (r"(?<![\w/.<-])(?:sim|algorithms|scenarios|scripts|tests)/[\w/.-]+"
+            r"\.(?:h|cc|md|json|py)\b")
+    for path in tree.by_hand():
+        for number, line in tree.lines(path):
+            if path.endswith(".md"):
+                for target in re.findall(r"\]\(([^)#:\s]+)(?:#[^)\s]*)?\)", line):
+                    if resolve(path, target) not in tree.files.keys() | tree.folders:
+                        yield path, number, f"the link to {target} leads nowhere"
+            elif is_cxx(path):
+                line = line.partition("//")[2]
+            else:
+                continue
+            for target in re.findall(ours, line):
+                if target not in tree.files:
+                    yield path, number, f"{target} does not exist"
+
+
+def resolve(path, target):
+    steps = path.split("/")[:-1]
+    for step in target.rstrip("/").split("/"):
+        if step == "..":
+            del steps[-1:]
+        elif step != ".":
+            steps.append(step)
+    return "/".join(steps) or "."
+
+
+@rule("top level", {"notes.txt": "a\n"}, {"tools/x.py": "pass\n"})
+def top_level(tree):
+    for name in sorted({path.split("/")[0] for path in tree.files} - TOP_LEVEL):
+        yield name, 1, "not allowed at the top level: move it into one of the folders"

@@ -1,0 +1,109 @@
+#include "sim/check/voters.h"
+
+#include <algorithm>
+#include <bit>
+#include <iterator>
+#include <utility>
+
+namespace ballast {
+
+bool has_majority(std::uint64_t voters, const std::vector<NodeId>& nodes) {
+  std::uint64_t present = 0;
+  for (const NodeId node : nodes) {
+    if (node.value <= 64) present |= voters & (std::uint64_t{1} << (node.value - 1));
+  }
+  return static_cast<std::size_t>(std::popcount(present)) >=
+         majority(static_cast<std::size_t>(std::popcount(voters)));
+}
+
+Voters::Voters(Group group)
+    : group_(std::move(group)),
+      known_(group_.nodes.empty() ? 0 : std::size_t{group_.nodes.back().value} + 1) {}
+
+bool Voters::hear(const StatedFact& heard) {
+  Known& known = known_[heard.node.value];
+  if (const auto* reconfigured = heard.fact->get_if<Reconfigured>()) {
+    std::vector<VoterSet> sets;
+    if (reconfigured->voters != 0) sets = {{0, reconfigured->voters, reconfigured->outgoing}};
+    std::swap(sets, known.sets);
+    return sets != known.sets;
+  }
+  if (heard.fact->is<SnapshotInstalled>()) return forget(heard.node);
+  if (const auto* changed = heard.fact->get_if<VotersChanged>()) return take(*changed, known);
+  if (const auto* executed = heard.fact->get_if<Executed>()) {
+    return pass(executed->slot.value, known);
+  }
+  const auto* checkpointed = heard.fact->get_if<Checkpointed>();
+  return checkpointed != nullptr && pass(checkpointed->slot.value, known);
+}
+
+bool Voters::forget(NodeId node) {
+  const bool knew = !counts_all(node);
+  known_[node.value] = {};
+  return knew;
+}
+
+bool Voters::take(const VotersChanged& changed, Known& known) {
+  // Before the first change all members are voters. A node that has executed nothing since it
+  // booted states again what holds from now on.
+  if (known.sets.empty() && changed.from && known.executed > 0) known.sets.push_back({});
+  const VoterSet voters{changed.from.value, changed.voters, 0};
+  const auto later = std::find_if(known.sets.begin(), known.sets.end(),
+                                  [&](const VoterSet& each) { return each.from >= voters.from; });
+  const bool is_new = later == known.sets.end() || later->from != voters.from;
+  const bool differs = is_new || *later != voters;
+  if (is_new) {
+    known.sets.insert(later, voters);
+  } else {
+    *later = voters;
+  }
+  pass(known.executed, known);
+  return differs;
+}
+
+// Drops the sets of voters whose slots have all been executed.
+bool Voters::pass(std::uint64_t executed, Known& known) {
+  known.executed = std::max(known.executed, executed);
+  if (known.sets.size() < 2) return false;
+  const auto first_left =
+      std::find_if(known.sets.begin() + 1, known.sets.end(),
+                   [&](const VoterSet& each) { return each.from > known.executed + 1; }) -
+      1;
+  const bool any = first_left != known.sets.begin();
+  known.sets.erase(known.sets.begin(), first_left);
+  return any;
+}
+
+bool Voters::is_quorum(Phase phase, const std::vector<NodeId>& some, NodeId node) const {
+  const std::vector<VoterSet>& sets = known_[node.value].sets;
+  if (sets.empty()) return group_.is_quorum(phase, some);
+  return std::all_of(sets.begin(), sets.end(), [&](const VoterSet& each) {
+    if (each.voters == 0) return group_.is_quorum(phase, some);
+    return has_majority(each.voters, some) &&
+           (each.outgoing == 0 || has_majority(each.outgoing, some));
+  });
+}
+
+bool Voters::can_go_on(std::vector<NodeId> nodes) const {
+  std::erase_if(nodes, [&](NodeId node) {
+    return !std::binary_search(group_.nodes.begin(), group_.nodes.end(), node);
+  });
+  std::vector<NodeId> left;
+  while (!nodes.empty()) {
+    std::copy_if(nodes.begin(), nodes.end(), std::back_inserter(left), [&](NodeId node) {
+      return is_quorum(Phase::one, nodes, node) && is_quorum(Phase::two, nodes, node);
+    });
+    if (left.size() == nodes.size()) return true;
+    std::swap(nodes, left);
+    left.clear();
+  }
+  return false;
+}
+
+std::size_t Voters::fewest() const {
+  const bool all = std::all_of(group_.nodes.begin(), group_.nodes.end(),
+                               [&](NodeId node) { return counts_all(node); });
+  return all ? ballast::fewest(group_.quorums, group_.nodes.size()) : 1;
+}
+
+}  // namespace ballast

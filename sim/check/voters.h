@@ -1,0 +1,63 @@
+// The voters of a group, and whether a set of nodes can make progress without the others. Both
+// safety and liveness checks ask here.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "sim/protocol/checking/checker.h"
+
+namespace ballast {
+
+// Whether these nodes are a majority of the voters. `voters` has a bit for each node, n1 the
+// lowest.
+bool has_majority(std::uint64_t voters, const std::vector<NodeId>& nodes);
+
+// Follows the membership as each node states it. After a boot or an installed snapshot, a node
+// starts with the quorums of the whole group and states any difference.
+class Voters {
+ public:
+  explicit Voters(Group group);
+
+  static FactSet interests() {
+    return facts<Reconfigured, SnapshotInstalled, VotersChanged, Executed, Checkpointed>();
+  }
+  // Returns whether the fact has changed the voters that its node knows.
+  bool hear(const StatedFact& heard);
+  // Resets a node that has crashed or boots. Returns whether it knew of a membership change.
+  bool forget(NodeId node);
+
+  // Whether `node` counts these as a quorum of that phase. While a change is under way they have to
+  // be one before and after it.
+  bool is_quorum(Phase phase, const std::vector<NodeId>& some, NodeId node) const;
+  // Whether the node counts all members of its group.
+  bool counts_all(NodeId node) const { return known_[node.value].sets.empty(); }
+
+  // Whether some of these nodes can elect and decide without the others, each by the membership
+  // that it knows. A removed node that has not heard of its removal may rely on members that are
+  // gone, and does not count then. Nodes of other groups are ignored.
+  bool can_go_on(std::vector<NodeId> nodes) const;
+  // A lower bound for the number of nodes that can go on.
+  std::size_t fewest() const;
+
+ private:
+  // The voters from slot `from` on.
+  struct VoterSet {
+    std::uint64_t from = 0;
+    std::uint64_t voters = 0;
+    std::uint64_t outgoing = 0;  // joint consensus: the voters before; else none
+    friend bool operator==(const VoterSet&, const VoterSet&) = default;
+  };
+  struct Known {
+    std::vector<VoterSet> sets;  // by `from`; none for all members
+    std::uint64_t executed = 0;  // up to this slot, since it booted
+  };
+
+  static bool take(const VotersChanged& changed, Known& known);
+  static bool pass(std::uint64_t executed, Known& known);
+
+  Group group_;
+  std::vector<Known> known_;  // by node
+};
+
+}  // namespace ballast

@@ -1,0 +1,218 @@
+#include "sim/cli/catalogue_entries.h"
+
+#include <algorithm>
+#include <filesystem>
+
+#include "sim/base/problems.h"
+#include "sim/check/checks.h"
+#include "sim/cli/load.h"
+#include "sim/explore/random_faults.h"
+#include "sim/history/history.h"
+#include "sim/protocol/checking/meter.h"
+#include "sim/protocol/register.h"
+#include "sim/scenario/json.h"
+#include "sim/scenario/programs.h"
+
+namespace ballast::reference {
+namespace {
+
+namespace fs = std::filesystem;
+
+std::string options(const TypeInfo& info) {
+  return info.fields.empty() ? "No options.\n" : options_table(info);
+}
+
+// Lists coverage goals, one per line.
+std::string goals(std::span<const GoalInfo> all) {
+  std::string text;
+  for (const GoalInfo& goal : all) {
+    text += wrap("  " + std::string(goal.name) + ": ", goal.doc, 4);
+  }
+  return text.empty() ? text : "\nCoverage goals:\n" + text;
+}
+
+// Lists the figures that are measured for an algorithm, one per line.
+std::string figure_list(std::string_view algorithm) {
+  const Group group{.name = {}, .nodes = {}, .algorithm = algorithm};
+  std::string text;
+  for (const FigureInfo& figure : figures_for({&group, 1})) {
+    text += wrap("  " + std::string(figure.name) + ": ", figure.summary, 4);
+  }
+  return text.empty() ? text : "\nMetrics:\n" + text;
+}
+
+std::vector<Entry> algorithm_entries() {
+  std::vector<Entry> entries;
+  for (const AlgorithmInfo& info : algorithms()) {
+    std::string details;
+    for (const Operation operation : info.operations) {
+      details += (details.empty() ? "Serves: " : ", ") + std::string(name_of(operation));
+    }
+    details += details.empty() ? "Serves no requests.\n\n" : ".\n\n";
+    entries.push_back(
+        {std::string(info.name), std::string(info.summary),
+         details + options(info.config.info()) + figure_list(info.name) + goals(info.goals),
+         info.config.info()});
+  }
+  return entries;
+}
+
+std::vector<Entry> policy_entries() {
+  std::vector<Entry> entries;
+  for (const CatalogueEntry& each : catalogue()) {
+    if (each.kind != "policy") continue;
+    std::string details;
+    if (!each.source.empty()) details += wrap("Source: ", each.source, 2) + "\n";
+    Entry& entry =
+        entries.emplace_back(Entry{std::string(each.name), std::string(each.summary), details});
+    if (each.options != nullptr) entry.options = each.options().info();
+    entry.details += options(entry.options);
+  }
+  return entries;
+}
+
+std::vector<Entry> typed_entries(const std::vector<TypeInfo>& types) {
+  std::vector<Entry> entries;
+  for (const TypeInfo& type : types) entries.push_back({type.name, type.doc, options(type), type});
+  return entries;
+}
+
+std::vector<Entry> fault_entries() { return typed_entries(fault_infos()); }
+std::vector<Entry> trigger_entries() { return typed_entries(trigger_infos()); }
+
+std::vector<Entry> fact_entries() {
+  const Checks all({{"server", {NodeId{1}}}}, 1, checks());
+  std::vector<Entry> entries;
+  for (const FactKind* kind : fact_kinds()) {
+    std::string fields;
+    for (const std::string_view name : kind->field_names()) add_listed(fields, name);
+    std::string listeners;
+    for (const Checks::Active& check : all.active()) {
+      if (check.facts.contains(*kind)) add_listed(listeners, check.info.name);
+    }
+    entries.push_back({std::string(kind->name), std::string(kind->summary),
+                       wrap("Fields: ", fields.empty() ? "none" : fields, 2) +
+                           wrap("Checks: ", listeners.empty() ? "none" : listeners, 2)});
+  }
+  return entries;
+}
+
+std::vector<Entry> check_entries() {
+  const Checks all({{"server", {NodeId{1}}}}, 1, checks());
+  std::vector<Entry> entries;
+  for (const Checks::Active& check : all.active()) {
+    const CheckInfo& info = check.info;
+    std::string names;
+    for (const FactKind* kind : fact_kinds()) {
+      if (check.facts.contains(*kind)) add_listed(names, kind->name);
+    }
+    std::string details = info.source.empty() ? "" : wrap("Source: ", info.source, 2);
+    details += wrap("Facts: ", names, 2) + "\nNo options.\n";
+    entries.push_back({std::string(info.name), std::string(info.summary), details});
+  }
+  for (Entry& entry : typed_entries(run_check_infos())) entries.push_back(std::move(entry));
+  return entries;
+}
+
+// Lists the values of `ballast check --consistency`.
+std::vector<Entry> consistency_entries() {
+  std::vector<Entry> entries;
+  for (std::size_t i = 0; i < enumerators(history::Consistency{}).size(); ++i) {
+    const auto info = history::consistency_info(static_cast<history::Consistency>(i));
+    entries.push_back({std::string(info.name), std::string(info.summary),
+                       wrap("", info.definition, 0) + "\n" +
+                           wrap("Source: ", std::string(info.source) + ".", 2)});
+  }
+  return entries;
+}
+
+// Describes a value of `ballast check --model`.
+Entry model_entry(const history::ModelInfo& info, const std::string& operations) {
+  return {std::string(info.name), std::string(info.summary),
+          "Operations, by \"f\", and their \"value\":\n" + operations +
+              wrap("--initial: ", info.initial, 2) + "Example: " + std::string(info.example) +
+              "\n"};
+}
+std::vector<Entry> model_entries() {
+  std::vector<Entry> entries;
+  const auto line = [](std::string_view word, std::string_view value) {
+    return wrap("  " + std::string(word) + ": ", value, 4);
+  };
+  for (std::size_t i = 0; i < enumerators(history::Model{}).size(); ++i) {
+    const auto model = static_cast<history::Model>(i);
+    std::string operations;
+    for (const history::Spelling& each : history::spellings(model)) {
+      operations += line(each.word, each.value);
+    }
+    entries.push_back(model_entry(history::model_info(model), operations));
+  }
+  for (std::size_t i = 0; i < enumerators(history::TransactionModel{}).size(); ++i) {
+    const auto model = static_cast<history::TransactionModel>(i);
+    entries.push_back(
+        model_entry(history::model_info(model), line("txn", history::value_of_txn(model))));
+  }
+  return entries;
+}
+
+std::vector<Entry> distribution_entries() { return typed_entries(distribution_infos()); }
+
+// Each entry includes the profile's JSON, so that users can copy it.
+std::vector<Entry> profile_entries() {
+  std::vector<Entry> entries;
+  for (const NamedProfile& each : built_in_profiles()) {
+    const Profile profile = *find_profile(each.name);
+    entries.push_back({std::string(each.name), profile.description,
+                       std::string(each.text) + "\n" + options(type_info<Profile>()),
+                       type_info<Profile>()});
+  }
+  return entries;
+}
+
+// Lists the files in the nearest scenarios/ folder, searching upwards from the working directory.
+std::vector<Entry> scenario_entries() {
+  std::error_code error;
+  fs::path root = "scenarios";
+  for (int up = 0; up < 8 && !fs::is_directory(root, error); ++up) root = ".." / root;
+  std::vector<Entry> entries;
+  for (fs::recursive_directory_iterator at(root, error), end; !error && at != end;
+       at.increment(error)) {
+    if (at->path().extension() != ".json") continue;
+    const std::string file = at->path().string();
+    Problems ignored;
+    const Value tree = parse_limited_json(read_file(file).text, file, ignored).value_or(Value{});
+    // A listing starts no program.
+    if (!names_program(tree) && !load({file, {}, std::nullopt}).scenario) continue;
+    const auto text = [&](std::string_view key) {
+      return tree.find(key) == nullptr ? "" : visible(tree.find(key)->text);
+    };
+    entries.push_back({visible(file), text("name"), text("description") + "\n"});
+  }
+  std::stable_sort(entries.begin(), entries.end(),
+                   [](const Entry& a, const Entry& b) { return a.name < b.name; });
+  return entries;
+}
+
+constexpr std::array all_kinds{
+    Kind{"algorithm", "algorithms", algorithm_entries},
+    Kind{"policy", "policies", policy_entries},
+    Kind{"fault", "faults", fault_entries},
+    Kind{"trigger", "triggers", trigger_entries},
+    Kind{"profile", "profiles", profile_entries},
+    Kind{"check", "checks", check_entries},
+    Kind{"fact", "facts", fact_entries},
+    Kind{"consistency", "consistencies", consistency_entries},
+    Kind{"model", "models", model_entries},
+    Kind{"distribution", "distributions", distribution_entries},
+    Kind{"scenario", "scenarios", scenario_entries},
+};
+
+}  // namespace
+
+std::span<const Kind> kinds() { return all_kinds; }
+
+void add_listed(std::string& list, std::string_view name) {
+  if (!list.empty()) list += ", ";
+  list += name;
+}
+
+}  // namespace ballast::reference

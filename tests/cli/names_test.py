@@ -1,0 +1,122 @@
+"""An old name gets an error that gives the new one, and every command takes --json."""
+import csv
+import json
+import pathlib
+import sys
+import unittest
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+from simulator import ROOT, Case, run, shipped
+
+with open(ROOT / "sim/base/renamed.tsv", encoding="utf-8") as table:
+    RENAMED = list(csv.DictReader(table, delimiter="\t"))
+RAFT = {"duration": "1s", "nodes": {"server": {"count": 3, "algorithm": "raft"}}}
+FILE = "scenarios/quick/raft_leader_crash.json"
+
+
+def nested(path, value):
+    for key in reversed(path):
+        value = {key: value}
+    return value
+
+
+def scenario_with(old, where):
+    """The members of a scenario that use an old name at this place."""
+    first, *rest = where.split(".")
+    if where == "check.liveness.outside_core":
+        return {"check": [nested(rest, old)]}
+    if first == "check":
+        return {"check": [nested(rest, {old: 1})]}
+    if first == "faults":
+        return {"faults": [{"at": "1ms", **nested(rest, {old: 1})}]}
+    if first == "roles":
+        return {"faults": [{"at": "1ms", "crash": old}]}
+    if where == "workload.script.administer":
+        return {"workload": {"script": [{"administer": {old: 1}}]}}
+    if where == "workload.arrivals.mmpp":
+        return {"workload": nested(rest, {"states": [{old: 1}]})}
+    if first == "workload":
+        return {"workload": nested(rest, {old: 1})}
+    if first == "nodes":
+        return {"nodes": {"a": {"program": "true", old: "maelstrom"}}}
+    if first == "algorithms":
+        return {"nodes": {"a": {"algorithm": old}}}
+    return {"nodes": {"a": {"algorithm": first, "config": nested(rest, {old: 1})}}}
+
+
+class OldNames(Case):
+    def words_with(self, old, where):
+        """A command line that uses an old name at this place, and its exit code."""
+        (self.folder / "s.json").write_text(json.dumps({"name": "s", **RAFT}))
+        if where == "options":
+            return ("bugs run" if old == "--portfolio" else "sweep s.json") + f" {old} x", 64
+        if where == "mutant.class":
+            return f"bugs list --up-to {old}", 64
+        if where == "profiles":
+            return f"run s.json --profile {old}", 64
+        if where.startswith("profile"):
+            profile = {old: 1} if where == "profile" else {"families": [old]}
+            (self.folder / "p.json").write_text(json.dumps({"name": "p", **profile}))
+            return "run s.json --profile p.json", 65
+        scenario = {"name": "s", **RAFT, **scenario_with(old, where)}
+        (self.folder / "s.json").write_text(json.dumps(scenario))
+        return "validate s.json", 65
+
+    def test_each_old_name_of_the_input_is_refused_with_the_new_one(self):
+        for row in RENAMED:
+            for where in set(row["where"].split()) - {"output", "facts.policy_set.rule"}:
+                with self.subTest(row["old"], where=where):
+                    text = self.ballast(*self.words_with(row["old"], where))
+                    self.assertRegex(text, f'did you mean "?{row["new"]}"?\\?')
+
+
+class Json(Case):
+    def json_of(self, *words, code=0):
+        done = run(*words, "--json", cwd=ROOT)
+        self.assertEqual(done.returncode, code, done.stderr)
+        return json.loads(done.stdout)
+
+    def test_every_command_takes_json_and_none_has_a_second_way_to_vary(self):
+        commands = self.json_of("help")["commands"]
+        self.assertGreater(len(commands), 20)
+        for command in commands:
+            options = [option["name"] for option in command["options"]]
+            self.assertIn("--json", options, command["name"])
+            self.assertNotIn("--grid", options, command["name"])
+        (only,) = self.json_of("help", "run")["commands"]
+        self.assertEqual(only["name"], "run")
+        self.ballast("help rnu --json", 64, "did you mean run?")
+
+    def test_validate_gives_each_error_with_its_place(self):
+        wrong = self.folder / "wrong.json"
+        wrong.write_text(json.dumps({**shipped("quick/raft_leader_crash"), "sede": 1}, indent=1))
+        good, bad, missing = self.json_of("validate", FILE, wrong, "none.json", code=66)["files"]
+        self.assertEqual((good["valid"], good["notes"]), (True, []))
+        self.assertFalse(bad["valid"] or missing["valid"])
+        (error,) = bad["errors"]
+        self.assertEqual((error["source"], error["suggestion"]), (str(wrong), "seed"))
+        self.assertIn('"sede"', wrong.read_text().splitlines()[error["line"] - 1])
+        self.assertIn("none.json", missing["errors"][0]["message"])
+
+    def test_json_says_what_the_text_says(self):
+        (only,) = self.json_of("fingerprints", FILE)["files"]
+        self.assertEqual(run("fingerprints", FILE, cwd=ROOT).stdout,
+                         f"{only['fingerprint']} {FILE}\n")
+        for words in (["man"], ["completion", "bash"]):
+            self.assertEqual(self.json_of(*words)["text"], run(*words).stdout)
+        self.assertEqual(self.json_of("schema"), json.loads(run("schema").stdout))
+        self.assertIn("crash", [each["name"] for each in self.json_of("list", "faults")["faults"]])
+
+    def test_describe_gives_the_schema_of_each_item(self):
+        (raft,) = self.json_of("describe", "raft")["items"]
+        self.assertEqual(raft["text"], run("describe", "raft").stdout)
+        self.assertIn("election_timeout", raft["schema"]["properties"])
+        (network,) = self.json_of("describe", "network")["items"]
+        self.assertIn("loss", network["schema"]["properties"])
+        for kind, items in self.json_of("list").items():
+            if kind != "scenarios":
+                self.assertEqual(len(self.json_of("describe", kind)["items"]), len(items), kind)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,100 @@
+"""Builds the adapters of algorithms/external, and checks the findings of results/external.md.
+
+  python3 tests/external/rafts_test.py BALLAST
+
+With ETCD_RAFT set to a checkout of etcd-io/raft, the asynchronous writes are tested too.
+"""
+import json
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+LIBRAFT, ETCD = "build/external/libraft", "build/external/etcd"
+VERSIONS = {"libraft-dev": "0.15.0", "golang-etcd-server-dev": "3.4.23"}
+
+
+def call(*words):
+    return subprocess.run(words, cwd=ROOT, capture_output=True, text=True)
+
+
+def columns(text, names):
+    """Reads some columns of the table of counterexamples."""
+    lines = text[text.index("| scenario | property |"):].split("\n\n")[0].splitlines()
+    head, _, *rows = [[cell.strip() for cell in line.split("|")] for line in lines]
+    return [[row[head.index(name)] for name in ("scenario", "property", *names)] for row in rows]
+
+
+class Rafts(unittest.TestCase):
+    def ballast(self, command, scenario, *words, code=0):
+        """Returns the output, and the trace if there is one."""
+        with tempfile.TemporaryDirectory() as out:
+            done = call(BALLAST, command, f"scenarios/external/{scenario}.json", "--out", out,
+                        *words)
+            self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+            trace = pathlib.Path(out, "trace.jsonl")
+            return done.stdout + done.stderr, trace.read_text() if trace.exists() else ""
+
+    def test_each_scenario_ends_as_it_expects(self):
+        for path in sorted((ROOT / "scenarios" / "external").glob("*.json")):
+            if "etcd-new" not in json.loads(path.read_text())["nodes"]["server"]["program"]:
+                with self.subTest(path.stem):
+                    self.ballast("run", path.stem, "--trace", "none")
+
+    def test_the_published_table_is_true(self):
+        programs = {"libraft 0.15": LIBRAFT, "etcd 3.4": ETCD}
+        done = call("scripts/counterexamples", "--ballast", BALLAST,
+                    *map("=".join, programs.items()))
+        self.assertEqual(done.returncode, 0, done.stderr)
+        page = (ROOT / "results" / "external.md").read_text()
+        self.assertEqual(columns(done.stdout, programs), columns(page, programs))
+
+    def test_atomic_writes_cure_the_torn_writes(self):
+        for scenario in ("etcd_documented_write_order", "etcd_torn_membership"):
+            self.ballast("run", scenario, "--program", ETCD, "--set", 'expect={"verdict":"held"}')
+
+    def check_adapter(self, program, *words):
+        """The adapter is deterministic, uses every feature, and accuses its library of nothing."""
+        words = ("--program", program, "--profile", "default", *words,
+                 "--set", "nodes.server.check_determinism=true")
+        traces = "".join(self.ballast("run", "busy_operator", "--seed", seed, *words)[1]
+                         for seed in ("2", "3", "4"))
+        for sign in ('"snapshot_taken"', '"snapshot_installed"', 'TimeoutNow"', '"crashed"',
+                     '"learners":[1-9]'):
+            self.assertTrue(re.search(sign, traces), sign)
+
+    def test_libraft_under_random_faults(self):
+        self.check_adapter(LIBRAFT, "--set", 'check=[{"except":"never_commit_entry_prev_terms"}]')
+
+    def test_etcd_under_random_faults(self):
+        self.check_adapter(ETCD)
+
+    @unittest.skipUnless("ETCD_RAFT" in os.environ, "no checkout")
+    def test_asynchronous_writes_under_random_faults(self):
+        built = call("scripts/adapters", "--etcd", os.path.abspath(os.environ["ETCD_RAFT"]))
+        self.assertEqual(built.returncode, 0, built.stderr)
+        self.check_adapter(ETCD + "-new --async")
+
+    def test_mistakes_are_refused(self):
+        for program, sentence in ((LIBRAFT, "whole number"), (ETCD, "whole number"),
+                                  (ETCD + " --async", "3.6"), (ETCD + " --write=x", "atomic")):
+            output, _ = self.ballast("run", "five_nodes", "--program", program,
+                                     "--set", "nodes.server.config.voters=-1", code=65)
+            self.assertIn(sentence, " ".join(output.split()))
+        self.assertIn("no checkout", call("scripts/adapters", "--etcd", "tests").stderr)
+
+
+if __name__ == "__main__":
+    BALLAST = os.path.abspath(sys.argv.pop(1))
+    os.environ["BALLAST_ALLOW_PROGRAMS"] = "1"
+    for package, version in VERSIONS.items():
+        if version not in subprocess.getoutput(f"dpkg-query --show {package}"):
+            print(f"skipped: needs {package} {version}; on Debian 12: scripts/setup --rafts")
+            sys.exit(77)
+    if status := subprocess.call([ROOT / "scripts" / "adapters"]):
+        sys.exit(77 if status == 69 else status)
+    unittest.main()
