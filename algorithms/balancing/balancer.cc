@@ -166,25 +166,51 @@ void Balancer::on_answer(NodeId from, const Answer& answer, Step<Balancer>& step
     budget_.succeeded();
     pending->response = response;
     end(*pending, Ending::completed, step);
-  } else if (!follow_redirect(*pending, *attempt, response, step)) {
+  } else if (response.outcome == Outcome::redirect) {
+    follow_redirect(*pending, *attempt, from, response.leader, step);
+  } else {
     pending->response.outcome = response.outcome;
     fail(*pending, *attempt, Ending::rejected, step);
   }
   drop_ended();
 }
 
-// A redirect is neither a failure nor a sample of the endpoint's speed, and uses up no retry.
-bool Balancer::follow_redirect(PendingRequest& pending, Attempt& attempt, const Response& response,
-                               Step<Balancer>& step) {
-  if (response.outcome != Outcome::redirect || pending.redirects == max_redirects) return false;
-  const Member* leader = find_member(response.leader);
-  if (leader == nullptr || !leader->up) return false;
-  ++pending.redirects;
+// A redirect is neither a failure nor a sample of the endpoint's speed. Following it uses up no
+// retry.
+void Balancer::follow_redirect(PendingRequest& pending, Attempt& attempt, NodeId from,
+                               NodeId leader, Step<Balancer>& step) {
+  const std::optional<Detour> detour = detour_of(pending, attempt.endpoint, from, leader, step);
   finish_attempt(attempt, /*good=*/false, /*cancelled=*/true, step);
-  if (attempt_at(pending, leader->node) != nullptr) return true;  // a hedged copy is there already
-  step.observe(Routed{pending.ticket, pending.request.id, leader->node, /*redirected=*/true});
-  send(pending, pending.request, index_of(leader->node), step);
-  return true;
+  if (!detour) {
+    pending.response.outcome = Outcome::redirect;
+    return try_again(pending, Ending::rejected, step);
+  }
+  ++pending.redirects;
+  const NodeId member = members_[detour->endpoint].node;
+  if (attempt_at(pending, member) != nullptr) return;  // a hedged copy is there already
+  step.observe(Routed{pending.ticket, pending.request.id, member, /*redirected=*/true});
+  send(pending, pending.request, detour->endpoint, detour->server, step);
+}
+
+// Where a request goes after `from` has redirected its attempt at the endpoint `asked`.
+std::optional<Balancer::Detour> Balancer::detour_of(const PendingRequest& pending,
+                                                    std::uint32_t asked, NodeId from, NodeId leader,
+                                                    Step<Balancer>& step) {
+  if (pending.redirects == max_redirects) return std::nullopt;
+  const Member& member = members_[asked];
+  if (const Member* named = find_member(leader)) {
+    return named->up ? std::optional(Detour{index_of(leader), leader}) : std::nullopt;
+  }
+  // The store stands behind a direct balancer, which might pick the same follower for ever.
+  if (leader && !find_member(from) && member.up) return Detour{asked, leader};
+  // A spare or a removed node never learns of a leader, and a hash would pick it again. One more
+  // member is asked, and no more, because during an election no member knows a leader.
+  const std::size_t others = candidates_.size() - member.up;
+  if (pending.redirects > 0 || others == 0) return std::nullopt;
+  std::size_t place = step.choose(others);
+  place += member.up && place >= member.place;
+  const std::uint32_t other = candidates_[place].endpoint;
+  return Detour{other, members_[other].node};
 }
 
 void Balancer::stream(NodeId from, const FirstToken& message, Step<Balancer>& step) {
@@ -333,7 +359,8 @@ void Balancer::route(PendingRequest& pending, Step<Balancer>& step) {
       request.command.operation == Operation::work) {
     request.command.work = mix(request.command.work + pending.picks);
   }
-  send(pending, request, pick(pending, request, step), step);
+  const std::uint32_t picked = pick(pending, request, step);
+  send(pending, request, picked, members_[picked].node, step);
   send_load_probes(step);
   if (config_.hedge && pending.picks < config_.hedge->max_attempts) {
     step.set_timer({Timer::hedge, pending.ticket.value}, config_.hedge->delay);
@@ -345,13 +372,13 @@ void Balancer::send_load_probes(Step<Balancer>& step) {
 }
 
 void Balancer::send(PendingRequest& pending, const Request& request, std::uint32_t endpoint,
-                    Step<Balancer>& step) {
+                    NodeId server, Step<Balancer>& step) {
   const Member& member = members_[endpoint];
   ++candidates_[member.place].active;
   const std::uint32_t slot = attempts_.acquire();
   attempts_[slot] = {.ticket = pending.ticket,
                      .sent = now_,
-                     .call = step.proxy(member.node, request, pending.ticket),
+                     .call = step.proxy(server, request, pending.ticket),
                      .slot = slot,
                      .earlier = std::exchange(pending.latest, slot),
                      .endpoint = endpoint};
@@ -376,16 +403,17 @@ bool Balancer::send_hedge(PendingRequest& pending, Step<Balancer>& step) {
   return true;
 }
 
-// Handles a failed attempt. With hedging, the next copy is sent now, and other copies may succeed.
 void Balancer::fail(PendingRequest& pending, Attempt& attempt, Ending ending,
                     Step<Balancer>& step) {
   finish_attempt(attempt, /*good=*/false, /*cancelled=*/false, step);
   budget_.failed();
-  if (send_hedge(pending, step) || has_outstanding_attempt(pending)) return;
-  retry_or_end(pending, ending, step);
+  try_again(pending, ending, step);
 }
 
-void Balancer::retry_or_end(PendingRequest& pending, Ending ending, Step<Balancer>& step) {
+// With hedging, the next copy is sent now, and other copies may succeed. Otherwise the request is
+// retried, or ends.
+void Balancer::try_again(PendingRequest& pending, Ending ending, Step<Balancer>& step) {
+  if (send_hedge(pending, step) || has_outstanding_attempt(pending)) return;
   if (pending.retries == config_.retries || candidates_.empty() ||
       !budget_.take(now_, in_flight_, retried_)) {
     return end(pending, ending, step);

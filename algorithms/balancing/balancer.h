@@ -312,8 +312,14 @@ class Balancer : public WithMutants<Balancer> {
   // balancer.cc: requests.
   void serve_balancer(NodeId from, const Message& message, Step<Balancer>& step);
   bool admit(Step<Balancer>& step);
-  bool follow_redirect(PendingRequest& pending, Attempt& attempt, const Response& response,
+  struct Detour {
+    std::uint32_t endpoint = 0;  // carries the load
+    NodeId server;               // gets the request: the endpoint, or a node behind it
+  };
+  void follow_redirect(PendingRequest& pending, Attempt& attempt, NodeId from, NodeId leader,
                        Step<Balancer>& step);
+  std::optional<Detour> detour_of(const PendingRequest& pending, std::uint32_t asked, NodeId from,
+                                  NodeId leader, Step<Balancer>& step);
   void stream(NodeId from, const balancing::FirstToken& message, Step<Balancer>& step);
   void set_timeout(Step<Balancer>& step);
   void expire(Step<Balancer>& step);
@@ -331,12 +337,12 @@ class Balancer : public WithMutants<Balancer> {
   void forward(PendingRequest& pending, Step<Balancer>& step);
   void route(PendingRequest& pending, Step<Balancer>& step);
   void send_load_probes(Step<Balancer>& step);
-  void send(PendingRequest& pending, const Request& request, std::uint32_t endpoint,
+  void send(PendingRequest& pending, const Request& request, std::uint32_t endpoint, NodeId server,
             Step<Balancer>& step);
   void expire_attempt(Attempt& attempt, Step<Balancer>& step);
   bool send_hedge(PendingRequest& pending, Step<Balancer>& step);
   void fail(PendingRequest& pending, Attempt& attempt, Ending ending, Step<Balancer>& step);
-  void retry_or_end(PendingRequest& pending, Ending ending, Step<Balancer>& step);
+  void try_again(PendingRequest& pending, Ending ending, Step<Balancer>& step);
   void retry(PendingRequest& pending, Step<Balancer>& step);
   Duration delay_of(std::uint32_t retry, Step<Balancer>& step) const;
   void cancel_attempts(PendingRequest& pending, Ending ending, Step<Balancer>& step);

@@ -30,9 +30,10 @@ void Balancer::on_start(Step<Balancer>& step) {
     step.set_timer(Timer::scale, config_.autoscale->interval);
   }
   // Checks cannot verify the policy's rule if a hedged request is at two endpoints, if slow start
-  // changes the weights, or if reselection uses up a turn without a request.
-  const bool is_unchecked =
-      config_.hedge || config_.slow_start || (config_.reselections > 0 && config_.retries > 0);
+  // changes the weights, if reselection uses up a turn without a request, or if a request waits for
+  // its retry at no endpoint.
+  const bool is_unchecked = config_.hedge || config_.slow_start ||
+                            (config_.retries > 0 && (config_.reselections > 0 || config_.backoff));
   step.observe(PolicySet{is_unchecked ? PickRule::nothing : policy_->rule()});
   for (std::size_t i = 0; i < members_.size(); ++i) {
     Member& member = members_[i];
@@ -142,7 +143,7 @@ void Balancer::lose_requests(Step<Balancer>& step) {
 void Balancer::on_attempt_lost(PendingRequest& pending, Step<Balancer>& step) {
   step.reach(Goal::request_lost);
   budget_.failed();
-  if (!has_outstanding_attempt(pending)) retry_or_end(pending, Ending::lost, step);
+  if (!has_outstanding_attempt(pending)) try_again(pending, Ending::lost, step);
 }
 
 // --- Candidates ----------------------------------------------------------------------------------

@@ -136,6 +136,13 @@ std::string BalancerConfig::validate(const Peers& peers) const {
   }
   const std::size_t endpoints = endpoints_of(peers).size();
   if (endpoints == 0) return "policy has no endpoint to pick: members names no group but its own";
+  for (const PeerGroup& group : peers.groups) {
+    if (!autoscale || !group.is_member || &group == &peers.own() || group.serves(Operation::work))
+      continue;
+    return "autoscale needs members that serve jobs, each on its own; it could switch off the node "
+           "of " +
+           in_quotes(group.name) + " that has the data or leads";
+  }
   if (!weights.empty() && weights.size() != endpoints) {
     return "weights has " + std::to_string(weights.size()) + " weights for " +
            std::to_string(endpoints) + " endpoints";

@@ -103,6 +103,7 @@ class CrossValidator {
       }
       if (group.forwards()) check_paths(group, setting);
       if (group.algorithm->message_type == nullptr || group.forwards()) continue;
+      check_one_group(group, setting);
       for (const NodeGroup& other : scenario_.groups) {
         if (!group.has_member(other) || group.algorithm->has_messages_of(*other.algorithm))
           continue;
@@ -112,6 +113,18 @@ class CrossValidator {
                             std::string(group.algorithm->name) +
                             "; only a balancer can have members of any algorithm");
       }
+    }
+  }
+
+  // The checks of a replicated state machine count quorums within one group.
+  void check_one_group(const NodeGroup& group, const std::string& setting) {
+    if (!group.traits().removes_duplicates || program_of(group) != nullptr) return;
+    for (const NodeGroup& other : scenario_.groups) {
+      if (&other == &group || other.algorithm != group.algorithm || !group.has_member(other))
+        continue;
+      wrong(group.at, setting + " names " + in_quotes(other.name) + ", but one cluster of " +
+                          std::string(group.algorithm->name) +
+                          " must be one group; \"variants\" gives some of its nodes other options");
     }
   }
 

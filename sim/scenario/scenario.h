@@ -433,7 +433,7 @@ std::vector<Operation> operations_of(const Workload& workload);
 std::vector<NodeId> named_nodes(const Selector& selector, const std::vector<Group>& groups);
 // Whether clients retry a request without limit until it times out.
 bool asks_until_answered(const Workload& workload);
-// Whether the groups share their data, as voters and learners do that are members of each other.
+// Whether the groups share their data, as two programs do that are members of each other.
 bool are_one_store(const std::vector<const NodeGroup*>& groups);
 
 // The longest inactivity timeout of the scenario's algorithms.

@@ -63,11 +63,13 @@ TEST_CASE("request path: a redirect is followed without a retry, but not for eve
   CHECK(balancer.redirect(n3, n4).replies.at(0).response == Response{Outcome::redirect, 0, {}});
 }
 
-TEST_CASE("request path: a redirect to nobody, or to a stranger, is a failed attempt") {
+TEST_CASE("request path: after a redirect to nobody, or to a stranger, one other member is asked") {
   for (const NodeId leader : {NodeId{}, edge}) {
-    BeforeStore balancer(R"({"retries": 1})");
+    BeforeStore balancer;
     balancer.write();
-    CHECK_FALSE(balancer.redirect(n2, leader).fact<Routed>().redirected);
+    const NodeId other = balancer.redirect(n2, leader).forward.at(0).to;
+    CHECK((other == n3 || other == n4));
+    CHECK(told(balancer.redirect(other, leader)) == Outcome::redirect);
   }
 }
 

@@ -3,7 +3,6 @@
 import csv
 import json
 import pathlib
-import re
 import sys
 import unittest
 
@@ -66,12 +65,41 @@ class AnyGroup(Case):
         scenario["nodes"] = {"edge": balancer(["front"], retries=1), **scenario["nodes"]}
         self.play(scenario, 0)
 
+    def test_a_hash_does_not_pin_requests_to_a_node_that_cannot_lead(self):
+        spares = before("raft", {"policy": "ring_hash"})
+        spares["nodes"]["store"].update(count=7, config={"voters": 3})
+        direct = before("raft", {"policy": "ring_hash", "mode": "direct"})
+        direct["nodes"] = {"edge": balancer(["front"]), **direct["nodes"]}
+        for scenario in (spares, direct):
+            for seed in range(1, 7):
+                self.play(scenario, 0, seed=seed)
+                operations = self.summary()["operations"]
+                self.assertGreater(operations["ok"], 0.9 * operations["invoked"], seed)
+
+    def test_redirects_during_the_first_election_eject_nobody(self):
+        for seed in range(1, 9):
+            self.play(before("raft", {"outlier": {}}), 0, seed=seed)
+            self.assertNotIn('"up":false', (self.folder / "out/trace.jsonl").read_text())
+
+    def test_a_request_that_backs_off_is_no_load(self):
+        self.play(before("raft", {"policy": "least_loaded", "retries": 2,
+                                  "backoff": {"base": "50ms"}}), 0)
+
+    def test_no_late_answer_bypasses_a_proxy_before_a_direct_balancer(self):
+        scenario = before("epaxos", {"mode": "direct"},
+                          faults=[{"at": "0s", "pause": "front", "for": "200ms"}])
+        scenario["nodes"] = {"edge": balancer(["front"], timeout="50ms"), **scenario["nodes"]}
+        self.play(scenario, 0)
+        self.assertEqual(self.senders_to_clients(), {"n1"})
+
+    def senders_to_clients(self):
+        lines = map(json.loads, (self.folder / "out/trace.jsonl").read_text().splitlines())
+        return {line["node"] for line in lines
+                if line["what"] == "sent" and line["peer"].startswith("c")}
+
     def test_no_answer_bypasses_a_proxy(self):
         self.play(before("raft", EAGER, faults=[{"at": "1s", "crash": 1, "for": "500ms"}]), 0)
-        lines = [json.loads(line) for line in (self.folder / "out/trace.jsonl").open()]
-        senders = {line["node"] for line in lines
-                   if line["what"] == "sent" and line["peer"].startswith("c")}
-        self.assertEqual(senders, {"n1", "n2"})
+        self.assertEqual(self.senders_to_clients(), {"n1", "n2"})
 
     def test_a_program_behind_retries_keeps_its_promise_only_if_it_removes_duplicates(self):
         starter = (ROOT / "sim/external/starters/python/node.py").read_text()
@@ -122,6 +150,15 @@ class Wiring(Case):
     def test_members_must_serve_the_workload(self):
         self.refused('"work", which raft does not serve', before("raft", {})["nodes"],
                      operations={"work": 1})
+
+    def test_a_store_is_not_scaled(self):
+        self.refused("autoscale needs members that serve jobs",
+                     before("raft", {"autoscale": {}})["nodes"], **READ_WRITE)
+
+    def test_a_cluster_is_one_group(self):
+        for algorithm in STORES:
+            half = {"count": 2, "algorithm": algorithm, "members": ["a", "b"]}
+            self.refused("must be one group", {"a": half, "b": half})
 
     def test_members_must_understand_each_other(self):
         self.refused("epaxos does not understand the messages of raft", {

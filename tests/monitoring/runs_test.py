@@ -56,6 +56,10 @@ class Runs(Case):
         self.simulate("crash", [CRASH, {"at": "60s", "crash": 4}])
         self.assertEqual(self.pages()[0], (142, "InstanceDown", "firing"))
 
+    def test_a_slight_drift_does_not_excuse_a_second_page(self):
+        drift = {"at": "0s", "clock_drift": {"nodes": "monitor", "ppm": 50}}
+        self.simulate("crash", faults=[drift, CRASH], bug="log_not_shared", error="page_once")
+
     def test_restarted_monitors_remember_their_page(self):
         self.simulate("crash", [CRASH, {"at": "140s", "crash": "monitor", "for": "5s"}])
         self.assertEqual([news for _, _, news in self.pages()], ["firing", "resolved"])

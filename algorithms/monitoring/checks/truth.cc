@@ -40,10 +40,12 @@ void GroundTruth::subscribe(Subscriptions& to) {
   to.messages(this);
 }
 
+// A steady drift is left to keeps_time().
 bool GroundTruth::calm(const std::vector<NodeId>& nodes, Time since) const {
   for (const NodeId from : nodes) {
     for (const NodeId to : nodes) {
-      if (faults_ != nullptr && faults_->held_since(from, from == to ? NodeId{} : to, since))
+      if (faults_ != nullptr &&
+          faults_->held_since(from, from == to ? NodeId{} : to, since, "drift"))
         return false;
       const auto late = late_until_.find({from, to});
       if (late != late_until_.end() && late->second >= since) return false;

@@ -4,11 +4,13 @@
 
 namespace ballast {
 
-bool FaultTimeline::held_since(NodeId node, NodeId peer, Time since) const {
+bool FaultTimeline::held_since(NodeId node, NodeId peer, Time since,
+                               std::string_view only_ends_of) const {
   for (auto at = latest_.lower_bound({node, peer, {}, false}); at != latest_.end(); ++at) {
     const FaultPeriod& period = periods_[at->second.period];
     if (period.node != node || period.peer != peer) break;
-    if (period.until >= since) return true;
+    const bool is_steady = period.is_open() && period.name == only_ends_of;
+    if ((is_steady ? period.from : period.until) >= since) return true;
   }
   return false;
 }

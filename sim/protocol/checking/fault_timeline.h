@@ -40,7 +40,8 @@ class FaultTimeline {
  public:
   std::span<const FaultPeriod> periods() const { return periods_; }
   // Whether a fault has held at any time since `since`: at a node, or with a peer on its link.
-  bool held_since(NodeId node, NodeId peer, Time since) const;
+  // Faults named `only_ends_of` count just when they begin and when they end.
+  bool held_since(NodeId node, NodeId peer, Time since, std::string_view only_ends_of = {}) const;
 
   // These take the target, name and place from `fault`. They return the period that has begun or
   // ended, valid until the next call; null if an overlapping fault leaves the period as it was.

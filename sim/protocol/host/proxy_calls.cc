@@ -54,7 +54,16 @@ void ProxyCalls::close_all(NodeId proxy) {
   }
 }
 
+NodeId ProxyCalls::last_proxy(NodeId server, const RequestId& request) const {
+  const std::uint32_t group = group_of(server);
+  const std::uint32_t client = request.client.value;
+  const bool is_known = group < last_proxy_.size() && client < last_proxy_[group].size();
+  return is_known ? last_proxy_[group][client] : NodeId{};
+}
+
 void ProxyCalls::forward(const RequestId& request, NodeId from, NodeId to) {
+  // The proxy may have hung up already, and must still get the late reply.
+  if (const NodeId proxy = last_proxy(from, request)) note_proxy({request, {proxy, {}}, to});
   each_call(request, [&](Call& call) {
     if (call.server != from) return;
     call.server = to;
@@ -79,9 +88,8 @@ const std::vector<ReturnPath>& ProxyCalls::receivers(const RequestId& request, N
       if (group_of(call.server) == group) add(call);
     });
   }
-  const std::uint32_t client = request.client.value;
-  if (receivers_.empty() && group < last_proxy_.size() && client < last_proxy_[group].size()) {
-    if (const NodeId proxy = last_proxy_[group][client]) receivers_.push_back({proxy, {}});
+  if (receivers_.empty()) {
+    if (const NodeId proxy = last_proxy(server, request)) receivers_.push_back({proxy, {}});
   }
   return receivers_;
 }

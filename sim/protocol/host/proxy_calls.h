@@ -51,6 +51,8 @@ class ProxyCalls {
     return node.value < groups_.size() ? groups_[node.value] : 0;
   }
   void note_proxy(const Call& call);
+  // The proxy through which the client last reached the server's group, if any.
+  NodeId last_proxy(NodeId server, const RequestId& request) const;
   template <class Visit>
   void each_call(const RequestId& request, Visit visit);
 
