@@ -134,7 +134,7 @@ class ObjectReader {
   bool good_ = true;
 };
 
-// A name with an optional body: "agreement", or {"progress": {...}}.
+// A name with an optional body: "agreement", or {"liveness": {...}}.
 struct NamedBody {
   std::string_view name;
   const Value* body = nullptr;  // null where only the name was given

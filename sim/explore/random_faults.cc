@@ -217,8 +217,8 @@ std::optional<Profile> find_profile(std::string_view name) {
 }
 
 bool adds_liveness(const Profile& profile, const Scenario& s) {
-  return s.workload && profile.liveness > 0 && !s.check.liveness &&
-         !s.check.excepts(Liveness::name);
+  return s.workload && profile.liveness > 0 &&
+         (!s.check.liveness || s.check.heals(Heal::scheduled)) && !s.check.excepts(Liveness::name);
 }
 
 Scenario with_random_faults(const Scenario& scenario, const Profile& profile, std::uint64_t seed) {
@@ -257,7 +257,6 @@ Scenario with_random_faults(const Scenario& scenario, const Profile& profile, st
     s.check.liveness = Liveness{};
     s.check.liveness->timeout_multiple = profile.liveness;
     s.check.liveness->optional = s.until || s.workload->is_finite();
-    s.check.progress.reset();
   }
   return s;
 }

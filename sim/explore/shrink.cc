@@ -283,8 +283,8 @@ void ShrinkSearch::drop_checks() {
     attempt_change([check](Scenario& s) { (s.check.*check).reset(); });
   };
   const auto drop_each = [&](auto... checks) { (drop(checks), ...); };
-  drop_each(&CheckSpec::recovery, &CheckSpec::liveness, &CheckSpec::availability,
-            &CheckSpec::linearizable, &CheckSpec::progress, &CheckSpec::stable_leader);
+  drop_each(&CheckSpec::liveness, &CheckSpec::availability, &CheckSpec::linearizable,
+            &CheckSpec::stable_leader);
 }
 
 // A scenario file with clients but without the default history check has to say so.

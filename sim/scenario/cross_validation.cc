@@ -183,9 +183,9 @@ class CrossValidator {
 
   void check_workload() {
     if (!scenario_.workload) {
-      if (scenario_.check.progress || scenario_.check.linearizable) {
+      if (scenario_.check.heals(Heal::scheduled) || scenario_.check.linearizable) {
         wrong(places_.check,
-              "progress and linearizable check client operations, but there is no workload");
+              "liveness and linearizable check client operations, but there is no workload");
       }
       return;
     }

@@ -282,11 +282,9 @@ void add_checks(Page& page, const Scenario& s) {
     all.push_back(std::move(named));
   };
   if (check.linearizable) add(*check.linearizable);
-  if (check.progress) add(*check.progress);
   if (check.liveness) add(*check.liveness);
   if (check.availability) add(*check.availability);
   if (check.stable_leader) add(*check.stable_leader);
-  if (check.recovery) add(*check.recovery);
   if (all.empty()) return;
   Value list{Value::Kind::array};
   list.children = std::move(all);

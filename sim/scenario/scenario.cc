@@ -148,6 +148,18 @@ bool are_one_store(const std::vector<const NodeGroup*>& groups) {
   });
 }
 
+std::string Liveness::problem() const {
+  const Liveness usual;
+  if (within && timeout_multiple != usual.timeout_multiple)
+    return "within and timeout_multiple both give the time limit; keep one";
+  if (heal != Heal::all && share != usual.share) return "share needs \"heal\": \"all\"";
+  if (heal != Heal::core &&
+      (operations != usual.operations || outside_core != usual.outside_core || optional)) {
+    return "operations, outside_core and optional need \"heal\": \"core\"";
+  }
+  return {};
+}
+
 bool CheckSpec::excepts(std::string_view name) const {
   return std::find(except.begin(), except.end(), name) != except.end();
 }

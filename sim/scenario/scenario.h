@@ -200,15 +200,11 @@ struct Linearizable {
           .at_least(1)};
 };
 
-struct Progress {
-  Duration within{5'000'000'000};
-  static constexpr std::string_view name = "progress";
-  static constexpr std::string_view doc =
-      "Liveness: after the last fault has ended, some new operation succeeds within a time limit, "
-      "counted from the first new operation. The run must last that long.";
-  static constexpr auto fields =
-      Fields{field("within", &Progress::within, "The time limit.").at_least(1)};
-};
+// What `liveness` heals before it demands answers.
+//   scheduled  nothing: the check begins when the scenario's last fault has ended
+//   core       after the duration, a random quorum and all clients
+//   all        after the duration, everything
+BALLAST_ENUM(Heal, scheduled, core, all);
 
 // Whether nodes outside the healed core may disrupt it.
 //   auto         yes, if all algorithms declare that they tolerate disruptive servers
@@ -221,22 +217,41 @@ constexpr auto enumerators(OutsideCore) {
 
 struct Liveness {
   std::uint32_t timeout_multiple = 50;
+  std::optional<Duration> within = {};
+  Heal heal = Heal::core;
+  Ratio share{1, 2};
   std::uint32_t operations = 3;
   OutsideCore outside_core = OutsideCore::automatic;
   bool optional = false;
+  Duration limit(Duration inactivity_timeout) const {
+    return within ? *within : inactivity_timeout * timeout_multiple;
+  }
+  std::string problem() const;
   static constexpr std::string_view name = "liveness";
   static constexpr std::string_view doc =
-      "At the end of the duration, faults stop and a random core is healed: at least a quorum of "
-      "the voters, and all clients. Other nodes keep their faults. New operations must then "
-      "succeed, each within a time limit of the previous success. The limit extends up to twenty "
-      "times while decisions and growing logs show that a backlog is being processed.";
+      "After the faults, the system works again: new operations succeed within a time limit.";
   static constexpr auto fields = Fields{
       field("timeout_multiple", &Liveness::timeout_multiple,
             "The time limit, in multiples of the algorithm's inactivity timeout, such as Raft's "
             "longest election timeout.")
           .at_least(1)
           .at_most(1'000'000),
-      field("operations", &Liveness::operations, "How many operations must be answered.")
+      field("within", &Liveness::within, "The time limit, in place of timeout_multiple.")
+          .at_least(1),
+      field("heal", &Liveness::heal,
+            "scheduled: once the scenario's last fault has ended, some new operation must succeed; "
+            "the run must last that long. "
+            "core: after the duration, a random quorum of the voters and all clients are healed, "
+            "and other nodes keep their faults. Each success "
+            "must follow the last within the limit, which extends up to twenty times while a "
+            "backlog is being processed. "
+            "all: after the duration everything is healed. After one limit of grace, the "
+            "throughput during a second must reach a share of that of the same run without faults, "
+            "which doubles the cost of a run."),
+      field("share", &Liveness::share, "With heal all: the required share of the throughput.")
+          .at_most(1),
+      field("operations", &Liveness::operations,
+            "With heal core: how many operations must be answered.")
           .at_least(1),
       field("outside_core", &Liveness::outside_core,
             "Whether nodes outside the core may disrupt it over their remaining links: yes "
@@ -281,24 +296,6 @@ struct StableLeader {
                  .at_most(1'000'000)};
 };
 
-struct Recovery {
-  std::uint32_t timeout_multiple = 50;
-  Ratio share{1, 2};
-  static constexpr std::string_view name = "recovery";
-  static constexpr std::string_view doc =
-      "At the end of the duration, faults stop, and all links, all disks and all nodes that can "
-      "start are healed. After a grace period, throughput over a second period of that length must "
-      "reach a share of the throughput of the same run without faults. The comparison doubles the "
-      "cost of a run.";
-  static constexpr auto fields =
-      Fields{field("timeout_multiple", &Recovery::timeout_multiple,
-                   "The length of each period, in inactivity timeouts; see liveness.")
-                 .at_least(1)
-                 .at_most(1'000'000),
-             field("share", &Recovery::share, "The required share of the fault-free throughput.")
-                 .at_most(1)};
-};
-
 struct Scenario;
 
 // The default linearizability check, for a scenario that names no safety checks. Nothing if no
@@ -312,11 +309,10 @@ struct CheckSpec {
   // Checks that stay off although they are on by default: {"except": ["log_matching"]}.
   std::vector<std::string> except;
   std::optional<Linearizable> linearizable;
-  std::optional<Progress> progress;
   std::optional<Liveness> liveness;
   std::optional<Availability> availability;
   std::optional<StableLeader> stable_leader;
-  std::optional<Recovery> recovery;
+  bool heals(Heal heal) const { return liveness && liveness->heal == heal; }
   bool excepts(std::string_view name) const;
   // Whether `safety` leaves a check out. Naming every check is the same as naming none.
   bool selects_safety_checks() const;

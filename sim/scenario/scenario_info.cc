@@ -156,8 +156,8 @@ std::vector<TypeInfo> fault_infos() {
 std::vector<TypeInfo> trigger_infos() { return {type_info<When>(), type_info<After>()}; }
 
 std::vector<TypeInfo> run_check_infos() {
-  return {type_info<Linearizable>(), type_info<Progress>(),     type_info<Liveness>(),
-          type_info<Availability>(), type_info<StableLeader>(), type_info<Recovery>()};
+  return {type_info<Linearizable>(), type_info<Liveness>(), type_info<Availability>(),
+          type_info<StableLeader>()};
 }
 
 std::vector<TypeInfo> distribution_infos() { return bodies(type_info<Distribution>()); }

@@ -26,11 +26,9 @@ std::vector<std::string_view> check_names() {
   std::vector<std::string_view> names;
   for (const CheckInfo& info : checks()) names.push_back(info.name);
   names.push_back(Linearizable::name);
-  names.push_back(Progress::name);
   names.push_back(Liveness::name);
   names.push_back(Availability::name);
   names.push_back(StableLeader::name);
-  names.push_back(Recovery::name);
   return names;
 }
 
@@ -176,11 +174,13 @@ bool read_check(const Value& v, CheckSpec& check, Reader& r) {
   if (named->name == Linearizable::name) {
     return read_body(*named, check.linearizable.emplace(), r);
   }
-  if (named->name == Progress::name) return read_body(*named, check.progress.emplace(), r);
-  if (named->name == Liveness::name) return read_body(*named, check.liveness.emplace(), r);
+  if (named->name == Liveness::name) {
+    if (check.liveness)
+      return r.error(named->name_at, "liveness is named twice; a run heals in one way");
+    return read_body(*named, check.liveness.emplace(), r);
+  }
   if (named->name == Availability::name) return read_body(*named, check.availability.emplace(), r);
   if (named->name == StableLeader::name) return read_body(*named, check.stable_leader.emplace(), r);
-  if (named->name == Recovery::name) return read_body(*named, check.recovery.emplace(), r);
   if (std::find(names.begin(), names.end(), named->name) == names.end()) {
     return r.unknown(named->name_at, named->name, names);
   }
@@ -365,11 +365,9 @@ void write_checks(JsonWriter& w, const CheckSpec& check) {
     w.end_object();
   }
   if (check.linearizable) write_named(w, *check.linearizable);
-  if (check.progress) write_named(w, *check.progress);
   if (check.liveness) write_named(w, *check.liveness);
   if (check.availability) write_named(w, *check.availability);
   if (check.stable_leader) write_named(w, *check.stable_leader);
-  if (check.recovery) write_named(w, *check.recovery);
   w.end_array();
 }
 

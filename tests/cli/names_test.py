@@ -25,6 +25,8 @@ def scenario_with(old, where):
     first, *rest = where.split(".")
     if where == "check.liveness.outside_core":
         return {"check": [nested(rest, old)]}
+    if first == "checks":
+        return {"check": [old]}
     if first == "check":
         return {"check": [nested(rest, {old: 1})]}
     if first == "faults":
@@ -68,6 +70,13 @@ class OldNames(Case):
                 with self.subTest(row["old"], where=where):
                     text = self.ballast(*self.words_with(row["old"], where))
                     self.assertRegex(text, f'did you mean "?{row["new"]}"?\\?')
+
+    def test_liveness_heals_in_one_way(self):
+        for check, part in (([{"liveness": {"share": "80%"}}], 'share needs "heal": "all"'),
+                            ([{"liveness": {"heal": "all", "operations": 9}}], '"heal": "core"'),
+                            ([{"liveness": {"within": "1s", "timeout_multiple": 9}}], "keep one"),
+                            (["liveness", {"liveness": {"heal": "all"}}], "named twice")):
+            self.play(RAFT, 65, part, workload={}, check=check)
 
 
 class Json(Case):

@@ -232,12 +232,13 @@ class NoFalseAccusation(Case):
         self.play(RESIZE, 2, duration="15m", options="--until 899s")
         dead = [{"at": "0s", "crash": "all", "for": "1s"}]
         slow = "--set 'election_timeout=[\"5s\",\"6s\"]'"
-        late = {"duration": "4s", "faults": dead, "check": [{"progress": "1s"}]}
+        late = {"duration": "4s", "faults": dead,
+                "check": [{"liveness": {"heal": "scheduled", "within": "1s"}}]}
         self.play(RAFT, 1, options=slow, **late)
         self.play(RAFT, 2, options=slow + " --until 3s", **late)
 
     def test_until_ends_the_checks_that_go_on_after_the_duration(self):
-        for check in ("liveness", "recovery"):
+        for check in ("liveness", {"liveness": {"heal": "all"}}):
             for until in (1_500, 2_001):
                 self.play(RAFT, 2, f"{check}: the run was cut short", check=[check],
                           options=f"--until {until}ms")
@@ -255,7 +256,8 @@ class NoFalseAccusation(Case):
         script = [{"at": f"{295 + 5 * i}ms", "client": i, "propose": i} for i in (1, 2, 3)]
         self.sweep(paxos, 300, 0, workload={"clients": 3, "script": script})
         self.sweep(paxos, 300, 0, workload={"clients": 3, "stop": "1s"})
-        self.sweep(RAFT, 50, 0, "check.progress is not checked", check=[{"progress": "1s"}],
+        self.sweep(RAFT, 50, 0, "check.liveness heals a core",
+                   check=[{"liveness": {"heal": "scheduled", "within": "1s"}}],
                    workload={"script": [{"at": "1s", "write": 1}, {"at": "2s", "read": 0}]})
         self.sweep(paxos, 5, 2, "no operation was begun", check=["liveness"],
                    workload={"clients": 3, "script": script})

@@ -73,7 +73,6 @@ TEST_CASE("minimal form: the explicit schedule of a run with random faults reads
       Scenario drawn = with_random_faults(calm, *find_profile(each.name), seed);
       check_round_trip(drawn);
       drawn.check.liveness.reset();  // these checks add operations after the end
-      drawn.check.recovery.reset();
       Scenario happened = as_it_happened(drawn, run(drawn));
       happened.network.messages = fates_in(drawn, seed == 1);
       happened.workload->script = operations_in(drawn);
@@ -85,8 +84,10 @@ TEST_CASE("minimal form: the explicit schedule of a run with random faults reads
 }
 
 TEST_CASE("minimal form: the options of checks read back") {
-  check_round_trip(
-      scenario_of(three_nodes, {"workload={}", R"(check=[{"progress": "3s"}, "linearizable"])"}));
+  check_round_trip(scenario_of(
+      three_nodes,
+      {"workload={}",
+       R"(check=[{"liveness": {"heal": "scheduled", "within": "3s"}}, "linearizable"])"}));
 }
 
 TEST_CASE("minimal form: an operation keeps a required member whose value is zero") {

@@ -182,7 +182,7 @@ class Counting final : public Recorder {
 TEST_CASE("a run that serves its clients without a violation holds") {
   Scenario s = scenario(Manner::honest);
   s.check.linearizable.emplace();
-  s.check.progress.emplace();
+  s.check.liveness = Liveness{.within = 5_s, .heal = Heal::scheduled};
   const RunOutcome outcome = run(s);
   CHECK(outcome.verdict == Verdict::held);
   CHECK(outcome.as_expected);
@@ -290,7 +290,7 @@ TEST_CASE("a search for an order that spends its budget is inconclusive") {
 
 TEST_CASE("progress is violated if nothing is answered in time once the last fault has ended") {
   Scenario s = scenario(Manner::sulking);
-  s.check.progress.emplace().within = 2_s;
+  s.check.liveness = Liveness{.within = 2_s, .heal = Heal::scheduled};
   s.faults.push_back(fault(1_s, Pause{only(1)}, 1_s));
   CHECK(judged(s) == "held");  // it still served between 2 and 3 seconds
   s.faults.push_back(fault(3500_ms, Pause{only(1)}, 500_ms));
@@ -303,7 +303,7 @@ TEST_CASE("progress is violated if nothing is answered in time once the last fau
 
 TEST_CASE("progress is checked only if the world was healed, and for long enough") {
   Scenario s = scenario(Manner::sulking);
-  s.check.progress.emplace().within = 2_s;
+  s.check.liveness = Liveness{.within = 2_s, .heal = Heal::scheduled};
   s.faults.push_back(fault(1_s, Isolate{only(3)}));
   CHECK(judged(s) == "inconclusive; progress: a fault had not ended when the run did");
   s.faults[0].lasts = 8_s;
@@ -321,7 +321,7 @@ TEST_CASE("progress counts from the first operation that could show it") {
   // `within`.
   Scenario s = scenario(Manner::honest);
   s.workload->arrivals = Periodic{{1, 4_s}};
-  s.check.progress.emplace().within = 1_s;
+  s.check.liveness = Liveness{.within = 1_s, .heal = Heal::scheduled};
   s.faults.push_back(fault(500_ms, Pause{only(1)}, 1_s));
   CHECK(judged(s) == "held");
 }
@@ -330,7 +330,7 @@ TEST_CASE("progress is checked even if another check of the whole run is undecid
   Scenario s = scenario(Manner::sulking);
   s.workload->operations = {1, 1, 1, 0, 0};
   s.check.linearizable.emplace().budget = 1;
-  s.check.progress.emplace().within = 1_s;
+  s.check.liveness = Liveness{.within = 1_s, .heal = Heal::scheduled};
   s.faults.push_back(fault(4_s, Pause{only(1)}, 1_s));
   CHECK(starts_with(judged(s), "violated; progress: "));
 }
@@ -443,7 +443,7 @@ TEST_CASE("the faults of a run, written back, make the same run again") {
     any.parts.emplace_back().role = Role::any;
     s.faults.push_back(fault(6_s, Crash{any}, 1_s));
     s.check.linearizable.emplace();
-    s.check.progress.emplace();
+    s.check.liveness = Liveness{.within = 5_s, .heal = Heal::scheduled};
     const RunOutcome first = run(s);
     CHECK(first.verdict == Verdict::held);
     CHECK(first.elections >= 3);

@@ -34,7 +34,7 @@ constexpr std::string_view cluster = R"({
   "network": {"links": [{"from": 1, "to": 2, "fifo": true}]},
   "workload": {"arrivals": {"poisson": "50/s"}, "keys": 9, "popularity": "zipf"},
   "faults": [{"at": "1s", "slow_node": 3, "for": "1s"}],
-  "check": [{"progress": {"within": "3s"}}]})";
+  "check": [{"liveness": {"heal": "scheduled", "within": "3s"}}]})";
 
 // The reference is an assignment that needs neither a short name nor a lengthened body.
 void check_same(const std::string& assignment, const std::string& path, const std::string& plain) {

@@ -122,7 +122,7 @@ TEST_CASE("stall: slow progress after a crash does not shrink into another fault
     { "at": "1s", "latency": "500ms", "for": "1s" })");
   s.network.fifo = true;  // later messages queue behind the delayed ones
   s.check.availability.reset();
-  s.check.progress = Progress{20_ms};
+  s.check.liveness = Liveness{.within = 20_ms, .heal = Heal::scheduled};
   check_keeps_first_fault(s);
   check_story_has(stall_story_of(s), {"The cause is the earlier fault \"crash\""});
 }
@@ -134,7 +134,7 @@ TEST_CASE("stall: a retry storm after a pause does not shrink into one after slo
                "endpoint": { "algorithm": "endpoint", "config": { "service": "10ms" } } },
     "workload": { "clients": 1, "arrivals": { "periodic": "60/s" }, "timeout": "750ms",
                   "retry_after": "250ms", "attempts": 3 },
-    "check": [ { "recovery": { "timeout_multiple": 4, "share": "90%" } } ],
+    "check": [ { "liveness": { "heal": "all", "timeout_multiple": 4, "share": "90%" } } ],
     "faults": [ { "at": "1s", "pause": 2, "for": "2s" },
                 { "at": "1s", "latency": "600ms", "for": "2s" } ] })");
   check_keeps_first_fault(s);

@@ -43,12 +43,14 @@ TEST_CASE("the operations of a workload select the history model") {
 TEST_CASE("listed safety checks replace the defaults; other listed checks add to them") {
   const std::string reads = R"("read": 1)";
   CHECK(!judged_by(asking("register", reads, R"(, "check": ["agreement"])")));
-  CHECK(judged_by(asking("register", reads, R"(, "check": [{"progress": {}}])")));
+  CHECK(
+      judged_by(asking("register", reads, R"(, "check": [{"liveness": {"heal": "scheduled"}}])")));
 }
 
 TEST_CASE("a written scenario reads back with the same checks") {
-  for (const char* check : {"", R"(, "check": ["agreement"])", R"(, "check": [{"progress": {}}])",
-                            R"(, "check": [{"linearizable": {"budget": 7}}])"}) {
+  for (const char* check :
+       {"", R"(, "check": ["agreement"])", R"(, "check": [{"liveness": {"heal": "scheduled"}}])",
+        R"(, "check": [{"linearizable": {"budget": 7}}])"}) {
     const Scenario scenario = scenario_of(asking("register", R"("read": 1)", check));
     CAPTURE(check);
     CHECK(resolved_json(scenario_of(minimal_json(scenario, {}))) == resolved_json(scenario));

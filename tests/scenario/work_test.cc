@@ -92,7 +92,7 @@ TEST_CASE("a run without requests is inconclusive") {
 TEST_CASE("the checks of the whole run report how much they checked") {
   Scenario scenario = raft(R"(["150ms", "300ms"])",
                            asked + R"(, "check": ["agreement", { "linearizable": "register" },
-      { "progress": { "within": "1s" } }, { "availability": {} }])");
+      { "liveness": { "heal": "scheduled", "within": "1s" } }, { "availability": {} }])");
   const auto heard = [&](std::string_view property) {
     for (const CheckTally& tally : run(scenario).checks) {
       if (tally.property == property) return tally.decided;
@@ -102,7 +102,7 @@ TEST_CASE("the checks of the whole run report how much they checked") {
   };
   CHECK(heard("agreement") > 0);
   CHECK(heard("linearizable") > 10);
-  CHECK(heard("progress") > 0);
+  CHECK(heard("liveness") > 0);
   CHECK(heard("availability") > 0);
   scenario.workload->start = {1'900'000'000};
   scenario.workload->stop = Duration{1'900'000'001};

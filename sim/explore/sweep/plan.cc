@@ -16,9 +16,9 @@ void LoadedPlan::add_cell(SweepCell cell, Scenario scenario, std::optional<Profi
   scenario.seed = seeds[0];
   cell.name = scenario.name;
   cell.notes = notes_of(scenario);
-  if (profile && scenario.check.progress && adds_liveness(*profile, scenario)) {
+  if (profile && scenario.check.heals(Heal::scheduled) && adds_liveness(*profile, scenario)) {
     cell.notes.push_back(
-        "check.progress is not checked under random faults; liveness takes its place");
+        "random faults need not end, so check.liveness heals a core in place of \"scheduled\"");
   }
   if (profile) cell.profile = to_json(*profile);
   cell.digest = to_hex(digest(identity_of(scenario) + cell.profile));

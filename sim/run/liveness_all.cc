@@ -1,8 +1,8 @@
-// Recovery: once everything is healed, throughput returns to a share of its fault-free level. This
-// check finds metastable failures, such as retry storms.
+// Liveness that heals everything: throughput returns to a share of its fault-free level. This
+// finds metastable failures, such as retry storms.
 #include "sim/base/text.h"
 #include "sim/run/core.h"
-#include "sim/run/run_check.h"
+#include "sim/run/liveness.h"
 
 namespace ballast {
 namespace {
@@ -46,7 +46,7 @@ std::uint64_t answered_without_faults(const Scenario& scenario, Time from, Time 
 StallCause diagnose_lasting_harm(const RunContext& context, Time healed) {
   Scenario replay = context.scenario;
   replay.check = {};
-  replay.check.recovery = context.scenario.check.recovery;
+  replay.check.liveness = context.scenario.check.liveness;
   replay.statistics.reset();
   replay.duration = healed - Time{};
   StallCause diagnosis;
@@ -70,9 +70,9 @@ StallCause diagnose_lasting_harm(const RunContext& context, Time healed) {
   return diagnosis;
 }
 
-class RecoveryCheck final : public RunCheck {
+class AllLiveness final : public RunCheck {
  public:
-  explicit RecoveryCheck(const RunContext& run) : RunCheck(Recovery::name, run) {}
+  explicit AllLiveness(const RunContext& run) : RunCheck(Liveness::name, run) {}
 
   // Heals everything, waits for one period, and counts the answers in a second period.
   void extend(RunExtension& extension) override {
@@ -82,8 +82,7 @@ class RecoveryCheck final : public RunCheck {
     if (!core.why_none.empty()) return undecided(core.why_none);
     heal(with_reserves(core), scenario.server_count(), true, run_.world);
     run_.observer.metrics().stop_statistics();
-    const Duration period =
-        inactivity_timeout_of(scenario) * scenario.check.recovery->timeout_multiple;
+    const Duration period = liveness_limit(scenario);
     const Time healed = run_.world.now();
     const Time from = saturating_add(healed, period);
     const Time to = saturating_add(from, period);
@@ -99,7 +98,7 @@ class RecoveryCheck final : public RunCheck {
     decided_ = true;
     // The arrivals of the two runs differ, so allow four standard deviations of the difference of
     // two Poisson counts.
-    const std::uint64_t wanted = scenario.check.recovery->share.of(baseline);
+    const std::uint64_t wanted = scenario.check.liveness->share.of(baseline);
     if (answered >= wanted || (wanted - answered) * (wanted - answered) <= 32 * baseline) return;
     StallEvidence evidence = observe_stall(run_.world, from);
     evidence.diagnosis = diagnose_lasting_harm(run_, healed);
@@ -128,9 +127,10 @@ class RecoveryCheck final : public RunCheck {
   bool decided_ = false;
 };
 
-const RegisterRunCheck recovery_check({Recovery::name, Recovery::doc, 60,
-                                       &make_if<RecoveryCheck, &CheckSpec::recovery>});
-
 }  // namespace
+
+std::unique_ptr<RunCheck> make_all_liveness(const RunContext& run) {
+  return std::make_unique<AllLiveness>(run);
+}
 
 }  // namespace ballast

@@ -1,8 +1,9 @@
-// Progress: after the last fault has ended, a new operation succeeds within a time limit.
+// Liveness that heals nothing: after the last fault has ended, a new operation succeeds within a
+// time limit.
 #include <algorithm>
 
 #include "sim/base/text.h"
-#include "sim/run/run_check.h"
+#include "sim/run/liveness.h"
 
 namespace ballast {
 namespace {
@@ -40,7 +41,7 @@ class ProgressRecorder final : public Recorder {
 bool misses_deadline(const Scenario& scenario, Time healed) {
   ProgressRecorder recorder(healed);
   const Time ended = run(scenario, {&recorder, false}).ended;
-  const Time deadline = saturating_add(recorder.first().attempt, scenario.check.progress->within);
+  const Time deadline = saturating_add(recorder.first().attempt, liveness_limit(scenario));
   return deadline < recorder.first().answer && deadline <= ended;
 }
 
@@ -69,9 +70,9 @@ StallCause diagnose_after_faults(const RunContext& context, Time healed) {
   return diagnosis;
 }
 
-class ProgressCheck final : public RunCheck {
+class ScheduledLiveness final : public RunCheck {
  public:
-  explicit ProgressCheck(const RunContext& run) : RunCheck(Progress::name, run) {
+  explicit ScheduledLiveness(const RunContext& run) : RunCheck(Liveness::name, run) {
     run.observer.listen(*this);
   }
 
@@ -81,7 +82,7 @@ class ProgressCheck final : public RunCheck {
 
   void finish() override {
     const std::optional<Time> healed = run_.injector.healed_at();
-    const Duration within = run_.scenario.check.progress->within;
+    const Duration within = liveness_limit(run_.scenario);
     const Time deadline = saturating_add(first_.attempt, within);
     decided_ = healed && first_.answer != Time::max() && first_.answer <= deadline;
     if (decided_) return;
@@ -108,9 +109,10 @@ class ProgressCheck final : public RunCheck {
   bool decided_ = false;
 };
 
-const RegisterRunCheck progress_check({Progress::name, Progress::doc, 20,
-                                       &make_if<ProgressCheck, &CheckSpec::progress>});
-
 }  // namespace
+
+std::unique_ptr<RunCheck> make_scheduled_liveness(const RunContext& run) {
+  return std::make_unique<ScheduledLiveness>(run);
+}
 
 }  // namespace ballast

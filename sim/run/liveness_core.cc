@@ -4,7 +4,7 @@
 #include "sim/base/text.h"
 #include "sim/run/core.h"
 #include "sim/run/livelock.h"
-#include "sim/run/run_check.h"
+#include "sim/run/liveness.h"
 
 namespace ballast {
 namespace {
@@ -63,13 +63,13 @@ class ProgressDeadline {
   bool lossy_;
 };
 
-class LivenessCheck final : public RunCheck {
+class CoreLiveness final : public RunCheck {
  public:
-  explicit LivenessCheck(const RunContext& run)
+  explicit CoreLiveness(const RunContext& run)
       : RunCheck(Liveness::name, run),
         spec_(*run.scenario.check.liveness),
         servers_(run.scenario.server_count()),
-        budget_(inactivity_timeout_of(run.scenario) * spec_.timeout_multiple) {}
+        budget_(liveness_limit(run.scenario)) {}
 
   void on_operation(const HistoryLine& line) override {
     const ClientOperation& op = *line.operation;
@@ -238,9 +238,10 @@ class LivenessCheck final : public RunCheck {
   std::optional<Time> unanswered_;  // the start of the latest one, until it is answered
 };
 
-const RegisterRunCheck liveness_check({Liveness::name, Liveness::doc, 30,
-                                       &make_if<LivenessCheck, &CheckSpec::liveness>});
-
 }  // namespace
+
+std::unique_ptr<RunCheck> make_core_liveness(const RunContext& run) {
+  return std::make_unique<CoreLiveness>(run);
+}
 
 }  // namespace ballast
