@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "sim/base/assert.h"
 #include "sim/base/time.h"
 #include "sim/base/wide.h"
 
@@ -11,6 +12,8 @@ namespace ballast {
 
 // local(t) = reading at the last change + elapsed true time * (1 + drift), rounded down. Drift is
 // in parts per billion, positive for a fast clock, above -10^9.
+//
+// Invariant: monotonic(local(t)) never decreases as t grows, whatever the jumps and drifts.
 class Clock {
  public:
   static constexpr std::int64_t billion = 1'000'000'000;
@@ -43,12 +46,15 @@ class Clock {
 
   // Sets the clock forward or back by `step`, at true time `truth`.
   void jump(Time truth, Duration step) {
+    SIM_ASSERT(truth >= since_, "a clock changes in the order of time");
     reading_ = local(truth) + step;
     jumped_ = jumped_ + step;
     since_ = truth;
   }
   // Runs at another rate from true time `truth` on, without a jump.
   void set_drift(Time truth, std::int64_t drift_ppb) {
+    SIM_ASSERT(drift_ppb > -billion, "a clock runs forwards");
+    SIM_ASSERT(truth >= since_, "a clock changes in the order of time");
     reading_ = local(truth);
     since_ = truth;
     drift_ppb_ = drift_ppb;

@@ -12,6 +12,8 @@
 namespace ballast {
 
 // Maps link numbers to elements. Element addresses are stable.
+//
+// Invariant: either all_ has every link, or places_ is a power of two in size and under half full.
 template <class Link>
 class LinkTable {
  public:

@@ -47,6 +47,9 @@ struct Delivery {
 // The state of all directed links between `nodes` nodes. A value. The draws for the i-th message
 // from one node to another depend on the seed, the two nodes and i alone. Routes are fixed, and
 // belong to the network: a node that is down or paused still passes messages on.
+//
+// Invariants: cuts_ is the sum of the cuts of all links, and impairments_ counts the links that
+// have conditions. A route has no loop. Arrivals on a fifo link are strictly ascending.
 class Network {
  public:
   Network() = default;

@@ -14,6 +14,8 @@ namespace ballast {
 // node a copy of the earlier of its two children. A change of a leaf replays the matches on its
 // path to the root: one branch-free choice per level, whose operands can all be fetched ahead
 // because the path is known beforehand. Memory is proportional to the greatest size that it had.
+//
+// Invariant: each leaf holds an entry, or is on the list of free leaves, or is the one vacant leaf.
 class Tournament {
  public:
   std::size_t size() const { return size_; }

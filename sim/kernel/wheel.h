@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "sim/base/assert.h"
 #include "sim/kernel/pending.h"
 
 namespace ballast {
@@ -17,6 +18,9 @@ namespace ballast {
 // So the earliest entries are those of the first bucket of the lowest level. An entry is moved at
 // most once per level, and in practice once or twice. (Ahuja, Mehlhorn, Orlin and Tarjan, "Faster
 // algorithms for the shortest path problem", 1990, call it a radix heap.)
+//
+// Invariants: no entry is earlier than the base, and the bits of a level and of a digit are set
+// exactly while they have entries.
 class Wheel {
  public:
   std::size_t size() const { return size_; }
@@ -27,6 +31,7 @@ class Wheel {
 
   // REQUIRES a base, not later than the entry.
   void put(const Pending& entry) {
+    SIM_ASSERT(!(entry < base_), "no entry is earlier than the base of the wheel");
     const std::uint64_t at = entry.at ^ base_.at;
     const std::uint64_t order = entry.order ^ base_.order;
     const std::uint64_t difference = at != 0 ? at : order;

@@ -52,6 +52,7 @@ void World::advance(Time at) {
   }
   Node& node = at(timer.node);
   if (node.fault_bits != 0 && hold_back(node, entry)) return false;
+  SIM_ASSERT(node.up && node.pauses == 0, "only a running node sees its timer fire");
   timer.armed = false;
   if (timer.key != 0) release_timer(index);
   ++counters_.timers;
@@ -138,6 +139,7 @@ void World::advance(Time at) {
          event.cause);
     return;
   }
+  SIM_ASSERT(node.pauses == 0, "a paused node receives nothing");
   ++counters_.received;
   if (watched(OccurrenceKind::received)) {
     capture_state(node);
@@ -157,9 +159,11 @@ void World::advance(Time at) {
 // Flushes complete in step order, so this one releases the oldest waiting effects.
 void World::flush_completed(const Event& event) {
   Node& node = at(event.node);
+  SIM_ASSERT(!node.held.empty(), "each flush has effects that wait for it");
   const std::uint32_t slot = node.held.front();
   node.held.pop();
   Held& held = held_[slot];
+  SIM_ASSERT(held.journal_size >= node.durable, "flushes complete in the order of their steps");
   report_durable(node, held.journal_size);
   ++counters_.flushes;
   begin_event(OccurrenceKind::flushed, event.node, held.journal_size);
@@ -175,6 +179,8 @@ void World::flush_completed(const Event& event) {
 
 void World::start(NodeId id) {
   Node& node = at(id);
+  SIM_ASSERT(!node.up, "a node starts only while it is down");
+  SIM_ASSERT(node.pauses == 0 && node.held.empty(), "nothing of an earlier life is left");
   node.up = true;
   node.life = node.life.next();
   node.restarts_itself = false;
@@ -284,6 +290,8 @@ void World::apply_timers(Node& node, NodeId id, EventId step) {
 
 // The slow path of write_ahead(): this step writes, or earlier writes are still unflushed.
 void World::write(Node& node, NodeId id, EventId step) {
+  SIM_ASSERT(node.up, "only a running node writes");
+  SIM_ASSERT(effects_.replacing <= effects_.records, "a snapshot is a record of its step");
   const bool writes = effects_.records > 0;
   const Time begun = std::max(node.disk_free, now_);
   std::uint64_t random_word = 0;
@@ -361,6 +369,7 @@ void World::release(NodeId id, const Effects& effects, EventId step, std::string
 // Publishes the first `facts` facts of a step.
 void World::state(NodeId id, const Effects& effects, std::size_t facts, EventId step,
                   std::string_view state_after) {
+  SIM_ASSERT(facts <= effects.facts.size(), "a step publishes only its own facts");
   counters_.facts += facts;
   for (std::size_t i = 0; i < facts; ++i) fold(fingerprint_, effects.facts[i]);
   if (facts == 0 || !watched(OccurrenceKind::stated)) return;
@@ -413,6 +422,7 @@ void World::state(NodeId id, const Effects& effects, std::size_t facts, EventId 
     drop(from, outgoing.to, outgoing.payload, message, delivery.reason, last_event());
     return;
   }
+  SIM_ASSERT(delivery.arrivals <= Delivery::most, "the copies of a message are limited");
   if (delivery.damage != 0) damage(from, outgoing, message, delivery.damage);
   if (delivery.arrivals > 1) {
     ++counters_.duplicated;

@@ -61,6 +61,17 @@ struct Counters {
   }
 };
 
+// Invariants:
+//   - now() never decreases, and no event is due before it.
+//   - A node that is down has no armed timer, no pause and no waiting effects, and its journal
+//   holds
+//     exactly its durable records. A node that is paused runs no handler.
+//   - A node's durable records are a prefix of its journal. Its effects wait in the order of their
+//     steps, and each leaves once, after the records of its step and of all earlier steps.
+//   - An armed timer is queued no later than its deadline, unless it waits at a paused or busy
+//   node.
+//   - Each message in the queue or among waiting effects holds one reference to its payload.
+//   - An observer changes nothing, so the fingerprint is the same with and without one.
 class World {
  public:
   World(std::uint64_t seed, Ties ties);

@@ -1,5 +1,7 @@
+#include <algorithm>
 #include <utility>
 
+#include "sim/base/assert.h"
 #include "sim/kernel/world.h"
 
 // Builds, seeds and boots a world.
@@ -17,6 +19,7 @@ World::World(std::uint64_t seed, Ties ties)
     : seed_(seed), ties_(ties), tie_key_(stream_key(seed, Purpose::tie, 0)) {}
 
 NodeId World::add_node(NodeSettings settings, std::unique_ptr<Process> process) {
+  SIM_ASSERT(counters_.events == 0, "nodes are added before the world boots");
   const NodeId id{node_count() + 1};
   process->attach(pools_);
   proxy_calls_.add_node(id, settings.group);
@@ -39,6 +42,7 @@ NodeId World::add_node(NodeSettings settings, std::unique_ptr<Process> process) 
 }
 
 void World::set_members(const std::vector<NodeId>& nodes, std::vector<NodeId> members) {
+  SIM_ASSERT(std::is_sorted(members.begin(), members.end()), "members are ascending");
   for (const NodeId node : nodes) at(node).members = static_cast<std::uint32_t>(members_.size());
   members_.push_back(std::move(members));
 }

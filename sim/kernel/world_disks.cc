@@ -25,6 +25,8 @@ void World::survive(Node& node, NodeId id, CrashStyle style) {
       node.durable = written;
       break;
   }
+  SIM_ASSERT(before <= node.durable && node.durable <= written,
+             "a crash keeps a prefix of the journal, and every durable record");
   count.records_survived += node.durable - before;
   if (style.torn != Torn::no && node.durable < written) {
     ++count.records_torn;
@@ -44,6 +46,7 @@ void World::state_survivors(Node& node, NodeId id) {
   for (std::size_t i = 0; i < node.held.size(); ++i) {
     const Held& held = held_[node.held[i]];
     const std::uint64_t written = held.effects.records;
+    SIM_ASSERT(written <= held.journal_size, "the journal includes the records of a waiting step");
     const std::uint64_t before = held.journal_size - written;
     // A step without records counts only if a later record survived, which may depend on it.
     if (node.durable <= before) continue;
@@ -63,6 +66,7 @@ void World::recount(Node& node) {
 // A snapshot record has become durable: drops the earlier records and any damage to them.
 void World::drop_replaced(Node& node) {
   const std::uint64_t first = node.replaced_by;
+  SIM_ASSERT(first < node.durable, "only a durable snapshot replaces records");
   node.replaced_by = intact;
   node.process->drop_before(first);
   recount(node);
@@ -71,6 +75,8 @@ void World::drop_replaced(Node& node) {
 }
 
 void World::truncate(Node& node, std::uint64_t records) {
+  SIM_ASSERT(!node.up, "a journal is cut only while its node is down");
+  SIM_ASSERT(records <= node.durable, "a cut makes no record durable");
   node.process->crash(records);
   node.durable = records;
   if (node.replaced_by < records) {

@@ -11,6 +11,7 @@ void World::crash(NodeId id, CrashStyle style) {
   node.restarts_itself = false;
   node.crashed_by = 0;
   if (!node.up) return;
+  SIM_ASSERT(node.durable <= node.process->journal_size(), "only written records are durable");
   survive(node, id, style);
   const std::uint64_t lost = node.process->journal_size() - node.durable;
   const EventId event = begin_event(OccurrenceKind::crashed, id, lost);
@@ -77,6 +78,8 @@ void World::pause(NodeId id) {
 void World::resume(NodeId id) {
   Node& node = at(id);
   if (node.pauses == 0) return;
+  SIM_ASSERT(node.up, "a crash ends every pause");
+  SIM_ASSERT((node.fault_bits & paused_bit) != 0, "the fault bits show a pause");
   const EventId event = begin_event(OccurrenceKind::resumed, id, node.pauses);
   --node.pauses;
   if (watched(OccurrenceKind::resumed)) show(occurrence(OccurrenceKind::resumed, id, event));
@@ -181,9 +184,11 @@ void World::jump_clock(NodeId id, Duration step) {
 }
 
 bool World::fire_now(NodeId id, std::uint32_t kind) {
+  SIM_ASSERT(kind < at(id).process->timer_count(), "a timer that is fired early exists");
   const std::uint32_t index = first_due(id, kind);
   Timer& timer = timers_[index];
   if (!timer.armed) return false;
+  SIM_ASSERT(at(id).up, "a node that is down has no armed timer");
   show_command(id, "fire_timer");
   ++counters_.node_faults.timers_forced;
   timer.queued = true;

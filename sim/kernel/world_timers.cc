@@ -30,6 +30,7 @@ std::uint32_t World::keyed_slot(NodeId id, const TimerChange& change) {
 }
 
 void World::release_timer(std::uint32_t index) {
+  SIM_ASSERT(keyed_timers_.contains(index), "a timer with a key is released once");
   timers_[index].armed = false;
   keyed_timers_.remove(index);
   at(timers_[index].node).idle_timers.push_back(index);
