@@ -187,7 +187,7 @@ class PolicyOf : public Policy {
   PolicyOf() = default;
   explicit PolicyOf(const O& given) : options(given) {}
 
-  [[gnu::cold]] std::unique_ptr<Policy> clone() const final {
+  std::unique_ptr<Policy> clone() const final {
     return std::unique_ptr<Policy>(new Self(static_cast<const Self&>(*this)));
   }
   PickRule rule() const final { return keeps_rule() ? Self::rule : PickRule::nothing; }

@@ -6,8 +6,8 @@
 namespace ballast::locks {
 
 // Out of line, so that the mutants share one copy.
-[[gnu::noinline]] LockClient::LockClient(const Config& config) : config_(config) {}
-[[gnu::cold]] LockClient::LockClient(const LockClient&) = default;
+LockClient::LockClient(const Config& config) : config_(config) {}
+LockClient::LockClient(const LockClient&) = default;
 
 LockClient::State LockClient::state() const {
   State state{session_.id, session_.state, session_.master};

@@ -7,8 +7,8 @@
 namespace ballast::locks {
 
 // Out of line, so that the mutants share one copy.
-[[gnu::noinline]] Service::Service(const Config& config) : config_(config) {}
-[[gnu::cold]] Service::Service(const Service&) = default;
+Service::Service(const Config& config) : config_(config) {}
+Service::Service(const Service&) = default;
 
 Service::State Service::state() const {
   return {master_.has_value(), database_.epoch, database_.revision, database_.sessions.size()};

@@ -23,7 +23,7 @@ class Corruptible {
   ~Corruptible();
 
   template <class T>
-  [[gnu::noinline]] void add(T& v) {
+  void add(T& v) {
     if constexpr (std::is_same_v<T, bool>) {
       add_leaf(&v, sizeof v, 2);
     } else if constexpr (std::is_integral_v<T>) {
@@ -46,12 +46,12 @@ class Corruptible {
     if (v) add(*v);
   }
   template <class T>
-  [[gnu::noinline]] void add(std::vector<T>& v) {
+  void add(std::vector<T>& v) {
     for (T& each : v) add(each);
   }
   // Keys never change, because the map must stay sorted. Maps in records do not change at all.
   template <class Key, class T>
-  [[gnu::noinline]] void add(FlatMap<Key, T>& v) {
+  void add(FlatMap<Key, T>& v) {
     if (of_ == Of::record) return;
     for (auto& element : v) add(element.second);
   }

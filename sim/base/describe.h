@@ -227,8 +227,8 @@ struct FieldToWrite {
 };
 void write_fields(JsonWriter& w, std::initializer_list<FieldToWrite> fields);
 template <class T, class... At>
-[[gnu::noinline]] void write_fields(JsonWriter& w, [[maybe_unused]] const T& v,
-                                    [[maybe_unused]] const FieldList<At...>& list) {
+void write_fields(JsonWriter& w, [[maybe_unused]] const T& v,
+                  [[maybe_unused]] const FieldList<At...>& list) {
   write_fields(w, {FieldToWrite{&(list.At::value), &(v.*member_at<T, At>),
                                 &write_erased<typename At::Type>}...});
 }
@@ -301,7 +301,7 @@ ChangedFields changed_fields([[maybe_unused]] const T& a, [[maybe_unused]] const
 }
 // The fields whose JSON differs between two structs.
 template <Described T>
-[[gnu::cold]] ChangedFields changed_fields(const T& a, const T& b) {
+ChangedFields changed_fields(const T& a, const T& b) {
   return changed_fields(a, b, T::fields);
 }
 

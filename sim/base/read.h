@@ -92,7 +92,7 @@ class Reader {
 // Structs and variants are read from tables, so that little code is compiled for each type.
 using ReadFunction = bool (*)(const Value& v, void* out, Reader& r, const Limits& limits);
 template <class T>
-[[gnu::cold]] bool read_erased(const Value& v, void* out, Reader& r, const Limits& limits) {
+bool read_erased(const Value& v, void* out, Reader& r, const Limits& limits) {
   return read(v, *static_cast<T*>(out), r, limits);
 }
 
@@ -304,7 +304,7 @@ bool read_body(const NamedBody& named, T& out, Reader& r) {
 }
 
 template <class T, class Variant>
-[[gnu::cold]] bool read_as(const NamedBody& named, Variant& out, Reader& r) {
+bool read_as(const NamedBody& named, Variant& out, Reader& r) {
   T alternative{};
   if (!read_body(named, alternative, r)) return false;
   out = Variant(std::in_place_index<index_in<T, Variant>>, std::move(alternative));
@@ -313,7 +313,7 @@ template <class T, class Variant>
 
 // Reads the alternative that `named` names.
 template <class... Ts>
-[[gnu::cold]] bool read_alternative(const NamedBody& named, std::variant<Ts...>& out, Reader& r) {
+bool read_alternative(const NamedBody& named, std::variant<Ts...>& out, Reader& r) {
   static constexpr std::array readers{&read_as<Ts, std::variant<Ts...>>...};
   for (std::size_t i = 0; i < readers.size(); ++i) {
     if (named.name != alternative_names<Ts...>[i]) continue;

@@ -103,7 +103,7 @@ template <class T>
 struct Type {};
 
 template <class T>
-[[gnu::cold]] TypeInfo type_info(const Limits& limits = {}) {
+TypeInfo type_info(const Limits& limits = {}) {
   return make_type_info(Type<T>{}, limits);
 }
 
@@ -153,8 +153,8 @@ TypeInfo object_info(std::string_view name, std::string_view doc,
 
 // A nested struct has the defaults that the outer struct gives it.
 template <class T>
-[[gnu::cold]] TypeInfo describe_erased([[maybe_unused]] const void* default_value,
-                                       [[maybe_unused]] const Limits& limits) {
+TypeInfo describe_erased([[maybe_unused]] const void* default_value,
+                         [[maybe_unused]] const Limits& limits) {
   if constexpr (Described<T>) {
     return object_info(*static_cast<const T*>(default_value), T::fields);
   } else {
@@ -227,7 +227,7 @@ struct ConfigSpec {
 };
 
 template <Described Config>
-[[gnu::cold]] ConfigSpec config_spec() {
+ConfigSpec config_spec() {
   ConfigSpec spec;
   spec.info = [] { return type_info<Config>(); };
   spec.defaults = Config{};

@@ -43,9 +43,8 @@ class FieldSource {
 
   // A field of any other type keeps its default.
   template <class T>
-  [[gnu::noinline]] void fill_field([[maybe_unused]] const FieldSpec& field,
-                                    [[maybe_unused]] T& out,
-                                    [[maybe_unused]] Kind kind = Kind::number) {
+  void fill_field([[maybe_unused]] const FieldSpec& field, [[maybe_unused]] T& out,
+                  [[maybe_unused]] Kind kind = Kind::number) {
     if constexpr (std::is_same_v<T, bool>) {
       out = next(field, {Kind::boolean}) != 0;
     } else if constexpr (std::is_integral_v<T>) {

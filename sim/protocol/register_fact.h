@@ -71,7 +71,7 @@ Topics default_topics(const Sentence& fields);
 template <Described F>
 class RegisterFact final : FactKind {
  public:
-  [[gnu::cold]] explicit RegisterFact(const FactOptions<F>& options) : options_(options) {
+  explicit RegisterFact(const FactOptions<F>& options) : options_(options) {
     name = F::name;
     summary = options.summary;
     code = options.code ? *options.code : digest(name);
@@ -123,7 +123,7 @@ class RegisterFact final : FactKind {
     return options_.alert ? options_.alert(fact.unchecked<F>()) : std::nullopt;
   }
 
-  [[gnu::cold, gnu::noinline]] Sentence list_fields(const Fact& fact) const {
+  Sentence list_fields(const Fact& fact) const {
     return F::fields.all([&](const auto&... f) {
       return detail::default_words(*this, {fact.unchecked<F>().*(f.member)...});
     });

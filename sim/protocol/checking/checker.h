@@ -128,7 +128,7 @@ struct ListenerFactory {
 
 namespace detail {
 template <class L>
-[[gnu::cold]] FactListener* create_listener([[maybe_unused]] std::span<const Group> scope) {
+FactListener* create_listener([[maybe_unused]] std::span<const Group> scope) {
   if constexpr (std::is_constructible_v<L, std::span<const Group>>) {
     return new L(scope);
   } else if constexpr (std::is_constructible_v<L, const Group&>) {
@@ -138,7 +138,7 @@ template <class L>
   }
 }
 template <class L>
-[[gnu::cold]] FactListener* copy_listener(const FactListener& original) {
+FactListener* copy_listener(const FactListener& original) {
   return new L(static_cast<const L&>(original));
 }
 }  // namespace detail

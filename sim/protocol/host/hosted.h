@@ -18,7 +18,7 @@ class Hosted final : public Process {
  public:
   explicit Hosted(typename P::Config config) : config_(std::move(config)), node_(config_) {}
 
-  [[gnu::cold]] std::unique_ptr<Process> clone() const override {
+  std::unique_ptr<Process> clone() const override {
     return std::unique_ptr<Process>(new Hosted(*this));
   }
   void attach(Pools& pools) override { message_type_ = pools.index_of<typename P::Message>(); }
@@ -81,10 +81,10 @@ class Hosted final : public Process {
     for (const typename P::Record& record : journal_) fold(content, record);
     return content.words() * 8;
   }
-  [[gnu::cold]] bool mutate_record(std::uint64_t index, Stream& draws) override {
+  bool mutate_record(std::uint64_t index, Stream& draws) override {
     return corrupt_record(*place(index), draws);
   }
-  [[gnu::cold]] void overwrite_record(std::uint64_t onto, std::uint64_t from) override {
+  void overwrite_record(std::uint64_t onto, std::uint64_t from) override {
     *place(onto) = *place(from);
   }
 
@@ -131,10 +131,8 @@ class Hosted final : public Process {
     return std::span<const std::string_view>(names)[timer];
   }
   std::uint64_t state_digest() const override { return digest(node_->state()); }
-  [[gnu::cold]] void write_state(JsonWriter& w) const override { write_members(w, node_->state()); }
-  [[gnu::cold]] void add_state_to(NormalisedState& shape) const override {
-    shape.add(node_->state());
-  }
+  void write_state(JsonWriter& w) const override { write_members(w, node_->state()); }
+  void add_state_to(NormalisedState& shape) const override { shape.add(node_->state()); }
   std::string_view record_name(std::uint64_t index) const override {
     return name_of(journal_[index - dropped_]);
   }

@@ -90,7 +90,7 @@ class Pool final : public AnyPool {
   ReturnPath path(std::uint32_t slot) const requires has_path { return cells_[slot].path; }
   void set_path(std::uint32_t slot, ReturnPath path) requires has_path { cells_[slot].path = path; }
 
-  [[gnu::cold]] std::unique_ptr<AnyPool> clone() const override {
+  std::unique_ptr<AnyPool> clone() const override {
     return std::unique_ptr<AnyPool>(new Pool(*this));
   }
   std::type_index message_type() const override { return typeid(Message); }
@@ -102,8 +102,7 @@ class Pool final : public AnyPool {
     bytes_ -= cell.bytes;
     cells_.release(slot);
   }
-  [[gnu::cold]] std::optional<std::uint32_t> put_damaged(std::uint32_t slot,
-                                                         std::uint64_t word) override {
+  std::optional<std::uint32_t> put_damaged(std::uint32_t slot, std::uint64_t word) override {
     const std::uint32_t copy = cells_.acquire();
     Cell& cell = cells_[copy];
     store(cell, (*this)[slot]);
