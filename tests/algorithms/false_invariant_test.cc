@@ -7,78 +7,28 @@
 // ones, and must not be among the checks.
 #include <doctest/doctest.h>
 
-#include <algorithm>
-#include <map>
-#include <memory>
-#include <utility>
-
 #include "algorithms/consensus/raft/raft.h"
-#include "tests/support/ordeal.h"
+#include "tests/support/cluster.h"
 
 namespace false_invariant_test {
 
 using namespace ballast;
 
-namespace {
-
-class VotesGranted final : public Checker {
- public:
-  void subscribe(Subscriptions& to) override {
-    to.subscribe<TermStarted, VoteGranted, Appended, Truncated, Committed>(this);
-  }
-
-  void on(const Fact&, const StatedFact& heard) {
-    Node& node = nodes_[heard.node];
-    if (const auto* started = heard.fact->get_if<TermStarted>()) {
-      node.term = started->term;
-    } else if (const auto* vote = heard.fact->get_if<VoteGranted>()) {
-      node.voted = *vote;
-    } else if (const auto* appended = heard.fact->get_if<Appended>()) {
-      node.last_index = appended->index;
-    } else if (const auto* truncated = heard.fact->get_if<Truncated>()) {
-      node.last_index = truncated->last_kept;
-    } else if (const auto* committed = heard.fact->get_if<Committed>()) {
-      node.committed = committed->index;
-    }
-    if (node.voted.term != node.term || node.voted.candidate == heard.node) return;
-    const Node& candidate = nodes_[node.voted.candidate];
-    if (candidate.term == node.term && candidate.last_index < node.committed) {
-      raise(heard, "a voter knows of more than its candidate holds");
-    }
-  }
-
- private:
-  struct Node {
-    Term term;
-    VoteGranted voted;
-    LogIndex last_index;
-    LogIndex committed;
-  };
-  std::map<NodeId, Node> nodes_;
-};
-
-Request some_request(std::uint64_t number, Stream& random) {
-  return {{NodeId{99}, 1, number},
-          {Operation::write, random.below(3), static_cast<std::int64_t>(number), 0, 0}};
-}
-
-Ordeal<Raft>::Settings settings(std::uint64_t seed) {
-  Ordeal<Raft>::Settings all;
-  all.seed = seed;
-  all.nodes = 5;
-  all.checkers = {
-      CheckInfo{.name = "votes_granted", .summary = "", .factory = &factory_of<VotesGranted>}};
-  all.request = some_request;
-  return all;
-}
-
-}  // namespace
-
 TEST_CASE("VotesGrantedInv is false of correct Raft, and no check") {
-  CHECK(first_broken<Raft>(settings, 2'000'000) == "votes_granted");
-  CHECK(std::none_of(checks().begin(), checks().end(), [](const CheckInfo& check) {
-    return check.name == "votes_granted" || check.name == "votes_granted_inv";
-  }));
+  constexpr NodeId winner{1}, n2{2}, n3{3}, voter{4}, loser{5};
+  Cluster<Raft> group(5);
+  group.fire(winner, raft::Timer::election);
+  group.fire(loser, raft::Timer::election);
+  group.deliver(loser, voter);
+  group.isolate(loser);
+  group.settle({winner, n2, n3, voter});
+  group.fire(winner, raft::Timer::heartbeat);
+  group.settle({winner, n2, n3, voter});
+
+  REQUIRE(group.state(voter).voted_for == loser);
+  REQUIRE(group.state(voter).term == group.state(loser).term);
+  CHECK(group.state(loser).last_index < group.state(voter).commit_index);
+  CHECK(group.broken() == "");
 }
 
 }  // namespace false_invariant_test

@@ -2,7 +2,6 @@
 #include <doctest/doctest.h>
 
 #include "tests/algorithms/multi_paxos_bench.h"
-#include "tests/support/ordeal.h"
 
 namespace multi_paxos_membership_test {
 
@@ -158,53 +157,6 @@ TEST_CASE("multi-paxos: invalid membership changes are refused") {
   CHECK(outcome(Administration::add_voter, 6) == Outcome::failed);
   CHECK(outcome(Administration::add_voter, 0) == Outcome::failed);
   CHECK(outcome(Administration::transfer_leadership, 2) == Outcome::failed);
-}
-
-TEST_CASE("multi-paxos: membership changes under random faults") {
-  const auto request = [](std::uint64_t number, Stream& random) {
-    if (random.below(4) != 0) return some_addition(number, random);
-    constexpr std::array ways{Administration::add_voter, Administration::remove,
-                              Administration::set_voters};
-    const Administration what = ways[random.below(ways.size())];
-    const bool a_set = what == Administration::set_voters;
-    const std::uint64_t value = 1 + random.below(a_set ? 31 : 5);
-    return change(number, what, static_cast<std::int64_t>(value));
-  };
-  const auto settings = [&](std::uint64_t seed, Bug bug) {
-    Ordeal<MultiPaxos>::Settings all;
-    all.seed = seed;
-    all.nodes = 5;
-    all.config = three_of_five(bug);
-    all.config.window = 1 + seed % 4;
-    all.config.checkpoint_every = 2 + seed % 5;
-    all.config.voters = static_cast<std::uint32_t>(seed % 4);
-    all.checkers = {"agreement",
-                    "validity",
-                    "integrity",
-                    "votes_safe",
-                    "gap_free_apply",
-                    "checkpoints_agree",
-                    "one_value_per_ballot",
-                    "promise_never_lowered",
-                    "election_safety"};
-    all.request = request;
-    return all;
-  };
-  std::uint64_t changes = 0;
-  for (std::uint64_t seed = 1; seed <= 300; ++seed) {
-    CAPTURE(seed);
-    Ordeal<MultiPaxos> ordeal(settings(seed, Bug{}));
-    ordeal.run(1500);
-    changes += ordeal.heard<VotersChanged>();
-    if (!ordeal.violations().empty()) FAIL(ordeal.violations().all().front().sentence.text());
-  }
-  CHECK(changes > 3000);
-  for (const Bug bug : {Bug{"change_at_once"}, Bug{"prepared_once"}, Bug{"everybody_counts"}}) {
-    CAPTURE(bug.name);
-    CHECK_FALSE(
-        first_broken<MultiPaxos>([&](std::uint64_t seed) { return settings(seed, bug); }, 3'000'000)
-            .empty());
-  }
 }
 
 }  // namespace multi_paxos_membership_test

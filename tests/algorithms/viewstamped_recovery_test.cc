@@ -165,7 +165,7 @@ TEST_CASE("viewstamped replication, 5.1: a checkpoint stands for the requests be
   CHECK(primary.ask(requests(1)[0]).replies.size() == 1);
 }
 
-// A short ordeal rarely catches these mutants. The tests below show their behaviour; the scenarios
+// A short sweep rarely catches these mutants. The tests below show their behaviour; the scenarios
 // of bugs.json and scenarios/bugs show the consequences.
 TEST_CASE("viewstamped replication: mutants of recovery do what they say") {
   for (const Bug bug : {Bug{}, Bug{"nonce_ignored"}}) {
