@@ -2,7 +2,7 @@
 
   python3 tests/external/rafts_test.py BALLAST
 
-With ETCD_RAFT set to a checkout of etcd-io/raft, the asynchronous writes are tested too.
+If ETCD_ADAPTER names an adapter built with etcd 3.6 or later, asynchronous writes are tested too.
 """
 import json
 import os
@@ -73,11 +73,9 @@ class Rafts(unittest.TestCase):
     def test_etcd_under_random_faults(self):
         self.check_adapter(ETCD)
 
-    @unittest.skipUnless("ETCD_RAFT" in os.environ, "no checkout")
+    @unittest.skipUnless("ETCD_ADAPTER" in os.environ, "no adapter for a later version")
     def test_asynchronous_writes_under_random_faults(self):
-        built = call("scripts/adapters", "--etcd", os.path.abspath(os.environ["ETCD_RAFT"]))
-        self.assertEqual(built.returncode, 0, built.stderr)
-        self.check_adapter(ETCD + "-new --async")
+        self.check_adapter(os.path.abspath(os.environ["ETCD_ADAPTER"]) + " --async")
 
     def test_mistakes_are_refused(self):
         for program, sentence in ((LIBRAFT, "whole number"), (ETCD, "whole number"),
@@ -85,7 +83,6 @@ class Rafts(unittest.TestCase):
             output, _ = self.ballast("run", "five_nodes", "--program", program,
                                      "--set", "nodes.server.config.voters=-1", code=65)
             self.assertIn(sentence, " ".join(output.split()))
-        self.assertIn("no checkout", call("scripts/adapters", "--etcd", "tests").stderr)
 
 
 if __name__ == "__main__":
