@@ -6,7 +6,6 @@ if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYP
 endif()
 option(BALLAST_WERROR "Treat warnings as errors" ${PROJECT_IS_TOP_LEVEL})
 option(BALLAST_SANITIZE "Build with AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
-set(BALLAST_NO_SANITIZE "" CACHE STRING "Checks of the sanitizers to leave out, with commas")
 option(BALLAST_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 set(BALLAST_ALONE "^$" CACHE STRING "Regular expression: the files that you edit, compiled alone")
 
@@ -61,9 +60,6 @@ endif()
 if(BALLAST_SANITIZE)
   target_compile_options(ballast_flags INTERFACE -fsanitize=address,undefined
     -fno-sanitize-recover=all -fno-omit-frame-pointer)
-  if(BALLAST_NO_SANITIZE)
-    target_compile_options(ballast_flags INTERFACE -fno-sanitize=${BALLAST_NO_SANITIZE})
-  endif()
   target_link_options(ballast_contract INTERFACE -fsanitize=address,undefined)
 endif()
 if(BALLAST_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Debug")

@@ -171,7 +171,6 @@ set_tests_properties(platform_long platform_page PROPERTIES LABELS "heavy;long")
 set(inference ${Python3_EXECUTABLE} -B tests/inference/inference_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(inference ${inference} Behaviour)
 ballast_script_test(inference_oracles ${inference} Oracles)
-set_tests_properties(inference_oracles PROPERTIES LABELS repetitive)
 ballast_script_test(inference_fit
   ${Python3_EXECUTABLE} tests/inference/fit_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(inference_long ${inference} Series)
@@ -214,9 +213,6 @@ endforeach()
 ballast_script_test(starter_tutorial ${Python3_EXECUTABLE} tests/docs/run_blocks.py
   $<TARGET_FILE:ballast> sim/external/starters/README.md)
 set_tests_properties(starter_tutorial PROPERTIES LABELS "heavy;long")
-
-# These tests repeat the same code for many events: only the nightly lane sanitizes them.
-set_tests_properties(documents oracles paper compare measure PROPERTIES LABELS repetitive)
 
 ballast_script_test(project
   ${Python3_EXECUTABLE} tests/project/project_test.py ${PROJECT_BINARY_DIR})

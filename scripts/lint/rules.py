@@ -17,6 +17,7 @@ FILE_LINES, FUNCTION_LINES, COLUMNS = 500, 70, 100
 TOP_LEVEL = {
     "CMakeLists.txt", "CMakePresets.json", "README.md", "sim", "algorithms", "scenarios", "scripts",
     "tests", "results", ".ci", ".clang-format", ".clang-tidy", ".gitignore", ".github",
+    ".gitattributes",
 }
 
 # The parts that each part may include besides itself: dependencies point one way.
@@ -377,6 +378,22 @@ def resolve(path, target):
         elif step != ".":
             steps.append(step)
     return "/".join(steps) or "."
+
+
+@rule("untested option", {"sim/base/a.h": 'auto f = field("max_widgets", &A::most, "The most.");\n'})
+def untested_options(tree):
+    """An option is a field with a help text. The random configurations do not count as a test."""
+    users = r"tests/|scenarios/(?!schema)|scripts/(?!configurations|lint)|.*(bugs|profiles/.*)\.json"
+    used = set()
+    for path, text in tree.files.items():
+        if re.match(users, path) and not path.endswith((".md", ".svg")):
+            used.update(re.findall(r"\w+", text))
+    for path in tree.code:
+        text = tree.files[path]
+        for option in re.finditer(r'field\(\s*"(\w+)",\s*&[\w:]+,\s*"', text):
+            if option[1] not in used:
+                yield (path, text.count("\n", 0, option.start()) + 1,
+                       f"no test or scenario sets {option[1]}: test it or delete it")
 
 
 @rule("top level", {"notes.txt": "a\n"}, {"tools/x.py": "pass\n"})

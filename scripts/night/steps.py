@@ -241,10 +241,10 @@ def benchmarks(night, job):
         job.run(night.program(f"bench_{source.stem}"))
 
 
-@step(40 * MINUTE)
-def builds(_, job):
-    """other optimisation levels, and all checks of the sanitizers"""
-    job.run("scripts/test", "--nightly")
+@step(15 * MINUTE)
+def lint(_, job):
+    """clang-tidy must find nothing"""
+    job.run("scripts/clang_checks", "tidy")
 
 
 @step(10 * MINUTE)
