@@ -191,8 +191,9 @@ void Limiter::gradient(const limit::Gradient& options, const Result& result) {
   const std::int64_t latency = std::max<std::int64_t>(result.latency.ns, 1);
   // The average of the first ten is plain; from then on each moves it by 2 / (window + 1).
   constexpr std::uint32_t warm_up = 10;
-  const std::int64_t reach = observed_ < warm_up ? ++observed_ : (options.long_window + 1) / 2 + 1;
-  long_latency_ += (latency - long_latency_) / reach;
+  const std::int64_t gap = latency - long_latency_;
+  long_latency_ +=
+      observed_ < warm_up ? gap / ++observed_ : 2 * gap / (std::int64_t{options.long_window} + 1);
   if (long_latency_ > 2 * latency) long_latency_ -= long_latency_ / 20;
   if (result.in_flight * 2 * limit_unit < limit_) return;
   const Wide tolerated = static_cast<Wide>(static_cast<std::uint64_t>(long_latency_)) *

@@ -183,7 +183,7 @@ void Balancer::follow_redirect(PendingRequest& pending, Attempt& attempt, NodeId
   finish_attempt(attempt, /*good=*/false, /*cancelled=*/true, step);
   if (!detour) {
     pending.response.outcome = Outcome::redirect;
-    return try_again(pending, Ending::rejected, step);
+    return try_again(pending, Ending::redirected, step);
   }
   ++pending.redirects;
   const NodeId member = members_[detour->endpoint].node;
@@ -254,7 +254,8 @@ void Balancer::end(PendingRequest& pending, Ending ending, Step<Balancer>& step)
   const bool good = ending == Ending::completed;
   if (!pending.shed) {
     if (limiter_) limiter_->ended({good, now_ - pending.begun, in_flight_});
-    if (breaker_) breaker_->ended(good || ending == Ending::cancelled, now_);
+    if (breaker_)
+      breaker_->ended(good || ending == Ending::cancelled || ending == Ending::redirected, now_);
     if (throttle_ && good) throttle_->accepted(now_);
   }
   retried_ -= pending.picks > 1 || pending.retries > 0;
@@ -271,9 +272,8 @@ void Balancer::end(PendingRequest& pending, Ending ending, Step<Balancer>& step)
 Response Balancer::failure_of(const PendingRequest& pending, Ending ending) {
   const Operation operation = pending.request.command.operation;
   if (operation == Operation::work) return {Outcome::failed, 0, {}};
-  const bool is_answered_once = pending.picks == 1 && ending == Ending::rejected;
-  const bool is_known =
-      operation == Operation::read ? ending == Ending::rejected : is_answered_once;
+  const bool is_answered = ending == Ending::rejected || ending == Ending::redirected;
+  const bool is_known = is_answered && (operation == Operation::read || pending.picks == 1);
   return {is_known ? pending.response.outcome : Outcome::unknown, 0, {}};
 }
 

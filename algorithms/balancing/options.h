@@ -246,7 +246,8 @@ struct OutlierOptions {
           .at_least(1'000'000),
       field("base_ejection", &OutlierOptions::base_ejection,
             "The ejection time, which is multiplied by the endpoint's number of recent ejections."),
-      field("max_ejection", &OutlierOptions::max_ejection, "The longest ejection time."),
+      field("max_ejection", &OutlierOptions::max_ejection,
+            "The longest ejection time, unless base_ejection is longer."),
       field("max_share", &OutlierOptions::max_share,
             "The share of endpoints that may be ejected; see rule."),
       field("rule", &OutlierOptions::rule,
@@ -284,7 +285,8 @@ struct SlowStartOptions {
           .at_least(1'000'000),
       field("aggression", &SlowStartOptions::aggression, "The shape of the ramp; 1 is linear.")
           .at_most(1'000),
-      field("min_weight", &SlowStartOptions::min_weight, "The share of the weight at the start."),
+      field("min_weight", &SlowStartOptions::min_weight,
+            "The least share of the weight. As in Envoy, the ramp counts at least a second."),
       field("at_start", &SlowStartOptions::at_start,
             "Whether endpoints start slowly when the balancer starts, too: Envoy's do, HAProxy's "
             "do not.")};

@@ -11,6 +11,10 @@ namespace ballast::locks {
 BALLAST_ENUM(Timer, alarm);
 
 // The owner asks is_due() for each new deadline, and for all deadlines after the timer has fired.
+//
+// Invariants:
+//   - armed_ is the earliest deadline that wake_at() has received since the timer last fired, and
+//     the timer is set for it. Without such a deadline, armed_ is Time::max().
 class Alarm {
  public:
   // Returns whether the deadline has come. If not, makes the timer fire by then.

@@ -263,6 +263,7 @@ void LockClient::continue_job(Handle& handle, Step<LockClient>& step) {
 }
 
 void LockClient::finish(Handle& handle, Response response, Step<LockClient>& step) {
+  ensure(!handle.requests.empty(), "a handle finishes only a request that it has queued");
   step.reply(handle.requests.front().id, response);
   handle.requests.erase(handle.requests.begin());
 }

@@ -24,6 +24,13 @@
 
 namespace ballast::locks {
 
+// Invariants:
+//   - The end of a session's lease never moves back.
+//   - A handle has a cached value only while the session is safe.
+//   - A handle's token comes from a reply to the current session.
+//   - A handle that is not idle works for its oldest request, unless its open call is an unlock.
+//   - A handle has at most max_queued requests, and no request twice.
+//   - Between steps, a lock is stated as granted exactly if it has a token and the session is safe.
 class LockClient : public WithMutants<LockClient> {
  public:
   static constexpr std::string_view name = "lock_client";

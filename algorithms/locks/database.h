@@ -48,6 +48,12 @@ std::vector<std::uint64_t> encode(const Change& change);
 // Whether the log can hold the request: keys have 20 bits, and values have 40.
 bool fits_log(const Request& request);
 
+// Invariants:
+//   - `revision` is the number of applied words, and `epoch` is that of the latest election.
+//   - A session's number is the revision that opened it, so a session that has ended never returns.
+//   - A session appears at most once among the holders and waiters of a lock. Each reader is a
+//     holder or a waiter.
+//   - A lock's token never falls. Only a grant that leaves a single holder changes it.
 class Database {
  public:
   struct Session {

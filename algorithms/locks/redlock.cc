@@ -121,6 +121,7 @@ void Redlock::begin_step(Step<Redlock>& step) {
 }
 
 void Redlock::end_step(Step<Redlock>& step) {
+  ensure(!jobs_.empty(), "a client holds a lock only for a job");
   if (++steps_done_ < config_.job.steps) return begin_step(step);
   steps_done_ = 0;
   step.reply(jobs_.front().id, {});

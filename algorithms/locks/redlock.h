@@ -23,6 +23,10 @@ namespace ballast::locks {
 using RedisBug = MutantOption<struct RedisBugTag>;  // names a class of mutants.cc
 
 // Keeps keys with a time to live, in memory only.
+//
+// Invariants:
+//   - Until an entry expires, only a delete that names its value changes it.
+//   - longest_ttl_ is at least the time to live of every entry. The latest record holds its value.
 class RedisServer : public WithMutants<RedisServer> {
  public:
   static constexpr std::string_view name = "redlock_server";
@@ -92,6 +96,12 @@ struct RedlockConfig : AlgorithmConfig {
 };
 
 // Runs the same jobs as LockClient, one at a time.
+//
+// Invariants:
+//   - While the client locks, computes or writes, jobs_ has a first job, whose key is key_.
+//   - answered_ names no server twice, and grants_ counts those of them that granted value_.
+//   - The client computes or writes only if a majority of the servers has granted value_.
+//   - The timer is set in every phase but idle.
 class Redlock : public Algorithm {
  public:
   static constexpr std::string_view name = "redlock";

@@ -17,6 +17,10 @@ namespace ballast::locks {
 
 using ResourceBug = MutantOption<struct ResourceBugTag>;  // names a class of mutants.cc
 
+// Invariants:
+//   - The highest token of a key is that of its latest Fence record, or 0 without a record.
+//   - The highest token never falls while the node runs. No accepted access has a token below the
+//     highest at its arrival.
 class Resource : public WithMutants<Resource> {
  public:
   static constexpr std::string_view name = "fenced_resource";

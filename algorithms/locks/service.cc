@@ -61,6 +61,7 @@ void Service::on_timer(Timer, Step<Service>& step) {
 // --- Standbys -----------------------------------------------------------------------------------
 
 Heartbeat Service::words_after(Revision revision) const {
+  ensure(revision <= log_.size(), "a heartbeat starts within the log");
   return {revision, {log_.begin() + static_cast<std::ptrdiff_t>(revision), log_.end()}};
 }
 
@@ -111,6 +112,7 @@ void Service::send_to_store(Step<Service>& step) {
 
 void Service::on_answer(NodeId from, const Answer& answer, Step<Service>& step) {
   if (!asking_ || answer.request != request_.id) return;
+  ensure(request_.command.key == log_.size() + 1, "an open request names the next register");
   const Response& response = answer.response;
   if (response.outcome != Outcome::ok) {
     // Follow one redirect per attempt, because stale hints can form a cycle.
@@ -130,6 +132,7 @@ void Service::on_answer(NodeId from, const Answer& answer, Step<Service>& step) 
   if (!is_read) {
     const auto change = learn(static_cast<std::uint64_t>(request_.command.value), step);
     if (master_) {
+      ensure(!master_->unwritten.empty(), "the master writes only the words of its draft");
       master_->unwritten.erase(master_->unwritten.begin());
       if (change && ends_session(change->kind)) check_leases(step);  // starts lock-delays
     } else if (database_.epoch == database_.revision) {

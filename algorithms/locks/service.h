@@ -33,6 +33,15 @@ struct LogWord {
   BALLAST_DESCRIBE(LogWord, revision, word);
 };
 
+// Invariants:
+//   - database_ is the result of log_, and log_ only grows.
+//   - An open request to the store names the register after log_.
+//   - The master's draft is the result of log_ followed by the unwritten words. An open
+//     compare-and-set of the master carries the first of these words.
+//   - Between steps, the master has a Session for exactly the sessions that are alive in its draft.
+//   - A master never moves the end of a session back.
+//   - A reply leaves only after a later request to the store has found its register empty, and the
+//     log has reached the reply's revision.
 class Service : public WithMutants<Service> {
  public:
   static constexpr std::string_view name = "lock_service";

@@ -45,6 +45,9 @@ class StateGauges final : public JsonHandler {
   int depth_ = 0;
 };
 
+// Invariants:
+//   - No counter falls between two crashes.
+//   - The buckets are cumulative: each is at most the next, and the last counts all timed answers.
 class Exporter : public Algorithm {
  public:
   static constexpr std::string_view name = "exporter";

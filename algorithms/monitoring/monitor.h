@@ -42,6 +42,13 @@ struct Checkpoint {
   BALLAST_DESCRIBE(Checkpoint, at, series, alerts, log);
 };
 
+// Invariants:
+//   - The times of rounds rise: an open round lies after evaluated_.
+//   - While a round is open, answered_ has one flag for each target, and a target counts once.
+//   - After an evaluation, an alert whose result is gone is in alerts_ only if it fires.
+//   - firing_ and active_ are sorted and distinct, and active_ is a subset of firing_.
+//   - A group has an unacknowledged page only during a flush, and stays until that flush ends.
+//   - The round of a view and the time of a group's log entry never fall.
 class Monitor : public WithMutants<Monitor>, public Engine {
  public:
   static constexpr std::string_view name = "monitor";

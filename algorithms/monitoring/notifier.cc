@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "algorithms/monitoring/monitor.h"
+#include "sim/base/assert.h"
 
 namespace ballast::monitoring {
 
@@ -129,6 +130,7 @@ void Monitor::begin_flush(const Labels&, AlertGroup& group, Time now) {
 }
 
 void Monitor::end_flush(const Labels& key, AlertGroup& group) const {
+  ensure(group.flush_began.has_value(), "a flush ends only after it has begun");
   group = {*group.flush_began + route_of(key).group_interval};
 }
 

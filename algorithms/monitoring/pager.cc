@@ -12,6 +12,10 @@ namespace {
 
 BALLAST_ENUM(PagerTimer, watchdog);
 
+// Invariants:
+//   - The pager acknowledges every copy of a page, and tells the operator only if its id is new.
+//   - seen_ only grows. A crash may lose its unflushed ids, and a retry is then told again.
+//   - Between two crashes, DeadMansSwitch fires and resolves in turn.
 class Pager : public Algorithm {
  public:
   static constexpr std::string_view name = "pager";

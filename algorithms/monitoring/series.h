@@ -27,6 +27,9 @@ bool is_name(std::string_view text);
 bool is_label_name(std::string_view text);
 
 // A set of labels. An empty value is the same as an absent label.
+//
+// Invariants:
+//   - The names are distinct and sorted, and no value is empty. So equal sets have equal texts.
 class Labels {
  public:
   struct Label {
@@ -87,6 +90,10 @@ struct Series {
 void fold(Fingerprint& f, const Series& series);
 void write_json(JsonWriter& w, const Series& series);
 
+// Invariants:
+//   - Each series has at least one point, and the times of its points rise strictly.
+//   - No two series have the same labels, and ids_ maps the labels of each to its index.
+//   - A posting list holds exactly the series that have its label, oldest first.
 class Store {
  public:
   Store() = default;

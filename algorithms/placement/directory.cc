@@ -231,6 +231,7 @@ void Directory::reconcile(Step<Directory>& step) {
 
 void Directory::follow_plan(Step<Directory>& step) {
   if (plan_.empty()) plan_ = make_plan(map_.shards());
+  ensure(plan_.size() == map_.shards().size(), "the plan has one entry for each shard");
   bool settled = true;
   for (std::size_t i = 0; i < plan_.size(); ++i) {
     Shard shard = map_.shards()[i];

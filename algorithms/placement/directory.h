@@ -40,6 +40,12 @@ struct DirectoryState {
 
 BALLAST_ENUM(DirectoryTimer, check_servers);
 
+// Invariants:
+//   - Only the active node changes the members or the map. Each change is journaled in its step.
+//   - On the active node, members_ and subscribers_ have one entry for each server, in their order.
+//   - The map is empty, or its shards cover each token once and each shard has a replica.
+//   - plan_ is empty, or has one entry for each shard of the map.
+//   - A map leaves the node only while all edits of the journal are committed.
 class Directory : public WithMutants<Directory> {
  public:
   static constexpr std::string_view name = "shard_directory";

@@ -84,6 +84,7 @@ bool Journal::on_fenced(NodeId from, const JournalCall& answer, Step<Directory>&
 
 // The own copy counts at once, because the facts and messages of this step wait for its flush.
 void Journal::append(const Edit& edit, Step<Directory>& step) {
+  ensure(is_active(), "only the active node adds an edit");
   write({JournalKind::append, promised_, 0, edits_.size(), {edit}}, step);
   has_unsent_ = true;
   on_stored(step.self(), edits_.size(), step);

@@ -16,6 +16,12 @@ namespace ballast::placement {
 
 class Directory;
 
+// Invariants:
+//   - promised_ never falls, and written_ never exceeds it.
+//   - edits_ only grows while written_ stays the same.
+//   - promised_, written_ and edits_ change only by a record, so a replay restores them.
+//   - A node that fences or is active has seen no ballot above its own.
+//   - Only the active node adds new edits, and its stored_ has one entry for each node.
 class Journal {
  public:
   explicit Journal(const std::vector<NodeId>& nodes) : nodes_(nodes) {}

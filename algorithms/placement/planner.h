@@ -19,6 +19,10 @@ namespace ballast::placement {
 using Plan = std::vector<Replicas>;
 
 // Refers to its arguments, and lives for one decision.
+//
+// Invariants:
+//   - eligible_ holds exactly the members that are up and in, in their order.
+//   - A plan has one entry for each shard. An entry names distinct, eligible servers.
 class Planner {
  public:
   // The salt seeds all hashes. REQUIRES members with consecutive node numbers.

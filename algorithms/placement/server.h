@@ -44,6 +44,13 @@ struct ServerState {
 
 BALLAST_ENUM(ServerTimer, heartbeat, retransmit, report_load);
 
+// Invariants:
+//   - The map's epoch never falls, and each change of the map or of a row is journaled in its step.
+//   - A stored row is replaced only by a later version: a later epoch, or a later revision of one.
+//   - A session has at most one pending request. That request belongs to the present epoch of its
+//     shard, and lacks at least one acknowledgement.
+//   - transfers_ has one entry for each shard that has a learner and this server as its primary.
+//   - The retransmit timer is set while a request is pending or a transfer exists.
 class Server : public WithMutants<Server> {
  public:
   static constexpr std::string_view name = "shard_server";

@@ -59,6 +59,9 @@ struct Shard {
   BALLAST_DESCRIBE(Shard, first, last, epoch, replicas, learner, weight);
 };
 
+// Invariants:
+//   - The first tokens of the shards ascend strictly. No shard is ever removed.
+//   - epoch_ never falls, and no shard has a later epoch.
 class ShardMap {
  public:
   Epoch epoch() const { return epoch_; }

@@ -61,6 +61,7 @@ void Controller::adopt(const Cluster& cluster) {
 
 void Controller::judge_leases(const std::vector<std::uint64_t>& renewals,
                               const Step<Controller>& step) {
+  ensure(watches_.size() == view_.machines.size(), "each machine of the view has one watch");
   for (std::size_t i = 0; i < std::min(renewals.size(), watches_.size()); ++i) {
     Watch& seen = watches_[i];
     const bool renewed = !config_.has_leases || (seen.renewal && renewals[i] > *seen.renewal);

@@ -20,6 +20,11 @@ namespace ballast::recovery {
 
 BALLAST_ENUM(ControllerTimer, monitor, deadline);
 
+// Invariants:
+//   - The view's revision never falls, and watches_ has one entry for each machine of the view.
+//   - uptime_ never falls, and one step adds at most one monitor period to it.
+//   - The leases are judged at most once in a round, and only on the answer to that round.
+//   - Within a round, the controller sends at most one write for each revision.
 class Controller : public WithMutants<Controller> {
  public:
   static constexpr std::string_view name = "controller";

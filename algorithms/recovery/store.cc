@@ -74,6 +74,7 @@ void Store::on_write(const Write& write, Step<Store>& step) {
 void Store::on_renew(NodeId from, const Renew& renew, Step<Store>& step) {
   const Machine machine = cluster_.machine(from);
   if (!machine.node) return;
+  ensure(renewals_.size() == cluster_.machines.size(), "each machine has one renewal number");
   std::uint64_t& latest = renewals_[from.value - cluster_.machines.front().node.value];
   if (renew.number <= latest) return;
   latest = renew.number;

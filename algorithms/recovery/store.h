@@ -24,6 +24,10 @@ struct KnownRevision {
 
 BALLAST_ENUM(StoreTimer, order);
 
+// Invariants:
+//   - cluster_ is the result of the journaled changes, and its revision is their number.
+//   - next_order_ is the number of the owner's changes among them. No message adds such a change.
+//   - renewals_ has one entry for each machine. An entry never falls until the store restarts.
 class Store : public WithMutants<Store> {
  public:
   static constexpr std::string_view name = "cluster_store";

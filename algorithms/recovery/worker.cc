@@ -33,6 +33,7 @@ void Worker::on_timer(Timer timer, Step<Worker>& step) {
       for (Container& container : containers_) container.elapsed += tick();
       break;
     case Timer::upload:
+      ensure(!uploads_.empty(), "the upload timer runs only while a chunk is queued");
       uploads_.front().filled = true;
       step.send(uploads_.front().receiver, uploads_.front());
       uploads_.erase(uploads_.begin());

@@ -15,6 +15,12 @@ namespace ballast::recovery {
 
 BALLAST_ENUM(WorkerTimer, renew, supervise, upload);
 
+// Invariants:
+//   - The revision in progress_ never falls, and the view's revision does not exceed it.
+//   - containers_ holds exactly the attempts that the view assigns to this worker.
+//   - A stopped container never runs again.
+//   - uploads_ holds at most one chunk for each attempt.
+//   - The upload timer is set exactly while uploads_ is not empty.
 class Worker : public Algorithm {
  public:
   static constexpr std::string_view name = "worker";

@@ -380,10 +380,12 @@ def resolve(path, target):
     return "/".join(steps) or "."
 
 
-@rule("untested option", {"sim/base/a.h": 'auto f = field("max_widgets", &A::most, "The most.");\n'})
+@rule("untested option",
+      {"sim/base/a.h": 'auto f = field("max_widgets", &A::most, "The most.");\n'})
 def untested_options(tree):
     """An option is a field with a help text. The random configurations do not count as a test."""
-    users = r"tests/|scenarios/(?!schema)|scripts/(?!configurations|lint)|.*(bugs|profiles/.*)\.json"
+    users = (r"tests/|scenarios/(?!schema)|scripts/(?!configurations|lint)"
+             r"|.*(bugs|profiles/.*)\.json")
     used = set()
     for path, text in tree.files.items():
         if re.match(users, path) and not path.endswith((".md", ".svg")):

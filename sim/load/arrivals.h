@@ -84,7 +84,8 @@ struct Diurnal {
   Duration peak{43'200'000'000'000};
   static constexpr std::string_view name = "diurnal";
   static constexpr std::string_view doc =
-      "A Poisson process with a daily cycle: mean * (1 + swing * cos(2 pi (t - peak) / period)), "
+      "A Poisson process with a daily cycle: mean * (1 + amplitude * cos(2 pi (t - peak) / "
+      "period)), "
       "interpolated linearly between 96 points per period.";
   static constexpr auto fields =
       Fields{field("mean", &Diurnal::mean, "The mean arrival rate of all clients together."),

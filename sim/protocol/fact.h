@@ -232,7 +232,8 @@ struct Routed {
 // How a balancer's request ended: completed by an endpoint, rejected because no endpoint would take
 // it, timed out without an answer, or lost because its endpoint was found to have crashed. A
 // forwarded request is left to its endpoint, and a cancelled one is no longer wanted by its caller.
-BALLAST_ENUM(Ending, completed, rejected, timed_out, lost, forwarded, cancelled);
+// A redirected request was sent on to a leader that the balancer could not reach.
+BALLAST_ENUM(Ending, completed, rejected, timed_out, lost, forwarded, cancelled, redirected);
 
 // The balancer has finished with a request.
 struct Ended {

@@ -200,7 +200,7 @@ struct Linearizable {
           .at_least(1)};
 };
 
-// What `liveness` heals before it demands answers.
+// The part of the world that `liveness` heals before it demands answers.
 //   scheduled  nothing: the check begins when the scenario's last fault has ended
 //   core       after the duration, a random quorum and all clients
 //   all        after the duration, everything

@@ -4,7 +4,6 @@
   check_test.py BALLAST [unittest options]
 """
 import json
-import sys
 import unittest
 
 import command_line_test
@@ -353,5 +352,4 @@ class Check(Case):
 
 
 if __name__ == "__main__":
-    command_line_test.BALLAST = command_line_test.os.path.abspath(sys.argv.pop(1))
     unittest.main()

@@ -17,9 +17,12 @@ import tempfile
 import time
 import unittest
 
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import simulator
+from simulator import BALLAST
+
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 BUG = ROOT / "scenarios/bugs/raft_vote_not_persisted.json"
-BALLAST = ""
 
 SMALL = {
     "name": "small", "seed": 7, "duration": "1s",
@@ -43,11 +46,10 @@ class Case(unittest.TestCase):
         return name
 
     def ballast(self, *words, code=0, env=None, **more):
-        more = {"capture_output": True, "timeout": 120, "cwd": self.folder, **more}
+        more = {"timeout": 120, "cwd": self.folder, **more}
         clean = {key: value for key, value in os.environ.items()
                  if key not in ("NO_COLOR", "CLICOLOR_FORCE", "FORCE_COLOR")}
-        result = subprocess.run([BALLAST, *map(str, words)], text=True, errors="replace",
-                                check=False, env={**clean, **(env or {})}, **more)
+        result = simulator.run(*words, env={**clean, **(env or {})}, **more)
         self.assertEqual(result.returncode, code, f"{words}: {result.stdout}{result.stderr}")
         return result
 
@@ -144,7 +146,7 @@ class ExitCodes(Case):
         self.assertEqual(sorted(path.name for path in self.folder.iterdir()),
                          ["bug.json", "file", "small.json"])
         with open("/dev/full", "w", encoding="utf-8") as full:
-            self.ballast("run", self.small, code=74, capture_output=False, stdout=full,
+            self.ballast("run", self.small, code=74, stdout=full,
                          stderr=subprocess.DEVNULL)
 
     def test_somebody_elses_directory_is_left_alone(self):
@@ -434,5 +436,4 @@ class Malformed(Case):
 
 
 if __name__ == "__main__":
-    BALLAST = os.path.abspath(sys.argv.pop(1))
     unittest.main()

@@ -7,13 +7,14 @@ import csv
 import json
 import pathlib
 import shutil
-import subprocess
 import sys
 import tempfile
 import unittest
 
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import simulator
+
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-BALLAST = ""
 
 
 class Case(unittest.TestCase):
@@ -24,8 +25,7 @@ class Case(unittest.TestCase):
         shutil.copy(ROOT / "scenarios/quick/balancing_equal.json", self.folder / "equal.json")
 
     def ballast(self, *words, code=0):
-        result = subprocess.run([BALLAST, *map(str, words)], cwd=self.folder, text=True,
-                                capture_output=True, check=False, timeout=300)
+        result = simulator.run(*words, cwd=self.folder, timeout=300)
         self.assertEqual(result.returncode, code, f"{words}: {result.stdout}{result.stderr}")
         return result
 
@@ -229,5 +229,4 @@ class Statistics(Case):
 
 
 if __name__ == "__main__":
-    BALLAST = str(pathlib.Path(sys.argv.pop(1)).resolve())
     unittest.main()

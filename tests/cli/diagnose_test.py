@@ -13,8 +13,10 @@ import sys
 import tempfile
 import unittest
 
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import simulator
+
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-BALLAST = ""
 RAFT = {"name": "diagnosed", "duration": "3s",
         "nodes": {"server": {"count": 5, "algorithm": "raft", "variants": [
             {"nodes": [2], "config": {"election_timeout": ["110ms", "120ms"]}}]}},  # n2 leads
@@ -44,8 +46,7 @@ class Case(unittest.TestCase):
     def call(self, faults, *words, code=0, **changes):
         scenario = {**RAFT, "faults": faults, **changes}
         self.file.write_text(json.dumps({key: value for key, value in scenario.items() if value}))
-        done = subprocess.run([BALLAST, "diagnose", self.file, *words], text=True,
-                              capture_output=True, check=False, timeout=300)
+        done = simulator.run("diagnose", self.file, *words, timeout=300)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return done.stdout + done.stderr
 
@@ -203,5 +204,4 @@ class Scores(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    BALLAST = str(pathlib.Path(sys.argv.pop(1)).resolve())
     unittest.main()

@@ -6,14 +6,15 @@
 import json
 import pathlib
 import shutil
-import subprocess
 import sys
 import tempfile
 import unittest
 
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import simulator
+
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 BUGS = ROOT / "scenarios/bugs"
-BALLAST = ""
 
 
 class Case(unittest.TestCase):
@@ -25,8 +26,7 @@ class Case(unittest.TestCase):
         shutil.copy(ROOT / "scenarios/quick/raft_leader_crash.json", self.folder / "good.json")
 
     def ballast(self, *words, code=0):
-        result = subprocess.run([BALLAST, *map(str, words)], cwd=self.folder, text=True,
-                                capture_output=True, check=False, timeout=300)
+        result = simulator.run(*words, cwd=self.folder, timeout=300)
         self.assertEqual(result.returncode, code, f"{words}: {result.stdout}{result.stderr}")
         return result
 
@@ -176,5 +176,4 @@ class Frontier(Case):
 
 
 if __name__ == "__main__":
-    BALLAST = str(pathlib.Path(sys.argv.pop(1)).resolve())
     unittest.main()

@@ -14,8 +14,10 @@ import sys
 import tempfile
 import unittest
 
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+from simulator import BALLAST
+
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-BALLAST = ""
 JSON = ("--json",)
 EPOCH, MS = 1_577_836_800 * 10**9, 10**6
 SERVER, CLIENT, PRODUCER, CONSUMER = 2, 3, 4, 5
@@ -242,7 +244,6 @@ class Metrics(Case):
 
 
 if __name__ == "__main__":
-    BALLAST = str(pathlib.Path(sys.argv.pop(1)).resolve())
     os.environ["PATH"] += os.pathsep + str(ROOT / "build/tools")
     if sys.argv[1:] == ["Metrics"] and not shutil.which("promtool"):
         sys.exit(77)

@@ -4,11 +4,10 @@
   foreign_histories_test.py BALLAST [unittest options]
 """
 import json
-import sys
 import unittest
 
 import command_line_test
-from command_line_test import Case
+from command_line_test import BALLAST, Case
 
 
 def operation(process, f, value, answer=None, end="ok", **more):
@@ -332,11 +331,10 @@ class Workloads(Foreign):
                 self.assertIn(f"  {event['f']}: ", text)
                 self.write("example.jsonl", example)
                 result = command_line_test.subprocess.run(
-                    [command_line_test.BALLAST, "check", self.folder / "example.jsonl", "--model",
+                    [BALLAST, "check", self.folder / "example.jsonl", "--model",
                      model], capture_output=True, text=True, check=False)
                 self.assertIn(result.returncode, (0, 1, 2), result.stderr)
 
 
 if __name__ == "__main__":
-    command_line_test.BALLAST = command_line_test.os.path.abspath(sys.argv.pop(1))
     unittest.main()

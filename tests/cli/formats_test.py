@@ -240,7 +240,6 @@ class Collector(Case):
 
 
 def main():
-    command_line_test.BALLAST = os.path.abspath(sys.argv.pop(1))
     result = unittest.main(exit=False).result
     sys.exit(1 if not result.wasSuccessful() else 77 if result.skipped else 0)
 

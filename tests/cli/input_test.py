@@ -7,11 +7,9 @@ import json
 import os
 import shutil
 import subprocess
-import sys
 import unittest
 
-import command_line_test
-from command_line_test import SMALL
+from command_line_test import BALLAST, SMALL
 from output_test import OutputCase
 
 
@@ -110,10 +108,9 @@ class Streams(OutputCase):
         for command in (check + "<(cat history.jsonl)", check + "/dev/stdin <history.jsonl",
                         "cat history.jsonl | " + check + "/dev/stdin",
                         "{0} validate <(cat small.json)"):
-            subprocess.run(["bash", "-c", command.format(command_line_test.BALLAST)],
+            subprocess.run(["bash", "-c", command.format(BALLAST)],
                            cwd=self.folder, check=True, capture_output=True, timeout=60)
 
 
 if __name__ == "__main__":
-    command_line_test.BALLAST = os.path.abspath(sys.argv.pop(1))
     unittest.main()

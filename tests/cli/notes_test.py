@@ -5,13 +5,10 @@
 """
 import copy
 import json
-import os
 import pathlib
 import re
-import sys
 import unittest
 
-import command_line_test
 from command_line_test import Case
 
 SCENARIOS = pathlib.Path(__file__).resolve().parents[2] / "scenarios"
@@ -420,5 +417,4 @@ class Variants(NotesCase):
 
 
 if __name__ == "__main__":
-    command_line_test.BALLAST = os.path.abspath(sys.argv.pop(1))
     unittest.main()

@@ -11,13 +11,11 @@ import resource
 import shutil
 import signal
 import subprocess
-import sys
 import time
 import unittest
 import xml.etree.ElementTree
 
-import command_line_test
-from command_line_test import SMALL, Case
+from command_line_test import BALLAST, SMALL, Case
 
 HISTORY = "\n".join(json.dumps({"process": p, "type": kind, "f": f, "value": 1, "time": at})
                     for at, (p, kind, f) in enumerate(
@@ -257,7 +255,7 @@ class Leftovers(OutputCase):
     long = ("run", "small.json", "--out", "out", "--set", "duration=3600s", "--no-check")
 
     def start(self):
-        process = subprocess.Popen([command_line_test.BALLAST, *self.long], cwd=self.folder,
+        process = subprocess.Popen([BALLAST, *self.long], cwd=self.folder,
                                    stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
@@ -285,7 +283,7 @@ class Leftovers(OutputCase):
 
 
     def test_concurrent_processes_may_write_to_one_directory(self):
-        command = [command_line_test.BALLAST, "run", self.small, "--out", "out", "-q"]
+        command = [BALLAST, "run", self.small, "--out", "out", "-q"]
         for _ in range(8):
             running = [subprocess.Popen(command, cwd=self.folder, stdout=subprocess.DEVNULL,
                                         stderr=subprocess.PIPE, text=True) for _ in range(8)]
@@ -423,7 +421,7 @@ class Names(OutputCase):
 
     def test_the_job_for_kubernetes(self):
         sweep = ("sweep", self.odd, "--seeds", "1..4", "--profile", "none", "--corpus", "none")
-        os.symlink(command_line_test.BALLAST, self.folder / "ballast-simulator")
+        os.symlink(BALLAST, self.folder / "ballast-simulator")
         self.ballast(*sweep, "--out", "whole")
         job = self.ballast(*sweep, "--emit", "kubernetes", "--shards", "2", "--out", "$(a)").stdout
         self.assertIn("  completionMode: Indexed\n  completions: 2\n", job)
@@ -460,5 +458,4 @@ class Names(OutputCase):
 
 
 if __name__ == "__main__":
-    command_line_test.BALLAST = os.path.abspath(sys.argv.pop(1))
     unittest.main()

@@ -191,6 +191,5 @@ class Page(Case):
 
 
 if __name__ == "__main__":
-    command_line_test.BALLAST = command_line_test.os.path.abspath(sys.argv.pop(1))
     skip_without_browser()
     unittest.main()

@@ -11,13 +11,12 @@ import shutil
 import signal
 import statistics
 import subprocess
-import sys
 import time
 import unittest
 import xml.etree.ElementTree
 
 import command_line_test
-from command_line_test import Case
+from command_line_test import BALLAST, Case
 
 # The environment of the test process must not leak into the program.
 PLAIN = {"GITHUB_ACTIONS": "", "GITHUB_STEP_SUMMARY": "", "BALLAST_SHARD": "", "CI": "1"}
@@ -44,7 +43,7 @@ class SweepCase(Case):
 
     def start(self, *words):
         words = quiet(words)
-        return subprocess.Popen([command_line_test.BALLAST, *words], cwd=self.folder, text=True,
+        return subprocess.Popen([BALLAST, *words], cwd=self.folder, text=True,
                                 stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                                 env={**os.environ, **PLAIN})
 
@@ -216,7 +215,7 @@ class Verdicts(SweepCase):
         self.assertIn("vote_once_per_term", again)
 
     def test_the_command_of_a_story_works_in_its_folder(self):
-        (self.folder / "mysim").symlink_to(command_line_test.BALLAST)
+        (self.folder / "mysim").symlink_to(BALLAST)
         subprocess.run("./mysim sweep bug.json --seeds 1..20 --out out".split(), cwd=self.folder,
                        check=True, capture_output=True, env={**os.environ, **PLAIN})
         story, = self.folder.glob("out/failures/*/violation.md")
@@ -479,7 +478,7 @@ class Ci(SweepCase):
         lines = [line for line in shown.splitlines() if line.startswith("::error ")]
         self.assertEqual(len(lines), 1)
         self.assertIn("file=bug.json,title=vote_once_per_term after partition%2C crash::", lines[0])
-        self.assertIn(f"%0A{command_line_test.BALLAST} run bug.json --seed ", lines[0])
+        self.assertIn(f"%0A{BALLAST} run bug.json --seed ", lines[0])
         markdown = (self.folder / "step.md").read_text()
         self.assertEqual(markdown, (self.folder / "out/summary.md").read_text())
         self.assertTrue(markdown.startswith("## VIOLATED: "))
@@ -518,5 +517,4 @@ class Ci(SweepCase):
 
 
 if __name__ == "__main__":
-    command_line_test.BALLAST = os.path.abspath(sys.argv.pop(1))
     unittest.main()

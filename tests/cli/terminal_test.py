@@ -18,8 +18,8 @@ import struct
 import subprocess
 import termios
 
-import command_line_test
 import formats_test
+from command_line_test import BALLAST
 from formats_test import MS
 
 
@@ -65,7 +65,7 @@ class Texts(Case):
                 self.assertEqual(row[header.index("n1")] == ".", r["time"] < 500 * MS)
 
     def test_the_diagram_ends_on_the_violation_and_fits_the_terminal(self):
-        shown = self.on_terminal([command_line_test.BALLAST, "show", "bug.json", "--node", "3"])
+        shown = self.on_terminal([BALLAST, "show", "bug.json", "--node", "3"])
         diagram = shown.split("\n# leader")[0]
         self.assertEqual(re.findall(r"!.* n3: voted for (n\d)", diagram), ["n1", "n2"])
         self.assertNotIn("n1: ", diagram)
@@ -86,7 +86,7 @@ class Texts(Case):
 
     def test_a_long_run_shows_its_progress_and_erases_it(self):
         shown = self.on_terminal(
-            [command_line_test.BALLAST, "run", self.small, "--set", "duration=50000s",
+            [BALLAST, "run", self.small, "--set", "duration=50000s",
              "--trace", "none"],
             lambda text, _, process: "s left" in text and not process.send_signal(signal.SIGINT))
         self.assertRegex(shown, r" of 50000.000 s simulated, .* s left\r\033\[Ksmall ")

@@ -7,16 +7,17 @@ import csv
 import json
 import pathlib
 import re
-import subprocess
 import sys
 import tempfile
 import unittest
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import simulator
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 PLAIN = ROOT / "scenarios/two_phase_commit/three_shards.json"
 RECOVERS = ROOT / "scenarios/two_phase_commit/coordinator_recovers.json"
 HEURISTIC = ("--set", "nodes.shard.config.heuristic_abort=true")
-BALLAST = ""
 
 
 def in_doubt(trace):
@@ -41,8 +42,7 @@ class TwoPhaseCommit(unittest.TestCase):
         self.folder = pathlib.Path(folder.name)
 
     def ballast(self, *words, code=0):
-        result = subprocess.run([BALLAST, *map(str, words)], cwd=self.folder, text=True,
-                                capture_output=True, check=False, timeout=300)
+        result = simulator.run(*words, cwd=self.folder, timeout=300)
         self.assertEqual(result.returncode, code, f"{words}: {result.stdout}{result.stderr}")
         return result.stdout
 
@@ -134,5 +134,4 @@ class TwoPhaseCommit(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    BALLAST = str(pathlib.Path(sys.argv.pop(1)).resolve())
     unittest.main()

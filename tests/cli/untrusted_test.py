@@ -11,7 +11,10 @@ import sys
 import tempfile
 import unittest
 
-BALLAST = str(pathlib.Path(sys.argv.pop(1)).resolve())
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import simulator
+from simulator import BALLAST
+
 # A register that states nothing. With the file `forgets` beside it, it drops every write.
 CELL = """echo started >started
 read -r hello; echo '{"protocol":1,"name":"cell","operations":["read","write"]}'
@@ -50,9 +53,9 @@ class Case(unittest.TestCase):
             "nodes": {"server": {"program": "sh cell.sh", **group}}}))
 
     def ballast(self, words, code, *parts, cwd=None, stdin=subprocess.DEVNULL, **variables):
-        done = subprocess.run([BALLAST, *shlex.split(words)], cwd=cwd or self.here, text=True,
-                              env={**self.environment, **variables}, stdin=stdin, timeout=120,
-                              capture_output=True, check=False, close_fds=False)
+        done = simulator.run(*shlex.split(words), cwd=cwd or self.here,
+                             env={**self.environment, **variables}, stdin=stdin,
+                             timeout=120, close_fds=False)
         text = " ".join((done.stdout + done.stderr).split())
         self.assertEqual(done.returncode, code, f"{words}: {text}")
         for part in parts:
@@ -81,9 +84,9 @@ class Consent(Case):
         """Runs the scenario on a terminal, and returns the exit code and the terminal's text."""
         ours, theirs = pty.openpty()
         os.write(ours, word.encode() + b"\n")
-        done = subprocess.run([BALLAST, "run", "node/cell.json"], cwd=self.here, stdin=theirs,
-                              stderr=theirs, stdout=subprocess.DEVNULL, env=self.environment,
-                              check=False, timeout=120)
+        done = simulator.run("run", "node/cell.json", cwd=self.here, stdin=theirs,
+                             stderr=theirs, stdout=subprocess.DEVNULL, env=self.environment,
+                             timeout=120)
         os.write(theirs, b"END")
         text = ""
         while not text.endswith("END"):

@@ -240,7 +240,7 @@ class NoFalseAccusation(Case):
     def test_until_ends_the_checks_that_go_on_after_the_duration(self):
         for check in ("liveness", {"liveness": {"heal": "all"}}):
             for until in (1_500, 2_001):
-                self.play(RAFT, 2, f"{check}: the run was cut short", check=[check],
+                self.play(RAFT, 2, "liveness: the run was cut short", check=[check],
                           options=f"--until {until}ms")
                 self.assertEqual(self.summary()["time"], until * 1_000_000)
         self.sweep(RAFT, 10, (0, 2), options="--until 1500ms")

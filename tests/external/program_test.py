@@ -14,7 +14,10 @@ import unittest
 
 import wrong_answers as wrong
 
-BALLAST = str(pathlib.Path(sys.argv.pop(1)).resolve())
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import simulator
+from simulator import BALLAST
+
 os.environ["BALLAST_ALLOW_PROGRAMS"] = "1"
 HERE = pathlib.Path(__file__).resolve().parent
 SERVICE = shlex.quote(sys.executable) + " -S service.py"
@@ -51,8 +54,7 @@ class Case(unittest.TestCase):
         self.scenario({"program": "sh canned.sh", "count": count}, **more)
 
     def ballast(self, words, code, *parts, cwd=None):
-        done = subprocess.run([BALLAST, *shlex.split(words)], cwd=cwd or self.top, text=True,
-                              capture_output=True, check=False, timeout=120)
+        done = simulator.run(*shlex.split(words), cwd=cwd or self.top, timeout=120)
         text = " ".join((done.stdout + done.stderr).split())
         self.assertIn(done.returncode, code if isinstance(code, tuple) else [code], text)
         for part in parts:
@@ -205,9 +207,9 @@ class Mistakes(Case):
 
     def test_an_inherited_signal_action_does_not_hide_the_end(self):
         self.canned(on_boot="exit 3")
-        done = subprocess.run([BALLAST, "run", "mine/s.json"], cwd=self.top, capture_output=True,
-                              preexec_fn=lambda: signal.signal(signal.SIGCHLD, signal.SIG_IGN))
-        self.assertIn(b"ended with exit code 3", done.stdout)
+        done = simulator.run("run", "mine/s.json", cwd=self.top,
+                             preexec_fn=lambda: signal.signal(signal.SIGCHLD, signal.SIG_IGN))
+        self.assertIn("ended with exit code 3", done.stdout)
 
     def test_a_process_that_cannot_be_started_is_no_violation(self):
         # The program removes its interpreter at a given boot; fork and shrink have threads by then.

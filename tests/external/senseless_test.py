@@ -18,7 +18,10 @@ import sys
 import tempfile
 import unittest
 
-BALLAST = str(pathlib.Path(sys.argv.pop(1)).resolve())
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import simulator
+from simulator import BALLAST
+
 os.environ["BALLAST_ALLOW_PROGRAMS"] = "1"
 HERE = pathlib.Path(__file__).resolve().parent
 SCENARIOS = HERE.parents[1] / "scenarios"
@@ -50,9 +53,9 @@ U32, U64, I64 = extremes(0, 2**32 - 1), extremes(0, 2**64 - 1), extremes(-2**63,
 
 def ballast(*words):
     """Returns the output, in one line, of a command that must end with a verdict."""
-    done = subprocess.run(
-        [BALLAST, *map(str, words)], cwd=FOLDER, capture_output=True, text=True, check=False,
-        timeout=120, preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_AS, (MEMORY, MEMORY)))
+    done = simulator.run(
+        *words, cwd=FOLDER, timeout=120,
+        preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_AS, (MEMORY, MEMORY)))
     text = " ".join((done.stdout + done.stderr).split())
     assert done.returncode in (0, 1, 2), f"exit code {done.returncode} of {words}: {text[-2000:]}"
     return text

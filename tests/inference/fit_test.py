@@ -7,11 +7,13 @@ import sys
 import tempfile
 import unittest
 
-BALLAST = sys.argv.pop(1)
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(ROOT / "scripts/plots"))
 import prompts  # noqa: E402
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import simulator
 
 HEADER = "first_token,last_token,prompt_tokens,answer_tokens,cached_tokens,server"
 TRUTH = {"step": 11_000_000, "prompt_token": 40_000, "running_request": 150_000}  # ns
@@ -26,11 +28,11 @@ def simulated():
                       "output_length": dice.randint(1, 500), "hash_ids": [dice.randrange(30)]})
     config = {"token_budget": 2048, **{name: f"{ns}ns" for name, ns in TRUTH.items()}}
     with tempfile.TemporaryDirectory() as out:
-        subprocess.run([BALLAST, "run", ROOT / "scenarios/inference/formula.json", "--out", out,
-                        "--trace=facts", "--set=nodes.gpu.count=2",
-                        "--set=nodes.gpu.config=" + json.dumps(config),
-                        "--set=workload.inference=" + json.dumps({"trace": trace})],
-                       check=True, stdout=subprocess.DEVNULL)
+        simulator.run("run", ROOT / "scenarios/inference/formula.json", "--out", out,
+                      "--trace=facts", "--set=nodes.gpu.count=2",
+                      "--set=nodes.gpu.config=" + json.dumps(config),
+                      "--set=workload.inference=" + json.dumps({"trace": trace}),
+                      check=True, stdout=subprocess.DEVNULL)
         return [(r.first, r.last, r.prompt, r.answer, r.cached, r.server)
                 for r in prompts.read(out)[0]]
 

@@ -11,7 +11,10 @@ import unittest
 import models
 from models import PROMPT_TOKEN, RUNNING_REQUEST, STEP
 
-BALLAST = sys.argv.pop(1)
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import simulator
+from simulator import BALLAST
+
 SCENARIOS = pathlib.Path(__file__).resolve().parents[2] / "scenarios" / "inference"
 PATHS = {"gpu": "nodes.gpu.config", "gpus": "nodes.gpu.count", "jump": "nodes.gpu.config.jump",
          "policy": "nodes.router.config.policy", "probes": "nodes.router.config.probe_interval",
@@ -23,8 +26,7 @@ ALONE = STEP + RUNNING_REQUEST
 
 def call(command, scenario, settings, *more):
     sets = [f"--set={PATHS.get(key, key)}={json.dumps(value)}" for key, value in settings.items()]
-    return subprocess.run([BALLAST, command, SCENARIOS / f"{scenario}.json", *sets, *more],
-                          capture_output=True, text=True, check=False)
+    return simulator.run(command, SCENARIOS / f"{scenario}.json", *sets, *more)
 
 
 class Run(dict):

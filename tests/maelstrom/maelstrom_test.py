@@ -10,7 +10,9 @@ import sys
 import tempfile
 import unittest
 
-BALLAST = str(pathlib.Path(sys.argv.pop(1)).resolve())
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import simulator
+
 os.environ["BALLAST_ALLOW_PROGRAMS"] = "1"
 COMPILER = sys.argv.pop(1)
 HERE = pathlib.Path(__file__).resolve().parent
@@ -74,8 +76,7 @@ class Case(unittest.TestCase):
             **members}))
 
     def ballast(self, code, *words):
-        done = subprocess.run([BALLAST, *words], cwd=self.folder, capture_output=True, text=True,
-                              timeout=300)
+        done = simulator.run(*words, cwd=self.folder, timeout=300)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return " ".join((done.stdout + done.stderr).split())
 

@@ -9,7 +9,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
-BALLAST = sys.argv.pop(1)
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from simulator import BALLAST
+
 SCENARIOS = Path("scenarios/monitoring")
 CRASH = {"at": "50s", "crash": 2, "for": "3m"}
 

@@ -8,7 +8,6 @@ Exit code 77, skipped, where there is no Chromium.
 """
 import html
 import json
-import os
 import pathlib
 import re
 import shlex
@@ -237,6 +236,5 @@ class Speed(PageCase):
 
 
 if __name__ == "__main__":
-    command_line_test.BALLAST = os.path.abspath(sys.argv.pop(1))
     skip_without_browser()
     unittest.main()

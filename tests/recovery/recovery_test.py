@@ -2,12 +2,13 @@
 import json
 import pathlib
 import statistics
-import subprocess
 import sys
 import tempfile
 import unittest
 
-BALLAST = sys.argv.pop(1)
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import simulator
+
 SCENARIOS = pathlib.Path(__file__).resolve().parents[2] / "scenarios" / "recovery"
 PATHS = {"services": "nodes.store.config.services", "zones": "nodes.store.config.zones",
          "workers": "nodes.worker.count", "controller": "nodes.controller.config",
@@ -16,8 +17,7 @@ PATHS = {"services": "nodes.store.config.services", "zones": "nodes.store.config
 
 def call(scenario, settings, *more):
     sets = [f"--set={PATHS.get(key, key)}={json.dumps(value)}" for key, value in settings.items()]
-    return subprocess.run([BALLAST, "run", SCENARIOS / f"{scenario}.json", *sets, *more],
-                          capture_output=True, text=True, check=False)
+    return simulator.run("run", SCENARIOS / f"{scenario}.json", *sets, *more)
 
 
 class Run:

@@ -296,7 +296,7 @@ TEST_CASE("progress is violated if nothing is answered in time once the last fau
   s.faults.push_back(fault(3500_ms, Pause{only(1)}, 500_ms));
   const std::string text = judged(s);
   CHECK(starts_with(text,
-                    "violated; progress: the last fault ended at 4.000 s, but of the "
+                    "violated; liveness: the last fault ended at 4.000 s, but of the "
                     "operations begun from 4."));
   CHECK(text.find("none was answered within 2s") != std::string::npos);
 }
@@ -305,15 +305,15 @@ TEST_CASE("progress is checked only if the world was healed, and for long enough
   Scenario s = scenario(Manner::sulking);
   s.check.liveness = Liveness{.within = 2_s, .heal = Heal::scheduled};
   s.faults.push_back(fault(1_s, Isolate{only(3)}));
-  CHECK(judged(s) == "inconclusive; progress: a fault had not ended when the run did");
+  CHECK(judged(s) == "inconclusive; liveness: a fault had not ended when the run did");
   s.faults[0].lasts = 8_s;
   CHECK(starts_with(judged(s),
-                    "inconclusive; progress: the run ended at 10.000 s, before the "
+                    "inconclusive; liveness: the run ended at 10.000 s, before the "
                     "deadline at 11."));
   s.faults[0] = fault(4_s, Isolate{only(3)}, 1_s);
   s.workload->stop = 5_s;
   CHECK(judged(s) ==
-        "inconclusive; progress: no operation began after the last fault ended at 5.000 s");
+        "inconclusive; liveness: no operation began after the last fault ended at 5.000 s");
 }
 
 TEST_CASE("progress counts from the first operation that could show it") {
@@ -332,7 +332,7 @@ TEST_CASE("progress is checked even if another check of the whole run is undecid
   s.check.linearizable.emplace().budget = 1;
   s.check.liveness = Liveness{.within = 1_s, .heal = Heal::scheduled};
   s.faults.push_back(fault(4_s, Pause{only(1)}, 1_s));
-  CHECK(starts_with(judged(s), "violated; progress: "));
+  CHECK(starts_with(judged(s), "violated; liveness: "));
 }
 
 // --- One run -------------------------------------------------------------------------------------

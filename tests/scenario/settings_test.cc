@@ -49,7 +49,7 @@ TEST_CASE("settings: a short name stands for the only path that ends in it") {
   check_same("server.count=5", "nodes.server.count", "nodes.server.count=5");
   check_same("election_timeout=1s", "nodes.server.config.election_timeout",
              "nodes.server.config.election_timeout=1s");
-  check_same("within=4s", "check.0.progress.within", "check.0.progress.within=4s");
+  check_same("within=4s", "check.0.liveness.within", "check.0.liveness.within=4s");
   check_same("for=2s", "faults.0.for", "faults.0.for=2s");
 }
 

@@ -241,7 +241,7 @@ TEST_CASE("the map of the retry storm: stable below the threshold, above it down
   const auto recovers = [](const std::string& rate, const std::string& pause) {
     return run_with(curves + "retry_storm.json",
                     {"workload.arrivals.poisson=" + rate, "faults.0.for=" + pause, "duration=70s",
-                     "check.0.progress.within=60s"})
+                     "check.0.liveness.within=60s"})
         .violations.empty();
   };
   CHECK(recovers("300/s", "2s"));

@@ -6,7 +6,10 @@ import sys
 import tempfile
 import unittest
 
-BALLAST = sys.argv.pop(1)
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import simulator
+from simulator import BALLAST
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 SCENARIO = ROOT / "scenarios" / "platform" / "platform.json"
 PAUSED, CUT, HEALED = 41, 61, 151
@@ -23,9 +26,8 @@ class Run:
     def __init__(self, *options, trace="facts", **settings):
         sets = [f"--set={PATHS.get(k, k)}={json.dumps(v)}" for k, v in settings.items()]
         with tempfile.TemporaryDirectory() as out:
-            done = subprocess.run(
-                [BALLAST, "run", SCENARIO, *sets, *options, "--trace", trace, "--out", out],
-                capture_output=True, text=True, check=False)
+            done = simulator.run("run", SCENARIO, *sets, *options, "--trace", trace,
+                                 "--out", out)
             assert done.returncode == 0, done.stdout + done.stderr
             self.summary = json.loads(pathlib.Path(out, "summary.json").read_text())
             assert self.summary["trace"]["left_out"] == 0

@@ -15,8 +15,8 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 def run(*words, **options):
     """Runs the simulator to its end. `options` are those of subprocess.run."""
-    usual = {"text": True, "errors": "replace", "capture_output": True, "check": False,
-             "timeout": 600}
+    usual = {"text": True, "errors": "replace", "stdout": subprocess.PIPE,
+             "stderr": subprocess.PIPE, "check": False, "timeout": 600}
     return subprocess.run([BALLAST, *map(str, words)], **{**usual, **options})
 
 

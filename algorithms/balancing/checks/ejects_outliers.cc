@@ -64,7 +64,9 @@ class EjectsOutliers final : public Checker {
     const NodeId node = admission->endpoint;
     admission->ended = true;
     known.admissions.drop_ended();
-    const bool has_outcome = ended.ending != Ending::forwarded && ended.ending != Ending::cancelled;
+    const bool has_outcome = ended.ending != Ending::forwarded &&
+                             ended.ending != Ending::cancelled &&
+                             ended.ending != Ending::redirected;
     if (!node || known.down > 0 || !has_outcome) return;
     decided();
 

@@ -57,6 +57,12 @@ enum class Goal : std::uint8_t {
   stale_heartbeat
 };
 
+// Invariants:
+//   - peers_ has an entry for every other member, and detector_ watches each of these members.
+//   - A peer's latest heartbeat only rises.
+//   - A peer becomes failed only while detector_ suspects it. Only a fresh heartbeat revives it.
+//   - The node states a belief whenever a peer's incarnation or verdict changes.
+//   - The node changes its own incarnation only to exceed a heartbeat that it has not sent yet.
 class Heartbeat : public WithMutants<Heartbeat> {
  public:
   static constexpr std::string_view name = "heartbeat";

@@ -25,6 +25,7 @@ void Swim::refute(Belief claim, Step<Swim>& step) {
 
 // A failed member keeps its entry, as a tombstone that outranks older gossip.
 void Swim::adopt(const Update& update, Step<Swim>& step) {
+  ensure(is_listed(update.member), "a node adopts beliefs only about the other members");
   Member& member = members_[update.member.value];
   if (member.belief.status == Status::failed && update.belief.status == Status::alive) {
     step.reach(Goal::revived);

@@ -21,6 +21,14 @@ struct State {
   BALLAST_DESCRIBE(State, incarnation, health);
 };
 
+// Invariants:
+//   - Exactly the nodes of others_ are listed in members_. This node is not among them.
+//   - The belief about another member only rises, in the order of Belief.
+//   - A suspected member has one entry in suspicions_ and at least one accuser, and no accuser
+//     twice. Any other member has neither an entry nor an accuser.
+//   - broadcasts_ has at most one update for each member, in ascending order of transmissions. Each
+//     update has been sent less often than the limit.
+//   - health_ lies between 0 and max_slowdown() - 1.
 class Swim : public WithMutants<Swim> {
  public:
   static constexpr std::string_view name = "swim";

@@ -5,6 +5,7 @@
 
 #include "algorithms/replication/facts.h"
 #include "algorithms/replication/log/replica.h"
+#include "sim/base/assert.h"
 
 namespace ballast::replication {
 
@@ -37,6 +38,7 @@ void Replica::serve(const Request& request, Step<Replica>& step) {
 // CRAQ, 2.3: every write passes this node before the tail commits it. So a key without a pending
 // write has its latest committed value here.
 bool Replica::is_dirty(std::uint64_t key) const {
+  ensure(commit_ <= last(), "the high watermark lies within the log");
   return std::any_of(log_.data() + commit_.value, log_.data() + log_.size(),
                      [&](const Entry& entry) {
                        const Command& command = entry.request.command;
@@ -61,6 +63,7 @@ void Replica::answer_read(const Request& read, const StateMachine& machine, LogI
 }
 
 void Replica::apply(LogIndex index, bool answers, Step<Replica>& step) {
+  ensure(index && index <= last(), "a replica applies only entries of its log");
   const auto& [epoch, request] = log_[index.value - 1];
   if (!request.id.client) return;
   const std::optional<Response> response = machine_.apply(request);

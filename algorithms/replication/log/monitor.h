@@ -24,6 +24,13 @@ struct MonitorState {
   BALLAST_DESCRIBE_AS("State", MonitorState, view, promised, accepted, members);
 };
 
+// Invariants:
+//   - The epoch of state_.view never falls, and a view changes only together with its epoch.
+//   - Within an epoch, `promised` and `accepted` never fall, and `accepted` is at most `promised`.
+//   - Each change of state_ is durable before a vote that rests on it leaves.
+//   - proposal_ is empty, or its epoch is the present one.
+//   - supporters_ holds each monitor at most once, and each phase begins without supporters.
+//   - ends_, wanted_, lock_holder_ and ineligible_ come only from heartbeats of the present epoch.
 class Monitor : public Algorithm {
  public:
   static constexpr std::string_view name = "replica_monitor";

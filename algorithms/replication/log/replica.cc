@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "algorithms/replication/facts.h"
+#include "sim/base/assert.h"
 
 namespace ballast::replication {
 
@@ -74,6 +75,7 @@ void Replica::append(const Entry& entry, Step<Replica>& step) {
 }
 
 void Replica::flush(Step<Replica>& step) {
+  ensure(flushed_ <= last(), "the flushed entries are a prefix of the log");
   for (; flushed_ < last(); flushed_ = flushed_.next()) step.persist(log_[flushed_.value]);
   since_flush_ = {};
 }

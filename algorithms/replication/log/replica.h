@@ -41,6 +41,15 @@ struct ReplicaState {
 
 BALLAST_ENUM(LogTimer, tick);
 
+// Invariants:
+//   - The epoch of view_ never falls, and view_ is durable before a message of its epoch leaves.
+//   - flushed_, commit_, stated_ and recovered_ are at most last().
+//   - Without a flush_interval, flushed_ equals last() after each step.
+//   - commit_ and stated_ rise only to an entry of the present epoch. Only truncate() lowers them.
+//   - machine_ has applied exactly the entries up to commit_.
+//   - Unless the replica has resigned, followers_ holds exactly the replicas whose source it is.
+//   - Within an epoch, a follower's `stored` never falls, and `matched` and `awaited` stay set.
+//   - An ineligible replica has resigned. A resigned replica appends and commits nothing.
 class Replica : public WithMutants<Replica> {
  public:
   static constexpr std::string_view name = "replica";

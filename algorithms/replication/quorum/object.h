@@ -38,6 +38,11 @@ struct ClockEntry {
 
 // A dotted version vector set (Almeida et al. 2014), as in Riak. A version that the clock covers
 // but that is no sibling has been overwritten. Last-write-wins has one sibling and no clock.
+//
+// Invariants:
+//   - The siblings are distinct and ascending.
+//   - The clock has at most one entry for each coordinator, and the stamp of an entry never falls.
+//   - With vector clocks, the clock covers every sibling.
 struct Object {
   std::uint64_t key = 0;
   std::vector<Version> siblings = {};  // ascending

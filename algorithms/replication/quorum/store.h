@@ -72,6 +72,13 @@ struct StoreState {
 
 BALLAST_ENUM(StoreTimer, timeout, anti_entropy);
 
+// Invariants:
+//   - An object changes only by merge(), and is durable before a reply shows it.
+//   - With vector clocks, a coordinator stores its version before it sends that version.
+//   - Each round in rounds_ has a silent replica. No replica is both silent and answered.
+//   - A round finishes at most once: when its r-th or w-th replica answers.
+//   - A round ends at the second timeout after its start, or earlier.
+//   - A hint stays until its replica acknowledges the hint's latest tag.
 class QuorumStore : public WithMutants<QuorumStore> {
  public:
   static constexpr std::string_view name = "quorum_store";
