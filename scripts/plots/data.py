@@ -262,7 +262,7 @@ def in_words(value):
 
 
 def plain(text):
-    """A value of --vary or --vary in words, if it is JSON."""
+    """A value of --vary in words, if it is JSON."""
     try:
         return as_label(in_words(json.loads(text))) if text.startswith(("{", "[", '"')) else text
     except ValueError:

@@ -118,7 +118,7 @@ def along(results, wanted, axis):
     for s in sorted(results.series, key=lambda s: number(s.values[axis])):
         lines.setdefault(label_of({a: v for a, v in s.values.items() if a != axis}), []).append(s)
     if len(lines) > style.MAX_LINES:
-        raise NoData(f"figures: {len(lines)} lines; a picture has 1 to {style.MAX_LINES}")
+        raise NoData(f"metrics: {len(lines)} lines; a picture has 1 to {style.MAX_LINES}")
     names = chosen(results, wanted)
     fig, axes = panels(names, 2.7, 3.6 if len(lines) > 1 else 1.2)
     style.title(fig, f"Measures against {axis}", results)
@@ -146,7 +146,7 @@ def along(results, wanted, axis):
 def figures(results, wanted=None):
     metered = any(name not in HEADINGS for s in results.series for name in s.measures)
     if not results.is_sweep or len(results.series) < 2 or not (metered or wanted):
-        raise NoData("figures: takes a sweep with a --vary, and figures of a meter or --measures")
+        raise NoData("metrics: takes a sweep with a --vary, and metrics of a meter or --measures")
     # The cells of several sweeps form lines only if they make up one grid.
     points = {tuple(s.values.values()) for s in results.series if list(s.values) == results.axes}
     axes = numeric_axes(results) if len(points) == len(results.series) else []

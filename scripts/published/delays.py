@@ -241,7 +241,7 @@ def quorums(servers, phase2):
 
 
 def leader(node):
-    return {"faults.0.disturb.nodes": str(node)}
+    return {"faults.0.fire_timer.nodes": str(node)}
 
 
 def latencies(ballast, file, clients, sets):

@@ -49,7 +49,7 @@ ExitCode execute_merge(const Arguments& arguments) {
 
 CommandSpec merge_spec() {
   return {"merge",
-          "Join the parts of a sweep and check the whole",
+          "Join the parts of a sweep and give its verdict",
           "Example:\n"
           "  ballast merge results/raft_leader_crash/sweep-1..1000.parts\n\n"
           "A directory without a part.json stands for its subdirectories.",

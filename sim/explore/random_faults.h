@@ -18,11 +18,11 @@ std::optional<Profile> read_profile(const Value& value, Problems& problems);
 std::optional<Profile> find_profile(std::string_view name);
 
 // Returns the scenario with this seed and the faults that the nemesis draws from it. Some seeds
-// also vary the network and the algorithms' options. A scenario with clients gets the liveness
-// check in place of the progress check, because random faults need not end.
+// also vary the network and the algorithms' options. A scenario with clients gets liveness that
+// heals a core, in place of "scheduled", because random faults need not end.
 Scenario with_random_faults(const Scenario& scenario, const Profile& profile, std::uint64_t seed);
 
-// Whether with_random_faults() adds the check liveness, which then replaces the check progress.
+// Whether with_random_faults() adds liveness that heals a core.
 bool adds_liveness(const Profile& profile, const Scenario& scenario);
 
 }  // namespace ballast

@@ -24,7 +24,8 @@ class World;
 //   sent        a message left its node
 //   dropped     a message will not arrive
 //   flushed     a step's records became durable, and its facts and messages leave now
-//   assertion_failed  an algorithm's ensure() failed
+//   assertion_failed
+//               an algorithm's ensure() failed
 //   crashed, paused, resumed, cut, healed, clock_set   a fault, or its end
 //   imposed, lifted   a condition of a link, or one of a node, named by the sentence. A
 //                     command is imposed and lifted at once.

@@ -14,9 +14,10 @@
 //
 // Three more functions, if present, tell the simulator about a node:
 //
-//   ReportedState account() const   the state that the node's facts must add up to (account.h)
-//   bool remembers() const    without a disk: whether it has recovered its state from the others
-//   bool has_declared_failed(NodeId) const   makes it a failure detector (host/sidecar.h)
+//   ReportedState account() const   the state that the node's facts must add up to
+//   (reported_state.h) bool remembers() const    without a disk: whether it has recovered its state
+//   from the others bool has_declared_failed(NodeId) const   makes it a failure detector
+//   (host/sidecar.h)
 #pragma once
 
 #include <array>

@@ -7,7 +7,7 @@ namespace ballast {
 namespace {
 
 const RegisterFact<ObjectiveSet> objective_set_fact(
-    {.summary = "The client checks the answers of a language model by these limits."});
+    {.summary = "The client checks the answers of a language model against these limits."});
 const RegisterFact<FirstTokenSeen> first_token_seen_fact(
     {.summary = "The client has received the first token of an answer."});
 

@@ -20,7 +20,7 @@ struct LeaderChange {
   Term term;          // of the new leader
 };
 
-// A leader_change is complete when all followers have heard from the new leader. Replacing a leader
+// A leader change is complete when all followers have heard from the new leader. Replacing a leader
 // that is still in office, as in a partition, is not measured, because it has no clear start.
 class Leadership {
  public:
@@ -61,7 +61,7 @@ class Leadership {
   std::optional<Time> in_office_since() const {
     return since_ < Time::max() ? std::optional<Time>(since_) : std::nullopt;
   }
-  // The longest complete leader_change; the earliest one if there is a tie.
+  // The longest complete leader change; the earliest one if there is a tie.
   const std::optional<LeaderChange>& longest() const { return longest_; }
 
  private:

@@ -41,7 +41,7 @@ struct StallCause {
   friend bool operator==(const StallCause&, const StallCause&) = default;
 };
 
-// The evidence for a violation of progress, liveness, availability, stable_leader or recovery.
+// The evidence for a violation of liveness, availability or stable_leader.
 struct StallEvidence {
   Time since;  // the start of the period without enough progress
   StallCause diagnosis = {};

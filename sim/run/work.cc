@@ -53,7 +53,7 @@ std::string idleness(const Scenario& scenario, const RunOutcome& outcome) {
   }
   for (const CheckTally& tally : outcome.checks) {
     if (tally.decided == 0)
-      return "no operation was asked for, and " + tally.property + " checked nothing";
+      return "no operation was asked for, and " + tally.property + " decided nothing";
   }
   return {};
 }

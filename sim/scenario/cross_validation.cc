@@ -432,7 +432,7 @@ class CrossValidator {
     if (std::find(known.begin(), known.end(), fire.timer) != known.end()) return;
     const std::vector<std::string_view> words(known.begin(), known.end());
     wrong(fault.where,
-          "fire: there is no timer " + in_quotes(fire.timer) + "; there are " + one_of(words),
+          "fire_timer: there is no timer " + in_quotes(fire.timer) + "; expected " + one_of(words),
           closest(fire.timer, words));
   }
 

@@ -51,8 +51,9 @@ bool is_named_by_another(const Scenario& s, const NodeGroup& group) {
 
 // An algorithm that overrides connect() may also find its callers by their type.
 bool is_never_called(const Scenario& s, const NodeGroup& group) {
-  return s.workload && s.workload->target != group.name && !group.algorithm->operations.empty() &&
-         !group.algorithm->connects && group.members == std::vector{group.name} &&
+  const bool only_serves = !group.algorithm->operations.empty() && !group.algorithm->connects &&
+                           group.members == std::vector{group.name};
+  return s.workload && s.workload->target != group.name && (only_serves || group.forwards()) &&
          !is_named_by_another(s, group);
 }
 
@@ -407,7 +408,7 @@ class IdleFault {
     return strobe.by == Duration{} ? "by is 0" : "";
   }
   std::string of(const LateTimers& timers) const {
-    return timers.delay == Distribution{} ? "late is 0" : "";
+    return timers.delay == Distribution{} ? "delay is 0" : "";
   }
 
   std::string of(const Administer& order) const {
@@ -473,11 +474,26 @@ class IdleFault {
   Time begins_;  // at the earliest
 };
 
+// Roles select nodes of the first group, and a balancer has no leader and no log.
+bool selects_role_of_balancer(const Scenario& s, FaultAction action) {
+  bool found = false;
+  for_each_selector(action, [&](const Selector& selector) {
+    for (const Selector::Part& part : selector.parts) {
+      found = found || part.is(Role::leader) || part.is(Role::follower) || part.is(Role::candidate);
+    }
+  });
+  return found && s.groups.front().forwards();
+}
+
 void note_faults(const Scenario& s, const Notes& notes) {
   IdleFault idle(s);
   for (std::size_t i = 0; i < s.faults.size(); ++i) {
     const FaultAction& action = s.faults[i].action;
-    const std::string why = idle.why(s.faults[i]);
+    const std::string why =
+        selects_role_of_balancer(s, action)
+            ? "roles select nodes of the first group, and a balancer has no leader; list the store "
+              "first, and name the balancer in workload.target"
+            : idle.why(s.faults[i]);
     if (!why.empty())
       notes.add("faults." + std::to_string(i) + "." + std::string(name_of(action)),
                 "has no effect: " + why);

@@ -245,8 +245,10 @@ struct Liveness {
             "and other nodes keep their faults. Each success "
             "must follow the last within the limit, which extends up to twenty times while a "
             "backlog is being processed. "
-            "all: after the duration everything is healed. After one limit of grace, the "
-            "throughput during a second must reach a share of that of the same run without faults, "
+            "all: after the duration everything is healed. After a grace period as long as the "
+            "limit, the "
+            "throughput over another such period must reach a share of that of the same run "
+            "without faults, "
             "which doubles the cost of a run."),
       field("share", &Liveness::share, "With heal all: the required share of the throughput.")
           .at_most(1),
@@ -258,7 +260,7 @@ struct Liveness {
             "(disruptive), no (cut_off), or only if the algorithms declare that they tolerate "
             "disruptive servers (auto). Raft without PreVote and CheckQuorum does not."),
       field("optional", &Liveness::optional,
-            "Whether a run may hold although this check had nothing to check. A sweep that adds "
+            "Whether a run may hold although this check had nothing to decide. A sweep that adds "
             "the check sets this if the workload or the run ends early.")};
 };
 

@@ -181,6 +181,14 @@ bool read_check(const Value& v, CheckSpec& check, Reader& r) {
   }
   if (named->name == Availability::name) return read_body(*named, check.availability.emplace(), r);
   if (named->name == StableLeader::name) return read_body(*named, check.stable_leader.emplace(), r);
+  // The new name alone would select another way to heal.
+  if (named->name == "progress" || named->name == "recovery") {
+    const std::string heal = named->name == "progress" ? "scheduled" : "all";
+    return r.error(named->name_at,
+                   "the check " + in_quotes(named->name) +
+                       " is now liveness with \"heal\": " + in_quotes(heal),
+                   Liveness::name);
+  }
   if (std::find(names.begin(), names.end(), named->name) == names.end()) {
     return r.unknown(named->name_at, named->name, names);
   }

@@ -75,6 +75,7 @@ class OldNames(Case):
         for check, part in (([{"liveness": {"share": "80%"}}], 'share needs "heal": "all"'),
                             ([{"liveness": {"heal": "all", "operations": 9}}], '"heal": "core"'),
                             ([{"liveness": {"within": "1s", "timeout_multiple": 9}}], "keep one"),
+                            (["progress"], '"heal": "scheduled"'), (["recovery"], '"heal": "all"'),
                             (["liveness", {"liveness": {"heal": "all"}}], "named twice")):
             self.play(RAFT, 65, part, workload={}, check=check)
 

@@ -151,6 +151,15 @@ class Wiring(Case):
         self.refused('"work", which raft does not serve', before("raft", {})["nodes"],
                      operations={"work": 1})
 
+    def test_either_order_of_the_groups_says_what_is_missing(self):
+        crash = [{"at": "1s", "crash": "leader", "for": "1s"}]
+        scenario = before("raft", {}, faults=crash)
+        self.play(scenario, 2, "list the store first")
+        scenario["nodes"] = dict(reversed(scenario["nodes"].items()))
+        self.play(scenario, 0, "nodes.front gets no requests")
+        self.assertNotIn("note", self.play(scenario, 0, "1 crash",
+                                           workload={**READ_WRITE, "target": "front"}))
+
     def test_a_store_is_not_scaled(self):
         self.refused("autoscale needs members that serve jobs",
                      before("raft", {"autoscale": {}})["nodes"], **READ_WRITE)

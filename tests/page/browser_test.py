@@ -159,6 +159,7 @@ class Pages(PageCase):
                      "--out", "sweep")
         self.open("sweep/report.html")
         self.assertEqual(self.texts(".grid td:first-child"), ["0%", "5%"])
+        self.assertRegex(self.js("document.body.innerText"), r"run bug.json .*--seed \d")
         self.open("sweep/" + self.js("document.links[0].getAttribute('href')"))
         self.assertEqual(self.texts("header p > b:first-child")[::2], ["Full run ", "Shrunk "])
         self.ballast("sweep", self.small, "--seeds", "1..2", "--out", "sweep", code=2)

@@ -82,7 +82,7 @@ TEST_CASE("a run without requests is inconclusive") {
   // A scenario that checks only elections needs no clients.
   CHECK(verdict_of(raft(usual, R"(, "check": ["election_safety"])")) == "held");
   CHECK(verdict_of(raft(usual, R"(, "check": ["election_safety", "promise_never_lowered"])")) ==
-        "inconclusive; no operation was asked for, and promise_never_lowered checked nothing");
+        "inconclusive; no operation was asked for, and promise_never_lowered decided nothing");
   CHECK(verdict_of(
             raft(usual, R"(, "workload": { "arrivals": { "poisson": "50/s" }, "start": "9s" })")) ==
         "inconclusive; no operation was asked for: clients begin at 9.000 s, and the run ended at "

@@ -30,7 +30,7 @@ struct Config : AlgorithmConfig {
 
   static constexpr std::string_view name = "heartbeat";
   static constexpr auto fields =
-      Fields{field("detector", &Config::detector, "The heartbeats and the rule that checks them."),
+      Fields{field("detector", &Config::detector, "The heartbeats and the rule that judges them."),
              field("bug", &Config::bug, "Runs a mutant with this bug.")};
 };
 

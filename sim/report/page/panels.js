@@ -140,7 +140,7 @@ function checkList({ run, cursor }) {
     }
     return element("div", `✓ ${name}: no violation so far`);
   }), idle.length > 0 && element("details.muted",
-    element("summary", `${counted(idle.length, "check")} checked nothing`), idle.join(", ")));
+    element("summary", `${counted(idle.length, "check")} decided nothing`), idle.join(", ")));
 }
 
 export function eventPanel(view) {

@@ -15,7 +15,7 @@ function failureList({ failures, runs }) {
         element("p.muted", `${each.at_least} to ${each.at_most}`.replaceAll(" ", "\u00a0"))],
       [`Seed ${each.first_seed}: ${each.sentence}.`,
         each.shrunk && element("p.muted", `Smallest schedule found: ${each.shrunk}.`),
-        command("run", each.again)]]))];
+        command("run", each.replay_command)]]))];
 }
 
 function gridTable(cells) {
