@@ -79,10 +79,15 @@ void vary_options(Scenario& s, Stream& random) {
   }
 }
 
-// Whether some group calls another, so that all groups form one system.
+// Whether some group calls another, so that all groups form one system. A balancer and its
+// independent endpoints do not count.
 bool has_connected_groups(const Scenario& s) {
-  return std::any_of(s.groups.begin(), s.groups.end(),
-                     [](const NodeGroup& group) { return group.algorithm->connects; });
+  return std::any_of(s.groups.begin(), s.groups.end(), [&](const NodeGroup& group) {
+    if (!group.forwards()) return group.algorithm->connects;
+    const std::vector<const NodeGroup*> servers = s.serving_groups(group);
+    return std::any_of(servers.begin(), servers.end(),
+                       [](const NodeGroup* each) { return !each->traits().independent_nodes; });
+  });
 }
 
 // Varies only the settings that the scenario leaves at their defaults. Latencies stay far below the

@@ -112,6 +112,27 @@ TEST_CASE("a run is not shortened if its duration matters") {
           "stop": "9s" })")) == as_the_scenario_says);
 }
 
+TEST_CASE("random crashes reach a store behind a balancer, but not its independent endpoints") {
+  const auto crashes_members = [](const std::string& algorithm) {
+    const Scenario base = scenario_from(R"({ "name": "behind", "duration": "20s", "nodes": {
+      "front": { "algorithm": "balancer", "members": ["back"] },
+      "back": { "count": 3, "algorithm": ")" +
+                                        algorithm + R"(" } } })");
+    bool found = false;
+    for (std::uint64_t seed = 1; seed <= 50; ++seed) {
+      for (const Fault& fault : with_random_faults(base, *find_profile("default"), seed).faults) {
+        const auto* crash = fault.action.get_if<Crash>();
+        if (crash == nullptr) continue;
+        for (const Selector::Part& part : crash->nodes.parts)
+          found |= part.node.value > 1 && part.node.value <= 4;
+      }
+    }
+    return found;
+  };
+  CHECK(crashes_members("raft"));
+  CHECK_FALSE(crashes_members("endpoint"));
+}
+
 TEST_CASE("even the shortest run has a liveness phase") {
   Profile profile = *find_profile("default");
   profile.short_run_share = {1, 1};
