@@ -16,8 +16,9 @@ install(EXPORT ballast-targets NAMESPACE ballast:: DESTINATION ${package})
 # An algorithm includes the contract. A policy also includes the interface of the balancer.
 install(DIRECTORY sim/base sim/protocol DESTINATION ${headers}/sim FILES_MATCHING PATTERN *.h)
 install(DIRECTORY algorithms/balancing DESTINATION ${headers}/algorithms FILES_MATCHING
-  REGEX "/(policy|candidates|load_report|hashing)[.]h$"
+  REGEX "/(policy|candidates|load_report)[.]h$"
   REGEX "/balancing/(checks|policies)$" EXCLUDE)
+install(FILES algorithms/common/hashing.h DESTINATION ${headers}/algorithms/common)
 
 # These files lie as in the source tree, because they find each other by relative paths.
 install(FILES sim/cmake/add_simulator.cmake DESTINATION ${shared}/sim/cmake)

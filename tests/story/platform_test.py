@@ -1,14 +1,12 @@
 """Checks the story of scenarios/platform, step by step: platform_test.py BALLAST [CLASS...]."""
 import json
 import pathlib
-import subprocess
 import sys
 import tempfile
 import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import simulator
-from simulator import BALLAST
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 SCENARIO = ROOT / "scenarios" / "platform" / "platform.json"
@@ -44,6 +42,10 @@ class Run:
     def times(self, name, **match):
         return [each["at"] for each in self.records(name, **match)]
 
+    def forwarded(self):
+        """The requests that the balancers have sent."""
+        return [each for each in self.records("Request", "sent") if each["on"] in (18, 19)]
+
     def placement(self, at):
         """The primary and the set of replicas of each shard."""
         return {s["shard"]: (s["replicas"][0], set(s["replicas"]))
@@ -57,6 +59,7 @@ class Run:
 
 class Story(unittest.TestCase):
     seed = 1
+    bystanders = 0
 
     @classmethod
     def setUpClass(cls):
@@ -131,14 +134,15 @@ class Story(unittest.TestCase):
         self.assertEqual(self.story.placement(HEALED + 29), before)
 
     def test_8_telemetry_alone_names_the_paused_machine_first(self):
-        printed = subprocess.check_output(
-            [BALLAST, "diagnose", f"{SCENARIO}@{self.seed}", "--observed", "--json"])
-        first = json.loads(printed)["suspects"][:len(MACHINE)]
-        self.assertEqual({s["place"] for s in first}, {f"n{node}" for node in MACHINE})
+        printed = simulator.run("diagnose", f"{SCENARIO}@{self.seed}", "--observed", "--json")
+        first = json.loads(printed.stdout)["suspects"][:len(MACHINE) + self.bystanders]
+        machine = {f"n{node}" for node in MACHINE}
+        self.assertIn(first[0]["place"], machine)
+        self.assertLessEqual(machine, {s["place"] for s in first})
         self.assertAlmostEqual(first[0]["evidence"][0]["from_ns"] / 1e9, PAUSED, delta=2)
 
     def test_the_balancers_skip_the_zone_while_it_is_cut_off(self):
-        forwarded = self.story.records("Request", "sent", on=18)
+        forwarded = self.story.forwarded()
         for start, servers in (PAUSED - 15, 5), (HEALED - 15, 3), (HEALED + 14, 5):
             used = {r["peer"] for r in forwarded if start < r["at"] < start + 15}
             self.assertEqual(len(used), servers)
@@ -146,6 +150,7 @@ class Story(unittest.TestCase):
 
 class AnotherSeed(Story):
     seed = 2
+    bystanders = 1  # the calls to a healthy server fail while it waits for the paused replica
 
 
 class Variations(unittest.TestCase):
@@ -174,9 +179,10 @@ class Variations(unittest.TestCase):
         for change in "shard_placed", "cluster_changed", "cell_changed":
             self.assertLess(run.times(change)[-1], HEALED + 29)
 
-    def test_a_balancer_that_suspects_all_servers_still_forwards(self):
-        run = Run(trace="messages", duration="50s", faults=[{"at": "15s", "crash": "server"}])
-        late = {r["peer"] for r in run.records("Request", "sent", on=18) if r["at"] > 45}
+    def test_a_balancer_that_suspects_all_servers_forwards_in_a_panic(self):
+        run = Run(trace="messages", duration="50s", faults=[{"at": "15s", "crash": "server"}],
+                  panic_threshold="50%")
+        late = {r["peer"] for r in run.forwarded() if r["at"] > 45}
         self.assertEqual(len(late), 5)
 
     def test_random_options_leave_the_masters_agreed_on_the_lock_delay(self):

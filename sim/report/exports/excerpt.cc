@@ -114,8 +114,9 @@ void ExcerptRecorder::note_periods(const Occurrence& seen) {
   for (const FaultPeriod& fault : follow_faults(faults_, seen, *world_)) {
     if (fault.routed) continue;
     const std::string link = fault.peer ? " to " + excerpt_.names.of(fault.peer) : "";
-    set_period(kind_of(fault), fault.node, std::string(fault.name) + link, fault.is_open(),
-               seen.at);
+    const Excerpt::Period::Kind kind = kind_of(fault);
+    const std::string name(kind == Excerpt::Period::Kind::slow_disk ? "slow_disk" : fault.name);
+    set_period(kind, fault.node, name + link, fault.is_open(), seen.at);
   }
   if (seen.what == OccurrenceKind::crashed) {
     roles_.crashed(seen.node);

@@ -205,10 +205,9 @@ export class View {
   // A partition cuts many links at one time, which count as one fault. A slow disk has no record,
   // so the first record after its start stands for it.
   nextFault(direction) {
-    const { trace, faults, slowDisks } = this.run;
+    const { trace, faults } = this.run;
     const real = faults.filter((i) => trace.kindOf(i).isFault || trace.time[i] > 0);
-    const places = [...real.filter((i, at) => trace.time[i] !== trace.time[real[at + 1]]),
-      ...slowDisks.map(({ from }) => trace.lastAtTime(from - 1) + 1)];
+    const places = real.filter((i, at) => trace.time[i] !== trace.time[real[at + 1]]);
     this.moveTo(this.following(places, direction));
   }
 
