@@ -49,8 +49,8 @@ struct Rumour {
 };
 const RegisterFact<Rumour> fact({.summary = "A node has heard a rumour."});
 struct NoLeader final : Checker {
-  void subscribe(Subscriptions& to) override { to.hear<Elected>(this); }
-  void on(const Elected&, const HeardFact& heard) { raise(heard, Sentence("a node leads")); }
+  void subscribe(Subscriptions& to) override { to.subscribe<Elected>(this); }
+  void on(const Elected&, const StatedFact& heard) { raise(heard, Sentence("a node leads")); }
 };
 const RegisterCheck<NoLeader> check({.name = "no_leader", .summary = "Nobody leads."});
 }
