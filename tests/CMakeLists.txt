@@ -300,3 +300,9 @@ add_test(NAME starter_cpp WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
     --jobs 1 --corpus none --out ${CMAKE_CURRENT_BINARY_DIR}/starter_cpp)
 ballast_script_test(broken_algorithm ${Python3_EXECUTABLE} tests/cli/broken_algorithm_test.py
   $<TARGET_FILE:ballast_with_newcomer>)
+
+# These tests repeat the same code for very many events, and take minutes each with sanitizers.
+# That build runs them in `scripts/test --builds`, and leaves out the two slowest.
+set_tests_properties(oracles story scenario data_path compositions notes duties verdicts
+  request_path products compare curve starter PROPERTIES LABELS repetitive)
+set_tests_properties(documents inference_oracles PROPERTIES LABELS heavy)

@@ -266,6 +266,12 @@ def includes(night, job):
     job.run("ninja", "-C", "build/dev", "-j", night.jobs, "all")
 
 
+@step(45 * MINUTE)
+def builds(_, job):
+    """the slower tests with sanitizers; clang -O2 and g++ -O0 must give the same fingerprints"""
+    job.run("scripts/test", "--builds")
+
+
 @step(20 * MINUTE)
 def aarch64(night, job):
     """64-bit Arm must give the same fingerprints"""
