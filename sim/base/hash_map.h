@@ -1,8 +1,9 @@
-// A map for many keys that are never removed. It offers no iteration, so nothing can depend on its
-// order. A value stays in place until the map next grows.
+// A map for many keys. The order of its elements depends only on the calls that were made, and on
+// no address or hash. A value stays in place until a key is inserted or removed.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -27,6 +28,25 @@ class HashMap {
     index_.add(static_cast<std::uint32_t>(elements_.size()), hash);
     return elements_.emplace_back(key, Value{}).second;
   }
+  // Removes a key and returns its value, or nothing if the key is missing.
+  std::optional<Value> take(const Key& key) {
+    const std::uint32_t at = place_of(key, digest(key));
+    if (at == HashIndex::none) return std::nullopt;
+    std::optional<Value> taken = std::move(elements_[at].second);
+    index_.remove(at);
+    if (const auto last = static_cast<std::uint32_t>(elements_.size() - 1); at != last) {
+      index_.remove(last);
+      elements_[at] = std::move(elements_[last]);
+      index_.add(at, digest(elements_[at].first));
+    }
+    elements_.pop_back();
+    return taken;
+  }
+
+  std::size_t size() const { return elements_.size(); }
+  // The pairs of a key and its value.
+  auto begin() const { return elements_.begin(); }
+  auto end() const { return elements_.end(); }
 
  private:
   std::uint32_t place_of(const Key& key, std::uint64_t hash) const {

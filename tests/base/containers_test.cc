@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "sim/base/flat_map.h"
+#include "sim/base/hash_map.h"
 #include "sim/base/random.h"
 #include "sim/base/slab.h"
 
@@ -29,6 +30,26 @@ TEST_CASE("a FlatMap behaves like a std::map") {
   }
   CHECK(std::equal(flat.begin(), flat.end(), model.begin(), model.end(),
                    [](auto& a, auto& b) { return a.first == b.first && a.second == b.second; }));
+}
+
+TEST_CASE("a HashMap behaves like a std::map") {
+  using Model = std::map<std::uint64_t, std::uint64_t>;
+  HashMap<std::uint64_t, std::uint64_t> map;
+  Model model;
+  for (std::uint64_t step = 0; step < 2000; ++step) {
+    const std::uint64_t key = mix(step) % 150;
+    REQUIRE((map.find(key) != nullptr) == model.contains(key));
+    if (step % 3 != 0) {
+      map[key] += step;
+      model[key] += step;
+    } else if (const auto expected = model.extract(key)) {
+      REQUIRE((map.take(key) == expected.mapped()));
+    } else {
+      REQUIRE(!map.take(key));
+    }
+  }
+  CHECK(map.size() == model.size());
+  CHECK((Model(map.begin(), map.end()) == model));
 }
 
 TEST_CASE("the elements of a Slab never move, and a copy shares none") {
