@@ -37,7 +37,7 @@ endif()
 find_package(Boost 1.74 REQUIRED)
 find_package(nlohmann_json 3.11 REQUIRED)
 find_package(CLI11 2.1 REQUIRED)
-include(sim/cmake/yaml.cmake)
+include(sim/cmake/optional.cmake)
 
 # Everything that reaches the files of users. Determinism forbids fused multiply-add.
 add_library(ballast_contract INTERFACE)
@@ -155,7 +155,7 @@ endforeach()
 add_library(ballast_simulator INTERFACE)
 target_link_libraries(ballast_simulator INTERFACE
   -Wl,--whole-archive ballast_archive -Wl,--no-whole-archive ballast_contract Threads::Threads
-  ${ballast_yaml_link})
+  ${ballast_yaml_link} ${ballast_graphml_link})
 
 add_library(ballast_main STATIC sim/cli/main.cc)
 target_link_libraries(ballast_main PRIVATE ballast_contract)

@@ -3,7 +3,7 @@ file(GLOB_RECURSE embedded CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR
   base/renamed.tsv
   cli/jobs/* cli/shells/* cli/starters/*
   fault/profiles/*.json
-  scenario/hardware/*.json
+  scenario/hardware/*.json scenario/regions/*.csv
   report/page/*.css report/page/*.html report/page/*.js)
 list(FILTER embedded EXCLUDE REGEX "__pycache__|/README[.]md$")
 list(TRANSFORM embedded PREPEND sim/)
@@ -24,7 +24,7 @@ list(FILTER hot EXCLUDE REGEX "^cli/(main[.]cc$|starters/)")
 
 # These folders only read options and write text, before or after a run.
 ballast_take(hot cold "^(cli|import|report/sweep|report/exports|history/explanations)/")
-ballast_take(hot yaml "^scenario/yaml[.]cc$")
+ballast_take(hot readers "^scenario/(yaml|graphml)[.]cc$")
 
 add_library(ballast_sim OBJECT ${hot})
 ballast_compile(ballast_sim ballast_hot)
@@ -32,11 +32,15 @@ target_link_libraries(ballast_sim PRIVATE Boost::headers nlohmann_json::nlohmann
 target_compile_definitions(ballast_sim PRIVATE BALLAST_VERSION="${PROJECT_VERSION}")
 
 include(external/host/images.cmake)
-add_library(ballast_sim_cold OBJECT ${cold} ${yaml} ${CMAKE_CURRENT_BINARY_DIR}/embedded.cc
+add_library(ballast_sim_cold OBJECT ${cold} ${readers} ${CMAKE_CURRENT_BINARY_DIR}/embedded.cc
   ${CMAKE_CURRENT_BINARY_DIR}/images.cc)
 ballast_compile(ballast_sim_cold ballast_cold)
 target_link_libraries(ballast_sim_cold PRIVATE CLI11::CLI11)
 if(ballast_yaml_link)
   target_include_directories(ballast_sim_cold SYSTEM PRIVATE ${BALLAST_YAML_HEADERS})
   set_source_files_properties(scenario/yaml.cc PROPERTIES COMPILE_DEFINITIONS BALLAST_HAS_YAML)
+endif()
+if(ballast_graphml_link)
+  target_link_libraries(ballast_sim_cold PRIVATE Boost::headers)
+  set_property(SOURCE scenario/graphml.cc PROPERTY COMPILE_DEFINITIONS BALLAST_HAS_GRAPHML)
 endif()

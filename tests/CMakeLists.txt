@@ -137,6 +137,13 @@ ballast_script_test(refusal
   ${Python3_EXECUTABLE} tests/cli/refusal_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(import
   ${Python3_EXECUTABLE} tests/cli/import_test.py $<TARGET_FILE:ballast>)
+set(geography ${Python3_EXECUTABLE} tests/cli/geography_test.py $<TARGET_FILE:ballast>)
+ballast_script_test(routes ${geography} Routes)
+if(ballast_graphml_link)
+  ballast_script_test(graphml ${geography} Graphml)
+endif()
+ballast_script_test(trace_changes
+  ${Python3_EXECUTABLE} tests/cli/trace_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(findings
   ${Python3_EXECUTABLE} tests/cli/findings_test.py $<TARGET_FILE:ballast>)
 ballast_script_test(names

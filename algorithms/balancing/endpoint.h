@@ -132,9 +132,9 @@ struct EndpointConfig : AlgorithmConfig {
   bool queue_probes = false;
 
   std::string problem() const override;
-  Traits traits() const override { return {.capacity = capacity(), .independent_nodes = true}; }
+  Traits traits() const override { return {.independent_nodes = true}; }
   // The jobs that the endpoint can do, in thousandths per second.
-  std::uint64_t capacity() const;
+  std::uint64_t capacity() const override;
   // How long a request takes at speed 1, by its Command::work.
   Duration service_of(std::uint64_t work) const;
   void notes(const Peers& peers, Notes notes) const override;

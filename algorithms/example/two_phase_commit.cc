@@ -265,6 +265,9 @@ class Atomicity final : public Checker {
     }
   }
 
+  // Optional: lets budget.megabytes see a check that grows with the run.
+  std::uint64_t bytes_held() const override { return seen_.size() * 256; }
+
  private:
   struct Witness {
     NodeId node;

@@ -82,6 +82,7 @@ class Monitor : public WithMutants<Monitor>, public Engine {
   void on_timer(Timer timer, Step<Monitor>& step);
   void on_request(const Request& request, Step<Monitor>& step);
   State state() const { return {store.all().size(), alerts_.size(), active_.size()}; }
+  std::uint64_t bytes_held() const { return store.bytes_held(); }
 
   // Evaluates all rules over the store, fills in the round's results and alerts, and returns the
   // facts to state.

@@ -116,6 +116,7 @@ class Store {
   // The series that satisfy all matchers, oldest first. Valid until the next change.
   std::vector<const Series*> select(std::span<const Matcher> matchers) const;
   const std::vector<Series>& all() const { return series_; }
+  std::uint64_t bytes_held() const;
 
  private:
   Series& find_or_add(const Labels& labels, std::size_t source);

@@ -272,6 +272,7 @@ BY_HAND = {
     "*disk.flush": lambda d, *_: d.distribution(d.spread(0.001, 4)),
     "network.loss network.links.loss": choice(0.001, 0.01, 0.05),
     "network.topology.edges.edges": edges,
+    "network.convergence": lambda d, *_: text(d.spread(d.seconds / 30, 10)),
     "network.zone_latency": lambda d, *_: [
         {"between": pair, "latency": d.distribution(d.spread(0.002))}
         for pair in (["a", "b"], ["a", "a"], ["b", "b"])[:d.dice.randint(1, 3)]],

@@ -24,7 +24,10 @@ EXCLUDED = {
         "failure_detector.swim.spares"],
     "belongs to the file or to this script": [
         "$schema", "description", "monitor.rule_files.*",
-        "budget.megabytes", "has_random_faults"],
+        "budget.megabytes", "has_random_faults", "network.round_trips",
+        "network.topology.routers.graphml"],
+    "needs a zone for every node; tests/cli/geography_test.py sweeps it": [
+        "network.topology.routers", "faults.link_down"],
 }
 
 

@@ -59,6 +59,8 @@ ALLOWED = {
     ("floating point", "sim/explore/interval.cc"): "confidence intervals, as above",
     ("floating point", "algorithms/monitoring/series.h"):
         "queries must round as Prometheus does; they use only + - * /, which IEEE 754 defines",
+    ("floating point", "sim/scenario/graphml.cc"):
+        "distances on the globe; they use only + - * /, which IEEE 754 defines",
     ("floating point", "sim/explore/fit.h"): "least squares; a run gets only whole numbers from it",
     ("floating point", "sim/explore/fit.cc"): "least squares, as above",
     ("floating point", "sim/cli/fit.cc"): "least squares, as above",

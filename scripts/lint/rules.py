@@ -49,7 +49,8 @@ THIRD_PARTY = [
     (r"CLI/", r"sim/cli/command_line\.cc$", "CLI11 stays in sim/cli/command_line.cc"),
     (r"nlohmann/", r"(sim/base/json_parser\.cc|tests/.*)$",
      "nlohmann/json stays in sim/base/json_parser.cc"),
-    (r"boost/", r"sim/kernel/topology\.cc$", "Boost.Graph stays in sim/kernel/topology.cc"),
+    (r"boost/", r"sim/(kernel/topology|scenario/graphml)\.cc$",
+     "Boost.Graph stays in sim/kernel/topology.cc and sim/scenario/graphml.cc"),
     (r"yaml-cpp/", r"sim/scenario/yaml\.cc$", "yaml-cpp stays in sim/scenario/yaml.cc"),
     (r"doctest/", r"tests/", "doctest stays in tests"),
     (r"(sys/.*|unistd\.h|fcntl\.h|fnmatch\.h|poll\.h|signal\.h|spawn\.h|csignal)$",
@@ -358,7 +359,8 @@ def dead_headers(tree):
 
 
 # The optional functions of an algorithm whose misspelling the compiler cannot see.
-HOOKS = ["on_start", "state", "account", "remembers", "has_declared_failed", "on_main_step"]
+HOOKS = ["on_start", "state", "account", "remembers", "has_declared_failed", "on_main_step",
+         "bytes_held"]
 
 
 @rule("misspelt hook", {"algorithms/a/a.cc": "struct A {\n  bool remembres() const;\n};\n"})

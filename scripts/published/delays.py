@@ -201,7 +201,8 @@ def raft_disks(group, ballast):
                        "faults": json.dumps(slow)})
     source = ballast.commands[-1]
     committed = min((each["time"] for each in run.trace if each.get("node") == "n1" and
-                     each["time"] >= 200 * MS and each.get("state", {}).get("commit_index") == 4),
+                     each["time"] >= 200 * MS and
+                     each.get("changed", {}).get("/commit_index") == 4),
                     default=0)
     group.exact("Raft, the same, and the leader's own write takes 50: it commits", 12,
                 delays(committed - 200 * MS), source)

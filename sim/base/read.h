@@ -96,6 +96,8 @@ class Reader {
   bool unknown_key(const Value& member, std::span<const std::string_view> keys);
   // and any other sentence.
   bool error(Position at, std::string sentence, std::string_view suggestion = {});
+  // Also counts the problems that were known before this reader began.
+  bool has_problems() const { return !problems_.empty(); }
 
  private:
   Problems& problems_;

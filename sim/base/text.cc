@@ -83,6 +83,13 @@ std::string counted(std::uint64_t n, std::string_view one) {
   return with_commas(n) + " " + std::string(one) + (n == 1 ? "" : "s");
 }
 
+std::string first_few(const std::vector<std::string>& items, std::size_t most) {
+  std::string text;
+  for (std::size_t i = 0; i < items.size() && i < most; ++i)
+    text += (i == 0 ? "" : ", ") + items[i];
+  return items.size() <= most ? text : text + " and " + with_commas(items.size() - most) + " more";
+}
+
 std::string lower(std::string_view word) {
   std::string out(word);
   for (char& c : out) {

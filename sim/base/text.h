@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "sim/base/ids.h"
 #include "sim/base/ratio.h"
@@ -38,6 +39,9 @@ std::string counted(std::uint64_t n, std::string_view one);
 
 // Changes ASCII letters only.
 std::string lower(std::string_view word);
+
+// "a, b, c and 4 more"
+std::string first_few(const std::vector<std::string>& items, std::size_t most = 6);
 
 // value / 10^decimals as a decimal with exactly that many decimals: fixed_point(12345, 3) is
 // "12.345".

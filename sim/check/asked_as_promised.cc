@@ -51,6 +51,9 @@ class AskedAsPromised final : public Checker {
     on(SlotAccepted{{}, f.ballot, f.value}, heard);
   }
 
+  void settled(Slot first, Slot end) override { slots_.forget(first, end); }
+  std::uint64_t bytes_held() const override { return slots_.bytes_held(200); }
+
  private:
   struct Vote {
     NodeId acceptor;

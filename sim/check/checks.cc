@@ -213,6 +213,23 @@ void Checks::crashed(std::size_t group, NodeId node, Time at) {
   }
 }
 
+void Checks::settled(std::size_t group, Slot first, Slot end) {
+  const auto tell = [&](const Member& each) {
+    if (each.scope == Range{group, group + 1}) each.listener->settled(first, end);
+  };
+  for (const std::uint32_t index : trackers_at_[group]) tell(trackers_[index]);
+  for (const std::uint32_t index : checkers_at_[group]) tell(checkers_[index]);
+}
+
+std::uint64_t Checks::bytes_held() const {
+  constexpr std::uint64_t of_listener = 300;
+  std::uint64_t bytes = routes_.size() * 40;
+  for (const auto* members : {&trackers_, &checkers_}) {
+    for (const Member& each : *members) bytes += of_listener + each.listener->bytes_held();
+  }
+  return bytes;
+}
+
 void Checks::clock_changed(std::size_t group, NodeId node, const ClockChange& change) {
   for (const auto* members : {&trackers_, &checkers_, &meters_}) {
     for (const Member& each : *members) {

@@ -47,6 +47,7 @@ class Checks {
     }
   }
   void crashed(std::size_t group, NodeId node, Time at);
+  void settled(std::size_t group, Slot first, Slot end);
   void clock_changed(std::size_t group, NodeId node, const ClockChange& change);
 
   // The caller keeps the timeline up to date if follows_faults(), and reports each change.
@@ -94,6 +95,9 @@ class Checks {
   void cut_short(Time at, EventId last);
   // Frees all listeners. Violations and counts stay.
   void release();
+
+  // Of the checkers and trackers. Takes time in proportion to their number.
+  std::uint64_t bytes_held() const;
 
   Violations& violations() { return *violations_; }
   const Violations& violations() const { return *violations_; }

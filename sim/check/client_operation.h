@@ -26,6 +26,7 @@ struct ClientOperation {
   Time invoked;
   Time returned = Time::max();  // when the client got a response or gave up
 
+  bool is_open() const { return returned == Time::max(); }
   bool succeeded() const { return outcome == Completion::ok; }
   Request as_request() const { return {request, {operation, key, value, expected, 0}}; }
 };

@@ -29,6 +29,9 @@ class DecidedByQuorum final : public Checker {
     if (has_ballots_) judge(decided, heard);
   }
 
+  void settled(Slot first, Slot end) override { slots_.forget(first, end); }
+  std::uint64_t bytes_held() const override { return slots_.bytes_held(48); }
+
  private:
   void count(Slot slot, const VoteTally::Vote& vote) {
     VoteTally& tally = slots_[slot];
@@ -38,7 +41,7 @@ class DecidedByQuorum final : public Checker {
   [[gnu::noinline]] void judge(const Decided& decided, const StatedFact& heard) {
     const Slot slot = by_slot_ ? decided.slot : Slot{};
     const VoteTally& tally = slots_[slot];
-    if (tally.is_chosen(decided.value)) return;
+    if (tally.is_chosen(decided.value) || slots_.may_have_forgotten(slot)) return;
     raise(heard,
           Sentence("{} decided {}{} at {}, but no quorum has accepted that in one ballot: {}",
                    heard.node, decided.value, for_slot(slot), heard.at, tally.words()),

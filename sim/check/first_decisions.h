@@ -29,10 +29,14 @@ class FirstDecisions final : public FactListener {
   }
 
   const Decision& of(Slot slot) { return first_[slot]; }
+  bool has_forgotten(Slot slot) { return first_.may_have_forgotten(slot) && !of(slot).event; }
   // The first decision for the slot of the Decided that is being heard.
   const Decision& current() const { return *current_; }
   // Whether the decision that is being heard differs from the first one for its slot.
   bool conflicts() const { return conflicts_; }
+
+  void settled(Slot first, Slot end) override { first_.forget(first, end); }
+  std::uint64_t bytes_held() const override { return first_.bytes_held(32); }
 
  private:
   SlotTable<Decision> first_;

@@ -22,7 +22,7 @@ class GapFreeApply final : public Checker {
                                         : Sentence("it had executed none beyond {}", node.furthest);
       raise(heard, Sentence("{} executed slot {} at {}, although {}", heard.node, executed.slot,
                             heard.at, before));
-    } else if (decided != executed.value) {
+    } else if (decided != executed.value && !decisions_->has_forgotten(executed.slot)) {
       raise(heard, Sentence("{} executed slot {} at {} as {}, although {} is decided there",
                             heard.node, executed.slot, heard.at, executed.value,
                             decided ? Sentence("{}", decided) : "nothing"));

@@ -21,6 +21,17 @@ class Integrity final : public Checker {
     if (last == in_full) keep_in_full(decided, heard);
   }
 
+  void settled(Slot first, Slot end) override {
+    for (auto& table : packed_) table.forget(first, end);
+    for (auto& table : full_) table.forget(first, end);
+  }
+  std::uint64_t bytes_held() const override {
+    std::uint64_t bytes = 0;
+    for (const auto& table : packed_) bytes += table.bytes_held(8);
+    for (const auto& table : full_) bytes += table.bytes_held(32);
+    return bytes;
+  }
+
  private:
   using Decision = FirstDecisions::Decision;
 

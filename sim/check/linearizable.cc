@@ -295,6 +295,7 @@ void describe_violation(const history::History& history, const RunHistory& recor
                         history::Model model, const history::ObjectVerdict& verdict,
                         LinearizabilityResult& result) {
   const KeyId key{recorded.key_of(verdict.object)};
+  result.key = recorded.key_of(verdict.object);
   const history::Explanation why = history::explain(history, model, verdict, max_to_explain);
   const history::Headline headline =
       history::headline_of(history, model, verdict.operations, why.stuck, recorded);

@@ -29,6 +29,7 @@ struct LinearizabilityResult {
   std::string explanation;  // for `no`: the argument with exact times
   Time at;                  // for `no`: when the last answer arrived that the headline rests on
   NodeId client;            // for `no`: the client of that answer
+  std::uint64_t key = 0;    // for `no`
 };
 
 // Tries the order of a replicated log, which `log` gives as the digests of the requests. This takes

@@ -31,6 +31,9 @@ class LogMatching final : public Checker {
     }
   }
 
+  void settled(Slot first, Slot end) override { usual_.forget(first, end); }
+  std::uint64_t bytes_held() const override { return usual_.bytes_held(40); }
+
  private:
   // An entry as it was first stated.
   struct First {

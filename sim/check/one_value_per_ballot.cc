@@ -31,6 +31,9 @@ class OneValuePerBallot final : public Checker {
     on(SlotAccepted{{}, f.ballot, f.value}, heard);
   }
 
+  void settled(Slot first, Slot end) override { first_.forget(first, end); }
+  std::uint64_t bytes_held() const override { return first_.bytes_held(150); }
+
  private:
   // A request or a vote for a value.
   struct Mention {

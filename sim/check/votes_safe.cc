@@ -52,6 +52,9 @@ class VotesSafe final : public Checker {
     on(SlotAccepted{{}, f.ballot, f.value}, heard);
   }
 
+  void settled(Slot first, Slot end) override { slots_.forget(first, end); }
+  std::uint64_t bytes_held() const override { return slots_.bytes_held(400); }
+
  private:
   struct Vote {
     NodeId acceptor;

@@ -108,8 +108,11 @@ std::string fault_words(const FiredFault& fired, const Names& names) {
   for_each_selector(fault.action, [&](Selector& each) { targets.push_back(nodes_of(each)); });
   const bool are_few = targets.size() == 1 && !targets[0].empty() && targets[0].size() <= 3;
   const auto* crash = fault.action.get_if<Crash>();
-  return name + (are_few ? names.of(Sentence(" of {}", targets[0])) : "") + " at " +
-         to_brief_text(fault.at) + (fault.lasts ? " for " + rounded(*fault.lasts) : "") +
+  std::string place = are_few ? names.of(Sentence(" of {}", targets[0])) : "";
+  if (const auto* link = fault.action.get_if<LinkDown>())
+    place = " between " + in_quotes(link->between.at(0)) + " and " + in_quotes(link->between.at(1));
+  return name + place + " at " + to_brief_text(fault.at) +
+         (fault.lasts ? " for " + rounded(*fault.lasts) : "") +
          (crash != nullptr && crash->refuse ? ", refusing" : "");
 }
 

@@ -13,9 +13,7 @@ install(TARGETS ballast)
 install(TARGETS ballast_contract ballast_archive ballast_simulator ballast_main
   EXPORT ballast-targets INCLUDES DESTINATION ${headers})
 install(EXPORT ballast-targets NAMESPACE ballast:: DESTINATION ${package})
-if(ballast_yaml_copy)
-  install(FILES ${BALLAST_YAML_LIBRARY} DESTINATION ${ballast_yaml_copy})
-endif()
+install(FILES ${ballast_copied_libraries} DESTINATION ${CMAKE_INSTALL_LIBDIR}/ballast)
 
 # An algorithm includes the contract. A policy also includes the interface of the balancer.
 install(DIRECTORY sim/base sim/protocol DESTINATION ${headers}/sim FILES_MATCHING PATTERN *.h)

@@ -148,7 +148,7 @@ std::array<Busiest, resource_count> busiest_of(const Scenario& s, const std::vec
       offer(Resource::cpu, ns(used.cpu.total()) / s.cpu_of(group).cores, largest_part(used.cpu));
       offer(Resource::nic, ns(used.nic.total()), largest_part(used.nic));
       offer(Resource::disk, ns(used.disk));
-      const std::uint64_t capacity = group.traits(group.config_of(node)).capacity;
+      const std::uint64_t capacity = group.algorithm->options(group.config_of(node)).capacity();
       if (capacity > 0)
         offer(Resource::workers, Wide{used.requests} * 1'000'000'000'000 / capacity);
     }
@@ -204,7 +204,8 @@ bool has_finite_resource(const Scenario& s) {
     const DiskSpec& disk = s.disk_of(group);
     const bool has_disk = disk.bandwidth || (!disk.group_commit && disk.flush.max() > Duration{});
     return s.cpu_of(group).has_costs() || s.nic_of(group).bandwidth ||
-           (has_disk && group.algorithm->writes) || group.traits().capacity > 0;
+           (has_disk && group.algorithm->writes) ||
+           group.algorithm->options(group.config).capacity() > 0;
   };
   const auto limits = [](const Fault& fault) {
     return fault.action.is<SlowNode>() || fault.action.is<LinkBandwidth>();
@@ -216,7 +217,8 @@ bool has_finite_resource(const Scenario& s) {
 std::uint64_t usual_requests(const Scenario& scenario) {
   std::uint64_t requests = 10'000;
   for (const NodeGroup& group : scenario.groups) {
-    if (group.traits().capacity > 0) requests += std::uint64_t{4'000} * group.count;
+    if (group.algorithm->options(group.config).capacity() > 0)
+      requests += std::uint64_t{4'000} * group.count;
   }
   return std::min<std::uint64_t>(requests, 200'000);
 }

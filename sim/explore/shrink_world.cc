@@ -128,14 +128,20 @@ void ShrinkSearch::drop_servers() {
 void ShrinkSearch::simplify_network() {
   const NetworkSpec& now = result_.scenario.network;
   if (!now.links.empty()) attempt_change([](Scenario& s) { s.network.links.clear(); });
-  if (!now.zone_latency.empty() || !now.zones.empty()) {
+  if (std::holds_alternative<RouterGraph>(now.topology)) {
+    const auto uses_routers = [](const Fault& fault) { return fault.action.is<LinkDown>(); };
+    if (std::ranges::any_of(result_.scenario.faults, uses_routers)) return;
+  } else if (!now.zone_latency.empty() || !now.zones.empty()) {
     attempt_change([](Scenario& s) {
       s.network.zone_latency.clear();
       s.network.zones.clear();
     });
   }
   if (!std::holds_alternative<FullMesh>(now.topology)) {
-    attempt_change([](Scenario& s) { s.network.topology = FullMesh{}; });
+    attempt_change([](Scenario& s) {
+      s.network.topology = FullMesh{};
+      s.network.convergence = NetworkSpec{}.convergence;
+    });
   }
   if (now.fifo) attempt_change([](Scenario& s) { s.network.fifo = false; });
   if (!now.loss.is_zero()) attempt_change([](Scenario& s) { s.network.loss = {}; });

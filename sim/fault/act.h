@@ -43,9 +43,10 @@ struct AppliedFault {
 struct FaultContext {
   World& world;
   const std::vector<Group>& groups;
-  std::vector<AppliedFault>& faults;  // all faults that have fired, oldest first
-  std::size_t self;                   // the index of this fault among them
-  Stream& random;                     // this fault's random stream
+  std::vector<AppliedFault>& faults;       // all faults that have fired, oldest first
+  const std::vector<std::size_t>& active;  // the indices of those that had not ended
+  std::size_t self;                        // the index of this fault
+  Stream& random;                          // this fault's random stream
 
   AppliedFault& applied() { return faults[self]; }
 };
@@ -94,6 +95,7 @@ Wake begin(const Partition& partition, FaultContext& context);
 Wake begin(const Isolate& isolate, FaultContext& context);
 Wake begin(const Cut& cut, FaultContext& context);
 Wake begin(const Bridge& bridge, FaultContext& context);
+Wake begin(const LinkDown& down, FaultContext& context);
 Wake begin(const Flap& flap, FaultContext& context);
 Wake begin(const LinksOnly& links_only, FaultContext& context);
 Wake begin(const DropInbound& drop, FaultContext& context);

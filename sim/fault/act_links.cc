@@ -40,7 +40,9 @@ std::vector<Link> links_of(const OnLinks& on, const World& world) {
   };
   std::vector<Link> kept;
   for (const Link& link : links) {
-    if (!world.network().any_hop(link.from, link.to, is_selected)) kept.push_back(link);
+    const Network& network = world.network();
+    if (network.is_edge(link.from, link.to) || !network.any_hop(link.from, link.to, is_selected))
+      kept.push_back(link);
   }
   return kept;
 }

@@ -119,6 +119,12 @@ Wake begin(const Bridge& bridge, FaultContext& context) {
   return cut_links(std::move(links), context);
 }
 
+Wake begin(const LinkDown& down, FaultContext& context) {
+  const NodeId a = context.world.network().router(down.between.front());
+  const NodeId b = context.world.network().router(down.between.back());
+  return cut_links({{a, b}, {b, a}}, context);
+}
+
 Wake begin(const Flap& flap, FaultContext& context) {
   std::vector<Link> links;
   both_ways(links, nodes_of(flap.between.front()), nodes_of(flap.between.back()));

@@ -36,8 +36,9 @@ void restart(FaultContext& context) {
   nodes.swap(context.applied().down);
   for (const NodeId node : nodes) {
     const bool held =
-        std::any_of(context.faults.begin(), context.faults.end(), [&](const AppliedFault& other) {
-          return std::find(other.down.begin(), other.down.end(), node) != other.down.end();
+        std::any_of(context.active.begin(), context.active.end(), [&](std::size_t other) {
+          const std::vector<NodeId>& down = context.faults[other].down;
+          return std::find(down.begin(), down.end(), node) != down.end();
         });
     if (!held) context.world.restart(node);
   }
@@ -99,7 +100,8 @@ Wake wake(const CrashLoop& loop, FaultContext& context) {
 Wake begin(const Restart& restart, FaultContext& context) {
   for (const NodeId node : nodes_of(restart.nodes)) {
     context.world.restart(node);
-    for (AppliedFault& applied : context.faults) {
+    for (const std::size_t index : context.active) {
+      AppliedFault& applied = context.faults[index];
       if (std::erase(applied.down, node) == 0) continue;
       if (applied.down.empty() && !applied.ends) applied.ended = true;
     }
@@ -160,9 +162,9 @@ std::optional<std::uint32_t> find_timer(const World& world, NodeId node, std::st
   std::optional<std::uint32_t> best;
   const Process& process = world.process(node);
   for (std::uint32_t timer = 0; timer < process.timer_count(); ++timer) {
+    if (!name.empty() && process.timer_name(timer) != name) continue;
     const std::optional<Time> due = world.timer_due(node, timer);
-    if (!due || (!name.empty() && process.timer_name(timer) != name)) continue;
-    if (!best || *due > *world.timer_due(node, *best)) best = timer;
+    if (due && (!best || *due > *world.timer_due(node, *best))) best = timer;
   }
   return best;
 }

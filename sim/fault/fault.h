@@ -41,7 +41,9 @@ using AnyFault =
                // processes, disks, clocks and clients
                CrashAtWrite, CrashLoop, SlowNode, Wipe, Rollback, FireTimer, DiskStall, WriteError,
                DiskFull, LyingDisk, BitRot, MisdirectedWrite, ClockStrobe, ClockFreeze, LateTimers,
-               RateChange, DoubleSubmit, Administer, StallThread>;
+               RateChange, DoubleSubmit, Administer, StallThread,
+               // links between routers
+               LinkDown>;
 
 template <class T>
 concept FaultKind = (AnyFault::index_of<T> < AnyFault::names.size());

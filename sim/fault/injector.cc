@@ -1,6 +1,7 @@
 #include "sim/fault/injector.h"
 
 #include <algorithm>
+#include <map>
 #include <tuple>
 #include <utility>
 
@@ -29,6 +30,7 @@ FaultInjector::FaultInjector(std::vector<Fault> schedule, std::vector<Group> gro
       roles_(groups_.front().nodes),
       needs_(schedule_.size()),
       fire_count_(schedule_.size()),
+      to_come_(schedule_.size()),
       unended_(schedule_.size()) {
   reseed(seed);
   for (std::size_t i = 0; i < schedule_.size(); ++i) {
@@ -81,13 +83,10 @@ void FaultInjector::note_needs(std::size_t index) {
 void FaultInjector::reseed(std::uint64_t seed) {
   ++actions_;
   random_.clear();
-  for (std::size_t i = 0; i < schedule_.size(); ++i) {
-    const Time at = schedule_[i].at;
-    const auto rank =
-        std::count_if(schedule_.begin(), schedule_.begin() + static_cast<std::ptrdiff_t>(i),
-                      [&](const Fault& other) { return other.at == at; });
+  std::map<Time, std::uint64_t> ranks;
+  for (const Fault& fault : schedule_) {
     random_.emplace_back(seed, Purpose::fault,
-                         mix(static_cast<std::uint64_t>(at.ns)) + static_cast<std::uint64_t>(rank));
+                         mix(static_cast<std::uint64_t>(fault.at.ns)) + ranks[fault.at]++);
   }
 }
 
@@ -125,11 +124,10 @@ void FaultInjector::end_after(const Ending& ending, Time event) {
   push(end, Step::end, ending.applied);
 }
 
-// Whether the fault will never fire again.
-bool FaultInjector::is_over(std::size_t index) const {
+void FaultInjector::count_firing(std::size_t index) {
   const Fault& fault = schedule_[index];
-  if (fault.every || (fault.when && fault.when->repeated)) return false;
-  return fire_count_[index] > 0;
+  const bool repeats = fault.every || (fault.when && fault.when->repeated);
+  if (fire_count_[index]++ == 0 && !repeats) --to_come_;
 }
 
 // Schedules the faults that follow this one.
@@ -240,7 +238,7 @@ void FaultInjector::miss(const Waiting& waiting) {
   name_trigger(fault, waiting.firing.trigger);
   make_explicit(fault, waiting.since, index);
   history_.push_back({std::move(fault), false});
-  ++fire_count_[index];
+  count_firing(index);
 }
 
 // Turns a firing into a fixed-time entry of the recorded schedule. The first firing keeps the id,
@@ -271,8 +269,7 @@ std::optional<Time> FaultInjector::healed_at() const {
 
 void FaultInjector::count_ends(Time now) {
   std::erase_if(active_, [&](std::size_t index) { return applied_[index].ended; });
-  std::size_t unended = active_.size();
-  for (std::size_t i = 0; i < schedule_.size(); ++i) unended += !is_over(i);
+  const std::size_t unended = active_.size() + to_come_;
   if (unended < unended_) last_end_ = now;
   unended_ = unended;
 }
@@ -318,11 +315,11 @@ bool FaultInjector::try_begin(Waiting& waiting, World& world) {
   if (!bound_.admit(fault.action, groups_)) {
     history_.push_back(
         {fault, false, false, "as many nodes as \"bounded\" allows were damaged already"});
-    ++fire_count_[index];
+    count_firing(index);
     count_ends(last_end_);
     return true;
   }
-  ++fire_count_[index];
+  count_firing(index);
   apply(fault, firing, world);
   return true;
 }
@@ -341,7 +338,7 @@ void FaultInjector::apply(const Fault& fault, const Firing& firing, World& world
   applied.action = fault.action;
   applied.since = world.now();
   applied.ends = fault.lasts || fault.until;
-  FaultContext context{world, groups_, applied_, self, random_[firing.index]};
+  FaultContext context{world, groups_, applied_, active_, self, random_[firing.index]};
   const Wake again = fault.action.visit([&](const auto& a) { return ballast::begin(a, context); });
   if (fault.lasts) {
     push(saturating_add(world.now(), *fault.lasts), Step::end, self);
@@ -357,7 +354,7 @@ void FaultInjector::apply(const Fault& fault, const Firing& firing, World& world
 
 void FaultInjector::wake(std::size_t index, World& world) {
   if (applied_[index].ended) return;
-  FaultContext context{world, groups_, applied_, index, random_[origins_[index].index]};
+  FaultContext context{world, groups_, applied_, active_, index, random_[origins_[index].index]};
   const FaultAction action = applied_[index].action;
   const Wake again = action.visit([&](const auto& a) { return ballast::wake(a, context); });
   if (again) push(saturating_add(world.now(), *again), Step::wake, index);
@@ -369,7 +366,7 @@ void FaultInjector::wake(std::size_t index, World& world) {
 void FaultInjector::end(std::size_t index, World& world) {
   if (applied_[index].ended) return;  // the fault has already ended by itself
   applied_[index].ended = true;
-  FaultContext context{world, groups_, applied_, index, random_[origins_[index].index]};
+  FaultContext context{world, groups_, applied_, active_, index, random_[origins_[index].index]};
   const FaultAction action = applied_[index].action;
   action.visit([&](const auto& a) { ballast::end(a, context); });
   follow(origins_[index], FaultEnd::end, world.now());

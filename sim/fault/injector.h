@@ -129,7 +129,7 @@ class FaultInjector {
   bool may_have_target(const Waiting& waiting, const World& world) const;
   bool try_begin(Waiting& waiting, World& world);
   void follow(const Firing& firing, FaultEnd point, Time now);
-  bool is_over(std::size_t index) const;
+  void count_firing(std::size_t index);
   void try_waiting(World& world);
   void end(std::size_t index, World& world);
   void wake(std::size_t index, World& world);
@@ -157,6 +157,7 @@ class FaultInjector {
   std::vector<AppliedFault> applied_;
   std::vector<Firing> origins_;      // by index into applied_
   std::vector<std::size_t> active_;  // indices into applied_
+  std::size_t to_come_ = 0;          // the faults of the schedule that may still fire
   std::size_t unended_ = 0;          // active and future faults
   Time last_end_;
   std::vector<FiredFault> history_;

@@ -40,6 +40,16 @@ struct Cut {
                                         field("to", &Cut::to, "The receiving side.").needed()};
 };
 
+struct LinkDown {
+  std::vector<std::string> between;
+  static constexpr std::string_view name = "link_down";
+  static constexpr std::string_view doc =
+      "Cuts the link between two routers of network.topology, in both directions. After "
+      "network.convergence the routes lead around it.";
+  static constexpr auto fields =
+      Fields{field("between", &LinkDown::between, "The names of the two routers.").needed()};
+};
+
 struct Bridge {
   Selector node;
   static constexpr std::string_view name = "bridge";

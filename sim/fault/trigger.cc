@@ -6,19 +6,21 @@ namespace ballast {
 
 bool selects(const Selector& selector, NodeId node, const std::vector<Group>& groups,
              const RoleTracker& roles) {
-  const std::vector<NodeId>& members = groups.front().nodes;
-  const bool member = std::find(members.begin(), members.end(), node) != members.end();
-  const auto part_selects = [&](const Selector::Part& part) {
-    if (part.node) return part.node == node;
-    if (!part.group.empty()) {
-      return std::any_of(groups.begin(), groups.end(), [&](const Group& group) {
-        return group.name == part.group &&
-               std::find(group.nodes.begin(), group.nodes.end(), node) != group.nodes.end();
-      });
+  for (const Selector::Part& part : selector.parts) {
+    if (part.node) {
+      if (part.node == node) return true;
+    } else if (part.group.empty()) {
+      const std::vector<NodeId>& members = groups.front().nodes;
+      // The nodes of a group, unlike those of a zone, are consecutive.
+      const bool is_member = members.front() <= node && node <= members.back();
+      if (is_member && roles.has_role(part.role, node, members)) return true;
+    } else {
+      for (const Group& group : groups) {
+        if (group.name == part.group && std::ranges::count(group.nodes, node) > 0) return true;
+      }
     }
-    return member && roles.has_role(part.role, node, members);
-  };
-  return std::any_of(selector.parts.begin(), selector.parts.end(), part_selects);
+  }
+  return false;
 }
 
 OccurrenceMask Trigger::occurrences() const {

@@ -202,7 +202,7 @@ bool Network::is_route_clogged(NodeId from, NodeId to) const {
   const auto has_clog = [this](NodeId here, NodeId next) {
     return link(here, next).impaired && impaired_.find(index(here, next))->clogs > 0;
   };
-  return has_clog(from, to) || any_hop(from, to, has_clog);
+  return (has_clog(from, to) && !link(from, to).is_bypassed()) || any_hop(from, to, has_clog);
 }
 
 void Network::hold_back(NodeId from, NodeId to, std::uint32_t arrival) {
@@ -256,7 +256,7 @@ void Network::impair(NodeId from, NodeId to, std::uint64_t number, Time now, std
     }
     pass(transit);
   });
-  if (link(from, to).impaired) {
+  if (link(from, to).impaired && !link(from, to).is_bypassed()) {
     Transit transit{number, 0, now, bytes, *this, from, to, delivery, late};
     pass(transit);
   }

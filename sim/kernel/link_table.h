@@ -39,6 +39,8 @@ class LinkTable {
     return place.number == number ? used_[place.at] : unused;
   }
 
+  std::size_t size() const { return all_.size() + used_.in_use(); }
+
   template <class Visit>
   void for_each(Visit&& visit) {
     for (std::size_t number = 0; number < all_.size(); ++number) visit(number, all_[number]);

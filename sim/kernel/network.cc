@@ -1,5 +1,6 @@
 #include "sim/kernel/network.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "sim/base/assert.h"
@@ -12,9 +13,19 @@ Network::Behaviour::Behaviour(LinkProfile profile)
       constant(latency.min() == latency.max()),
       shortest(latency.min()) {}
 
-Network::Network(std::uint64_t seed, std::uint32_t nodes, LinkProfile profile)
-    : seed_(seed), nodes_(nodes), links_(nodes) {
+Network::Network(std::uint64_t seed, std::uint32_t nodes, LinkProfile profile,
+                 std::vector<std::string> routers)
+    : seed_(seed),
+      nodes_(nodes + static_cast<std::uint32_t>(routers.size())),
+      links_(nodes_),
+      routers_(std::move(routers)) {
   profiles_.emplace_back(std::move(profile));
+}
+
+NodeId Network::router(std::string_view name) const {
+  const auto found = std::find(routers_.begin(), routers_.end(), name);
+  SIM_ASSERT(found != routers_.end(), "only routers of the topology are named");
+  return {nodes_ + 1 - static_cast<std::uint32_t>(routers_.end() - found)};
 }
 
 void Network::reseed(std::uint64_t seed) {
@@ -44,9 +55,54 @@ void Network::heal(NodeId from, NodeId to) {
   --cuts_;
 }
 
+bool Network::has_cut_hop(NodeId from, NodeId to) const {
+  return any_hop(from, to, [this](NodeId here, NodeId next) { return link(here, next).cuts > 0; });
+}
+
 bool Network::is_route_cut(NodeId from, NodeId to) const {
-  const auto has_cut = [this](NodeId here, NodeId next) { return link(here, next).cuts > 0; };
-  return has_cut(from, to) || any_hop(from, to, has_cut);
+  const Link& own = link(from, to);
+  return (own.cuts > 0 && !own.is_bypassed()) || has_cut_hop(from, to);
+}
+
+std::vector<std::pair<NodeId, NodeId>> Network::severed_pairs() const {
+  std::vector<std::pair<NodeId, NodeId>> pairs;
+  for (NodeId from{1}; from.value <= ends_ && cuts_ > 0; from = from.next()) {
+    for (NodeId to{1}; to.value <= ends_; to = to.next()) {
+      if (has_cut_hop(from, to)) pairs.emplace_back(from, to);
+    }
+  }
+  return pairs;
+}
+
+std::optional<Network> Network::with_first_routes() const {
+  const auto is_avoided = [&](const WeightedEdge& edge) {
+    return link(edge.a, edge.b).known_cut || link(edge.b, edge.a).known_cut;
+  };
+  if (std::none_of(edges_.begin(), edges_.end(), is_avoided)) return std::nullopt;
+  Network first = *this;
+  for (const WeightedEdge& edge : edges_)
+    first.link(edge.a, edge.b).known_cut = first.link(edge.b, edge.a).known_cut = false;
+  first.find_routes();
+  return first;
+}
+
+std::optional<Time> Network::announce(NodeId from, NodeId to, Time now) {
+  if (!convergence_ || !is_edge(from, to)) return std::nullopt;
+  const Time due = saturating_add(now, *convergence_);
+  const bool is_first = announcements_.empty() || announcements_.back().due < due;
+  announcements_.push({due, from, to, cuts(from, to) > 0});
+  return is_first ? std::optional(due) : std::nullopt;
+}
+
+std::optional<std::pair<NodeId, NodeId>> Network::converge(Time limit) {
+  std::optional<std::pair<NodeId, NodeId>> first;
+  for (; !announcements_.empty() && announcements_.front().due <= limit; announcements_.pop()) {
+    const Announcement& news = announcements_.front();
+    const bool was_cut = std::exchange(link(news.from, news.to).known_cut, news.is_cut);
+    if (was_cut != news.is_cut && !first) first.emplace(news.from, news.to);
+  }
+  if (first) find_routes();
+  return first;
 }
 
 // The routes to one node form a tree, so each node's answer is that of its next hop.

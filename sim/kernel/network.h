@@ -4,6 +4,8 @@
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -45,8 +47,9 @@ struct Delivery {
 };
 
 // The state of all directed links between `nodes` nodes. A value. The draws for the i-th message
-// from one node to another depend on the seed, the two nodes and i alone. Routes are fixed, and
-// belong to the network: a node that is down or paused still passes messages on.
+// from one node to another depend on the seed, the two nodes and i alone. Routes belong to the
+// network: a node that is down or paused still passes messages on. Routers are numbered after the
+// nodes.
 //
 // Invariants: cuts_ is the sum of the cuts of all links, and impairments_ counts the links that
 // have conditions. A route has no loop. Arrivals on a fifo link are strictly ascending.
@@ -54,7 +57,14 @@ class Network {
  public:
   Network() = default;
   // A full mesh of links that all behave alike.
-  Network(std::uint64_t seed, std::uint32_t nodes, LinkProfile profile);
+  Network(std::uint64_t seed, std::uint32_t nodes, LinkProfile profile,
+          std::vector<std::string> routers = {});
+
+  // REQUIRES that a router has this name.
+  NodeId router(std::string_view name) const;
+  bool is_router(NodeId id) const { return id.value > nodes_ - routers_.size(); }
+  bool has_routers() const { return !routers_.empty(); }
+  std::uint64_t links_in_use() const { return links_.size(); }
 
   // Adds a link profile and returns its number, from 1 to 65,535. Profile 0 is the mesh's.
   std::uint16_t add_profile(LinkProfile profile);
@@ -64,6 +74,23 @@ class Network {
   }
   std::uint16_t profile_number(NodeId from, NodeId to) const { return link(from, to).profile; }
   const LinkProfile& profile(NodeId from, NodeId to) const;
+
+  // Adds a link to the graph, in both directions. Its weight is its present median latency.
+  void add_edge(NodeId a, NodeId b);
+  // Routes the pairs among the nodes 1 to `ends` through the graph; see topology.h. With a
+  // `convergence`, the routes learn of each cut or healed edge that much later.
+  void start_routing(std::uint32_t ends, std::optional<Duration> convergence);
+  bool is_edge(NodeId from, NodeId to) const { return link(from, to).is_edge; }
+  // Call this after cut() or heal(). Returns when to call converge(), unless the routes need not
+  // learn of the change or a call at that time has been asked for already.
+  std::optional<Time> announce(NodeId from, NodeId to, Time now);
+  // Lets the routes learn of the changes that are due by `limit`. Returns the first link among
+  // them, or nothing if there is none.
+  std::optional<std::pair<NodeId, NodeId>> converge(Time limit);
+  // A copy whose routes know of no cut; nothing if these routes know of none.
+  std::optional<Network> with_first_routes() const;
+  // The pairs of nodes whose route has a cut hop, ascending.
+  std::vector<std::pair<NodeId, NodeId>> severed_pairs() const;
 
   // Sets the next hop from `from` towards `to`; no node means unreachable. Delays add up along a
   // route, and each hop may lose the message.
@@ -172,6 +199,21 @@ class Network {
     bool routed = false;
     bool impaired = false;  // it has conditions
     bool has_key = false;
+    bool is_edge = false;    // of the graph
+    bool known_cut = false;  // to the routes
+    // The routes lead around this edge, so that its own faults do not act on its pair.
+    bool is_bypassed() const { return is_edge && routed; }
+  };
+  struct WeightedEdge {
+    NodeId a;
+    NodeId b;
+    std::int64_t weight = 0;
+  };
+  struct Announcement {
+    Time due;
+    NodeId from;
+    NodeId to;
+    bool is_cut = false;
   };
   struct RoutedArrival {
     NodeId from;
@@ -201,6 +243,8 @@ class Network {
     }
     return link.delay_key;
   }
+  void find_routes();
+  bool has_cut_hop(NodeId from, NodeId to) const;
   bool is_route_cut(NodeId from, NodeId to) const;
   bool is_route_clogged(NodeId from, NodeId to) const;
   // Each pair and hop has its own streams, so other traffic on a hop does not affect the draws.
@@ -220,7 +264,7 @@ class Network {
               bool fifo, Delivery& delivery);
 
   std::uint64_t seed_ = 0;
-  std::uint32_t nodes_ = 0;
+  std::uint32_t nodes_ = 0;  // with the routers
   std::vector<Behaviour> profiles_;
   LinkTable<Link> links_;
   std::uint64_t cuts_ = 0;         // of all links together
@@ -228,6 +272,11 @@ class Network {
   std::uint64_t next_condition_ = 1;
   FlatMap<std::uint64_t, ImpairedLink> impaired_;  // by index of the link
   std::vector<RoutedArrival> held_on_routes_;      // clogged, in order
+  std::vector<std::string> routers_;
+  std::vector<WeightedEdge> edges_;
+  std::uint32_t ends_ = 0;
+  std::optional<Duration> convergence_;
+  Ring<Announcement> announcements_;
 };
 
 }  // namespace ballast

@@ -98,6 +98,12 @@ struct Occurrence {
   std::string_view state;
 };
 
+// The command that shows that routes have changed; see World::converge().
+inline constexpr std::string_view rerouting = "rerouting";
+inline bool is_rerouting(const Occurrence& seen) {
+  return seen.what == OccurrenceKind::imposed && seen.sentence == rerouting;
+}
+
 class Observer {
  public:
   virtual ~Observer() = default;

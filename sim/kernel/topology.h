@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <variant>
 #include <vector>
@@ -81,12 +82,46 @@ struct EdgeList {
   static constexpr auto fields = Fields{field("edges", &EdgeList::edges, "The links.").needed()};
 };
 
-using TopologySpec =
-    std::variant<FullMesh, RingGraph, StarGraph, TreeGraph, GridGraph, RandomGraph, EdgeList>;
+struct RouterLink {
+  std::vector<std::string> between;
+  Distribution latency;
+  static constexpr std::string_view name = "router_link";
+  static constexpr auto fields =
+      Fields{field("between", &RouterLink::between, "The names of two routers.").needed(),
+             field("latency", &RouterLink::latency, "The one-way delay.").needed()};
+};
 
-// Applies a topology to the nodes 1 to `nodes`, which must exist. Pairs without a direct link use
-// the route with the least sum of median latencies; ties go to the next hop with the smaller
-// number. Any further nodes stay linked to all nodes.
-void lay_out(const TopologySpec& spec, std::uint32_t nodes, std::uint64_t seed, Network& network);
+struct RouterGraph {
+  std::string graphml;  // acts when the scenario's file is read; see embed_recordings()
+  std::vector<RouterLink> links;
+  static constexpr std::string_view name = "routers";
+  static constexpr std::string_view doc =
+      "A graph of routers, which run no algorithm. Each zone is named after the router to which "
+      "its nodes are attached, and every node and client needs a zone. A message takes the "
+      "network's latency, plus that of the links on its route.";
+  static constexpr auto fields = Fields{
+      field("graphml", &RouterGraph::graphml, "The name of a GraphML file that gives the links."),
+      field("links", &RouterGraph::links, "The links; each works in both directions.")};
+
+  // In the order of their first links. REQUIRES two ends of each link.
+  std::vector<std::string> routers() const;
+};
+
+using TopologySpec = std::variant<FullMesh, RingGraph, StarGraph, TreeGraph, GridGraph, RandomGraph,
+                                  EdgeList, RouterGraph>;
+
+// Applies a topology other than a RouterGraph to the nodes 1 to `nodes`, which must exist. Any
+// further nodes stay linked to all nodes.
+//
+// Pairs without a direct link use the route with the least sum of median latencies; ties go to the
+// next hop with the smaller number. `convergence` after a link is cut in either direction, the
+// routes avoid it, also that of its own pair. A pair without another way keeps a route with the
+// fewest cut links, and so works again as soon as these heal.
+void lay_out(const TopologySpec& spec, std::uint32_t nodes, std::uint64_t seed, Network& network,
+             std::optional<Duration> convergence = {});
+
+// The same for routers, which the network must have. Node k is attached to places[k - 1].
+void lay_out(const RouterGraph& graph, const std::vector<std::string>& places, Network& network,
+             std::optional<Duration> convergence);
 
 }  // namespace ballast

@@ -1,18 +1,13 @@
 #include "sim/kernel/world.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "sim/base/assert.h"
 #include "sim/protocol/goal.h"
 
 namespace ballast {
-
-void World::observe(Observer* observer) {
-  watcher_.observer = observer;
-  watcher_.wanted = observer == nullptr ? 0 : observer->wants();
-  watcher_.states = observer != nullptr && observer->wants_states();
-}
 
 // --- Events --------------------------------------------------------------------------------------
 
@@ -151,6 +146,12 @@ void World::advance(Time at) {
       if (node.up || node.life != event.life || !node.restarts_itself) return false;
       restart(event.node);
       break;
+    case Kind::converge: {
+      events_.release(slot);
+      const std::uint64_t before = counters_.events;
+      converge(now_);
+      return counters_.events > before;
+    }
   }
   return true;
 }
@@ -316,7 +317,8 @@ void World::report_write_error(Node& node, NodeId id, EventId step) {
 
 void World::count_goals(Node& node, std::uint64_t reached) {
   node.reached.resize(max_goals);
-  for (std::size_t goal = 0; goal < max_goals; ++goal) node.reached[goal] += reached >> goal & 1;
+  for (; reached != 0; reached &= reached - 1)
+    ++node.reached[static_cast<std::size_t>(std::countr_zero(reached))];
 }
 
 void World::apply_timers(Node& node, NodeId id, EventId step) {

@@ -130,9 +130,14 @@ class World {
   // crash ends them. No effect while down.
   void pause(NodeId node);
   void resume(NodeId node);
-  // Cuts and heals one directed link; counted, see Network.
+  // Cuts and heals one directed link; counted, see Network. Observers know no routers, so they see
+  // a link between two of them as the pairs of nodes that it separates.
   void cut(NodeId from, NodeId to);
   void heal(NodeId from, NodeId to);
+  // Lets the routes learn at once of the cuts and healings that they would learn of by `limit`.
+  // Without routers, observers see this as the command `rerouting`, at a node of the first such
+  // link.
+  void converge(Time limit = Time::max());
   // Imposes or lifts a condition of one directed link; see link_conditions.h. impose() REQUIRES
   // from != to, and lift() that the condition is in force.
   LinkConditionId impose(NodeId from, NodeId to, LinkCondition condition);
@@ -216,14 +221,18 @@ class World {
   // The deadline of the timer that fire_now() would fire; nothing if none is armed.
   std::optional<Time> timer_due(NodeId node, std::uint32_t timer) const;
   bool refuses_to_start(NodeId node) const { return at(node).unreadable_from != intact; }
-  // The run's memory use in bytes of a fixed-width encoding, and so the same on every machine:
-  // messages, journals, pending events, and steps that wait for a flush.
+  // Estimates of the memory in use, which are the same on every machine. The first covers messages,
+  // links, pending events, steps that wait for a flush, and journals. Journals count twice, because
+  // nodes also hold their content in memory.
   std::uint64_t bytes_held() const {
-    return pools_.bytes() + bytes_journalled_ + queue_.size() * 64 + held_.in_use() * 512;
+    return pools_.bytes() + network_.links_in_use() * 80 + queue_.size() * 64 +
+           held_.in_use() * 512 + 2 * bytes_journalled_;
   }
+  // The second covers the nodes, and takes time in proportion to their number.
+  std::uint64_t bytes_of_nodes() const;
 
  private:
-  enum class Kind : std::uint8_t { deliver, flushed, restart, finished };
+  enum class Kind : std::uint8_t { deliver, flushed, restart, finished, converge };
   // The fate of a message that has come to its node.
   enum class Arrival : std::uint8_t { handled, cut, refused, overflow, unsent };
 
@@ -512,6 +521,8 @@ class World {
   void discard_all(Ring<std::uint32_t>& held);
   void change_link(OccurrenceKind what, NodeId from, NodeId to,
                    const LinkCondition* condition = nullptr);
+  void change_cut(OccurrenceKind what, NodeId from, NodeId to);
+  void show_severed(const std::vector<std::pair<NodeId, NodeId>>& before);
   void damage(NodeId from, Outgoing& outgoing, std::uint64_t message, std::uint64_t word);
   void count_conditions(std::uint16_t acted);
 

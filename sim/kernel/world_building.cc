@@ -73,12 +73,25 @@ void World::reseed(std::uint64_t seed) {
   for (Timer& timer : timers_) timer.lengths = lengths_of(seed, timer.node, timer.kind);
 }
 
+void World::observe(Observer* observer) {
+  watcher_.observer = observer;
+  watcher_.wanted = observer == nullptr ? 0 : observer->wants();
+  watcher_.states = observer != nullptr && observer->wants_states();
+}
+
 void World::boot() {
   handler_watch_.watch(*this);
   for (std::uint32_t id = 1; id <= node_count(); ++id) start({id});
 }
 
 void World::set_network(Network network) { network_ = std::move(network); }
+
+std::uint64_t World::bytes_of_nodes() const {
+  constexpr std::uint64_t of_node = 4096;
+  std::uint64_t bytes = timers_.size() * 96;
+  for (const Node& node : nodes_) bytes += of_node + node.process->bytes_held();
+  return bytes;
+}
 
 World::World(const World&) = default;
 World::World(World&&) noexcept = default;

@@ -170,14 +170,43 @@ void World::change_link(OccurrenceKind what, NodeId from, NodeId to,
   show(seen);
 }
 
-void World::cut(NodeId from, NodeId to) {
-  network_.cut(from, to);
-  change_link(OccurrenceKind::cut, from, to);
+void World::cut(NodeId from, NodeId to) { change_cut(OccurrenceKind::cut, from, to); }
+
+void World::heal(NodeId from, NodeId to) { change_cut(OccurrenceKind::healed, from, to); }
+
+void World::change_cut(OccurrenceKind what, NodeId from, NodeId to) {
+  const bool joins_routers = network_.is_router(from);
+  std::vector<std::pair<NodeId, NodeId>> severed;
+  if (joins_routers) severed = network_.severed_pairs();
+  what == OccurrenceKind::cut ? network_.cut(from, to) : network_.heal(from, to);
+  joins_routers ? show_severed(severed) : change_link(what, from, to);
+  if (const std::optional<Time> due = network_.announce(from, to, now_)) {
+    const std::uint32_t slot = events_.acquire();
+    events_[slot] = {Kind::converge, NodeId{1}, {}, {}, {}, 0, last_event()};
+    schedule(*due, next_sequence_++, slot);
+  }
 }
 
-void World::heal(NodeId from, NodeId to) {
-  network_.heal(from, to);
-  change_link(OccurrenceKind::healed, from, to);
+void World::converge(Time limit) {
+  if (network_.has_routers()) {
+    const auto severed = network_.severed_pairs();
+    if (network_.converge(limit)) show_severed(severed);
+  } else if (const auto link = network_.converge(limit)) {
+    begin_event(OccurrenceKind::imposed, link->first, link->second.value);
+    show_command(link->first, rerouting);
+  }
+}
+
+void World::show_severed(const std::vector<std::pair<NodeId, NodeId>>& before) {
+  const auto after = network_.severed_pairs();
+  for (const auto& pair : before) {
+    if (!std::ranges::binary_search(after, pair))
+      change_link(OccurrenceKind::healed, pair.first, pair.second);
+  }
+  for (const auto& pair : after) {
+    if (!std::ranges::binary_search(before, pair))
+      change_link(OccurrenceKind::cut, pair.first, pair.second);
+  }
 }
 
 LinkConditionId World::impose(NodeId from, NodeId to, LinkCondition condition) {

@@ -11,7 +11,10 @@ namespace ballast {
   const std::size_t client = request.client.value;
   if (client >= sessions_.size()) sessions_.resize(client + 1);
   std::vector<Session>& of_client = sessions_[client];
-  if (request.session >= of_client.size()) of_client.resize(request.session + 1);
+  if (request.session >= of_client.size()) {
+    session_count_ += request.session + 1 - of_client.size();
+    of_client.resize(request.session + 1);
+  }
   return of_client[request.session];
 }
 
@@ -40,7 +43,10 @@ HistoryLine HistoryRecorder::hear(const StatedFact& heard, NodeId sender) {
     s.current.outcome = Completion::info;
     ++invoked_;
     ++open_count_;
-    if (keep_) kept_.push_back(s.current);
+    if (keep_) {
+      s.place = kept_.size();
+      kept_.push_back(s.current);
+    }
     return {true, &s.current, heard.event};
   }
   const auto& over = heard.fact->get<Returned>();
@@ -61,7 +67,11 @@ void HistoryRecorder::end(Session& s, Completion outcome, std::int64_t value, Ti
   const Duration waited = at - s.current.invoked;
   (outcome == Completion::ok ? latencies_ : failures_).record(counted(outcome, waited));
   if (outcome == Completion::ok) last_ok_ = at;
-  if (keep_) kept_[s.current.number] = s.current;
+  if (!keep_) return;
+  ClientOperation& kept = kept_[s.place];
+  const std::uint32_t slot = kept.slot;  // see keep_only()
+  kept = s.current;
+  kept.slot = slot;
 }
 
 std::vector<ClientOperation> HistoryRecorder::crashed(NodeId client, Time at) {
@@ -99,6 +109,13 @@ Wide HistoryRecorder::open_for(Time now) const {
 std::deque<ClientOperation> HistoryRecorder::take() {
   keep_ = false;
   return std::exchange(kept_, {});
+}
+
+void HistoryRecorder::keep_only(std::deque<ClientOperation> operations) {
+  kept_ = std::move(operations);
+  for (std::size_t i = 0; i < kept_.size(); ++i) {
+    if (kept_[i].is_open()) session(kept_[i].request).place = i;
+  }
 }
 
 namespace {

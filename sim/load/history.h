@@ -55,10 +55,17 @@ class HistoryRecorder {
   // Moves out all operations, open ones included, in invocation order, and stops keeping more. A
   // long run has no memory for a copy.
   std::deque<ClientOperation> take();
+  // The same operations, while the run goes on.
+  const std::deque<ClientOperation>& kept() const { return kept_; }
+  // Replaces them. An open operation keeps its `slot` when it ends. REQUIRES that the open ones are
+  // among the `operations`.
+  void keep_only(std::deque<ClientOperation> operations);
+  std::uint64_t bytes_held() const { return kept_.size() * 96 + session_count_ * 112; }
 
  private:
   struct Session {
     ClientOperation current;
+    std::size_t place = 0;  // in kept_
     bool open = false;
     bool has_process = false;
   };
@@ -69,7 +76,8 @@ class HistoryRecorder {
   Duration timeout_;  // of the clients
   std::uint64_t next_process_ = 0;
   std::vector<std::vector<Session>> sessions_;  // by client node, then session
-  std::deque<ClientOperation> kept_;            // by number
+  std::uint64_t session_count_ = 0;
+  std::deque<ClientOperation> kept_;
   Histogram latencies_;
   Histogram failures_;  // of operations that are over
   Time last_ok_;

@@ -19,7 +19,7 @@
 // its Config. Everything else is optional: a member of the class hides that of Algorithm. A class
 // that declares a Message, Record or Timer does not compile without the handler for it.
 //
-// Six more functions, if present, tell the simulator about a node:
+// Seven more functions, if present, tell the simulator about a node:
 //
 //   ReportedState account() const             the state that its facts must add up to
 //   bool is_overloaded(uint64_t queued) const whether to refuse a new request, given that this many
@@ -27,6 +27,8 @@
 //   bool has_connect_timeout() const          whether it also hears that a peer is unreachable
 //   bool remembers() const                    without a disk: whether it has recovered its state
 //   bool has_declared_failed(NodeId) const    makes it a failure detector (host/sidecar.h)
+//   uint64_t bytes_held() const               the rough size of a large state that no journal
+//                                             holds, for budget.megabytes
 //   vector<NodeMetric> metrics(members) const what a monitor scrapes beyond its state (metric.h)
 #pragma once
 

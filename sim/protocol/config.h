@@ -53,8 +53,6 @@ struct Traits {
   // The sets of nodes that can always serve. The check `liveness` heals one of them, or fewer nodes
   // if a FaultTolerance (checking/duty.h) promises more.
   QuorumSystem quorums = {};
-  // The jobs that one node can do, in thousandths per second; 0 if unknown. For `workload.load`.
-  std::uint64_t capacity = 0;
   // Whether a request takes effect once, however often and at whichever nodes it arrives. Otherwise
   // the retries of a balancer withdraw the promise of linearizability.
   bool removes_duplicates = false;
@@ -106,6 +104,8 @@ class AlgorithmConfig {
 
   virtual Traits traits() const;
   virtual Support support(Operation operation) const;
+  // The jobs that one node can do, in thousandths per second; 0 if unknown. For `workload.load`.
+  virtual std::uint64_t capacity() const { return 0; }
 
   // Returns why the options contradict each other. Nested structs may have this function too.
   virtual std::string problem() const;

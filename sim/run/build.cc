@@ -173,6 +173,25 @@ void apply_links(const NetworkSpec& spec, const std::vector<Group>& groups, Netw
   }
 }
 
+Network network_of(const Scenario& s, const std::vector<Group>& groups, std::uint32_t nodes) {
+  const NetworkSpec& spec = s.network;
+  const LinkProfile usual{spec.latency, spec.loss, spec.duplicate, spec.fifo};
+  if (const auto* graph = std::get_if<RouterGraph>(&spec.topology)) {
+    std::vector<std::string> places(nodes);
+    for (const ZoneSpec& zone : spec.zones) {
+      for (const NodeId node : named_nodes(zone.nodes, groups)) places[node.value - 1] = zone.zone;
+    }
+    Network network(s.seed, nodes, usual, graph->routers());
+    lay_out(*graph, places, network, spec.convergence);
+    return network;
+  }
+  Network network(s.seed, nodes, usual);
+  apply_zones(spec, groups, network);
+  lay_out(spec.topology, s.server_count(), s.seed, network, spec.convergence);
+  apply_links(spec, groups, network);
+  return network;
+}
+
 MessageOverrides fates_of(const NetworkSpec& spec) {
   std::vector<MessageOverride> fates;
   for (const MessageSpec& each : spec.messages) {
@@ -192,14 +211,9 @@ World build_world(const Scenario& s) {
   add_servers(s, jobs.get(), world);
   add_clients(s, groups, jobs.get(), world);
   set_members(s, groups, world);
-  const NetworkSpec& spec = s.network;
-  Network network(s.seed, world.node_count(), {spec.latency, spec.loss, spec.duplicate, spec.fifo});
-  apply_zones(spec, groups, network);
-  lay_out(spec.topology, s.server_count(), s.seed, network);
-  apply_links(spec, groups, network);
-  world.set_network(std::move(network));
+  world.set_network(network_of(s, groups, world.node_count()));
   if (s.workload) world.set_value_size(s.workload->value_size);
-  world.set_message_fates(fates_of(spec));
+  world.set_message_fates(fates_of(s.network));
   return world;
 }
 

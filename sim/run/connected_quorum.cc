@@ -41,10 +41,11 @@ bool has_connected_quorum(const Scenario& scenario, const World& world,
   const auto works = [&](NodeId node) {
     return world.is_up(node) && !world.is_paused(node) && world.process(node).remembers();
   };
-  for (std::uint32_t c = scenario.server_count() + 1; c <= world.node_count(); ++c) {
+  const std::uint32_t servers = scenario.server_count();
+  for (std::uint32_t c = servers + 1; c <= world.node_count(); ++c) {
     if (!works({c})) continue;
     std::vector<NodeId> reached;
-    for (std::uint32_t n = 1; n <= scenario.server_count(); ++n) {
+    for (std::uint32_t n = 1; n <= servers; ++n) {
       if (works({n}) && are_connected({c}, {n}, world.network())) reached.push_back({n});
     }
     if (holds_connected_quorums(std::move(reached), 0, voters, world.network())) return true;

@@ -46,7 +46,9 @@ bool is_asked_blindly(const Scenario& scenario, const NodeGroup& group) {
 }
 
 // Adds the reserves through which nodes of the core reach each other, and then their routers.
-void add_routers(Core& core, const Network& network) {
+void add_routers(Core& core, const Network& present) {
+  const std::optional<Network> first = present.with_first_routes();
+  const Network& network = first ? *first : present;
   const auto add = [&](NodeId, NodeId router) {
     for (std::vector<NodeId>& reserve : core.reserves) {
       if (std::erase(reserve, router) > 0) core.nodes.push_back(router);
@@ -66,6 +68,24 @@ bool is_survived(NodeId lost, std::vector<NodeId> core,
   const Healing rest{std::move(core)};
   return std::any_of(stores.begin(), stores.end(),
                      [&](const FaultTolerance* store) { return store->survives(lost, rest); });
+}
+
+// Restores the routes that the run began with, because the timeouts may not suit a detour.
+void heal_routes(const std::vector<NodeId>& core, World& world) {
+  const std::optional<Network> first = world.network().with_first_routes();
+  const Network& network = first ? *first : world.network();
+  for (const NodeId from : core) {
+    for (const NodeId to : core) {
+      if (from == to) continue;
+      world.heal_all(from, to);
+      // A router that cannot start stays outside the core.
+      network.for_each_hop(from, to, [&](NodeId a, NodeId b) {
+        world.heal_all(a, b);
+        world.heal_all(b, a);
+      });
+    }
+  }
+  world.converge();
 }
 
 // The nodes that count towards the quorums of Traits.
@@ -190,14 +210,7 @@ void heal(const std::vector<NodeId>& core, std::uint32_t servers, bool may_disru
       world.cut(inside, outside);
     }
   }
-  for (const NodeId from : core) {
-    for (const NodeId to : core) {
-      if (from == to) continue;
-      world.heal_all(from, to);
-      // A router that cannot start stays outside the core.
-      world.network().for_each_hop(from, to, [&](NodeId a, NodeId b) { world.heal_all(a, b); });
-    }
-  }
+  heal_routes(core, world);
   // A server outside the core may be the legitimate leader, so clients must reach it.
   if (may_disrupt) connect_clients(servers, world);
   for (const NodeId node : core) {

@@ -16,17 +16,25 @@ void DecidedLog::assign_slots(std::deque<ClientOperation>& operations) const {
   for (std::uint32_t i = 0; i < values_.size(); ++i) {
     if (values_[i] == 0) continue;
     const std::uint32_t number = digests.number(static_cast<std::int64_t>(values_[i]));
-    if (number == first_slots.size()) first_slots.push_back(i + 1);
+    if (number == first_slots.size())
+      first_slots.push_back(static_cast<std::uint32_t>(forgotten_ + i + 1));
   }
   bool has_unknown = false;
   for (ClientOperation& op : operations) {
-    if (op.outcome == Completion::fail) continue;
+    if (op.outcome == Completion::fail || op.slot > 0) continue;
     const std::uint32_t number = digests.find(static_cast<std::int64_t>(digest(op.as_request())));
     if (number == history::WordTable::none) continue;
     op.slot = first_slots[number];
     has_unknown |= !op.succeeded();
   }
   if (has_unknown) clear_superseded_slots(operations);
+}
+
+void DecidedLog::forget() {
+  constexpr std::size_t latest = 8192;
+  if (values_.size() <= latest) return;
+  forgotten_ += values_.size() - latest;
+  values_.erase(values_.begin(), values_.end() - latest);
 }
 
 void clear_superseded_slots(std::deque<ClientOperation>& operations) {

@@ -21,11 +21,10 @@ class DecidedLog {
   void decide(const Decided& decided) {
     const std::uint64_t slot = decided.slot.value;
     ++decisions_;
-    if (slot - 1 >= values_.size()) {
-      if (slot == 0 || slot > decisions_ + max_ahead) return;
-      values_.resize(slot);
-    }
-    if (values_[slot - 1] == 0) values_[slot - 1] = decided.value.value;
+    if (slot <= forgotten_ || slot > decisions_ + max_ahead) return;
+    const std::uint64_t place = slot - forgotten_ - 1;
+    if (place >= values_.size()) values_.resize(place + 1);
+    if (values_[place] == 0) values_[place] = decided.value.value;
   }
 
   // All replicas execute interfering commands in the same order (Moraru, Andersen and Kaminsky,
@@ -36,15 +35,20 @@ class DecidedLog {
     values_.emplace_back(command.value);
   }
 
-  // The digests of the decided values; 0 for a slot that is undecided.
+  // The digests of the decided values; 0 for a slot that is undecided. Begins after the
+  // forgotten slots.
   std::span<const std::uint64_t> values() const { return values_; }
 
   // Sets ClientOperation::slot. A request that was decided twice took effect the first time.
   void assign_slots(std::deque<ClientOperation>& operations) const;
+  // Forgets all but the latest slots, which may not be decided yet. Call assign_slots() first.
+  void forget();
+  std::uint64_t bytes_held() const { return values_.size() * 8 + executed_.bytes_held(); }
 
  private:
   static constexpr std::uint64_t max_ahead = 100'000;  // of a slot before the count of decisions
   std::vector<std::uint64_t> values_;                  // by slot, or in the order of execution
+  std::uint64_t forgotten_ = 0;
   std::uint64_t decisions_ = 0;
   DigestSet executed_;
 };

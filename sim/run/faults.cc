@@ -31,12 +31,26 @@ void enter(FaultTimeline& timeline, const Occurrence& seen, const World& world,
   const auto change = [&](const FaultPeriod& fault, bool begins) {
     report(begins ? timeline.begin(fault, seen.at) : timeline.end(fault, seen.at));
   };
-  const auto change_link = [&](std::string_view name, bool begins) {
-    change({FaultTarget::link, name, seen.node, seen.peer}, begins);
-    for (const auto& [from, to] : world.network().routed_over(seen.node, seen.peer)) {
-      change({FaultTarget::link, name, from, to, /*routed=*/true}, begins);
+  const auto change_routed = [&](const FaultPeriod& link, bool begins) {
+    for (const auto& [from, to] : world.network().routed_over(link.node, link.peer)) {
+      change({FaultTarget::link, link.name, from, to, /*routed=*/true}, begins);
     }
   };
+  const auto change_link = [&](std::string_view name, bool begins) {
+    const FaultPeriod link{FaultTarget::link, name, seen.node, seen.peer};
+    const std::size_t before = changed.size();
+    change(link, begins);
+    if (changed.size() > before) change_routed(link, begins);
+  };
+  if (is_rerouting(seen)) {
+    const std::vector<FaultPeriod> open = timeline.open_periods();
+    for (const FaultPeriod& each : open) {
+      if (each.routed) report(timeline.end(each, seen.at, /*all_overlapping=*/true));
+    }
+    for (const FaultPeriod& each : open) {
+      if (each.peer && !each.routed) change_routed(each, true);
+    }
+  }
   const auto instant = [&](FaultTarget target) {
     for (const bool begins : {true, false}) change({target, name_of(seen.what), seen.node}, begins);
   };

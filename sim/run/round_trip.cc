@@ -27,6 +27,9 @@ NetworkSpec at_its_slowest(NetworkSpec network) {
       if (each.latency) slow(*each.latency);
     }
   }
+  if (auto* graph = std::get_if<RouterGraph>(&network.topology)) {
+    for (RouterLink& each : graph->links) slow(each.latency);
+  }
   network.loss = {};
   network.messages.clear();
   return network;
@@ -41,9 +44,10 @@ Duration slowest_path(const Scenario& s) {
   Scenario slow = s;
   slow.network = at_its_slowest(spec);
   Network network = build_world(slow).network();
+  const std::uint32_t servers = s.server_count();
   Time last;
-  for (std::uint32_t from = 1; from <= s.server_count(); ++from) {
-    for (std::uint32_t to = 1; to <= s.server_count(); ++to) {
+  for (std::uint32_t from = 1; from <= servers; ++from) {
+    for (std::uint32_t to = 1; to <= servers; ++to) {
       const Delivery delivery = network.send({from}, {to}, Time{});
       if (delivery.arrivals > 0) last = std::max(last, delivery.at[0]);
     }

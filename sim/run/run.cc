@@ -62,9 +62,7 @@ class Runner final : public RunExtension {
  private:
   static constexpr std::uint64_t never = ~std::uint64_t{0};
 
-  RunContext context() {
-    return {scenario_, world_, injector_, observer_, outcome_, options_.interrupted};
-  }
+  RunContext context() { return {scenario_, world_, injector_, observer_, outcome_, options_}; }
 
   // Executes the events of the scenario's duration, pausing for each fault and each sample.
   void run_duration() {
@@ -108,6 +106,10 @@ class Runner final : public RunExtension {
     reseed();
     prefixes_.look(world_);
     if (options_.progress != nullptr) options_.progress->reached(world_.now(), events);
+    for (const auto& check : checks_) {
+      if (!stopped_) check->poll();
+      stopped_ = stopped_ || !observer_.violations().empty();
+    }
     if (!stopped_) stopped_ = outcome_.cut_short = over_budget(events);
     converged_ = converged_ || (observer_.metrics().steady() != nullptr &&
                                 observer_.metrics().steady()->enough());
@@ -138,12 +140,25 @@ class Runner final : public RunExtension {
       outcome_.reasons.push_back("interrupted at " + to_text(world_.now()));
       return true;
     }
-    if (world_.bytes_held() >> 20 >= scenario_.budget.megabytes) {
+    if (bytes_held(events) >> 20 >= scenario_.budget.megabytes) {
       outcome_.reasons.push_back("the budget of " + with_commas(scenario_.budget.megabytes) +
                                  " MB of memory was spent at " + to_text(world_.now()));
       return true;
     }
     return false;
+  }
+
+  // Asking every node and check is slow, so their share is counted only now and then.
+  std::uint64_t bytes_held(std::uint64_t events) {
+    if (events >= next_count_) {
+      constexpr std::uint64_t of_fault = 2000;
+      constexpr std::uint64_t to_judge_operation = 192;
+      counted_ = world_.bytes_of_nodes() + observer_.bytes_held() +
+                 observer_.history().kept().size() * to_judge_operation +
+                 injector_.fired().size() * of_fault;
+      next_count_ = events + 8192 + std::uint64_t{32} * world_.node_count();
+    }
+    return counted_ + world_.bytes_held();
   }
 
   // Liveness is only required within the fault model. Adds a note if a fault has left it.
@@ -172,7 +187,8 @@ class Runner final : public RunExtension {
 
   void log_waits() {
     bool has_logged = false;
-    for (NodeId node{1}; node.value <= scenario_.server_count(); ++node.value) {
+    const std::uint32_t servers = scenario_.server_count();
+    for (NodeId node{1}; node.value <= servers; ++node.value) {
       has_logged |= world_.process(node).log_waits(node);
     }
     if (has_logged)
@@ -218,10 +234,12 @@ class Runner final : public RunExtension {
   std::vector<std::unique_ptr<RunCheck>> checks_;
   std::vector<RunCheck*> event_checks_;
   const Time until_;
-  std::uint64_t next_poll_ = 0;  // a number of events
-  std::uint64_t reseed_at_;      // a number of events
-  bool stopped_ = false;         // by a violation, or because the run is cut short
-  bool converged_ = false;       // the statistics have reached the requested precision
+  std::uint64_t next_poll_ = 0;   // a number of events
+  std::uint64_t next_count_ = 0;  // a number of events
+  std::uint64_t counted_ = 0;     // bytes
+  std::uint64_t reseed_at_;       // a number of events
+  bool stopped_ = false;          // by a violation, or because the run is cut short
+  bool converged_ = false;        // the statistics have reached the requested precision
 };
 
 }  // namespace

@@ -19,8 +19,8 @@ struct RunContext {
   World& world;
   FaultInjector& injector;
   RunObserver& observer;
-  RunOutcome& outcome;                        // incomplete until the run has ended
-  const volatile int* interrupted = nullptr;  // see RunOptions
+  RunOutcome& outcome;  // incomplete until the run has ended
+  const RunOptions& options;
 };
 
 // Lets a check execute events after the scenario's duration, under the run's budgets and safety
@@ -50,6 +50,10 @@ class RunCheck : public OperationListener {
   // If watches_events() is true, after_event() follows every event within the scenario's duration.
   virtual bool watches_events() const { return false; }
   virtual void after_event() {}
+
+  // Follows every 256th event, in all phases. A check may then raise a violation, or forget what
+  // is settled.
+  virtual void poll() {}
 
   // Runs a further phase after the duration. The runner skips this after a violation, a fault
   // outside the fault model, or if the run was cut short.

@@ -58,6 +58,7 @@ RunObserver::RunObserver(const Scenario& scenario, const RunOptions& options,
       clients_(scenario.groups.size()),
       voters_(electorates(scenario)),
       watches_links_(scenario.check.while_faults_stand()),
+      settled_(voters_.size()),
       decided_(voters_.size()) {
   group_of_.push_back(0);  // nodes are numbered from 1
   for (std::size_t g = 0; g < scenario.groups.size(); ++g) {
@@ -102,6 +103,7 @@ OccurrenceMask RunObserver::wants() const {
     candidacy_ = {campaigned->term, seen.node, seen.at};
   } else if (const auto* decided = seen.fact->get_if<Decided>()) {
     decided_[group] = std::max(decided_[group], decided->slot.value);
+    settled_[group].decided(seen.node, decided->slot);
     if (group == target_) log_.decide(*decided);
   } else if (kind.executes_command) {
     decided_[group] = std::max(decided_[group], ++executed_[seen.node.value]);
@@ -111,6 +113,16 @@ OccurrenceMask RunObserver::wants() const {
   } else if (membership_facts_.contains(kind)) {
     changes_ += voters_[group].hear(heard);
   }
+  if (snapshot_facts_.contains(kind)) settle(heard, group);
+}
+
+[[gnu::noinline]] void RunObserver::settle(const StatedFact& snapshot, std::size_t group) {
+  const Fact& fact = *snapshot.fact;
+  const Slot slot = fact.is<Checkpointed>()    ? fact.get<Checkpointed>().slot
+                    : fact.is<SnapshotTaken>() ? Slot{fact.get<SnapshotTaken>().index.value}
+                                               : Slot{fact.get<SnapshotInstalled>().index.value};
+  for (const auto& [first, end] : settled_[group].snapshot(snapshot.node, slot))
+    checks_.settled(group, first, end);
 }
 
 void RunObserver::see(const Occurrence& seen, const World& world) {
@@ -127,7 +139,7 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
 
 [[gnu::noinline]] void RunObserver::see_other(const Occurrence& seen, const World& world) {
   notify_checks(checks_, group_of_[seen.node.value], seen, world);
-  if ((changing & mask_of(seen.what)) != 0) ++changes_;
+  if ((changing & mask_of(seen.what)) != 0 || is_rerouting(seen)) ++changes_;
   if (seen.what == OccurrenceKind::received) {
     leadership_.received(seen.node, seen.peer, seen.cause, seen.at);
   } else if (seen.what == OccurrenceKind::crashed) {

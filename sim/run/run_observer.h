@@ -11,6 +11,7 @@
 #include "sim/run/decided_log.h"
 #include "sim/run/leadership.h"
 #include "sim/run/run.h"
+#include "sim/run/settled_slots.h"
 
 namespace ballast {
 
@@ -58,9 +59,9 @@ class RunObserver final : public Observer {
   Violations& violations() { return checks_.violations(); }
   ClientMetrics& metrics() { return metrics_; }
   const HistoryRecorder& history() const { return history_; }
-  std::deque<ClientOperation> take_operations() { return history_.take(); }
+  HistoryRecorder& history() { return history_; }
   const std::vector<Downtime>& downtimes() const { return downtimes_; }  // if the history is kept
-  const DecidedLog& log() const { return log_; }
+  DecidedLog& log() { return log_; }
   const Leadership& leadership() const { return leadership_; }
   const std::vector<Voters>& voters() const { return voters_; }  // by group
   std::uint64_t elections() const { return elections_; }
@@ -68,6 +69,10 @@ class RunObserver final : public Observer {
   std::uint64_t stated(const FactSet& kinds) const { return checks_.stated(kinds); }
   // Counts the changes to links, to the set of running nodes, and to the voters.
   std::uint64_t changes() const { return changes_; }
+  // Of the checks, the history and the log; see World::bytes_held().
+  std::uint64_t bytes_held() const {
+    return checks_.bytes_held() + history_.bytes_held() + log_.bytes_held();
+  }
 
  private:
   struct Candidacy {
@@ -83,6 +88,7 @@ class RunObserver final : public Observer {
   void compare_account(NodeId node, const World& world);
   void report_account(NodeId node, const World& world);
   void follow_leader(const StatedFact& heard, const World& world);
+  void settle(const StatedFact& snapshot, std::size_t group);
   void record(const HistoryLine& line);
   void crashed(const Occurrence& seen);
 
@@ -115,6 +121,8 @@ class RunObserver final : public Observer {
   mutable bool sees_messages_ = false;       // as of the last wants()
   mutable OccurrenceMask for_injector_ = 0;  // likewise
 
+  std::vector<SettledSlots> settled_;  // by group
+  FactSet snapshot_facts_ = facts<SnapshotTaken, SnapshotInstalled, Checkpointed>();
   std::vector<std::uint64_t> decided_;  // the highest slot, by group
   // For an algorithm without slots: the commands that each node has executed in its present life.
   std::vector<std::uint64_t> executed_;

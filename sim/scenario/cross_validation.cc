@@ -5,6 +5,7 @@
 
 #include "sim/scenario/peer_views.h"
 #include "sim/scenario/programs.h"
+#include "sim/scenario/router_problems.h"
 #include "sim/scenario/workload_problems.h"
 
 namespace ballast {
@@ -249,6 +250,11 @@ class CrossValidator {
                                  " nodes besides clients");
     }
     check_zones(network);
+    // A file of routers that was refused has its own errors.
+    if (!r_.has_problems()) {
+      for (Problem& each : router_problems(scenario_, places_.network))
+        wrong(each.at, std::move(each.sentence), each.suggestion);
+    }
     for (LinkSpec& link : network.links) {
       resolve_names(link.from, false);
       resolve_names(link.to, false);

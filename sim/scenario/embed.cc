@@ -7,10 +7,15 @@
 #include <vector>
 
 #include "sim/base/escape.h"
+#include "sim/base/text.h"
 #include "sim/load/packed_requests.h"
 #include "sim/protocol/host/registry.h"
+#include "sim/scenario/graphml.h"
+#include "sim/scenario/json.h"
 #include "sim/scenario/read_file.h"
 #include "sim/scenario/recording_file.h"
+#include "sim/scenario/round_trips.h"
+#include "sim/scenario/scenario.h"
 #include "sim/scenario/yaml.h"
 
 namespace ballast {
@@ -43,6 +48,32 @@ Value* file_name_in(Value* body, std::string_view first) {
   }
   Value* name = member(body, first);
   return name != nullptr && name->is(Value::Kind::string) ? name : nullptr;
+}
+
+// Appends to a list of the object, which it creates if need be.
+template <class Element>
+void add_to_list(Value& object, const std::string& key, const Element& element) {
+  if (member(&object, key) == nullptr)
+    object.children.push_back(
+        {.kind = Value::Kind::array, .at = object.at, .key = key, .key_at = object.at});
+  std::string json;
+  JsonWriter w(json);
+  write_json(w, element);
+  Problems none;
+  std::optional<Value> value = parse_json(json, key, none);
+  Value* list = member(&object, key);
+  if (!value || !list->is(Value::Kind::array)) return;
+  move_to(list->children.emplace_back(std::move(*value)), object.at);
+}
+
+// Whether the list `zone_latency` has an entry for these zones.
+bool has_latency(Value* list, const std::string& a, const std::string& b) {
+  if (list == nullptr) return false;
+  return std::ranges::any_of(list->children, [&](Value& entry) {
+    const Value* ends = member(&entry, "between");
+    return ends != nullptr && ends->children.size() == 2 &&
+           std::minmax(ends->children[0].text, ends->children[1].text) == std::minmax(a, b);
+  });
 }
 
 class Embedder {
@@ -98,6 +129,48 @@ class Embedder {
     put_in_place(name, std::move(list));
   }
 
+  void graphml(Value* network) {
+    Value* routers = member(member(network, "topology"), "routers");
+    const Value* name = file_name_in(routers, "graphml");
+    if (name == nullptr || name->text.empty()) return;
+    const std::optional<std::string> text = text_of(*name);
+    const auto links =
+        text ? read_graphml(*text, path_of(name->text), problems_, notes_) : std::nullopt;
+    if (!links) return;
+    for (const RouterLink& link : *links) add_to_list(*routers, "links", link);
+    member(routers, "graphml")->text.clear();
+  }
+
+  void round_trips(Value* network) {
+    Value* name = member(network, "round_trips");
+    if (name == nullptr || !name->is(Value::Kind::string) || name->text.empty()) return;
+    const std::optional<std::string_view> preset = preset_round_trips(name->text);
+    const std::optional<std::string> text = preset ? std::string(*preset) : text_of(*name);
+    const std::string file = preset ? name->text : path_of(name->text);
+    const std::optional<RoundTrips> matrix =
+        text ? read_round_trips(*text, file, problems_) : std::nullopt;
+    const Value named = *name;
+    name->text.clear();
+    if (!matrix) return;
+    const std::vector<std::string> zones = zones_in(*matrix, named, member(network, "zones"));
+    for (auto a = zones.begin(); a != zones.end(); ++a) {
+      for (auto b = a; b != zones.end(); ++b) {
+        if (has_latency(member(network, "zone_latency"), *a, *b)) continue;
+        const std::optional<Duration> delay = matrix->one_way(*a, *b);
+        // Many matrices have zeros on their diagonal.
+        if (a == b && delay.value_or(Duration{}) == Duration{}) continue;
+        if (delay) {
+          add_to_list(*network, "zone_latency",
+                      ZoneLatency{{*a, *b}, Distribution::constant(*delay), {}});
+        } else {
+          problems_.add(named.at, in_quotes(named.text) + " has no round trip between " +
+                                      in_quotes(*a) + " and " + in_quotes(*b) +
+                                      "; give one in network.zone_latency");
+        }
+      }
+    }
+  }
+
   // Replaces each name or pattern in the list by its files. A name that fails is dropped.
   void yaml_files(Value* list) {
     if (list == nullptr || !list->is(Value::Kind::array)) return;
@@ -128,6 +201,40 @@ class Embedder {
     return false;
   }
 
+  std::optional<std::string> text_of(const Value& name) {
+    const std::string path = path_of(name.text);
+    if (!may_read(path, name, "file")) return std::nullopt;
+    FileText content = read_file(path);
+    if (content.status == FileStatus::complete) return std::move(content.text);
+    problems_.add(name.at, content.why);
+    return std::nullopt;
+  }
+
+  // The names of the zones, if the matrix has them. Reports the others.
+  std::vector<std::string> zones_in(const RoundTrips& matrix, const Value& file, Value* zones) {
+    std::vector<std::string> names;
+    if (zones == nullptr || zones->children.empty()) {
+      problems_.add(file.at, "network.round_trips needs network.zones, as in [{\"name\": " +
+                                 in_quotes(matrix.places.front()) +
+                                 ", \"nodes\": [\"n1\", \"c1\"]}]");
+      return names;
+    }
+    const std::vector<std::string_view> known(matrix.places.begin(), matrix.places.end());
+    for (Value& zone : zones->children) {
+      const Value* name = member(&zone, "name");
+      if (name == nullptr || !name->is(Value::Kind::string)) continue;
+      if (std::ranges::count(known, name->text) > 0) {
+        names.push_back(name->text);
+      } else {
+        problems_.add(name->at,
+                      in_quotes(file.text) + " has no zone " + in_quotes(name->text) + "; it has " +
+                          first_few(matrix.places, 30),
+                      std::string(closest(name->text, known)));
+      }
+    }
+    return names;
+  }
+
   // Only the last part of a name may be a pattern.
   std::vector<std::string> files_matching(const Value& name) {
     const std::string folder = name.text.substr(0, name.text.rfind('/') + 1);
@@ -141,14 +248,9 @@ class Embedder {
   }
 
   std::optional<Value> yaml_file(Value name) {
-    const std::string path = path_of(name.text);
-    if (!may_read(path, name, "file")) return std::nullopt;
-    const FileText content = read_file(path);
-    if (content.status != FileStatus::complete) {
-      problems_.add(name.at, content.why);
-      return std::nullopt;
-    }
-    std::optional<Value> documents = parse_yaml(content.text, path, problems_);
+    const std::optional<std::string> text = text_of(name);
+    if (!text) return std::nullopt;
+    std::optional<Value> documents = parse_yaml(*text, path_of(name.text), problems_);
     if (!documents) return std::nullopt;
     name.text = utf8(name.text);
     name.key = "file";
@@ -212,6 +314,8 @@ std::vector<std::string> embed_recordings(Value& scenario, const std::string& fi
     Value* named = member(member(member(&scenario, "workload"), model.name), model.recording);
     if (named != nullptr && named->is(Value::Kind::string)) embedder.jobs(model, *named);
   }
+  embedder.graphml(member(&scenario, "network"));
+  embedder.round_trips(member(&scenario, "network"));
   embed_everywhere(scenario, embedder);
   if (Value* groups = member(&scenario, "nodes")) {
     for (Value& group : groups->children) embed_yaml_files(group, embedder);

@@ -365,12 +365,6 @@ std::optional<Value> parse(std::string_view text, std::uint32_t source, bool lim
   return builder.take_root();
 }
 
-void move_to(Value& v, Position at) {
-  v.at = at;
-  v.key_at = at;
-  for (Value& child : v.children) move_to(child, at);
-}
-
 // The value of an option: JSON if it is JSON, else a string.
 Value option_value(std::string_view text, Position at, Problems& problems) {
   Problems found;
@@ -425,6 +419,12 @@ std::uint32_t source_of(std::string_view text, std::string_view name, Problems& 
 }
 
 }  // namespace
+
+void move_to(Value& v, Position at) {
+  v.at = at;
+  v.key_at = at;
+  for (Value& child : v.children) move_to(child, at);
+}
 
 std::optional<Value> parse_json(std::string_view text, std::string_view name, Problems& problems) {
   return parse(text, source_of(text, name, problems), false, problems);

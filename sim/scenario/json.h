@@ -27,6 +27,9 @@ std::optional<Value> parse_json(std::string_view text, std::string_view name, Pr
 std::optional<Value> parse_limited_json(std::string_view text, std::string_view name,
                                         Problems& problems);
 
+// Gives a value and all its parts one position.
+void move_to(Value& v, Position at);
+
 // Applies an assignment such as "network.loss=0.1" to a tree. The value is JSON, or else a string
 // ("network.loss=2%"). Numbers in the path index lists, from 0. Missing objects are created.
 // Errors, now or when the value is read, name the option: "--set network.loss". Reports an invalid

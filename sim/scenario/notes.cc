@@ -10,6 +10,7 @@
 #include "sim/scenario/peer_views.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/resource_notes.h"
+#include "sim/scenario/router_problems.h"
 
 namespace ballast {
 namespace {
@@ -17,16 +18,6 @@ namespace {
 template <class List, class T>
 bool lists(const List& list, const T& item) {
   return std::find(list.begin(), list.end(), item) != list.end();
-}
-
-// "a, b, c and 7 more"
-std::string first_few(const std::vector<std::string>& items) {
-  constexpr std::size_t most = 6;
-  std::string text;
-  for (std::size_t i = 0; i < std::min(items.size(), most); ++i) {
-    text += (i == 0 ? "" : ", ") + items[i];
-  }
-  return items.size() <= most ? text : text + " and " + with_commas(items.size() - most) + " more";
 }
 
 // --- Algorithms ----------------------------------------------------------------------------------
@@ -349,7 +340,17 @@ void note_messages(const Scenario& s, const Notes& notes) {
 }
 
 void note_network(const Scenario& s, const Notes& notes) {
-  note_zones(s, notes);
+  if (const auto* graph = std::get_if<RouterGraph>(&s.network.topology)) {
+    for (const std::string& zone : isolated_zones(*graph, s.network)) {
+      notes.add("topology", "has no route between " + in_quotes(s.network.zones.front().zone) +
+                                " and " + in_quotes(zone) + "; their messages are lost");
+    }
+  } else {
+    note_zones(s, notes);
+  }
+  if (std::holds_alternative<FullMesh>(s.network.topology) &&
+      s.network.convergence != NetworkSpec{}.convergence)
+    notes.add("convergence", "has no effect: a full mesh has no routes; choose a topology");
   note_messages(s, notes);
   for (std::size_t i = 0; i < s.network.links.size(); ++i) {
     const LinkSpec& link = s.network.links[i];

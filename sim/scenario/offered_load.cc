@@ -46,7 +46,7 @@ Wide total_capacity(const Scenario& scenario) {
     std::uint64_t capacity = 0;
     for (std::uint32_t i = 0; i < group.count; ++i) {
       const std::any& config = group.config_of(NodeId{first + i});
-      if (&config != known) capacity = group.traits(config).capacity;
+      if (&config != known) capacity = group.algorithm->options(config).capacity();
       known = &config;
       all += capacity;
     }

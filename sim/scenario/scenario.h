@@ -123,7 +123,9 @@ struct NetworkSpec {
   Ratio duplicate;
   bool fifo = false;
   TopologySpec topology;
+  std::optional<Duration> convergence = Duration{1'000'000'000};
   std::vector<ZoneSpec> zones;
+  std::string round_trips;  // acts when the scenario's file is read; see embed_recordings()
   std::vector<ZoneLatency> zone_latency;
   std::vector<LinkSpec> links;
   std::vector<MessageSpec> messages;
@@ -140,9 +142,15 @@ struct NetworkSpec {
           "Whether links deliver in sending order; otherwise random delays can reorder messages."),
       field("topology", &NetworkSpec::topology,
             "The graph of links. Pairs without a link are routed along the shortest path. Clients "
-            "are linked to all nodes. A fault of a link also acts on the messages routed over it. "
-            "Routes never change, and a node that is down or paused still passes messages on."),
+            "are linked to all nodes, unless there are routers. A fault of a link also acts on the "
+            "messages routed over it. A node that is down or paused still passes messages on."),
+      field("convergence", &NetworkSpec::convergence,
+            "How long the routes of a topology take to avoid a cut link, and to use a healed one "
+            "again; null for routes that never change."),
       field("zones", &NetworkSpec::zones, "Groups of nodes at the same location."),
+      field("round_trips", &NetworkSpec::round_trips,
+            "A CSV file with a matrix of round-trip times between zones, or the preset \"aws\". "
+            "Each pair of zones without a `zone_latency` gets half its round trip."),
       field("zone_latency", &NetworkSpec::zone_latency, "Delays between and within zones."),
       field("links", &NetworkSpec::links, "Links with their own settings."),
       field("messages", &NetworkSpec::messages,
@@ -155,12 +163,13 @@ struct BudgetSpec {
   static constexpr std::string_view name = "budget";
   static constexpr std::string_view doc =
       "Resource limits. A run that reaches one ends as inconclusive.";
-  static constexpr auto fields =
-      Fields{field("events", &BudgetSpec::events, "The maximum number of events.").at_least(1),
-             field("megabytes", &BudgetSpec::megabytes,
-                   "The maximum memory for messages in flight, pending events and journals.")
-                 .at_least(1)
-                 .at_most(1'000'000)};
+  static constexpr auto fields = Fields{
+      field("events", &BudgetSpec::events, "The maximum number of events.").at_least(1),
+      field("megabytes", &BudgetSpec::megabytes,
+            "The maximum memory of the run: nodes, messages, journals, checks and the history. "
+            "The count is an estimate, and the same on every machine.")
+          .at_least(1)
+          .at_most(1'000'000)};
 };
 
 BALLAST_ENUM(Verdict, held, violated, inconclusive);

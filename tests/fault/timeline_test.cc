@@ -52,7 +52,8 @@ TEST_CASE("timeline: each kind of fault has a period") {
       {"replay", R"({"rate": 0.5})"},
       {"corrupt", R"({"rate": 0.5})"}};
   for (const std::string_view kind : AnyFault::names) {
-    if (kind == "restart") continue;  // ends a period
+    if (kind == "restart") continue;    // ends a period
+    if (kind == "link_down") continue;  // needs routers, and then cuts pairs of nodes
     CAPTURE(kind);
     const auto given = options.find(kind);
     const std::string fault = R"({"at": "1s", ")" + std::string(kind) + R"(": )";

@@ -434,15 +434,16 @@ TEST_CASE("bytes_held counts each message once, whether in flight or waiting for
     step.broadcast(Note{7});
   });
   TestWorld sim({.stubs = {stub, stub, stub}, .flush = slow, .wanted = 0});
-  // A journal record of 2 words (which kind, which number), a message of 2, a flush to come, and
-  // the step that waits for it.
-  CHECK(sim.world.bytes_held() == 16 + 16 + 64 + 512);
+  // Nine links, and a journal record of 2 words (which kind, which number) that counts twice.
+  constexpr std::uint64_t lasting = 9 * 80 + 2 * 16;
+  // A message of 2 words, a flush to come, and the step that waits for it.
+  CHECK(sim.world.bytes_held() == lasting + 16 + 64 + 512);
   sim.run_until(10_ms);
-  CHECK(sim.world.bytes_held() == 16 + 16 + 2 * 64);  // one message, two arrivals
+  CHECK(sim.world.bytes_held() == lasting + 16 + 2 * 64);  // one message, two arrivals
   sim.run_until(20_ms);
-  CHECK(sim.world.bytes_held() == 16);
+  CHECK(sim.world.bytes_held() == lasting);
   sim.world.crash(n1);
-  CHECK(sim.world.bytes_held() == 16);
+  CHECK(sim.world.bytes_held() == lasting);
 }
 
 }  // namespace timers_and_pauses_test

@@ -205,6 +205,36 @@ TEST_CASE("routes are correct with zero and with huge latencies") {
   CHECK(arrival(forever, 1, 3) == Time::max());
 }
 
+TEST_CASE("routes avoid a cut link after the convergence, and return as late") {
+  Network ring(seed, 5, {Distribution::constant(1_ms), {}, {}, false});
+  lay_out(RingGraph{}, 5, seed, ring, 1_s);
+  ring.cut({1}, {2});
+  CHECK(ring.announce({1}, {2}, Time{}) == Time{} + 1_s);
+  CHECK_FALSE(ring.converge(Time{} + 999_ms));
+  CHECK(ring.is_cut({5}, {2}));
+  CHECK(ring.converge(Time{} + 1_s));
+  CHECK(hops(ring, 5, 2) == 3);
+  CHECK(hops(ring, 1, 2) == 4);
+  CHECK(hops(ring, 2, 1) == 4);
+  CHECK_FALSE(ring.is_cut({1}, {2}));
+  ring.heal({1}, {2});
+  ring.announce({1}, {2}, Time{} + 5_s);
+  CHECK(hops(ring, 1, 2) == 4);
+  CHECK(ring.converge(Time{} + 6_s));
+  CHECK(hops(ring, 1, 2) == 1);
+}
+
+TEST_CASE("a pair without another way works again as soon as its link heals") {
+  Network star(seed, 3, {Distribution::constant(1_ms), {}, {}, false});
+  lay_out(StarGraph{}, 3, seed, star, 1_s);
+  star.cut({1}, {2});
+  star.announce({1}, {2}, Time{});
+  CHECK(star.converge(Time::max()));
+  CHECK(star.send({3}, {2}, {}).reason == DropReason::cut);
+  star.heal({1}, {2});
+  CHECK(hops(star, 3, 2) == 2);
+}
+
 TEST_CASE("a large ring routes every pair") {
   const std::uint32_t n = 300;  // more than 65,535 pairs without a link
   Network network = laid_out(RingGraph{}, n);

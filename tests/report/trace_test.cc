@@ -95,13 +95,13 @@ TEST_CASE("every step names its start, and what follows from it names the step")
 }
 
 TEST_CASE("records of Raft carry term, vote, role, last index and commit index") {
-  const Written run = write_down(scenario_of(small_raft), {TraceLevel::messages, 1'000'000});
+  const Written run = write_down(scenario_of(small_raft), {TraceLevel::full, 1'000'000});
   bool was_before = false;
   for (std::size_t i = 0; i < run.trace.size(); ++i) {
     const Value& record = run.trace[i];
     if (!text_at(record, "node").starts_with("n")) continue;
     const std::string what = text_at(record, "what");
-    if (what == "crashed" || what == "dropped") continue;
+    if (what == "crashed" || what == "dropped" || what == "persisted") continue;
     const Value* state = record.find("state");
     REQUIRE(state != nullptr);
     for (const char* key :

@@ -96,6 +96,15 @@ class FactListener {
   // Needs Subscriptions::messages(). `arrives` is when the last copy of the message is due, or
   // nothing if the network has lost it. A link fault may still drop it or hold it back on arrival.
   virtual void sent(NodeId /*from*/, NodeId /*to*/, Time /*at*/, std::optional<Time> /*arrives*/) {}
+
+  // For a listener of one group: snapshots have replaced the slots from `first` to before `end` at
+  // every node that has come near them, so the listener may forget them. A node with a new disk may
+  // still state one of them, and must not be accused for that.
+  virtual void settled(Slot /*first*/, Slot /*end*/) {}
+
+  // For a listener that grows with the run: its approximate size, which counts towards
+  // budget.megabytes. Use numbers instead of sizeof, so that every machine gets the same result.
+  virtual std::uint64_t bytes_held() const { return 0; }
 };
 
 // The work of all checkers of one property.

@@ -29,6 +29,8 @@ class DigestSet {
     return !cells_.empty() && cells_[find(value.value)] != 0;
   }
 
+  std::uint64_t bytes_held() const { return cells_.size() * 8; }
+
  private:
   // The cell that holds this word, or the empty one where it belongs. REQUIRES an empty cell.
   std::size_t find(std::uint64_t word) const {

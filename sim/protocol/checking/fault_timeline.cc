@@ -4,6 +4,14 @@
 
 namespace ballast {
 
+std::vector<FaultPeriod> FaultTimeline::open_periods() const {
+  std::vector<FaultPeriod> open;
+  for (const auto& [place, latest] : latest_) {
+    if (latest.overlapping > 0) open.push_back(periods_[latest.period]);
+  }
+  return open;
+}
+
 bool FaultTimeline::held_since(NodeId node, NodeId peer, Time since,
                                std::string_view only_ends_of) const {
   for (auto at = latest_.lower_bound({node, peer, {}, false}); at != latest_.end(); ++at) {

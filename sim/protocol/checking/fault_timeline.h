@@ -39,6 +39,7 @@ struct FaultPeriod {
 class FaultTimeline {
  public:
   std::span<const FaultPeriod> periods() const { return periods_; }
+  std::vector<FaultPeriod> open_periods() const;
   // Whether a fault has held at any time since `since`: at a node, or with a peer on its link.
   // Faults named `only_ends_of` count just when they begin and when they end.
   bool held_since(NodeId node, NodeId peer, Time since, std::string_view only_ends_of = {}) const;

@@ -24,6 +24,11 @@ class PerNode {
     const std::uint32_t index = node.value - first_;
     return index < size_ ? &elements_[index] : nullptr;
   }
+  // These cover the elements of all nodes in use, and some default-constructed ones.
+  auto begin() { return elements_.begin(); }
+  auto end() { return elements_.end(); }
+  auto begin() const { return elements_.begin(); }
+  auto end() const { return elements_.end(); }
 
  private:
   // Small groups allocate only once, and the table of a small world never grows downwards.

@@ -1,6 +1,7 @@
 // A table with an element for each slot of a log.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <utility>
@@ -22,6 +23,27 @@ class SlotTable {
     return offset < newest_size_ ? newest_[offset] : elsewhere(slot);
   }
 
+  // Frees the whole chunks from `first` to before `end`. Their elements start anew if they are used
+  // again. See FactListener::settled().
+  void forget(Slot first, Slot end) {
+    const std::uint64_t from = (first.value + chunk_size - 1) / chunk_size;
+    const std::uint64_t to = end.value / chunk_size;
+    if (from >= to) return;
+    for (std::uint64_t chunk = from; chunk < to && chunk < older_.size(); ++chunk) {
+      freed_ += !older_[chunk].empty();
+      older_[chunk] = std::vector<T>();
+    }
+    sparse_.erase(sparse_.lower_bound({from * chunk_size}), sparse_.lower_bound({to * chunk_size}));
+    forgotten_end_ = std::max(forgotten_end_, end);
+  }
+  bool may_have_forgotten(Slot slot) const { return slot < forgotten_end_; }
+
+  // See FactListener::bytes_held(). An element counts with what it owns.
+  std::uint64_t bytes_held(std::uint64_t of_element) const {
+    return ((older_.size() - freed_) * chunk_size + newest_size_) * of_element +
+           older_.size() * 24 + sparse_.size() * (of_element + 56);
+  }
+
  private:
   static constexpr std::uint64_t chunk_size = 64;
 
@@ -31,7 +53,11 @@ class SlotTable {
       return (*this)[slot];
     }
     const std::uint64_t chunk = slot.value / chunk_size;
-    if (chunk < older_.size()) return older_[chunk][slot.value % chunk_size];
+    if (chunk < older_.size()) {
+      freed_ -= older_[chunk].empty();
+      older_[chunk].resize(chunk_size);
+      return older_[chunk][slot.value % chunk_size];
+    }
     if (chunk > older_.size() + 1) return sparse_[slot];
     older_.emplace_back(chunk_size).swap(newest_);
     newest_first_ += chunk_size;
@@ -47,6 +73,8 @@ class SlotTable {
   std::vector<T> newest_;              // the chunk that most lookups hit
   std::vector<std::vector<T>> older_;  // the chunks before it, from slot 0
   std::map<Slot, T> sparse_;           // slots beyond it
+  std::uint64_t freed_ = 0;            // the empty chunks of older_
+  Slot forgotten_end_;
 };
 
 }  // namespace ballast

@@ -108,6 +108,10 @@ class Hosted final : public Process {
     for (const typename P::Record& record : journal_) fold(content, record);
     return content.words() * 8;
   }
+  std::uint64_t bytes_held() const override {
+    if constexpr (requires { node_->bytes_held(); }) return node_->bytes_held();
+    return 0;
+  }
   bool mutate_record(std::uint64_t index, Stream& draws) override {
     return corrupt_record(*place(index), draws);
   }

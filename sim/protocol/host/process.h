@@ -97,6 +97,8 @@ class Process {
   virtual std::uint64_t first_record() const { return 0; }
   // The journal's size in bytes of a fixed-width encoding.
   virtual std::uint64_t journal_bytes() const { return 0; }
+  // The approximate size of the volatile state, if that grows with the run or with the world.
+  virtual std::uint64_t bytes_held() const { return 0; }
   // Silently corrupts one field of a record. Returns false if no field can change.
   virtual bool mutate_record(std::uint64_t, Stream&) { return false; }
   // Overwrites the record at the first index with the record at the second.

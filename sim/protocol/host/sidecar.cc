@@ -70,6 +70,7 @@ class WithSidecar final : public Process {
   void drop_before(std::uint64_t record) override { main_->drop_before(record); }
   std::uint64_t first_record() const override { return main_->first_record(); }
   std::uint64_t journal_bytes() const override { return main_->journal_bytes(); }
+  std::uint64_t bytes_held() const override { return main_->bytes_held() + sidecar_->bytes_held(); }
   bool mutate_record(std::uint64_t index, Stream& draws) override {
     return main_->mutate_record(index, draws);
   }

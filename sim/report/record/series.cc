@@ -93,15 +93,14 @@ void EndpointLoad::place_key(const Routed& routed) {
 void EndpointLoad::see(const Occurrence& seen) {
   if (seen.what == OccurrenceKind::crashed) {
     for (const auto& [ticket, endpoint] : open_[seen.node.value]) change(endpoint, false, seen.at);
-    open_[seen.node.value].clear();
+    open_[seen.node.value] = {};
     return;
   }
   auto& open = open_[seen.node.value];
   if (const auto* routed = seen.fact->get_if<Routed>()) {
     if (routed->endpoint.value >= endpoints_.size()) return;  // a mistake of the algorithm
-    const auto [place, is_new] = open.try_emplace(routed->ticket.value, routed->endpoint);
-    if (!is_new) change(place->second, false, seen.at);
-    place->second = routed->endpoint;
+    if (const NodeId before = std::exchange(open[routed->ticket], routed->endpoint))
+      change(before, false, seen.at);
     change(routed->endpoint, true, seen.at);
     Endpoint& endpoint = endpoints_[routed->endpoint.value];
     ++endpoint.routed;
@@ -109,10 +108,7 @@ void EndpointLoad::see(const Occurrence& seen) {
     ++routed_;
     if (!place_of_.empty()) place_key(*routed);
   } else if (const auto* ended = seen.fact->get_if<Ended>()) {
-    const auto place = open.find(ended->ticket.value);
-    if (place == open.end()) return;
-    change(place->second, false, seen.at);
-    open.erase(place);
+    if (const auto endpoint = open.take(ended->ticket)) change(*endpoint, false, seen.at);
   } else if (place_of_.empty()) {
     return;
   } else if (const auto* invoked = seen.fact->get_if<Invoked>()) {

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "sim/base/hash_map.h"
 #include "sim/kernel/observer.h"
 #include "sim/measure/histogram.h"
 #include "sim/protocol/fact.h"
@@ -74,11 +75,11 @@ class EndpointLoad {
   void change(NodeId endpoint, bool up, Time at);
   void place_key(const Routed& routed);
 
-  std::vector<std::string> names_;                     // by node; [0] is nobody
-  std::vector<std::size_t> group_of_;                  // by node
-  std::vector<Endpoint> endpoints_;                    // by node
-  std::vector<std::map<std::uint64_t, NodeId>> open_;  // by balancer: where its tickets are
-  std::vector<std::uint64_t> time_at_;                 // by requests under way
+  std::vector<std::string> names_;             // by node; [0] is nobody
+  std::vector<std::size_t> group_of_;          // by node
+  std::vector<Endpoint> endpoints_;            // by node
+  std::vector<HashMap<Ticket, NodeId>> open_;  // by balancer: where its tickets are
+  std::vector<std::uint64_t> time_at_;         // by requests under way
   std::uint64_t routed_ = 0;
   std::map<RequestId, std::uint64_t> key_of_;  // of requests that have not returned
   std::vector<NodeId> place_of_;               // by key: where the last request about it went

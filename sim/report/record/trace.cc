@@ -6,6 +6,7 @@
 
 #include "sim/base/describe.h"
 #include "sim/kernel/world.h"
+#include "sim/report/text/json_changes.h"
 
 namespace ballast {
 namespace {
@@ -159,8 +160,9 @@ OccurrenceMask TraceSink::wants() const {
 }
 
 void TraceSink::begin(const Scenario& scenario, const World& world) {
+  states_.resize(world.node_count());
   JsonWriter w(about_);
-  w.begin_object().member("seq", 0).member("what", "trace").member("format", 2);
+  w.begin_object().member("seq", 0).member("what", "trace").member("format", 3);
   w.member("scenario", std::string_view(scenario.name)).member("seed", scenario.seed);
   w.member("level", name_of(level_));
   w.key("nodes").begin_object();
@@ -185,11 +187,21 @@ void TraceSink::see(const Occurrence& seen, const World& world) {
   append(out, ",\"life\":", seen.life.value);
   append(out, ",\"what\":\"", name_of(seen.what));
   append_trace_details(out, seen, world);
-  if (!seen.state.empty()) {
-    out += ",\"state\":";
-    out += seen.state;
-  }
+  if (!seen.state.empty()) append_state(out, seen);
   out += "}\n";
+}
+
+void TraceSink::append_state(std::string& out, const Occurrence& seen) {
+  std::string& last = states_[seen.node.value - 1];
+  const bool may_shorten =
+      level_ != TraceLevel::full && !last.empty() && seen.what != OccurrenceKind::booted;
+  if (may_shorten && seen.state == last) return;
+  const std::size_t end = out.size();
+  if (!may_shorten || !append_changes(out += ",\"changed\":", last, seen.state)) {
+    out.resize(end);
+    out.append(",\"state\":").append(seen.state);
+  }
+  last = seen.state;
 }
 
 void TraceSink::write(std::ostream& out) const {

@@ -45,12 +45,15 @@ class TraceSink {
   // early. No step makes more.
   static constexpr std::uint64_t one_step = std::uint64_t{1} << 16;
 
+  void append_state(std::string& out, const Occurrence& seen);
+
   TraceLevel level_;
   std::uint64_t cap_;
   std::uint64_t skipped_;
   std::uint64_t seen_ = 0;
   std::uint64_t kept_ = 0;
   std::vector<std::string> chunks_;  // in order, so that none has to grow large
+  std::vector<std::string> states_;  // by node: as of its last record that was kept
   std::string about_;
 };
 

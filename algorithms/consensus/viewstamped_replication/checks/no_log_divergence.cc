@@ -27,6 +27,15 @@ class NoLogDivergence final : public Checker {
     check(entered.view, logs_->of(heard.node).last(), heard);
   }
 
+  void settled(Slot first, Slot end) override {
+    for (auto& [view, table] : first_) table.forget(first, end);
+  }
+  std::uint64_t bytes_held() const override {
+    std::uint64_t bytes = 0;
+    for (const auto& [view, table] : first_) bytes += table.bytes_held(32);
+    return bytes;
+  }
+
  private:
   // The first log that reached a slot in a view.
   struct First {

@@ -29,6 +29,8 @@ class ReplicaLog {
     return slot < base_ || slot > last() ? 0 : digests_[slot.value - base_.value];
   }
 
+  std::uint64_t bytes_held() const { return digests_.size() * 8; }
+
   // Appends a value. Returns false if this slot is not the next one.
   bool append(Slot slot, ValueDigest value) {
     if (slot != last().next()) return false;
@@ -92,6 +94,12 @@ class ReplicaLogs final : public FactListener {
   }
   void on(const CommitAdvanced& advanced, const StatedFact& heard) {
     learn(advanced, heard, logs_[heard.node]);
+  }
+
+  std::uint64_t bytes_held() const override {
+    std::uint64_t bytes = committed_.bytes_held() + marks_.size() * 40;
+    for (const ReplicaLog& log : logs_) bytes += log.bytes_held();
+    return bytes;
   }
 
   const Change& change() const { return change_; }

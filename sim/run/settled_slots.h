@@ -1,0 +1,39 @@
+// Finds the slots of a replicated log that no node will come back to.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "sim/protocol/checking/per_node.h"
+#include "sim/protocol/fact.h"
+
+namespace ballast {
+
+// A node can state the slots from its snapshot, where a restart begins, to the end of its log. The
+// slots that lie far from this window for every node of the group are settled. A node that stays
+// down therefore keeps only its own window open.
+class SettledSlots {
+ public:
+  // Covers the entries that a node keeps behind its snapshot (etcd: 5,000), and those that it has
+  // not applied yet.
+  static constexpr std::uint64_t margin = 8192;
+
+  void decided(NodeId node, Slot slot) {
+    std::uint64_t& last = windows_[node].last;
+    last = std::max(last, slot.value);
+  }
+  // Returns the ranges that this snapshot has settled, each from its first slot to before its end.
+  std::vector<std::pair<Slot, Slot>> snapshot(NodeId node, Slot slot);
+
+ private:
+  struct Window {
+    std::uint64_t first = 0;
+    std::uint64_t last = 0;
+  };
+  PerNode<Window> windows_;
+  std::uint64_t examined_ = margin;  // every earlier slot is settled, or stays open for good
+};
+
+}  // namespace ballast

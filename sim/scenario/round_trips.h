@@ -1,0 +1,38 @@
+// Reads a matrix of round-trip times from CSV:
+//
+//   from,east,west        The first cell is ignored. A time is a number of milliseconds, or has a
+//   east,0.3,62           unit. An empty cell or "-" stands for a time that was not measured.
+//   west,61.5,            Lines that begin with # are comments.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "sim/base/problems.h"
+#include "sim/base/time.h"
+
+namespace ballast {
+
+struct RoundTrips {
+  std::vector<std::string> places;
+  std::map<std::pair<std::string, std::string>, Duration> times;
+
+  // Half the round trip, which is the mean of both directions if both were measured.
+  std::optional<Duration> one_way(const std::string& a, const std::string& b) const;
+};
+
+// Reports every error with its place in `file`, and returns nothing if there is any.
+std::optional<RoundTrips> read_round_trips(std::string_view text, const std::string& file,
+                                           Problems& problems);
+
+// The text of a matrix that comes with the tool, from the folder regions/.
+std::optional<std::string_view> preset_round_trips(std::string_view name);
+
+// A number of milliseconds, or a duration with a unit; at most a day.
+std::optional<Duration> parse_delay(std::string_view text);
+
+}  // namespace ballast
