@@ -18,6 +18,11 @@ const RegisterFact<Believes> believes_fact({
     .topics = [](const Believes& f) { return Topics{beliefs_about(f.member)}; },
 });
 
+const RegisterFact<Lists> lists_fact({
+    .summary = "A failure detector starts to watch a range of members, and considers them alive.",
+    .words = [](const Lists& f) { return Sentence("listed {} to {} as alive", f.first, f.last); },
+});
+
 const RegisterFact<Watching> watching_fact({
     .summary = "A failure detector has begun a period, and names the bounds that it guarantees.",
     .in_stories = InStories::never,

@@ -29,13 +29,21 @@ Sentence to_sentence(const Belief& belief);
 Subject beliefs_about(NodeId member);
 
 // The node has a new belief about a member, or about itself. A node that starts states one for each
-// member that it watches.
+// member that it watches, unless a Lists covers it.
 struct Believes {
   NodeId member;
   Belief belief;
   // Whether a sign of life from the same incarnation can take the verdict back.
   bool revocable = false;
   BALLAST_DESCRIBE_AS("believes", Believes, member, belief, revocable);
+};
+
+// The node starts to watch the members from `first` to `last`, as alive at incarnation 1.
+struct Lists {
+  NodeId first;
+  NodeId last;
+  bool covers(NodeId member) const { return first <= member && member <= last; }
+  BALLAST_DESCRIBE_AS("lists", Lists, first, last);
 };
 
 // A period of the node's detector has begun. The durations are its guarantees, on its own clock.

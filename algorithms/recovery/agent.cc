@@ -35,11 +35,11 @@ class Agent : public Algorithm {
     step.set_timer(timer, config_.renewal);
   }
 
-  // The order names the life that must end, so an old snapshot restarts no later one.
+  // The order names the life that must end, so an old assignment restarts no later one.
   void on_message(NodeId, const Message& message, Step<Agent>& step) {
-    const auto* snapshot = std::get_if<Snapshot>(&message);
-    if (snapshot == nullptr) return;
-    const Machine machine = snapshot->cluster.machine(step.self());
+    const auto* assignment = std::get_if<Assignment>(&message);
+    if (assignment == nullptr) return;
+    const Machine& machine = assignment->machine;
     if (machine.phase == Phase::restarting && machine.booted == booted_)
       step.restart(config_.restart_time);
   }

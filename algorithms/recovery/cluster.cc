@@ -1,6 +1,7 @@
 #include "algorithms/recovery/cluster.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 namespace ballast::recovery {
@@ -109,9 +110,13 @@ void Cluster::apply(const Change& change) {
     machines.push_back({change.node, change.zone});
     wanted += !change.spare;
   }
-  for (Machine& each : machines) {
-    if (each.node == change.node) change_machine(each, change, revision);
-  }
+  if (!machine(change.node).node) return;
+  Machine& changed = machines[change.node.value - machines.front().node.value];
+  Zone& zone = zones[changed.zone];
+  zone.size += change.action == Action::join;
+  zone.unknown -= changed.unknown();
+  change_machine(changed, change, revision);
+  zone.unknown += changed.unknown();
 }
 
 std::uint32_t Cluster::vacancies() const {
@@ -137,9 +142,10 @@ Task Cluster::task(TaskId id) const {
 
 std::vector<NodeId> Cluster::sources(const Task& of) const {
   std::vector<NodeId> found;
+  std::set<NodeId> seen;
   for (const Task& peer : tasks) {
     if (peer.service != of.service || !peer.holder || machine(peer.holder).unknown()) continue;
-    if (std::count(found.begin(), found.end(), peer.holder) == 0) found.push_back(peer.holder);
+    if (seen.insert(peer.holder).second) found.push_back(peer.holder);
   }
   return found;
 }
@@ -147,14 +153,10 @@ std::vector<NodeId> Cluster::sources(const Task& of) const {
 // If many machines seem gone, the network is the likelier cause. A zone that is gone as a whole
 // is evicted at the normal rate, as long as another zone can take its tasks.
 std::optional<Duration> Policy::budget(const Cluster& cluster, std::uint32_t zone) const {
-  std::uint32_t size = 0;
-  std::uint32_t gone = 0;
-  bool any_ready = false;
-  for (const Machine& machine : cluster.machines) {
-    any_ready |= !machine.unknown();
-    size += machine.zone == zone;
-    gone += machine.zone == zone && machine.unknown();
-  }
+  const Zone* counted = cluster.zones.find(zone);
+  const auto [size, gone] = counted == nullptr ? Zone{} : *counted;
+  const bool any_ready = std::ranges::any_of(
+      cluster.zones, [](const auto& each) { return each.second.unknown < each.second.size; });
   if (!any_ready) return std::nullopt;
   if (gone == size || gone < 3 || gone * 100 < size * unhealthy_percent) return eviction_interval;
   if (size > large_zone) return slow_eviction_interval;

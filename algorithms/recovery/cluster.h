@@ -8,10 +8,11 @@
 #include <vector>
 
 #include "sim/base/describe.h"
+#include "sim/base/flat_map.h"
 
 namespace ballast::recovery {
 
-inline constexpr std::uint32_t max_tasks = 1'000;
+inline constexpr std::uint32_t max_tasks = 10'000;
 
 // Counts the changes of the cluster.
 using Revision = std::uint64_t;
@@ -135,12 +136,19 @@ struct Task {
                    status, stopping, complete);
 };
 
+// The numbers of machines in a zone.
+struct Zone {
+  std::uint32_t size = 0;
+  std::uint32_t unknown = 0;
+};
+
 struct Cluster {
   Revision revision = 0;
-  std::vector<Machine> machines;  // consecutive nodes
-  std::vector<Task> tasks;        // by name
-  std::uint32_t wanted = 0;       // the number of machines that should be in service
-  Revision rollout = 0;           // the latest
+  std::vector<Machine> machines;       // consecutive nodes
+  std::vector<Task> tasks;             // by name
+  std::uint32_t wanted = 0;            // the number of machines that should be in service
+  Revision rollout = 0;                // the latest
+  FlatMap<std::uint32_t, Zone> zones;  // follows from the machines
 
   void apply(const Change& change);
   // Both return a blank if the cluster has no such thing.
@@ -154,7 +162,11 @@ struct Cluster {
   bool awaits_restart(const Machine& machine) const {
     return machine.is_available() && machine.started < rollout;
   }
-  BALLAST_DESCRIBE(Cluster, revision, machines, tasks, wanted, rollout);
+  static constexpr std::string_view name = "Cluster";
+  static constexpr auto fields =
+      Fields{field("revision", &Cluster::revision), field("machines", &Cluster::machines),
+             field("tasks", &Cluster::tasks), field("wanted", &Cluster::wanted),
+             field("rollout", &Cluster::rollout)};
 };
 
 // The limits that a controller keeps. It states them at each start, for the checks.

@@ -111,31 +111,36 @@ std::optional<Change> Controller::first_change() {
       if (const std::optional<Change> change = next_change_of(machine)) return change;
     }
   }
-  for (const Machine& machine : view_.machines) {
-    if (may_evict(machine)) return Change{Action::evict, {}, machine.node};
-  }
-  return std::nullopt;
+  return next_eviction();
 }
 
 std::optional<Duration> Controller::budget(std::uint32_t zone) const {
   return config_.policy.budget(view_, zone);
 }
 
-bool Controller::may_evict(const Machine& machine) {
-  if (!machine.unknown() || machine.evicted()) return false;
-  const std::optional<Duration> interval = budget(machine.zone);
-  if (!interval) return false;
-  Duration toleration = config_.toleration;
+std::optional<Change> Controller::next_eviction() {
+  FlatMap<std::uint32_t, Duration> last_evictions;  // by zone, as uptimes
+  for (const Machine& machine : view_.machines) {
+    if (machine.last_eviction == 0) continue;
+    Duration& last = last_evictions[machine.zone];
+    last = std::max(last, watch(machine.node).evicted_at);
+  }
+  std::vector<Duration> tolerations(view_.machines.size(), config_.toleration);
   for (const Task& task : view_.tasks) {
-    if (task.node == machine.node)
-      toleration = std::min(toleration, config_.tolerations.at(task.service));
+    if (!task.node) continue;
+    Duration& least = tolerations.at(index_of(task.node));
+    least = std::min(least, config_.tolerations.at(task.service));
   }
-  Duration due = watch(machine.node).unknown_at + toleration;
-  for (const Machine& other : view_.machines) {
-    if (other.zone != machine.zone || other.last_eviction == 0) continue;
-    due = std::max(due, watch(other.node).evicted_at + *interval);
+  for (const Machine& machine : view_.machines) {
+    if (!machine.unknown() || machine.evicted()) continue;
+    const std::optional<Duration> interval = budget(machine.zone);
+    if (!interval) continue;
+    Duration due = watch(machine.node).unknown_at + tolerations.at(index_of(machine.node));
+    if (const Duration* last = last_evictions.find(machine.zone))
+      due = std::max(due, *last + *interval);
+    if (has_reached(due)) return Change{Action::evict, {}, machine.node};
   }
-  return has_reached(due);
+  return std::nullopt;
 }
 
 std::optional<Change> Controller::next_change(const Task& task) {
@@ -172,17 +177,22 @@ std::optional<Change> Controller::next_change(const Task& task) {
 // zones, and then takes the machine with the fewest tasks.
 NodeId Controller::place(const Task& task) const {
   if (task.holder && !view_.machine(task.holder).unknown()) return task.holder;
+  std::vector<std::array<std::uint32_t, 3>> costs(view_.machines.size());
+  FlatMap<std::uint32_t, std::uint32_t> siblings;  // by zone
+  for (const Task& other : view_.tasks) {
+    if (!other.node) continue;
+    const std::size_t index = index_of(other.node);
+    ++costs.at(index)[2];
+    if (other.service != task.service) continue;
+    ++costs[index][0];
+    ++siblings[view_.machines[index].zone];
+  }
   NodeId best;
   std::array<std::uint32_t, 3> least{};
   for (const Machine& machine : view_.machines) {
     if (machine.unknown()) continue;
-    std::array<std::uint32_t, 3> cost{};
-    for (const Task& other : view_.tasks) {
-      const bool sibling = other.node && other.service == task.service;
-      cost[0] += sibling && other.node == machine.node;
-      cost[1] += sibling && view_.machine(other.node).zone == machine.zone;
-      cost[2] += other.node == machine.node;
-    }
+    std::array<std::uint32_t, 3>& cost = costs.at(index_of(machine.node));
+    cost[1] = siblings[machine.zone];
     if (best && cost >= least) continue;
     best = machine.node;
     least = cost;

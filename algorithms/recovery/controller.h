@@ -83,7 +83,7 @@ class Controller : public WithMutants<Controller> {
   void judge_leases(const std::vector<std::uint64_t>& renewals, const Step<Controller>& step);
   void reconcile(Step<Controller>& step);
   std::optional<Change> first_change();
-  bool may_evict(const Machine& machine);
+  std::optional<Change> next_eviction();
   NodeId place(const Task& task) const;
   // managed.cc
   static Request request_for(const Machine& machine, Purpose purpose, Administration what,
@@ -91,7 +91,8 @@ class Controller : public WithMutants<Controller> {
   std::optional<Change> fill_vacancy() const;
   void tell_directory(Step<Controller>& step);
   void tell_balancers(Step<Controller>& step) const;
-  Watch& watch(NodeId node) { return watches_.at(node.value - view_.machines.at(0).node.value); }
+  std::size_t index_of(NodeId node) const { return node.value - view_.machines.at(0).node.value; }
+  Watch& watch(NodeId node) { return watches_.at(index_of(node)); }
 
   std::vector<Watch> watches_;
   Time last_step_;

@@ -16,12 +16,27 @@ struct Read {
   BALLAST_DESCRIBE(Read, round);
 };
 
-// Answers a Read or a Renew, and announces each change.
+// Answers a Read, and announces each change to the controllers.
 struct Snapshot {
   Cluster cluster;
   std::uint64_t round = 0;                   // of the Read, if any
   std::vector<std::uint64_t> renewals = {};  // for a Read: the latest number of each machine
   BALLAST_DESCRIBE(Snapshot, cluster, round, renewals);
+};
+
+struct AssignedTask {
+  Task task;
+  std::vector<NodeId> sources = {};  // of its data, if it needs a copy
+  BALLAST_DESCRIBE(AssignedTask, task, sources);
+};
+
+// The part of the cluster that concerns one machine. Answers a Renew, and announces a controller's
+// orders.
+struct Assignment {
+  Revision revision = 0;
+  Machine machine;
+  std::vector<AssignedTask> tasks = {};  // by name
+  BALLAST_DESCRIBE(Assignment, revision, machine, tasks);
 };
 
 struct Write {
@@ -66,6 +81,6 @@ struct Chunk {
   BALLAST_DESCRIBE(Chunk, task, attempt, receiver, index, bytes, filled);
 };
 
-using Message = std::variant<Read, Snapshot, Write, Renew, Effect, Chunk>;
+using Message = std::variant<Read, Snapshot, Write, Renew, Effect, Chunk, Assignment>;
 
 }  // namespace ballast::recovery

@@ -8,7 +8,9 @@ namespace ballast::recovery {
 
 void Store::on_recover(const Record& record) {
   const Change& change = std::get<Change>(record);
+  assigned_.erase({cluster_.task(change.task).node, change.task});
   cluster_.apply(change);
+  if (const NodeId node = cluster_.task(change.task).node) assigned_.emplace(node, change.task);
   next_order_ += change.by_owner();
   renewals_.resize(cluster_.machines.size());
 }
@@ -68,8 +70,9 @@ void Store::on_write(const Write& write, Step<Store>& step) {
     step.reach(Goal::evicted_machine_returned);
   }
   commit(change, step);
-  if (const NodeId worker = cluster_.task(change.task).node) step.send(worker, Snapshot{cluster_});
-  if (change.action == Action::restart) step.send(change.node, Snapshot{cluster_});
+  if (const NodeId worker = cluster_.task(change.task).node)
+    step.send(worker, assignment_of(worker));
+  if (change.action == Action::restart) step.send(change.node, assignment_of(change.node));
 }
 
 void Store::on_renew(NodeId from, const Renew& renew, Step<Store>& step) {
@@ -93,7 +96,18 @@ void Store::on_renew(NodeId from, const Renew& renew, Step<Store>& step) {
             .status = reported.status},
            step);
   }
-  step.send(from, Snapshot{cluster_});
+  step.send(from, assignment_of(from));
+}
+
+Assignment Store::assignment_of(NodeId node) const {
+  Assignment assignment{cluster_.revision, cluster_.machine(node)};
+  for (auto at = assigned_.lower_bound({node, {}}); at != assigned_.end() && at->first == node;
+       ++at) {
+    const Task task = cluster_.task(at->second);
+    assignment.tasks.push_back({task});
+    if (task.needs_copy()) assignment.tasks.back().sources = cluster_.sources(task);
+  }
+  return assignment;
 }
 
 void Store::commit(const Change& change, Step<Store>& step) {

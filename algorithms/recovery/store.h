@@ -5,7 +5,9 @@
 #include <array>
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string_view>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -69,11 +71,13 @@ class Store : public WithMutants<Store> {
   void on_renew(NodeId from, const Renew& renew, Step<Store>& step);
   void commit(const Change& change, Step<Store>& step);
   void announce(Step<Store>& step) const;
+  Assignment assignment_of(NodeId node) const;
   void await_order(Step<Store>& step) const;
 
   Config config_;
-  Cluster cluster_;             // durable
-  std::size_t next_order_ = 0;  // durable
+  Cluster cluster_;                               // durable
+  std::size_t next_order_ = 0;                    // durable
+  std::set<std::pair<NodeId, TaskId>> assigned_;  // an index of cluster_
   std::vector<std::uint64_t> renewals_;
 };
 

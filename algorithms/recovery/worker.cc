@@ -12,7 +12,7 @@ void Worker::on_start(Step<Worker>& step) {
 }
 
 void Worker::on_message(NodeId from, const Message& message, Step<Worker>& step) {
-  if (const auto* snapshot = std::get_if<Snapshot>(&message)) follow(snapshot->cluster, step);
+  if (const auto* assignment = std::get_if<Assignment>(&message)) follow(*assignment, step);
   if (const auto* chunk = std::get_if<Chunk>(&message)) on_chunk(from, *chunk, step);
   end_step(step);
 }
@@ -44,26 +44,33 @@ void Worker::on_timer(Timer timer, Step<Worker>& step) {
   end_step(step);
 }
 
-void Worker::follow(const Cluster& cluster, Step<Worker>& step) {
-  if (cluster.revision < progress_.revision || cluster.revision == view_.revision) return;
-  view_ = cluster;
-  progress_.revision = cluster.revision;
+const AssignedTask& Worker::assigned(TaskId id) const {
+  const auto found = std::ranges::find(view_.tasks, id, [](auto& each) { return each.task.id; });
+  ensure(found != view_.tasks.end(), "each container has a task in the view");
+  return *found;
+}
+
+void Worker::follow(const Assignment& assignment, Step<Worker>& step) {
+  if (assignment.revision < progress_.revision || assignment.revision == view_.revision) return;
+  view_ = assignment;
+  progress_.revision = assignment.revision;
   step.persist(progress_);
-  std::vector<Container> assigned;
-  for (const Task& task : view_.tasks) {
-    if (task.node == step.self()) assigned.push_back({{task.id, task.attempt}});
-  }
+  std::vector<Container> wanted;
+  for (const AssignedTask& each : view_.tasks)
+    wanted.push_back({{each.task.id, each.task.attempt}});
   for (Container& old : containers_) {
-    const Task task = view_.task(old.task);
-    if (task.node != step.self() || task.attempt != old.attempt)
+    const auto same = std::ranges::find_if(wanted, [&](const Container& each) {
+      return each.task == old.task && each.attempt == old.attempt;
+    });
+    if (same == wanted.end()) {
       set_status(old, Status::stopped, step);
-    for (Container& container : assigned) {
-      if (container.task == old.task && container.attempt == old.attempt) container = old;
+    } else {
+      *same = old;
     }
   }
-  containers_ = std::move(assigned);
+  containers_ = std::move(wanted);
   for (Container& container : containers_) {
-    const Task task = view_.task(container.task);
+    const Task& task = assigned(container.task).task;
     if (task.stopping) set_status(container, Status::stopped, step);
     if (container.status > Status::copying) continue;
     if (task.needs_copy() && container.status == Status::pending) resume_copy(container, step);
@@ -74,8 +81,7 @@ void Worker::follow(const Cluster& cluster, Step<Worker>& step) {
 // A copy draws on all replicas at once, with one chunk under way from each.
 void Worker::resume_copy(Container& container, Step<Worker>& step) {
   container.asked = container.copied;
-  for (const NodeId source : view_.sources(view_.task(container.task)))
-    fetch(container, source, step);
+  for (const NodeId source : assigned(container.task).sources) fetch(container, source, step);
 }
 
 void Worker::fetch(Container& container, NodeId source, Step<Worker>& step) {
@@ -83,7 +89,7 @@ void Worker::fetch(Container& container, NodeId source, Step<Worker>& step) {
       static_cast<std::uint32_t>(std::countr_one(container.asked | container.copied));
   if (index == Chunk::per_volume) return;
   container.asked |= std::uint64_t{1} << index;
-  const std::uint64_t megabytes = view_.task(container.task).mounted.megabytes;
+  const std::uint64_t megabytes = assigned(container.task).task.mounted.megabytes;
   step.send(source, Chunk{container.task, container.attempt, step.self(), index,
                           megabytes * 1'000'000 / Chunk::per_volume});
 }
@@ -113,7 +119,7 @@ bool Worker::supervise(Container& container, Step<Worker>& step) {
     set_status(container, Status::running, step);
   }
   if (container.status != Status::running) return false;
-  const Service& service = config_.services.at(view_.task(container.task).service);
+  const Service& service = config_.services.at(assigned(container.task).task.service);
   if (service.runs_for && container.elapsed >= *service.runs_for) {
     set_status(container, Status::finished, step);
     send_effect(container, step);

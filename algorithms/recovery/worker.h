@@ -27,7 +27,7 @@ class Worker : public WithMutants<Worker> {
   static constexpr std::string_view summary =
       "Runs a controller's tasks under a node lease, restarts them with back-off, and "
       "re-replicates their data.";
-  // The revision is durable, so that an old Snapshot cannot revive a stopped attempt.
+  // The revision is durable, so that an old Assignment cannot revive a stopped attempt.
   struct Progress {
     std::uint64_t life = 0;
     Revision revision = 0;
@@ -63,7 +63,8 @@ class Worker : public WithMutants<Worker> {
     bool stalled = false;      // no chunk has come since the last renewal
   };
 
-  void follow(const Cluster& cluster, Step<Worker>& step);
+  const AssignedTask& assigned(TaskId id) const;
+  void follow(const Assignment& assignment, Step<Worker>& step);
   void on_chunk(NodeId from, const Chunk& chunk, Step<Worker>& step);
   void resume_copy(Container& container, Step<Worker>& step);
   void fetch(Container& container, NodeId source, Step<Worker>& step);
@@ -76,7 +77,7 @@ class Worker : public WithMutants<Worker> {
   Duration tick() const { return config_.renewal() / 10; }
 
   Progress progress_;
-  Cluster view_;
+  Assignment view_;
   std::vector<Container> containers_;
   std::vector<Chunk> uploads_;  // a queue
   std::uint64_t renewals_ = 0;

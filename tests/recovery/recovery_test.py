@@ -141,7 +141,7 @@ class Behaviour(unittest.TestCase):
                                 ({"nodes.spare": {"algorithm": "worker"}}, "would get no tasks"),
                                 ({"controller": {"grace": "5s"}}, "monitor_period: 15s"),
                                 ({"controller": {"directory": "worker"}}, "adds and removes"),
-                                ({"services": [{"tasks": 600}] * 2}, "at most 1000 tasks")]:
+                                ({"services": [{"tasks": 6000}] * 2}, "at most 10000 tasks")]:
             done = call("node_crash", settings)
             self.assertIn(words, done.stdout + done.stderr)
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "sim/base/flat_map.h"
 #include "sim/protocol/checking/checker.h"
 #include "sim/protocol/checking/per_node.h"
 
@@ -49,7 +50,7 @@ class OverrideOrder final : public Checker {
 
   void on(const Believes& fact, const StatedFact& heard) {
     StatedBelief& held = held_[heard.node][fact.member];
-    if (held.event) decided();
+    if (held.event || fact.belief != Belief{}) decided();
     if (fact.belief < (fact.revocable ? Belief{held.belief.incarnation} : held.belief)) {
       raise(heard,
             Sentence("{}, although it already knew it as {}", marks(fact, heard), held.belief),
@@ -60,7 +61,7 @@ class OverrideOrder final : public Checker {
   }
 
  private:
-  PerNode<PerNode<StatedBelief>> held_;  // by observer, then by member
+  PerNode<FlatMap<NodeId, StatedBelief>> held_;  // by observer, then by member
 };
 
 class ProbedFirst final : public Checker {

@@ -35,8 +35,8 @@ class DeadlineCheck : public Checker {
 
  private:
   bool judge(const StatedFact& heard) {
-    for (const NodeId member : truth_->detectors()) {
-      const GroundTruth::Pair& view = truth_->pair(heard.node, member);
+    for (const NodeId member : truth_->members_of_interest(heard.node)) {
+      const GroundTruth::View view = truth_->view(heard.node, member);
       const auto why = view.belief ? overdue(heard.node, member, heard.at) : std::nullopt;
       if (!why) continue;
       raise(heard,
@@ -52,7 +52,7 @@ class DeadlineCheck : public Checker {
 // A node can detect a crash on its own, so neither loss nor a partition excuses it.
 class Completeness final : public DeadlineCheck {
   std::optional<Sentence> overdue(NodeId observer, NodeId member, Time now) const override {
-    const GroundTruth::Pair& view = truth_->pair(observer, member);
+    const GroundTruth::View view = truth_->view(observer, member);
     const Time crashed = truth_->node(member).down_since;
     if (crashed == GroundTruth::never) return std::nullopt;
     if (view.belief->status >= Status::failed) {
@@ -61,8 +61,8 @@ class Completeness final : public DeadlineCheck {
     }
     const GroundTruth::Node& node = truth_->node(observer);
     const Duration bound = node.guarantees.detects_within;
-    const Time since =
-        std::max({crashed, view.last_arrival, view.not_failed_since, node.healthy_since});
+    const Time since = std::max({crashed, truth_->link(member, observer).last_arrival,
+                                 view.not_failed_since, node.healthy_since});
     if (!has_passed(bound, since, now)) {
       undecided("no crash lasted until it was detected or overdue; raise \"duration\"");
       return std::nullopt;
@@ -74,9 +74,9 @@ class Completeness final : public DeadlineCheck {
 
 class TimelyRecovery final : public DeadlineCheck {
   std::optional<Sentence> overdue(NodeId observer, NodeId member, Time now) const override {
-    const GroundTruth::Pair& view = truth_->pair(observer, member);
+    const GroundTruth::View view = truth_->view(observer, member);
     // A member that does not list the observer owes it no sign of life.
-    if (!truth_->pair(member, observer).belief) return std::nullopt;
+    if (!truth_->view(member, observer).belief) return std::nullopt;
     const GroundTruth::Node& a = truth_->node(observer);
     const GroundTruth::Node& b = truth_->node(member);
     const Duration bound = std::max(a.guarantees.recovers_within, b.guarantees.recovers_within);

@@ -1,6 +1,7 @@
 // Measures the quality of service of failure detectors (Chen, Toueg and Aguilera 2002). A suspicion
 // is false if the member is running, even if it is paused or cut off.
 #include <algorithm>
+#include <utility>
 
 #include "algorithms/detection/checks/truth.h"
 #include "sim/base/rounded.h"
@@ -50,14 +51,14 @@ class Quality final : public Meter {
   }
 
   void subscribe(Subscriptions& to) override {
-    to.subscribe<Believes, ProbeEnded>(this);
+    to.subscribe<Believes, Lists, ProbeEnded>(this);
     to.faults(this);
     to.messages(this);
   }
 
   void on(const Believes& fact, const StatedFact& heard) {
     if (!is_measured(heard.node) || !is_measured(fact.member)) return;
-    View& view = view_of(heard.node, fact.member);
+    View& view = as_observer(heard.node).views[fact.member];
     const Status before = view.status.value_or(Status::alive);
     const Status after = fact.belief.status;
     Node& member = nodes_[fact.member.value];
@@ -77,6 +78,17 @@ class Quality final : public Meter {
       view.failed_at = heard.at;
       false_failures_ += running;
       healthy_failures_ += running && !member.touched;
+    }
+  }
+
+  void on(const Lists& fact, const StatedFact& heard) {
+    if (!is_measured(heard.node)) return;
+    Node& observer = as_observer(heard.node);
+    if (!observer.list.covers(fact.first)) observer.list.ranges.push_back(fact);
+    for (auto& [member, view] : observer.views) {
+      if (!fact.covers(member)) continue;
+      view.status = Status::alive;
+      end_mistake(view, heard.at);
     }
   }
 
@@ -100,6 +112,10 @@ class Quality final : public Meter {
   void crashed(NodeId id, Time at) override {
     if (!is_measured(id)) return;
     end_life(id, at);
+    for (const NodeId observer : observers_) {
+      FlatMap<NodeId, View>& views = nodes_[observer.value].views;
+      if (views.find(id) != nullptr) end_mistake(views[id], at);
+    }
     set_up(id, false, at);
   }
 
@@ -155,7 +171,9 @@ class Quality final : public Meter {
     bool up = true;
     bool has_left = false;
     Time since;
-    std::vector<View> views;  // by member; empty until the node states a belief
+    bool observes = false;
+    WatchList list;
+    FlatMap<NodeId, View> views;  // of the members that a Believes has named
   };
   struct Total {
     Wide ns = 0;
@@ -169,13 +187,15 @@ class Quality final : public Meter {
   };
 
   bool is_measured(NodeId id) const { return id.value < nodes_.size(); }
-  View& view_of(NodeId observer, NodeId member) {
-    std::vector<View>& views = nodes_[observer.value].views;
-    if (views.empty()) {
-      views.resize(nodes_.size());
-      observers_.push_back(observer);
-    }
-    return views[member.value];
+  Node& as_observer(NodeId id) {
+    if (!std::exchange(nodes_[id.value].observes, true)) observers_.push_back(id);
+    return nodes_[id.value];
+  }
+  static View view_of(const Node& observer, NodeId member) {
+    if (const View* own = observer.views.find(member)) return *own;
+    View listed;
+    if (observer.list.covers(member)) listed.status = Status::alive;
+    return listed;
   }
 
   void set_up(NodeId id, bool up, Time at) {
@@ -195,9 +215,8 @@ class Quality final : public Meter {
 
   void end_life(NodeId id, Time at) {
     Node& node = nodes_[id.value];
-    if (!node.views.empty()) uptime_.add(at - node.since);
-    for (View& view : node.views) end_mistake(view, at);
-    for (const NodeId observer : observers_) end_mistake(view_of(observer, id), at);
+    if (node.observes) uptime_.add(at - node.since);
+    for (auto& [member, view] : node.views) end_mistake(view, at);
   }
 
   // Only the observers that ran throughout the outage count.
@@ -206,7 +225,7 @@ class Quality final : public Meter {
     Time first = Time::max();
     for (const NodeId observer : observers_) {
       const Node& node = nodes_[observer.value];
-      const View& view = view_of(observer, member);
+      const View view = view_of(node, member);
       if (!node.up || node.since > crash || !view.status) continue;
       if (view.status != Status::alive) first = std::min(first, view.suspected_at);
       if (view.status == Status::failed) {

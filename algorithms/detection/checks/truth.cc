@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "sim/base/sort.h"
+
 namespace ballast::detection {
 
 namespace {
@@ -24,18 +26,64 @@ bool only_detects(const Group& group) {
 GroundTruth::GroundTruth(std::span<const Group> groups)
     : detectors_(detector_nodes(groups)),
       nodes_(detectors_.empty() ? 0 : detectors_.back().value + 1),
-      pairs_(nodes_.size() * nodes_.size()) {}
+      observers_(nodes_.size()) {}
 
 void GroundTruth::subscribe(Subscriptions& to) {
-  to.subscribe<Believes, Watching>(this);
+  to.subscribe<Believes, Lists, Watching>(this);
   if (detectors_.empty()) return;
   to.faults(this);
   to.messages(this);
 }
 
+GroundTruth::View GroundTruth::view(NodeId observer, NodeId member) const {
+  const Observer& of = observers_[observer.value];
+  if (const View* own = of.views.find(member)) return *own;
+  return of.list.covers(member) ? of.listed : View{};
+}
+
+GroundTruth::Link GroundTruth::link(NodeId from, NodeId to) const {
+  const Link* used = links_.find(key_of(from, to));
+  return used == nullptr ? Link{} : *used;
+}
+
+std::vector<NodeId> GroundTruth::members_of_interest(NodeId observer) const {
+  std::vector<NodeId> members(down_.begin(), down_.end());
+  for (const auto& view : observers_[observer.value].views) members.push_back(view.first);
+  members.push_back(covers(observer.next()) ? observer.next() : detectors_.front());
+  std::erase_if(members, [&](NodeId id) { return !std::ranges::binary_search(detectors_, id); });
+  sort_ascending(members);
+  members.erase(std::unique(members.begin(), members.end()), members.end());
+  return members;
+}
+
 Time GroundTruth::connected_since(NodeId a, NodeId b) const {
-  if (pair(a, b).link_faults > 0 || pair(b, a).link_faults > 0) return never;
-  return std::max({pair(a, b).timely_since, pair(b, a).timely_since, last_link_fault_});
+  const Link there = link(a, b);
+  const Link back = link(b, a);
+  if (there.faults > 0 || back.faults > 0) return never;
+  return std::max({there.timely_since, back.timely_since, last_link_fault_});
+}
+
+void GroundTruth::set_down_since(NodeId id, Time at) {
+  nodes_[id.value].down_since = at;
+  if (at == never) {
+    down_.erase(id);
+  } else {
+    down_.insert(id);
+  }
+}
+
+std::uint64_t GroundTruth::bytes_held() const {
+  std::uint64_t bytes = links_.size() * 64;
+  // The other checks and the meter have a view too.
+  for (const Observer& each : observers_) bytes += 200 + each.views.size() * 128;
+  return bytes;
+}
+
+void GroundTruth::on(const Lists& fact, const StatedFact& heard) {
+  if (!covers(heard.node)) return;
+  Observer& observer = observers_[heard.node.value];
+  observer.list.ranges.push_back(fact);
+  observer.listed = {Belief{}, heard.event, heard.at, heard.at};
 }
 
 void GroundTruth::on(const Believes& fact, const StatedFact& heard) {
@@ -43,13 +91,14 @@ void GroundTruth::on(const Believes& fact, const StatedFact& heard) {
   // A node outside the group is as silent as a crashed one.
   if (fact.member == heard.node && fact.belief.status == Status::left)
     return crashed(heard.node, heard.at);
-  if (fact.member == heard.node) nodes_[heard.node.value].down_since = never;
-  Pair& view = pairs_[index(heard.node, fact.member)];
+  if (fact.member == heard.node) set_down_since(heard.node, never);
+  View view = this->view(heard.node, fact.member);
   const bool is_new = !view.belief || view.belief->incarnation < fact.belief.incarnation;
   if (is_new || view.belief->status >= Status::failed) view.not_failed_since = heard.at;
   if (is_new || view.belief->status == Status::alive) view.not_alive_since = heard.at;
   view.belief = fact.belief;
   view.stated = heard.event;
+  observers_[heard.node.value].views[fact.member] = view;
 }
 
 void GroundTruth::on(const Watching& fact, const StatedFact& heard) {
@@ -62,9 +111,9 @@ void GroundTruth::on(const Watching& fact, const StatedFact& heard) {
 void GroundTruth::crashed(NodeId id, Time at) {
   if (!covers(id)) return;
   Node& node = nodes_[id.value];
-  node.down_since = at;
+  set_down_since(id, at);
   node.healthy_since = node.paused_at = never;
-  for (const NodeId member : detectors_) pairs_[index(id, member)].belief.reset();
+  observers_[id.value] = {};
 }
 
 // A detector writes nothing, and uses the monotonic clock, whose drift its guarantees allow for.
@@ -73,7 +122,7 @@ void GroundTruth::on_fault(const FaultPeriod& fault, Time at) {
   if (!covers(fault.node)) return;
   Node& node = nodes_[fault.node.value];
   if (fault.target == FaultTarget::crash) {
-    if (!fault.is_open()) node.down_since = never;
+    if (!fault.is_open()) set_down_since(fault.node, never);
   } else if (fault.target == FaultTarget::pause) {
     if (fault.is_open()) node.paused_at = node.healthy_since == never ? never : at;
     if (!fault.is_open()) node.resumed_at = at;
@@ -87,15 +136,15 @@ void GroundTruth::on_fault(const FaultPeriod& fault, Time at) {
 void GroundTruth::on_link_fault(const FaultPeriod& fault, Time at) {
   last_link_fault_ = at;
   if (!covers(fault.node) || !covers(fault.peer)) return;
-  Pair& link = pairs_[index(fault.peer, fault.node)];
-  link.link_faults += fault.is_open() ? 1 : -1;
+  Link& link = links_[key_of(fault.node, fault.peer)];
+  link.faults += fault.is_open() ? 1 : -1;
   // The end of a fault may release messages that were held back.
   if (!fault.is_open()) link.last_arrival = std::max(link.last_arrival, at);
 }
 
 void GroundTruth::sent(NodeId from, NodeId to, Time at, std::optional<Time> arrives) {
   if (!covers(from) || !covers(to)) return;
-  Pair& link = pairs_[index(to, from)];
+  Link& link = links_[key_of(from, to)];
   if (arrives) link.last_arrival = std::max(link.last_arrival, *arrives);
   if (!arrives || *arrives - at > node(from).guarantees.max_delay) {
     link.timely_since = std::max(link.timely_since, arrives.value_or(at));

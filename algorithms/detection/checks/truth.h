@@ -1,15 +1,28 @@
 // Tracks what each detector believes, beside what really happens to the nodes and links.
 #pragma once
 
+#include <algorithm>
 #include <optional>
+#include <set>
 #include <span>
 #include <vector>
 
 #include "algorithms/common/beliefs.h"
+#include "sim/base/flat_map.h"
+#include "sim/base/hash_map.h"
 #include "sim/protocol/checking/checker.h"
 
 namespace ballast::detection {
 
+// The Lists that an observer has stated.
+struct WatchList {
+  std::vector<Lists> ranges;
+  bool covers(NodeId member) const {
+    return std::ranges::any_of(ranges, [&](const Lists& each) { return each.covers(member); });
+  }
+};
+
+// Keeps a view only once the observer has stated a Believes, and a link only once it is used.
 class GroundTruth final : public FactListener {
  public:
   static constexpr Time never = Time::max();
@@ -24,13 +37,16 @@ class GroundTruth final : public FactListener {
     Time resumed_at;
     int faults = 0;
   };
-  // An observer's view of a member, and the link from the member to the observer.
-  struct Pair {
+  // An observer's view of a member.
+  struct View {
     std::optional<Belief> belief;  // nothing if the observer does not watch the member
     EventId stated;
     Time not_failed_since;  // both restart with each new incarnation
     Time not_alive_since;
-    int link_faults = 0;
+  };
+  // One direction of a link.
+  struct Link {
+    int faults = 0;
     Time last_arrival;
     Time timely_since;  // no message has been lost or late since then
   };
@@ -41,26 +57,41 @@ class GroundTruth final : public FactListener {
   const std::vector<NodeId>& detectors() const { return detectors_; }
   bool covers(NodeId id) const { return id.value < nodes_.size(); }
   const Node& node(NodeId id) const { return nodes_[id.value]; }
-  const Pair& pair(NodeId observer, NodeId member) const { return pairs_[index(observer, member)]; }
+  View view(NodeId observer, NodeId member) const;
+  Link link(NodeId from, NodeId to) const;
+  // The members that are down or have a view of their own, ascending. A further member stands for
+  // all the rest, which are up and believed alive.
+  std::vector<NodeId> members_of_interest(NodeId observer) const;
   // Since when messages have passed in both directions; `never` during a fault.
   Time connected_since(NodeId a, NodeId b) const;
 
   void subscribe(Subscriptions& to) override;
   void on(const Believes& fact, const StatedFact& heard);
+  void on(const Lists& fact, const StatedFact& heard);
   void on(const Watching& fact, const StatedFact& heard);
   void crashed(NodeId id, Time at) override;
   void on_fault(const FaultPeriod& fault, Time at) override;
   void sent(NodeId from, NodeId to, Time at, std::optional<Time> arrives) override;
+  std::uint64_t bytes_held() const override;
 
  private:
+  struct Observer {
+    FlatMap<NodeId, View> views;
+    WatchList list;
+    View listed;  // of the members on the list that have no other
+  };
+
   void on_link_fault(const FaultPeriod& fault, Time at);
-  std::size_t index(NodeId observer, NodeId member) const {
-    return observer.value * nodes_.size() + member.value;
+  void set_down_since(NodeId id, Time at);
+  static std::uint64_t key_of(NodeId from, NodeId to) {
+    return std::uint64_t{from.value} << 32 | to.value;
   }
 
   std::vector<NodeId> detectors_;
-  std::vector<Node> nodes_;  // by node number
-  std::vector<Pair> pairs_;
+  std::vector<Node> nodes_;          // by node number
+  std::vector<Observer> observers_;  // likewise
+  std::set<NodeId> down_;
+  HashMap<std::uint64_t, Link> links_;
   Time last_link_fault_;  // on any link: a cut may drop messages that are routed through it
 };
 

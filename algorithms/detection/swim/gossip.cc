@@ -7,7 +7,7 @@ namespace ballast::detection::swim {
 
 void Swim::merge(const Update& update, Step<Swim>& step) {
   if (update.member == self_) return refute(update.belief, step);
-  if (!is_listed(update.member)) return;
+  if (!is_listed(update.member, step)) return;
   const Belief held = belief(update.member);
   if (update.belief > held) return adopt(update, step);
   if (update.belief == held && held.status == Status::suspected) confirm(update, step);
@@ -25,8 +25,8 @@ void Swim::refute(Belief claim, Step<Swim>& step) {
 
 // A failed member keeps its entry, as a tombstone that outranks older gossip.
 void Swim::adopt(const Update& update, Step<Swim>& step) {
-  ensure(is_listed(update.member), "a node adopts beliefs only about the other members");
-  Member& member = members_[update.member.value];
+  ensure(is_listed(update.member, step), "a node adopts beliefs only about the other members");
+  Member& member = members_[update.member];
   if (member.belief.status == Status::failed && update.belief.status == Status::alive) {
     step.reach(Goal::revived);
   }
@@ -41,7 +41,7 @@ void Swim::adopt(const Update& update, Step<Swim>& step) {
 
 // Lifeguard: each of the first few independent accusers shortens the suspicion and is passed on.
 void Swim::confirm(const Update& update, Step<Swim>& step) {
-  const std::vector<NodeId>& accusers = members_[update.member.value].accusers;
+  const std::vector<NodeId>& accusers = members_[update.member].accusers;
   if (accusers.size() > config_.expected_confirmations(size())) return;
   if (std::find(accusers.begin(), accusers.end(), update.accuser) != accusers.end()) return;
   step.reach(Goal::suspicion_confirmed);
@@ -51,7 +51,7 @@ void Swim::confirm(const Update& update, Step<Swim>& step) {
 }
 
 void Swim::add_accuser(NodeId id, NodeId accuser) {
-  Member& member = members_[id.value];
+  Member& member = members_[id];
   const Duration timeout = config_.suspicion_timeout(size(), member.accusers.size());
   member.accusers.push_back(accuser);
   suspicions_.push_back({id, member.since + timeout});
@@ -110,8 +110,8 @@ Status Swim::in_full_state(Status status) const {
 
 void Swim::send_state(NodeId to, Kind kind, Step<Swim>& step) const {
   Packet packet{.kind = kind, .incarnation = incarnation_};
-  for (const NodeId member : others_) {
-    Update update = update_about(member);
+  for (const auto& member : members_) {
+    Update update = update_about(member.first);
     update.belief.status = in_full_state(update.belief.status);
     if (update.belief != Belief{}) packet.updates.push_back(update);
   }
@@ -119,8 +119,9 @@ void Swim::send_state(NodeId to, Kind kind, Step<Swim>& step) const {
 }
 
 Update Swim::update_about(NodeId id) const {
-  const Member& member = members_[id.value];
-  return {id, member.belief, member.accusers.empty() ? self_ : member.accusers.front()};
+  const Member* member = members_.find(id);
+  const bool is_accused = member != nullptr && !member->accusers.empty();
+  return {id, belief(id), is_accused ? member->accusers.front() : self_};
 }
 
 }  // namespace ballast::detection::swim

@@ -73,7 +73,7 @@ struct NoTombstone final : Mutant<NoTombstone, Swim> {
   using Mutant::Mutant;
   void declare_failed(NodeId member, Step<Swim>& step) override {
     Swim::declare_failed(member, step);
-    members_[member.value].belief.incarnation = 0;
+    members_[member].belief.incarnation = 0;
   }
 };
 const RegisterMutant<NoTombstone> no_tombstone("no_tombstone");

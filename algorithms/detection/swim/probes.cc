@@ -42,7 +42,7 @@ void Swim::ask_helpers(Step<Swim>& step) {
 }
 
 void Swim::relay_ping(NodeId requester, const Packet& request, Step<Swim>& step) {
-  if (!is_listed(request.target)) return;
+  if (!is_listed(request.target, step)) return;
   ping(request.target, step);
   const Time nack_at = config_.lifeguard ? now_ + config_.nack_timeout() : Time::max();
   relays_.push_back(
@@ -86,11 +86,12 @@ void Swim::change_health(std::int64_t by) {
 // A member that has left may likewise have joined again on the other side.
 void Swim::reconnect(Step<Swim>& step) {
   reconnect_at_ = now_ + config_.reconnect_interval;
-  for (std::size_t tried = 0; tried < others_.size(); ++tried) {
-    reconnected_ = (reconnected_ + 1) % others_.size();
-    const NodeId member = others_[reconnected_];
-    if (belief(member).status >= Status::failed) return ping(member, step);
+  NodeId next;
+  for (const auto& [id, member] : members_) {
+    if (member.belief.status < Status::failed) continue;
+    if (!next || (next <= reconnected_ && id > reconnected_)) next = id;
   }
+  if (next) ping(reconnected_ = next, step);
 }
 
 }  // namespace ballast::detection::swim

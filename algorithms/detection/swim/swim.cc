@@ -49,17 +49,30 @@ void Swim::leave(Step<Swim>& step) {
   *this = outside;
 }
 
+void Swim::list_members(Step<Swim>& step) {
+  const std::span<const NodeId> all = step.members();
+  for (std::span<const NodeId> rest = all; !rest.empty();) {
+    const auto is_in_run = [&](const NodeId& id) {
+      return id.value - rest.front().value == static_cast<std::size_t>(&id - rest.data());
+    };
+    const auto end = std::ranges::partition_point(rest, is_in_run);
+    step.observe(Lists{rest.front(), end[-1]});
+    rest = {end, rest.end()};
+  }
+  const bool is_member = std::ranges::binary_search(all, self_);
+  if (is_member) step.observe(Believes{self_, belief(self_)});
+  for (const NodeId spare : all.last(config_.spares)) {
+    if (spare == self_) continue;
+    members_[spare].belief.status = Status::left;
+    step.observe(Believes{spare, belief(spare)});
+  }
+  others_ = all.size() - is_member;
+  if (others_ > 0) reconnected_ = all[all.front() == self_];
+}
+
 void Swim::join(Step<Swim>& step) {
   now_ = step.monotonic();
-  for (const NodeId member : step.members()) {
-    if (member != self_) {
-      others_.push_back(member);
-      if (members_.size() <= member.value) members_.resize(member.value + 1);
-      members_[member.value].listed = true;
-      if (is_spare(member, step)) members_[member.value].belief.status = Status::left;
-    }
-    step.observe(Believes{member, belief(member)});
-  }
+  list_members(step);
   // A late ack from an earlier life must not match a new ping.
   sequence_ = step.choose(1'000'000'000);
   const auto phase = [&](Duration period) {
@@ -74,7 +87,7 @@ void Swim::join(Step<Swim>& step) {
 }
 
 void Swim::on_message(NodeId from, const Message& message, Step<Swim>& step) {
-  if (!is_listed(from)) return;  // a node that has left lists nobody
+  if (!is_listed(from, step)) return;  // a node that has left lists nobody
   now_ = step.monotonic();
   receive(from, std::get<Packet>(message), step);
   arm_deadline(step);
@@ -168,18 +181,36 @@ Watching Swim::guarantees() const {
           .notices_pause = {}};
 }
 
+// The first steps of a Fisher-Yates shuffle, of a list that is never written out.
 std::vector<NodeId> Swim::draw(std::size_t count, Step<Swim>& step, Duration grace,
                                NodeId except) const {
-  std::vector<NodeId> drawn = others_;
-  std::erase_if(drawn, [&](NodeId id) {
-    const Member& member = members_[id.value];
-    return id == except || member.belief.status == Status::left ||
-           (member.belief.status == Status::failed && now_ - member.since >= grace);
-  });
-  count = std::min(count, drawn.size());
-  for (std::size_t i = 0; i < count; ++i)
-    std::swap(drawn[i], drawn[i + step.choose(drawn.size() - i)]);
-  drawn.resize(count);
+  const std::span<const NodeId> all = step.members();
+  std::vector<NodeId> barred;
+  for (const auto& [id, member] : members_) {
+    if (member.belief.status == Status::left ||
+        (member.belief.status == Status::failed && now_ - member.since >= grace))
+      barred.push_back(id);
+  }
+  for (const NodeId id : {self_, except}) {
+    const auto place = std::ranges::lower_bound(barred, id);
+    if ((place == barred.end() || *place != id) && std::ranges::binary_search(all, id))
+      barred.insert(place, id);
+  }
+  const auto eligible = [&](std::size_t i) {
+    for (auto skipped = barred.begin(); skipped != barred.end() && *skipped <= all[i]; ++skipped)
+      ++i;
+    return all[i];
+  };
+  const std::size_t choices = all.size() - barred.size();
+  std::vector<NodeId> drawn(std::min(count, choices));
+  for (std::size_t i = 0; i < drawn.size(); ++i) drawn[i] = eligible(i);
+  FlatMap<std::size_t, NodeId> swapped;  // the places beyond `drawn`
+  for (std::size_t i = 0; i < drawn.size(); ++i) {
+    const std::size_t place = i + step.choose(choices - i);
+    NodeId& other = place < drawn.size() ? drawn[place] : swapped[place];
+    if (!other) other = eligible(place);
+    std::swap(drawn[i], other);
+  }
   return drawn;
 }
 

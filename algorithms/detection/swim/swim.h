@@ -10,11 +10,13 @@
 // inside.
 #pragma once
 
+#include <algorithm>
 #include <variant>
 #include <vector>
 
 #include "algorithms/detection/swim/config.h"
 #include "algorithms/detection/swim/types.h"
+#include "sim/base/flat_map.h"
 #include "sim/protocol/mutant.h"
 
 namespace ballast::detection::swim {
@@ -27,7 +29,7 @@ struct State {
 };
 
 // Invariants:
-//   - Exactly the nodes of others_ are listed in members_. This node is not among them.
+//   - members_ holds only other members. Those without an entry are alive at incarnation 1.
 //   - The belief about another member only rises, in the order of Belief.
 //   - A suspected member has one entry in suspicions_ and at least one accuser, and no accuser
 //     twice. Any other member has neither an entry nor an accuser.
@@ -55,16 +57,15 @@ class Swim : public WithMutants<Swim> {
 
   // REQUIRES that `member` is one of the members.
   Belief belief(NodeId member) const {
-    if (member != self_) return members_[member.value].belief;
-    return {incarnation_, has_left_ ? Status::left : Status::alive};
+    if (member == self_) return {incarnation_, has_left_ ? Status::left : Status::alive};
+    const Member* known = members_.find(member);
+    return known == nullptr ? Belief{} : known->belief;
   }
-  bool has_declared_failed(NodeId node) const {
-    return is_listed(node) && belief(node).status == Status::failed;
-  }
+  bool has_declared_failed(NodeId node) const { return belief(node).status == Status::failed; }
+  std::uint64_t bytes_held() const { return size() * 4 + members_.size() * 64; }
 
  protected:
   struct Member {
-    bool listed = false;
     Belief belief;
     Time since;
     std::vector<NodeId> accusers;  // while suspected
@@ -89,7 +90,7 @@ class Swim : public WithMutants<Swim> {
   virtual Status in_full_state(Status status) const;
 
   NodeId self_;
-  std::vector<Member> members_;  // by node number
+  FlatMap<NodeId, Member> members_;
   Probe probe_;
 
  private:
@@ -111,6 +112,7 @@ class Swim : public WithMutants<Swim> {
   };
 
   // swim.cc
+  void list_members(Step<Swim>& step);
   void join(Step<Swim>& step);
   void leave(Step<Swim>& step);
   bool is_spare(NodeId node, const Step<Swim>& step) const;
@@ -121,10 +123,10 @@ class Swim : public WithMutants<Swim> {
   // Draws up to `count` members that have not left, and not been failed for `grace` or longer.
   std::vector<NodeId> draw(std::size_t count, Step<Swim>& step, Duration grace = {},
                            NodeId except = {}) const;
-  bool is_listed(NodeId id) const {
-    return id.value < members_.size() && members_[id.value].listed;
+  bool is_listed(NodeId id, const Step<Swim>& step) const {
+    return !has_left_ && id != self_ && std::ranges::binary_search(step.members(), id);
   }
-  std::size_t size() const { return others_.size() + 1; }
+  std::size_t size() const { return others_ + 1; }
 
   // probes.cc
   void begin_probe(Step<Swim>& step);
@@ -148,13 +150,13 @@ class Swim : public WithMutants<Swim> {
   Update update_about(NodeId member) const;
 
   Config config_;
-  std::vector<NodeId> others_;
+  std::size_t others_ = 0;
   std::uint32_t incarnation_ = 1;
   bool has_left_ = false;
   std::int64_t health_ = 0;
   std::uint64_t sequence_ = 0;    // of the latest ping
   std::vector<NodeId> unprobed_;  // the rest of the current pass
-  std::size_t reconnected_ = 0;   // an index into others_
+  NodeId reconnected_;            // the turn goes to the next failed member after this one
   std::vector<Relay> relays_;
   std::vector<Suspicion> suspicions_;
   std::vector<Broadcast> broadcasts_;  // fewest transmissions first

@@ -94,7 +94,7 @@ class SessionHealth final : public Checker {
   void subscribe(Subscriptions& to) override {
     cells_ = to.tracker<Cells>();
     to.subscribe_notable<CellChanged>(this);
-    if (has_cell_) to.subscribe<detection::Believes>(this);
+    if (has_cell_) to.subscribe<detection::Believes, detection::Lists>(this);
   }
 
   void on(const detection::Believes& fact, const StatedFact& heard) {
@@ -103,6 +103,11 @@ class SessionHealth final : public Checker {
       until = Time::max();
     } else if (until == Time::max()) {
       until = heard.at;
+    }
+  }
+  void on(const detection::Lists& fact, const StatedFact& heard) {
+    for (auto& [pair, until] : failed_until_) {
+      if (pair.first == heard.node && fact.covers(pair.second)) until = std::min(until, heard.at);
     }
   }
 
