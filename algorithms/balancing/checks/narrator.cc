@@ -4,6 +4,7 @@
 #include <set>
 
 #include "algorithms/balancing/facts.h"
+#include "sim/base/hash_map.h"
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
 #include "sim/protocol/checking/meter.h"
@@ -47,7 +48,7 @@ using Tallies = std::map<NodeId, Tally>;
 // A group of balancers.
 struct Tier {
   std::string name;
-  Tallies endpoints = {};
+  HashMap<NodeId, Tally> endpoints = {};
   std::uint64_t requests = 0;
   std::uint64_t repeats = 0;
   std::map<NodeId, Time> ejected = {};  // for the first time
@@ -93,27 +94,26 @@ class BalancerNarrator final : public Narrator {
     can_drown_.erase(fault.node);
     can_drown_.erase(fault.peer);
   }
-  void crashed(NodeId node, Time) override {
-    std::erase_if(open_, [&](const auto& each) { return each.first.first == node; });
-  }
+  void crashed(NodeId node, Time) override { open_[node] = {}; }
   void on(const HealthSet& health, const StatedFact& heard) {
     Tier& tier = tiers_[tier_of_[heard.node]];
-    if (health.up || !tier.endpoints.contains(health.endpoint)) return;
+    if (health.up || tier.endpoints.find(health.endpoint) == nullptr) return;
     tier.ejected.try_emplace(health.endpoint, heard.at);
   }
   void on(const Routed& routed, const StatedFact& heard) {
     if (routed.redirected) return;
     Tier& tier = tiers_[tier_of_[heard.node]];
-    const auto [place, is_first] = open_.try_emplace({heard.node, routed.ticket});
-    if (!is_first) ++tier.endpoints[place->second.endpoint].failed;
+    Attempt& attempt = open_[heard.node][routed.ticket];
+    const bool is_first = !attempt.endpoint;
+    if (!is_first) ++tier.endpoints[attempt.endpoint].failed;
     ++(is_first ? tier.requests : tier.repeats);
-    place->second = {tier_of_[heard.node], routed.endpoint, heard.at, is_first};
+    attempt = {tier_of_[heard.node], routed.endpoint, heard.at, is_first};
     ++tier.endpoints[routed.endpoint].sent;
   }
   void on(const Ended& ended, const StatedFact& heard) {
-    const auto found = open_.extract({heard.node, ended.ticket});
+    const auto found = open_[heard.node].take(ended.ticket);
     if (!found) return;
-    const Attempt& attempt = found.mapped();
+    const Attempt& attempt = *found;
     Tally& tally = tiers_[attempt.tier].endpoints[attempt.endpoint];
     const Duration age = heard.at - attempt.at;
     if (ended.ending == Ending::timed_out) tally.add_late(age);
@@ -124,19 +124,22 @@ class BalancerNarrator final : public Narrator {
   // A request is stuck if it has waited for a tenth of the run, and ten times as long as usual.
   void tell(std::vector<Sentence>& findings, Time ended) const override {
     std::vector<Tier> tiers = tiers_;
-    for (const auto& [key, attempt] : open_) {
-      Tally& tally = tiers[attempt.tier].endpoints[attempt.endpoint];
-      const Duration age = ended - attempt.at;
-      if (age > (ended - Time{}) / 10 && age / 10 > tally.usual) tally.add_late(age);
+    for (const auto& of_balancer : open_) {
+      for (const auto& [ticket, attempt] : of_balancer) {
+        Tally& tally = tiers[attempt.tier].endpoints[attempt.endpoint];
+        const Duration age = ended - attempt.at;
+        if (age > (ended - Time{}) / 10 && age / 10 > tally.usual) tally.add_late(age);
+      }
     }
     std::erase_if(tiers, [](const Tier& tier) { return tier.requests == 0; });
     for (const Tier& tier : tiers) {
       const Sentence who =
           tiers.size() == 1 ? Sentence("The balancer") : Sentence("The balancer {}", tier.name);
-      tell_troubles(findings, tier.endpoints);
+      const Tallies tallies(tier.endpoints.begin(), tier.endpoints.end());
+      tell_troubles(findings, tallies);
       tell_ejections(findings, who, tier);
-      tell_shares(findings, who, tier.endpoints);
-      tell_speeds(findings, tier.endpoints);
+      tell_shares(findings, who, tallies);
+      tell_speeds(findings, tallies);
       if (tier.repeats == 0) continue;
       findings.emplace_back("{} added {} to {}, as retries or hedges", who,
                             counted(tier.repeats, "attempt"), counted(tier.requests, "request"));
@@ -214,7 +217,7 @@ class BalancerNarrator final : public Narrator {
   PerNode<std::size_t> tier_of_;
   // The servers with a queue of jobs that no fault has touched, so that only load can delay them.
   std::set<NodeId> can_drown_;
-  std::map<std::pair<NodeId, Ticket>, Attempt> open_;  // the last attempt, by balancer and ticket
+  PerNode<HashMap<Ticket, Attempt>> open_;  // the last attempt, by balancer and ticket
 };
 const RegisterNarrator<BalancerNarrator> balancer_narrator("spread", {"balancer"});
 

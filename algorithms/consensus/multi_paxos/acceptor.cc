@@ -88,6 +88,7 @@ void MultiPaxos::vote(const Vote& proposal, Step<MultiPaxos>& step) {
   std::optional<Vote>& cast = slots_[proposal.slot].vote;
   if (cast == proposal) return;  // a retransmission
   cast = proposal;
+  scanned_ = std::min(scanned_, Slot{proposal.slot.value - 1});
   promised_ = std::max(promised_, proposal.ballot);
   persist_vote(proposal, step);
   step.observe(SlotAccepted{proposal.slot, proposal.ballot, value_of(proposal.value)});

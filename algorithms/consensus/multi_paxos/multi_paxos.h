@@ -176,6 +176,10 @@ class MultiPaxos : public WithMutants<MultiPaxos> {
 
   // Volatile.
   Slot executed_;
+  // learn_votes() has seen the votes in this ballot up to this slot. Behind a gap it would
+  // otherwise read the same votes for every message.
+  Ballot scanned_ballot_;
+  Slot scanned_;
   // The voters of the slots after executed_, in slot order; empty if all members vote. The voters
   // beyond executed_ + window are not known yet.
   std::vector<Configuration> configurations_;

@@ -21,7 +21,10 @@ void MultiPaxos::receive(NodeId /*from*/, const Decision& decision, Step<MultiPa
 // ballot may be for another value, so its slot needs a CatchUp.
 void MultiPaxos::learn_votes(Ballot ballot, Slot executed, Step<MultiPaxos>& step) {
   std::vector<std::pair<Slot, SlotValue>> decided;
-  for (auto at = slots_.upper_bound(executed_); at != slots_.end() && at->first <= executed; ++at) {
+  if (std::exchange(scanned_ballot_, ballot) != ballot) scanned_ = {};
+  auto at = slots_.upper_bound(std::max(executed_, scanned_));
+  scanned_ = std::max(scanned_, executed);
+  for (; at != slots_.end() && at->first <= executed; ++at) {
     const SlotState& slot = at->second;
     if (slot.decided || !slot.vote) continue;
     if (slot.vote->ballot == ballot) decided.emplace_back(at->first, slot.vote->value);

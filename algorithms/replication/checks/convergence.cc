@@ -2,12 +2,16 @@
 #include <algorithm>
 #include <cstdint>
 #include <iterator>
+#include <map>
 #include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
 #include "algorithms/replication/checks/rings.h"
+#include "sim/base/hash_map.h"
 #include "sim/protocol/checking/duty.h"
+#include "sim/protocol/checking/per_node.h"
 
 namespace ballast::replication {
 namespace {
@@ -27,10 +31,23 @@ struct Copies final : FactListener {
   void subscribe(Subscriptions& to) override { to.subscribe<VersionStored>(this); }
   void on(const VersionStored& stored, const StatedFact& heard) {
     Copy& copy = keys[stored.key].copies[heard.node];
+    std::vector<KeyId>& ids = held[heard.node];
+    if (!copy.stored) ids.insert(std::ranges::upper_bound(ids, stored.key), stored.key);
     copy = {stored.siblings, std::max(copy.newest, stored.version), heard.event};
   }
 
+  // The keys of which one of two nodes has a copy, or both.
+  std::vector<KeyId> held_by(NodeId a, NodeId b) const {
+    std::vector<KeyId> either;
+    const auto of = [&](NodeId node) {
+      return held.find(node) ? *held.find(node) : std::span<const KeyId>();
+    };
+    std::ranges::set_union(of(a), of(b), std::back_inserter(either));
+    return either;
+  }
+
   FlatMap<KeyId, Key> keys;
+  PerNode<std::vector<KeyId>> held;  // ascending
 };
 
 // Counts exchanges instead of time, so the check holds under faults and while other keys change.
@@ -53,17 +70,16 @@ class ReplicasConverge final : public Checker {
     if (!exchange.finished || exchange.tag != own.tag) return;
     own.copied_since = own.begun;
     const EventId since = std::min(own.begun, reverse);
-    const MemberRing* ring = common_ring(heard.node, exchange.peer, since);
-    if (ring == nullptr) return;
-    for (const auto& [id, key] : copies_->keys) {
+    if (!use_common_ring(heard.node, exchange.peer, since)) return;
+    for (const KeyId id : copies_->held_by(heard.node, exchange.peer)) {
+      const Copies::Key& key = *copies_->keys.find(id);
       const Copies::Copy here = key.on(heard.node);
       const Copies::Copy there = key.on(exchange.peer);
       if (std::max(here.stored, there.stored) >= since) continue;
       const auto is_party = [&](NodeId node) {
         return node == heard.node || node == exchange.peer;
       };
-      if (here.siblings != there.siblings &&
-          std::ranges::count_if(ring->replicas_of(id.value), is_party) < 2)
+      if (here.siblings != there.siblings && std::ranges::count_if(replicas_of(id), is_party) < 2)
         continue;
       decided();
       if (here.siblings == there.siblings) continue;
@@ -82,22 +98,30 @@ class ReplicasConverge final : public Checker {
     EventId copied_since;  // the beginning of the latest exchange that has finished
   };
 
-  // Null unless both nodes have had the same ring since then.
-  const MemberRing* common_ring(NodeId a, NodeId b, EventId since) {
+  // False unless both nodes have had the same ring since then.
+  bool use_common_ring(NodeId a, NodeId b, EventId since) {
     const Rings::View& view = rings_->of(a);
     if (store_.nodes.empty() || view.membership != rings_->of(b).membership ||
         std::max(view.changed, rings_->of(b).changed) >= since)
-      return nullptr;
-    if (!ring_ || ring_->first != view.membership)
+      return false;
+    if (!ring_ || ring_->first != view.membership) {
       ring_.emplace(view.membership, Rings::ring_of(store_, view.membership));
-    return &ring_->second;
+      replicas_ = {};
+    }
+    return true;
+  }
+  const std::vector<NodeId>& replicas_of(KeyId key) {
+    std::vector<NodeId>& replicas = replicas_[key];
+    if (replicas.empty()) replicas = ring_->second.replicas_of(key.value);
+    return replicas;
   }
 
   Group store_;                                            // without nodes for another algorithm
   std::optional<std::pair<Membership, MemberRing>> ring_;  // the last one used
+  HashMap<KeyId, std::vector<NodeId>> replicas_;           // in that ring
   const Rings* rings_ = nullptr;
   const Copies* copies_ = nullptr;
-  FlatMap<std::pair<NodeId, NodeId>, Exchange> exchanges_;  // by node and peer
+  std::map<std::pair<NodeId, NodeId>, Exchange> exchanges_;  // by node and peer
 };
 
 const RegisterCheck<ReplicasConverge> replicas_converge_check({
