@@ -99,6 +99,7 @@ class CoreLiveness final : public RunCheck {
     heal_core();
     healed_ = run_.world.now();
     bytes_at_healing_ = bytes_exchanged();
+    work_at_healing_ = work_done();
     run_.observer.metrics().stop_statistics();
     run_.observer.listen(*this);
     ProgressDeadline deadline(healed_, backlog_delivered_at(core_.nodes, run_.world), budget_,
@@ -171,6 +172,14 @@ class CoreLiveness final : public RunCheck {
   // Counts the signs that nodes are processing a backlog.
   std::uint64_t work_done() const {
     return run_.observer.decisions() + run_.observer.stated(work_);
+  }
+
+  // reduce_load() does not slow a recording down. Servers give no sign when they finish a request
+  // of the kind `work` too late.
+  bool may_be_overloaded_by_recording() const {
+    const Workload& workload = *run_.scenario.workload;
+    return std::holds_alternative<Replay>(workload.arrivals) &&
+           (workload.operations.work > 0 || work_done() > work_at_healing_);
   }
 
   std::uint64_t bytes_exchanged() const {
@@ -288,6 +297,12 @@ class CoreLiveness final : public RunCheck {
     if (has_disabled_server()) {
       return undecided("the operator has disabled a server, and the healing does not enable it");
     }
+    if (may_be_overloaded_by_recording()) {
+      return undecided(
+          "the replayed requests got no answer, but the check cannot slow down a recording to "
+          "rule out overload; use \"poisson\" arrivals",
+          spec_.optional);
+    }
     if (!unanswered_ && !waiting) {
       return undecided("the latest operation was answered, but the clients began no other for " +
                            to_text(deadline.silence()) +
@@ -341,6 +356,7 @@ class CoreLiveness final : public RunCheck {
   std::uint64_t decided_ = 0;
   Time healed_;
   std::uint64_t bytes_at_healing_ = 0;
+  std::uint64_t work_at_healing_ = 0;
   bool is_too_dear_ = false;
   // These four refer to the operations that began after the healing.
   std::uint64_t begun_ = 0;

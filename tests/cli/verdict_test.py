@@ -262,6 +262,21 @@ class NoFalseAccusation(Case):
         self.sweep(paxos, 5, 2, "no operation was begun", check=["liveness"],
                    workload={"clients": 3, "script": script})
 
+    def test_a_recording_that_ends_in_a_backlog_accuses_nobody(self):
+        burst = {"replay": {"requests": [{"at": "1.5s"}] * 20 + [
+            {"at": f"{at}ms"} for at in range(2100, 5000, 100)]}}
+        servers = {"endpoint": {"service": "500ms"},
+                   "redlock": {"servers": "redis", "job": {"step_time": "200ms"}}}
+        for algorithm, config in servers.items():
+            nodes = {"front": {"algorithm": "balancer", "members": ["back"],
+                               "config": {"timeout": "1s"}},
+                     "back": {"algorithm": algorithm, "config": config}}
+            if algorithm == "redlock":
+                nodes["redis"] = {"count": 3, "algorithm": "redlock_server"}
+            scenario = {"duration": "2s", "nodes": nodes, "check": ["liveness"],
+                        "workload": {"arrivals": burst, "operations": {"work": 1}, "keys": 1}}
+            self.play(scenario, 2, "cannot slow down a recording")
+
     def test_a_sweep_is_not_held_to_goals_that_its_workload_cannot_reach(self):
         scenario = shipped("quick/raft_five_nodes")
         scenario["workload"]["operations"] = {"write": 1}
