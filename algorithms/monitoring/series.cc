@@ -177,13 +177,13 @@ void Store::replace(const Samples& samples, Time at, std::size_t source) {
   }
 }
 
-// Filters the shortest posting list. Only a selector without any equality needs a scan.
 std::uint64_t Store::bytes_held() const {
   std::uint64_t bytes = 0;
   for (const Series& each : series_) bytes += 512 + each.points.size() * 24;
   return bytes;
 }
 
+// Filters the shortest posting list. Only a selector without any equality needs a scan.
 std::vector<const Series*> Store::select(std::span<const Matcher> matchers) const {
   const std::vector<std::size_t>* shortest = nullptr;
   for (const Matcher& matcher : matchers) {

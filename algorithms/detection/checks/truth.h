@@ -44,7 +44,7 @@ class GroundTruth final : public FactListener {
     Time not_failed_since;  // both restart with each new incarnation
     Time not_alive_since;
   };
-  // One direction of a link.
+  // The link from a sender to a receiver.
   struct Link {
     int faults = 0;
     Time last_arrival;
