@@ -297,17 +297,17 @@ class CoreLiveness final : public RunCheck {
     if (has_disabled_server()) {
       return undecided("the operator has disabled a server, and the healing does not enable it");
     }
-    if (may_be_overloaded_by_recording()) {
-      return undecided(
-          "the replayed requests got no answer, but the check cannot slow down a recording to "
-          "rule out overload; use \"poisson\" arrivals",
-          spec_.optional);
-    }
     if (!unanswered_ && !waiting) {
       return undecided("the latest operation was answered, but the clients began no other for " +
                            to_text(deadline.silence()) +
                            "; raise \"timeout_multiple\" or the request rate",
                        spec_.optional);
+    }
+    if (may_be_overloaded_by_recording()) {
+      return undecided(
+          "the replayed requests got no answer, but the check cannot slow down a recording to "
+          "rule out overload; use \"poisson\" arrivals",
+          spec_.optional);
     }
     const bool may_lack_voter =
         has_unknown_voters() && core_.nodes.size() + core_.spared.size() < world.node_count();

@@ -277,6 +277,12 @@ class NoFalseAccusation(Case):
                         "workload": {"arrivals": burst, "operations": {"work": 1}, "keys": 1}}
             self.play(scenario, 2, "cannot slow down a recording")
 
+    def test_a_recording_whose_last_request_was_answered_is_not_called_unanswered(self):
+        late = {"replay": {"requests": [{"at": "1s"}, {"at": "2100ms"}]}}
+        scenario = {"duration": "2s", "nodes": {"s": {"algorithm": "raft", "count": 3}},
+                    "check": ["liveness"], "workload": {"arrivals": late}}
+        self.play(scenario, 2, "the latest operation was answered")
+
     def test_a_sweep_is_not_held_to_goals_that_its_workload_cannot_reach(self):
         scenario = shipped("quick/raft_five_nodes")
         scenario["workload"]["operations"] = {"write": 1}
