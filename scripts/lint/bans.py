@@ -97,7 +97,7 @@ WORDS = [
         r"(?i)misfor" + "tune|amb" + "ush|med" + "dle|ill" + "ness|betr" + "ayed|lag" + "gard|portf"
         + r"olio|\bmost_(?!votes|recent|of\b|of_them)\w",
         "the name that sim/base/renamed.tsv gives", "// misfor" + "tune strikes",
-        r"(?!sim/base/renamed|sim/CHANGES|tests/cli/names_test)"),
+        r"(?!sim/base/renamed|tests/cli/names_test)"),
     Ban("paraphrase", r"\b(has|have|had|having|with|without)[\s/#]+(a|no)[\s/#]+say\b",
         '"is a voter"', "// n1 has a\n// say", ""),
 ]
