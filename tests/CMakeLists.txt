@@ -268,7 +268,7 @@ set(run_blocks ${Python3_EXECUTABLE} tests/docs/run_blocks.py $<TARGET_FILE:ball
 file(GLOB pages CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
   ${PROJECT_SOURCE_DIR}/scenarios/guide/*.md)
 list(REMOVE_ITEM pages scenarios/guide/inference.md)
-foreach(page 2-sweep-in-ci 3-curves your-own-raft curves platform go)
+foreach(page 2-sweep-in-ci 3-curves your-own-raft curves platform)
   list(REMOVE_ITEM pages scenarios/guide/${page}.md)
   ballast_script_test(guide_${page} ${run_blocks} scenarios/guide/${page}.md)
   set_tests_properties(guide_${page} PROPERTIES LABELS "heavy;long")

@@ -1,4 +1,4 @@
-// The promise of a Maelstrom workload; see scenarios/guide/maelstrom.md.
+// The promise of a Maelstrom workload; see scenarios/guide/other-languages.md.
 #include <set>
 
 #include "sim/base/text.h"

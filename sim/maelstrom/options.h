@@ -1,4 +1,4 @@
-// The "config" of a group that speaks Maelstrom's protocol; see scenarios/guide/maelstrom.md.
+// The "config" of a group of Maelstrom nodes; see scenarios/guide/other-languages.md.
 #pragma once
 
 #include <any>
