@@ -26,10 +26,6 @@ set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 
-if(EMSCRIPTEN)
-  include(sim/playground/wasm.cmake)
-endif()
-
 find_package(Threads REQUIRED)
 if(POLICY CMP0167)
   cmake_policy(SET CMP0167 NEW)  # Boost's own package file replaces CMake's module
@@ -58,8 +54,6 @@ target_compile_options(ballast_flags INTERFACE
   # __FILE__ names a place in the source tree, so that a compiler cache serves every clone.
   -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=
   $<$<BOOL:${BALLAST_WERROR}>:-Werror>
-  # A 64-bit number may index a vector, whose size has 32 bits in WebAssembly.
-  "$<$<PLATFORM_ID:Emscripten>:-Wno-shorten-64-to-32;-Wno-sign-conversion>"
   # GCC 12 sees uninitialised values in moves of std::variant that are not there.
   $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
@@ -108,8 +102,7 @@ ballast_precompile(ballast_hot sim/protocol/precompiled.h)
 ballast_precompile(ballast_cold sim/protocol/precompiled.h <filesystem> <fstream> <chrono>)
 # GCC compiles -Og about as fast as -O0, and the code runs much faster.
 set(barely_optimised $<IF:$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Debug>>>,-Og,-O0>)
-# A browser must download the code, so there its size matters more than the time to compile it.
-target_compile_options(ballast_cold PUBLIC $<IF:$<PLATFORM_ID:Emscripten>,-Os,${barely_optimised}>)
+target_compile_options(ballast_cold PUBLIC ${barely_optimised})
 
 # ballast_compile(TARGET KIND [PATTERN]) compiles a target as ballast_hot (-O2) or as ballast_cold
 # (barely optimised). The files of a folder whose paths match the pattern are one translation unit;

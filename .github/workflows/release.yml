@@ -1,6 +1,6 @@
-# Publishes a release for a tag such as v0.2.0: the packages with their checksums, and the guide and
-# the playground on GitHub Pages. Once: in the repository's settings, make "GitHub Actions" the
-# source of Pages, and let tags v* deploy to the environment github-pages.
+# Publishes a release for a tag such as v0.2.0: the packages with their checksums, and the guide on
+# GitHub Pages. Once: in the repository's settings, make "GitHub Actions" the source of Pages, and
+# let tags v* deploy to the environment github-pages.
 name: release
 on:
   push:
@@ -42,9 +42,7 @@ jobs:
           mkdir ../published
           mv -- *.tar.gz *.deb SHA256SUMS ../../notes.md ../published
       - name: Write the site
-        run: |
-          scripts/playground --out build/playground.html
-          scripts/site build/site --playground build/playground.html
+        run: scripts/site build/site
       - uses: actions/upload-artifact@v4
         with:
           name: packages

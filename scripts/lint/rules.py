@@ -41,7 +41,6 @@ BELOW["sim/explore"] = [*BELOW["sim/run"], "sim/run"]
 BELOW["sim/report"] = [*BELOW["sim/explore"], "sim/explore"]
 BELOW["sim/import"] = ["sim/base", "sim/scenario"]
 BELOW["sim/cli"] = [*BELOW["sim/report"], "sim/report", "sim/import"]
-BELOW["sim/playground"] = []
 BELOW["tests"] = [*BELOW["sim/cli"], "sim/cli", "sim/maelstrom", "algorithms"]
 
 # External headers: (header pattern, paths that may include it, message).

@@ -291,12 +291,3 @@ def conda(night, job):
         raise Skipped("there is no micromamba, mamba or conda")
     job.run("tests/release/conda_test.py", CMAKE_BUILD_PARALLEL_LEVEL=night.jobs)
     return job.log.read_text("utf-8").splitlines()[-1]
-
-
-@step(15 * MINUTE)
-def playground(night, job):
-    """WebAssembly in Chromium must give the same fingerprints"""
-    install(job, "--browser")
-    install(job, "--playground")
-    job.run("scripts/playground", "--out", night.out / "playground.html")
-    job.run("tests/playground/playground_test.py", night.out / "playground.html", night.ballast)

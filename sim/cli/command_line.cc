@@ -265,9 +265,7 @@ CommandSpec help_spec() {
 
 int run_command_line(int argc, const char* const* argv) {
   if (argc > 0) set_invocation(argv[0]);
-#ifndef __EMSCRIPTEN__  // the playground has a Stop button, and no second thread
   watch_for_endless_handlers(report_stuck_handler);
-#endif
   std::signal(SIGXFSZ, SIG_IGN);  // a file size limit becomes a write error, like a full disk
   std::signal(SIGCHLD, SIG_DFL);  // an inherited SIG_IGN would hide the end of a program
   return static_cast<int>(execute_and_report_errors({argv + 1, argv + argc}));

@@ -22,12 +22,6 @@ constexpr std::string_view start_directory = "$PWD";
 // Two attempts at an answer must end before the watchdog of the command line ends the simulator.
 constexpr Limits answer_timeouts{1'000'000, 25'000'000'000};
 
-#ifdef __EMSCRIPTEN__
-constexpr bool in_browser = true;
-#else
-constexpr bool in_browser = false;
-#endif
-
 void set_member(Value& object, const std::string& key, const std::string& text, Position at) {
   std::erase_if(object.children, [&](const Value& member) { return member.key == key; });
   object.children.push_back({Value::Kind::string, false, text, {}, at, key, at});
@@ -228,7 +222,7 @@ void replace_program(Value& scenario, const std::string& command, Problems& prob
 
 void locate_programs(Value& scenario, const std::string& file, Problems& problems) {
   for (Value* group : groups_in(scenario)) {
-    if (has_program(*group) && !in_browser) locate_program(*group, file, problems);
+    if (has_program(*group)) locate_program(*group, file, problems);
   }
 }
 
@@ -268,12 +262,6 @@ void read_program(const Value& value, ObjectReader& object, NodeGroup& group, Re
     return object.fail();
   }
   if (!command.is(Value::Kind::string)) return;
-  if (in_browser) {
-    r.error(command.at, std::string(r.path()) +
-                            ": a browser cannot start a program; run this scenario on the command "
-                            "line, or name a built-in \"algorithm\"");
-    return object.fail();
-  }
   Value options{Value::Kind::object};
   if (const Value* config = value.find("config")) external::merge_options(options, *config);
   launch.options = to_json(options);

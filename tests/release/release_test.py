@@ -114,9 +114,8 @@ class Release(unittest.TestCase):
 
     def test_no_link_of_the_shipped_documents_is_dead(self):
         """The site and the archive hold the same folder, so the site's links stand for both."""
-        site, playground = self.folder / "site", self.folder / "playground.html"
-        playground.touch()
-        output(ROOT / "scripts/site", site, "--playground", playground)
+        site = self.folder / "site"
+        output(ROOT / "scripts/site", site)
         links = [(page, link) for page in site.rglob("*.html") for link in re.findall(
             r'<(?:a href|img src)="([^":]*)"', page.read_text("utf-8"))]
         self.assertTrue(any(link.endswith(".svg") for _, link in links))

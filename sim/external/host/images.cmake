@@ -15,13 +15,10 @@ function(ballast_compile_c)
     WORKING_DIRECTORY ${to} COMMAND_ERROR_IS_FATAL ANY)
 endfunction()
 
-set(built "")
-if(NOT EMSCRIPTEN)  # a browser starts no program
-  ballast_compile_c(${from}/preload.c -shared -fPIC -s -Wl,-z,initfirst -nodefaultlibs -lc -ldl
-    -o preload)
-  list(APPEND built preload)
-endif()
-if(NOT EMSCRIPTEN AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+ballast_compile_c(${from}/preload.c -shared -fPIC -s -Wl,-z,initfirst -nodefaultlibs -lc -ldl
+  -o preload)
+set(built preload)
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   # The host runs between two instructions of the guest, so it must not touch vector registers.
   set(bare -nostdlib -ffreestanding -fno-stack-protector -fcf-protection=none -fno-strict-aliasing
     -fno-asynchronous-unwind-tables -mgeneral-regs-only -s)
