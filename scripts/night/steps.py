@@ -233,7 +233,7 @@ def paper(night, job):
 
 @step(46 * MINUTE, programs=("test_oracles",))
 def oracles(night, job):
-    """queues must match theory to 0.1 %"""
+    """queues must match theory to 0.2 %"""
     job.run(night.program("test_oracles"), BALLAST_ORACLES="full",
             BALLAST_ORACLE_TABLE=night.out / "oracles.md")
 

@@ -16,7 +16,6 @@ CommandSpec replay_spec();
 CommandSpec show_spec();
 CommandSpec sweep_spec();
 CommandSpec shrink_spec();
-CommandSpec fork_spec();
 CommandSpec diff_spec();
 CommandSpec frontier_spec();
 CommandSpec diagnose_spec();
@@ -47,18 +46,18 @@ struct CommandGroup {
 
 // The help, the manual page and the completions list the commands in this order.
 inline constexpr std::array all_commands{
-    new_spec,    validate_spec, describe_spec, run_spec,       replay_spec,  diagnose_spec,
-    check_spec,  sweep_spec,    shrink_spec,   curve_spec,     compare_spec, plot_spec,
-    show_spec,   diff_spec,     fork_spec,     export_spec,    merge_spec,   frontier_spec,
-    import_spec, route_spec,    fit_spec,      bugs_spec,      list_spec,    fingerprints_spec,
-    schema_spec, help_spec,     man_spec,      completion_spec};
+    new_spec,   validate_spec, describe_spec,  run_spec,   replay_spec,       diagnose_spec,
+    check_spec, sweep_spec,    shrink_spec,    curve_spec, compare_spec,      plot_spec,
+    show_spec,  diff_spec,     export_spec,    merge_spec, frontier_spec,     import_spec,
+    route_spec, fit_spec,      bugs_spec,      list_spec,  fingerprints_spec, schema_spec,
+    help_spec,  man_spec,      completion_spec};
 
 // Each group takes the next commands of that list. `ballast --help` shows the first groups only.
 inline constexpr std::array command_groups{CommandGroup{"Start", 3},
                                            CommandGroup{"Replay a scenario", 4},
                                            CommandGroup{"Sweep in CI", 2},
                                            CommandGroup{"Plot latency against throughput", 3},
-                                           CommandGroup{"Look closer at a run", 4},
+                                           CommandGroup{"Look closer at a run", 3},
                                            CommandGroup{"Search and measure", 6},
                                            CommandGroup{"Reference and tools", 6}};
 constexpr std::size_t main_groups = 4;

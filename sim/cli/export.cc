@@ -47,11 +47,10 @@ Exported export_metrics(Rerun& rerun, const Arguments&) {
   return {metrics.text(), metrics.samples()};
 }
 
-template <std::string (&format)(const Excerpt&), std::uint64_t limit>
 Exported export_records(Rerun& rerun, const Arguments& arguments) {
-  const Excerpt excerpt = rerun.excerpt(arguments, {.limit = limit});
+  const Excerpt excerpt = rerun.excerpt(arguments, {.limit = 200'000});
   if (excerpt.records.empty()) return {};
-  return {format(excerpt), excerpt.records.size(), excerpt.beyond_limit};
+  return {to_perfetto(excerpt), excerpt.records.size(), excerpt.beyond_limit};
 }
 
 Exported export_history(Rerun& rerun, const Arguments& arguments) {
@@ -83,10 +82,8 @@ constexpr std::array exporters{
                  "curl localhost:4318/v1/traces --json @", export_spans<tracing::to_otlp>},
     ExportFormat{"openmetrics", "metrics.om", OpenMetrics::prefix, "sample",
                  "promtool tsdb create-blocks-from openmetrics ", export_metrics},
-    ExportFormat{"perfetto", "trace.pftrace", perfetto_prefix, "record", "",
-                 export_records<to_perfetto, 200'000>, "https://ui.perfetto.dev"},
-    ExportFormat{"csv", "trace.csv", trace_csv_prefix, "record", "",
-                 export_records<to_csv, 200'000>, "in SQLite, DuckDB, pandas or a spreadsheet"},
+    ExportFormat{"perfetto", "trace.pftrace", perfetto_prefix, "record", "", export_records,
+                 "https://ui.perfetto.dev"},
     ExportFormat{"edn", "history.edn", edn_prefix, "line", "", export_history,
                  "with ballast check, Knossos or Elle"}};
 
@@ -104,7 +101,7 @@ ExitCode execute_export(const Arguments& arguments) {
       throw UsageError{option + " needs spans: --to zipkin or --to otlp"};
   }
   if (to.unit != "record" && arguments.has("--limit"))
-    throw UsageError{"--limit needs records: --to perfetto or --to csv"};
+    throw UsageError{"--limit needs records: --to perfetto"};
   Rerun rerun(arguments);
   const std::string path = arguments.has("--out") ? arguments.text("--out")
                                                   : in_results("export/" + std::string(to.file));
@@ -143,10 +140,10 @@ ExitCode execute_export(const Arguments& arguments) {
 
 CommandSpec export_spec() {
   return {"export",
-          "Write a run for Perfetto, Zipkin, Jaeger, Prometheus or Jepsen, or as CSV",
+          "Write a run for Perfetto, Zipkin, Jaeger, Prometheus or Jepsen",
           "Examples:\n"
           "  ballast export --to perfetto results/latest\n"
-          "  ballast export --to csv results/latest --from 3s --limit 500\n"
+          "  ballast export --to perfetto results/latest --from 3s --limit 500\n"
           "  ballast export --to otlp results/latest --slower-than 100ms --correct-clocks\n"
           "  ballast export --to zipkin scenario.json@7 --request 42\n"
           "  ballast export --to openmetrics results/latest --out run.om\n\n"

@@ -1,26 +1,63 @@
 #include "sim/measure/estimate.h"
 
 #include <algorithm>
+#include <bit>
+#include <vector>
 
 #include "sim/base/fixed_math.h"
 #include "sim/base/wide.h"
-#include "sim/measure/deviations.h"
 #include "sim/measure/student.h"
 
 namespace ballast {
+namespace {
 
-bool Estimate::within(Ratio precision) const {
-  if (mean <= 0) return false;
-  return static_cast<Wide>(half_width) * precision.denominator <=
-         static_cast<Wide>(static_cast<std::uint64_t>(mean)) * precision.numerator;
+// The values minus their mean, halved until each fits into the requested number of bits, so that
+// sums of squares cannot overflow.
+struct Deviations {
+  std::int64_t mean = 0;  // not halved
+  unsigned halved = 0;
+  std::vector<std::int64_t> each;
+  Wide squares = 0;
+};
+
+// REQUIRES at least one value.
+Deviations deviations(std::span<const std::int64_t> values, unsigned bits) {
+  Deviations d;
+  WideSigned sum = 0;
+  for (const std::int64_t value : values) sum += value;
+  const auto count = static_cast<WideSigned>(values.size());
+  d.mean = static_cast<std::int64_t>((sum + (sum < 0 ? -count : count) / 2) / count);
+  std::uint64_t greatest = 0;
+  for (const std::int64_t value : values) {
+    const std::int64_t off = value - d.mean;
+    greatest = std::max(greatest, static_cast<std::uint64_t>(off < 0 ? -off : off));
+  }
+  const auto width = static_cast<unsigned>(std::bit_width(greatest));
+  if (width > bits) d.halved = width - bits;
+  const std::int64_t unit = std::int64_t{1} << d.halved;
+  for (const std::int64_t value : values) {
+    const std::int64_t off = (value - d.mean) / unit;
+    d.each.push_back(off);
+    d.squares += static_cast<Wide>(static_cast<WideSigned>(off) * off);
+  }
+  return d;
 }
 
+// Sets the standard error, given in 16ths of the unit, and Student's interval.
 void set_error(Estimate& e, Wide sixteenths, std::uint64_t freedom, Ratio confidence) {
   sixteenths = std::min(sixteenths, Wide{unbounded} << 4);
   e.standard_error = static_cast<std::uint64_t>(sixteenths >> 4);
   const Wide reach =
       (sixteenths * student_quantile(confidence, freedom)) >> (standard_error_bits + 4);
   e.half_width = static_cast<std::uint64_t>(std::min<Wide>(reach, unbounded));
+}
+
+}  // namespace
+
+bool Estimate::within(Ratio precision) const {
+  if (mean <= 0) return false;
+  return static_cast<Wide>(half_width) * precision.denominator <=
+         static_cast<Wide>(static_cast<std::uint64_t>(mean)) * precision.numerator;
 }
 
 Estimate estimate(std::span<const std::int64_t> values, Ratio confidence) {

@@ -30,10 +30,6 @@ struct Estimate {
   bool within(Ratio precision) const;
 };
 
-// Sets the standard error, given in 16ths of the unit, and Student's interval for `freedom` degrees
-// of freedom.
-void set_error(Estimate& e, Wide sixteenths, std::uint64_t freedom, Ratio confidence);
-
 // Student's interval. With fewer than two values there is none: the half width is then unbounded.
 Estimate estimate(std::span<const std::int64_t> values, Ratio confidence);
 

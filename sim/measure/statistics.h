@@ -40,7 +40,6 @@ struct StatisticsSpec {
   Ratio confidence{95, 100};
   Metric metric = Metric::mean;
   std::optional<std::uint64_t> max_requests;
-  bool control_variates = false;
 
   std::string problem() const {
     if (precision && precision->is_zero()) return "a precision of 0 would take for ever";
@@ -67,11 +66,7 @@ struct StatisticsSpec {
       field("max_requests", &StatisticsSpec::max_requests,
             "Measures only this many operations, and ends the run when they have finished. Null "
             "for no limit.")
-          .at_least(1),
-      field("control_variates", &StatisticsSpec::control_variates,
-            "Whether to narrow the interval of the mean latency by regression on quantities with "
-            "known means: the gaps between requests (for Poisson arrivals without faults) and the "
-            "sizes of jobs (operation work).")};
+          .at_least(1)};
 };
 
 }  // namespace ballast

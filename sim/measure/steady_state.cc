@@ -2,9 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <limits>
 
-#include "sim/base/quantile.h"
 #include "sim/base/text.h"
 
 namespace ballast {
@@ -22,12 +20,6 @@ constexpr unsigned checks_in_a_row = 3;
 constexpr std::uint64_t least_correlation_times = 200;
 constexpr std::uint64_t max_correlation_times = 600;
 constexpr std::size_t short_batches = 80;
-
-// Maps a job's random word to an exponential size, which resembles most service times. Any mapping
-// with a known mean is valid; only the variance reduction differs.
-constexpr unsigned work_bits = 20;
-constexpr quantile::Exponential work_law{std::int64_t{1} << work_bits,
-                                         {0, std::numeric_limits<std::int64_t>::max()}};
 
 // Formats thousandths as a percentage.
 std::string percent_of_milli(std::uint64_t milli) {
@@ -59,19 +51,16 @@ std::size_t warmup_cells(std::span<const std::int64_t> means) {
 
 }  // namespace
 
-SteadyState::SteadyState(const StatisticsSpec& spec, const KnownMeans& known)
+SteadyState::SteadyState(const StatisticsSpec& spec)
     : spec_(spec), cells_(max_cells), segments_(max_cells / cells_per_segment) {
   if (spec.max_requests) most_ = *spec.max_requests;
-  if (spec.control_variates) known_ = known;
 }
 
-void SteadyState::began(Time at, std::uint64_t others, std::uint64_t hardness) {
+void SteadyState::began(Time at, std::uint64_t others) {
   if (began_ == most_) return;
   if (cell_of(began_) == max_cells) double_cells();
   Cell& cell = cells_[cell_of(began_)];
   if (began_ % cell_size() == 0) cell.at = at;
-  cell.until = at;
-  if (known_.work) cell.work += static_cast<std::uint64_t>(work_law.at(hardness));
   cell.found += others;
   cell.found_squared += static_cast<Wide>(others) * others;
   ++began_;
@@ -97,8 +86,6 @@ void SteadyState::double_cells() {
     }
     const Cell& second = cells_[2 * i + 1];
     Cell both = cells_[2 * i];
-    both.until = second.until;
-    both.work += second.work;
     both.found += second.found;
     both.found_squared += second.found_squared;
     both.ended += second.ended;
@@ -172,8 +159,7 @@ std::uint64_t SteadyState::correlation_time(const Batches& batches) const {
 }
 
 SteadyState::Batches SteadyState::batches_of_size(std::size_t first, std::size_t full,
-                                                  std::size_t cells,
-                                                  const KnownMeans& known) const {
+                                                  std::size_t cells) const {
   Batches batches;
   batches.cells = cells;
   batches.count = (full - first) / cells;
@@ -188,63 +174,16 @@ SteadyState::Batches SteadyState::batches_of_size(std::size_t first, std::size_t
     }
     if (ok > 0) batches.means.push_back(static_cast<std::int64_t>((sum << fine_bits) / ok));
   }
-  // Controls can be used only if every batch has a mean.
-  const bool all = batches.means.size() == batches.count;
-  batches.mean =
-      estimate(batches.means, controls_of(batches, all ? known : KnownMeans{}), spec_.confidence);
   return batches;
 }
 
-// The average deviation from the known mean over a range of cells: of the gaps here, and of the
-// work in work_off(). The gap before the first operation counts as exactly the mean.
-std::int64_t SteadyState::gap_off(std::size_t begin, std::size_t end) const {
-  const auto count = static_cast<WideSigned>(end - begin) * cell_size();
-  const auto gap = static_cast<WideSigned>(known_.gap);
-  const WideSigned after = WideSigned{cells_[end - 1].until.ns} << fine_bits;
-  const WideSigned before = begin > 0 ? WideSigned{cells_[begin - 1].until.ns} << fine_bits
-                                      : (WideSigned{cells_[0].at.ns} << fine_bits) - gap;
-  return static_cast<std::int64_t>((after - before - count * gap) / count);
-}
-
-std::int64_t SteadyState::work_off(std::size_t begin, std::size_t end) const {
-  const auto count = static_cast<WideSigned>(end - begin) * cell_size();
-  WideSigned all = 0;
-  for (std::size_t c = begin; c < end; ++c) all += cells_[c].work;
-  return static_cast<std::int64_t>((all << work_bits) / count - (WideSigned{1} << 2 * work_bits));
-}
-
-// Each known quantity gives two controls: over the batch, and over the same window half a
-// correlation time earlier. Latencies depend on the recent past, so without the second control
-// adjacent batches are negatively correlated and intervals are a third too wide.
-std::vector<Control> SteadyState::controls_of(const Batches& batches,
-                                              const KnownMeans& known) const {
-  std::vector<Control> controls;
-  if (known.gap == 0 && !known.work) return controls;
-  // Rounded up: in a long run even half a correlation time may be shorter than a cell.
-  const std::size_t half = correlation_time(batches) / 2 / cell_size() + 1;
-  const auto add = [&](std::size_t earlier, auto&& off) {
-    Control& control = controls.emplace_back();
-    for (std::size_t b = 0; b < batches.count; ++b) {
-      const std::size_t begin = batches.first + b * batches.cells - earlier;
-      control.push_back((this->*off)(begin, begin + batches.cells));
-    }
-  };
-  for (const std::size_t earlier : {std::size_t{0}, half}) {
-    if (earlier > batches.first) break;
-    if (known.gap > 0) add(earlier, &SteadyState::gap_off);
-    if (known.work) add(earlier, &SteadyState::work_off);
-  }
-  return controls;
-}
-
-SteadyState::Batches SteadyState::batches_of(std::size_t first, std::size_t full,
-                                             const KnownMeans& known) const {
+SteadyState::Batches SteadyState::batches_of(std::size_t first, std::size_t full) const {
   std::size_t cells = std::max<std::size_t>(1, (full - first + max_batches - 1) / max_batches);
-  Batches batches = batches_of_size(first, full, cells, known);
-  while (batches.mean.lag_1_milli >= max_lag_1_milli) {
+  Batches batches = batches_of_size(first, full, cells);
+  while (lag_1_milli(batches.means) >= max_lag_1_milli) {
     cells += (cells + 1) / 2;
     if ((full - first) / cells < least_batches) break;
-    batches = batches_of_size(first, full, cells, known);
+    batches = batches_of_size(first, full, cells);
   }
   return batches;
 }
@@ -269,7 +208,7 @@ StatisticsReport SteadyState::report() const {
   } else {
     cut = warmup_cells(cell_means(full));
     report.cut_by_mser = true;
-    const std::uint64_t least = 5 * correlation_time(batches_of(cut, full, {}));
+    const std::uint64_t least = 5 * correlation_time(batches_of(cut, full));
     const std::uint64_t least_cells = (least + cell_size() - 1) / cell_size();
     settled = cut < full / 2 && least_cells <= full / 2;
     if (least_cells > cut) {
@@ -277,7 +216,7 @@ StatisticsReport SteadyState::report() const {
       report.cut_by_mser = false;
     }
   }
-  const Batches batches = batches_of(cut, full, known_);
+  const Batches batches = batches_of(cut, full);
   report.cut = batches.first * cell_size();
   report.cut_until = batches.first < full ? cells_[batches.first].at : Time{};
   add_mean(batches, report);
@@ -303,23 +242,11 @@ void SteadyState::add_mean(const Batches& batches, StatisticsReport& report) con
     greatest = std::max(greatest, batch);
   }
   if (report.measured == 0) return;
-  Estimate& mean =
-      report.estimates[static_cast<std::size_t>(Metric::mean)].emplace(batches.mean.estimate);
-  const auto measured = static_cast<std::int64_t>((sum << fine_bits) / report.measured);
-  mean.mean = measured + batches.mean.correction;
-  widen_for_skewness(mean, batches.mean.skewness_milli);
-  // If both are known, the controls alternate between gaps and work.
-  std::array<bool, 2> used{};
-  for (std::size_t i = 0; i < batches.mean.used.size(); ++i) {
-    const bool gaps = known_.gap > 0 && (!known_.work || i % 2 == 0);
-    used[gaps ? 0 : 1] |= batches.mean.used[i];
-  }
-  if (used[0] || used[1]) {
-    report.corrected = {measured, batches.mean.left_milli, used[0], used[1]};
-    // The interval must still cover the rounding to whole nanoseconds.
-    mean.half_width = std::max(mean.half_width, std::uint64_t{1} << fine_bits);
-  }
-  if (spec_.metric == Metric::mean) report.lag_1_milli = batches.mean.lag_1_milli;
+  Estimate& mean = report.estimates[static_cast<std::size_t>(Metric::mean)].emplace(
+      estimate(batches.means, spec_.confidence));
+  mean.mean = static_cast<std::int64_t>((sum << fine_bits) / report.measured);
+  widen_for_skewness(mean, skewness_milli(batches.means));
+  if (spec_.metric == Metric::mean) report.lag_1_milli = lag_1_milli(batches.means);
   if (sum > 0) report.greatest_batch_milli = static_cast<std::uint64_t>(greatest * 1000 / sum);
 }
 
@@ -381,7 +308,7 @@ void SteadyState::add_needed(const Batches& batches, std::size_t full,
                              StatisticsReport& report) const {
   if (spec_.metric == Metric::mean && batches.first < full) {
     const std::size_t cells = std::max<std::size_t>(1, (full - batches.first) / short_batches);
-    report.skewness_milli = batches_of_size(batches.first, full, cells, known_).mean.skewness_milli;
+    report.skewness_milli = skewness_milli(batches_of_size(batches.first, full, cells).means);
   }
   const auto skewness = static_cast<std::uint64_t>(std::abs(report.skewness_milli));
   const std::uint64_t times = std::clamp(max_correlation_times * skewness / 1'000,

@@ -15,13 +15,9 @@
 //   quantiles  from the histogram of all measured operations. The share of values below a quantile
 //              varies between batches; its interval is mapped back to latencies (Woodruff, J. Amer.
 //              Statist. Assoc. 47, 1952). The wider side is reported for both sides.
-//   controls   optional: batch means are regressed on the arrival gaps and job sizes of the batch
-//              and of the time just before it, where their means are known (see control.h).
 //
 // The report names each reason not to trust the interval: a warm-up that does not end, a run that
 // is too short, batches that are correlated, and a tail so heavy that a mean has no interval.
-//
-// results/coverage.md shows how often intervals cover the true value.
 #pragma once
 
 #include <array>
@@ -32,7 +28,6 @@
 
 #include "sim/base/time.h"
 #include "sim/base/wide.h"
-#include "sim/measure/control.h"
 #include "sim/measure/estimate.h"
 #include "sim/measure/histogram.h"
 #include "sim/measure/statistics.h"
@@ -54,14 +49,6 @@ struct StatisticsReport {
   std::uint64_t hill_index_milli = 0;      // of the top 1 %; 0: unknown
   // By Metric, in 1024ths of a nanosecond. Nothing where there were too few values.
   std::array<std::optional<Estimate>, 5> estimates{};
-  // The effect of control variates on the estimated mean, if any were used.
-  struct Corrected {
-    std::int64_t uncontrolled = 0;     // the plain sample mean
-    std::uint64_t left_milli = 1'000;  // the remaining share of the mean's variance
-    bool gaps = false;                 // which controls were used
-    bool work = false;
-  };
-  std::optional<Corrected> corrected;
   std::vector<std::string> problems;  // why the interval of the metric cannot be trusted
   // Whether the requested precision was reached; true if none was requested.
   bool converged = false;
@@ -75,12 +62,10 @@ struct StatisticsReport {
 
 class SteadyState {
  public:
-  // `known` is used only if `spec` asks for control variates.
-  explicit SteadyState(const StatisticsSpec& spec, const KnownMeans& known = {});
+  explicit SteadyState(const StatisticsSpec& spec);
 
-  // Records the start of an operation while `others` are in flight. `hardness` is the operation's
-  // size as a uniform random word, and is used only as a control variate.
-  void began(Time at, std::uint64_t others, std::uint64_t hardness = 0);
+  // Records the start of an operation while `others` are in flight.
+  void began(Time at, std::uint64_t others);
   // Records the end of an operation, numbered from 0 in start order. A failed operation counts in
   // the quantiles with `latency` (see latency.h), but not in the means.
   void ended(std::uint64_t number, bool ok, Duration latency);
@@ -96,13 +81,11 @@ class SteadyState {
   static constexpr std::size_t cells_per_segment = 8;  // a segment has a histogram
   struct Cell {
     Time at;                  // when its first operation began
-    Time until;               // when its last operation began
     std::uint64_t found = 0;  // sum of the operations in flight at each start
     Wide found_squared = 0;
     std::uint64_t ended = 0;
     std::uint64_t ok = 0;
-    Wide sum = 0;            // of latencies
-    std::uint64_t work = 0;  // of its operations, on a scale of mean 2^20
+    Wide sum = 0;  // of latencies
   };
   // The measured cells, grouped into batches of equal size.
   struct Batches {
@@ -110,7 +93,6 @@ class SteadyState {
     std::size_t cells = 1;  // of each batch
     std::size_t count = 0;
     std::vector<std::int64_t> means;
-    Controlled mean;
   };
 
   std::uint64_t cell_size() const { return std::uint64_t{5} << doublings_; }
@@ -122,13 +104,8 @@ class SteadyState {
   std::vector<std::int64_t> cell_means(std::size_t count) const;
   std::size_t cut_by_scenario(std::size_t full) const;
   std::uint64_t correlation_time(const Batches& batches) const;
-  // `known` supplies the control variates for the mean of the batches.
-  Batches batches_of(std::size_t first, std::size_t full, const KnownMeans& known) const;
-  Batches batches_of_size(std::size_t first, std::size_t full, std::size_t cells,
-                          const KnownMeans& known) const;
-  std::int64_t gap_off(std::size_t begin, std::size_t end) const;
-  std::int64_t work_off(std::size_t begin, std::size_t end) const;
-  std::vector<Control> controls_of(const Batches& batches, const KnownMeans& known) const;
+  Batches batches_of(std::size_t first, std::size_t full) const;
+  Batches batches_of_size(std::size_t first, std::size_t full, std::size_t cells) const;
   void add_mean(const Batches& batches, StatisticsReport& report) const;
   void add_quantiles(std::size_t first, std::size_t full, StatisticsReport& report) const;
   void add_quantile(Metric metric, std::size_t begin, std::size_t end, const Histogram& all,
@@ -137,7 +114,6 @@ class SteadyState {
   void add_problems(bool settled, std::size_t batches, StatisticsReport& report) const;
 
   StatisticsSpec spec_;
-  KnownMeans known_;
   std::uint64_t most_ = ~std::uint64_t{0};  // max_requests
   std::uint64_t began_ = 0;
   std::uint64_t ended_ = 0;

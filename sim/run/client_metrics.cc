@@ -2,24 +2,11 @@
 
 #include <algorithm>
 
-#include "sim/scenario/offered_load.h"
-
 namespace ballast {
 
 ClientMetrics::ClientMetrics(const Scenario& scenario, const HistoryRecorder& history, bool sampled)
-    : history_(history),
-      workload_(scenario.workload),
-      first_client_(scenario.server_count() + 1),
-      sampled_(sampled) {
-  if (!scenario.statistics) return;
-  const KnownMeans known = known_means(scenario);
-  steady_.emplace(*scenario.statistics, known);
-  if (!scenario.statistics->control_variates || !known.work) return;
-  // These streams repeat each client's draws of work, one per operation. If they fall out of step,
-  // the control variate becomes less effective but stays unbiased.
-  for (std::uint32_t i = 0; i < scenario.client_count(); ++i) {
-    works_.emplace_back(scenario.seed, Purpose::work, i);
-  }
+    : history_(history), workload_(scenario.workload), sampled_(sampled) {
+  if (scenario.statistics) steady_.emplace(*scenario.statistics);
 }
 
 void ClientMetrics::record(const HistoryLine& line) {
@@ -41,8 +28,7 @@ void ClientMetrics::record(const HistoryLine& line) {
 void ClientMetrics::measure(const HistoryLine& line) {
   const ClientOperation& op = *line.operation;
   if (line.invocation) {
-    const std::uint32_t client = op.client.value - first_client_;
-    steady_->began(op.invoked, occupancy_.there(), works_.empty() ? 0 : works_[client].next());
+    steady_->began(op.invoked, occupancy_.there());
   } else {
     steady_->ended(op.number, op.outcome == Completion::ok,
                    history_.counted(op.outcome, op.returned - op.invoked));

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <optional>
-#include <vector>
 
 #include "sim/load/history.h"
 #include "sim/measure/occupancy.h"
@@ -42,8 +41,6 @@ class ClientMetrics {
   Time last_return_;
   Occupancy occupancy_;
   std::optional<SteadyState> steady_;
-  std::vector<Stream> works_;  // by client; empty without control variates
-  std::uint32_t first_client_;
   Histogram interval_latencies_;
   bool sampled_;
   bool measuring_ = true;

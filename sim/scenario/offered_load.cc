@@ -153,20 +153,4 @@ std::string overload_warning(const Scenario& scenario) {
   return load_of(scenario) + ", so that queues grow for as long as clients wait";
 }
 
-KnownMeans known_means(const Scenario& scenario) {
-  KnownMeans known;
-  if (!scenario.workload || scenario.workload->script) return known;
-  const Workload& workload = *scenario.workload;
-  if (workload.jobs) return known;
-  known.work = workload.operations.work > 0 && !std::holds_alternative<Replay>(workload.arrivals);
-  const auto* poisson = std::get_if<Poisson>(&workload.arrivals);
-  if (poisson == nullptr || !scenario.faults.empty()) return known;
-  const Duration gap = poisson->rate.time_of(workload.clients);  // of each client
-  constexpr std::int64_t longest = std::int64_t{1} << 50;
-  const std::int64_t shortest = std::int64_t{1'000} * workload.clients;
-  if (gap.ns < shortest || gap.ns > longest) return known;
-  known.gap = (static_cast<std::uint64_t>(gap.ns) << fine_bits) / workload.clients;
-  return known;
-}
-
 }  // namespace ballast

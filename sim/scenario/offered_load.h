@@ -3,7 +3,6 @@
 
 #include <string>
 
-#include "sim/measure/control.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast {
@@ -21,9 +20,5 @@ std::string load_of(const Scenario& scenario);
 // A warning if the offered load reaches the capacity, so that queues grow without bound. Empty if
 // the load is lower or unknown. Retries are not counted, and a varying rate counts as its mean.
 std::string overload_warning(const Scenario& scenario);
-
-// The means that control variates can use. The mean gap is known only for Poisson arrivals without
-// faults, at a rate low enough that rounding to nanoseconds is negligible. Client clocks are exact.
-KnownMeans known_means(const Scenario& scenario);
 
 }  // namespace ballast

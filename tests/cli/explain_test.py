@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""From a failure to its explanation, as people type it: shrink, fork, diff, frontier.
+"""From a failure to its explanation, as people type it: shrink, diff, frontier.
 
   explain_test.py BALLAST [unittest options]
 """
@@ -71,30 +71,6 @@ class Shrink(Case):
         self.assertIn("violates nothing", self.ballast("shrink", "good.json", code=2).stderr)
         self.ballast("shrink", "missing.json", code=66)
         self.ballast("shrink", "bug.json", "--for", "soon", code=64)
-
-
-class Fork(Case):
-    def test_the_curve_rises_to_a_turning_point(self):
-        shown = self.ballast("fork", "bug.json", "--seeds", 20, "--json").stdout
-        found = json.loads(shown)
-        curve = found["curve"]
-        self.assertGreater(len(curve), 4)
-        events = [point["after_event"] for point in curve]
-        self.assertEqual(events, sorted(set(events)))
-        self.assertLess(curve[0]["violated"], 18)
-        turning = found["turning_point"]
-        self.assertGreaterEqual(turning["violated"], 19)
-        self.assertGreater(turning["after_event"], 0)
-        self.assertTrue(found["what"])
-        text = self.ballast("fork", "bug.json", "--seeds", 20).stdout
-        self.assertIn("turning point: event", text)
-
-    def test_one_time_and_any_number_of_jobs(self):
-        one = self.ballast("fork", "bug.json", "--at", "100ms", "--seeds", 30, "--jobs", 1).stdout
-        two = self.ballast("fork", "bug.json", "--at", "100ms", "--seeds", 30, "--jobs", 3).stdout
-        self.assertEqual(one, two)
-        self.assertIn("of 30 (", one)
-        self.ballast("fork", "good.json", code=2)
 
 
 class Diff(Case):

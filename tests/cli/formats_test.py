@@ -6,7 +6,6 @@
 Exit code 77 if a tool is missing.
 """
 import collections
-import csv
 import http.client
 import json
 import os
@@ -66,21 +65,16 @@ def deliveries(trace):
 
 
 class Files(Case):
-    def test_csv_holds_the_trace_and_the_limit_takes_either_end(self):
+    def test_the_limit_takes_either_end(self):
         trace = self.trace()
-        for words, wanted in [
-                ([], trace), (["--limit", 7], trace[-7:]),
-                (["--from", "400ms", "--limit", 7],
-                 [r for r in trace if r["time"] >= 400 * MS][:7]),
-                (["--until", "400ms"], [r for r in trace if r["time"] <= 400 * MS])]:
-            rows = list(csv.DictReader(self.export("csv", "run", *words).read_text().splitlines()))
-            self.assertEqual(len(rows), len(wanted))
-            for row, record in zip(rows, wanted):
-                self.assertEqual(int(row["time_ns"]), record["time"])
-                for key in ("event", "cause", "node", "what", "peer", "message"):
-                    self.assertEqual(row[key], str(record.get(key, "")))
-                if "fields" in record:
-                    self.assertEqual(json.loads(row["fields"]), record["fields"])
+        later = sum(record["time"] >= 400 * MS for record in trace)
+        for words, records, left_out in [
+                ([], len(trace), ""), (["--limit", 7], 7, f"{len(trace) - 7:,} earlier"),
+                (["--from", "400ms", "--limit", 7], 7, f"{later - 7:,} later"),
+                (["--until", "400ms"], sum(record["time"] <= 400 * MS for record in trace), "")]:
+            said = self.ballast("export", "--to", "perfetto", "run", *words).stdout
+            self.assertIn(f"wrote {records:,} records", said)
+            self.assertIn(left_out, said)
 
     def test_edn_is_judged_like_the_history_of_the_run(self):
         self.trace()
@@ -98,7 +92,7 @@ class Files(Case):
         for to, words, code, said in [("edn", ["--from", "1ms"], 64, "beginning"),
                                       ("edn", ["--out", "theirs"], 73, "did not write"),
                                       ("zipkin", ["--limit", 5], 64, "needs records"),
-                                      ("csv", ["--request", 5], 64, "needs spans"),
+                                      ("edn", ["--request", 5], 64, "needs spans"),
                                       ("perfetto", ["--from", "9s"], 2, "no records")]:
             done = self.ballast("export", "bug.json", "--to", to, *words, code=code)
             self.assertIn(said, done.stderr)
@@ -144,14 +138,6 @@ class Consumers(Case):
         self.assertEqual(tracks["n1 term"], [(0, "COUNTER", "0"), (stood, "COUNTER", "1")])
         self.assertIn((stood, "SLICE_BEGIN", "candidate"), tracks["n1 role"])
         self.assertIn((187 * MS, "SLICE_END", None), tracks["n3 role"])
-
-    def test_sqlite_joins_sending_and_arrival(self):
-        total = sum(b["time"] - a["time"] for a, b in deliveries(self.trace())
-                    if "term" in a["fields"])
-        self.assertEqual(int(self.tool(
-            "sqlite3", ":memory:", f".import --csv {self.export('csv', 'run')} t",
-            "SELECT sum(b.time_ns - a.time_ns) FROM t a JOIN t b USING (message) WHERE a.what = "
-            "'sent' AND b.what = 'received' AND nullif(a.fields, '') ->> 'term' >= 0")), total)
 
     def test_transactions_keep_their_anomaly(self):
         node = shlex.join([sys.executable, "-S", f"{ROOT}/tests/maelstrom/node.py",

@@ -100,9 +100,9 @@ class Consent(Case):
         refusing = {
             "run": "node/cell.json", "fingerprints": "node/cell.json", "replay": "found",
             "sweep": "node/cell.json --seeds 1..2 --emit make --shards 2", "shrink": "found",
-            "compare": "node/cell.json --vary loss=0%,1%", "fork": "found", "show": "found",
+            "compare": "node/cell.json --vary loss=0%,1%", "show": "found",
             "frontier": "node/cell.json --vary loss=0:1", "diff": "found node/cell.json",
-            "export": "found --to csv", "diagnose": "found",
+            "export": "found --to perfetto", "diagnose": "found",
             "curve": "node/cell.json", "fit": "node/cell.json none.csv"}
         for verb, rest in refusing.items():
             self.ballast(f"{verb} {rest}", 65, "sh cell.sh (in node)", "--allow-programs")
@@ -260,7 +260,7 @@ class Results(Case):
         notes.write_text("# my notes\n")
         (self.here / "report/shrunk.repro.json").touch()
         (self.here / "report/shrunk.md").symlink_to(notes)
-        for verb in ("shrink", "replay", "show", "fork"):
+        for verb in ("shrink", "replay", "show"):
             self.ballast(verb + " report", 66, "shrunk.md is a symbolic link")
         self.ballast("shrink report/repro.json", 73, "shrunk.md is a symbolic link")
         self.assertEqual(notes.read_text(), "# my notes\n")
@@ -272,7 +272,7 @@ class Results(Case):
         for name in ("vote", "export"):
             (self.here / "results" / name).symlink_to(self.top / "outside")
         for words in ("run vote.json", "sweep vote.json --seeds 1", "shrink vote.json",
-                      "export vote.json --to csv"):
+                      "export vote.json --to perfetto"):
             self.ballast(words, 73, "symbolic link")
         self.assertEqual(list((self.top / "outside").iterdir()), [])
 
@@ -325,7 +325,8 @@ class Results(Case):
             "workload": {"keys": 200_000, "arrivals": {"replay": "long.csv"}}}))
         self.ballast("run long.json --set loss=0% --trace none --out out", 0)
         self.assertGreater((self.here / "out/scenario.resolved.json").stat().st_size, 16 << 20)
-        for words in ("replay out", "export out --to csv", "validate out/scenario.resolved.json"):
+        for words in ("replay out", "export out --to perfetto",
+                      "validate out/scenario.resolved.json"):
             self.ballast(words, 0)
 
 

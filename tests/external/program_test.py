@@ -228,10 +228,9 @@ class Mistakes(Case):
         self.assertIn("ended with exit code 3", done.stdout)
 
     def test_a_process_that_cannot_be_started_is_no_violation(self):
-        # The program removes its interpreter at a given boot; fork and shrink have threads by then.
+        # The program removes its interpreter at a given boot; shrink has threads by then.
         self.canned(on_boot="echo >>boots; [ $(wc -l <boots) -lt $1 ] || rm shell; exit 1")
-        for words, boots in [("sweep mine/s.json --seeds 1..9", 1), ("shrink mine/s.json", 3),
-                             ("fork mine/s.json --at 0s --seeds 9", 3)]:
+        for words, boots in [("sweep mine/s.json --seeds 1..9", 1), ("shrink mine/s.json", 3)]:
             self.scenario({"program": f"./shell canned.sh {boots}"}, faults=CRASHES)
             (self.mine / "boots").write_text("")
             (self.mine / "shell").symlink_to("/bin/sh")
@@ -248,7 +247,6 @@ class Mistakes(Case):
         self.assertNotIn("tocommit(1)", self.play(
             1, "exit code 1: IndexError: tocommit(", "started again at 0.450 s."))
         self.assertIn("n1 ! Traceback", self.result("program.log"))
-        self.ballast("fork out --at 300ms --seeds 2 --jobs 1", 0, "2 of 2")
         self.ballast("shrink out --jobs 1", 0)
         self.ballast("run out/shrunk.json --out small", (0, 1), "tocommit(1) is out of range")
 

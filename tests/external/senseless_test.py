@@ -165,7 +165,7 @@ class Senseless(unittest.TestCase):
                 world.play([answer], "run", "--trace", "full")
                 if area != "balancing/hedged":
                     continue
-                for form in ("perfetto", "otlp", "openmetrics", "csv"):
+                for form in ("perfetto", "otlp", "openmetrics"):
                     ballast("export", "out", "--to", form, "--out", f"out/exported.{form}")
                 ballast("diagnose", "out")
 

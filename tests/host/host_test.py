@@ -309,7 +309,6 @@ class Threads(Case):
         small = (self.folder / "small.json").read_text()
         self.assertEqual(small.count('"stall_thread"'), 1)
         self.ballast("run small.json --out small --allow-programs", 1, "linearizable")
-        self.ballast("fork small --at 10ms --seeds 2 --allow-programs", 0)
 
     def test_the_default_sweep_stalls_threads(self):
         drawn = ""

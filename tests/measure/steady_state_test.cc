@@ -15,9 +15,8 @@ using namespace ballast;
 
 namespace {
 
-StatisticsReport after(Lindley queue, std::uint64_t customers, const StatisticsSpec& spec = {},
-                       const KnownMeans& known = {}) {
-  SteadyState seen(spec, known);
+StatisticsReport after(Lindley queue, std::uint64_t customers, const StatisticsSpec& spec = {}) {
+  SteadyState seen(spec);
   while (queue.arrived() < customers) queue.arrive(seen);
   return seen.report();
 }
@@ -147,58 +146,6 @@ TEST_CASE("operations that fail are in the quantiles, not in the mean, and are c
   CHECK((report.of(Metric::mean)->mean >> fine_bits) < 1'100);
 }
 
-namespace {
-
-// The known means of mm1(seed, 50).
-constexpr KnownMeans known_of_half_load{std::uint64_t{2'000'000} << fine_bits, true};
-
-StatisticsReport controlled(std::uint64_t seed, std::uint64_t customers) {
-  StatisticsSpec spec;
-  spec.control_variates = true;
-  return after(mm1(seed, 50), customers, spec, known_of_half_load);
-}
-
-}  // namespace
-
-TEST_CASE("control variates leave a fraction of the variance, and only if they are asked for") {
-  double plain = 0;
-  double with_controls = 0;
-  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
-    const StatisticsReport before = after(mm1(seed, 50), 60'000, {}, known_of_half_load);
-    const StatisticsReport report = controlled(seed, 60'000);
-    CHECK_FALSE(before.corrected);
-    REQUIRE(report.corrected);
-    CHECK(report.corrected->gaps);
-    CHECK(report.corrected->work);
-    CHECK(report.corrected->left_milli < 800);
-    // Only the mean changes, and the uncontrolled mean is reported. The batches may differ.
-    if (report.cut == before.cut) {
-      CHECK(report.of(Metric::p99)->mean == before.of(Metric::p99)->mean);
-      CHECK(report.corrected->uncontrolled == before.of(Metric::mean)->mean);
-    }
-    plain += std::pow(in_ms(before.of(Metric::mean)) - 2, 2);
-    with_controls += std::pow(in_ms(report.of(Metric::mean)) - 2, 2);
-  }
-  MESSAGE("the mean square error is " << with_controls / plain << " of what it was");
-  CHECK(with_controls < plain / 2);
-}
-
-TEST_CASE("a single known mean works as a control too") {
-  StatisticsSpec spec;
-  spec.control_variates = true;
-  const KnownMeans gaps{std::uint64_t{2'000'000} << fine_bits, false};
-  const KnownMeans work{0, true};
-  for (const KnownMeans& known : {gaps, work}) {
-    const StatisticsReport report = after(mm1(8, 50), 100'000, spec, known);
-    REQUIRE(report.corrected);
-    CHECK(report.corrected->gaps == (known.gap > 0));
-    CHECK(report.corrected->work == known.work);
-    CHECK(report.corrected->left_milli < 1'000);
-    CHECK(std::abs(in_ms(report.of(Metric::mean)) - 2) < 0.05);
-  }
-  CHECK_FALSE(after(mm1(8, 50), 100'000, spec).corrected);
-}
-
 // Of 1,000 replications 93 to 97 % must cover the truth; a few dozen here, for it takes long.
 // BALLAST_COVERAGE=1000 makes them all, as scripts/nightly does.
 TEST_CASE("intervals with 95 % confidence cover the truth that often") {
@@ -206,7 +153,6 @@ TEST_CASE("intervals with 95 % confidence cover the truth that often") {
   const int replications = wanted == nullptr ? 40 : std::atoi(wanted);
   int of_mean = 0;
   int of_p90 = 0;
-  int of_controlled = 0;
   for (int i = 0; i < replications; ++i) {
     const std::uint64_t seed = 1'000 + static_cast<std::uint64_t>(i);
     const StatisticsReport report = after(mm1(seed, 50), 100'000);
@@ -217,19 +163,16 @@ TEST_CASE("intervals with 95 % confidence cover the truth that often") {
     };
     of_mean += covers(report.of(Metric::mean), 2.0);
     of_p90 += covers(report.of(Metric::p90), 4.605170);
-    of_controlled += covers(controlled(seed, 100'000).of(Metric::mean), 2.0);
   }
-  MESSAGE("of " << replications << " intervals " << of_mean << " cover the mean, " << of_p90
-                << " p90, and " << of_controlled << " the mean with control variates");
+  MESSAGE("of " << replications << " intervals " << of_mean << " cover the mean, and " << of_p90
+                << " p90");
   // Three and a half standard errors for a few; two points for a thousand.
   const double slack = replications >= 1'000 ? 0.02 : 0.12;
   CHECK(of_mean >= replications * (0.95 - slack));
   CHECK(of_p90 >= replications * (0.95 - slack));
-  CHECK(of_controlled >= replications * (0.95 - slack));
   if (replications >= 1'000) {
     CHECK(of_mean <= replications * 0.97);
     CHECK(of_p90 <= replications * 0.97);
-    CHECK(of_controlled <= replications * 0.97);
   }
 }
 
@@ -238,24 +181,20 @@ TEST_CASE("intervals of runs that end when they are precise enough cover the tru
           doctest::test_suite("long")) {
   const char* wanted = std::getenv("BALLAST_COVERAGE");
   const int replications = wanted == nullptr ? 40 : std::atoi(wanted);
-  for (const bool controls : {false, true}) {
-    int covers = 0;
-    for (int i = 0; i < replications; ++i) {
-      StatisticsSpec spec;
-      spec.precision = Ratio{2, 100};
-      spec.control_variates = controls;
-      SteadyState seen(spec, known_of_half_load);
-      Lindley queue = mm1(5'000 + static_cast<std::uint64_t>(i), 50);
-      while (!seen.enough()) queue.arrive(seen);
-      const Estimate mean = *seen.report().of(Metric::mean);
-      covers += std::abs(static_cast<double>(mean.mean) - 2 * 1024e6) <=
-                static_cast<double>(mean.half_width);
-    }
-    MESSAGE("of " << replications << " intervals " << covers << " cover the mean, "
-                  << std::string(controls ? "with" : "without") << " control variates");
-    CHECK(covers >= replications * (replications >= 1'000 ? 0.93 : 0.83));
-    if (replications >= 1'000) CHECK(covers <= replications * 0.97);
+  int covers = 0;
+  for (int i = 0; i < replications; ++i) {
+    StatisticsSpec spec;
+    spec.precision = Ratio{2, 100};
+    SteadyState seen(spec);
+    Lindley queue = mm1(5'000 + static_cast<std::uint64_t>(i), 50);
+    while (!seen.enough()) queue.arrive(seen);
+    const Estimate mean = *seen.report().of(Metric::mean);
+    covers += std::abs(static_cast<double>(mean.mean) - 2 * 1024e6) <=
+              static_cast<double>(mean.half_width);
   }
+  MESSAGE("of " << replications << " intervals " << covers << " cover the mean");
+  CHECK(covers >= replications * (replications >= 1'000 ? 0.93 : 0.83));
+  if (replications >= 1'000) CHECK(covers <= replications * 0.97);
 }
 
 // A hundred servers at load .9: 22 % of the requests wait, in few long queues. Runs that have seen
@@ -263,37 +202,34 @@ TEST_CASE("intervals of runs that end when they are precise enough cover the tru
 TEST_CASE("a mean does not converge before the rare long queues have been sampled" *
           doctest::test_suite("long")) {
   constexpr double truth = 1.021688;  // Erlang C
-  for (const bool controls : {false, true}) {
-    int covers = 0;
-    int too_low = 0;
-    for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-      StatisticsSpec spec;
-      spec.precision = Ratio{2, 100};
-      spec.control_variates = controls;
-      Stations stations(seed, 100, {}, 90);
-      SteadyState seen(spec, stations.known());
-      while (!seen.enough()) stations.arrive(seen);
-      CHECK(stations.arrived() > 30'000);
-      CHECK(stations.arrived() < 1'500'000);
-      const Estimate mean = *seen.report().of(Metric::mean);
-      covers += std::abs(static_cast<double>(mean.mean) - truth * 1024e6) <=
-                static_cast<double>(mean.half_width);
-      too_low += static_cast<double>(mean.mean) < truth * 1024e6;
-    }
-    MESSAGE("of 20 intervals " << covers << " cover the mean, and " << too_low
-                               << " means are too small");
-    CHECK(covers >= 17);
-    CHECK(too_low <= 16);
+  int covers = 0;
+  int too_low = 0;
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    StatisticsSpec spec;
+    spec.precision = Ratio{2, 100};
+    Stations stations(seed, 100, 90);
+    SteadyState seen(spec);
+    while (!seen.enough()) stations.arrive(seen);
+    CHECK(stations.arrived() > 30'000);
+    CHECK(stations.arrived() < 1'500'000);
+    const Estimate mean = *seen.report().of(Metric::mean);
+    covers += std::abs(static_cast<double>(mean.mean) - truth * 1024e6) <=
+              static_cast<double>(mean.half_width);
+    too_low += static_cast<double>(mean.mean) < truth * 1024e6;
   }
+  MESSAGE("of 20 intervals " << covers << " cover the mean, and " << too_low
+                             << " means are too small");
+  CHECK(covers >= 17);
+  CHECK(too_low <= 16);
 }
 
 TEST_CASE("a run of fixed length says that it is too short for its interval") {
-  Stations stations(1, 100, {}, 95);
+  Stations stations(1, 100, 95);
   SteadyState seen{StatisticsSpec{}};
   while (stations.arrived() < 20'000) stations.arrive(seen);
   CHECK(all_of(seen.report().problems).find("the run is short") != std::string::npos);
   // At half load nothing waits, and 100,000 requests are plenty.
-  Stations easy(1, 100, {}, 50);
+  Stations easy(1, 100, 50);
   SteadyState settled{StatisticsSpec{}};
   while (easy.arrived() < 100'000) easy.arrive(settled);
   CHECK(settled.report().problems.empty());

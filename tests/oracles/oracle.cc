@@ -84,8 +84,8 @@ void check(const Claim& claim) {
   // Sanitizers check the code paths, which needs fewer requests.
   const std::uint64_t few = sanitized ? claim.queue.requests / 4 : claim.queue.requests;
   const std::uint64_t most = full_tier() ? 400'000'000 : few;
-  std::string statistics = R"({ "control_variates": true, "max_requests": )" + std::to_string(most);
-  if (full_tier()) statistics += R"(, "precision": "0.1%", "metric": ")" + metric + "\"";
+  std::string statistics = R"({ "max_requests": )" + std::to_string(most);
+  if (full_tier()) statistics += R"(, "precision": "0.2%", "metric": ")" + metric + "\"";
   Scenario scenario = scenario_of(claim.queue, statistics + " }");
   scenario.seed = seed_of(claim);
   const RunOutcome outcome = run(scenario);

@@ -1,5 +1,5 @@
 // Compares measurements with queueing theory. The fast tier runs each for about a second;
-// BALLAST_ORACLES=full runs each until its mean is known to 0.1 %, or for as many requests as it is
+// BALLAST_ORACLES=full runs each until its mean is known to 0.2 %, or for as many requests as it is
 // given. BALLAST_ORACLE_TABLE=FILE writes all of them down as a table.
 #pragma once
 

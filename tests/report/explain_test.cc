@@ -1,8 +1,6 @@
-// The first divergence of two runs, the point where a failure became likely, and the files of a
-// shrunk failure.
+// The first divergence of two runs, a new seed within a run, and the files of a shrunk failure.
 #include <filesystem>
 
-#include "sim/explore/fork.h"
 #include "sim/report/files/repro.h"
 #include "sim/report/files/shrunk.h"
 #include "sim/report/record/divergence.h"
@@ -40,7 +38,7 @@ TEST_CASE("equal runs do not diverge; others diverge at the first event that dif
   CHECK(end.b.size() == 3);
 }
 
-TEST_CASE("a forked run is unchanged until the event at which its seed changes") {
+TEST_CASE("a run is unchanged until the event at which its seed changes") {
   const Scenario scenario = scenario_of(small_raft, {"duration=6s"});
   const RunOutcome plain = run(scenario);
   const auto reseeded = [&](std::uint64_t after, std::uint64_t seed) {
@@ -55,26 +53,6 @@ TEST_CASE("a forked run is unchanged until the event at which its seed changes")
   REQUIRE(kept.hashes.size() >= 2);
   CHECK(kept.hashes[0] == plain.prefixes.hashes[0]);
   CHECK(kept.hashes[1] != plain.prefixes.hashes[1]);
-}
-
-TEST_CASE("the second vote is bound to come once the other candidate has asked for it") {
-  const Scenario scenario = shipped(lost_vote);
-  const RunOutcome outcome = run(scenario);
-  Trials trials(1, 0);
-  Forks forks(scenario, outcome, 40, trials);
-  const auto turning = forks.turning_point();
-  REQUIRE(turning.has_value());
-  CHECK(turning->nearly_all());
-  CHECK(turning->after_event < forks.violation());
-  CHECK_FALSE(forks.after(turning->after_event - 1).nearly_all());
-  bool asked = false;
-  for (const TraceRecord& each : records_of(scenario, turning->after_event, turning->after_event)) {
-    asked = asked || (each.node == NodeId{2} && each.text.starts_with("sent RequestVote"));
-  }
-  CHECK(asked);
-  CHECK(forks.at(Time{}).violated < 40);
-  const std::vector<ForkPoint> curve = forks.curve(6);
-  CHECK(curve.front().violated < curve.back().violated);
 }
 
 TEST_CASE("a shrunk failure is written beside it: scenario, repro and story") {

@@ -15,10 +15,6 @@ inline constexpr std::string_view perfetto_prefix =
     "Ballast\x58\x03";
 std::string to_perfetto(const Excerpt& excerpt);
 
-inline constexpr std::string_view trace_csv_prefix =
-    "time_ns,event,cause,node,what,peer,message,name,text,fields,state\n";
-std::string to_csv(const Excerpt& excerpt);
-
 // Converts the lines of history.jsonl up to a time.
 inline constexpr std::string_view edn_prefix = "{:ballast/format 1, ";
 std::string to_edn(std::string_view history, Time until);

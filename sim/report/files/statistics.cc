@@ -112,18 +112,6 @@ void write_json(JsonWriter& w, const StatisticsReport& report) {
     }
   }
   w.end_object();
-  w.key("control_variates");
-  if (report.corrected) {
-    const auto& corrected = *report.corrected;
-    w.begin_object().key("by").begin_array();
-    if (corrected.gaps) w.value("gaps");
-    if (corrected.work) w.value("work");
-    w.end_array().key("uncontrolled_mean_ns").raw(fine_json(corrected.uncontrolled));
-    const auto left = static_cast<std::int64_t>(corrected.left_milli);
-    w.key("variance_left").raw(fixed_point(left, 3)).end_object();
-  } else {
-    w.null();
-  }
   w.key("lag_1").raw(fixed_point(report.lag_1_milli, 3));
   w.key("greatest_batch")
       .raw(fixed_point(static_cast<std::int64_t>(report.greatest_batch_milli), 3));
@@ -138,17 +126,6 @@ void write_json(JsonWriter& w, const StatisticsReport& report) {
   w.end_array().end_object();
 }
 
-std::string to_text(const StatisticsReport::Corrected& corrected) {
-  const std::string_view by = corrected.gaps && corrected.work ? "gaps and work"
-                              : corrected.gaps                 ? "gaps"
-                                                               : "work";
-  const std::string left = fixed_point(static_cast<std::int64_t>(corrected.left_milli), 1) + " %";
-  return "control variates for the mean: " + std::string(by) + "; " +
-         fine_text(corrected.uncontrolled, 4) + " without them, and " +
-         (corrected.left_milli < 1'000 ? left + " of its variance is left"
-                                       : "that did not help: its variance is " + left);
-}
-
 std::vector<std::string> to_text(const StatisticsReport& report) {
   std::vector<std::string> lines;
   std::string text;
@@ -160,13 +137,6 @@ std::vector<std::string> to_text(const StatisticsReport& report) {
   }
   const std::optional<Estimate>& wanted = report.of(report.spec.metric);
   if (!text.empty()) lines.push_back(text + " (" + percent_text(report.spec.confidence) + ")");
-  if (report.corrected) {
-    lines.push_back(to_text(*report.corrected));
-  } else if (report.spec.control_variates && report.of(Metric::mean)) {
-    lines.push_back(
-        "no control variates: there are too few batches, or the gaps and the work of these "
-        "operations have no known mean");
-  }
   text = "measured " + with_commas(report.measured) + " operations";
   if (wanted) {
     text += " in " + std::to_string(wanted->values) + " batches, lag-1 correlation " +

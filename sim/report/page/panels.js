@@ -208,7 +208,7 @@ function pageFolder() {
   return "./";
 }
 
-export function commandsPanel({ run, program, time }) {
+export function commandsPanel({ run, program }) {
   const { path, beside, replayable } = run.target;
   const line = (verb, more = "") =>
     `${shellQuoted(program || "ballast")} ${verb} ` +
@@ -219,8 +219,7 @@ export function commandsPanel({ run, program, time }) {
     replayable && command("replay", line("replay")),
     replayable && run.fixable &&
       command("when fixed", line("replay", " --fixed --keep tests/corpus")),
-    violated && [command("shrink", line("shrink")),
-      command("fork here", line("fork", ` --at ${time}ns`))]];
+    violated && command("shrink", line("shrink"))];
 }
 
 export function tipPanel({ run, record, operation, text }) {
