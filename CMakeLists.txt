@@ -12,13 +12,25 @@ endif()
 option(BALLAST_WERROR "Treat warnings as errors" ${strict})
 option(BALLAST_SANITIZE "Build with AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
 option(BALLAST_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
-set(BALLAST_ALONE "^$" CACHE STRING "Regular expression: the files that you edit, compiled alone")
+set(BALLAST_PARTS all CACHE STRING
+  "The extensions and algorithms to build beside the core, as in raft;balancing;programs")
+option(BALLAST_EDITED_ALONE "Compile each file that differs from Git's HEAD alone" OFF)
+option(BALLAST_CCACHE "Use ccache if it is installed" OFF)
 
 # These are plain variables, so that they do not reach a project that calls add_subdirectory().
 # NDEBUG concerns third-party headers only: SIM_ASSERT is always on.
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG")
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O1 -g1")
 add_compile_options($<$<CONFIG:>:-O2>)
+if(BALLAST_CCACHE)
+  find_program(BALLAST_CCACHE_PROGRAM ccache)
+  if(BALLAST_CCACHE_PROGRAM)
+    # Without this setting, ccache passes over every file that uses a precompiled header.
+    set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env
+      CCACHE_SLOPPINESS=pch_defines,time_macros ${BALLAST_CCACHE_PROGRAM})
+    add_compile_options($<$<CXX_COMPILER_ID:GNU>:-fpch-preprocess>)
+  endif()
+endif()
 if(NOT DEFINED CMAKE_UNITY_BUILD)
   set(CMAKE_UNITY_BUILD ON)
 endif()
@@ -104,6 +116,13 @@ ballast_precompile(ballast_cold sim/protocol/precompiled.h <filesystem> <fstream
 set(barely_optimised $<IF:$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Debug>>>,-Og,-O0>)
 target_compile_options(ballast_cold PUBLIC ${barely_optimised})
 
+set(edited "")
+if(BALLAST_EDITED_ALONE)
+  execute_process(COMMAND git diff --name-only --relative HEAD OUTPUT_VARIABLE edited
+    WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+  string(REPLACE "\n" ";" edited "${edited}")
+endif()
+
 # ballast_compile(TARGET KIND [PATTERN]) compiles a target as ballast_hot (-O2) or as ballast_cold
 # (barely optimised). The files of a folder whose paths match the pattern are one translation unit;
 # other files are compiled alone. See sim/decisions/0012-build-time.md.
@@ -112,14 +131,17 @@ function(ballast_compile target kind)
   target_precompile_headers(${target} REUSE_FROM ${kind})
   set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
   get_target_property(sources ${target} SOURCES)
-  list(FILTER sources EXCLUDE REGEX "^/|${BALLAST_ALONE}")
+  list(FILTER sources EXCLUDE REGEX "^/")
   if(ARGN)
     list(FILTER sources INCLUDE REGEX "${ARGN}")
   endif()
   foreach(source IN LISTS sources)
-    get_filename_component(folder ${source} DIRECTORY)
-    string(MAKE_C_IDENTIFIER "${folder}" unit)
-    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${unit})
+    file(RELATIVE_PATH path ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/${source})
+    if(NOT path IN_LIST edited)
+      get_filename_component(folder ${source} DIRECTORY)
+      string(MAKE_C_IDENTIFIER "${folder}" unit)
+      set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${unit})
+    endif()
   endforeach()
 endfunction()
 
@@ -132,17 +154,15 @@ function(ballast_take from to pattern)
   set(${to} ${taken} PARENT_SCOPE)
 endfunction()
 
+include(sim/cmake/parts.cmake)
 add_subdirectory(sim)
 add_subdirectory(algorithms)
 
 if(CMAKE_SYSTEM_NAME STREQUAL "Linux")
   set(CMAKE_CXX_ARCHIVE_FINISH "")  # ar has written the index; ranlib would copy the archive again
 endif()
-# The optimised objects come first, because the linker keeps the first copy of an inline function.
-add_library(ballast_archive STATIC)
-foreach(part sim algorithms algorithms_cold sim_cold)
-  target_sources(ballast_archive PRIVATE $<TARGET_OBJECTS:ballast_${part}>)
-endforeach()
+ballast_objects_of(objects chosen ${ballast_parts})
+add_library(ballast_archive STATIC ${objects})
 
 # The whole archive, because the linker would drop the files that only register themselves.
 add_library(ballast_simulator INTERFACE)
@@ -161,6 +181,18 @@ endforeach()
 include(sim/cmake/add_simulator.cmake)
 ballast_add_simulator(ballast)
 target_link_libraries(ballast PRIVATE ballast_flags)
+
+# The core with Raft, from the same objects. scripts/ballast builds this program first, and the
+# tests use it to see that the core needs no other part.
+if(PROJECT_IS_TOP_LEVEL AND "raft" IN_LIST ballast_parts)
+  ballast_objects_of(objects small raft)
+  add_library(ballast_small_simulator INTERFACE)
+  target_sources(ballast_small_simulator INTERFACE ${objects})
+  target_link_libraries(ballast_small_simulator INTERFACE ballast_flags Threads::Threads
+    ${ballast_yaml_link} ${ballast_graphml_link})
+  add_executable(small_ballast sim/cli/main.cc)
+  target_link_libraries(small_ballast PRIVATE ballast_small_simulator)
+endif()
 
 if(PROJECT_IS_TOP_LEVEL)
   include(sim/cmake/install.cmake)

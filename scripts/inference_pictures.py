@@ -15,7 +15,7 @@ if importlib.util.find_spec("matplotlib") is None and sys.executable != DEBIANS:
     subprocess.run([ROOT / "scripts/setup", "--plot"], check=True)
     os.execv(DEBIANS, [DEBIANS, *sys.argv])
 sys.dont_write_bytecode = True
-sys.path[:0] = [str(ROOT / "scripts/plots"), str(ROOT / "tests/inference")]
+sys.path[:0] = [str(ROOT / "scripts/plots"), str(ROOT / "tests/algorithms/balancing/inference")]
 import data  # noqa: E402
 import inference  # noqa: E402
 import measures  # noqa: E402

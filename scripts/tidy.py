@@ -1,16 +1,19 @@
 #!/usr/bin/env python3
-"""Checks the rules that no compiler checks: layers, banned words, prose, sizes, dead references.
+"""Checks the rules that no compiler checks: layers, banned words, prose, dead references.
 
   scripts/tidy.py                          check the whole tree
   scripts/tidy.py --self-test              check that each rule finds its planted violations
   scripts/tidy.py --symbols build/release  check which library functions the simulator calls
+  scripts/tidy.py --sizes                  print the lines of each folder
   scripts/tidy.py --prose [TREE]           print the share of comments that open with a bare pronoun
 
 A finding is one line, `path:line: rule: what is wrong`, and any finding means exit code 1. The
 rules are in scripts/lint/rules.py and bans.py; exceptions and their reasons are in exceptions.py.
 """
 import argparse
+import collections
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -59,7 +62,7 @@ def read_tree(root):
     else:  # a tree without its history
         paths = [path for path in sorted(root.rglob("*"))
                  if not {"build", "__pycache__"} & set(path.relative_to(root).parts)
-                 and (path.parent.name == "results" or "results" not in path.parts)]
+                 and root / "results" not in path.parent.parents]
     return Tree({path.relative_to(root).as_posix(): path.read_bytes().decode("utf-8", "replace")
                  for path in paths if path.is_file()})
 
@@ -89,6 +92,21 @@ def tidy():
         print(f"{path}:{line}: {name}: {message}")
     print(f"tidy: {len(tree.files)} files, {len(RULES)} rules, {len(findings)} findings")
     return 1 if findings else 0
+
+
+def print_sizes():
+    """Counts the lines of all text files, with comments, but without generated ones."""
+    sizes = collections.Counter()
+    for path, text in read_tree(ROOT).files.items():
+        if not re.search(r"\.(svg|png)$|^scenarios/(schema\.json|guide/reference/)", path):
+            folder = re.match(r"((sim(/extensions)?|algorithms(/consensus)?)/)?[^/]*/|", path)[0]
+            total = re.match(r"(sim/extensions|sim|\w+)/|", path)[0]
+            for name in {folder, f"{total}*", "*"}:
+                sizes[name] += text.count("\n")
+    for name, lines in sorted(sizes.items()):
+        if name.endswith("*") or name.count("/") > 1:
+            print(f"{lines:8,}  {'sim/* without extensions' if name == 'sim/*' else name}")
+    return 0
 
 
 def measure_prose(root):
@@ -156,11 +174,14 @@ def main():
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     mode = parser.add_mutually_exclusive_group()
     mode.add_argument("--self-test", action="store_true")
+    mode.add_argument("--sizes", action="store_true")
     mode.add_argument("--symbols", metavar="BUILD_FOLDER")
     mode.add_argument("--prose", metavar="TREE", nargs="?", const=ROOT, type=pathlib.Path)
     options = parser.parse_args()
     if options.prose:
         return measure_prose(options.prose)
+    if options.sizes:
+        return print_sizes()
     if options.self_test:
         return self_test()
     if options.symbols:

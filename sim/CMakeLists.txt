@@ -1,10 +1,12 @@
 # Text files that are built in; see base/embedded.h.
 file(GLOB_RECURSE embedded CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
   base/renamed.tsv
-  cli/jobs/* cli/shells/* cli/starters/*
+  cli/shells/* cli/starters/* extensions/programs/starters/*
   fault/profiles/*.json
+  output/page/*.css output/page/*.html output/page/*.js
   scenario/hardware/*.json scenario/regions/*.csv
-  report/page/*.css report/page/*.html report/page/*.js)
+  sweep/jobs/*)
+ballast_leave_out(embedded sim/ ${ballast_absent_parts})
 list(FILTER embedded EXCLUDE REGEX "__pycache__|/README[.]md$")
 list(TRANSFORM embedded PREPEND sim/)
 file(GLOB plots CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
@@ -19,22 +21,30 @@ foreach(path IN LISTS embedded)
 endforeach()
 configure_file(base/embedded.cc.in embedded.cc @ONLY)
 
-file(GLOB_RECURSE hot CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.cc)
-list(FILTER hot EXCLUDE REGEX "^cli/(main[.]cc$|starters/)")
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.cc)
+list(FILTER sources EXCLUDE REGEX "^cli/main[.]cc$|/starters/")
+ballast_leave_out(sources sim/ ${ballast_absent_parts})
 
-# These folders only read options and write text, before or after a run.
-ballast_take(hot cold "^(cli|import|report/sweep|report/exports|history/explanations)/")
-ballast_take(hot readers "^scenario/(yaml|graphml)[.]cc$")
+# These folders and files only read options and write text, before or after a run.
+string(JOIN | cold "^(cli|command)/" "/(commands|results|exports|explanations)/"
+  "/proxies/import/" "^scenario/(yaml|graphml)[.]cc$")
 
-add_library(ballast_sim OBJECT ${hot})
-ballast_compile(ballast_sim ballast_hot)
+foreach(part IN LISTS ballast_parts)
+  if(ballast_folder_${part} MATCHES "^sim/(.*)")
+    ballast_take(sources own ^${CMAKE_MATCH_1}/)
+    ballast_add_objects(${part} ${cold} . ${own})
+  endif()
+endforeach()
+if(TARGET ballast_programs)
+  include(extensions/programs/host/images.cmake)
+  target_sources(ballast_programs_cold PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/images.cc)
+  target_compile_definitions(ballast_programs PRIVATE BALLAST_VERSION="${PROJECT_VERSION}")
+endif()
+
+ballast_add_objects(sim ${cold} . ${sources})
 target_link_libraries(ballast_sim PRIVATE Boost::headers nlohmann_json::nlohmann_json)
 target_compile_definitions(ballast_sim PRIVATE BALLAST_VERSION="${PROJECT_VERSION}")
-
-include(external/host/images.cmake)
-add_library(ballast_sim_cold OBJECT ${cold} ${readers} ${CMAKE_CURRENT_BINARY_DIR}/embedded.cc
-  ${CMAKE_CURRENT_BINARY_DIR}/images.cc)
-ballast_compile(ballast_sim_cold ballast_cold)
+target_sources(ballast_sim_cold PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/embedded.cc)
 target_link_libraries(ballast_sim_cold PRIVATE CLI11::CLI11)
 if(ballast_yaml_link)
   target_include_directories(ballast_sim_cold SYSTEM PRIVATE ${BALLAST_YAML_HEADERS})

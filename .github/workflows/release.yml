@@ -33,7 +33,7 @@ jobs:
         run: |
           scripts/setup --test --plot --release
           scripts/ballast --version
-          ctest --test-dir build/release --output-on-failure -R '^(fingerprints|release)$'
+          ctest --test-dir build/release --output-on-failure -R '/(fingerprints.sh|release.py)$'
       - name: Pack
         run: |
           cpack --config build/release/CPackConfig.cmake -B build/packages

@@ -1,5 +1,5 @@
 // The option `like`: the defaults of HAProxy, nginx and Envoy. scenarios/guide/proxies.md lists
-// them, and tests/products holds the first two to the real programs.
+// them, and a test holds the first two to the real programs.
 #include <algorithm>
 
 #include "algorithms/balancing/balancer.h"

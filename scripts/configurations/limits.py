@@ -26,7 +26,7 @@ EXCLUDED = {
         "$schema", "description", "monitor.rule_files.*",
         "budget.megabytes", "has_random_faults", "network.round_trips",
         "network.topology.routers.graphml"],
-    "needs a zone for every node; tests/cli/geography_test.py sweeps it": [
+    "needs a zone for every node; tests/scenario/geography_test.py sweeps it": [
         "network.topology.routers", "faults.link_down"],
 }
 

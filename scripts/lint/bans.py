@@ -22,6 +22,7 @@ def include(names):
 
 
 CXX = r"(sim|algorithms|tests)/"
+COMMANDS = r"cli/|command/|.*/commands/"
 
 # These apply to code, not to comments or literals. sim/README.md gives the reasons.
 BANS = [
@@ -70,10 +71,11 @@ BANS = [
     Ban("assert", r"(?<!\w)assert\(", "SIM_ASSERT, which is always on, or ensure",
         "assert(x > 0);"),
     Ban("console", include("iostream") + r"|\bstd::(cout|cerr)\b",
-        "return text; sim/cli prints it", 'std::cout << "x";',
-        r"(sim/(?!cli/)|algorithms/)"),
-    Ban("file", include("fstream|filesystem"), "sim/scenario, sim/report and sim/cli own the files",
-        "#include <fstream>", r"(sim/(?!cli/|report/|scenario/)|algorithms/)"),
+        "return text; a command prints it", 'std::cout << "x";',
+        rf"(sim/(?!{COMMANDS})|algorithms/)"),
+    Ban("file", include("fstream|filesystem"), "commands, scenarios and results own the files",
+        "#include <fstream>",
+        rf"(sim/(?!{COMMANDS}|output/|replay/|scenario/|\w+/results/)|algorithms/)"),
     Ban("later compiler",
         include("format|print|expected|source_location|stacktrace|generator|flat_map|mdspan")
         + r"|\bstd::(ranges::)?views::",

@@ -10,7 +10,7 @@ LITERAL = re.compile(
     r"|\"(?:\\.|[^\"\\\n])*\"|'(?:\\.|[^'\\\n])*'", re.S)
 
 
-IN_C = ("algorithms/external/", "sim/external/host/runtime/")
+IN_C = ("algorithms/external/", "sim/extensions/programs/host/runtime/")
 
 
 def is_cxx(path):

@@ -12,7 +12,7 @@ from lint import prose
 from lint.bans import BANS, WORDS
 from lint.cxx import code_of, is_cxx, is_mutable_variable, scan
 
-FILE_LINES, FUNCTION_LINES, COLUMNS = 500, 70, 100
+FUNCTION_LINES, COLUMNS = 70, 100
 
 TOP_LEVEL = {
     "CMakeLists.txt", "CMakePresets.json", "README.md", "sim", "algorithms", "scenarios", "scripts",
@@ -27,7 +27,6 @@ BELOW = {
     "sim/protocol": ["sim/base"],
     "algorithms": CORE,
     "sim/kernel": CORE,
-    "sim/external": [*CORE, "sim/kernel", "sim/history", "sim/check", "sim/load"],
     "sim/history": CORE,
     "sim/check": [*CORE, "sim/kernel", "sim/history"],
     "sim/measure": [*CORE, "sim/kernel"],
@@ -36,12 +35,18 @@ BELOW = {
 }
 BELOW["sim/scenario"] = [each for each in BELOW if each != "algorithms"]
 BELOW["sim/run"] = [*BELOW["sim/scenario"], "sim/scenario"]
-BELOW["sim/maelstrom"] = [*BELOW["sim/run"], "sim/run"]  # registers itself
-BELOW["sim/explore"] = [*BELOW["sim/run"], "sim/run"]
-BELOW["sim/report"] = [*BELOW["sim/explore"], "sim/explore"]
-BELOW["sim/import"] = ["sim/base", "sim/scenario"]
-BELOW["sim/cli"] = [*BELOW["sim/report"], "sim/report", "sim/import"]
-BELOW["tests"] = [*BELOW["sim/cli"], "sim/cli", "sim/maelstrom", "algorithms"]
+BELOW["sim/trials"] = [*BELOW["sim/run"], "sim/run"]
+BELOW["sim/output"] = [*BELOW["sim/trials"], "sim/trials"]
+BELOW["sim/command"] = [*BELOW["sim/output"], "sim/output"]
+BELOW["sim/replay"] = BELOW["sim/curve"] = [*BELOW["sim/command"], "sim/command"]
+BELOW["sim/sweep"] = [*BELOW["sim/replay"], "sim/replay"]  # a sweep first replays its corpus
+BELOW["sim/cli"] = [*BELOW["sim/sweep"], "sim/sweep", "sim/curve"]
+# No row above has an extension, so the core includes none.
+for extension in ("histories", "observability", "proxies"):
+    BELOW[f"sim/extensions/{extension}"] = [*BELOW["sim/cli"], "sim/cli"]
+# Maelstrom's workloads are judged as transactions.
+BELOW["sim/extensions/programs"] = [*BELOW["sim/cli"], "sim/cli", "sim/extensions/histories"]
+BELOW["tests"] = list(BELOW)
 
 # External headers: (header pattern, paths that may include it, message).
 THIRD_PARTY = [
@@ -53,9 +58,10 @@ THIRD_PARTY = [
     (r"yaml-cpp/", r"sim/scenario/yaml\.cc$", "yaml-cpp stays in sim/scenario/yaml.cc"),
     (r"doctest/", r"tests/", "doctest stays in tests"),
     (r"(sys/.*|unistd\.h|fcntl\.h|fnmatch\.h|poll\.h|signal\.h|spawn\.h|csignal)$",
-     r"(sim/cli|tests)/|sim/scenario/read_file\.cc$|sim/report/files/output\.cc$"
-     r"|sim/external/(child|host/(disk|guest|stepper))\.cc$",
-     "only sim/cli, and the code for files and child processes, talks to the operating system"),
+     r"(sim/cli|sim/command|sim/.*/commands|tests)/|sim/scenario/read_file\.cc$"
+     r"|sim/output/files/output\.cc$"
+     r"|sim/extensions/programs/(child|host/(disk|guest|stepper))\.cc$",
+     "only commands, and the code for files and child processes, talk to the operating system"),
 ]
 
 
@@ -100,8 +106,7 @@ def rule(name, *plants):
 
 
 def part(path):
-    first, _, rest = path.partition("/")
-    return f"{first}/{rest.split('/')[0]}" if first == "sim" else first
+    return re.match(r"sim/(extensions/)?[^/]*|[^/]*", path)[0]
 
 
 # --- Layers and words ----------------------------------------------------------------------------
@@ -112,6 +117,9 @@ def part(path):
       {"sim/cli/far.h": '// A.\n#pragma once\n#include "algorithms/echo.h"\n'},
       {"sim/base/low.h": '// A.\n#pragma once\n#include "ids.h"\n'},
       {"algorithms/echo.cc": '#include "sim/kernel/world.h"\n'},
+      {"sim/cli/a.cc": '#include "sim/extensions/programs/child.h"\n'},
+      {"sim/curve/a.cc": '#include "sim/sweep/plan.h"\n'},
+      {"sim/extensions/proxies/a.cc": '#include "sim/extensions/programs/child.h"\n'},
       {"sim/news/a.cc": "int x();\n"})
 def layers(tree):
     for path in tree.code:
@@ -135,45 +143,17 @@ def areas(tree):
                 yield path, number, f"move what {include[1]} shares to algorithms/common"
 
 
-# The other folders of sim/history that each of its folders may include. "" is the shared
-# vocabulary at the top, and history.h is the header for the rest of the simulator.
-HISTORY_BELOW = {
-    "": [],
-    "reading": [""],
-    "linearizability": [""],
-    "transactions": [""],
-    "weaker": ["", "linearizability"],
-    "explanations": ["", "linearizability", "transactions", "weaker"],
-}
-HISTORY_BELOW["history.h"] = list(HISTORY_BELOW)
-
-
-def history_folder(path):
-    rest = path[len("sim/history/"):]
-    return rest if rest == "history.h" else rest.rpartition("/")[0]
-
-
-@rule("history layers",
-      {"sim/history/a.cc": '#include "sim/history/reading/read.h"\n'},
-      {"sim/history/reading/a.cc": '#include "sim/history/history.h"\n'},
-      {"sim/history/weaker/a.cc": '#include "sim/history/explanations/report.h"\n'},
-      {"sim/history/news/a.cc": "int x();\n"},
-      {"sim/run/a.cc": '#include "sim/history/linearizability/rule_search.h"\n'})
+@rule("history", {"sim/run/a.cc": '#include "sim/history/linearizability/rule_search.h"\n'},
+      {"sim/history/linearizability/a.cc": '#include "sim/history/weaker/consistency.h"\n'})
 def history_layers(tree):
+    """The folders below sim/history are private to it and to the extension that reads histories."""
     for path in tree.code:
-        if part(path) == "tests":
+        if re.match(r"tests/|sim/extensions/histories/|sim/history/(history\.h|weaker/)", path):
             continue
-        allowed = ["", "history.h"]
-        if part(path) == "sim/history":
-            folder = history_folder(path)
-            if folder not in HISTORY_BELOW:
-                yield path, 1, "sim/history has no such folder in the design"
-                continue
-            allowed = [folder, *HISTORY_BELOW[folder]]
         for number, line in tree.lines(path):
-            include = re.match(r'\s*#\s*include\s*"(sim/history/[^"]+)"', line)
-            if include and history_folder(include[1]) not in allowed:
-                yield path, number, f"must not include {include[1]}: see sim/history/README.md"
+            include = re.match(r'\s*#\s*include\s*"(sim/history/\w+/)', line)
+            if include and not path.startswith(include[1]):
+                yield path, number, "include sim/history/history.h; see sim/history/README.md"
 
 
 @rule("dependencies",
@@ -236,7 +216,8 @@ UNPORTABLE = {  # pattern: example
     r"readlink -[fem]|sed -[ir]|grep -\w*P|stat -c|date -d": "readlink -f a",
     r"(?<!-)timeout \d+": "timeout 5 a",
     r"find .* -(printf|regex)": "find . -printf %p",
-    r"(cp|diff|head|ln|ls|mkdir|mktemp|mv|rm|sort|tail|xargs)( -\w+)* --\w+": "diff -u --label a",
+    r"(cp|(?<!git )diff|head|ln|ls|mkdir|mktemp|mv|rm|sort|tail|xargs)( -\w+)* --\w+":
+        "diff -u --label a",
     r"mapfile|readarray|coproc|(declare|local) -[Agn]|wait -n": "declare -A a",
     r"\w+\[-\d+": "echo ${a[-1]}",
     r"\w+(?=(,,|\^\^|@Q)\})": "echo ${a,,}",
@@ -297,19 +278,6 @@ def headers(tree):
             yield path, 1, "a header opens with a comment that says what it is for"
 
 
-@rule("file size", {"sim/base/long.cc": "int x();\n" * (FILE_LINES + 1)},
-      {"scripts/long.py": "pass\n" * (FILE_LINES + 1)})
-def file_size(tree):
-    """Counts lines of code: comments and blank lines are free. exceptions.py may allow more."""
-    for path, text in tree.files.items():
-        if path.endswith((".h", ".cc", ".py")):
-            code = tree.code[path] if is_cxx(path) else re.sub(r"(?m)^\s*#.*", "", text)
-            lines = sum(1 for line in code.split("\n") if line.strip())
-            if lines > FILE_LINES:
-                yield path, 1, (f"{lines} lines of code; the limit is {FILE_LINES}: split the file "
-                                "by idea, or give a reason in scripts/lint/exceptions.py")
-
-
 LONG_BODY = "  ;\n" * FUNCTION_LINES
 
 
@@ -340,12 +308,21 @@ def functions(tree):
 # --- Dead files and references -------------------------------------------------------------------
 
 
-@rule("unbuilt", {"tests/base/deep/a_test.cc": "int x();\n"}, {"tests/a_test.cc": "int x();\n"})
-def unbuilt(tree):
-    for path in tree.code:
-        if re.match(r"tests/.*\.cc$", path) and path.count("/") != 2 and (
-                not path.startswith(("tests/bench/nodes/", "tests/host/nodes/"))):
-            yield path, 1, "nothing builds it: tests belong in tests/<folder>/*.cc"
+@rule("test folder", {"tests/a_test.cc": "int x();\n"}, {"tests/sundial/a_test.py": "pass\n"},
+      {"tests/base/a.cc": "int x();\n"})
+def test_folders(tree):
+    """A test lies in the folder that mirrors its code, or in a folder below that."""
+    for path in tree.files:
+        if not path.startswith("tests/") or re.match(r"tests/(bench|cases|support)/", path):
+            continue
+        folder = path.rpartition("/")[0]
+        if re.search(r"_test\.(cc|py|sh)$", path):
+            mirror = re.match(r"tests/((algorithms/(consensus/)?|extensions/)?\w+)/", path)
+            if not mirror or not {mirror[1], f"sim/{mirror[1]}"} & tree.folders:
+                yield path, 1, "no folder of code has this name: see tests/README.md"
+        elif path.endswith(".cc") and "/nodes/" not in path and not any(
+                re.fullmatch(rf"{folder}/\w+_test\.cc", other) for other in tree.code):
+            yield path, 1, "nothing builds it: its folder has no NAME_test.cc"
 
 
 @rule("dead header", {"sim/base/lonely.h": "// A.\n#pragma once\n"})
@@ -377,20 +354,26 @@ def misspelt_hooks(tree):
                     yield path, line, f"nothing uses {found[1]}; did you mean the hook {hook}?"
 
 
+# The pages that runs and sweeps write.
+WRITTEN = {"summary.md", "violation.md", "shrunk.md"}
+
+
 @rule("dead reference", {"sim/README.md": "see `sim/kernel/sundial.h`\n"},
-      {"sim/base/a.cc": "// See sim/decisions/sundial.md.\n"})
+      {"sim/base/a.cc": "// See sim/decisions/sundial.md.\n"},
+      {"sim/README.md": "see `results/sundial.md`\n"},
+      {"results/a.md": "run `scripts/sundial -q`\n"},
+      {"results/a.md": "see `sundial.md`\n"}, {"sim/README.md": "see `tests/sundial/`\n"})
 def references(tree):
-    ours = (r"(?<![\w/.<-])(?:sim|algorithms|scenarios|scripts|tests)/[\w/.-]+"
-            r"\.(?:h|cc|md|json|py)\b")
-    for path in tree.by_hand():
-        for number, line in tree.lines(path):
-            if is_cxx(path):
-                line = line.partition("//")[2]
-            elif not path.endswith(".md"):
-                continue
-            for target in re.findall(ours, line):
-                if target not in tree.files:
-                    yield path, number, f"{target} does not exist"
+    """Looks at the paths of files in comments and pages, and at all paths in backticks."""
+    tops = "sim|algorithms|scenarios|scripts|tests"
+    files = rf"(?<![\w/.<-])(?:(?:{tops})/[a-z][\w/.-]*\.(?:h|cc|md|json|py)|results/[\w-]+\.md)\b"
+    quoted = rf"`((?:{tops})/[a-z0-9_/.-]+?|[a-z0-9-]+\.md)/?[` ]"
+    known = {*tree.files, *tree.folders, *(path.split("/")[-1] for path in tree.files), *WRITTEN}
+    for path in tree.files:
+        for number, line in tree.lines(path) if is_cxx(path) or path.endswith(".md") else ():
+            line = line.partition("//")[2] if is_cxx(path) else line
+            for target in {*re.findall(files, line), *re.findall(quoted, line)} - known:
+                yield path, number, f"{target} does not exist"
 
 
 def links(tree, path):

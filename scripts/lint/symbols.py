@@ -4,17 +4,18 @@ import pathlib
 import re
 import subprocess
 
-# The targets that can influence an event. The code in ballast_sim_cold reads options and reports.
-TARGETS = ["sim", "algorithms", "algorithms_cold"]
+# All objects can influence an event, except those of sim/ that read options and write reports.
+COLD = re.compile(r"sim/CMakeFiles/\w+_cold\.dir/")
 # The symbols that the translation unit of a folder may need for its work around the runs.
 ALLOWED = {
-    "explore": r"exp|lgamma|log|log10|log1p|pow|std::(chrono|thread)::.*",  # intervals, and jobs
-    "explore_sweep": r"std::(chrono|thread)::.*",  # jobs and their time limit
+    "trials": r"exp|lgamma|log|log10|log1p|pow|std::(chrono|thread)::.*",  # intervals, and jobs
+    "sweep": r"std::(chrono|thread)::.*",  # jobs and their time limit
+    "extensions_histories": r"std::thread::.*",  # jobs
     # The start and the timeout of a program, and the search for its executable.
-    "external": r"getenv|clock_gettime|std::(chrono|locale)::.*",
-    "external_host": r"getenv|std::locale::.*",
-    "maelstrom": r"std::locale::.*",
-    "report_files": r"gmtime_r|std::(chrono|locale)::.*",  # the manifest
+    "extensions_programs": r"getenv|clock_gettime|std::(chrono|locale)::.*",
+    "extensions_programs_host": r"getenv|std::locale::.*",
+    "extensions_programs_maelstrom": r"std::locale::.*",
+    "output_files": r"gmtime_r|std::(chrono|locale)::.*",  # the manifest
     "run": r"std::thread::.*",  # the watchdog
 }
 
@@ -34,12 +35,14 @@ FORBIDDEN = [
 
 
 def objects(build):
-    """The objects of TARGETS; none if a target has none, so that a renamed target is noticed."""
+    """None if sim/ or algorithms/ has no object, so that a moved folder is noticed."""
     build = pathlib.Path(build)
     rules = build / "build.ninja"  # tells the current objects from those of earlier builds
     current = rules.read_text() if rules.exists() else None
-    found = [[str(path) for path in sorted(build.glob(f"*/CMakeFiles/ballast_{name}.dir/**/*.o"))
-              if current is None or str(path.relative_to(build)) in current] for name in TARGETS]
+    found = [[str(path) for path in sorted(build.glob(f"{top}/CMakeFiles/*.dir/**/*.o"))
+              if not COLD.search(str(path))
+              and (current is None or str(path.relative_to(build)) in current)]
+             for top in ("sim", "algorithms")]
     return sum(found, []) if all(found) else []
 
 

@@ -64,6 +64,8 @@ class Job:
         limit = min(within, self.limit - self.spent())
         words = [str(word) for word in words]
         variables = {name: str(value) for name, value in variables.items()}
+        if any(word.endswith("_test.py") for word in words):
+            variables["PYTHONPATH"] = os.path.abspath("tests/support")
         self.note("$ " + shlex.join([*map("=".join, variables.items()), *words]))
         with self.log.open("ab") as log:
             process = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=log, stderr=log,

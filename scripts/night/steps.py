@@ -144,11 +144,14 @@ def correct(night, job):
     return f"{job.grow(work, 10_000):,} events of each scenario"
 
 
-@step(15, weight=1, programs=("test_history",))
+@step(15, weight=1, programs=("test_history", "test_extensions_histories"))
 def histories(night, job):
     """the checkers of histories against the plain search"""
-    program = night.program("test_history")
-    size = job.grow(lambda size: job.run(program, BALLAST_FUZZ=size), 3000)
+    def work(size):
+        for name in ("test_history", "test_extensions_histories"):
+            job.run(night.program(name), BALLAST_FUZZ=size)
+
+    size = job.grow(work, 3000)
     return f"{size:,} histories of each kind"
 
 
@@ -171,7 +174,7 @@ def configurations(night, job):
 @step(3 * MINUTE)
 def answers(night, job):
     """no answer of a program may end the simulator, in more rounds than scripts/test has"""
-    job.run("python3", "tests/external/senseless_test.py", night.ballast,
+    job.run("python3", "tests/extensions/programs/senseless_test.py", night.ballast,
             BALLAST_SENSELESS_ROUNDS=4)
 
 
@@ -179,35 +182,35 @@ def answers(night, job):
 def parallel(night, job):
     """a sweep in shards on GNU parallel must equal one process, byte for byte"""
     job.call("scripts/setup", "--scale")  # may install only one of the engines
-    job.run("tests/scale/parallel_test.sh", night.ballast)
+    job.run("tests/sweep/parallel_test.sh", night.ballast)
 
 
 @step(3 * MINUTE)
 def slurm(night, job):
     """the same on Slurm"""
     job.call("scripts/setup", "--scale")
-    job.run("tests/scale/slurm_test.sh", night.ballast)
+    job.run("tests/sweep/slurm_test.sh", night.ballast)
 
 
 @step(2 * MINUTE)
 def clojure(night, job):
     """Clojure must read an exported history"""
     install(job, "--clojure")
-    job.run("tests/cli/formats_test.py", night.ballast, "Clojure")
+    job.run("tests/extensions/observability/formats_test.py", night.ballast, "Clojure")
 
 
 @step(2 * MINUTE)
 def collector(night, job):
     """the OpenTelemetry Collector must accept exported spans"""
     install(job, "--collector")
-    job.run("tests/cli/formats_test.py", night.ballast, "Collector")
+    job.run("tests/extensions/observability/formats_test.py", night.ballast, "Collector")
 
 
 @step(2 * MINUTE)
 def page(night, job):
     """the page of a million records must open and move fast"""
     install(job, "--browser")
-    job.run("tests/page/browser_test.py", night.ballast, "Speed")
+    job.run("tests/output/page/browser_test.py", night.ballast, "Speed")
 
 
 @step(3 * MINUTE)
@@ -222,7 +225,8 @@ def routers(night, job):
     install(job, "--plot")
     job.run("scripts/inference_pictures.py", "--ballast", night.ballast,
             "--out", night.out / "routers")
-    job.run("python3", "tests/docs/run_blocks.py", night.ballast, "scenarios/guide/inference.md")
+    job.run("python3", "tests/scenarios/run_blocks.py", night.ballast,
+            "scenarios/guide/inference.md")
 
 
 @step(20 * MINUTE)
@@ -231,10 +235,10 @@ def paper(night, job):
     job.run("scripts/paper", "--full", "--ballast", night.ballast, "--out", night.out / "paper.md")
 
 
-@step(46 * MINUTE, programs=("test_oracles",))
+@step(46 * MINUTE, programs=("test_algorithms_balancing_oracles",))
 def oracles(night, job):
     """queues must match theory to 0.2 %"""
-    job.run(night.program("test_oracles"), BALLAST_ORACLES="full",
+    job.run(night.program("test_algorithms_balancing_oracles"), BALLAST_ORACLES="full",
             BALLAST_ORACLE_TABLE=night.out / "oracles.md")
 
 
@@ -255,15 +259,15 @@ def lint(_, job):
 def subdirectory(night, job):
     """Ballast as a subdirectory of a user's project"""
     night.program("CTestTestfile.cmake")
-    job.run("tests/project/project_test.py", night.ballast.parent, BALLAST_SUBDIRECTORY="full")
+    job.run("tests/cmake/project_test.py", night.ballast, BALLAST_SUBDIRECTORY="full")
 
 
 @step(20 * MINUTE)
 def includes(night, job):
     """each file must compile alone"""
     install(job, "--test")
-    job.run("cmake", "--preset", "dev")
-    job.run("ninja", "-C", "build/dev", "-j", night.jobs, "all")
+    job.run("cmake", "--preset", "separate")
+    job.run("ninja", "-C", "build/separate", "-j", night.jobs, "all")
 
 
 @step(45 * MINUTE)
@@ -278,7 +282,7 @@ def aarch64(night, job):
     install(job, "--aarch64")
     job.run("cmake", "--preset", "aarch64")
     job.run("ninja", "-C", "build/aarch64", "-j", night.jobs)
-    golden = "tests/golden/fingerprints.txt"
+    golden = "tests/scenarios/fingerprints.txt"
     job.run("bash", "-o", "pipefail", "-c",
             f"cut -d ' ' -f 2 {golden} | xargs qemu-aarch64 -L /usr/aarch64-linux-gnu "
             f"build/aarch64/ballast fingerprints | diff {golden} -")
@@ -289,5 +293,5 @@ def conda(night, job):
     """conda-forge's compiler and libraries, without root, must give the same fingerprints"""
     if not any(map(shutil.which, ("micromamba", "mamba", "conda"))):
         raise Skipped("there is no micromamba, mamba or conda")
-    job.run("tests/release/conda_test.py", CMAKE_BUILD_PARALLEL_LEVEL=night.jobs)
+    job.run("tests/cmake/conda_test.py", CMAKE_BUILD_PARALLEL_LEVEL=night.jobs)
     return job.log.read_text("utf-8").splitlines()[-1]

@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "sim/base/parse.h"
+#include "sim/base/parts.h"
 #include "sim/base/text.h"
 
 namespace ballast {
@@ -90,6 +91,8 @@ bool Reader::wrong(const Value& v, std::string_view expected) {
 
 bool Reader::unknown_key(const Value& member, std::span<const std::string_view> keys) {
   std::string sentence = "unknown key " + in_quotes(member.key) + " in " + std::string(path());
+  if (const std::string part = needs_absent_part(member.key); !part.empty())
+    return error(member.key_at, sentence + part);
   // Deep in a document, a key of another place is more often a wrong word than a wrong place.
   if (hints_ != nullptr && path().find('[') == std::string_view::npos &&
       path().find(".config") == std::string_view::npos) {
@@ -100,8 +103,10 @@ bool Reader::unknown_key(const Value& member, std::span<const std::string_view> 
 }
 
 bool Reader::unknown(Position at, std::string_view word, std::span<const std::string_view> words) {
-  return error(at, std::string(path()) + " is " + in_quotes(word) + "; expected " + one_of(words),
-               closest(word, words));
+  const std::string sentence = std::string(path()) + " is " + in_quotes(word);
+  if (const std::string part = needs_absent_part(word); !part.empty())
+    return error(at, sentence + part);
+  return error(at, sentence + "; expected " + one_of(words), closest(word, words));
 }
 
 std::string one_of(std::span<const std::string_view> words) {

@@ -5,10 +5,9 @@
 #include "sim/base/problems.h"
 #include "sim/cli/catalogue_entries.h"
 #include "sim/cli/commands.h"
-#include "sim/cli/options.h"
-#include "sim/explore/invocation.h"
+#include "sim/command/options.h"
+#include "sim/output/files/invocation.h"
 #include "sim/scenario/json.h"
-#include "sim/scenario/programs.h"
 
 namespace ballast {
 namespace {
@@ -185,28 +184,6 @@ Description describe_entry(std::string_view kind, const Entry& entry) {
           wrap(entry.name + ": ", entry.summary, 2) + (more.empty() ? "" : "\n") + more};
 }
 
-Description describe_program(const std::string& command) try {
-  if (command.empty()) throw UsageError{"name the command, as in: describe program ./mynode"};
-  const external::Hello& hello = external::Program::of({command}).hello();
-  std::string operations;
-  for (const Operation operation : hello.operations) add_listed(operations, name_of(operation));
-  std::string timers;
-  for (const std::string& timer : hello.timers) add_listed(timers, timer);
-  Entry entry{hello.name, hello.summary.empty() ? "A program." : hello.summary,
-              wrap("Serves: ", operations.empty() ? "no requests" : operations, 2)};
-  entry.details += wrap("Timers: ", timers.empty() ? "none" : timers, 2);
-  entry.details += "Patience: " + to_text(hello.patience) + "\n";
-  if (!hello.options.children.empty()) entry.details += "Options:\n";
-  for (const Value& option : hello.options.children) {
-    entry.details += wrap("  " + visible(option.key) + ": ", visible(option.text), 4);
-    entry.options.fields.push_back(
-        FieldInfo::optional(visible(option.key), {}, visible(option.text)));
-  }
-  return describe_entry("program", entry);
-} catch (const external::ProgramError& error) {
-  throw InputError{"ballast describe: " + error.text() + "\n", ExitCode::invalid_scenario};
-}
-
 // Collects the members that a path can name below a type, through lists, maps and alternatives.
 void collect_members(const TypeInfo& type, std::vector<const FieldInfo*>& members) {
   for (const FieldInfo& field : type.fields) members.push_back(&field);
@@ -277,7 +254,7 @@ std::vector<std::string> list_words(std::string_view) {
 std::vector<std::string> describe_words(std::string_view) {
   std::vector<std::string> words = item_names("algorithm");
   for (const Kind& kind : kinds()) words.emplace_back(kind.one);
-  words.push_back("program");
+  for (const reference::Lookup& lookup : reference::lookups()) words.emplace_back(lookup.kind);
   return words;
 }
 
@@ -436,8 +413,8 @@ ExitCode execute_describe(const Arguments& arguments) {
   Descriptions found;
   if (name.empty() && (word.empty() || word == "scenario")) {
     found = {describe_scenario()};
-  } else if (word == "program") {
-    found = {describe_program(name)};
+  } else if (const reference::Lookup* lookup = reference::find_lookup(word)) {
+    found = {describe_entry(lookup->kind, lookup->entry(name))};
   } else if (word == "key" && !name.empty()) {
     found = describe_key(name);
   } else if (const Kind* kind = find_kind(word)) {

@@ -7,17 +7,16 @@
 #include "sim/base/problems.h"
 #include "sim/check/checks.h"
 #include "sim/cli/commands.h"
-#include "sim/cli/load.h"
-#include "sim/cli/shipped.h"
-#include "sim/explore/invocation.h"
-#include "sim/explore/random_faults.h"
-#include "sim/history/history.h"
+#include "sim/command/load.h"
+#include "sim/command/shipped.h"
+#include "sim/output/files/invocation.h"
 #include "sim/protocol/checking/meter.h"
 #include "sim/protocol/register.h"
 #include "sim/scenario/hardware.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/measures.h"
 #include "sim/scenario/programs.h"
+#include "sim/trials/random_faults.h"
 
 namespace ballast::reference {
 namespace {
@@ -120,46 +119,6 @@ std::vector<Entry> check_entries() {
   return entries;
 }
 
-// Lists the values of `ballast check --consistency`.
-std::vector<Entry> consistency_entries() {
-  std::vector<Entry> entries;
-  for (std::size_t i = 0; i < enumerators(history::Consistency{}).size(); ++i) {
-    const auto info = history::consistency_info(static_cast<history::Consistency>(i));
-    entries.push_back({std::string(info.name), std::string(info.summary),
-                       wrap("", info.definition, 0) + "\n" +
-                           wrap("Source: ", std::string(info.source) + ".", 2)});
-  }
-  return entries;
-}
-
-// Describes a value of `ballast check --model`.
-Entry model_entry(const history::ModelInfo& info, const std::string& operations) {
-  return {std::string(info.name), std::string(info.summary),
-          "Operations, by \"f\", and their \"value\":\n" + operations +
-              wrap("--initial: ", info.initial, 2) + "Example: " + std::string(info.example) +
-              "\n"};
-}
-std::vector<Entry> model_entries() {
-  std::vector<Entry> entries;
-  const auto line = [](std::string_view word, std::string_view value) {
-    return wrap("  " + std::string(word) + ": ", value, 4);
-  };
-  for (std::size_t i = 0; i < enumerators(history::Model{}).size(); ++i) {
-    const auto model = static_cast<history::Model>(i);
-    std::string operations;
-    for (const history::Spelling& each : history::spellings(model)) {
-      operations += line(each.word, each.value);
-    }
-    entries.push_back(model_entry(history::model_info(model), operations));
-  }
-  for (std::size_t i = 0; i < enumerators(history::TransactionModel{}).size(); ++i) {
-    const auto model = static_cast<history::TransactionModel>(i);
-    entries.push_back(
-        model_entry(history::model_info(model), line("txn", history::value_of_txn(model))));
-  }
-  return entries;
-}
-
 Entry metric_entry(const MetricInfo& metric, const std::string& where) {
   return {std::string(metric.name), std::string(metric.summary),
           "Unit: " + std::string(name_of(metric.unit)) + "\n" + wrap("Measured for: ", where, 2)};
@@ -192,8 +151,7 @@ std::vector<Entry> goal_entries() {
 
 std::vector<Entry> command_entries() {
   std::vector<Entry> entries;
-  for (const auto make_spec : all_commands) {
-    const CommandSpec spec = make_spec();
+  for (const CommandSpec& spec : all_commands()) {
     const std::string name(spec.name);
     entries.push_back({name, std::string(spec.summary) + ".",
                        "Its options: " + own_command("help") + name + "\n"});
@@ -276,7 +234,7 @@ std::vector<Entry> scenario_entries() {
   return entries;
 }
 
-constexpr std::array all_kinds{
+constexpr std::array core_kinds{
     Kind{"algorithm", "algorithms", algorithm_entries},
     Kind{"policy", "policies", policy_entries},
     Kind{"fault", "faults", fault_entries},
@@ -286,8 +244,6 @@ constexpr std::array all_kinds{
     Kind{"metric", "metrics", metric_entries},
     Kind{"goal", "goals", goal_entries},
     Kind{"fact", "facts", fact_entries},
-    Kind{"consistency", "consistencies", consistency_entries},
-    Kind{"model", "models", model_entries},
     Kind{"distribution", "distributions", distribution_entries},
     Kind{"resource", "resources", resource_entries},
     Kind{"hardware", "hardware", hardware_entries},
@@ -296,9 +252,34 @@ constexpr std::array all_kinds{
     Kind{"scenario", "scenarios", scenario_entries},
 };
 
+struct KindRegister {
+  std::vector<Kind> kinds{core_kinds.begin(), core_kinds.end()};
+  std::vector<Lookup> lookups;
+};
+
+KindRegister& kind_register() {
+  static KindRegister registered;
+  return registered;
+}
+
 }  // namespace
 
-std::span<const Kind> kinds() { return all_kinds; }
+RegisterKind::RegisterKind(const Kind& kind) {
+  std::vector<Kind>& all = kind_register().kinds;
+  all.insert(std::ranges::upper_bound(all.begin() + core_kinds.size(), all.end(), kind.one, {},
+                                      &Kind::one),
+             kind);
+}
+
+RegisterKind::RegisterKind(const Lookup& lookup) { kind_register().lookups.push_back(lookup); }
+
+std::span<const Kind> kinds() { return kind_register().kinds; }
+std::span<const Lookup> lookups() { return kind_register().lookups; }
+
+const Lookup* find_lookup(std::string_view kind) {
+  const auto found = std::ranges::find(lookups(), kind, &Lookup::kind);
+  return found == lookups().end() ? nullptr : &*found;
+}
 
 void add_listed(std::string& list, std::string_view name) {
   if (!list.empty()) list += ", ";

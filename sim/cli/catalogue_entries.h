@@ -25,7 +25,22 @@ struct Kind {
   std::vector<Entry> (*entries)();
 };
 
+// A kind whose items cannot be listed, but only asked for: `describe program ./node`.
+struct Lookup {
+  std::string_view kind;
+  Entry (*entry)(const std::string& name);
+};
+
+// The core's kinds, then those of the extensions by name.
 std::span<const Kind> kinds();
+std::span<const Lookup> lookups();
+const Lookup* find_lookup(std::string_view kind);
+
+// Adds a kind. An extension defines one at namespace scope.
+struct RegisterKind {
+  explicit RegisterKind(const Kind& kind);
+  explicit RegisterKind(const Lookup& lookup);
+};
 
 // The kind's page of the guide's reference. For "scenario", the page has the keys.
 std::string markdown_page(const Kind& kind);

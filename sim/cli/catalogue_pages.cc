@@ -3,9 +3,9 @@
 #include <map>
 
 #include "sim/base/escape.h"
-#include "sim/cli/arguments.h"
 #include "sim/cli/catalogue_entries.h"
 #include "sim/cli/markdown.h"
+#include "sim/command/arguments.h"
 #include "sim/protocol/host/registry.h"
 #include "sim/scenario/measures.h"
 #include "sim/scenario/scenario.h"

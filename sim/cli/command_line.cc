@@ -10,16 +10,15 @@
 #include <new>
 
 #include "sim/base/json_writer.h"
+#include "sim/base/parts.h"
 #include "sim/cli/commands.h"
-#include "sim/cli/consent.h"
 #include "sim/cli/help.h"
-#include "sim/cli/interrupt.h"
-#include "sim/cli/options.h"
-#include "sim/cli/shipped.h"
-#include "sim/explore/invocation.h"
-#include "sim/external/child.h"
-#include "sim/report/files/output.h"
-#include "sim/report/files/version.h"
+#include "sim/command/interrupt.h"
+#include "sim/command/options.h"
+#include "sim/command/shipped.h"
+#include "sim/output/files/invocation.h"
+#include "sim/output/files/output.h"
+#include "sim/output/files/version.h"
 #include "sim/run/watchdog.h"
 
 namespace ballast {
@@ -92,8 +91,7 @@ class CommandLine {
     const CommandSpec program = program_spec();
     app_.set_help_flag(std::string(help_option.names), std::string(help_option.help));
     for (const OptionSpec& option : program.options) declare_option(app_, option);
-    for (const auto make_spec : all_commands) {
-      const CommandSpec& spec = commands_.emplace_back(make_spec());
+    for (const CommandSpec& spec : commands_) {
       app_.add_subcommand(std::string(spec.name), std::string(spec.summary));
     }
     app_.require_subcommand(0, 1);  // in "describe check", "check" is an argument
@@ -125,8 +123,7 @@ class CommandLine {
       }
       arguments.add(key, std::move(values));
     }
-    UserConsent consent;
-    consent.read(*command_, arguments);
+    if (command_->wrapper != nullptr) return command_->wrapper(*command_, arguments);
     return command_->execute(arguments);
   }
 
@@ -151,7 +148,9 @@ class CommandLine {
       if (word != old_name) continue;
       throw UsageError{word + " is now " + own_command(verb) + std::string(arguments)};
     }
-    throw UsageError{"unknown command \"" + word + "\"" + did_you_mean(word, known)};
+    const std::string part = needs_absent_part(word);
+    throw UsageError{"unknown command \"" + word + "\"" +
+                     (part.empty() ? did_you_mean(word, known) : part)};
   }
 
  private:
@@ -187,7 +186,7 @@ class CommandLine {
   }
 
   CLI::App app_{"", "ballast"};
-  std::vector<CommandSpec> commands_;
+  const std::vector<CommandSpec> commands_ = all_commands();
   const CommandSpec* command_ = nullptr;
 };
 
@@ -206,7 +205,7 @@ ExitCode execute_help(const Arguments& arguments) {
 
 std::vector<std::string> command_names(std::string_view) {
   std::vector<std::string> names;
-  for (const auto make_spec : all_commands) names.emplace_back(make_spec().name);
+  for (const CommandSpec& spec : all_commands()) names.emplace_back(spec.name);
   return names;
 }
 
@@ -223,9 +222,6 @@ ExitCode execute_and_report_errors(const std::vector<std::string>& words) {
   } catch (const OutputError& error) {
     complain("ballast: " + visible(error.sentence) + "\n");
     return error.cannot_create ? ExitCode::cannot_create : ExitCode::io_error;
-  } catch (const external::ProgramError& error) {
-    complain("ballast: " + error.text() + "\n");
-    return ExitCode::invalid_scenario;
   } catch (const std::bad_alloc&) {
     complain("ballast: out of memory\n");
   } catch (const std::exception& error) {

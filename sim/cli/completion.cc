@@ -8,8 +8,8 @@
 // An entry is "WORD", "WORD:DESCRIPTION", "<file>" or "<dir>".
 #include "sim/base/embedded.h"
 #include "sim/cli/commands.h"
-#include "sim/cli/options.h"
-#include "sim/explore/invocation.h"
+#include "sim/command/options.h"
+#include "sim/output/files/invocation.h"
 
 namespace ballast {
 namespace {
@@ -82,8 +82,7 @@ ExitCode execute_completion(const Arguments& arguments) {
   parse_choice("SHELL", shell, shell_names);
   CompletionTable table(shell == "fish");
   std::vector<std::string> commands;
-  for (const auto make_spec : all_commands) {
-    const CommandSpec spec = make_spec();
+  for (const CommandSpec& spec : all_commands()) {
     commands.push_back(std::string(spec.name) + ":" + std::string(spec.summary));
     table.add_command(std::string(spec.name), spec.options);
   }

@@ -1,22 +1,23 @@
 #include "sim/cli/help.h"
 
-#include <span>
-
 #include "sim/base/escape.h"
 #include "sim/base/json_writer.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/markdown.h"
-#include "sim/cli/shipped.h"
-#include "sim/explore/invocation.h"
+#include "sim/command/shipped.h"
+#include "sim/output/files/invocation.h"
 
 namespace ballast {
 namespace {
 
-static_assert([] {
-  std::size_t grouped = 0;
-  for (const CommandGroup& group : command_groups) grouped += group.size;
-  return grouped == all_commands.size();
-}());
+// By CommandGroup.
+constexpr std::array group_titles{"Start",
+                                  "Replay a scenario",
+                                  "Sweep in CI",
+                                  "Plot latency against throughput",
+                                  "Look closer at a run",
+                                  "Search and measure",
+                                  "Reference and tools"};
 
 std::string help_line(std::string_view name, std::string_view text) {
   std::string first = "  " + std::string(name);
@@ -24,15 +25,12 @@ std::string help_line(std::string_view name, std::string_view text) {
   return first + std::string(text) + "\n";
 }
 
-std::string commands_of(std::span<const CommandGroup> groups) {
+std::string groups_up_to(CommandGroup last) {
   std::string text;
-  std::size_t next = 0;
-  for (const CommandGroup& group : groups) {
-    text += std::string(group.title) + "\n";
-    for (std::size_t i = 0; i < group.size; ++i) {
-      const CommandSpec spec = all_commands[next++]();
+  for (std::size_t group = 0; group <= static_cast<std::size_t>(last); ++group) {
+    text += std::string(group_titles[group]) + "\n";
+    for (const CommandSpec& spec : commands_of(static_cast<CommandGroup>(group)))
       text += help_line(spec.name, spec.summary);
-    }
   }
   return text;
 }
@@ -43,10 +41,9 @@ std::string guide_line() {
 }
 
 std::vector<CommandSpec> commands_named(const std::string& name) {
-  std::vector<CommandSpec> specs;
-  for (const auto make_spec : all_commands) {
-    if (CommandSpec spec = make_spec(); name.empty() || spec.name == name) specs.push_back(spec);
-  }
+  std::vector<CommandSpec> specs = all_commands();
+  if (!name.empty())
+    std::erase_if(specs, [&](const CommandSpec& spec) { return spec.name != name; });
   return specs;
 }
 
@@ -55,8 +52,7 @@ std::vector<CommandSpec> commands_named(const std::string& name) {
 std::string short_help() {
   return "Ballast simulates consensus and load-balancing algorithms under faults.\n"
          "Usage: ballast COMMAND [OPTIONS]\n\n" +
-         commands_of(std::span(command_groups).first(main_groups)) +
-         "\nTry:  " + own_command("run") +
+         groups_up_to(CommandGroup::curve) + "\nTry:  " + own_command("run") +
          "scenarios/quick/raft_leader_crash.json\nMore: " + own_command("help") + "COMMAND, " +
          own_command("help") + "--all\n" + guide_line();
 }
@@ -64,7 +60,7 @@ std::string short_help() {
 std::string full_help() {
   const CommandSpec program = program_spec();
   std::string text = std::string(program.summary) + "\nUsage: ballast COMMAND [OPTIONS]\n\n" +
-                     commands_of(command_groups) + "Options\n" +
+                     groups_up_to(CommandGroup::reference) + "Options\n" +
                      help_line(help_option.names, help_option.help);
   for (const OptionSpec& option : program.options) text += help_line(option.names, option.help);
   return text + "\n" + std::string(program.examples) + "\n";

@@ -2,8 +2,8 @@
 #include <algorithm>
 
 #include "sim/cli/commands.h"
-#include "sim/cli/options.h"
-#include "sim/report/files/version.h"
+#include "sim/command/options.h"
+#include "sim/output/files/version.h"
 
 namespace ballast {
 namespace {
@@ -60,8 +60,7 @@ ExitCode execute_man(const Arguments& arguments) {
   text += ".SH SYNOPSIS\n\\fBballast\\fR \\fICOMMAND\\fR [\\fIOPTIONS\\fR] [\\fIARGUMENTS\\fR]\n";
   text += ".SH DESCRIPTION\n" + roff_paragraphs(program.summary);
   text += ".SH OPTIONS\n" + roff_details(program) + ".SH COMMANDS\n";
-  for (const auto make_spec : all_commands) {
-    const CommandSpec spec = make_spec();
+  for (const CommandSpec& spec : all_commands()) {
     text +=
         ".SS " + roff(spec.name) + "\n\\fBballast " + roff(spec.name) + "\\fR [\\fIOPTIONS\\fR]";
     for (const OptionSpec& option : spec.options) {

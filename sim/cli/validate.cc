@@ -4,16 +4,15 @@
 
 #include "sim/base/assert.h"
 #include "sim/base/json_writer.h"
+#include "sim/base/parts.h"
 #include "sim/cli/commands.h"
-#include "sim/cli/conversation.h"
-#include "sim/cli/load.h"
-#include "sim/explore/invocation.h"
+#include "sim/command/load.h"
+#include "sim/output/files/invocation.h"
 #include "sim/run/elections.h"
 #include "sim/run/run.h"
 #include "sim/scenario/notes.h"
 #include "sim/scenario/offered_load.h"
 #include "sim/scenario/peer_views.h"
-#include "sim/scenario/programs.h"
 
 namespace ballast {
 namespace {
@@ -26,11 +25,11 @@ std::vector<std::string> summaries_of(const Scenario& scenario) {
   for (const NodeGroup& group : scenario.groups) {
     const std::string summary = group.algorithm->options(group.config).summary(views.of(group));
     if (!summary.empty()) lines.push_back(to_text(NodeId{first}) + ": " + summary);
-    if (const external::Program* program = program_of(group)) {
+    if (const std::optional<ProgramInfo>& program = group.program) {
       lines.push_back(
-          visible(group.name) + ": " + visible(program->launch().command) +
-          (program->has_answered()
-               ? " answers as " + program->hello().name
+          visible(group.name) + ": " + visible(program->command) +
+          (program->has_answered
+               ? " answers as " + program->name
                : " was not started, so its options, operations and timers are not checked; "
                  "--allow-programs starts it"));
     }
@@ -105,13 +104,9 @@ std::string fingerprint(const std::string& file, const Scenario& scenario, JsonW
 
 ExitCode execute_validate(const Arguments& arguments) {
   if (arguments.all("FILES").empty()) {
-    if (!arguments.has("--program")) throw UsageError{"name a scenario file, or --program COMMAND"};
-    if (arguments.has("--recordings")) throw UsageError{"--recordings needs a scenario file"};
-    return show_conversation(arguments);
-  }
-  for (const OptionSpec& option : conversation_options) {
-    if (!arguments.has(option.names)) continue;
-    throw UsageError{std::string(option.names) + " goes with --program alone; leave out the files"};
+    throw UsageError{arguments.has("--program")
+                         ? "--program talks to a program" + needs_absent_part("programs")
+                         : "name a scenario file, or --program COMMAND"};
   }
   return for_each_file(arguments, validate);
 }
@@ -123,23 +118,23 @@ ExitCode execute_fingerprints(const Arguments& arguments) {
 }  // namespace
 
 CommandSpec validate_spec() {
-  std::vector<OptionSpec> options{
-      {"FILES", "", "Scenario files", Occurs::any_number},
-      {"--program", "COMMAND", "Talk to this program; with FILES, put it in place of their first"}};
-  options.insert(options.end(), conversation_options.begin(), conversation_options.end());
-  options.insert(options.end(),
-                 {recordings_option, allow_programs_option, json_option, color_option});
-  return {"validate",
-          "Report every error in a scenario, or try out a program",
-          "Examples:\n"
-          "  ballast validate scenarios/quick/raft_leader_crash.json\n"
-          "  ballast validate --program 'python3 node.py' --directory mynode\n\n"
-          "With --program and no file, three nodes boot, a client sends requests, and n1 restarts\n"
-          "once. A second process gets every event and must give the same answer. In the output,\n"
-          "> marks an event, < the answer and ! standard error.",
-          options,
-          execute_validate,
-          ProgramUse::if_allowed};
+  return {
+      "validate",
+      "Report every error in a scenario, or try out a program",
+      "Examples:\n"
+      "  ballast validate scenarios/quick/raft_leader_crash.json\n"
+      "  ballast validate --program 'python3 node.py' --directory mynode\n\n"
+      "With --program and no file, three nodes boot, a client sends requests, and n1 restarts\n"
+      "once. A second process gets every event and must give the same answer. In the output,\n"
+      "> marks an event, < the answer and ! standard error.",
+      {{"FILES", "", "Scenario files", Occurs::any_number},
+       {"--program", "COMMAND", "Talk to this program; with FILES, put it in place of their first"},
+       recordings_option,
+       allow_programs_option,
+       json_option,
+       color_option},
+      execute_validate,
+      ProgramUse::if_allowed};
 }
 
 CommandSpec fingerprints_spec() {

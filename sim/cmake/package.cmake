@@ -1,5 +1,5 @@
 # The rules of `cpack`: a .tar.gz and a .deb. Releases are built on Debian 12, whose packages
-# provide the notices below. tests/release checks both files.
+# provide the notices below. tests/cmake checks both files.
 if(NOT CMAKE_SYSTEM_NAME STREQUAL "Linux" OR NOT CMAKE_BUILD_TYPE STREQUAL "Release"
     OR BALLAST_SANITIZE)
   return()

@@ -1,5 +1,5 @@
 // The registry of mutant catalogues: the text of each algorithm folder's bugs.json, in the format
-// of sim/explore/bug_catalogue.h.
+// of sim/sweep/bug_catalogue.h.
 #pragma once
 
 #include <span>

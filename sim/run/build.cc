@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "sim/base/assert.h"
-#include "sim/external/dialect.h"
 #include "sim/load/client.h"
+#include "sim/load/dialect.h"
 #include "sim/protocol/host/sidecar.h"
 #include "sim/run/run.h"
 
@@ -94,7 +94,7 @@ void add_clients(const Scenario& s, const std::vector<Group>& groups, const JobS
   const auto target = std::find_if(groups.begin(), groups.end(), [&](const Group& group) {
     return group.name == s.workload->target;
   });
-  const external::Dialect* dialect = s.dialect();
+  const ClientDialect* dialect = s.dialect();
   const auto* replay = std::get_if<Replay>(&s.workload->arrivals);
   const auto service_times = replay != nullptr ? replay->service_times() : SharedList<Duration>{};
   for (std::uint32_t i = 0; i < s.workload->clients; ++i) {

@@ -3,7 +3,6 @@
 #include <set>
 
 #include "sim/base/text.h"
-#include "sim/external/program.h"
 #include "sim/run/core.h"
 #include "sim/run/duties.h"
 #include "sim/run/livelock.h"
@@ -274,9 +273,8 @@ class CoreLiveness final : public RunCheck {
   // The longer the search, the fewer slow algorithms are taken for stuck. An event of a program
   // costs as much as some dozens of built-in ones.
   std::optional<Duration> answer_by_chance() const {
-    const bool has_program = std::ranges::any_of(run_.scenario.groups, [](const NodeGroup& group) {
-      return external::settings_of(group.config) != nullptr;
-    });
+    const bool has_program = std::ranges::any_of(
+        run_.scenario.groups, [](const NodeGroup& group) { return group.program.has_value(); });
     return answer_with_another_seed(run_.world, is_too_dear_ ? 1 : has_program ? 6 : 50);
   }
 

@@ -1,5 +1,4 @@
-// Parses a line of an access log of HAProxy (httplog, tcplog) or nginx (combined, and what
-// follows).
+// A request in a recording, and the parser of access logs, which an extension supplies.
 #pragma once
 
 #include <optional>
@@ -22,6 +21,10 @@ struct LoggedRequest {
   std::string_view uri;
 };
 
-std::optional<LoggedRequest> parse_log_line(std::string_view line);
+// Returns nothing if the line is no request. At most one parser is registered, at namespace scope.
+using LogParser = std::optional<LoggedRequest> (*)(std::string_view line);
+struct RegisterLogParser {
+  explicit RegisterLogParser(LogParser parser);
+};
 
 }  // namespace ballast

@@ -28,7 +28,7 @@ class CrossValidator {
           [](AlgorithmConfig& config, const Peers& peers) { return config.connect(peers); });
     }
     check_detector();
-    good_ = fit_to_dialect(scenario_, places_.check, r_) && good_;
+    good_ = programs().fit_to_dialect(scenario_, places_.check, r_) && good_;
     check_workload();
     check_network();
     for (std::size_t i = 0; i < scenario_.faults.size(); ++i) {
@@ -122,7 +122,7 @@ class CrossValidator {
 
   // The checks of a replicated state machine count quorums within one group.
   void check_one_group(const NodeGroup& group, const std::string& setting) {
-    if (!group.traits().removes_duplicates || program_of(group) != nullptr) return;
+    if (!group.traits().removes_duplicates || group.program) return;
     for (const NodeGroup& other : scenario_.groups) {
       if (&other == &group || other.algorithm != group.algorithm || !group.has_member(other))
         continue;

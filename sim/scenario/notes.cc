@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "sim/base/text.h"
-#include "sim/external/dialect.h"
+#include "sim/load/dialect.h"
 #include "sim/scenario/mentions.h"
 #include "sim/scenario/offered_load.h"
 #include "sim/scenario/peer_views.h"
@@ -79,7 +79,7 @@ void note_options(const NodeGroup& group, const Peers& peers, const Notes& notes
       return std::none_of(own.begin(), own.end(),
                           [&](const SettingNote& other) { return other.setting == note.setting; });
     });
-    if (changed.empty() && program_of(group) == nullptr) {
+    if (changed.empty() && !group.program) {
       notes.add(variant, "has no effect: its options are those of the group");
     }
   }
@@ -325,7 +325,7 @@ void note_messages(const Scenario& s, const Notes& notes) {
     known.insert(known.end(), algorithm.messages.begin(), algorithm.messages.end());
   };
   for (const NodeGroup& group : s.groups) {
-    if (program_of(group) != nullptr) return;  // a program names its messages as it sends them
+    if (group.program) return;  // a program names its messages as it sends them
     add(*group.algorithm);
   }
   if (s.detector.algorithm != nullptr) add(*s.detector.algorithm);
@@ -403,7 +403,7 @@ class IdleFault {
 
   std::string of(const StallThread& stall) const {
     const auto has_threads = [](const NodeGroup& group) {
-      return program_of(group) != nullptr && program_of(group)->is_hosted();
+      return group.program && group.program->is_hosted;
     };
     return may_hit(stall.nodes, has_threads) ? "" : "its nodes run no program with \"threads\"";
   }
@@ -435,7 +435,7 @@ class IdleFault {
 
   std::string of(const DoubleSubmit& twice) const {
     if (!may_hit_client(twice.clients)) return "it names no client";
-    if (const external::Dialect* dialect = s_.dialect())
+    if (const ClientDialect* dialect = s_.dialect())
       return "a client of " + std::string(dialect->name()) + " sends each request once";
     return twice.share.is_zero() ? "share is 0" : "";
   }

@@ -1,51 +1,83 @@
-// The groups of a scenario that programs run; see scenarios/guide/other-languages.md.
+// The groups of a scenario that programs run; see scenarios/guide/other-languages.md. This is all
+// that the core knows of programs. An extension starts them and talks to them.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <vector>
 
-#include "sim/external/program.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast {
 
+// A result names a program's directory from the directory in which Ballast was started, so that the
+// result can move and serves in every checkout.
+constexpr std::string_view start_directory = "$PWD";
+// The timer that wakes the threads of a hosted program.
+constexpr std::string_view sleep_timer = "host_sleep";
+
+// The last exchanges with the programs of a run, for program.log.
+class ProgramLog {
+ public:
+  virtual ~ProgramLog() = default;
+  virtual std::string text() const { return {}; }  // empty if no program ran
+};
+
+// The kind of node that has the key "program". The functions of this class are those of a build
+// that cannot run programs; the extension overrides them all.
+class Programs {
+ public:
+  // Describes "program" and the keys that go with it.
+  virtual std::vector<FieldInfo> fields() const { return {}; }
+  // Reads those keys, greets the program, and sets the group's program, algorithm and default
+  // configuration. `object` reads `value`.
+  virtual void read(const Value& value, ObjectReader& object, NodeGroup& group, Reader& r) const;
+  // Writes those keys. REQUIRES that the group has a program.
+  virtual void write(JsonWriter&, const NodeGroup&) const {}
+
+  // Makes the directory of each program relative to the current directory, for a scenario from
+  // `file`. Without this call, it is taken to be so.
+  virtual void locate(Value& /*scenario*/, const std::string& /*file*/, Problems&) const {}
+  // Makes the recorded scenario of a corpus entry, from `file`, run the programs of the scenarios
+  // that are being swept. Returns why it cannot; empty if it can, or has no program.
+  virtual std::string adopt(Value& recorded, const std::string& file,
+                            const std::vector<Scenario>& swept) const;
+
+  // Checks a scenario whose nodes speak a dialect, and keeps its clients from repeating requests.
+  // `checks` is the place of "check". Leaves other scenarios alone.
+  virtual bool fit_to_dialect(Scenario&, Position /*checks*/, Reader&) const { return true; }
+  // The properties that the checks of dialects report.
+  virtual std::vector<std::string_view> properties() const { return {}; }
+
+  // Makes the runs of this scenario write to the returned log, which must outlive them.
+  virtual std::unique_ptr<ProgramLog> listen(Scenario&) const;
+  // Repeats a run that came out differently, with "check_determinism". Returns a line with the
+  // first event that two processes answer differently; nothing if the scenario has no program.
+  virtual std::string why_not_deterministic(const Scenario&) const { return {}; }
+};
+
+const Programs& programs();
+// At namespace scope: const RegisterPrograms registered{my_programs};
+struct RegisterPrograms {
+  explicit RegisterPrograms(const Programs& programs);
+};
+
+// The groups of a scenario that has not been read yet.
+std::vector<Value*> groups_in(Value& scenario);
 // Whether reading this scenario would start a program.
 bool names_program(const Value& scenario);
-
 // Applies --program, unless the command is empty.
 void replace_program(Value& scenario, const std::string& command, Problems& problems);
-// Makes the directory of each program relative to the current directory, for a scenario from
-// `file`. Without this call, it is taken to be so.
-void locate_programs(Value& scenario, const std::string& file, Problems& problems);
+// Replaces or adds a member that holds a string.
+void set_member(Value& object, const std::string& key, const std::string& text, Position at);
 
-// Makes the recorded scenario of a corpus entry, from `file`, run the programs of the scenarios
-// that are being swept. Returns why it cannot; empty if it can, or has no program.
-std::string adopt_programs(Value& recorded, const std::string& file,
-                           const std::vector<Scenario>& swept);
-
-// Reads "program" and the keys that go with it, greets the program, and sets the group's algorithm
-// and default configuration. `object` reads `value`.
-void read_program(const Value& value, ObjectReader& object, NodeGroup& group, Reader& r);
-// Checks a scenario whose nodes speak a dialect, and keeps its clients from repeating
-// requests. `checks` is the place of "check". Leaves other scenarios alone.
-bool fit_to_dialect(Scenario& scenario, Position checks, Reader& r);
 // Writes "algorithm", or "program" and the keys that go with it.
 void write_algorithm(JsonWriter& w, const NodeGroup& group);
-// Describes "program" and the keys that go with it.
-std::vector<FieldInfo> program_fields();
-
-// Null if the group runs a built-in algorithm.
-const external::Program* program_of(const NodeGroup& group);
-// Whether the group runs a program that was not allowed to start, so that nothing is known of it.
+// Whether the group runs a program that was not allowed to start.
 bool is_unstarted(const NodeGroup& group);
 // A hash of the files of all programs, in hexadecimal; empty if the scenario has no program.
 std::string programs_digest(const Scenario& scenario);
 // The resolved scenario with that hash in place of the directories, which differ between machines.
 std::string identity_of(const Scenario& scenario);
-
-// The same scenario, whose runs tell the listener every exchange with a program.
-Scenario with_listener(Scenario scenario, external::Listener& listener);
-// The same scenario with "check_determinism" for every program.
-Scenario with_determinism_check(Scenario scenario);
 
 }  // namespace ballast

@@ -10,6 +10,7 @@
 
 #include "sim/base/csv.h"
 #include "sim/base/parse.h"
+#include "sim/base/parts.h"
 #include "sim/base/text.h"
 #include "sim/load/workload.h"
 #include "sim/scenario/access_log.h"
@@ -21,6 +22,11 @@ namespace {
 constexpr std::size_t max_notes = 20;
 // A later time, three years, counts from 1970.
 constexpr Duration latest_relative_time{100'000'000'000'000'000};
+LogParser& log_parser() {
+  static LogParser parser = [](std::string_view) { return std::optional<LoggedRequest>(); };
+  return parser;
+}
+
 constexpr std::string_view log_format_advice =
     "; in nginx's log_format, append $request_time $upstream_response_time $upstream_addr $msec to "
     "the combined format";
@@ -131,7 +137,7 @@ class RequestReader {
       return std::any_of(columns.begin(), columns.end(),
                          [&](std::string_view c) { return !c.empty() && c.starts_with(name); });
     };
-    if (!has("") || parse_log_line(file_.line())) return false;
+    if (!has("") || log_parser()(file_.line())) return false;
     if (const std::string name(needed); !has(name)) {
       file_.problems().add(file_.at(),
                            "no column is called \"" + name + "\" or \"" + name + "_ns\"");
@@ -224,7 +230,7 @@ class RequestReader {
     if (file_.line().starts_with("\x1F\x8B"))
       return file_.problems().add(whole_, "the file is compressed; unpack it with gunzip");
     do {
-      if (const std::optional<LoggedRequest> each = parse_log_line(file_.line())) {
+      if (const std::optional<LoggedRequest> each = log_parser()(file_.line())) {
         ++good;
         if (is_chosen(each->server)) add(*each, key_of(*each));
       } else if (bad++ == 0) {
@@ -234,7 +240,8 @@ class RequestReader {
     const std::string formats = "HAProxy's httplog or tcplog, or nginx's combined format";
     if (good == 0) {
       return file_.problems().add(first_bad, "the first line names no known column; expected " +
-                                                 one_of(headings) + ", or a log in " + formats);
+                                                 one_of(headings) + ", or a log in " + formats +
+                                                 needs_absent_part("proxies"));
     }
     const std::string share = with_commas(bad) + " of the " + with_commas(good + bad) + " lines";
     if (bad > good)
@@ -380,6 +387,8 @@ void place_on_line(Value& v, Position line) {
 }
 
 }  // namespace
+
+RegisterLogParser::RegisterLogParser(LogParser parser) { log_parser() = parser; }
 
 RecordingLines::RecordingLines(const std::string& path, Problems& problems,
                                std::vector<std::string>& notes)

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "sim/base/sort.h"
-#include "sim/external/dialect.h"
 
 namespace ballast {
 
@@ -20,8 +19,8 @@ std::uint32_t Scenario::server_count() const {
   return count;
 }
 
-const external::Dialect* Scenario::dialect() const {
-  return external::dialect_of(groups.front().config);
+const ClientDialect* Scenario::dialect() const {
+  return groups.front().program ? groups.front().program->dialect : nullptr;
 }
 
 void Scenario::end_at(Duration end) {

@@ -24,9 +24,7 @@
 
 namespace ballast {
 
-namespace external {
-class Dialect;
-}
+class ClientDialect;
 
 // --- Parts ---------------------------------------------------------------------------------------
 
@@ -332,10 +330,23 @@ struct NodeVariant {
 };
 
 // Nodes that run the same algorithm.
+// A program that a group runs in place of a built-in algorithm; see programs.h.
+struct ProgramInfo {
+  std::string command;
+  std::string directory;  // as a result records it
+  std::string name;       // as the program calls itself
+  // False if the user has not allowed the program to start, so that nothing is known of it.
+  bool has_answered = true;
+  bool is_hosted = false;                  // the program gets virtual time, and may have threads
+  std::uint64_t digest = 0;                // of its files
+  const ClientDialect* dialect = nullptr;  // null for Ballast's own protocol
+};
+
 struct NodeGroup {
   std::string name;
   std::uint32_t count = 1;
   const AlgorithmInfo* algorithm = nullptr;
+  std::optional<ProgramInfo> program;
   std::any config;
   std::vector<NodeVariant> variants;  // if several name a node, the last one wins
   std::vector<std::string> members;   // group names; default: this group
@@ -434,7 +445,7 @@ struct Scenario {
   };
   std::optional<Repetition> unsafe_repetition(const NodeGroup& asked, Operation operation) const;
   // The dialect that the servers and clients speak; null for Ballast's own protocol.
-  const external::Dialect* dialect() const;
+  const ClientDialect* dialect() const;
   // The groups of servers as seen from `own`, which is one of `groups`.
   Peers peers_of(const NodeGroup& own) const;
 };

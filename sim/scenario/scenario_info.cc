@@ -54,7 +54,7 @@ TypeInfo group_info() {
        FieldInfo::optional("nic", type_info<NicSpec>(), "Overrides `nic` for this group."),
        FieldInfo::optional("disk", type_info<DiskSpec>(), "Overrides `disk` for this group."),
        FieldInfo::optional("clock", type_info<ClockSpec>(), "Overrides `clock` for this group.")});
-  for (FieldInfo& each : program_fields()) group.fields.push_back(std::move(each));
+  for (FieldInfo& each : programs().fields()) group.fields.push_back(std::move(each));
   return group;
 }
 

@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "sim/external/dialect.h"
 #include "sim/protocol/checking/checker.h"
 #include "sim/scenario/cross_validation.h"
 #include "sim/scenario/hardware.h"
@@ -94,7 +93,7 @@ bool read_group(std::string_view name, const Value& v, Scenario& s, Reader& r) {
   object.may_have("count", group.count, {1, max_nodes});
   const Value* algorithm = object.take("algorithm");
   if (object.take("program") != nullptr) {
-    read_program(v, object, group, r);
+    programs().read(v, object, group, r);
   } else if (algorithm == nullptr) {
     object.missing("algorithm");
   } else {
@@ -237,8 +236,7 @@ bool read_checks(const Value& v, CheckSpec& check, Reader& r) {
 bool is_property(const Value& expect, std::string_view name, Reader& r) {
   std::vector<std::string_view> names = check_names();
   names.push_back("ensure");
-  for (const external::Dialect* dialect : external::dialects())
-    names.push_back(dialect->property());
+  for (const std::string_view property : programs().properties()) names.push_back(property);
   if (std::find(names.begin(), names.end(), name) != names.end()) return true;
   const Reader::Level member = r.enter("property");
   const Value* property = expect.find("property");

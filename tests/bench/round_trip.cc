@@ -9,8 +9,8 @@
 #include <cstdlib>
 
 #include "sim/base/escape.h"
-#include "sim/external/child.h"
-#include "sim/external/consent.h"
+#include "sim/extensions/programs/child.h"
+#include "sim/extensions/programs/consent.h"
 #include "sim/run/run.h"
 #include "sim/scenario/json.h"
 

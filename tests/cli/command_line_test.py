@@ -3,68 +3,17 @@
 
   command_line_test.py BALLAST [unittest options]
 """
-import filecmp
 import json
 import os
-import pathlib
 import re
 import resource
-import shutil
 import signal
 import subprocess
-import sys
-import tempfile
 import time
-import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import simulator
-from simulator import BALLAST
-
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-BUG = ROOT / "scenarios/bugs/raft_vote_not_persisted.json"
-
-SMALL = {
-    "name": "small", "seed": 7, "duration": "1s",
-    "nodes": {"server": {"count": 3, "algorithm": "raft"}},
-    "network": {"latency": {"uniform": ["1ms", "4ms"]}},
-    "workload": {"clients": 2, "arrivals": {"poisson": "50/s"}},
-    "expect": {"verdict": "held"},
-}
-
-
-class Case(unittest.TestCase):
-    def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = pathlib.Path(folder.name)
-        self.small = self.write("small.json", json.dumps(SMALL, indent=2))
-        shutil.copy(BUG, self.folder / "bug.json")
-
-    def write(self, name, text):
-        (self.folder / name).write_text(text, encoding="utf-8")
-        return name
-
-    def ballast(self, *words, code=0, env=None, **more):
-        more = {"timeout": 120, "cwd": self.folder, **more}
-        clean = {key: value for key, value in os.environ.items()
-                 if key not in ("NO_COLOR", "CLICOLOR_FORCE", "FORCE_COLOR")}
-        result = simulator.run(*words, env={**clean, **(env or {})}, **more)
-        self.assertEqual(result.returncode, code, f"{words}: {result.stdout}{result.stderr}")
-        return result
-
-    def read(self, *path):
-        return json.loads((self.folder.joinpath(*path)).read_text(encoding="utf-8"))
-
-    def same_directories(self, a, b):
-        """Compares byte for byte, except the manifests."""
-        pairs = filecmp.dircmp(self.folder / a, self.folder / b, ignore=[], hide=[])
-        self.assertFalse(pairs.left_only + pairs.right_only)
-        different = [name for name in pairs.common_files if name != "manifest.json" and
-                     not filecmp.cmp(pairs.left / name, pairs.right / name, False)]
-        self.assertEqual(different, [])
-        for sub in pairs.common_dirs:
-            self.same_directories(f"{a}/{sub}", f"{b}/{sub}")
+from commands import SMALL, Case
+from simulator import BALLAST, ROOT
 
 
 class ExitCodes(Case):
@@ -323,6 +272,7 @@ class Texts(Case):
             shown = self.ballast("run", self.small, *words, env=env).stdout
             self.assertEqual(escape in shown, coloured, (words, env))
 
+    @simulator.needs("paxos")
     def test_catalogue(self):
         shown = "".join(self.ballast("list", kind).stdout
                         for kind in ("algorithms", "policies", "faults", "checks", "distributions"))
@@ -338,6 +288,7 @@ class Texts(Case):
         self.assertIn("Facts: decided, proposed\n",
                       self.ballast("describe", "check", "validity").stdout)
 
+    @simulator.needs("paxos")
     def test_a_complete_id_selects_one_mutant(self):
         for word, count in ("paxos.shared_ballots", 1), ("paxos.shared_ballot", 2):
             listed = self.ballast("bugs", "list", word, "--json").stdout
@@ -436,4 +387,4 @@ class Malformed(Case):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    simulator.main()

@@ -1,11 +1,8 @@
 """An old name gets an error that gives the new one, and every command takes --json."""
 import csv
 import json
-import pathlib
-import sys
-import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import simulator
 from simulator import ROOT, Case, run, shipped
 
 with open(ROOT / "sim/base/renamed.tsv", encoding="utf-8") as table:
@@ -64,6 +61,7 @@ class OldNames(Case):
         (self.folder / "s.json").write_text(json.dumps(scenario))
         return "validate s.json", 65
 
+    @simulator.needs("balancing")
     def test_each_old_name_of_the_input_is_refused_with_the_new_one(self):
         for row in RENAMED:
             for where in set(row["where"].split()) - {"output", "facts.policy_set.rule"}:
@@ -117,6 +115,7 @@ class Json(Case):
         self.assertEqual(self.json_of("schema"), json.loads(run("schema").stdout))
         self.assertIn("crash", [each["name"] for each in self.json_of("list", "faults")["faults"]])
 
+    @simulator.needs("balancing")
     def test_describe_gives_the_schema_of_each_item(self):
         (raft,) = self.json_of("describe", "raft")["items"]
         self.assertEqual(raft["text"], run("describe", "raft").stdout)
@@ -129,4 +128,4 @@ class Json(Case):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    simulator.main()

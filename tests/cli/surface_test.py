@@ -1,28 +1,19 @@
-"""The first things that a new user types: the help, `describe`, and a scenario from nothing.
-
-With BALLAST_UPDATE_REFERENCE=1, the test writes the pages of scenarios/guide/reference anew.
-"""
+"""The first things that a new user types: the help, `describe`, and a scenario from nothing."""
 import json
-import os
-import pathlib
 import re
 import shlex
 import shutil
 import subprocess
-import sys
-import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import simulator
 from simulator import BALLAST, ROOT, Case, run
 
 NODES = {"server": {"count": 3, "algorithm": "raft"}}
 SMALL = {"duration": "1s", "nodes": NODES, "workload": {"arrivals": {"poisson": "50/s"}}}
-PAGES = {"commands": "help", "keys": "describe scenario",
-         **{kind: f"describe {kind}"
-            for kind in ("algorithms", "faults", "checks", "metrics", "policies")}}
 
 
 class Help(Case):
+    @simulator.needs("histories", "observability")
     def test_the_help_fits_one_screen_and_all_has_the_rest(self):
         short = run("--help").stdout.replace(BALLAST, "ballast").replace(str(ROOT), "")
         self.assertLess(len(short.splitlines()), 24)
@@ -37,21 +28,24 @@ class Help(Case):
         self.ballast("node ./mine", 64, "validate --program")
         self.ballast("critical-path x", 64, "diagnose RUN --critical-path")
 
+    @simulator.needs("observability", "programs")
     def test_options_of_the_other_use_are_refused(self):
         (self.folder / "s.json").write_text(json.dumps(SMALL))
         self.ballast("validate", 64, "name a scenario file, or --program")
         self.ballast("validate s.json --nodes 5", 64, "--nodes goes with --program alone")
         self.ballast("diagnose s.json --critical-path --runs 20", 64, "--runs has no effect")
 
+    @simulator.needs("balancing")
     def test_the_reference_is_what_the_program_prints(self):
-        for page, command in PAGES.items():
-            path = ROOT / f"scenarios/guide/reference/{page}.md"
-            printed = run(*command.split(), "--markdown").stdout
-            if os.environ.get("BALLAST_UPDATE_REFERENCE"):
-                path.write_text(printed, encoding="utf-8")
+        pages = list((ROOT / "scenarios/guide/reference").glob("*.md"))
+        self.assertGreater(len(pages), 6)
+        for path in pages:
+            command = re.search(r"`ballast (.*?--markdown)`", path.read_text())[1]
+            printed = run(*command.split()).stdout
             self.assertTrue(path.read_text(encoding="utf-8") == printed,
-                            f"{path} is outdated; run this test with BALLAST_UPDATE_REFERENCE=1")
+                            f"{path} is outdated; run scripts/update reference")
 
+    @simulator.needs("balancing")
     def test_each_product_has_policies(self):
         page = run("describe", "policies", "--markdown").stdout
         for product in ("nginx", "HAProxy", "Envoy", "gRPC", "Linkerd", "Finagle"):
@@ -63,6 +57,7 @@ class Describe(Case):
         for command in ("list", "describe"):
             self.assertLess(len(run(command, cwd=self.folder).stdout.splitlines()), 40)
 
+    @simulator.needs("locks")
     def test_words_of_each_kind(self):
         for word, part in (("zones", "network.zones[].nodes"), ("jeopardies", "lease ran out"),
                            ("election_timeout", "raft.election_timeout"), ("HELD", "no proof"),
@@ -95,6 +90,7 @@ class FromNothing(Case):
         answer = json.loads(run("validate", "--json", "s.json", cwd=self.folder).stdout)
         return [each["message"] for each in answer["files"][0].get("errors", [])]
 
+    @simulator.needs("detection")
     def test_the_example_in_an_error_has_the_right_shape(self):
         paths = ["nodes", "network", "workload", "faults", "check", "expect", "cpu", "nic", "disk",
                  "clock", "statistics", "budget", "failure_detector", "nodes.server.config",
@@ -124,6 +120,7 @@ class FromNothing(Case):
 
 
 class Installed(Case):
+    @simulator.needs("observability")
     def test_shipped_scenarios_are_found_unless_the_user_has_the_file(self):
         program = self.folder / "prefix/bin/ballast"
         program.parent.mkdir(parents=True)
@@ -145,4 +142,4 @@ class Installed(Case):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    simulator.main()

@@ -18,12 +18,12 @@ import struct
 import subprocess
 import termios
 
-import formats_test
-from command_line_test import BALLAST
-from formats_test import MS
+import simulator
+from commands import MS, StormCase
+from simulator import BALLAST
 
 
-class Case(formats_test.Case):
+class Case(StormCase):
     def on_terminal(self, words, answer=lambda text, keyboard, process: None, **env):
         """Returns what a command writes to a terminal of 80 columns."""
         ours, theirs = os.openpty()
@@ -113,6 +113,7 @@ TYPED = ["swe|ep", "--vers|ion", "help diag|nose", "run sma|ll.json", "run -q sm
          "list fau|lts", "describe raf|t", "describe fault isol|ate", "describe scenario ne|twork"]
 
 
+@simulator.long
 class Shells(Case):
     def setUp(self):
         super().setUp()
@@ -166,4 +167,4 @@ class Shells(Case):
 
 
 if __name__ == "__main__":
-    formats_test.main()
+    simulator.main()

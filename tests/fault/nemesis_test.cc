@@ -7,8 +7,8 @@
 #include <map>
 #include <set>
 
-#include "sim/explore/random_faults.h"
 #include "sim/fault/fault.h"
+#include "sim/trials/random_faults.h"
 
 using namespace ballast;
 using namespace literals;

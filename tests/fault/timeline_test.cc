@@ -3,10 +3,10 @@
 
 #include <map>
 
-#include "sim/report/record/trace.h"
+#include "sim/output/record/trace.h"
 #include "sim/run/faults.h"
 #include "sim/scenario/json.h"
-#include "tests/story/shipped.h"
+#include "tests/support/shipped.h"
 
 namespace ballast::timeline_test {
 namespace {

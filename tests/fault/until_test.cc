@@ -1,8 +1,8 @@
 // Faults that end at events, and the leader of nodes that state no facts, in whole runs.
 #include <doctest/doctest.h>
 
-#include "sim/explore/random_faults.h"
-#include "tests/report/helpers.h"
+#include "sim/trials/random_faults.h"
+#include "tests/support/recorded.h"
 
 namespace until_test {
 

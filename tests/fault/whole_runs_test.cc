@@ -4,7 +4,7 @@
 
 #include <set>
 
-#include "tests/report/helpers.h"
+#include "tests/support/recorded.h"
 
 using namespace ballast;
 

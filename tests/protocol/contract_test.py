@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
-"""Slips in an algorithm do not compile: tests/protocol/contract_test.py COMPILER"""
-import pathlib
+"""Slips in an algorithm do not compile."""
+# Test: long
 import subprocess
-import sys
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-COMPILER = sys.argv.pop(1)
+import simulator
+from simulator import COMPILER, ROOT
+
 ECHO = (ROOT / "algorithms/example/echo.cc").read_text()
 OPTION = "  DurationRange retry ="
 
@@ -44,4 +44,4 @@ class Contract(unittest.TestCase):
                       echo_with("struct Ask {", "struct Ask {\n  int forgotten = 0;"))
 
 
-unittest.main()
+simulator.main()

@@ -5,7 +5,7 @@
 #include <fstream>
 
 #include "sim/scenario/json.h"
-#include "tests/report/helpers.h"
+#include "tests/support/recorded.h"
 
 using namespace ballast;
 using namespace ballast::literals;

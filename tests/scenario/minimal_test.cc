@@ -5,11 +5,11 @@
 #include <filesystem>
 #include <variant>
 
-#include "sim/explore/random_faults.h"
-#include "sim/explore/shrink.h"
-#include "sim/explore/shrink_search.h"
 #include "sim/protocol/register.h"
-#include "tests/report/helpers.h"
+#include "sim/sweep/shrink/search.h"
+#include "sim/sweep/shrink/shrink.h"
+#include "sim/trials/random_faults.h"
+#include "tests/support/recorded.h"
 
 namespace ballast::minimal_test {
 

@@ -1,9 +1,9 @@
 // Scripted workloads and messages happen exactly as the scenario lists them.
 #include <algorithm>
 
-#include "sim/explore/shrink_search.h"
-#include "tests/report/helpers.h"
+#include "sim/sweep/shrink/search.h"
 #include "tests/support/print.h"
+#include "tests/support/recorded.h"
 
 using namespace ballast;
 using namespace ballast::literals;

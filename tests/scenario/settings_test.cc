@@ -3,7 +3,7 @@
 
 #include <filesystem>
 
-#include "tests/report/helpers.h"
+#include "tests/support/recorded.h"
 
 namespace ballast::settings_test {
 namespace {

@@ -1,5 +1,5 @@
-// The option `like`: the defaults of etcd. tests/products/etcd_test.py holds them to the real
-// program.
+// The option `like`: the defaults of etcd. tests/algorithms/consensus/raft/etcd_test.py holds them
+// to the real program.
 #include "algorithms/consensus/raft/config.h"
 
 namespace ballast::raft {

@@ -1,13 +1,11 @@
 """Proves each mistake of the benchmark harmful. Usage: nodes_test.py SIMULATOR"""
+# Test: long simulator=ballast_nodes
 import json
 import pathlib
 import re
-import sys
-import unittest
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE / "../../support"))
-import simulator  # noqa: E402
+import simulator
 
 PROGRAMS = ("leased_primary", "abd_register")
 
@@ -61,4 +59,4 @@ class Witnesses(simulator.Case):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    simulator.main()

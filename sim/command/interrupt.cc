@@ -1,0 +1,26 @@
+#include "sim/command/interrupt.h"
+
+#include <csignal>
+#include <type_traits>
+
+namespace ballast {
+namespace {
+
+static_assert(std::is_same_v<std::sig_atomic_t, int>);
+volatile std::sig_atomic_t pressed = 0;
+
+void note(int signal) {
+  pressed = 1;
+  std::signal(signal, SIG_DFL);
+}
+
+}  // namespace
+
+void catch_interrupts() {
+  std::signal(SIGINT, note);
+  std::signal(SIGTERM, note);
+}
+
+const volatile int* interrupted() { return &pressed; }
+
+}  // namespace ballast

@@ -1,0 +1,175 @@
+#include "sim/command/load.h"
+
+#include <algorithm>
+#include <filesystem>
+
+#include "sim/base/read.h"
+#include "sim/scenario/json.h"
+#include "sim/scenario/programs.h"
+#include "sim/scenario/settings.h"
+#include "sim/trials/random_faults.h"
+
+namespace ballast {
+namespace {
+
+// Ballast writes these scenarios with their recordings in place, so they may be of any size.
+bool is_written_by_ballast(const std::string& file) {
+  return file.ends_with("scenario.resolved.json") || file.ends_with("shrunk.json");
+}
+
+std::optional<ForeignFormat>& foreign_format() {
+  static std::optional<ForeignFormat> format;
+  return format;
+}
+
+}  // namespace
+
+FileText read_scenario_file(const std::string& file) {
+  return read_file(file, is_written_by_ballast(file) ? result_file_bytes : usual_file_bytes);
+}
+
+std::optional<Scenario> load_text(const ScenarioOptions& options, const std::string& text,
+                                  Problems& problems, std::vector<std::string>* varied_paths) {
+  const std::size_t before = problems.count();
+  std::optional<Value> value = is_written_by_ballast(options.file)
+                                   ? parse_json(text, options.file, problems)
+                                   : parse_limited_json(text, options.file, problems);
+  if (!value) return std::nullopt;
+  replace_program(*value, options.program, problems);  // first, so that --set reaches its options
+  ScenarioEditor editor(std::move(*value), options.file, options.recordings);
+  for (const std::string& assignment : options.set) editor.set(assignment, "--set", problems);
+  std::vector<std::string> paths;
+  for (const std::string& assignment : options.varied) {
+    paths.push_back(editor.set(assignment, "--vary", problems).value_or(""));
+  }
+  std::optional<Scenario> scenario = editor.scenario(problems);
+  if (problems.count() != before) return std::nullopt;
+  if (scenario && options.until) scenario->until = options.until;
+  if (varied_paths != nullptr) *varied_paths = std::move(paths);
+  return scenario;
+}
+
+ScenarioOptions without_changes(const ScenarioOptions& options) {
+  ScenarioOptions file{options.file, {}, std::nullopt};
+  file.recordings = options.recordings;
+  return file;
+}
+
+Loaded load(const ScenarioOptions& options, std::vector<std::string>* varied_paths) {
+  Loaded loaded;
+  const FileText file = read_scenario_file(options.file);
+  if (file.status != FileStatus::complete) {
+    loaded.code =
+        file.status == FileStatus::too_large ? ExitCode::invalid_scenario : ExitCode::no_input;
+    loaded.errors = "ballast: " + file.why + "\n";
+    loaded.problems.add({loaded.problems.add_source(options.file)}, file.why);
+    return loaded;
+  }
+  loaded.scenario = load_text(options, file.text, loaded.problems, varied_paths);
+  if (!loaded.scenario) {
+    loaded.code = ExitCode::invalid_scenario;
+    loaded.errors = loaded.problems.to_text();
+    if (foreign_format() && foreign_format()->recognises(file.text))
+      loaded.errors += foreign_format()->advice;
+    return loaded;
+  }
+  if (options.set.empty() && !options.until && options.program.empty()) return loaded;
+  Problems ignored;
+  const std::optional<Scenario> original =
+      options.program.empty() ? load_text(without_changes(options), file.text, ignored)
+                              : std::nullopt;
+  const std::string now = resolved_json(*loaded.scenario);
+  if (original && resolved_json(*original) == now) return loaded;
+  loaded.changed = to_hex(digest(now)).substr(0, 8);
+  return loaded;
+}
+
+std::string stem_of(const std::string& file) {
+  return folder_name(std::filesystem::path(file).stem().string());
+}
+
+std::string folder_name(std::string text) {
+  std::replace(text.begin(), text.end(), '/', '-');
+  if (text.empty()) return "scenario";
+  const bool only_dots = text.find_first_not_of('.') == std::string::npos;
+  return only_dots || text == "latest" ? "scenario-" + text : text;
+}
+
+LoadedProfile load_profile(const std::string& word) {
+  LoadedProfile loaded;
+  loaded.profile = find_profile(word);
+  if (loaded.profile) return loaded;
+  const FileText file = read_file(word);
+  if (file.status != FileStatus::complete) {
+    std::vector<std::string_view> names;
+    const std::vector<NamedProfile> known = built_in_profiles();
+    for (const NamedProfile& each : known) names.push_back(each.name);
+    const std::string_view meant = closest(word, names);
+    loaded.errors = "ballast: --profile is \"" + word + "\"; expected " + one_of(names) +
+                    ", \"none\", or a file" +
+                    (meant.empty() ? "" : "; did you mean " + std::string(meant) + "?") + "\n";
+    loaded.code = ExitCode::usage;
+    return loaded;
+  }
+  Problems problems;
+  const std::optional<Value> value = parse_limited_json(file.text, word, problems);
+  if (value) loaded.profile = read_profile(*value, problems);
+  if (loaded.profile && problems.empty()) return loaded;
+  loaded.profile.reset();
+  loaded.errors = problems.to_text();
+  loaded.code = ExitCode::invalid_scenario;
+  return loaded;
+}
+
+std::vector<std::string> scenario_words(const ScenarioOptions& options) {
+  std::vector<std::string> words;
+  const auto add = [&](const char* option, const std::string& value) {
+    if (!value.empty()) words.insert(words.end(), {option, value});
+  };
+  for (const std::string& assignment : options.set) add("--set", assignment);
+  for (const std::string& assignment : options.varied) add("--set", assignment);
+  if (options.until) add("--until", to_text(*options.until));
+  add("--profile", options.profile);
+  add("--recordings", options.recordings);
+  add("--program", options.program);
+  return words;
+}
+
+std::string scenario_arguments(const ScenarioOptions& options) {
+  return shell_arguments(scenario_words(options));
+}
+
+Scenario require_scenario(const ScenarioOptions& options, std::vector<std::string>* varied_paths) {
+  Loaded loaded = load(options, varied_paths);
+  if (!loaded.scenario) throw InputError{loaded.errors, loaded.code};
+  return std::move(*loaded.scenario);
+}
+
+Profile require_profile(const std::string& word) {
+  LoadedProfile loaded = load_profile(word);
+  if (!loaded.profile) throw InputError{loaded.errors, loaded.code};
+  return std::move(*loaded.profile);
+}
+
+Scenario ScenarioLoader::load(ScenarioOptions options, std::vector<std::string>* varied_paths) {
+  return require_scenario(options, varied_paths);
+}
+
+RegisterForeignFormat::RegisterForeignFormat(const ForeignFormat& format) {
+  SIM_ASSERT(!foreign_format(), "only one foreign format is registered");
+  foreign_format() = format;
+}
+
+std::unique_ptr<ScenarioLoader> loader_for(const Arguments& arguments,
+                                           const std::vector<std::string>& files) {
+  return foreign_format() ? foreign_format()->loader(arguments, files)
+                          : std::make_unique<ScenarioLoader>();
+}
+
+ScenarioOptions with_varied(ScenarioOptions options, const std::string& path,
+                            const std::string& value) {
+  options.varied = {path + "=" + value};
+  return options;
+}
+
+}  // namespace ballast

@@ -1,0 +1,186 @@
+#include "sim/command/terminal.h"
+
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <cstdlib>
+
+#include "sim/trials/trials.h"
+
+namespace ballast {
+namespace {
+
+bool is_set(const char* variable) {
+  const char* value = std::getenv(variable);
+  return value != nullptr && *value != '\0';
+}
+
+bool wants_color(ColorChoice choice) {
+  if (choice != ColorChoice::automatic) return choice == ColorChoice::always;
+  if (is_set("NO_COLOR")) return false;
+  if (is_set("CLICOLOR_FORCE") || is_set("FORCE_COLOR")) return true;
+  const char* term = std::getenv("TERM");
+  if (term == nullptr || std::string_view(term) == "dumb" || is_set("CI")) return false;
+  return isatty(STDOUT_FILENO) != 0;
+}
+
+constexpr std::string_view code(Color color) {
+  switch (color) {
+    case Color::red:
+      return "\033[1;31m";
+    case Color::green:
+      return "\033[1;32m";
+    case Color::yellow:
+      return "\033[1;33m";
+    case Color::bold:
+      return "\033[1m";
+    case Color::dim:
+      return "\033[2m";
+  }
+  return {};
+}
+
+constexpr std::string_view plain_code = "\033[0m";
+constexpr std::string_view rewrite_code = "\r\033[K";  // erases the progress line
+
+// Returns the length of the program's own escape sequence at the start of the text, or 0.
+std::size_t own_code(std::string_view text) {
+  for (const Color color : {Color::red, Color::green, Color::yellow, Color::bold, Color::dim}) {
+    if (text.starts_with(code(color))) return code(color).size();
+  }
+  return text.starts_with(plain_code)     ? plain_code.size()
+         : text.starts_with(rewrite_code) ? rewrite_code.size()
+                                          : 0;
+}
+
+// Escapes all other control characters. Also escapes "##[" and a leading "::", which GitHub reads
+// as commands. The escapes are those of JSON, so JSON output keeps its meaning.
+std::string harmless(std::string_view text) {
+  std::string out;
+  bool line_begins = true;
+  while (!text.empty()) {
+    std::size_t length = std::max<std::size_t>(own_code(text), text[0] == '\n' || text[0] == '\t');
+    if (length > 0) {
+      line_begins = text[0] == '\n' || line_begins;
+      out += text.substr(0, length);
+      text.remove_prefix(length);
+      continue;
+    }
+    length = std::min(text.find_first_of("\n\t\r\033", 1), text.size());
+    std::string part = visible(text.substr(0, length));
+    text.remove_prefix(length);
+    for (std::size_t i = 0; (i = part.find("##[", i)) != std::string::npos;) {
+      part.replace(i + 2, 1, "\\u005b");
+    }
+    // GitHub's runner also skips Unicode white space before "::".
+    const std::size_t colons = line_begins ? part.find("::") : std::string::npos;
+    if (colons != std::string::npos &&
+        std::none_of(part.begin(), part.begin() + static_cast<std::ptrdiff_t>(colons),
+                     [](char c) { return c > ' ' && c < '\x7f'; })) {
+      part.replace(colons, 1, "\\u003a");
+    }
+    line_begins = line_begins && part.find_first_not_of(' ') == std::string::npos;
+    out += part;
+  }
+  return out;
+}
+
+bool write(std::FILE* file, std::string_view text) {
+  return std::fwrite(text.data(), 1, text.size(), file) == text.size() && std::fflush(file) == 0;
+}
+
+std::size_t width_of(int descriptor) {
+  winsize size{};
+  const bool known = ioctl(descriptor, TIOCGWINSZ, &size) == 0 && size.ws_col > 0;
+  return known ? size.ws_col : std::string::npos;
+}
+
+}  // namespace
+
+Painter::Painter(ColorChoice choice) : on_(wants_color(choice)) {}
+
+std::string Painter::operator()(Color color, std::string_view text) const {
+  if (!on_) return std::string(text);
+  return std::string(code(color)) + std::string(text) + std::string(plain_code);
+}
+
+bool print(std::string_view text) { return print_commands(harmless(text)); }
+
+bool print_commands(std::string_view commands) {
+  const bool good = write(stdout, commands);
+  if (!good) complain("ballast: cannot write to the standard output\n");
+  return good;
+}
+
+void complain(std::string_view text) { write(stderr, harmless(text)); }
+
+ProgressLine::ProgressLine() : rewrites_(isatty(STDERR_FILENO) != 0 && !is_set("CI")) {}
+
+bool ProgressLine::is_due(std::uint64_t milliseconds) {
+  if (milliseconds < last_at_ + (rewrites_ ? 100 : 10'000)) return false;
+  last_at_ = milliseconds;
+  return true;
+}
+
+void ProgressLine::show(const std::string& text) {
+  if (!rewrites_) return complain(text + "\n");
+  // A line that wraps cannot be erased.
+  complain(std::string(rewrite_code) + text.substr(0, width_of(STDERR_FILENO) - 1));
+  shown_ = true;
+}
+
+void ProgressLine::erase() {
+  if (shown_) complain(rewrite_code);
+  shown_ = false;
+}
+
+RunCounter::RunCounter(std::string activity)
+    : activity_(std::move(activity)), begun_(wall_milliseconds()) {}
+
+void RunCounter::count() {
+  const std::lock_guard lock(mutex_);
+  ++runs_;
+  const std::uint64_t milliseconds = wall_milliseconds() - begun_;
+  if (!line_.is_due(milliseconds)) return;
+  line_.show(activity_ + ": " + std::to_string(runs_) + " runs in " +
+             std::to_string(milliseconds / 1000) + " s");
+}
+
+std::size_t stdout_width() { return width_of(STDOUT_FILENO); }
+
+// A unit stays on the line of its number.
+static bool begins_with_unit(std::string_view text) {
+  const std::string_view word = text.substr(0, text.find_first_of(" .,;:)"));
+  return word == "%" || word == "s" || word == "ms" || word == "us";
+}
+
+std::string wrap(std::string_view first, std::string_view quoted, std::size_t indent,
+                 std::size_t width) {
+  // Escape newlines, so that a quoted name cannot start a line.
+  std::string paragraph(quoted);
+  for (std::size_t i = 0; (i = paragraph.find('\n', i)) != std::string::npos;) {
+    paragraph.replace(i, 1, "\\n");
+  }
+  std::string_view text = paragraph;
+  std::string out;
+  std::string line(first);
+  for (bool done = false; !done;) {
+    std::size_t end = text.size();
+    if (line.size() + end > width) {
+      end = text.rfind(' ', width > line.size() ? width - line.size() : 0);
+      if (end != std::string_view::npos && end > 0 && begins_with_unit(text.substr(end + 1))) {
+        end = text.rfind(' ', end - 1);
+      }
+      if (end == std::string_view::npos || end == 0) end = std::min(text.find(' ', 1), text.size());
+    }
+    done = end == text.size();
+    out += line + std::string(text.substr(0, end)) + "\n";
+    text.remove_prefix(done ? end : end + 1);
+    line.assign(indent, ' ');
+  }
+  return out;
+}
+
+}  // namespace ballast

@@ -1,0 +1,399 @@
+// `ballast fit`: finds the settings with which a scenario reproduces measured points.
+#include "sim/curve/fit.h"
+
+#include <algorithm>
+
+#include "sim/base/parse.h"
+#include "sim/command/interrupt.h"
+#include "sim/command/load.h"
+#include "sim/command/present.h"
+#include "sim/curve/commands/commands.h"
+#include "sim/curve/commands/measurements.h"
+#include "sim/output/files/output.h"
+#include "sim/run/figures.h"
+#include "sim/scenario/json.h"
+#include "sim/scenario/minimal.h"
+#include "sim/trials/trials.h"
+
+namespace ballast {
+namespace {
+
+constexpr std::string_view fitted_remark = "Written by ballast fit";
+
+// A setting that the fit may change: nanoseconds, or kilobits per second.
+struct FreeSetting {
+  std::string path;
+  bool is_bandwidth = false;
+  double start = 0;
+
+  std::string text(double value) const {
+    const auto whole = static_cast<std::int64_t>(value);
+    return is_bandwidth ? to_text(ByteRate{static_cast<std::uint64_t>(whole) * 1000})
+                        : to_text(Duration{whole});
+  }
+};
+
+// Looks up a name of --free, and takes its start from the scenario.
+FreeSetting free_setting(const std::string& name, const ScenarioOptions& options,
+                         const Value& resolved) {
+  std::vector<std::string> paths;
+  const Loaded as_duration = load(with_varied(options, name, "1ms"), &paths);
+  const bool is_bandwidth = !as_duration.scenario;
+  if (is_bandwidth && !load(with_varied(options, name, "1Gbit/s"), &paths).scenario) {
+    const Problem why = as_duration.problems.sorted().front();
+    throw UsageError{"--free " + name +
+                     ": expected a setting that is a duration or a bandwidth, such as cpu.send; " +
+                     why.sentence +
+                     (why.suggestion.empty() ? "" : "; did you mean " + why.suggestion + "?")};
+  }
+  const Value* now = &resolved;
+  for (const std::string& step : parts_between('.', paths.front()))
+    now = now == nullptr ? nullptr : now->find(step);
+  FreeSetting setting{paths.front(), is_bandwidth};
+  // A distribution keeps its shape.
+  for (const auto& [shape, scale] :
+       {std::pair{"exponential", "mean"}, {"lognormal", "median"}, {"normal", "mean"}}) {
+    const Value* parameters = now == nullptr ? nullptr : now->find(shape);
+    if (parameters == nullptr || parameters->find(scale) == nullptr) continue;
+    now = parameters->find(scale);
+    setting.path += std::string(".") + shape + "." + scale;
+  }
+  const std::string text = now != nullptr && now->is(Value::Kind::string) ? now->text : "";
+  if (const std::optional<ByteRate> rate = parse_byte_rate(text)) {
+    setting.start = static_cast<double>(std::max<std::uint64_t>(rate->bits_per_second / 1000, 1));
+  } else if (const std::optional<Duration> time = parse_duration(text).value) {
+    const double usual = setting.path.ends_with("per_byte") ? 2 : 10'000;
+    setting.start = time->ns > 0 ? static_cast<double>(time->ns) : usual;
+  } else {
+    throw UsageError{"--free " + name + ": the fit needs one value to start from, as with --set " +
+                     setting.path + (is_bandwidth ? "=1Gbit/s" : "=100us")};
+  }
+  return setting;
+}
+
+// Rounds to three digits.
+double rounded_setting(double value) {
+  const auto whole = static_cast<std::uint64_t>(value);
+  std::uint64_t unit = 1;
+  while (whole / unit >= 1000) unit *= 10;
+  const std::uint64_t near = (whole + unit / 2) / unit * unit;
+  return static_cast<double>(near);
+}
+
+// A measurement beside the scenario's value for it.
+struct FitError {
+  const MeasuredPoint* point;
+  const Measurement* measurement;
+  std::uint64_t simulated;
+
+  std::int64_t permille() const {
+    const auto measured = static_cast<WideSigned>(measurement->value);
+    return static_cast<std::int64_t>((simulated - measured) * 1000 / measured);
+  }
+};
+
+class Fit {
+ public:
+  explicit Fit(const Arguments& arguments)
+      : options_(scenario_options(arguments, arguments.text("FILE"))),
+        seeds_(seeds_of(arguments, "1")),
+        requests_(arguments.number("--requests", 100, 10'000'000).value_or(4'000)),
+        trials_(jobs_of(arguments), 0, interrupted()) {
+    if (seeds_.size() > 1'000) reject_value("--seeds", seeds_.text(), "at most 1,000 seeds");
+    const Scenario scenario = require_scenario(options_);
+    if (const std::string why = why_load_is_fixed(scenario); !why.empty()) {
+      throw InputError{"ballast: " + visible(options_.file) + " cannot be fitted: " + why + "\n"};
+    }
+    points_ = read_measurements(arguments.text("MEASURED"), options_);
+    if (!arguments.has("--free")) return;
+    Problems none;
+    const Value resolved = *parse_json(resolved_json(scenario), "", none);
+    for (const std::string& name : parts_between(',', arguments.text("--free"))) {
+      const FreeSetting setting = free_setting(name, options_, resolved);
+      const auto is_same = [&](const FreeSetting& other) { return other.path == setting.path; };
+      if (std::any_of(free_.begin(), free_.end(), is_same))
+        throw UsageError{"--free names " + setting.path + " twice"};
+      require_no_column(setting.path);
+      free_.push_back(setting);
+    }
+  }
+
+  bool has_free_settings() const { return !free_.empty(); }
+
+  // Returns false if it was interrupted.
+  bool run() {
+    FitParameters values;
+    if (!free_.empty()) {
+      std::vector<double> measured;
+      for (const MeasuredPoint& point : points_) {
+        for (const Measurement& each : point.measurements) {
+          if (!point.is_predicted) measured.push_back(static_cast<double>(each.value));
+        }
+      }
+      if (measured.empty())
+        throw UsageError{"--free has nothing to fit: every row is to be predicted"};
+      for (const FreeSetting& setting : free_) values.push_back(setting.start);
+      fitted_ =
+          fit_parameters([&](const auto& sets) { return simulate(sets, false); }, values, measured);
+      for (std::size_t k = 0; k < fitted_.size(); ++k)
+        values[k] = fitted_[k].value = rounded_setting(fitted_[k].value);
+    }
+    trouble_.clear();
+    const auto simulated = simulate({values}, true);
+    counter_.erase();
+    if (simulated.empty()) return false;
+    for (const MeasuredPoint& point : points_) {
+      for (const Measurement& each : point.measurements) {
+        errors_.push_back(
+            {&point, &each, static_cast<std::uint64_t>(simulated.front()[errors_.size()])});
+      }
+    }
+    scenario_ = require_scenario(with_values(values));
+    return true;
+  }
+
+  std::string scenario_json(const std::string& measured_file) const {
+    return minimal_json(scenario_,
+                        {std::string(fitted_remark) + " from " + visible(measured_file)});
+  }
+  ExitCode code() const { return code_; }
+
+  std::string as_text() const {
+    std::vector<std::vector<std::string>> rows{
+        {"", "measure", "measured", "simulated", "error", ""}};
+    for (const FitError& each : errors_) {
+      const auto& [measure, value] = *each.measurement;
+      rows.push_back({visible(each.point->label), std::string(measure.name),
+                      figure_words(measure.unit, value), figure_words(measure.unit, each.simulated),
+                      (each.permille() > 0 ? "+" : "") + fixed_point(each.permille(), 1) + " %",
+                      is_predicted(each) ? "predicted" : "fitted"});
+    }
+    std::string text = aligned(rows, /*last_is_text=*/true);
+    for (const bool predicted : {false, true}) {
+      const std::vector<std::int64_t> sizes = error_sizes(predicted);
+      if (sizes.empty()) continue;
+      text += labelled(predicted ? "predicted" : "fitted",
+                       "median error " + fixed_point(median_of(sizes), 1) + " %, largest " +
+                           fixed_point(sizes.back(), 1) + " %");
+    }
+    for (std::size_t k = 0; k < fitted_.size(); ++k) {
+      const std::string spread = fitted_[k].is_determined()
+                                     ? " +- " + std::to_string(percent_of(fitted_[k])) + " %"
+                                     : ", not determined";
+      text += labelled(k == 0 ? "settings" : "",
+                       free_[k].path + " " + free_[k].text(fitted_[k].value) + spread);
+    }
+    for (const std::string& warning : warnings()) text += wrap("WARNING  ", warning, 9);
+    return text;
+  }
+
+  std::string as_json() const {
+    std::string text;
+    JsonWriter w(text, JsonWriter::Style::indented);
+    w.begin_object().key("settings").begin_array();
+    for (std::size_t k = 0; k < fitted_.size(); ++k) {
+      w.begin_object().member("path", std::string_view(free_[k].path));
+      w.member("value", std::string_view(free_[k].text(fitted_[k].value)));
+      w.member("determined", fitted_[k].is_determined());
+      w.key("uncertainty").raw(fixed_point(percent_of(fitted_[k]), 2)).end_object();
+    }
+    w.end_array().key("points").begin_array();
+    for (const FitError& each : errors_) {
+      const auto& [measure, value] = *each.measurement;
+      w.begin_object().member("row", std::string_view(each.point->label));
+      w.member("measure", std::string_view(figure_key(measure.name, measure.unit)));
+      w.key("measured").raw(figure_decimal(measure.unit, value));
+      w.key("simulated").raw(figure_decimal(measure.unit, each.simulated));
+      w.key("error").raw(fixed_point(each.permille(), 3));
+      w.member("predicted", is_predicted(each)).end_object();
+    }
+    write_json(w.end_array().key("warnings"), warnings());
+    w.end_object();
+    return text + "\n";
+  }
+
+ private:
+  void require_no_column(const std::string& free_path) const {
+    for (const MeasuredPoint& point : points_) {
+      ScenarioOptions changed = options_;
+      changed.varied = point.settings;
+      std::vector<std::string> paths;
+      load(changed, &paths);
+      if (std::count(paths.begin(), paths.end(), free_path) == 0) continue;
+      throw UsageError{"--free " + free_path + ": a column of the measured file sets it already"};
+    }
+  }
+
+  ScenarioOptions with_values(const FitParameters& values) const {
+    ScenarioOptions changed = options_;
+    for (std::size_t k = 0; k < free_.size(); ++k)
+      changed.set.push_back(free_[k].path + "=" + free_[k].text(values[k]));
+    return changed;
+  }
+
+  // The values of all measurements, or of those to fit, for each set of parameters.
+  std::vector<std::vector<double>> simulate(const std::vector<FitParameters>& sets,
+                                            bool with_predicted) {
+    struct Task {
+      std::size_t set;
+      const MeasuredPoint* point;
+      std::optional<Scenario> scenario;  // nothing if the parameters make it invalid
+    };
+    std::vector<Task> tasks;
+    for (std::size_t set = 0; set < sets.size(); ++set) {
+      for (const MeasuredPoint& point : points_) {
+        if (point.is_predicted && !with_predicted) continue;
+        ScenarioOptions changed = with_values(sets[set]);
+        changed.varied = point.settings;
+        tasks.push_back({set, &point, load(changed).scenario});
+      }
+    }
+    const std::size_t seeds = seeds_.size();
+    std::vector<LoadRun> runs(tasks.size() * seeds);
+    trials_.all(runs.size(), [&](std::size_t i) {
+      const Task& task = tasks[i / seeds];
+      if (!task.scenario) return;
+      runs[i] = measure_load(*task.scenario, task.point->load, seeds_[i % seeds], requests_,
+                             interrupted());
+      counter_.count();
+    });
+    if (*interrupted() != 0) return {};
+    std::vector<std::vector<double>> values(sets.size());
+    for (std::size_t t = 0; t < tasks.size(); ++t) {
+      const std::span<const LoadRun> own(runs.data() + t * seeds, seeds);
+      if (with_predicted) note_trouble(*tasks[t].point, own);
+      for (const Measurement& each : tasks[t].point->measurements) {
+        double sum = 0;
+        for (const LoadRun& run : own) {
+          if (const Figure* got = run.measures.find(each.measure.name))
+            sum += static_cast<double>(got->value);
+        }
+        values[tasks[t].set].push_back(sum / static_cast<double>(seeds));
+      }
+    }
+    return values;
+  }
+
+  void note_trouble(const MeasuredPoint& point, std::span<const LoadRun> runs) {
+    for (const LoadRun& run : runs) {
+      if (run.keep_up()) continue;
+      if (run.ok > 0) {
+        trouble_.push_back(visible(point.label) +
+                           ": the simulated system does not keep up, so its latency is not steady");
+        return;
+      }
+      trouble_.push_back(visible(point.label) + ": " +
+                         (run.trouble.empty() ? "no request succeeded" : run.trouble));
+      code_ = worse(code_, run.violated ? ExitCode::violated : ExitCode::inconclusive);
+      return;
+    }
+  }
+
+  bool is_predicted(const FitError& each) const {
+    return each.point->is_predicted || free_.empty();
+  }
+  static std::int64_t percent_of(const FittedParameter& each) {
+    return static_cast<std::int64_t>(std::min(each.uncertainty, 1e6) * 100) + 1;
+  }
+  // In thousandths, ascending.
+  std::vector<std::int64_t> error_sizes(bool predicted) const {
+    std::vector<std::int64_t> sizes;
+    for (const FitError& each : errors_) {
+      if (is_predicted(each) != predicted) continue;
+      const std::int64_t size = std::max(each.permille(), -each.permille());
+      sizes.insert(std::upper_bound(sizes.begin(), sizes.end(), size), size);
+    }
+    return sizes;
+  }
+  static std::int64_t median_of(const std::vector<std::int64_t>& sizes) {
+    return (sizes[(sizes.size() - 1) / 2] + sizes[sizes.size() / 2]) / 2;
+  }
+
+  std::vector<std::string> warnings() const {
+    std::vector<std::string> all = trouble_;
+    if (const std::string lost = lost_by_load(scenario_); !lost.empty()) all.push_back(lost);
+    if (const auto sizes = error_sizes(false); !sizes.empty() && median_of(sizes) > 250) {
+      all.emplace_back(
+          "the scenario fits poorly; free other settings, or start from other values with --set");
+    }
+    for (std::size_t k = 0; k < fitted_.size(); ++k) {
+      const FittedParameter& each = fitted_[k];
+      if (each.is_determined()) continue;
+      all.push_back("the data cannot determine " + free_[k].path + ": " +
+                    (!each.has_effect ? "it hardly changes any measured value"
+                     : each.partner   ? free_[*each.partner].path + " can make up for it"
+                                      : "its effect is smaller than the errors of the fit") +
+                    "; set it yourself, or measure more points");
+    }
+    return all;
+  }
+
+  ScenarioOptions options_;
+  SeedList seeds_;
+  std::uint64_t requests_;
+  Trials trials_;
+  RunCounter counter_{"fitting"};
+  std::vector<MeasuredPoint> points_;
+  std::vector<FreeSetting> free_;
+  std::vector<FittedParameter> fitted_;
+  std::vector<FitError> errors_;
+  std::vector<std::string> trouble_;
+  Scenario scenario_;
+  ExitCode code_ = ExitCode::held;
+};
+
+ExitCode execute_fit(const Arguments& arguments) {
+  const Format format = format_of(arguments);
+  Fit fit(arguments);
+  const std::vector<std::string> inputs{arguments.text("FILE"), arguments.text("MEASURED")};
+  const bool is_named = arguments.has("--out");
+  if (is_named && !fit.has_free_settings())
+    throw UsageError{"--out needs --free; without it the scenario stays as it is"};
+  OutputFile file{
+      is_named ? arguments.text("--out") : in_results(stem_of(inputs.front()) + "/fitted.json"), "",
+      "// " + std::string(fitted_remark), is_named};
+  if (fit.has_free_settings()) check_output(file, inputs);
+  catch_interrupts();
+  if (!fit.run()) return ExitCode::interrupted;
+  std::string text = format == Format::json ? fit.as_json() : fit.as_text();
+  if (fit.has_free_settings()) {
+    file.text = fit.scenario_json(inputs.back());
+    write_files({file}, inputs);
+    if (format != Format::json) text += labelled("scenario", visible(file.path));
+  }
+  return print(text) ? fit.code() : ExitCode::io_error;
+}
+
+}  // namespace
+
+CommandSpec fit_spec() {
+  return {
+      "fit",
+      "Find the costs with which a scenario reproduces measured points",
+      "Examples:\n"
+      "  ballast fit scenario.json measured.csv --free cpu.receive,cpu.send,latency\n"
+      "  ballast fit scenario.json measured.csv\n\n"
+      "The file has a header and a row for each point:\n"
+      "  count,clients,throughput,mean,predict\n"
+      "  3,100,19600,5.1ms,no\n"
+      "A row gives `clients` for a closed loop, or a `load` such as 500/s. Measured columns are\n"
+      "throughput, mean, p50, p99, or a figure that `run` shows. Other columns are settings, as\n"
+      "for --set. A row whose `predict` is yes is compared but not fitted. Without --free, the\n"
+      "command only compares.",
+      {file_option,
+       {"MEASURED", "", "CSV file of measured points", Occurs::once},
+       {"--free", "A,B,C", "The settings to find: durations or bandwidths"},
+       {"--seeds", "A..B", "Seeds to run for each point; default 1"},
+       {"--requests", "N", "Requests to measure in each run; default 4000"},
+       {"--out", "FILE", "Write the fitted scenario here; default a file in results/"},
+       set_option,
+       until_option,
+       recordings_option,
+       program_option,
+       allow_programs_option,
+       jobs_option,
+       json_option},
+      execute_fit};
+}
+
+}  // namespace ballast

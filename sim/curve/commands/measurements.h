@@ -1,0 +1,31 @@
+// Reads the measured points of `ballast fit` from CSV. The help of the command has the format.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "sim/command/options.h"
+#include "sim/curve/load_point.h"
+
+namespace ballast {
+
+struct Measurement {
+  MetricInfo measure;
+  std::uint64_t value = 0;  // positive, on the scale of Figure::value
+};
+
+// A row of the file.
+struct MeasuredPoint {
+  std::string label;                  // "count 3, 100 clients"
+  std::vector<std::string> settings;  // path=value
+  OfferedLoad load;
+  bool is_predicted = false;  // it takes no part in the fit
+  std::vector<Measurement> measurements;
+};
+
+// `options` names the scenario whose settings and measures the columns may name. Throws InputError
+// with every mistake and its place.
+std::vector<MeasuredPoint> read_measurements(const std::string& file,
+                                             const ScenarioOptions& options);
+
+}  // namespace ballast

@@ -1,0 +1,282 @@
+#include "sim/curve/load_point.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "sim/base/text.h"
+#include "sim/run/measures.h"
+#include "sim/run/run.h"
+
+namespace ballast {
+namespace {
+
+// The warm-up and the window last at least this many times the latency of the first answer.
+constexpr std::int64_t warmup_latencies = 5;
+constexpr std::int64_t window_latencies = 15;
+
+// Finds the window of a run, measures it, and then stops the run.
+class LoadWindow final : public Recorder, public RunProgress {
+ public:
+  LoadWindow(std::uint64_t requests, const volatile int* interrupted)
+      : requests_(requests), interrupted_(interrupted) {}
+
+  OccurrenceMask wants() const override { return 0; }
+  void see(const Occurrence&, const World&) override {}
+  void reached(Time, std::uint64_t) override {
+    if (interrupted_ != nullptr && *interrupted_ != 0) stop = 1;
+  }
+
+  void begin(const Scenario& scenario, const World& world) override {
+    world_ = &world;
+    const Workload& workload = *scenario.workload;
+    timeout_ = workload.timeout;
+    start_ = Time{} + workload.start;
+    usage.resize(scenario.server_count());
+    if (workload.jobs) earliest_ = saturating_add(start_, workload.jobs->warmup_time());
+    if (scenario.faults.empty()) return;
+    latest_ = Time{} + std::min(scenario.length(), workload.stop.value_or(Duration::max()));
+    earliest_ = std::max(earliest_, start_ + (*latest_ - start_) / 5);
+  }
+
+  void line(const HistoryLine& line) override {
+    if (stop != 0) return;
+    const ClientOperation& op = *line.operation;
+    const Time now = world_->now();
+    if (line.invocation) return invoke(now);
+    --open_;
+    const Duration waited = op.returned - op.invoked;
+    const bool is_ok = op.outcome == Completion::ok;
+    if (!first_latency_) first_latency_ = is_ok ? waited : Duration{};
+    if (!from) return;
+    is_ok ? answered.record(waited) : failed.record(std::max(waited, timeout_));
+  }
+
+  // With faults the window ends with the run, whose last sample comes just before.
+  void sample(const Sample& sample) override {
+    if (latest_ && from && stop == 0 && sample.to >= *latest_) close(sample.to);
+  }
+
+  // Twice the rise of the mean from the first half of the window to the second.
+  std::int64_t backlog_growth() const {
+    const std::size_t half = (open_sums_.size() - 1) / 2;
+    if (half == 0) return 0;
+    return 2 * (open_sums_[2 * half] - 2 * open_sums_[half]) / static_cast<std::int64_t>(half);
+  }
+
+  volatile int stop = 0;
+  std::optional<Time> from;
+  std::optional<Time> to;
+  std::uint64_t invoked = 0;  // since the warm-up or the window began
+  Histogram answered;
+  Histogram failed;
+  std::vector<Usage> usage;  // by server
+
+ private:
+  // Whether a phase that began at `since` has had its requests, and has lasted long enough.
+  bool is_over(Time since, Time now, std::uint64_t requests, std::int64_t latencies) const {
+    return invoked >= requests && first_latency_ && (now - since) / latencies >= *first_latency_;
+  }
+
+  // A long queue settles slowly. The limit ends a run whose backlog grows for ever.
+  std::uint64_t enough_requests() const {
+    return std::clamp(static_cast<std::uint64_t>(open_) * 10, requests_, 3 * requests_);
+  }
+
+  void invoke(Time now) {
+    if (!from) {
+      if (now >= earliest_ &&
+          (latest_ || is_over(start_, now, enough_requests() / 2, warmup_latencies))) {
+        from = now;
+        requests_ = enough_requests();
+        invoked = 0;
+        add_usage(-1);
+      }
+    } else if (!latest_ && is_over(*from, now, requests_, window_latencies)) {
+      return close(now);
+    }
+    ++invoked;
+    ++open_;
+    if (from) open_sums_.push_back(open_sums_.back() + open_);
+  }
+
+  void close(Time now) {
+    to = now;
+    add_usage(1);
+    stop = 1;
+  }
+
+  void add_usage(std::int64_t sign) {
+    for (std::uint32_t i = 0; i < usage.size(); ++i) usage[i].add(world_->usage({i + 1}), sign);
+  }
+
+  std::uint64_t requests_;
+  const volatile int* interrupted_;
+  const World* world_ = nullptr;
+  Duration timeout_;
+  Time start_;
+  Time earliest_;
+  std::optional<Time> latest_;  // set if the scenario keeps its own times
+  std::optional<Duration> first_latency_;
+  std::int64_t open_ = 0;
+  std::vector<std::int64_t> open_sums_{0};  // of open_, up to each invocation of the window
+};
+
+std::string largest_part(const BusyTime& busy) {
+  const auto shorter = [](const auto& a, const auto& b) { return a.time < b.time; };
+  const auto most = std::max_element(busy.parts().begin(), busy.parts().end(), shorter);
+  if (most == busy.parts().end()) return {};
+  const std::string what = most->activity == Activity::applying ? "commands" : "requests";
+  return std::string(name_of(most->activity)) + " " +
+         (most->message.empty() ? what : most->message);
+}
+
+std::array<Busiest, resource_count> busiest_of(const Scenario& s, const std::vector<Usage>& usage,
+                                               Duration window) {
+  std::array<Busiest, resource_count> busiest;
+  NodeId node;
+  const auto offer = [&](Resource resource, Wide ns, const std::string& mostly = {}) {
+    // Work counts when it is taken on, so an overloaded resource may have more than it can do.
+    const Wide share = std::min<Wide>(ns * 1'000'000 / static_cast<Wide>(window.ns), 1'000'000);
+    Busiest& most = busiest[static_cast<std::size_t>(resource)];
+    if (share > most.share) most = {node, static_cast<std::uint64_t>(share), mostly};
+  };
+  const auto ns = [](Duration time) { return static_cast<Wide>(time.ns); };
+  for (const NodeGroup& group : s.groups) {
+    for (std::uint32_t i = 0; i < group.count; ++i) {
+      node = node.next();
+      const Usage& used = usage[node.value - 1];
+      offer(Resource::cpu, ns(used.cpu.total()) / s.cpu_of(group).cores, largest_part(used.cpu));
+      offer(Resource::nic, ns(used.nic.total()), largest_part(used.nic));
+      offer(Resource::disk, ns(used.disk));
+      const std::uint64_t capacity = group.algorithm->options(group.config_of(node)).capacity();
+      if (capacity > 0)
+        offer(Resource::workers, Wide{used.requests} * 1'000'000'000'000 / capacity);
+    }
+  }
+  return busiest;
+}
+
+}  // namespace
+
+std::string to_text(OfferedLoad load) {
+  if (load.clients > 0)
+    return with_commas(load.clients) + (load.clients == 1 ? " client" : " clients");
+  if (load.milli >= 100'000) return with_commas((load.milli + 500) / 1000) + "/s";
+  if (load.milli >= 1'000)
+    return fixed_point(static_cast<std::int64_t>(load.milli + 50) / 100, 1) + "/s";
+  return fixed_point(static_cast<std::int64_t>(load.milli), 3) + "/s";
+}
+
+void RequestCounts::add(const RequestCounts& other) {
+  invoked += other.invoked;
+  ok += other.ok;
+  failed += other.failed;
+  refused += other.refused;
+  backlog_growth += other.backlog_growth;
+}
+
+std::uint64_t RequestCounts::unserved() const {
+  return std::min(failed + static_cast<std::uint64_t>(std::max<std::int64_t>(backlog_growth, 0)),
+                  invoked);
+}
+
+std::string why_load_is_fixed(const Scenario& scenario) {
+  if (!scenario.workload) return "the scenario has no workload; add \"workload\": {}";
+  const Workload& workload = *scenario.workload;
+  if (workload.script) return "workload.script fixes every request; remove it";
+  if (std::holds_alternative<Replay>(workload.arrivals) || workload.jobs.recorded_count() > 0) {
+    return "the workload plays a recording, which fixes every request; give it a rate instead";
+  }
+  return {};
+}
+
+std::string lost_by_load(const Scenario& scenario) {
+  const Arrivals& arrivals = scenario.workload->arrivals;
+  if (std::holds_alternative<Poisson>(arrivals) || std::holds_alternative<Periodic>(arrivals) ||
+      std::holds_alternative<Closed>(arrivals)) {
+    return {};
+  }
+  return "a steady load takes the place of the scenario's changing arrivals";
+}
+
+bool has_finite_resource(const Scenario& s) {
+  const auto is_finite = [&](const NodeGroup& group) {
+    const DiskSpec& disk = s.disk_of(group);
+    const bool has_disk = disk.bandwidth || (!disk.group_commit && disk.flush.max() > Duration{});
+    return s.cpu_of(group).has_costs() || s.nic_of(group).bandwidth ||
+           (has_disk && group.algorithm->writes) ||
+           group.algorithm->options(group.config).capacity() > 0;
+  };
+  const auto limits = [](const Fault& fault) {
+    return fault.action.is<SlowNode>() || fault.action.is<LinkBandwidth>();
+  };
+  return std::any_of(s.groups.begin(), s.groups.end(), is_finite) ||
+         std::any_of(s.faults.begin(), s.faults.end(), limits) || (s.workload && s.workload->jobs);
+}
+
+std::uint64_t usual_requests(const Scenario& scenario) {
+  std::uint64_t requests = 10'000;
+  for (const NodeGroup& group : scenario.groups) {
+    if (group.algorithm->options(group.config).capacity() > 0)
+      requests += std::uint64_t{4'000} * group.count;
+  }
+  return std::min<std::uint64_t>(requests, 200'000);
+}
+
+Scenario under_load(const Scenario& scenario, OfferedLoad load, std::uint64_t seed) {
+  Scenario s = scenario;
+  s.seed = seed;
+  s.check = {s.check.safety, s.check.except, {}, {}, {}, {}};
+  s.expect.reset();
+  s.statistics.reset();
+  Workload& workload = *s.workload;
+  workload.load.reset();
+  if (load.clients > 0) {
+    const auto* own = std::get_if<Closed>(&workload.arrivals);
+    Closed closed = own == nullptr ? Closed{} : *own;
+    closed.total = load.clients;
+    workload.arrivals = closed;
+  } else {
+    const Rate rate = Rate{load.milli, {1'000'000'000'000}}.reduced();
+    const bool is_periodic = std::holds_alternative<Periodic>(workload.arrivals);
+    workload.arrivals = is_periodic ? Arrivals(Periodic{rate}) : Arrivals(Poisson{rate});
+  }
+  if (!s.faults.empty()) return s;
+  workload.start = std::max(workload.start, inactivity_timeout_of(s) * 5);
+  workload.stop.reset();
+  s.duration = workload.start + Duration{std::int64_t{1} << 52};  // 52 days; the window ends it
+  return s;
+}
+
+LoadRun measure_load(const Scenario& scenario, OfferedLoad load, std::uint64_t seed,
+                     std::uint64_t requests, const volatile int* interrupted) {
+  const Scenario s = under_load(scenario, load, seed);
+  LoadWindow window(std::max(requests, std::uint64_t{10} * load.clients), interrupted);
+  RunOutcome outcome = run(
+      s, {.recorder = &window, .check = false, .interrupted = &window.stop, .progress = &window});
+  LoadRun measured;
+  measured.violated = !outcome.violations.empty();
+  if (measured.violated) {
+    const Violation& first = outcome.violations.front();
+    measured.trouble = first.property + " is violated: " + first.sentence.text();
+  } else if (!window.to || *window.to == *window.from) {
+    measured.trouble = outcome.cut_short && !outcome.reasons.empty()
+                           ? outcome.reasons.front()
+                           : "the run ended at " + to_text(outcome.ended) + ", before its window";
+  }
+  if (!measured.trouble.empty()) return measured;
+  const Duration length = *window.to - *window.from;
+  measured.invoked = window.invoked;
+  measured.backlog_growth = window.backlog_growth();
+  measured.ok = window.answered.count();
+  measured.failed = window.failed.count();
+  for (const Usage& used : window.usage) measured.refused += used.refused;
+  outcome.latencies = window.answered;
+  outcome.failures = window.failed;
+  outcome.throughput = {measured.ok, static_cast<std::uint64_t>(length.ns)};
+  measured.measures = measures_of(outcome);
+  measured.busiest = busiest_of(s, window.usage, length);
+  return measured;
+}
+
+}  // namespace ballast

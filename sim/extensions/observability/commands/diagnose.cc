@@ -1,0 +1,449 @@
+// `ballast diagnose`: ranks the likely causes of an incident, and confirms them with reruns.
+#include <algorithm>
+
+#include "sim/base/parse.h"
+#include "sim/base/rounded.h"
+#include "sim/base/text.h"
+#include "sim/cli/commands.h"
+#include "sim/command/interrupt.h"
+#include "sim/extensions/observability/commands/critical_path.h"
+#include "sim/extensions/observability/diagnosis/collector.h"
+#include "sim/extensions/observability/diagnosis/overload.h"
+#include "sim/extensions/observability/diagnosis/reruns.h"
+#include "sim/output/files/invocation.h"
+#include "sim/replay/commands/rerun.h"
+#include "sim/trials/interval.h"
+
+namespace ballast::diagnosis {
+namespace {
+
+std::string hundredths(std::uint64_t part, std::uint64_t whole) {
+  return fixed_point(static_cast<std::int64_t>((part * 100 + whole / 2) / whole), 2);
+}
+
+std::string row(std::string label, const std::string& text) {
+  label.resize(11, ' ');
+  return wrap("  " + label, text, 15);
+}
+
+void write_metrics(JsonWriter& w, const Telemetry& telemetry) {
+  w.key("metrics").begin_array();
+  for (const Metric& metric : telemetry.metrics) {
+    w.begin_object().member("signal", name_of(metric.signal));
+    w.member("place", telemetry.name(telemetry.place_of(metric.node)));
+    if (metric.peer) w.member("peer", telemetry.name(telemetry.place_of(metric.peer)));
+    std::string line;
+    JsonWriter points(line);
+    points.begin_array();
+    for (const Point& point : metric.points) {
+      points.begin_array().value(point.interval).value(point.count).value(point.sum).end_array();
+    }
+    points.end_array();
+    w.key("points").raw(line).end_object();
+  }
+  w.end_array();
+}
+
+struct Report {
+  const Telemetry& telemetry;
+  Objective objective;
+  std::vector<Incident> incidents = {};
+  const Incident* incident = nullptr;
+  Ranking ranking = {};
+  Overload overload = {};
+  std::optional<Confirmation> reruns = {};
+  bool has_window = false;  // --from or --until
+
+  std::size_t candidates() const { return telemetry.network() + 1; }
+
+  bool has_tests() const { return reruns && !reruns->tests.empty(); }
+
+  bool has_test(bool FaultTest::*role) const {
+    return reruns && std::ranges::any_of(reruns->tests, role);
+  }
+
+  // The places that the diagnosis commits to.
+  std::vector<Place> named() const {
+    std::vector<Place> places;
+    if (has_test(&FaultTest::confirmed)) {
+      for (const FaultTest& test : reruns->tests) {
+        for (const Place place : test.places) {
+          if (test.confirmed && !std::ranges::count(places, place)) places.push_back(place);
+        }
+      }
+      return places;
+    }
+    if (has_test(&FaultTest::is_condition)) return {telemetry.clients()};
+    for (std::size_t i = 0; i < ranking.likely; ++i) places.push_back(ranking.suspects[i].place);
+    std::sort(places.begin(), places.end());
+    // Nodes that share a load saturate one after the other, and the first is no more to blame. A
+    // saturated resource also decides between suspects of which none stands out.
+    for (const Saturation& each : overload.saturated) {
+      if (ranking.suspects.empty() || !std::ranges::count(each.places, ranking.suspects[0].place))
+        continue;
+      if (each.signal == ranking.leading_signal && std::ranges::includes(each.places, places))
+        places = each.places;
+    }
+    // The telemetry stands only if the reruns have cleared all faults, and it points elsewhere.
+    const auto leaves_doubt = [&](const FaultTest& test) {
+      return test.with > 2 * test.without ||
+             std::ranges::find_first_of(places, test.places) != places.end();
+    };
+    return reruns && std::ranges::any_of(reruns->tests, leaves_doubt) ? std::vector<Place>()
+                                                                      : places;
+  }
+
+  std::string verdict() const {
+    if (incident == nullptr) return "no incident";
+    return named().empty() ? "unknown" : has_test(&FaultTest::confirmed) ? "confirmed" : "likely";
+  }
+
+  // The things that made the incident worse than its trigger alone.
+  std::vector<std::string> amplifiers() const {
+    std::vector<std::string> all;
+    for (const RetryStorm& storm : overload.storms) {
+      all.push_back("a retry storm: " + places_text({storm.place}, telemetry) + " sent " +
+                    with_commas(storm.retries) + " retries beside " +
+                    counted(storm.requests, "new request"));
+    }
+    for (std::size_t i = 0; reruns && i < reruns->tests.size(); ++i) {
+      const FaultTest& test = reruns->tests[i];
+      if (!test.is_amplifier) continue;
+      all.push_back(test.text + "; without it " + with_commas(test.bad_without) +
+                    " requests fail or come late instead of " + with_commas(test.bad_with));
+    }
+    return all;
+  }
+
+  std::string factors_text() const {
+    std::string out;
+    for (const Saturation& each : overload.saturated) {
+      out += row("saturated", "the " + std::string(resource_of(each.signal)) + " of " +
+                                  places_text(each.places, telemetry));
+    }
+    for (const std::string& each : amplifiers()) out += row("amplifier", each);
+    return out.empty() ? out : "during the incident\n" + out;
+  }
+
+  std::string symptom() const {
+    return incident->alert.empty() ? "breach the objective" : "page " + visible(incident->alert);
+  }
+
+  std::string sentence() const {
+    if (incident == nullptr) {
+      if (has_window) return "no breach and no page began in the selected time";
+      if (telemetry.requests.empty()) return "no client began a request, and no alert was paged";
+      return "the objective held, and no alert was paged; --latency sets a stricter limit";
+    }
+    if (verdict() == "likely") {
+      const bool is_surge = ranking.has_surge && named() == std::vector{telemetry.clients()};
+      return "the evidence points to " + places_text(named(), telemetry) +
+             (is_surge ? ", who began more requests" : "");
+    }
+    if (!has_tests()) {
+      return ranking.suspects.empty() ? "no metric is unusual at that time"
+                                      : "the evidence is weak, or fits several suspects";
+    }
+    std::string text;
+    int told = 0;
+    for (const FaultTest& test : reruns->tests) {
+      if (!test.confirmed) continue;
+      if (++told > 2) return text + ". The reruns confirm further faults";
+      text += (text.empty() ? "" : ". Also, ") + test.text +
+              (test.alone ? "; with it alone " + with_commas(test.with)
+                          : "; without it " + with_commas(test.without)) +
+              " of " + counted(test.pairs, "run") + " " + symptom();
+    }
+    if (!text.empty()) return text;
+    for (const FaultTest& test : reruns->tests) {
+      if (test.with > 2 * test.without)
+        return "the incident recurs too rarely to confirm a fault; raise --runs";
+    }
+    return "the reruns confirm no fault; the load, the configuration or chance may be the cause";
+  }
+
+  std::string incident_text() const {
+    std::string share = fixed_point(static_cast<std::int64_t>(objective.share.of(100'000'000)), 6);
+    share.erase(share.find_last_not_of('0') + 1);
+    if (share.ends_with('.')) share.pop_back();
+    std::string out;
+    if (!telemetry.requests.empty()) {
+      out +=
+          row("objective",
+              share + " % of the requests of every " + rounded(telemetry.interval) +
+                  (objective.is_for_streams ? " begin their answers within " : " succeed within ") +
+                  rounded(objective.latency) +
+                  (objective.is_for_streams ? ", and keep up the scenario's pace" : ""));
+    }
+    if (incident == nullptr) return out;
+    if (incident->alert.empty()) {
+      out += row("incident", counted(incident->bad, "request") + " failed or came late, from " +
+                                 to_brief_text(incident->from) + " to " +
+                                 to_brief_text(incident->until));
+    }
+    for (const Alert& alert : telemetry.alerts) {
+      if (alert.at < incident->from || alert.at > incident->until) continue;
+      out += row("page", visible(alert.name) +
+                             (alert.instance ? " of " + to_text(alert.instance) : "") + " at " +
+                             to_brief_text(alert.at));
+    }
+    return out;
+  }
+
+  std::string suspects_text() const {
+    std::string out =
+        ranking.suspects.empty() ? "" : "suspects and their scores, from telemetry alone\n";
+    const std::size_t shown =
+        std::min(ranking.suspects.size(), std::max<std::size_t>(5, ranking.likely));
+    for (std::size_t i = 0; i < shown; ++i) {
+      const Suspect& suspect = ranking.suspects[i];
+      std::string head = "  " + std::to_string(i + 1) + ". " + telemetry.name(suspect.place);
+      head.resize(13, ' ');
+      head += hundredths(static_cast<std::uint64_t>(suspect.score), 1000) + "  ";
+      for (const Evidence& each : suspect.evidence) {
+        out += wrap(head, "from " + to_brief_text(each.from) + ": " + each.text, 21);
+        head.assign(head.size(), ' ');
+      }
+    }
+    return out;
+  }
+
+  std::string reruns_text() const {
+    if (!has_tests()) return reruns ? "no reruns: no fault preceded the incident\n" : "";
+    std::string out = "reruns that " + symptom() + " by " + to_brief_text(reruns->until) +
+                      ", in pairs with the same random choices\n";
+    for (const FaultTest& test : reruns->tests) {
+      const std::string of = " of " + with_commas(test.pairs);
+      const Interval interval = failure_probability(test.without, test.pairs);
+      out += row(test.confirmed      ? "cause"
+                 : test.is_condition ? "condition"
+                                     : "no proof",
+                 test.text);
+      out +=
+          row("", with_commas(test.with) + of + (test.alone ? " with it alone, " : " with it, ") +
+                      with_commas(test.without) + of +
+                      " without (95 % interval: " + percent(interval.low, Bound::lower) + " to " +
+                      percent(interval.high, Bound::upper) + ")");
+    }
+    if (reruns->untested > 0) out += row("untested", counted(reruns->untested, "more fault"));
+    if (reruns->later > 0) out += row("left out", counted(reruns->later, "later fault"));
+    return out;
+  }
+
+  std::string text() const {
+    std::string word = verdict();
+    for (char& c : word) c = c == ' ' ? c : static_cast<char>(c - 'a' + 'A');
+    return incident_text() + suspects_text() + reruns_text() + factors_text() +
+           wrap(word + "  ", sentence(), 2);
+  }
+
+  void write_places(JsonWriter& w, std::string_view key, const std::vector<Place>& places) const {
+    w.key(key).begin_array();
+    for (const Place place : places) w.value(telemetry.name(place));
+    w.end_array();
+  }
+
+  void write(JsonWriter& w) const {
+    w.member("verdict", verdict()).member("sentence", sentence());
+    write_places(w, "named", named());
+    w.member("candidates", candidates()).member("interval_ns", telemetry.interval.ns);
+    w.key("objective").begin_object().member("share", to_text(objective.share));
+    w.member("latency_ns", objective.latency.ns).end_object().key("incidents").begin_array();
+    for (const Incident& each : incidents) {
+      w.begin_object().member("from_ns", each.from.ns).member("until_ns", each.until.ns);
+      w.member("bad_requests", each.bad).member("alert", each.alert);
+      w.member("diagnosed", &each == incident).end_object();
+    }
+    w.end_array().key("suspects").begin_array();
+    for (const Suspect& suspect : ranking.suspects) {
+      w.begin_object().member("place", telemetry.name(suspect.place));
+      w.key("score").raw(fixed_point(suspect.score, 3)).key("evidence").begin_array();
+      for (const Evidence& each : suspect.evidence) {
+        w.begin_object().member("signal", name_of(each.signal)).member("from_ns", each.from.ns);
+        w.key("weight").raw(fixed_point(each.weight, 3)).member("text", each.text).end_object();
+      }
+      w.end_array().end_object();
+    }
+    w.end_array().key("saturated").begin_array();
+    for (const Saturation& each : overload.saturated) {
+      write_places(w.begin_object().member("resource", resource_of(each.signal)), "places",
+                   each.places);
+      w.end_object();
+    }
+    w.end_array().key("amplifiers").begin_array();
+    for (const std::string& each : amplifiers()) w.value(each);
+    w.end_array();
+    if (!reruns) return;
+    w.member("untested_faults", reruns->untested).member("later_faults", reruns->later);
+    w.member("reruns_until_ns", reruns->until.ns).key("reruns").begin_array();
+    for (const FaultTest& test : reruns->tests) {
+      w.begin_object().member("fault", test.kind).member("text", test.text);
+      write_places(w, "places", test.places);
+      w.member("alone", test.alone).member("pairs", test.pairs).member("with", test.with);
+      w.member("without", test.without).member("confirmed", test.confirmed);
+      w.member("condition", test.is_condition).member("amplifier", test.is_amplifier).end_object();
+    }
+    w.end_array();
+  }
+};
+
+// Whether the run has an outage that ends. A backlog that keeps growing does not end.
+bool has_outage(const Telemetry& telemetry, const Objective& usual) {
+  const std::vector<Incident> incidents = find_incidents(telemetry, usual, {});
+  return usual.is_missed_by(telemetry) && !incidents.empty() &&
+         incidents.back().until < telemetry.end - telemetry.interval * 3;
+}
+
+// The objective of the scenario's job model, or a bound of its `expect` that the run misses, or the
+// usual one. A bound that is missed all along would hide an outage.
+Objective objective_of(const Scenario& scenario, const Telemetry& telemetry) {
+  const Objective usual = Objective::usual(telemetry);
+  if (scenario.workload && scenario.workload->jobs) {
+    const ChosenJobModel& jobs = scenario.workload->jobs;
+    if (const std::optional<Duration> limit = jobs->stream_objective())
+      return {usual.share, *limit,
+              saturating_add(Time{} + scenario.workload->start, jobs->warmup_time()), true};
+  }
+  if (!scenario.expect || has_outage(telemetry, usual)) return usual;
+  for (const Requirement& each : scenario.expect->bounds) {
+    const bool is_p99 = each.measure.name == p99_measure.name;
+    const bool is_limit = each.relation == Relation::at_most || each.relation == Relation::below;
+    if (!is_limit || (!is_p99 && each.measure.name != p50_measure.name)) continue;
+    const Objective stated{
+        is_p99 ? Ratio{99, 100} : Ratio{1, 2}, {static_cast<std::int64_t>(each.bound)}, usual.from};
+    if (stated.latency.ns > 0 && stated.latency < usual.latency && stated.is_missed_by(telemetry))
+      return stated;
+  }
+  return usual;
+}
+
+std::optional<Ratio> objective_share(const Arguments& arguments) {
+  if (!arguments.has("--share")) return std::nullopt;
+  const std::optional<Ratio> share = parse_ratio(arguments.text("--share")).value;
+  if (!share || share->is_zero() || Ratio{1, 1} < *share) {
+    reject_value("--share", arguments.text("--share"), "a share above 0 and up to 100%, as in 95%");
+  }
+  return *share;
+}
+
+// Returns a command for the same run, with those of the options that the user gave.
+std::string command_for(std::string_view verb, const Arguments& arguments,
+                        std::vector<std::string> options) {
+  std::string command = own_command(verb) + shell_quoted(arguments.text("RUN"));
+  options.push_back("--recordings");
+  for (const std::string& option : options) {
+    if (arguments.has(option)) command += " " + option + " " + shell_quoted(arguments.text(option));
+  }
+  return command + consent_arguments(arguments);
+}
+
+std::string next_steps(const Report& report, const RunOutcome& outcome,
+                       const Arguments& arguments) {
+  const bool observed = arguments.has("--observed");
+  const std::string again =
+      command_for("diagnose", arguments, {"--latency", "--share", "--runs", "--until"});
+  std::string out;
+  if (report.incident != nullptr && report.incident != &report.incidents.back()) {
+    const Time next = report.incident[1].from;
+    out += row("later", "another incident begins at " + to_brief_text(next));
+    out += "  diagnose   " + again + (observed ? " --observed" : "") + " --from " +
+           to_text(Duration{next.ns / 1000 * 1000}) + "\n";
+  }
+  if (!observed && !outcome.violations.empty()) {
+    out += row("violated", outcome.violations.front().property + " ended the run at " +
+                               to_brief_text(outcome.ended));
+    out += "  shrink     " + command_for("shrink", arguments, {}) + "\n";
+  }
+  return out;
+}
+
+ExitCode execute_diagnose(const Arguments& arguments) {
+  if (arguments.has("--critical-path") || arguments.has("--request")) {
+    for (const std::string option : {"--observed", "--latency", "--share", "--runs", "--metrics"}) {
+      if (arguments.has(option)) throw UsageError{option + " has no effect on a critical path"};
+    }
+    return show_critical_path(arguments);
+  }
+  const Format format = format_of(arguments);
+  const std::optional<Ratio> share = objective_share(arguments);
+  const std::optional<Duration> latency = arguments.duration("--latency", {1});
+  const std::uint64_t pairs = arguments.number("--runs", 10, 100'000).value_or(40);
+  const std::uint32_t jobs = jobs_of(arguments);
+  if (arguments.has("--metrics") && format != Format::json)
+    throw UsageError{"--metrics needs --json"};
+  Rerun rerun(arguments);
+  Collector collector(rerun.scenario());
+  const RunOutcome outcome = rerun.record(collector);
+  collector.finish();
+  const Telemetry& telemetry = collector.telemetry();
+  if (rerun.from() > telemetry.end) {
+    reject_value("--from", arguments.text("--from"),
+                 "a time before the run's end at " + to_text(telemetry.end - Time{}));
+  }
+
+  Report report{telemetry, objective_of(rerun.scenario(), telemetry)};
+  if (share) report.objective.share = *share;
+  report.objective.from = std::max(report.objective.from, rerun.from());
+  if (latency) report.objective = {report.objective.share, *latency, report.objective.from};
+  report.has_window = arguments.has("--from") || arguments.has("--until");
+  report.incidents = incidents_between(telemetry, report.objective, rerun.from(), rerun.until());
+  report.incident = main_incident(report.incidents);
+  if (report.incident != nullptr) {
+    report.ranking = rank_suspects(telemetry, report.objective, *report.incident);
+    report.overload = find_overload(telemetry, report.objective, *report.incident);
+  }
+  if (report.incident != nullptr && !arguments.has("--observed")) {
+    catch_interrupts();
+    Trials trials(jobs, 0, interrupted());
+    const Question question{telemetry, report.objective, *report.incident, report.ranking};
+    report.reruns = confirm(rerun.scenario(), outcome, question, pairs, trials);
+    if (*interrupted() != 0) return ExitCode::interrupted;
+  }
+
+  std::string out;
+  if (format == Format::json) {
+    JsonWriter w(out, JsonWriter::Style::indented);
+    report.write(w.begin_object());
+    if (arguments.has("--metrics")) write_metrics(w, telemetry);
+    w.end_object();
+    out += "\n";
+  } else {
+    out = visible(rerun.scenario().name) + ", seed " + std::to_string(rerun.scenario().seed) +
+          "\n" + report.text() + next_steps(report, outcome, arguments);
+  }
+  if (!print(out)) return ExitCode::io_error;
+  return report.verdict() == "unknown" ? ExitCode::inconclusive : ExitCode::held;
+}
+
+CommandSpec diagnose_spec() {
+  return {"diagnose",
+          "Find the cause of slow requests, failed requests or a page",
+          "Examples:\n"
+          "  ballast diagnose results/latest\n"
+          "  ballast diagnose scenario.json@7 --observed --latency 200ms --share 95%\n"
+          "  ballast diagnose scenarios/raft/slow_disk.json --critical-path\n\n"
+          "Ranks suspects from the telemetry that operators have. Then takes each fault away and\n"
+          "runs again with the same random choices. Exit code 2 if the cause stays unknown.",
+          {rerun_option,
+           {"--critical-path", "", "Show where the time of the slowest successful request went"},
+           {"--request", "N", "Show the critical path of this request, counted from 0"},
+           {"--observed", "", "Use only telemetry: no knowledge of the faults, and no reruns"},
+           {"--latency", "TIME",
+            "The objective's limit, as in 200ms; default from the scenario or the run"},
+           {"--share", "SHARE", "The requests that must succeed within the limit; default 99%"},
+           {"--runs", "N", "Reruns with each fault, and as many without it; default 40"},
+           {"--from", "TIME", "Ignore symptoms and requests before this simulated time, as in 4s"},
+           {"--until", "TIME", "Ignore those that begin after this simulated time, as in 5s"},
+           {"--metrics", "", "Add the collected metrics to the JSON output"},
+           recordings_option,
+           program_option,
+           allow_programs_option,
+           jobs_option,
+           json_option},
+          execute_diagnose};
+}
+
+const RegisterCommand registered_diagnose{CommandGroup::replay, diagnose_spec};
+
+}  // namespace
+}  // namespace ballast::diagnosis

@@ -1,0 +1,169 @@
+// `ballast export`: writes a run in the format of another tool. A format is a row of `exporters`.
+#include <algorithm>
+#include <sstream>
+#include <utility>
+
+#include "sim/base/text.h"
+#include "sim/cli/commands.h"
+#include "sim/extensions/observability/commands/traced.h"
+#include "sim/extensions/observability/exports/formats.h"
+#include "sim/extensions/observability/exports/openmetrics.h"
+#include "sim/extensions/observability/tracing/formats.h"
+#include "sim/output/files/output.h"
+#include "sim/output/record/recording.h"
+
+namespace ballast {
+namespace {
+
+struct Exported {
+  std::string text;
+  std::uint64_t count = 0;
+  std::uint64_t left_out = 0;  // because of --limit
+};
+
+template <std::string (&format)(const tracing::SpanExport&)>
+Exported export_spans(Rerun& rerun, const Arguments& arguments) {
+  const std::optional<Duration> limit = arguments.duration("--slower-than", {});
+  const tracing::TracedRun traced = trace(rerun);
+  const std::vector<tracing::Span>& spans = traced.spans;
+  const std::size_t only = requested_root(arguments, traced);
+  tracing::SpanExport chosen{rerun.scenario(), spans, {}, {}, rerun.id()};
+  chosen.shifts = arguments.has("--correct-clocks") ? tracing::skew_corrections(spans)
+                                                    : std::vector<Duration>(spans.size());
+  // The root decides for its whole trace.
+  for (std::size_t i = 0; i < spans.size(); ++i) {
+    const tracing::Span& root = spans[spans[i].root];
+    if (only != tracing::none && root.root != only) continue;
+    if (limit && (root.request == tracing::none || root.truth.duration() <= *limit)) continue;
+    chosen.selected.push_back(i);
+  }
+  if (chosen.selected.empty()) return {};
+  return {format(chosen), chosen.selected.size()};
+}
+
+Exported export_metrics(Rerun& rerun, const Arguments&) {
+  OpenMetrics metrics(rerun.from(), rerun.until());
+  rerun.record(metrics);
+  return {metrics.text(), metrics.samples()};
+}
+
+Exported export_records(Rerun& rerun, const Arguments& arguments) {
+  const Excerpt excerpt = rerun.excerpt(arguments, {.limit = 200'000});
+  if (excerpt.records.empty()) return {};
+  return {to_perfetto(excerpt), excerpt.records.size(), excerpt.beyond_limit};
+}
+
+Exported export_history(Rerun& rerun, const Arguments& arguments) {
+  if (arguments.has("--from")) {
+    throw UsageError{"--to edn takes no --from: a history cannot be checked without its beginning"};
+  }
+  std::ostringstream history;
+  Recording recording({TraceLevel::none}, &history);
+  rerun.record(recording);
+  recording.finish();
+  const std::string text = to_edn(history.str(), rerun.until());
+  return {text, static_cast<std::uint64_t>(std::count(text.begin(), text.end(), '\n'))};
+}
+
+struct ExportFormat {
+  std::string_view name;
+  std::string_view file;    // the default name
+  std::string_view prefix;  // see OutputFile::begins
+  std::string_view unit;    // of Exported::count
+  std::string_view load;    // followed by the path, a command that hands the file to its consumer
+  Exported (*make)(Rerun&, const Arguments&);
+  std::string_view viewer = {};  // where to open the file, if no command loads it
+};
+
+constexpr std::array exporters{
+    ExportFormat{"zipkin", "zipkin.json", tracing::zipkin_prefix, "span",
+                 "curl localhost:9411/api/v2/spans --json @", export_spans<tracing::to_zipkin>},
+    ExportFormat{"otlp", "otlp.json", tracing::otlp_prefix, "span",
+                 "curl localhost:4318/v1/traces --json @", export_spans<tracing::to_otlp>},
+    ExportFormat{"openmetrics", "metrics.om", OpenMetrics::prefix, "sample",
+                 "promtool tsdb create-blocks-from openmetrics ", export_metrics},
+    ExportFormat{"perfetto", "trace.pftrace", perfetto_prefix, "record", "", export_records,
+                 "https://ui.perfetto.dev"},
+    ExportFormat{"edn", "history.edn", edn_prefix, "line", "", export_history,
+                 "with ballast check, Knossos or Elle"}};
+
+constexpr auto exporter_names = [] {
+  std::array<std::string_view, exporters.size()> names;
+  for (std::size_t i = 0; i < names.size(); ++i) names[i] = exporters[i].name;
+  return names;
+}();
+
+ExitCode execute_export(const Arguments& arguments) {
+  const Format format = format_of(arguments);
+  const ExportFormat& to = exporters[parse_choice("--to", arguments.text("--to"), exporter_names)];
+  for (const std::string option : {"--request", "--slower-than", "--correct-clocks"}) {
+    if (to.unit != "span" && arguments.has(option))
+      throw UsageError{option + " needs spans: --to zipkin or --to otlp"};
+  }
+  if (to.unit != "record" && arguments.has("--limit"))
+    throw UsageError{"--limit needs records: --to perfetto"};
+  Rerun rerun(arguments);
+  const std::string path = arguments.has("--out") ? arguments.text("--out")
+                                                  : in_results("export/" + std::string(to.file));
+  std::vector<OutputFile> files{{path, {}, std::string(to.prefix)}};
+  check_output(files[0], arguments.all("RUN"));
+  Exported exported = to.make(rerun, arguments);
+  if (exported.count == 0) {
+    throw InputError{"ballast: the selected part of the run has no " + std::string(to.unit) +
+                         "s; nothing was written\n",
+                     ExitCode::inconclusive};
+  }
+  files[0].text = std::move(exported.text);
+  write_files(files, arguments.all("RUN"));
+  const bool loads = to.viewer.empty();
+  const std::string next =
+      loads ? std::string(to.load) + shell_quoted(path) : std::string(to.viewer);
+  std::string text;
+  if (format == Format::json) {
+    JsonWriter w(text, JsonWriter::Style::indented);
+    w.begin_object().member("to", to.name).member("file", path);
+    w.member(std::string(to.unit) + "s", exported.count);
+    if (exported.left_out > 0) w.member("left_out", exported.left_out);
+    w.member(loads ? "load" : "open", next).end_object();
+  } else {
+    text = "wrote " + counted(exported.count, to.unit) + " to " + visible(path);
+    if (exported.left_out > 0) {
+      text += "; left out " + with_commas(exported.left_out) +
+              (arguments.has("--from") ? " later" : " earlier") + " ones (see --limit)";
+    }
+    text += (loads ? "; the run starts at 2020-01-01 00:00 UTC\n  load  " : "\n  open  ") + next;
+  }
+  return print(text + "\n") ? ExitCode::held : ExitCode::io_error;
+}
+
+CommandSpec export_spec() {
+  return {"export",
+          "Write a run for Perfetto, Zipkin, Jaeger, Prometheus or Jepsen",
+          "Examples:\n"
+          "  ballast export --to perfetto results/latest\n"
+          "  ballast export --to perfetto results/latest --from 3s --limit 500\n"
+          "  ballast export --to otlp results/latest --slower-than 100ms --correct-clocks\n"
+          "  ballast export --to zipkin scenario.json@7 --request 42\n"
+          "  ballast export --to openmetrics results/latest --out run.om\n\n"
+          "Zipkin's page uploads one trace at a time (--request), and corrects clocks by itself.\n"
+          "Exit code 2 if there is nothing to write.",
+          {rerun_option,
+           {"--to", "", "The format of the file", Occurs::once, exporter_names},
+           {"--out", "FILE", "The file to write; default a file in results/export/"},
+           window_from_option,
+           window_until_option,
+           {"--limit", "N", "Keep N records: the first with --from, else the last; default 200000"},
+           {"--request", "N", "Keep only the trace of this request, counted from 0"},
+           {"--slower-than", "TIME", "Keep only the traces of slower requests, as in 100ms"},
+           {"--correct-clocks", "", "Adjust the spans for clock skew, as Jaeger does"},
+           recordings_option,
+           program_option,
+           allow_programs_option,
+           json_option},
+          execute_export};
+}
+
+const RegisterCommand registered_export{CommandGroup::inspect, export_spec};
+
+}  // namespace
+}  // namespace ballast

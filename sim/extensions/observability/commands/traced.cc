@@ -1,0 +1,35 @@
+#include "sim/extensions/observability/commands/traced.h"
+
+#include "sim/base/text.h"
+#include "sim/command/terminal.h"
+
+namespace ballast {
+
+tracing::TracedRun trace(Rerun& rerun) {
+  tracing::Tracer tracer(rerun.from(), rerun.until());
+  rerun.record(tracer);
+  tracing::TracedRun traced = tracer.take();
+  if (traced.full) {
+    complain("ballast: tracing stopped after " + with_commas(tracing::Tracer::max_records) +
+             " steps and spans; trace the rest with --from " + to_text(traced.ended - Time{}) +
+             "\n");
+  }
+  return traced;
+}
+
+std::size_t requested_root(const Arguments& arguments, const tracing::TracedRun& traced) {
+  const auto wanted = arguments.number("--request", 0, tracing::none - 1);
+  if (!wanted) return tracing::none;
+  std::string first;
+  std::string last;
+  for (const tracing::Span& span : traced.spans) {
+    if (span.request == *wanted) return span.root;
+    if (span.request != tracing::none) last = std::to_string(span.request);
+    if (first.empty()) first = last;
+  }
+  reject_value("--request", arguments.text("--request"),
+               first.empty() ? "a traced request, but there is none"
+                             : "a traced request, from " + first + " to " + last);
+}
+
+}  // namespace ballast

@@ -1,0 +1,262 @@
+#include "sim/extensions/observability/diagnosis/reruns.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "sim/base/rounded.h"
+#include "sim/base/text.h"
+#include "sim/extensions/observability/diagnosis/collector.h"
+#include "sim/trials/interval.h"
+
+namespace ballast::diagnosis {
+namespace {
+
+std::vector<Place> places_of(const Selector& selector, const Telemetry& telemetry) {
+  std::vector<Place> places;
+  for (const NodeId node : nodes_of(selector)) {
+    const Place place = telemetry.place_of(node);
+    if (places.empty() || places.back() != place) places.push_back(place);
+  }
+  return places;
+}
+
+// A fault lies at the smallest set of nodes that it names, such as the minority of a partition.
+std::vector<Place> places_of(FaultAction action, const Telemetry& telemetry) {
+  if (action.is<RateChange>() || action.is<DoubleSubmit>()) return {telemetry.clients()};
+  const Selector* fewest = nullptr;
+  for_each_selector(action, [&](const Selector& selector) {
+    if (selector.parts.empty()) return;
+    if (fewest == nullptr || selector.parts.size() < fewest->parts.size()) fewest = &selector;
+  });
+  if (fewest == nullptr || action.is<LinksOnly>()) return {telemetry.network()};
+  return places_of(*fewest, telemetry);
+}
+
+// Sets the places and the text of a test.
+void locate(const Fault& fault, const Telemetry& telemetry, FaultTest& test) {
+  // The kind, and the words before and after the places.
+  static constexpr std::string_view phrases[][3] = {
+      {"crash", "", " crashed"},
+      {"pause", "", " paused"},
+      {"slow_node", "", " ran slowly"},
+      {"disk_stall", "", "'s disk stalled"},
+      {"slow_disk", "", "'s disk was slow"},
+      {"disk_full", "", "'s disk was full"},
+      {"clock_jump", "", "'s clock jumped"},
+      {"clock_drift", "", "'s clock drifted"},
+      {"partition", "a partition cut off ", ""},
+      {"isolate", "a partition isolated ", ""},
+      {"links_only", "a partial partition split ", ""},
+      {"cut", "links of ", " were cut one way"},
+      {"flap", "links of ", " flapped"},
+      {"latency", "links of ", " were slow"},
+      {"loss", "links of ", " lost messages"},
+      {"rate", "", " changed their request rate"}};
+  test.places = places_of(fault.action, telemetry);
+  const std::string places = places_text(test.places, telemetry);
+  std::string& text = test.text;
+  text = "the fault \"" + std::string(test.kind) + "\" hit " + places;
+  for (const auto& phrase : phrases) {
+    if (phrase[0] == test.kind) text = std::string(phrase[1]) + places + std::string(phrase[2]);
+  }
+  // A partition that leaves other servers alone lies at both of its sides.
+  if (const auto* split = fault.action.get_if<Partition>(); split && split->groups.size() == 2) {
+    const std::vector<Place> left = places_of(split->groups[0], telemetry);
+    const std::vector<Place> right = places_of(split->groups[1], telemetry);
+    if (left.size() + right.size() < telemetry.servers) {
+      text = "a partition separated " + places_text(left, telemetry) + " from " +
+             places_text(right, telemetry);
+      test.places = left;
+      for (const Place place : right) test.places.push_back(place);
+    }
+  }
+  if (fault.lasts) text += " for " + rounded(*fault.lasts);
+  text += " at " + to_brief_text(fault.at);
+}
+
+std::size_t rank_of(const FaultTest& test, const Ranking& ranking) {
+  std::size_t rank = 0;
+  for (const Suspect& suspect : ranking.suspects) {
+    if (std::count(test.places.begin(), test.places.end(), suspect.place) > 0) break;
+    ++rank;
+  }
+  return rank;
+}
+
+Scenario variant_of(const Scenario& happened, const FaultTest& test, bool with) {
+  Scenario variant = happened;
+  variant.faults.clear();
+  for (std::size_t i = 0; i < happened.faults.size(); ++i) {
+    if (i == test.fault ? !with : test.alone) continue;
+    Fault fault = happened.faults[i];
+    // Event numbers mean nothing once the run differs. A nanosecond keeps the fault behind the
+    // event that triggered it.
+    if (i > test.fault || test.alone) {
+      fault.after_event.reset();
+      fault.at += Duration{1};
+    }
+    variant.faults.push_back(fault);
+  }
+  return variant;
+}
+
+// Runs pairs of scenarios that differ in the fault of a test.
+class Pairs {
+ public:
+  Pairs(const FaultTest& test, const Scenario& happened, const Question& question, Trials& trials)
+      : variants_{variant_of(happened, test, true), variant_of(happened, test, false)},
+        fork_(*happened.faults[test.alone ? 0 : test.fault].after_event),
+        interval_(question.telemetry.interval),
+        trials_(trials) {}
+
+  // The measure of each run with the fault, and without it. Runs further pairs up to `count`.
+  template <class Measure>
+  const std::vector<std::array<std::uint64_t, 2>>& first(std::uint64_t count, Measure measure) {
+    const std::size_t done = results_.size();
+    results_.resize(static_cast<std::size_t>(count));
+    trials_.all(2 * (results_.size() - done), [&](std::size_t i) {
+      const Scenario& variant = variants_[i % 2];
+      SymptomCollector collector(variant, interval_);
+      RunOptions options{&collector, false, trials_.interrupted()};
+      const std::size_t pair = done + i / 2;
+      if (pair > 0) options.reseed = Reseed{fork_, mix(variant.seed) + pair};
+      run(variant, options);
+      results_[pair][i % 2] = measure(collector.telemetry());
+    });
+    return results_;
+  }
+
+ private:
+  std::array<Scenario, 2> variants_;
+  std::uint64_t fork_;
+  Duration interval_;
+  Trials& trials_;
+  std::vector<std::array<std::uint64_t, 2>> results_;
+};
+
+// Counts the bad requests of the whole incident in ten pairs, unless two show no great difference.
+void test_amplifier(FaultTest& test, const Scenario& happened, const Question& question,
+                    Trials& trials) {
+  const auto count_bad = [&](const Telemetry& other) {
+    return static_cast<std::uint64_t>(std::ranges::count_if(other.requests, [&](const auto& each) {
+      return each.begun >= question.incident.from && question.objective.is_missed(each, other.end);
+    }));
+  };
+  Pairs pairs(test, happened, question, trials);
+  for (const std::uint64_t count : {2U, 10U}) {
+    std::uint64_t with = 0, without = 0, worse = 0, better = 0;
+    for (const auto& [bad_with, bad_without] : pairs.first(count, count_bad)) {
+      with += bad_with;
+      without += bad_without;
+      worse += bad_with > bad_without;
+      better += bad_with < bad_without;
+    }
+    if (with <= 2 * without) return;
+    if (!shares_differ(worse, 1, better, 1)) continue;
+    test.is_amplifier = true;
+    test.bad_with = with / count;
+    test.bad_without = without / count;
+  }
+}
+
+// Whether the fault began before the requests did, and lasted into an incident that came later.
+bool held_throughout(const Fault& fault, const Question& question) {
+  const Telemetry& telemetry = question.telemetry;
+  const Time start = telemetry.requests.empty() ? Time{} : telemetry.requests.front().begun;
+  return fault.at <= start + telemetry.interval &&
+         question.incident.from >= start + telemetry.interval * 5 &&
+         (!fault.lasts || saturating_add(fault.at, *fault.lasts) >= question.incident.evident);
+}
+
+void run_pairs(FaultTest& test, const Scenario& happened, const Question& question,
+               std::uint64_t most, Trials& trials) {
+  const auto shows = [&](const Telemetry& other) -> std::uint64_t {
+    return recurs(question.incident, other, question.objective);
+  };
+  Pairs pairs(test, happened, question, trials);
+  std::uint64_t both = 0;
+  // A fault that makes no difference in the first ten pairs gets no more.
+  for (const std::uint64_t count : {std::min<std::uint64_t>(most, 10), most}) {
+    test.pairs = count;
+    test.with = test.without = both = 0;
+    for (const auto& [with, without] : pairs.first(count, shows)) {
+      test.with += with;
+      test.without += without;
+      both += with * without;
+    }
+    if (test.with == both) break;
+  }
+  test.confirmed =
+      test.without * 2 <= test.with && shares_differ(test.with - both, 1, test.without - both, 1);
+}
+
+}  // namespace
+
+std::string places_text(const std::vector<Place>& places, const Telemetry& telemetry) {
+  std::string text;
+  for (std::size_t i = 0; i < places.size(); ++i) {
+    if (i > 0) text += i + 1 == places.size() ? " and " : ", ";
+    text += (places[i] < telemetry.servers ? "" : "the ") + telemetry.name(places[i]);
+  }
+  return text;
+}
+
+Confirmation confirm(const Scenario& scenario, const RunOutcome& outcome, const Question& question,
+                     std::uint64_t pairs, Trials& trials) {
+  const Telemetry& telemetry = question.telemetry;
+  Confirmation result;
+  std::vector<FaultTest>& tests = result.tests;
+  Scenario happened = scenario;
+  happened.faults.clear();
+  happened.statistics.reset();  // would end a run when its figures are precise
+  happened.end_at(telemetry.start_of(telemetry.interval_of(question.incident.evident) + 11) -
+                  Time{});
+  result.until = Time{} + happened.duration;
+  for (const FiredFault& each : outcome.faults) {
+    if (!each.fired) continue;
+    if (each.fault.at > question.incident.evident) {
+      ++result.later;
+      continue;
+    }
+    FaultTest test{happened.faults.size(), name_of(each.fault.action)};
+    locate(each.fault, telemetry, test);
+    happened.faults.push_back(each.fault);
+    // Of two faults at the same place, the later one is tested first.
+    auto at = tests.begin();
+    const std::size_t rank = rank_of(test, question.ranking);
+    while (at != tests.end() && rank_of(*at, question.ranking) < rank) ++at;
+    tests.insert(at, test);
+    if (tests.size() > Confirmation::max_tested) tests.pop_back();
+  }
+  result.untested = happened.faults.size() - tests.size();
+  const auto confirms_any = [&](std::vector<FaultTest>& these, bool alone) {
+    bool any = false;
+    for (FaultTest& test : these) {
+      test.alone = alone;
+      run_pairs(test, happened, question, pairs, trials);
+      any = any || test.confirmed;
+    }
+    return any;
+  };
+  if (!confirms_any(tests, false) && tests.size() >= 2) {
+    std::vector<FaultTest> singly = tests;
+    if (confirms_any(singly, true)) tests.swap(singly);
+  }
+  const auto is_trigger = [&](const FaultTest& test) {
+    return test.confirmed && !held_throughout(happened.faults[test.fault], question);
+  };
+  if (!question.ranking.has_surge && std::ranges::none_of(tests, is_trigger)) return result;
+  Scenario whole = scenario;
+  whole.faults = happened.faults;
+  whole.statistics.reset();
+  whole.end_at(std::max(question.incident.until, result.until) - Time{});
+  for (FaultTest& test : tests) {
+    if (test.alone || is_trigger(test)) continue;
+    test.is_condition = std::exchange(test.confirmed, false);
+    if (!test.is_condition) test_amplifier(test, whole, question, trials);
+  }
+  return result;
+}
+
+}  // namespace ballast::diagnosis

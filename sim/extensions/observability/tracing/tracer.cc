@@ -1,0 +1,346 @@
+#include "sim/extensions/observability/tracing/tracer.h"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+#include <variant>
+
+#include "sim/scenario/json.h"
+
+namespace ballast::tracing {
+namespace {
+
+// Adds each value that has the three fields of a RequestId. Programs write them as a list, which
+// counts if a client has invoked that request.
+template <class IsInvoked>
+void collect_ids(const Value& v, const IsInvoked& is_invoked, std::vector<RequestId>& found) {
+  RequestId id;
+  const auto take = [&](std::size_t i, std::string_view key, auto& number) {
+    const Value& part = v.children[i];
+    const char* end = part.text.data() + part.text.size();
+    return part.is(Value::Kind::number) && (v.is(Value::Kind::array) || part.key == key) &&
+           std::from_chars(part.text.data(), end, number) == std::from_chars_result{end, {}};
+  };
+  if (v.children.size() == 3 && take(0, "client", id.client.value) &&
+      take(1, "session", id.session) && take(2, "sequence", id.sequence)) {
+    if (id.client && (!v.is(Value::Kind::array) || is_invoked(id))) found.push_back(id);
+  }
+  for (const Value& child : v.children) collect_ids(child, is_invoked, found);
+}
+
+// JSON is the only view that all types of messages offer, those of programs too.
+template <class IsInvoked>
+std::vector<RequestId> requests_in(PayloadRef payload, const World& world,
+                                   const IsInvoked& is_invoked) {
+  std::string json;
+  JsonWriter w(json);
+  world.pools()[payload].write_members(payload.slot, w.begin_object());
+  w.end_object();
+  Problems ignored;
+  std::vector<RequestId> found;
+  collect_ids(parse_json(json, "message", ignored).value_or(Value{}), is_invoked, found);
+  return found;
+}
+
+std::string_view error_of(const Occurrence& answer, const World& world) {
+  if (answer.payload.type != Pools::answer_type) return {};
+  const auto& answers = static_cast<const Pool<Answer>&>(world.pools()[answer.payload]);
+  const Outcome outcome = answers[answer.payload.slot].response.outcome;
+  return outcome == Outcome::ok || outcome == Outcome::redirect ? "" : name_of(outcome);
+}
+
+}  // namespace
+
+Tracer::Key Tracer::key(const RequestId& request, NodeId node) {
+  return {node.value, request.client.value, request.session, request.sequence};
+}
+
+std::size_t Tracer::find(const Index& index, const Key& wanted) {
+  const auto found = index.find(wanted);
+  return found == index.end() ? none : found->second;
+}
+
+OccurrenceMask Tracer::wants() const { return all_occurrences; }
+
+void Tracer::begin(const Scenario& scenario, const World& world) {
+  world_ = &world;
+  pauses_.resize(world.node_count() + 1);
+  if (scenario.workload) fan_out_ = scenario.workload->fan_out;
+}
+
+void Tracer::see(const Occurrence& seen, const World& world) {
+  if (seen.what == OccurrenceKind::stated && seen.fact->get_if<Invoked>() != nullptr)
+    ++invocations_;
+  track_hindrances(seen);
+  if (seen.at < from_ || seen.at > until_) return;
+  run_.full = run_.steps.size() + run_.spans.size() >= max_records;
+  if (run_.full) return;
+  run_.ended = seen.at;
+  Pause& pause = pauses_[seen.node.value];
+  switch (seen.what) {
+    case OccurrenceKind::booted:
+      pause = {};
+      add_step(seen, "boot");
+      return;
+    case OccurrenceKind::fired:
+      add_step(seen, "timer " + std::string(world.process(seen.node).timer_name(seen.timer)));
+      return;
+    case OccurrenceKind::received:
+      return received(seen);
+    case OccurrenceKind::sent:
+      return sent(seen);
+    case OccurrenceKind::stated:
+      return stated(seen);
+    case OccurrenceKind::dropped:
+      return dropped(seen);
+    case OccurrenceKind::crashed:
+      return crashed(seen);
+    case OccurrenceKind::finished:
+    case OccurrenceKind::flushed:
+      if (const std::size_t step = find(steps_, {seen.cause.value}); step != none) {
+        extend(run_.steps[step].scope, seen.at);
+      }
+      return;
+    case OccurrenceKind::paused:
+      if (pause.to != Time::max()) pause = {seen.at, Time::max()};
+      return;
+    case OccurrenceKind::resumed:
+      if (!world.is_paused(seen.node)) pause.to = seen.at;
+      return;
+    case OccurrenceKind::lifted:
+      if (std::get_if<condition::Clog>(seen.condition) == nullptr) return;
+      last_clog_[{seen.node.value, seen.peer.value}] = unclogged_.size();
+      unclogged_.push_back(seen.at);
+      return;
+    default:
+      return;
+  }
+}
+
+void Tracer::track_hindrances(const Occurrence& seen) {
+  using Kind = OccurrenceKind;
+  std::string_view name;
+  if (seen.what == Kind::paused || seen.what == Kind::resumed) name = "pause";
+  if (seen.what == Kind::crashed || seen.what == Kind::booted) name = "crash";
+  if (seen.what == Kind::imposed || seen.what == Kind::lifted) {
+    for (const std::string_view each : {condition::Stall::name, condition::SlowFlush::name}) {
+      if (seen.target == FaultTarget::disk && seen.sentence == each) name = each;
+    }
+  }
+  if (name.empty()) return;
+  const bool begins =
+      seen.what == Kind::paused || seen.what == Kind::crashed || seen.what == Kind::imposed;
+  for (Hindrance& each : run_.hindrances) {
+    const bool ends = begins ? name == "crash" && each.name == "pause" : each.name == name;
+    if (!ends || each.node != seen.node || each.to != Time::max()) continue;
+    each.to = seen.at;
+    if (!begins) break;
+  }
+  if (begins) run_.hindrances.push_back({seen.node, name, seen.at});
+}
+
+std::size_t Tracer::add_step(const Occurrence& seen, std::string trigger) {
+  run_.steps.push_back({seen.node, seen.at, std::move(trigger), none, seen.at, none});
+  return steps_[{seen.event.value}] = run_.steps.size() - 1;
+}
+
+std::size_t Tracer::open(const Occurrence& seen, std::string_view name, std::size_t parent,
+                         std::size_t step) {
+  const std::size_t index = run_.spans.size();
+  Span& span = run_.spans.emplace_back();
+  span.root = parent == none ? index : run_.spans[parent].root;
+  span.parent = parent;
+  span.name = name;
+  span.node = seen.node;
+  span.start = world_->local_time(seen.node);
+  span.truth = {seen.at, seen.at, seen.event, {}};
+  contexts_.push_back({{}, seen.life, world_->clock_drift(seen.node), step, step});
+  return index;
+}
+
+void Tracer::extend(std::size_t span, Time to) {
+  if (span == none || contexts_[span].closed) return;
+  run_.spans[span].truth.end = std::max(run_.spans[span].truth.end, to);
+}
+
+void Tracer::close(std::size_t span, Time at, std::string_view error) {
+  if (contexts_[span].closed) return;
+  extend(span, at);
+  contexts_[span].closed = true;
+  run_.spans[span].error = error;
+}
+
+Origin Tracer::origin(std::size_t step, std::size_t span) const {
+  // A step's effects may wait for the disk while later steps run.
+  const Context& context = contexts_[span];
+  return {step, span, context.first_step,
+          context.last_step < step ? context.last_step : context.first_step};
+}
+
+void Tracer::stated(const Occurrence& seen) {
+  const std::size_t step = find(steps_, {seen.cause.value});
+  if (step == none) return;
+  if (const auto* invoked = seen.fact->get_if<Invoked>()) {
+    const std::size_t root = open(seen, name_of(invoked->operation), none, step);
+    run_.spans[root].request = invocations_ - 1;
+    RequestId part = contexts_[root].request = invoked->request;
+    open_requests_[key(part, seen.node)] = root;
+    for (std::uint32_t i = 0; i < fan_out_; ++i, ++part.sequence) {
+      handlers_[key(part, seen.node)] = root;
+    }
+    if (run_.steps[step].scope == none) run_.steps[step].scope = root;
+  } else if (const auto* returned = seen.fact->get_if<Returned>()) {
+    const std::size_t root = find(open_requests_, key(returned->request, seen.node));
+    if (root == none) return;
+    open_requests_.erase(key(returned->request, seen.node));
+    const std::string_view error = returned->outcome == Completion::fail ? "failed" : "timeout";
+    close(root, seen.at, returned->outcome == Completion::ok ? "" : error);
+    run_.returns.push_back(origin(step, root));
+  }
+}
+
+// Returns the span for which a step sends a message, and sets the request that the message serves.
+// A request that the message names takes precedence over the cause of the step.
+std::size_t Tracer::scope_of(const Occurrence& seen, std::size_t step, RequestId& request) {
+  std::size_t& own = run_.steps[step].scope;
+  const RequestId current = own == none ? RequestId{} : contexts_[own].request;
+  std::size_t scope = none;
+  request = current;
+  const auto is_invoked = [&](const RequestId& id) {
+    return handlers_.contains(key(id, id.client));
+  };
+  for (const RequestId& named : requests_in(seen.payload, *world_, is_invoked)) {
+    if (named == current) {
+      request = current;
+      return own;
+    }
+    const std::size_t handler = find(handlers_, key(named, seen.node));
+    const bool known = handler != none && contexts_[handler].life == seen.life &&
+                       contexts_[handler].first_step <= step;
+    if (known) scope = handler;
+    if (known || scope == none) request = named;
+  }
+  if (scope != none) return scope;
+  if (own == none) own = open(seen, run_.steps[step].trigger, none, step);
+  return own;
+}
+
+// Returns the call that a message answers, or none.
+std::size_t Tracer::answered_call(const Occurrence& seen, std::size_t scope,
+                                  const RequestId& request) const {
+  if (seen.peer == seen.node || seen.payload.type == Pools::request_type) return none;
+  const bool is_response = seen.payload.type == Pools::answer_type;
+  const std::size_t call = run_.spans[scope].parent;
+  if (call != none && run_.spans[call].node == seen.peer && !contexts_[scope].closed &&
+      contexts_[call].is_request == is_response &&
+      (!is_response || contexts_[call].request == request)) {
+    return call;
+  }
+  // Another node than the one that was asked may respond, as the tail of a chain does.
+  return is_response ? find(attempts_, key(request, seen.peer)) : none;
+}
+
+void Tracer::sent(const Occurrence& seen) {
+  const std::size_t step = find(steps_, {seen.cause.value});
+  if (step == none) return;
+  RequestId request;
+  const std::size_t scope = scope_of(seen, step, request);
+  extend(scope, seen.at);
+  messages_[{seen.message}] = run_.messages.size();
+  TracedMessage& message = run_.messages.emplace_back();
+  message.origin = origin(step, scope);
+  message.name = world_->pools()[seen.payload].message_name(seen.payload.slot);
+  message.sent = seen.at;
+  const Pause& pause = pauses_[seen.node.value];
+  message.paused =
+      std::max(std::min(pause.to, seen.at) - std::max(pause.from, run_.steps[step].at), Duration{});
+  message.due.fill(Time::max());
+  std::copy_n(seen.delivery->at.begin(), seen.delivery->arrivals, message.due.begin());
+  message.call = answered_call(seen, scope, request);
+  message.is_answer = message.call != none;
+  if (message.is_answer) {
+    run_.spans[message.call].kind = SpanKind::client;
+    if (run_.spans[scope].parent == message.call) close(scope, seen.at, error_of(seen, *world_));
+    return;
+  }
+  const std::size_t call = message.call = open(seen, message.name, scope, step);
+  const bool is_request = seen.payload.type == Pools::request_type;
+  // A node that forwards a request expects no answer: the response goes to the client.
+  const bool waits =
+      is_request && (request.client == seen.node || world_->pools().path_of(seen.payload).proxy);
+  run_.spans[call].kind = waits ? SpanKind::client : SpanKind::producer;
+  run_.spans[call].peer = seen.peer;
+  contexts_[call].request = request;
+  contexts_[call].is_request = is_request;
+  if (waits) attempts_[key(request, seen.node)] = call;
+}
+
+void Tracer::received(const Occurrence& seen) {
+  const std::string name(world_->pools()[seen.payload].message_name(seen.payload.slot));
+  const std::size_t index = add_step(seen, name + " from " + world_->name(seen.peer));
+  TracedStep& step = run_.steps[index];
+  step.message = find(messages_, {seen.message});
+  if (step.message == none) return;  // from an operator, or from before the trace
+  TracedMessage& message = run_.messages[step.message];
+  Time due = std::exchange(*std::min_element(message.due.begin(), message.due.end()), Time::max());
+  const std::size_t clog = find(last_clog_, {seen.peer.value, seen.node.value});
+  if (clog != none) due = std::max(due, unclogged_[clog]);
+  step.arrived = std::min(due, seen.at);
+
+  const std::size_t call = message.call;
+  if (message.is_answer) {
+    if (contexts_[call].life != seen.life) return;  // the caller has crashed since
+    Span& answerer = run_.spans[message.origin.span];
+    if (answerer.parent == call && !contexts_[call].closed) answerer.awaited = true;
+    close(call, seen.at, error_of(seen, *world_));
+    step.scope = run_.spans[call].parent;
+    contexts_[step.scope].last_step = index;
+    extend(step.scope, seen.at);
+    return;
+  }
+  // The span of a duplicate is internal, so that the call counts once.
+  const bool duplicate = std::exchange(contexts_[call].delivered, true);
+  step.scope = open(seen, duplicate ? name + " (duplicate)" : name, call, index);
+  if (!duplicate) {
+    run_.spans[step.scope].kind = SpanKind::consumer;
+    run_.spans[step.scope].peer = seen.peer;
+  }
+  const RequestId request = contexts_[step.scope].request = contexts_[call].request;
+  if (!request.client) return;
+  // The node goes on working in an earlier span that has not answered yet.
+  const std::size_t earlier = find(handlers_, key(request, seen.node));
+  if (earlier == none || contexts_[earlier].closed || contexts_[earlier].life != seen.life) {
+    handlers_[key(request, seen.node)] = step.scope;
+  }
+}
+
+void Tracer::dropped(const Occurrence& seen) {
+  const std::size_t index = find(messages_, {seen.message});
+  if (index == none) return;
+  const TracedMessage& message = run_.messages[index];
+  run_.spans[message.call].truth.dropped = name_of(seen.reason);
+}
+
+void Tracer::crashed(const Occurrence& seen) {
+  auto each = open_requests_.lower_bound({seen.node.value});
+  while (each != open_requests_.end() && each->first[0] == seen.node.value) {
+    close(each->second, seen.at, "crashed");
+    each = open_requests_.erase(each);
+  }
+}
+
+TracedRun Tracer::take() {
+  for (const auto& request : open_requests_) close(request.second, run_.ended, "unfinished");
+  for (std::size_t i = 0; i < run_.spans.size(); ++i) {
+    Span& span = run_.spans[i];
+    if (span.kind == SpanKind::client) close(i, run_.spans[span.parent].truth.end, "no answer");
+    if (span.kind == SpanKind::consumer && run_.spans[span.parent].kind == SpanKind::client) {
+      span.kind = SpanKind::server;
+    }
+    const Clock monotonic({}, contexts_[i].drift_ppb);
+    span.duration = monotonic.local(Time{} + span.truth.duration()) - Time{};
+  }
+  return std::move(run_);
+}
+
+}  // namespace ballast::tracing

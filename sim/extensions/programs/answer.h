@@ -1,0 +1,32 @@
+// Reads a program's answers. Both functions throw a ProgramError with every mistake of the answer
+// to `hello`, or of the first wrong effect.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "sim/extensions/programs/item.h"
+#include "sim/extensions/programs/program.h"
+
+namespace ballast::external {
+
+// The types that Step needs.
+struct StepTypes {
+  using Message = Item;
+  using Record = Item;
+  using Timer = std::uint32_t;
+};
+
+Hello read_hello(std::string_view line);
+
+// The node that has answered.
+struct AnsweringNode {
+  Step<StepTypes>& step;
+  std::span<const std::string_view> timers;
+  std::uint32_t node_count = 0;
+  std::string& state;  // compact JSON
+};
+// Requests the effects of the answer from the step, and updates the state.
+void apply_answer(std::string_view line, const AnsweringNode& node);
+
+}  // namespace ballast::external

@@ -1,0 +1,31 @@
+#include "sim/extensions/programs/channel.h"
+
+#include "sim/extensions/programs/dialect.h"
+#include "sim/extensions/programs/host/threaded.h"
+
+namespace ballast::external {
+namespace {
+
+class DirectChannel final : public Channel {
+ public:
+  explicit DirectChannel(const Launch& launch) : child_(launch) {}
+  std::string_view ask(std::string_view event) override {
+    child_.write_line(event);
+    return child_.read_line();
+  }
+  std::string_view log() const override { return child_.log(); }
+  std::string_view surplus() const override { return child_.unread(); }
+
+ private:
+  Child child_;
+};
+
+}  // namespace
+
+std::unique_ptr<Channel> open_channel(const Launch& launch) {
+  if (const Dialect* dialect = find_dialect(launch.protocol)) return dialect->open(launch);
+  if (launch.threads) return open_threaded_channel(launch);
+  return std::unique_ptr<Channel>(new DirectChannel(launch));
+}
+
+}  // namespace ballast::external

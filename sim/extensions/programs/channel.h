@@ -1,0 +1,33 @@
+// A running program, as the protocol of the guide sees it. The channel of a program that speaks
+// another protocol translates each line.
+#pragma once
+
+#include <memory>
+#include <span>
+#include <string_view>
+
+#include "sim/extensions/programs/child.h"
+
+namespace ballast::external {
+
+class Channel {
+ public:
+  virtual ~Channel() = default;
+  // Sends an event and returns the answer, which lasts until the next call. Neither has a newline.
+  // The first event is `hello`. A channel to the host also takes `inspect` as the last event of a
+  // life, and then logs where the threads wait.
+  // Throws ProgramError, after which only log() may be called.
+  virtual std::string_view ask(std::string_view event) = 0;
+  // The program's standard error during the last event.
+  virtual std::string_view log() const = 0;
+  // The output that followed the last answer; a correct program has none.
+  virtual std::string_view surplus() const { return {}; }
+  // Throws ProgramError if the program cannot run at all, for a channel that answers `hello`
+  // itself.
+  virtual void probe() {}
+};
+
+// Throws ProgramError.
+std::unique_ptr<Channel> open_channel(const Launch& launch);
+
+}  // namespace ballast::external

@@ -1,0 +1,340 @@
+#include "sim/extensions/programs/child.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <spawn.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <chrono>
+#include <cstdlib>
+#include <cstring>
+#include <ctime>
+#include <span>
+#include <system_error>
+
+#include "sim/base/escape.h"
+#include "sim/base/text.h"
+#include "sim/extensions/programs/cannot_start.h"
+#include "sim/extensions/programs/consent.h"
+#include "sim/extensions/programs/last_words.h"
+
+namespace ballast::external {
+namespace {
+
+constexpr std::size_t longest_line = std::size_t{64} << 20;
+constexpr std::size_t longest_log = std::size_t{64} << 10;
+
+// The guard leads the program's process group, and reads a pipe that only the simulator holds open.
+// The kernel closes that pipe however the simulator ends, and the guard then kills the group. A
+// group of its own also keeps Ctrl-C from the program, whose death would look like a bug.
+constexpr const char* guard_script =
+    R"(trap '' HUP INT TERM; read line; [ -z "$1" ] || /bin/rm -rf -- "$1"; kill -s KILL 0)";
+
+std::vector<char*> pointers_to(std::vector<std::string>& texts) {
+  std::vector<char*> pointers(texts.size() + 1);
+  for (std::size_t i = 0; i < texts.size(); ++i) pointers[i] = texts[i].data();
+  return pointers;
+}
+
+// Starts a process in a group; group 0 is a new one. A stream of -1 is closed.
+int spawn(std::vector<std::string> words, std::vector<std::string> environment,
+          const std::string& directory, std::array<int, 3> streams, int group,
+          std::span<const int> inherited = {}) {
+  posix_spawn_file_actions_t actions;
+  posix_spawn_file_actions_init(&actions);
+  for (int target = 0; const int stream : streams) {
+    if (stream < 0) {
+      posix_spawn_file_actions_addclose(&actions, target++);
+    } else {
+      posix_spawn_file_actions_adddup2(&actions, stream, target++);
+    }
+  }
+  int unused = inherited.empty() ? STDERR_FILENO + 1 : Child::first_inherited;
+  for (const int each : inherited) posix_spawn_file_actions_adddup2(&actions, each, unused++);
+  for (int each = STDERR_FILENO + 1; each < std::min(unused, Child::first_inherited); ++each) {
+    posix_spawn_file_actions_addclose(&actions, each);
+  }
+  posix_spawn_file_actions_addclosefrom_np(&actions, unused);
+  posix_spawn_file_actions_addchdir_np(&actions, directory.c_str());
+  posix_spawnattr_t attributes;
+  posix_spawnattr_init(&attributes);
+  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
+  posix_spawnattr_setpgroup(&attributes, group);
+  pid_t process = 0;
+  const int error = posix_spawnp(&process, words[0].c_str(), &actions, &attributes,
+                                 pointers_to(words).data(), pointers_to(environment).data());
+  posix_spawnattr_destroy(&attributes);
+  posix_spawn_file_actions_destroy(&actions);
+  if (error == 0) return process;
+
+  std::string place = " (in " + visible(directory) + ")";
+  if (error == EACCES || error == ENOEXEC) {
+    place += "; a script needs its interpreter in the command, or a #! line and chmod +x";
+  } else if (error == EAGAIN || error == ENOMEM) {
+    place = "; use fewer --jobs or fewer nodes";
+  } else if (words[0].find('/') == std::string::npos) {
+    place = " (in PATH); a file in " + visible(directory) + " is written ./" + excerpt(words[0]);
+  }
+  throw ProgramError{cannot_start,
+                     ": " + excerpt(words[0]) + ": " + std::generic_category().message(error),
+                     place};
+}
+
+// Adds "NAME=value" unless the name has a value.
+void add_variable(std::vector<std::string>& environment, std::string_view variable) {
+  const std::string_view name = variable.substr(0, variable.find('=') + 1);
+  for (const std::string& other : environment) {
+    if (other.starts_with(name)) return;
+  }
+  environment.push_back(std::string(variable));
+}
+
+void pass_on_variable(std::vector<std::string>& environment, const std::string& name) {
+  if (const char* value = std::getenv(name.c_str())) add_variable(environment, name + "=" + value);
+}
+
+// Appends what a pipe holds. Returns false at its end.
+bool read_pipe(int pipe, std::string& out) {
+  std::array<char, 65'536> piece;
+  const ssize_t count = ::read(pipe, piece.data(), piece.size());
+  if (count > 0) out.append(piece.data(), static_cast<std::size_t>(count));
+  return count > 0 || (count < 0 && errno == EINTR);
+}
+
+// Measures real time from its first use, so that a prompt answer costs no clock reading.
+class Deadline {
+ public:
+  explicit Deadline(Duration span) : span_(span.ns) {}
+  bool has_passed() {
+    const auto now = std::chrono::steady_clock::now();
+    if (end_ == decltype(end_){}) end_ = now + span_;
+    return now >= end_;
+  }
+
+ private:
+  std::chrono::nanoseconds span_;
+  std::chrono::steady_clock::time_point end_;
+};
+
+Duration processor_time(int process) {
+  clockid_t clock{};
+  timespec time{};
+  if (clock_getcpuclockid(process, &clock) == 0) clock_gettime(clock, &time);
+  return {std::int64_t{time.tv_sec} * 1'000'000'000 + time.tv_nsec};
+}
+
+}  // namespace
+
+std::string excerpt(std::string_view text) {
+  constexpr std::size_t longest = 300;
+  return visible(utf8(text.substr(0, longest))) + (text.size() > longest ? "..." : "");
+}
+
+std::string_view take_line(std::string_view& text) {
+  const std::string_view line = text.substr(0, text.find('\n'));
+  text.remove_prefix(std::min(line.size() + 1, text.size()));
+  return line;
+}
+
+std::vector<std::string> words_of(std::string_view command) {
+  std::vector<std::string> words;
+  bool in_word = false;
+  char quote = 0;
+  for (std::size_t i = 0; i < command.size(); ++i) {
+    const char c = command[i];
+    const bool separates = quote == 0 && (c == ' ' || c == '\t' || c == '\n');
+    if (!separates && !in_word) words.push_back({});
+    in_word = !separates;
+    if (separates) continue;
+    if (c == '\\' && quote != '\'' && i + 1 < command.size()) {
+      words.back() += command[++i];
+    } else if (quote == 0 ? c == '"' || c == '\'' : c == quote) {
+      quote = quote == 0 ? c : '\0';
+    } else {
+      words.back() += c;
+    }
+  }
+  if (quote != 0) throw ProgramError{cannot_start, ": the command lacks a closing quote"};
+  if (words.empty()) throw ProgramError{cannot_start, ": the command is empty"};
+  return words;
+}
+
+void require_success(bool succeeded) {
+  if (!succeeded) throw ProgramError{cannot_start, ": " + std::generic_category().message(errno)};
+}
+
+void Descriptor::reset(int number) {
+  if (number_ >= 0) close(number_);
+  number_ = number;
+}
+
+// Without O_CLOEXEC a sibling would keep the pipe open, and a dead program would seem to hang.
+void Child::open_pipe(Descriptor& reading, Descriptor& writing) {
+  std::array<int, 2> ends{};
+  if (pipe2(ends.data(), O_CLOEXEC) != 0) {
+    throw ProgramError{cannot_start, ": " + std::generic_category().message(errno),
+                       "; use fewer --jobs or fewer nodes"};
+  }
+  reading.reset(ends[0]);
+  writing.reset(ends[1]);
+}
+
+Child::Child(const Launch& launch, const ChildOptions& options) : timeout_(launch.timeout) {
+  require_consent(launch);
+  const std::vector<std::string> words =
+      options.words.empty() ? words_of(launch.command) : options.words;
+  std::vector<std::string> environment;
+  for (const std::string& variable : options.environment) add_variable(environment, variable);
+  // Python otherwise orders a set of strings differently in each process.
+  add_variable(environment, "PYTHONHASHSEED=0");
+  for (const std::string_view name : usual_environment) {
+    pass_on_variable(environment, std::string(name));
+  }
+  for (const std::string& name : launch.environment) pass_on_variable(environment, name);
+  // A sweep with many jobs needs more than the usual 1,024 descriptors.
+  if (rlimit files{}; getrlimit(RLIMIT_NOFILE, &files) == 0) {
+    files.rlim_cur = std::max(files.rlim_cur, std::min<rlim_t>(files.rlim_max, 65'536));
+    setrlimit(RLIMIT_NOFILE, &files);
+  }
+
+  Descriptor guarded, out, errors;
+  open_pipe(guarded, lifeline_);
+  open_pipe(stdin_reader_, stdin_);  // both ends stay open, so a write never raises SIGPIPE
+  open_pipe(stdout_, out);
+  open_pipe(stderr_, errors);
+  fcntl(stdin_.get(), F_SETFL, O_NONBLOCK);
+  guard_ = spawn({"/bin/sh", "-c", guard_script, "guard", options.scratch}, {}, "/",
+                 {guarded.get(), -1, -1}, 0);
+  try {
+    program_ = spawn(words, std::move(environment),
+                     options.directory.empty() ? launch.directory : options.directory,
+                     {stdin_reader_.get(), out.get(), errors.get()}, guard_, options.inherited);
+  } catch (const ProgramError&) {
+    kill_group();
+    throw;
+  }
+}
+
+Child::~Child() { kill_group(); }
+
+// Nothing has reaped the two processes yet, so their ids cannot belong to others.
+void Child::kill_group() {
+  kill(-guard_, SIGKILL);
+  for (const int process : {program_, guard_}) {
+    if (process == 0) continue;
+    kill(process, SIGKILL);  // the program may have left the group
+    while (waitpid(process, nullptr, 0) < 0 && errno == EINTR) continue;
+  }
+}
+
+void Child::write_line(std::string_view line) {
+  log_.clear();
+  input_.erase(0, written_);
+  written_ = 0;
+  input_.append(line) += '\n';
+  flush();
+}
+
+void Child::flush() {
+  const ssize_t count = ::write(stdin_.get(), input_.data() + written_, input_.size() - written_);
+  if (count > 0) written_ += static_cast<std::size_t>(count);
+}
+
+void Child::read_log() {
+  if (!read_pipe(stderr_.get(), log_)) stderr_.reset();
+  if (log_.size() > longest_log)
+    log_.replace(longest_log / 2, log_.size() - longest_log, "\n...\n");
+}
+
+std::string Child::take_log(bool remembers) {
+  if (remembers) taken_log_ += log_;
+  if (taken_log_.size() > 2 * longest_log) taken_log_.erase(0, taken_log_.size() - longest_log);
+  return std::exchange(log_, {});
+}
+
+std::string_view Child::read_line() {
+  output_.erase(0, consumed_);
+  consumed_ = 0;
+  Deadline deadline(timeout_);
+  std::size_t end = output_.find('\n');
+  while (end == std::string::npos) {
+    std::array<pollfd, 3> pipes{
+        {{stdout_.get(), POLLIN, 0}, {stderr_.get(), POLLIN, 0}, {stdin_.get(), POLLOUT, 0}}};
+    // A descendant may hold the pipes of a dead program open, hence the short wait.
+    poll(pipes.data(), written_ < input_.size() ? 3 : 2, stdout_.get() < 0 ? 1 : 50);
+    if (pipes[2].revents != 0) flush();
+    if (pipes[1].revents != 0) read_log();
+    const std::size_t searched = output_.size();
+    if (pipes[0].revents != 0 && !read_pipe(stdout_.get(), output_)) stdout_.reset();
+    end = output_.find('\n', searched);
+    if (end != std::string::npos) break;
+
+    throw_if_ended();
+    if (output_.size() > longest_line)
+      throw ProgramError{"the program wrote a line of over 64 MiB"};
+    if (!deadline.has_passed()) continue;
+    throw ProgramError{"the program has not answered",
+                       " for " + to_text(timeout_) + " of real time",
+                       output_.empty() ? "; it hangs, or does not flush its standard output"
+                                       : "; its output lacks the newline: " + excerpt(output_),
+                       true};
+  }
+  consumed_ = end + 1;
+  return std::string_view(output_).substr(0, end);
+}
+
+std::string Child::read_until(int done) {
+  std::string output;
+  // On a busy machine, a program that computes gets its time in several rounds.
+  const Duration before = processor_time(program_);
+  Duration used;
+  for (Deadline deadline(timeout_); output.size() <= longest_line;) {
+    if (deadline.has_passed()) {
+      const Duration earlier = std::exchange(used, processor_time(program_) - before);
+      if (used >= timeout_ || used.ns - earlier.ns < timeout_.ns / 100) break;
+      deadline = Deadline(std::max(timeout_ - used, Duration{timeout_.ns / 4}));
+    }
+    // poll() looks at `done` first, and so sees all output that came before it.
+    std::array<pollfd, 3> pipes{
+        {{done, POLLIN, 0}, {stdout_.get(), POLLIN, 0}, {stderr_.get(), POLLIN, 0}}};
+    const int ready = poll(pipes.data(), pipes.size(), stdout_.get() < 0 ? 1 : 50);
+    if (ready == 1 && pipes[0].revents != 0) return output;
+    if (pipes[1].revents != 0 && !read_pipe(stdout_.get(), output)) stdout_.reset();
+    if (pipes[2].revents != 0) read_log();
+    if (ready == 0) throw_if_ended();
+  }
+  if (output.size() > longest_line) throw ProgramError{"the program wrote over 64 MiB at once"};
+  throw ProgramError{
+      "the program has not answered", " for " + to_text(timeout_) + " of real time", {}, true};
+}
+
+void Child::await_end() try {
+  stdin_.reset();
+  read_until(-1);
+} catch (const ProgramError&) {
+  return;  // read_until() reports both the end and the timeout in this way
+}
+
+// Throws once the program has ended and its pipes are empty.
+void Child::throw_if_ended() const {
+  siginfo_t status{};
+  waitid(P_PID, static_cast<id_t>(program_), &status, WEXITED | WNOHANG | WNOWAIT);
+  if (status.si_pid == 0) return;
+  std::array<pollfd, 2> pipes{{{stdout_.get(), POLLIN, 0}, {stderr_.get(), POLLIN, 0}}};
+  if (poll(pipes.data(), pipes.size(), 0) != 0) return;
+  const std::string how = status.si_code == CLD_EXITED
+                              ? " with exit code " + std::to_string(status.si_status)
+                              : std::string(" by a signal (") + strsignal(status.si_status) + ")";
+  const std::string words = last_words(taken_log_ + log_);
+  throw ProgramError{
+      "the program ended",
+      how + (words.empty() ? ", and wrote nothing to standard error" : ": " + words)};
+}
+
+}  // namespace ballast::external

@@ -1,0 +1,123 @@
+#include "sim/extensions/programs/commands/consent.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+
+#include "sim/base/describe.h"
+#include "sim/base/json_writer.h"
+#include "sim/command/terminal.h"
+
+namespace ballast {
+namespace {
+
+namespace fs = std::filesystem;
+
+std::string variable(const char* name) {
+  const char* value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
+
+// Empty if the user has no home. A relative path could lead into a project, and does not count.
+fs::path file_of_allowed_programs() {
+  fs::path folder = variable("XDG_CONFIG_HOME");
+  if (!folder.is_absolute()) folder = fs::path(variable("HOME")) / ".config";
+  return folder.is_absolute() ? folder / "ballast" / "allowed-programs.jsonl" : fs::path();
+}
+
+std::string folder_of(const external::Launch& launch) {
+  std::error_code ignored;
+  return fs::weakly_canonical(fs::absolute(launch.directory, ignored), ignored).string();
+}
+
+// The line that allows this launch: all that the user agrees to.
+std::string entry_of(const external::Launch& launch) {
+  std::string line;
+  JsonWriter w(line);
+  w.begin_object().member("folder", folder_of(launch)).member("command", launch.command);
+  write_json(w.key("environment"), launch.environment);
+  w.end_object();
+  return line;
+}
+
+bool is_remembered(const std::string& entry) {
+  std::ifstream file(file_of_allowed_programs());
+  for (std::string line; std::getline(file, line);) {
+    if (line == entry) return true;
+  }
+  return false;
+}
+
+bool user_agrees(const external::Launch& launch) {
+  if (isatty(STDIN_FILENO) == 0 || isatty(STDERR_FILENO) == 0) return false;
+  std::string question = "The scenario names a program, which would run with all your rights:\n";
+  question += "  command      " + visible(launch.command) + "\n";
+  question += "  folder       " + visible(folder_of(launch)) + "\n";
+  for (const std::string& name : launch.environment) {
+    question += "  environment  " + visible(name) + "\n";
+  }
+  complain(question + "Allow this command in this folder, now and later? [y/N] ");
+  std::string answer;
+  for (int c = std::getchar(); c != EOF && c != '\n'; c = std::getchar()) {
+    answer += static_cast<char>(c);
+  }
+  return answer == "y" || answer == "Y" || answer == "yes";
+}
+
+bool contains(const std::vector<std::string>& entries, const std::string& entry) {
+  return std::count(entries.begin(), entries.end(), entry) > 0;
+}
+
+}  // namespace
+
+UserConsent::UserConsent() : allows_all_(variable("BALLAST_ALLOW_PROGRAMS") == "1") {
+  external::set_consent(this);
+}
+
+UserConsent::~UserConsent() { external::set_consent(nullptr); }
+
+void UserConsent::read(const CommandSpec& command, const Arguments& arguments) {
+  use_ = command.programs;
+  allows_all_ = allows_all_ || use_ == ProgramUse::typed;
+  external::Launch typed;
+  for (const OptionSpec& option : command.options) {
+    if (option.names == "--allow-programs" && arguments.has(option.names)) allows_all_ = true;
+    if (option.names == "--program") typed.command = arguments.text(option.names);
+    if (option.names == "--directory" && arguments.has(option.names)) {
+      typed.directory = arguments.text(option.names);
+    }
+  }
+  if (!typed.command.empty()) allowed_.push_back(entry_of(typed));
+}
+
+bool UserConsent::allows(const external::Launch& launch) {
+  if (allows_all_) return true;
+  const std::string entry = entry_of(launch);
+  const std::lock_guard lock(mutex_);
+  if (contains(allowed_, entry)) return true;
+  if (contains(refused_, entry)) return false;
+  bool allowed = is_remembered(entry);
+  if (!allowed && use_ == ProgramUse::asks && user_agrees(launch)) {
+    remember_consent(launch);
+    allowed = true;
+  }
+  (allowed ? allowed_ : refused_).push_back(entry);
+  return allowed;
+}
+
+void remember_consent(const external::Launch& launch) {
+  const std::string entry = entry_of(launch);
+  if (is_remembered(entry)) return;
+  const fs::path path = file_of_allowed_programs();
+  std::error_code ignored;
+  fs::create_directories(path.parent_path(), ignored);
+  if (std::ofstream(path, std::ios::app) << entry + "\n" << std::flush) return;
+  complain("ballast: cannot remember that " + visible(launch.command) + " is allowed: " +
+           (path.empty() ? "HOME is not set" : "cannot write " + visible(path.string())) + "\n");
+}
+
+}  // namespace ballast

@@ -1,0 +1,55 @@
+// The events and answers of one life of a node, and the process that has seen them.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "sim/extensions/programs/program.h"
+
+namespace ballast::external {
+
+// The rule that two different answers to the same events break, and what usually lies behind it.
+constexpr std::string_view not_deterministic = "the program is not deterministic";
+constexpr std::string_view usual_causes =
+    "the real clock, the order of a hash map, a random generator without the seed of `boot`, "
+    "threads, or state that survives `boot`";
+
+// A process cannot be copied. A copy of a conversation therefore takes another process when it is
+// first asked, and replays the life to it.
+class Conversation {
+ public:
+  explicit Conversation(const Settings& settings);
+  Conversation(const Conversation& other);
+  Conversation& operator=(const Conversation&) = delete;
+  ~Conversation() { end(); }
+
+  // Returns the answer, which lasts until the next call. Throws ProgramError.
+  std::string_view ask(NodeId node, std::string_view event);
+  // Throws ProgramError if a second answer has followed the last one.
+  void expect_silence() const;
+  // Tells the listener where the threads of a hosted program wait. Returns false if nobody listens.
+  // Only end() may follow.
+  bool inspect(NodeId node) const;
+  // The bytes of all events and answers, in all lives.
+  std::uint64_t bytes() const { return bytes_; }
+  // Ends the life, and leaves the process to another one.
+  void end();
+  // Kills the process, which a mistake has left in an unknown state.
+  void abandon();
+
+ private:
+  std::string_view ask_patiently(std::string_view event);
+  std::unique_ptr<Channel> caught_up(std::unique_ptr<Channel> channel) const;
+
+  const Program& program_;
+  Listener* listener_;
+  bool check_determinism_;
+  std::string transcript_;  // events and answers, a line for each
+  bool too_long_ = false;   // the transcript was given up
+  std::uint64_t bytes_ = 0;
+  std::unique_ptr<Channel> channel_;
+  std::unique_ptr<Channel> twin_;  // with check_determinism
+};
+
+}  // namespace ballast::external

@@ -1,0 +1,239 @@
+#include "sim/extensions/programs/host/guest.h"
+
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <unistd.h>
+#if defined(__x86_64__)
+#include <sys/auxv.h>
+#include <sys/prctl.h>
+#endif
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <list>
+#include <mutex>
+
+#include "sim/extensions/programs/cannot_start.h"
+#include "sim/extensions/programs/consent.h"
+#include "sim/extensions/programs/host/control.h"
+#include "sim/extensions/programs/host/images.h"
+
+namespace ballast::external {
+namespace {
+
+namespace fs = std::filesystem;
+
+// Every guest gets these, unless the scenario's `environment` names the variable.
+constexpr std::string_view guest_variables[] = {
+    "PATH=/usr/local/bin:/usr/bin:/bin",
+    "HOME=/tmp",
+    "TMPDIR=/tmp",
+    "LANG=C.UTF-8",
+    "LC_ALL=C.UTF-8",
+    "LC_CTYPE=C.UTF-8",
+    "TZ=UTC",
+    "NO_COLOR=1",
+    "PERL_HASH_SEED=0",
+    "PYTHONHASHSEED=0",
+    "PYTHONDONTWRITEBYTECODE=1",
+    "PYTHONFAULTHANDLER=1",       // prints the stacks of a stalled program
+    "GODEBUG=asyncpreemptoff=1",  // Go would interrupt goroutines in real time
+    "GORACE=halt_on_error=1"};    // a race ends the program, which is a violation
+
+// A shell sets these by itself.
+constexpr std::string_view shell_variables[] = {"PWD=", "OLDPWD=", "SHLVL=", "_=", "LD_PRELOAD="};
+
+std::string_view name_and_sign(std::string_view variable) {
+  return variable.substr(0, variable.find('=') + 1);
+}
+
+std::string why_host_cannot_run() {
+  if (const char* off = std::getenv("BALLAST_NO_HOST"); off != nullptr && *off != 0) {
+    return "BALLAST_NO_HOST is set";
+  }
+#if defined(__x86_64__)
+  constexpr unsigned long can_set_thread_pointer = 2;  // HWCAP2_FSGSBASE
+  if ((getauxval(AT_HWCAP2) & can_set_thread_pointer) == 0) return "it needs Linux 5.9 or later";
+  if (prctl(PR_GET_SECCOMP) < 0) return "this kernel has no seccomp";
+#endif
+  return host_image.empty() ? "it needs Linux on x86-64" : "";
+}
+
+// A command on its way to an executable.
+struct Command {
+  std::string directory;
+  std::string file;  // as execvp takes it
+  std::vector<std::string> arguments;
+  std::vector<std::string> variables = {};  // those that scripts have set
+
+  fs::path path() const { return fs::path(directory) / file; }
+
+  // Replaces a bare name by its place in PATH. Returns false if it has none.
+  bool locate() {
+    const auto is_executable = [](const fs::path& each) {
+      std::error_code ignored;
+      return fs::is_regular_file(each, ignored) && access(each.c_str(), X_OK) == 0;
+    };
+    if (file.find('/') != std::string::npos) return is_executable(path());
+    std::string_view folders = std::getenv("PATH") == nullptr ? "" : std::getenv("PATH");
+    for (const std::string& each : variables) {
+      if (each.starts_with("PATH=")) folders = std::string_view(each).substr(5);
+    }
+    while (!folders.empty()) {
+      const fs::path found = fs::path(folders.substr(0, folders.find(':'))) / file;
+      folders.remove_prefix(std::min(folders.find(':'), folders.size() - 1) + 1);
+      if (!is_executable(directory / found)) continue;
+      arguments[0] = file = found.string();  // Python finds its library from this argument
+      return true;
+    }
+    return false;
+  }
+
+  // Returns false if the file is no script.
+  bool follow_interpreter() {
+    std::string line(256, '\0');
+    std::ifstream(path(), std::ios::binary).getline(line.data(), std::ssize(line));
+    if (!line.starts_with("#!")) return false;
+    arguments[0] = file;
+    const std::vector<std::string> words = words_of(line.c_str() + 2);
+    arguments.insert(arguments.begin(), words.begin(), words.end());
+    file = arguments[0];
+    return true;
+  }
+
+  // Returns false if env has an option that only env itself understands.
+  bool follow_env() {
+    auto word = arguments.begin() + 1;
+    for (; word != arguments.end() && (*word == "-S" || !name_and_sign(*word).empty()); ++word) {
+      if (*word != "-S") variables.insert(variables.begin(), *word);
+    }
+    if (word == arguments.end() || word->starts_with('-')) return false;
+    arguments.erase(arguments.begin(), word);
+    file = arguments[0];
+    return true;
+  }
+
+  // Returns false if the shell ends or waits without having called exec; see shim.c.
+  bool follow_shell(const Launch& launch) {
+    Descriptor report, shim;
+    open_image(report, {}, 0);
+    open_image(shim, shim_image, library_descriptor);
+    ChildOptions options{{file}, directory, variables, {report.get(), shim.get()}};
+    options.words.insert(options.words.end(), arguments.begin() + 1, arguments.end());
+    options.environment.insert(options.environment.begin(), preload_variable());
+    Child shell(launch, options);
+    shell.await_end();
+    std::ifstream texts("/proc/self/fd/" + std::to_string(report.get()), std::ios::binary);
+    Command next;
+    for (std::string text; std::getline(texts, text, '\0');) {
+      if (text[0] == 'd') next.directory = text.substr(1);
+      if (text[0] == 'f') next.file = text.substr(1);
+      if (text[0] == 'a') next.arguments.push_back(text.substr(1));
+      if (text[0] == 'v') next.variables.push_back(text.substr(1));
+    }
+    if (next.arguments.empty()) return false;
+    if (next.file.find('/') == std::string::npos) next.file.insert(0, "./");
+    *this = std::move(next);
+    return true;
+  }
+};
+
+// Writes the real directory, wherever it occurs, as the guest's.
+std::string as_guest_sees(std::string text, const std::string& directory) {
+  for (std::size_t at = 0; directory != "/" && (at = text.find(directory, at)) != std::string::npos;
+       ++at) {
+    const std::size_t end = at + directory.size();
+    const bool begins = at == 0 || text[at - 1] == '=' || text[at - 1] == ':';
+    const bool ends = end == text.size() || text[end] == '/' || text[end] == ':';
+    if (begins && ends) text.replace(at, directory.size(), BALLAST_GUEST_DIRECTORY);
+  }
+  return text;
+}
+
+Guest guest_from(const Command& command, const Launch& launch) {
+  std::error_code ignored;
+  Guest guest;
+  guest.directory = fs::canonical(command.directory, ignored).string();
+  guest.file = fs::canonical(command.path(), ignored).string();
+  const fs::path relative = (fs::path(BALLAST_GUEST_DIRECTORY) / command.file).lexically_normal();
+  const bool is_nearby =
+      relative.string().starts_with("/ballast/") && !fs::is_symlink(command.path(), ignored);
+  guest.guest_file = is_nearby ? relative.string() : as_guest_sees(guest.file, guest.directory);
+  for (const std::string& each : command.arguments) {
+    guest.arguments.push_back(as_guest_sees(each, guest.directory));
+  }
+  // The first value of a variable wins.
+  guest.variables = {preload_variable()};
+  for (const std::string& name : launch.environment) {
+    if (const char* value = std::getenv(name.c_str()))
+      guest.variables.push_back(name + "=" + value);
+  }
+  for (const std::string& each : command.variables) {
+    const std::string_view name = name_and_sign(each);
+    const bool is_users =
+        std::ranges::count(usual_environment, name.substr(0, name.size() - 1)) > 0;
+    if (is_users || std::ranges::count(shell_variables, name) > 0) continue;
+    guest.variables.push_back(as_guest_sees(each, guest.directory));
+  }
+  guest.variables.insert(guest.variables.end(), std::begin(guest_variables),
+                         std::end(guest_variables));
+  return guest;
+}
+
+Guest find_guest(const Launch& launch) {
+  const auto refused = [](std::string why) {
+    Guest guest;
+    guest.why_not = std::move(why);
+    return guest;
+  };
+  if (std::string why = why_host_cannot_run(); !why.empty()) return refused(std::move(why));
+  constexpr std::string_view shells[] = {"sh", "bash", "dash", "zsh", "ksh"};
+  constexpr int max_wrappers = 16;
+  const std::vector<std::string> words = words_of(launch.command);
+  Command command{launch.directory, words[0], words};
+  for (int step = 0; step < max_wrappers; ++step) {
+    if (!command.locate()) return refused(excerpt(command.file) + " is no executable file");
+    const std::string name = fs::path(command.file).filename().string();
+    if (command.follow_interpreter()) continue;
+    if (name == "env") {
+      if (!command.follow_env()) return refused("it cannot follow the options of env");
+    } else if (std::ranges::count(shells, name) > 0) {
+      if (!command.follow_shell(launch))
+        return refused("the script does not start the node with exec");
+    } else {
+      return guest_from(command, launch);
+    }
+  }
+  return refused("the command leads through too many scripts");
+}
+
+}  // namespace
+
+const Guest& guest_of(const Launch& launch) {
+  require_consent(launch);
+  static std::mutex mutex;
+  static std::list<std::pair<Launch, Guest>> known;
+  Launch key = launch;
+  key.options.clear();
+  const std::lock_guard lock(mutex);
+  for (const auto& [each, guest] : known) {
+    if (each == key) return guest;
+  }
+  return known.emplace_back(key, find_guest(launch)).second;
+}
+
+std::string preload_variable() {
+  return "LD_PRELOAD=/proc/self/fd/" + std::to_string(library_descriptor);
+}
+
+void open_image(Descriptor& file, std::span<const unsigned char> image, int least) {
+  file.reset(memfd_create(image_name, MFD_CLOEXEC));
+  require_success(file.get() >= 0 &&
+                  ::write(file.get(), image.data(), image.size()) == std::ssize(image));
+  file.reset(fcntl(file.get(), F_DUPFD_CLOEXEC, least));
+  require_success(file.get() >= 0);
+}
+
+}  // namespace ballast::external

@@ -1,0 +1,34 @@
+// Finds the executable that the host must load for a command.
+#pragma once
+
+#include <span>
+#include <string>
+#include <vector>
+
+#include "sim/extensions/programs/child.h"
+
+namespace ballast::external {
+
+// The texts are as the program will see them, with its directory called BALLAST_GUEST_DIRECTORY.
+struct Guest {
+  std::string why_not;    // why the host cannot run the command; then the rest is empty
+  std::string directory;  // the real one
+  std::string file;       // the real executable
+  std::string guest_file;
+  std::vector<std::string> arguments;
+  std::vector<std::string> variables;  // as "NAME=value"
+};
+
+// Follows PATH, #! lines and env. A shell script, such as the shim of a version manager, runs once
+// outside the host, until it calls exec. The result lasts until the simulator ends. Throws
+// ProgramError.
+const Guest& guest_of(const Launch& launch);
+
+// Makes a program load the library that it inherits.
+std::string preload_variable();
+
+constexpr const char* image_name = "ballast-image";  // as /proc/PID/maps shows it
+// Puts an image into a file in memory, whose descriptor is at least `least`. Throws ProgramError.
+void open_image(Descriptor& file, std::span<const unsigned char> image, int least);
+
+}  // namespace ballast::external

@@ -1,0 +1,83 @@
+#include "sim/extensions/programs/host/life.h"
+
+#include <algorithm>
+
+#include "sim/base/random.h"
+#include "sim/extensions/programs/line.h"
+#include "sim/scenario/programs.h"
+
+namespace ballast::external {
+namespace {
+
+constexpr std::string_view synced_message = "host_synced";
+constexpr Duration longest_sleep{86'400'000'000'000};
+
+std::int64_t number_at(const Value& object, std::string_view key) {
+  return integer_of(get(object, key)).value_or(0);
+}
+
+}  // namespace
+
+HostedLife::HostedLife(const Launch& launch, const Value& boot)
+    : self_(number_at(boot, "self")),
+      disk_(get(boot, "journal")),
+      program_(launch, mix(static_cast<std::uint64_t>(number_at(boot, "seed"))), disk_) {}
+
+bool HostedLife::absorbs(const Value& event) {
+  wall_ = {number_at(event, "now")};
+  monotonic_ = {number_at(event, "monotonic")};
+  const Value& stall = get(event, "stall");
+  is_stalled_ = stall.is(Value::Kind::object);
+  was_stalled_ |= is_stalled_;
+  wakes_ = program_.set_stall({static_cast<std::uint64_t>(number_at(stall, "number")),
+                               static_cast<std::uint64_t>(number_at(stall, "call"))});
+
+  const std::string& kind = get(event, "event").text;
+  bool is_own = kind == "timer" && get(event, "timer").text == sleep_timer;
+  if (kind == "message" && get(event, "type").text == synced_message &&
+      number_at(event, "from") == self_) {
+    program_.make_durable(number_at(get(event, "body"), "ticket"));
+    is_own = true;
+  } else if (kind == "write_error" && has_written_) {
+    program_.fail_after(first_ticket_);
+    disk_.note_loss();
+    is_own = std::ranges::all_of(get(event, "records").children, [](const Value& record) {
+      return Disk::is_own_record(get(record, "type").text);
+    });
+    wakes_ = true;
+  }
+  wakes_ |= is_own;
+  first_ticket_ = program_.last_ticket();
+  return is_own;
+}
+
+std::string HostedLife::run() {
+  return program_.run(wall_, monotonic_, std::exchange(wakes_, false));
+}
+
+void HostedLife::write_effects(JsonWriter& effects) {
+  const std::vector<Item> records = disk_.take_records();
+  has_written_ = !records.empty();
+  for (const Item& record : records) {
+    effects.begin_object().member("do", "persist").member("type", record.type);
+    effects.key("body").raw(record.body).end_object();
+  }
+  if (has_written_) {
+    effects.begin_object().member("do", "send").member("to", self_).member("type", synced_message);
+    effects.key("body").begin_object().member("ticket", program_.last_ticket()).end_object();
+    effects.end_object();
+  }
+  // The end of a stall fires the timer, so the timer must be set.
+  const std::optional<Duration> sleep = program_.sleep();
+  effects.begin_object().member("do", "timer").member("timer", sleep_timer);
+  if (sleep || is_stalled_)
+    effects.member("after", std::min(sleep.value_or(longest_sleep), longest_sleep).ns);
+  effects.end_object();
+}
+
+std::string HostedLife::inspect() {
+  program_.inspect();
+  return take_log();
+}
+
+}  // namespace ballast::external

@@ -1,0 +1,50 @@
+// One life of a program in virtual time, from `boot` to a crash, for a channel that translates
+// between the program's lines and Ballast's events. The life keeps three things to itself: a timer
+// for the program's sleeps, the records of its files, and a message that tells when they are
+// durable.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "sim/base/json_writer.h"
+#include "sim/extensions/programs/channel.h"
+#include "sim/extensions/programs/host/stepper.h"
+
+namespace ballast::external {
+
+// All members throw ProgramError.
+class HostedLife {
+ public:
+  HostedLife(const Launch& launch, const Value& boot);
+
+  // Begins the step of an event. Returns true if the event is not meant for the program.
+  bool absorbs(const Value& event);
+  void queue_line(std::string_view line) { program_.queue_line(line); }
+  // Runs the program until it has used its input and waits. Returns the whole lines that it wrote.
+  std::string run();
+  // Ends the step: writes the life's own effects into an open array.
+  void write_effects(JsonWriter& effects);
+
+  std::optional<Duration> sleep() const { return program_.sleep(); }
+  // Whether the program has synced a file in this life.
+  bool has_synced() const { return program_.last_ticket() > 0; }
+  // Whether a fault or the disk may be the reason why the program is silent.
+  bool is_held_up() const { return was_stalled_ || has_synced(); }
+  std::string take_log() { return program_.take_log(); }
+  // Returns where the threads wait. The life is of no use afterwards.
+  std::string inspect();
+
+ private:
+  std::int64_t self_;
+  Disk disk_;
+  Stepper program_;
+  Time wall_, monotonic_;
+  bool wakes_ = false;
+  bool is_stalled_ = false;
+  bool was_stalled_ = false;       // in this life
+  bool has_written_ = false;       // in the last step
+  std::int64_t first_ticket_ = 0;  // the last one before this step
+};
+
+}  // namespace ballast::external

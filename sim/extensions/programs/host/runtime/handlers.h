@@ -1,0 +1,162 @@
+// The functions that serve the system calls of calls.c. Each takes the arguments of its call, as
+// far as it needs them, and returns the result or a negative error. The manual pages of Linux
+// apply.
+#pragma once
+
+#include "sim/extensions/programs/host/runtime/host.h"
+
+// The types of the arguments.
+#include <poll.h>
+#include <sys/resource.h>
+#include <sys/select.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/statfs.h>
+#include <sys/sysinfo.h>
+#include <sys/time.h>
+#include <sys/times.h>
+#include <sys/uio.h>
+#include <sys/utsname.h>
+#include <unistd.h>
+
+// The kernel's struct sigaction.
+typedef struct {
+  long handler;
+  uint64_t flags;
+  long restorer;
+  uint64_t mask;
+} Action;
+
+// Gives the current call to the kernel, as it is.
+long pass_to_kernel(void);
+
+// threads.c
+long do_clone(long flags, long stack, int* parent_id, int* child_id, uint64_t thread_pointer);
+long do_fork(void);
+long do_exit_group(int code);
+long do_exit(int code);
+long do_futex(int* futex, int operation, int value, const struct timespec* timeout);
+long do_sched_yield(void);
+long do_gettid(void);
+long do_set_tid_address(int* cleared_at_exit);
+long do_prctl(int option, char* name);
+
+// clocks.c
+Nanoseconds span_of_timeval(const struct timeval* span);
+struct timeval timeval_of(Nanoseconds span);
+long do_clock_gettime(clockid_t clock, struct timespec* time);
+long do_clock_getres(clockid_t clock, struct timespec* resolution);
+long do_gettimeofday(struct timeval* time, struct timezone* zone);
+long do_time(time_t* time);
+long do_times(struct tms* used);
+long do_clock_nanosleep(clockid_t clock, int flags, const struct timespec* time,
+                        struct timespec* left);
+long do_nanosleep(const struct timespec* span, struct timespec* left);
+long do_alarm(unsigned seconds);
+long do_setitimer(int which, const struct itimerval* wanted, struct itimerval* old);
+long do_timer_create(clockid_t clock, const struct sigevent* event, int* id);
+long do_timer_settime(int id, int flags, const struct itimerspec* wanted, struct itimerspec* old);
+long do_timer_delete(int id);
+
+// signals.c
+long do_rt_sigreturn(void);
+void on_timeout(int signal, siginfo_t* info, ucontext_t* context);
+long do_tgkill(int process, int id, int signal);
+long do_tkill(int id, int signal);
+long do_kill(int process, int signal);
+long do_rt_sigaction(int signal, const Action* wanted, Action* old);
+long do_rt_sigprocmask(int how, const uint64_t* signals, uint64_t* old);
+long do_sigaltstack(const stack_t* wanted, stack_t* old);
+long do_pause(void);
+long do_rt_sigsuspend(const uint64_t* mask);
+long do_rt_sigtimedwait(const uint64_t* wanted, siginfo_t* info, const struct timespec* timeout);
+
+// memory.c
+bool is_host_address(long address);
+long do_mmap(long address, long size, int rights, int flags, int file, long offset);
+long do_mremap(long address, long old_size, long size, int flags, long target);
+long do_brk(long end);
+
+// machine.c
+long do_getpid(void);
+long do_getppid(void);
+long do_getuid(void);
+long do_getresuid(uid_t* real, uid_t* effective, uid_t* saved);
+long do_umask(void);
+long do_uname(struct utsname* names);
+long do_sysinfo(struct sysinfo* info);
+long do_getrusage(int who, struct rusage* usage);
+long do_prlimit64(int process, int resource, const struct rlimit* wanted, struct rlimit* old);
+long do_getrlimit(int resource, struct rlimit* limit);
+long do_sched_getaffinity(int thread, size_t size, uint64_t* processors);
+long do_sched_getparam(int thread, int* priority);
+long do_getcpu(unsigned* processor, unsigned* memory_node);
+
+// descriptors.c
+long do_dup(int original);
+long do_dup3(int original, int copy, int flags);
+long do_dup2(int original, int copy);
+long do_close(int descriptor);
+long do_flock(int descriptor, int operation);
+long do_fcntl(int descriptor, int command, long argument);
+long do_ioctl(int descriptor, unsigned request, long argument);
+long change_descriptor(void);
+long do_pread64(int descriptor, char* bytes, size_t size);
+long do_read(int descriptor, char* bytes, size_t size);
+long do_readv(int descriptor, const struct iovec* parts, int count);
+long do_recvfrom(int descriptor, char* bytes, size_t size, int flags);
+long do_recvmsg(int descriptor, void* message, int flags);
+long do_sendto(int descriptor, char* bytes, size_t size, int flags);
+long do_sendmsg(int descriptor, const struct msghdr* message, int flags);
+long do_pwrite(int descriptor);
+long do_writev(int descriptor, const struct iovec* parts, int count);
+long do_write(int descriptor, char* bytes, size_t size);
+long do_poll(struct pollfd* wanted, long count, int timeout);
+long do_ppoll(struct pollfd* wanted, long count, const struct timespec* timeout);
+long do_epoll_wait(int epoll, void* events, int most, int timeout);
+long do_epoll_pwait2(int epoll, void* events, int most, const struct timespec* timeout);
+long do_select(int count, fd_set* in, fd_set* out, fd_set* errors, struct timeval* timeout);
+long do_pselect6(int count, fd_set* in, fd_set* out, fd_set* errors, struct timespec* timeout);
+
+// paths.c
+long do_getcwd(char* path, size_t room);
+long do_chdir(const char* name);
+long do_fchdir(int descriptor);
+
+// files.c
+long do_openat(int directory_descriptor, const char* name, int flags);
+long do_open(const char* name, int flags);
+long do_creat(const char* name);
+long do_memfd_create(void);
+long do_fstat(int descriptor, struct stat* status);
+long do_newfstatat(int directory_descriptor, const char* name, struct stat* status, int flags);
+long do_stat(const char* name, struct stat* status);
+long do_lstat(const char* name, struct stat* status);
+long do_faccessat(int directory_descriptor, const char* name, int mode);
+long do_access(const char* name, int mode);
+long touch_path(const char* name);
+long touch_path_at(int directory_descriptor, const char* name);
+long do_readlinkat(int directory_descriptor, const char* name, char* target, size_t room);
+long do_readlink(const char* name, char* target, size_t room);
+long do_statfs(long file, struct statfs* status);
+long do_mkdirat(int directory_descriptor, const char* name);
+long do_unlinkat(int directory_descriptor, const char* name, int flags);
+long do_renameat2(int from_directory, const char* from, int to_directory, const char* to,
+                  unsigned flags);
+long do_renameat(int from_directory, const char* from, int to_directory, const char* to);
+long do_linkat(int from_directory, const char* from, int to_directory, const char* to);
+long do_mkdir(const char* name);
+long do_unlink(const char* name);
+long do_rmdir(const char* name);
+long do_rename(const char* from, const char* to);
+long do_link(const char* from, const char* to);
+long do_ftruncate(int descriptor, long size);
+long do_truncate(const char* name, long size);
+long do_fallocate(int descriptor, int mode, long offset, long size);
+long do_fsync(int descriptor);
+long do_sync(void);
+long do_msync(long address, long size, int flags);
+
+// listing.c
+long do_getdents64(int descriptor, char* out, unsigned room);
+long do_lseek(int descriptor, long offset, int whence);

@@ -1,0 +1,231 @@
+// The host runs an unmodified program for Linux on x86-64, the guest, with all its threads on one
+// kernel thread and in virtual time. It loads the guest into its own process, and a seccomp filter
+// turns the guest's system calls into SIGSYS. The handler of that signal keeps each thread as a set
+// of registers, and the seed picks the thread to which it returns.
+//
+// The host has no C library, because the thread register belongs to the guest. calls.c lists every
+// system call; each other file holds one idea. See sim/decisions/0017-host.md.
+#pragma once
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <ucontext.h>
+
+#include "sim/extensions/programs/host/control.h"
+#include "sim/extensions/programs/host/runtime/clock_page.h"
+
+// --- basics.c ------------------------------------------------------------------------------------
+
+// Asks the real kernel. Like every handler of a call, returns an error as a negative number.
+#define KERNEL(name, ...) KERNEL_(SYS_##name, __VA_ARGS__, 0, 0, 0, 0, 0, 0)
+#define KERNEL_(n, a, b, c, d, e, f, ...) \
+  system_call(n, (long)(a), (long)(b), (long)(c), (long)(d), (long)(e), (long)(f))
+long system_call(long number, long a, long b, long c, long d, long e, long f);
+
+#define COUNT(array) ((int)(sizeof(array) / sizeof *(array)))
+enum { page_size = 4096, guest_user = 1000, guest_processors = 2 };
+
+void* memcpy(void* to, const void* from, size_t size);
+void* memset(void* to, int byte, size_t size);
+size_t length_of(const char* text);
+int compare(const char* a, const char* b);
+bool starts_with(const char* text, const char* start);
+
+// A text that grows up to a limit.
+typedef struct {
+  size_t size;
+  bool is_cut;
+  char chars[1024];
+} Text;
+void clear(Text* text);
+void append(Text* text, const char* more);
+void append_number(Text* text, long long number);
+
+uint64_t next_random(uint64_t* state);
+
+// --- link.c --------------------------------------------------------------------------------------
+
+extern struct ControlAnswer simulator;  // its last answer
+void ask(struct ControlQuestion question);
+void tell(long long what, long long number, const char* text);
+// Ends the run with "Ballast cannot simulate this program: " and both texts.
+_Noreturn void refuse(const char* what, const char* detail);
+// The guest's standard output is gathered until the next question.
+long write_output(const char* bytes, size_t size);
+void flush_output(void);
+
+// --- scheduler.c and threads.c -------------------------------------------------------------------
+
+typedef enum {
+  unused,
+  runnable,
+  sleeping,
+  on_futex,
+  on_disk,
+  spinning,
+  polling,  // its call is tried again whenever something has changed
+} State;
+
+typedef struct {
+  State state;
+  bool is_stalled;
+  int id;
+  char name[16];
+  greg_t registers[NGREG];
+  char* vectors;  // the state of the floating-point unit, while another thread runs
+  uint64_t thread_pointer;
+  int* cleared_at_exit;
+
+  long call;             // the number of its last system call
+  Nanoseconds deadline;  // while it waits
+  int* futex;
+  long long ticket;            // of its sync
+  struct timespec* time_left;  // of its sleep, if a signal ends it
+  size_t written;              // by a call that blocks
+  int idle_polls;              // in a row
+  Nanoseconds pause, spun;     // the last pause of its spin, and the sum of them
+
+  uint64_t mask, pending;
+  uint64_t mask_before_suspend;
+  bool is_suspended;
+  stack_t signal_stack;
+} Thread;
+
+enum { max_threads = 2048 };
+extern Thread threads[max_threads];
+extern int thread_count;  // the slots that were ever used
+extern Thread* current;
+extern bool is_go;
+// Whether a call that polls might now succeed.
+extern bool has_changed;
+
+// The result of a call that has made its thread poll.
+enum { still_waiting = -100000 };
+// Makes the current thread wait, and returns `result`.
+long wait_until(State state, Nanoseconds deadline, long result);
+// For a call that has found nothing. Returns `result` once the timeout is over.
+long poll_for(Nanoseconds timeout, long result);
+// Whether a fault or the disk holds some thread.
+bool is_held_up(void);
+uint64_t draw_for_schedule(void);
+void start_scheduler(uint64_t seed);
+// Ends a call at which another thread may go on. Returns that thread, or the current one.
+Thread* schedule(void);
+// Makes the host's signal handler return into a thread.
+void resume(ucontext_t* context, Thread* thread);
+size_t vector_size(const ucontext_t* context);
+Thread* new_thread(void);
+void describe_thread(const Thread* thread, Text* text);
+
+// --- clocks.c ------------------------------------------------------------------------------------
+
+static const Nanoseconds never = INT64_MAX;
+static const Nanoseconds millisecond = 1000000;
+#define now (CLOCK_PAGE->monotonic)
+
+// A null pointer means never.
+Nanoseconds span_of(const struct timespec* span);
+Nanoseconds deadline_after(Nanoseconds span);
+Nanoseconds deadline_at(const struct timespec* time, bool on_wall_clock);
+struct timespec timespec_of(Nanoseconds span);
+void start_clocks(void);
+// Sends the signals of the timers that are due, and returns the time of the next one.
+Nanoseconds ring_timers(void);
+
+// --- signals.c -----------------------------------------------------------------------------------
+
+bool has_handler(int signal);
+// A null thread stands for the process.
+void send_signal(Thread* thread, int signal);
+// Lets the current thread enter the handler of a pending signal.
+void deliver_pending(ucontext_t* context);
+void on_fault(int signal, siginfo_t* info, ucontext_t* context);
+// Tells the simulator where the current thread loops, and lets the guest print its stacks.
+void report_spin(ucontext_t* context);
+
+// --- spins.c -------------------------------------------------------------------------------------
+
+void watch_for_spins(void);
+// Begins and ends the single steps that look for a spin.
+void follow_thread(ucontext_t* context);
+void stop_following(ucontext_t* context);
+// The current thread makes a system call.
+void note_progress(ucontext_t* context);
+void on_tick(int signal, siginfo_t* info, ucontext_t* context);
+void on_step(ucontext_t* context);
+
+// --- memory.c, machine.c and loader.c ------------------------------------------------------------
+
+enum { stack_size = 8 << 20 };
+#define STACK_TOP 0x7e7000000000
+// Returns an address range that nothing has used before.
+long reserve(long size);
+void start_memory(void);
+
+extern int guest_pid;
+void start_machine(uint64_t seed);
+long fill_random(char* bytes, size_t size);
+
+// Loads the guest and jumps into it.
+_Noreturn void start_guest(const char* path, char** arguments, char** environment);
+
+// --- descriptors.c, paths.c and files.c ----------------------------------------------------------
+
+typedef enum {
+  stream,  // a pipe, an eventfd, an epoll or a pair of sockets
+  output,
+  log_stream,
+  entropy,
+  shared_file,   // of the machine
+  project_file,  // beside the program; its times are hidden
+  private_file,
+  directory,
+} Kind;
+
+enum { max_descriptors = 1024, max_path = 512 };
+typedef struct {
+  Kind kind;
+  bool syncs;           // O_SYNC
+  char path[max_path];  // of a directory
+  char listed[256];     // the last name that getdents has returned
+} Descriptor;
+extern Descriptor descriptors[max_descriptors];
+// Notes the kind of a descriptor that the kernel has returned, and returns the same result.
+long adopt(long descriptor, Kind kind);
+Kind kind_of(int descriptor);
+void start_descriptors(void);
+
+// A path of the guest, and what stands for it.
+typedef struct {
+  Text guest;   // absolute, without . and ..
+  Text shared;  // among the machine's files; empty if that is hidden
+  Text own;     // in the node's private folder
+  bool is_in_project;
+} Path;
+extern Text guest_program, guest_directory;
+void start_paths(const char* private_folder, const char* program);
+long resolve(int directory, const char* name, Path* path);
+// Both return the type of the file (S_IFREG, ...), or 0 if there is none.
+int own_type(const Path* path);
+int shared_type(const Path* path);
+// The private file if there is one, and otherwise the machine's.
+const char* visible_file(const Path* path);
+// Makes the folders of a new private file. Returns an error if the guest has no such folder.
+long prepare_own(const Path* path);
+
+// Makes the current thread wait for the disk, and returns `result`.
+long sync_file(int descriptor, long result);
+
+// --- calls.c -------------------------------------------------------------------------------------
+
+extern ucontext_t* call_context;  // of the call that is being handled
+void trap_system_calls(void);
+// Runs the current thread's call from its registers.
+long perform_call(void);
+const char* name_of_call(long number);

@@ -1,0 +1,50 @@
+// The host's side of control.h, and the guest's standard output.
+#include "sim/extensions/programs/host/runtime/host.h"
+
+struct ControlAnswer simulator;
+
+static char gathered[1 << 16];
+static size_t gathered_size;
+
+void flush_output(void) {
+  for (size_t done = 0; done < gathered_size;) {
+    const long written = KERNEL(write, 1, gathered + done, gathered_size - done);
+    if (written < 0) break;
+    done += written;
+  }
+  gathered_size = 0;
+}
+
+long write_output(const char* bytes, size_t size) {
+  for (size_t left = size; left > 0;) {
+    if (gathered_size == sizeof gathered) flush_output();
+    const size_t room = sizeof gathered - gathered_size;
+    const size_t part = left < room ? left : room;
+    memcpy(gathered + gathered_size, bytes + size - left, part);
+    gathered_size += part;
+    left -= part;
+  }
+  return size;
+}
+
+void ask(struct ControlQuestion question) {
+  flush_output();
+  if (KERNEL(write, control_descriptor, &question, sizeof question) < 0 ||
+      KERNEL(read, control_descriptor, &simulator, sizeof simulator) != sizeof simulator) {
+    KERNEL(exit_group, 0);  // the simulator is gone
+  }
+}
+
+void tell(long long what, long long number, const char* text) {
+  struct ControlQuestion question = {.what = what, .number = number};
+  const size_t length = length_of(text);
+  memcpy(question.text, text, length < sizeof question.text ? length : sizeof question.text - 1);
+  ask(question);
+}
+
+void refuse(const char* what, const char* detail) {
+  Text text = {0};
+  append(&text, what);
+  append(&text, detail);
+  for (;;) tell(control_refused, 0, text.chars);
+}

@@ -1,0 +1,79 @@
+// Lists a folder: the private and the machine's files together, sorted by name. The kernel's own
+// order depends on the file system and its history.
+#include "sim/extensions/programs/host/runtime/handlers.h"
+
+typedef struct {
+  uint64_t inode;
+  int64_t next;
+  uint16_t size;
+  uint8_t type;
+  char name[];
+} Entry;
+
+static char buffer[1 << 23];
+static size_t buffer_size;
+static Entry* entries[sizeof buffer / sizeof(Entry)];
+static int entry_count;
+
+// Adds the entries whose names come after `last`.
+static void read_folder(const char* path, const char* last) {
+  const long folder = KERNEL(open, path, O_RDONLY | O_DIRECTORY);
+  if (folder < 0) return;
+  size_t next = buffer_size;
+  for (long got = 1; got > 0; buffer_size += got > 0 ? got : 0) {
+    got = KERNEL(getdents64, folder, buffer + buffer_size, sizeof buffer - buffer_size);
+    if (got == -EINVAL) refuse("it lists a folder with too many files: ", path);
+  }
+  KERNEL(close, folder);
+  while (next < buffer_size) {
+    Entry* const entry = (Entry*)(buffer + next);
+    next += entry->size;
+    if (compare(entry->name, last) > 0) entries[entry_count++] = entry;
+  }
+}
+
+// Shell sort.
+static void sort_entries(void) {
+  for (int gap = entry_count; gap > 1;) {
+    gap = gap / 3 + 1;
+    for (int i = gap; i < entry_count; ++i) {
+      Entry* const entry = entries[i];
+      int place = i;
+      for (; place >= gap && compare(entries[place - gap]->name, entry->name) > 0; place -= gap) {
+        entries[place] = entries[place - gap];
+      }
+      entries[place] = entry;
+    }
+  }
+}
+
+long do_getdents64(int descriptor, char* out, unsigned room) {
+  Path path;
+  const long error = resolve(descriptor, ".", &path);
+  if (error != 0) return error;
+  char* const last = descriptors[descriptor].listed;
+  buffer_size = 0;
+  entry_count = 0;
+  if (own_type(&path) == S_IFDIR) read_folder(path.own.chars, last);
+  if (compare(path.guest.chars, "/tmp") != 0) read_folder(path.shared.chars, last);  // in flux
+  sort_entries();
+  size_t size = 0;
+  for (int i = 0; i < entry_count; ++i) {
+    Entry* const entry = entries[i];
+    if (compare(entry->name, last) == 0) continue;  // it is in both folders
+    if (path.is_in_project && compare(entry->name, "__pycache__") == 0) continue;
+    if (size + entry->size > room) return size > 0 ? (long)size : -EINVAL;
+    entry->inode = entry->next = 1;
+    memcpy(out + size, entry, entry->size);
+    size += entry->size;
+    memcpy(last, entry->name, length_of(entry->name) + 1);
+  }
+  return size;
+}
+
+// A folder can only be rewound.
+long do_lseek(int descriptor, long offset, int whence) {
+  if (kind_of(descriptor) != directory) return pass_to_kernel();
+  if (whence == SEEK_SET && offset == 0) descriptors[descriptor].listed[0] = 0;
+  return 0;
+}

@@ -1,0 +1,70 @@
+// Shows every guest the same machine, and gives it the randomness of the seed.
+#include "sim/extensions/programs/host/runtime/handlers.h"
+
+static uint64_t randomness;
+int guest_pid;
+
+// Programs seed generators with the id of their process, and make unique names from it.
+void start_machine(uint64_t seed) {
+  randomness = seed;
+  guest_pid = (int)(100000000 + next_random(&randomness) % 400000000);
+}
+
+long fill_random(char* bytes, size_t size) {
+  for (size_t i = 0; i < size; ++i) bytes[i] = (char)next_random(&randomness);
+  return size;
+}
+
+long do_getpid(void) { return guest_pid; }
+long do_getppid(void) { return 1; }
+long do_getuid(void) { return guest_user; }
+
+long do_getresuid(uid_t* real, uid_t* effective, uid_t* saved) {
+  *real = *effective = *saved = guest_user;
+  return 0;
+}
+
+long do_umask(void) { return 022; }
+
+long do_uname(struct utsname* names) {
+  *names = (struct utsname){"Linux", "node", "6.1.0", "#1", "x86_64", "(none)"};
+  return 0;
+}
+
+long do_sysinfo(struct sysinfo* info) {
+  *info = (struct sysinfo){.totalram = 4L << 30, .freeram = 4L << 30, .procs = 1, .mem_unit = 1};
+  return 0;
+}
+
+long do_getrusage(int who, struct rusage* usage) {
+  *usage = (struct rusage){0};
+  return 0;
+}
+
+// A new limit has no effect.
+long do_prlimit64(int process, int resource, const struct rlimit* wanted, struct rlimit* old) {
+  const rlim_t limit = resource == RLIMIT_STACK    ? stack_size
+                       : resource == RLIMIT_NOFILE ? max_descriptors
+                                                   : RLIM_INFINITY;
+  if (old != NULL) *old = (struct rlimit){limit, limit};
+  return 0;
+}
+
+long do_getrlimit(int resource, struct rlimit* limit) {
+  return do_prlimit64(0, resource, NULL, limit);
+}
+
+// With a single processor, runtimes would run their tasks one after the other, and hide races.
+long do_sched_getaffinity(int thread, size_t size, uint64_t* processors) {
+  if (size < sizeof *processors) return -EINVAL;
+  *processors = (1 << guest_processors) - 1;
+  return sizeof *processors;
+}
+
+long do_sched_getparam(int thread, int* priority) { return *priority = 0; }
+
+long do_getcpu(unsigned* processor, unsigned* memory_node) {
+  if (processor != NULL) *processor = 0;
+  if (memory_node != NULL) *memory_node = 0;
+  return 0;
+}

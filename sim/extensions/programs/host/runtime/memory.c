@@ -1,0 +1,68 @@
+// Places the guest's memory. Programs hash and compare addresses, so the kernel chooses none.
+#include <sys/mman.h>
+
+#include "sim/extensions/programs/host/runtime/handlers.h"
+
+// The layout, upwards: mappings, the heap, the stack, the clock page with the vDSO, and the host.
+static const long first_mapping = 0x7a0000000000;
+static const long heap_start = 0x7e0000000000;
+static const long heap_size = 1L << 32;
+
+static long next_mapping = first_mapping;
+static long heap_end = heap_start;
+
+static long whole_pages(long size) { return (size + page_size - 1) & -page_size; }
+
+bool is_host_address(long address) {
+  extern char __executable_start[];
+  return address >> 32 == (long)__executable_start >> 32;
+}
+
+// A page stays free after each range, so that the kernel joins no two of them.
+long reserve(long size) {
+  if (size < 0 || size > heap_start - next_mapping - 2 * page_size) return -ENOMEM;
+  const long start = next_mapping;
+  next_mapping += whole_pages(size) + page_size;
+  return start;
+}
+
+void start_memory(void) {
+  const int flags = MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED | MAP_NORESERVE;
+  const int rights = PROT_READ | PROT_WRITE;
+  if (KERNEL(mmap, heap_start, heap_size, rights, flags, -1, 0) < 0 ||
+      KERNEL(mmap, STACK_TOP - stack_size, stack_size, rights, flags, -1, 0) < 0 ||
+      KERNEL(mmap, CLOCK_PAGE, 2 * page_size, rights, flags, -1, 0) < 0) {
+    refuse("the host gets no memory; look at `ulimit -v`", "");
+  }
+}
+
+long do_mmap(long address, long size, int rights, int flags, int file, long offset) {
+  if (flags & (MAP_FIXED | MAP_FIXED_NOREPLACE)) {
+    return KERNEL(mmap, address, size, rights, flags, file, offset);
+  }
+  // A hint must not take a range that reserve() will give out.
+  if (address != 0 && (address + size <= first_mapping ||
+                       (address >= first_mapping && address + size <= next_mapping))) {
+    const long got =
+        KERNEL(mmap, address & -page_size, size, rights, flags | MAP_FIXED_NOREPLACE, file, offset);
+    if (got >= 0) return got;
+  }
+  const long start = reserve(size);
+  return start < 0 ? start : KERNEL(mmap, start, size, rights, flags | MAP_FIXED, file, offset);
+}
+
+long do_mremap(long address, long old_size, long size, int flags, long target) {
+  if ((flags & MREMAP_FIXED) == 0 && whole_pages(size) > whole_pages(old_size)) {
+    target = flags & MREMAP_MAYMOVE ? reserve(size) : -ENOMEM;
+    if (target < 0) return target;
+    flags |= MREMAP_FIXED;
+  }
+  return KERNEL(mremap, address, old_size, size, flags, target);
+}
+
+long do_brk(long end) {
+  if (end < heap_start || end > heap_start + heap_size) return heap_end;
+  const long kept = whole_pages(end);
+  if (kept < heap_end) KERNEL(madvise, kept, heap_end - kept, MADV_DONTNEED);
+  return heap_end = end;
+}

@@ -1,0 +1,160 @@
+// The guest sees the machine's files, and over them the node's private folder. Whatever the guest
+// writes, at whichever path, goes into that folder; the machine's files never change.
+#include "sim/extensions/programs/host/runtime/handlers.h"
+
+Text guest_program, guest_directory;
+static Text private_folder;
+static bool has_private_folder;  // it is made for the first private file
+
+void start_paths(const char* folder, const char* program) {
+  append(&private_folder, folder);
+  append(&guest_program, program);
+  append(&guest_directory, BALLAST_GUEST_DIRECTORY);
+  has_private_folder = KERNEL(access, folder, F_OK) == 0;
+}
+
+static void cut_last_name(Text* path) {
+  while (path->size > 0 && path->chars[--path->size] != '/') continue;
+  path->chars[path->size] = 0;
+}
+
+// Appends the names of a path to another, in which the root is the empty text.
+static void append_names(Text* path, const char* names) {
+  while (*names != 0) {
+    size_t length = 0;
+    while (names[length] != 0 && names[length] != '/') ++length;
+    if (length == 2 && starts_with(names, "..")) {
+      cut_last_name(path);
+    } else if (length > 1 || (length == 1 && names[0] != '.')) {
+      append(path, "/");
+      for (size_t i = 0; i < length; ++i) append(path, (char[]){names[i], 0});
+    }
+    names += length + (names[length] == '/');
+  }
+}
+
+static bool lies_in(const char* path, const char* folder) {
+  const size_t length = length_of(folder);
+  return starts_with(path, folder) && (path[length] == 0 || path[length] == '/');
+}
+
+static bool has_name(const char* path, const char* slash_and_name) {
+  while (*path != 0 && !lies_in(path, slash_and_name)) ++path;
+  return *path != 0;
+}
+
+// These folders describe the machine and its load.
+static bool is_hidden(const char* path) {
+  static const char* const shown[] = {"/dev/null",    "/dev/zero",          "/dev/random",
+                                      "/dev/urandom", "/dev/stdin",         "/dev/stdout",
+                                      "/dev/stderr",  "/proc/self/environ", "/proc/self/fd/101"};
+  for (int i = 0; i < COUNT(shown); ++i) {
+    if (compare(path, shown[i]) == 0) return false;
+  }
+  return lies_in(path, "/proc") || lies_in(path, "/sys") || starts_with(path, "/dev/") ||
+         starts_with(path, "/tmp/hsperfdata_");  // the running JVMs
+}
+
+// Maps the guest's working directory, and the folders above it, to the real ones.
+static bool find_in_project(Path* path) {
+  Text folder = {0};
+  append(&folder, BALLAST_GUEST_DIRECTORY);
+  append(&path->shared, ".");
+  for (; folder.size > 0; cut_last_name(&folder)) {
+    if (lies_in(path->guest.chars, folder.chars)) {
+      append(&path->shared, path->guest.chars + folder.size);
+      // Python's cache exists only if the program has run outside Ballast.
+      if (has_name(path->guest.chars, "/__pycache__")) clear(&path->shared);
+      return true;
+    }
+    append(&path->shared, "/..");
+  }
+  clear(&path->shared);
+  return false;
+}
+
+long resolve(int directory_descriptor, const char* name, Path* path) {
+  if (name == NULL) return -EFAULT;
+  if (name[0] == 0) return -ENOENT;
+  clear(&path->guest);
+  clear(&path->shared);
+  clear(&path->own);
+  if (name[0] != '/') {
+    const bool is_here = directory_descriptor == AT_FDCWD;
+    if (!is_here && kind_of(directory_descriptor) != directory) return -ENOTDIR;
+    append_names(&path->guest,
+                 is_here ? guest_directory.chars : descriptors[directory_descriptor].path);
+  }
+  append_names(&path->guest, name);
+  if (compare(path->guest.chars, "/proc/self/exe") == 0)
+    return resolve(AT_FDCWD, guest_program.chars, path);
+  if (path->guest.size == 0) append(&path->guest, "/");
+  if (path->guest.size >= max_path) return -ENAMETOOLONG;
+
+  path->is_in_project = find_in_project(path);
+  if (!path->is_in_project && !is_hidden(path->guest.chars)) {
+    // The kernel knows where .. leads after a symbolic link.
+    append(&path->shared, name[0] == '/' ? name : path->guest.chars);
+  }
+  append(&path->own, private_folder.chars);
+  append(&path->own, path->guest.chars);
+  return path->own.is_cut || path->shared.is_cut ? -ENAMETOOLONG : 0;
+}
+
+static int type_of(const char* file, int flags) {
+  struct stat status;
+  return KERNEL(newfstatat, AT_FDCWD, file, &status, flags) == 0 ? status.st_mode & S_IFMT : 0;
+}
+
+int own_type(const Path* path) {
+  return has_private_folder ? type_of(path->own.chars, AT_SYMLINK_NOFOLLOW) : 0;
+}
+
+int shared_type(const Path* path) { return type_of(path->shared.chars, 0); }
+
+// A private folder may only be the frame for a private file. The machine's one may be a link.
+const char* visible_file(const Path* path) {
+  const int own = own_type(path);
+  const bool is_own = own != 0 && (own != S_IFDIR || shared_type(path) == 0);
+  return is_own ? path->own.chars : path->shared.chars;
+}
+
+long prepare_own(const Path* path) {
+  Path parent;
+  Text name = path->guest;
+  append(&name, "/..");
+  const long error = resolve(AT_FDCWD, name.chars, &parent);
+  if (error != 0 || own_type(&parent) == S_IFDIR) return error;
+  if (!parent.is_in_project) parent.shared = parent.guest;
+  if (own_type(&parent) != 0 || shared_type(&parent) != S_IFDIR) return -ENOENT;
+  if (!has_private_folder && KERNEL(mkdir, private_folder.chars, 0700) != 0) {
+    refuse("the host cannot make the folder ", private_folder.chars);
+  }
+  has_private_folder = true;
+  for (size_t i = private_folder.size + 1; i <= parent.own.size; ++i) {
+    const char next = parent.own.chars[i];
+    if (next != '/' && next != 0) continue;
+    parent.own.chars[i] = 0;
+    KERNEL(mkdir, parent.own.chars, 0755);
+    parent.own.chars[i] = next;
+  }
+  return 0;
+}
+
+long do_getcwd(char* path, size_t room) {
+  if (room <= guest_directory.size) return -ERANGE;
+  memcpy(path, guest_directory.chars, guest_directory.size + 1);
+  return guest_directory.size + 1;
+}
+
+static long change_directory(int directory_descriptor, const char* name) {
+  Path path;
+  const long error = resolve(directory_descriptor, name, &path);
+  if (error != 0) return error;
+  if (type_of(visible_file(&path), 0) != S_IFDIR) return -ENOENT;
+  guest_directory = path.guest;
+  return 0;
+}
+
+long do_chdir(const char* name) { return change_directory(AT_FDCWD, name); }
+long do_fchdir(int descriptor) { return change_directory(descriptor, "."); }

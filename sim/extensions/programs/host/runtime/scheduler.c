@@ -1,0 +1,219 @@
+// Picks the thread that goes on, and lets virtual time pass when none can.
+#include "sim/extensions/programs/host/runtime/host.h"
+
+Thread threads[max_threads];
+int thread_count;
+Thread* current;
+bool is_go;
+bool has_changed;
+
+// The guest serves sleeps of this length by itself: its clock runs ahead, and no event is needed.
+static const Nanoseconds short_sleep = 200000;
+// A guest that stays busy for this long lets the rest of the world catch up.
+static const Nanoseconds longest_turn = 1000000;
+// Calls take time, so that a loop that polls ends. After so many, the guest counts as busy.
+enum { cost_of_call = 100, cost_of_busy_call = 50000, calls_until_busy = 20000 };
+enum { calls_per_switch = 4, max_free_readings = 64, free_polls = 64, longest_idle_poll_ms = 8 };
+
+static uint64_t choices;
+static Nanoseconds woke;  // the guest's time when it last heard from the simulator
+static long busy_calls;   // since all threads last waited
+static long long stall, calls_until_stall;
+static bool is_retry;
+
+uint64_t draw_for_schedule(void) { return next_random(&choices); }
+
+void start_scheduler(uint64_t seed) {
+  choices = seed;
+  woke = now;
+  current = new_thread();
+}
+
+long wait_until(State state, Nanoseconds deadline, long result) {
+  current->state = state;
+  current->deadline = deadline;
+  return result;
+}
+
+// A thread that polls in a busy loop would take very long to pass a second. Its polls therefore
+// wait for 1, 2, ... milliseconds. The first are free, because event loops poll between tasks.
+long poll_for(Nanoseconds timeout, long result) {
+  if (is_retry) return current->deadline <= now ? result : still_waiting;
+  if (timeout > 0) {
+    current->idle_polls = 0;
+    return wait_until(polling, deadline_after(timeout), still_waiting);
+  }
+  const int excess = ++current->idle_polls - free_polls;
+  if (excess <= 0) return result;
+  const int wait = excess < longest_idle_poll_ms ? excess : longest_idle_poll_ms;
+  return wait_until(polling, now + wait * millisecond, still_waiting);
+}
+
+static void retry(Thread* thread) {
+  Thread* const caller = current;
+  current = thread;
+  is_retry = true;
+  const long result = perform_call();
+  is_retry = false;
+  current = caller;
+  if (result == still_waiting) return;
+  thread->registers[REG_RAX] = result;
+  if (thread->state == polling) thread->state = runnable;
+}
+
+bool is_held_up(void) {
+  for (const Thread* each = threads; each < threads + thread_count; ++each) {
+    if (each->is_stalled || each->state == on_disk) return true;
+  }
+  return false;
+}
+
+// --- Go's monitor --------------------------------------------------------------------------------
+// The second thread of a Go program naps for 20 us around every event, and would cause half of the
+// cost. Its task is to take processors from threads that block or compute, so it sleeps otherwise.
+
+static bool needs_monitor(void) {
+  for (const Thread* each = threads; each < threads + thread_count; ++each) {
+    if (each->state == spinning || (each->state == polling && each->call == SYS_read)) return true;
+  }
+  return is_held_up() || busy_calls >= calls_until_busy;
+}
+
+static void manage_monitor(void) {
+  static bool is_put_to_sleep;
+  Thread* const monitor = &threads[1];
+  if (!is_go || monitor->state != sleeping || monitor->call != SYS_nanosleep) return;
+  if (current == monitor) {
+    is_put_to_sleep = !needs_monitor();
+    if (is_put_to_sleep) monitor->deadline = now + second;
+  } else if (is_put_to_sleep && needs_monitor()) {
+    monitor->state = runnable;
+  }
+}
+
+// --- The simulator -------------------------------------------------------------------------------
+
+static void follow_disk(void) {
+  for (Thread* each = threads; each < threads + thread_count; ++each) {
+    if (each->state != on_disk) continue;
+    const bool has_failed = simulator.failed_from != 0 && each->ticket >= simulator.failed_from;
+    if (has_failed) each->registers[REG_RAX] = -EIO;
+    if (has_failed || each->ticket <= simulator.durable) each->state = runnable;
+  }
+}
+
+static void follow_stall(void) {
+  if (simulator.stall == stall) return;
+  stall = simulator.stall;
+  calls_until_stall = stall == 0 ? 0 : simulator.stall_call;
+  for (Thread* each = threads; each < threads + thread_count; ++each) each->is_stalled = false;
+}
+
+// Go and Java print their stacks on SIGQUIT, and Python on SIGABRT.
+static void inspect(void) {
+  for (Thread* each = threads; each < threads + thread_count; ++each) {
+    if (each->state == unused) continue;
+    Text line = {0};
+    describe_thread(each, &line);
+    append(&line, "\n");
+    KERNEL(write, 2, line.chars, line.size);
+    each->is_stalled = false;
+  }
+  if (has_handler(SIGQUIT)) {
+    send_signal(NULL, SIGQUIT);
+  } else if (has_handler(SIGABRT)) {
+    send_signal(NULL, SIGABRT);
+  }
+}
+
+static void await_simulator(Nanoseconds deadline) {
+  ask((struct ControlQuestion){.what = deadline == never ? control_no_deadline : deadline,
+                               .number = busy_calls});
+  if (now < simulator.monotonic) now = simulator.monotonic;
+  woke = now;
+  CLOCK_PAGE->wall_offset = simulator.wall - simulator.monotonic;
+  has_changed = true;
+  follow_disk();
+  follow_stall();
+  if (simulator.inspect) inspect();
+}
+
+// --- Picking -------------------------------------------------------------------------------------
+
+// Ends the waits that are over. Returns the earliest deadline of the others.
+static Nanoseconds end_waits(void) {
+  Nanoseconds earliest = ring_timers();
+  const bool changed = has_changed;
+  has_changed = false;
+  for (Thread* each = threads; each < threads + thread_count; ++each) {
+    if (each->state <= runnable) continue;
+    if (each->state == polling && (changed || each->deadline <= now)) retry(each);
+    if (each->state == polling || each->deadline > now) {
+      if (each->state > runnable && each->deadline < earliest) earliest = each->deadline;
+    } else {
+      each->state = runnable;
+    }
+  }
+  return earliest;
+}
+
+static Thread* pick_runnable(void) {
+  uint64_t count = 0;
+  for (Thread* each = threads; each < threads + thread_count; ++each) {
+    count += each->state == runnable && !each->is_stalled;
+  }
+  if (count == 0) return NULL;
+  uint64_t skipped = draw_for_schedule() % count;
+  Thread* each = threads;
+  while (each->state != runnable || each->is_stalled || skipped-- > 0) ++each;
+  return each;
+}
+
+Thread* schedule(void) {
+  now += ++busy_calls < calls_until_busy ? cost_of_call : cost_of_busy_call;
+  follow_stall();
+  if (current->state == runnable && calls_until_stall > 0 && --calls_until_stall == 0) {
+    current->is_stalled = true;
+  }
+  manage_monitor();
+  const bool goes_on = current->state == runnable && !current->is_stalled;
+  if (goes_on && draw_for_schedule() % calls_per_switch != 0) return current;
+  if (now > woke + longest_turn) await_simulator(now);
+  for (;;) {
+    const Nanoseconds earliest = end_waits();
+    Thread* const next = pick_runnable();
+    if (next != NULL) return next;
+    if (has_changed) continue;
+    if (earliest <= woke + short_sleep) {
+      now = earliest;
+    } else {
+      busy_calls = 0;
+      await_simulator(earliest);
+    }
+  }
+}
+
+// The kernel notes the size of the saved state in the bytes that the processor leaves to software.
+size_t vector_size(const ucontext_t* context) {
+  const uint32_t* words = (const uint32_t*)context->uc_mcontext.fpregs;
+  return words[116] == FP_XSTATE_MAGIC1 ? words[117] : sizeof *context->uc_mcontext.fpregs;
+}
+
+void resume(ucontext_t* context, Thread* thread) {
+  if (thread != current) {
+    const size_t size = vector_size(context);
+    memcpy(current->vectors, context->uc_mcontext.fpregs, size);
+    memcpy(context->uc_mcontext.fpregs, thread->vectors, size);
+    __asm__ volatile("rdfsbase %0; wrfsbase %1"
+                     : "=&r"(current->thread_pointer)
+                     : "r"(thread->thread_pointer));
+    current = thread;
+    CLOCK_PAGE->free_readings = -1;
+  }
+  if (CLOCK_PAGE->free_readings < 0) {
+    CLOCK_PAGE->free_readings = (long)(draw_for_schedule() % max_free_readings);
+  }
+  deliver_pending(context);
+  memcpy(context->uc_mcontext.gregs, thread->registers, sizeof thread->registers);
+  if (thread->pause != 0) follow_thread(context);  // it probably spins on
+}

@@ -1,0 +1,241 @@
+// The guest's signals. Its handlers, masks and signal stacks exist only here: the kernel knows just
+// the host's handlers, and the host builds the frames that the kernel would.
+#include "sim/extensions/programs/host/runtime/handlers.h"
+
+static Action actions[65];
+
+typedef struct {
+  long restorer;
+  ucontext_t context;
+  siginfo_t info;
+} Frame;
+
+static uint64_t bit_of(int signal) { return (uint64_t)1 << (signal - 1); }
+static uint64_t* mask_in(ucontext_t* context) { return (uint64_t*)&context->uc_sigmask; }
+
+bool has_handler(int signal) { return actions[signal].handler > (long)SIG_IGN; }
+
+static bool is_ignored(int signal) {
+  if (actions[signal].handler != (long)SIG_DFL) return !has_handler(signal);
+  return signal == SIGCHLD || signal == SIGURG || signal == SIGWINCH || signal == SIGCONT;
+}
+
+static void die_of(int signal) {
+  flush_output();
+  KERNEL(rt_sigaction, signal, &(Action){0}, 0, sizeof(uint64_t));
+  KERNEL(rt_sigprocmask, SIG_SETMASK, &(uint64_t){0}, 0, sizeof(uint64_t));
+  KERNEL(kill, KERNEL(getpid, 0), signal);
+}
+
+// --- Delivering ----------------------------------------------------------------------------------
+
+static bool is_on_signal_stack(const Thread* thread) {
+  const stack_t* stack = &thread->signal_stack;
+  return (uint64_t)(thread->registers[REG_RSP] - (long)stack->ss_sp) < stack->ss_size;
+}
+
+// Changes the registers of the current thread so that it runs the handler.
+static void enter_handler(const siginfo_t* info, ucontext_t* context) {
+  enum { red_zone = 128, direction_flag = 0x400 };
+  const int signal = info->si_signo;
+  if (!has_handler(signal)) return die_of(signal);
+  const Action action = actions[signal];
+  if (action.flags & SA_RESETHAND) actions[signal].handler = (long)SIG_DFL;
+
+  greg_t* const registers = current->registers;
+  const stack_t* stack = &current->signal_stack;
+  long top = registers[REG_RSP] - red_zone;
+  if ((action.flags & SA_ONSTACK) && stack->ss_flags != SS_DISABLE &&
+      !is_on_signal_stack(current)) {
+    top = (long)stack->ss_sp + stack->ss_size;
+  }
+  void* const vectors = (void*)((top - vector_size(context)) & -64);
+  memcpy(vectors, context->uc_mcontext.fpregs, vector_size(context));
+  Frame* const frame = (Frame*)((((long)vectors - sizeof *frame) & -16) - 8);
+  frame->restorer = action.restorer;
+  frame->info = *info;
+  frame->context.uc_flags = context->uc_flags;
+  frame->context.uc_link = NULL;
+  frame->context.uc_stack = *stack;
+  frame->context.uc_mcontext.fpregs = vectors;
+  memcpy(frame->context.uc_mcontext.gregs, registers, sizeof current->registers);
+  *mask_in(&frame->context) = current->is_suspended ? current->mask_before_suspend : current->mask;
+
+  current->is_suspended = false;
+  current->mask |= action.mask | (action.flags & SA_NODEFER ? 0 : bit_of(signal));
+  registers[REG_RSP] = (long)frame;
+  registers[REG_RIP] = action.handler;
+  registers[REG_RDI] = signal;
+  registers[REG_RSI] = (long)&frame->info;
+  registers[REG_RDX] = (long)&frame->context;
+  registers[REG_RAX] = 0;
+  registers[REG_EFL] &= ~direction_flag;
+}
+
+long do_rt_sigreturn(void) {
+  ucontext_t* const saved = (ucontext_t*)current->registers[REG_RSP];
+  memcpy(call_context->uc_mcontext.fpregs, saved->uc_mcontext.fpregs, vector_size(call_context));
+  memcpy(current->registers, saved->uc_mcontext.gregs, sizeof current->registers);
+  current->mask = *mask_in(saved);
+  return current->registers[REG_RAX];
+}
+
+// Removes the lowest of these signals from those that are pending. Returns 0 if there is none.
+static int take_pending(uint64_t wanted, siginfo_t* info) {
+  if ((current->pending & wanted) == 0) return 0;
+  const int signal = __builtin_ctzll(current->pending & wanted) + 1;
+  current->pending &= ~bit_of(signal);
+  if (info == NULL) return signal;
+  *info = (siginfo_t){.si_signo = signal, .si_code = SI_TKILL};
+  info->si_pid = guest_pid;
+  info->si_uid = guest_user;
+  return signal;
+}
+
+void deliver_pending(ucontext_t* context) {
+  siginfo_t info;
+  const int signal = take_pending(~current->mask, &info);
+  if (signal != 0 && !is_ignored(signal)) enter_handler(&info, context);
+}
+
+// rdtsc and rdtscp fault, because the host has asked the kernel for that.
+static bool emulate_time_stamp(greg_t* registers) {
+  const char* const code = (const char*)registers[REG_RIP];
+  const bool with_processor = starts_with(code, "\x0f\x01\xf9");
+  if (!with_processor && !starts_with(code, "\x0f\x31")) return false;
+  now += cost_of_reading;
+  registers[REG_RAX] = (uint32_t)now;
+  registers[REG_RDX] = now >> 32;
+  if (with_processor) registers[REG_RCX] = 0;
+  registers[REG_RIP] += with_processor ? 3 : 2;
+  return true;
+}
+
+// The guest gets its own faults: Go and Java turn them into exceptions.
+void on_fault(int signal, siginfo_t* info, ucontext_t* context) {
+  if (signal == SIGTRAP && info->si_code == TRAP_TRACE) return on_step(context);
+  stop_following(context);
+  greg_t* const registers = context->uc_mcontext.gregs;
+  if (is_host_address(registers[REG_RIP])) return die_of(signal);  // a bad argument of a call
+  if (signal == SIGSEGV && info->si_code == SI_KERNEL && emulate_time_stamp(registers)) return;
+  memcpy(current->registers, registers, sizeof current->registers);
+  enter_handler(info, context);
+  memcpy(registers, current->registers, sizeof current->registers);
+}
+
+void report_spin(ucontext_t* context) {
+  stop_following(context);
+  Text thread = {0};
+  describe_thread(current, &thread);
+  tell(control_spinning, context->uc_mcontext.gregs[REG_RIP], thread.chars);
+  memcpy(current->registers, context->uc_mcontext.gregs, sizeof current->registers);
+  const int dump = has_handler(SIGQUIT) ? SIGQUIT : SIGABRT;
+  send_signal(current, dump);
+  resume(context, current);
+}
+
+// The simulator sends SIGXCPU to a guest that takes too long.
+void on_timeout(int signal, siginfo_t* info, ucontext_t* context) { report_spin(context); }
+
+// --- Sending -------------------------------------------------------------------------------------
+
+// Ends a wait with EINTR, or lets the call begin again after the handler.
+static void interrupt(Thread* thread, int signal) {
+  enum { size_of_syscall_instruction = 2 };
+  const bool can_restart =
+      thread->call == SYS_read || (thread->state == on_futex && thread->deadline == never);
+  if (can_restart && (actions[signal].flags & SA_RESTART)) {
+    thread->registers[REG_RIP] -= size_of_syscall_instruction;
+    thread->registers[REG_RAX] = thread->call;
+  } else {
+    thread->registers[REG_RAX] = -EINTR;
+  }
+  if (thread->time_left != NULL) *thread->time_left = timespec_of(thread->deadline - now);
+}
+
+// The first thread that takes the signal or waits for it, or else the first of all.
+static Thread* receiver_of(int signal) {
+  Thread* first = NULL;
+  for (Thread* each = threads; each < threads + thread_count; ++each) {
+    if (each->state == unused) continue;
+    const bool awaits = each->state == polling && each->call == SYS_rt_sigtimedwait &&
+                        (*(uint64_t*)each->registers[REG_RDI] & bit_of(signal));
+    if (awaits || (each->mask & bit_of(signal)) == 0) return each;
+    if (first == NULL) first = each;
+  }
+  return first;
+}
+
+void send_signal(Thread* thread, int signal) {
+  if (thread == NULL) thread = receiver_of(signal);
+  const bool is_blocked = thread->mask & bit_of(signal);
+  if (!is_blocked && is_ignored(signal)) return;
+  if (signal == SIGKILL || (!is_blocked && !has_handler(signal))) return die_of(signal);
+  thread->pending |= bit_of(signal);
+  has_changed = true;
+  if (is_blocked || thread->state == runnable || thread->state == on_disk) return;
+  if (thread->state != spinning) interrupt(thread, signal);
+  thread->state = runnable;
+}
+
+// The thread 0 stands for the process.
+long do_tgkill(int process, int id, int signal) {
+  if (signal < 0 || signal >= COUNT(actions)) return -EINVAL;
+  Thread* thread = NULL;
+  for (Thread* each = threads; each < threads + thread_count; ++each) {
+    if (each->state != unused && each->id == id) thread = each;
+  }
+  if (process != guest_pid || (id != 0 && thread == NULL)) return -ESRCH;
+  if (signal != 0) send_signal(thread, signal);
+  return 0;
+}
+
+long do_tkill(int id, int signal) { return do_tgkill(guest_pid, id, signal); }
+long do_kill(int process, int signal) {
+  return do_tgkill(process == 0 ? guest_pid : process, 0, signal);
+}
+
+// --- Handlers, masks and waiting -----------------------------------------------------------------
+
+long do_rt_sigaction(int signal, const Action* wanted, Action* old) {
+  if (signal < 1 || signal >= COUNT(actions)) return -EINVAL;
+  if (wanted != NULL && (signal == SIGKILL || signal == SIGSTOP)) return -EINVAL;
+  const Action before = actions[signal];
+  if (wanted != NULL) actions[signal] = *wanted;
+  if (old != NULL) *old = before;
+  return 0;
+}
+
+long do_rt_sigprocmask(int how, const uint64_t* signals, uint64_t* old) {
+  const uint64_t before = current->mask;
+  if (signals != NULL && how == SIG_BLOCK) current->mask |= *signals;
+  if (signals != NULL && how == SIG_UNBLOCK) current->mask &= ~*signals;
+  if (signals != NULL && how == SIG_SETMASK) current->mask = *signals;
+  if (old != NULL) *old = before;
+  return 0;
+}
+
+long do_sigaltstack(const stack_t* wanted, stack_t* old) {
+  stack_t before = current->signal_stack;
+  if (is_on_signal_stack(current)) before.ss_flags = SS_ONSTACK;
+  if (wanted != NULL) {
+    current->signal_stack =
+        wanted->ss_flags & SS_DISABLE ? (stack_t){.ss_flags = SS_DISABLE} : *wanted;
+  }
+  if (old != NULL) *old = before;
+  return 0;
+}
+
+long do_pause(void) { return wait_until(sleeping, never, -EINTR); }
+
+long do_rt_sigsuspend(const uint64_t* mask) {
+  current->mask_before_suspend = current->mask;
+  current->is_suspended = true;
+  current->mask = *mask;
+  return current->pending & ~*mask ? -EINTR : do_pause();
+}
+
+long do_rt_sigtimedwait(const uint64_t* wanted, siginfo_t* info, const struct timespec* timeout) {
+  const int signal = take_pending(*wanted, info);
+  return signal != 0 ? signal : poll_for(span_of(timeout), -EAGAIN);
+}

@@ -1,0 +1,58 @@
+// The library that is preloaded wherever the host is used. It does two things that a filter of
+// system calls cannot do, and needs no C library of its own.
+#include <sys/syscall.h>
+
+#include "sim/extensions/programs/host/control.h"
+
+static long system_call(long number, long a, long b, long c) {
+  __asm__ volatile("syscall" : "+a"(number) : "D"(a), "S"(b), "d"(c) : "rcx", "r11", "memory");
+  return number;
+}
+
+// The std::random_device of libstdc++, which would ask the processor.
+unsigned _ZNSt13random_device9_M_getvalEv(void) {
+  unsigned word = 0;
+  system_call(SYS_getrandom, (long)&word, sizeof word, 0);
+  return word;
+}
+
+// --- Scripts -------------------------------------------------------------------------------------
+// A shell script that starts the node runs outside the host, until it calls exec. The library then
+// writes the directory, the file, the arguments and the variables to the simulator, and ends it.
+
+static long script;  // the id of the shell's process
+
+__attribute__((constructor)) static void note_script(void) {
+  // Only the simulator's own child has a parent outside the process group.
+  const long parent = system_call(SYS_getppid, 0, 0, 0);
+  if (system_call(SYS_getpgid, parent, 0, 0) != system_call(SYS_getpgid, 0, 0, 0)) {
+    script = system_call(SYS_getpid, 0, 0, 0);
+  }
+}
+
+// Each text has a letter before it, and a zero byte after it.
+static void report(const char* letter, const char* text) {
+  long size = 1;
+  while (text[size - 1] != 0) ++size;
+  system_call(SYS_write, control_descriptor, (long)letter, 1);
+  system_call(SYS_write, control_descriptor, (long)text, size);
+}
+
+int execve(const char* file, char* const* arguments, char* const* variables) {
+  enum { may_execute = 1 };
+  if (system_call(SYS_getpid, 0, 0, 0) != script ||
+      system_call(SYS_access, (long)file, may_execute, 0) != 0) {
+    extern int* __errno_location(void) __attribute__((weak));
+    const long error = system_call(SYS_execve, (long)file, (long)arguments, (long)variables);
+    *__errno_location() = (int)-error;
+    return -1;
+  }
+  char directory[4096];
+  directory[0] = 0;
+  system_call(SYS_getcwd, (long)directory, sizeof directory, 0);
+  report("d", directory);
+  report("f", file);
+  while (*arguments != 0) report("a", *arguments++);
+  while (*variables != 0) report("v", *variables++);
+  return (int)system_call(SYS_exit_group, 0, 0, 0);
+}

@@ -1,0 +1,262 @@
+#include "sim/extensions/programs/host/stepper.h"
+
+#include <signal.h>
+#include <sys/ioctl.h>
+#include <sys/personality.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstring>
+#include <fstream>
+
+#include "sim/extensions/programs/cannot_start.h"
+#include "sim/extensions/programs/host/guest.h"
+#include "sim/extensions/programs/host/images.h"
+#include "sim/extensions/programs/host/place.h"
+
+namespace ballast::external {
+namespace {
+
+static_assert(control_descriptor == Child::first_inherited);
+
+constexpr std::int64_t wall_origin = 1'704'067'200'000'000'000;  // 2024-01-01
+constexpr std::int64_t monotonic_origin = 100'000'000'000'000;  // programs subtract from this clock
+// Two requests never see the same time, just as on a real machine.
+constexpr std::int64_t cost_of_input = 1'000;
+// Go sleeps between the reason for its end and the stacks, which are then another event's log.
+constexpr std::int64_t longest_dying = 10'000'000;
+// Without the host, a program that polls in a busy loop would stop time, so idle polls cost 1, 2,
+// ... milliseconds. The first ones are free, because event loops poll between their tasks.
+constexpr std::int64_t free_polls = 16;
+constexpr std::int64_t max_milliseconds_per_poll = 8;
+
+// Gives the children of this thread the same addresses in every run, where the kernel allows it.
+// Programs hash addresses, and Ruby seeds its generator with one.
+class FixedAddresses {
+ public:
+  FixedAddresses() { personality(before_ | ADDR_NO_RANDOMIZE); }
+  FixedAddresses(const FixedAddresses&) = delete;
+  ~FixedAddresses() { personality(before_); }
+
+ private:
+  unsigned before_ = static_cast<unsigned>(personality(0xFFFFFFFF));
+};
+
+bool has_loaded_library(int process) {
+  std::ifstream maps("/proc/" + std::to_string(process) + "/maps");
+  for (std::string line; std::getline(maps, line);) {
+    if (line.find(image_name) != std::string::npos) return true;
+  }
+  return false;
+}
+
+std::string text_of(const ControlQuestion& question) {
+  return excerpt({question.text, strnlen(question.text, sizeof question.text)});
+}
+
+}  // namespace
+
+Stepper::Stepper(const Launch& launch, std::uint64_t seed, Disk& disk)
+    : disk_(disk), why_no_host_(guest_of(launch).why_not) {
+  int ends[2];
+  require_success(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) == 0);
+  control_.reset(ends[0]);
+  their_control_.reset(ends[1]);  // stays open, so that only Child notices the program's end
+  why_no_host_.empty() ? start_host(launch) : start_with_library(launch);
+  struct stat pipe {};
+  require_success(fstat(child_->input(), &pipe) == 0);
+  now_.input = pipe.st_ino;
+  now_.seed = seed;
+}
+
+void Stepper::start_host(const Launch& launch) {
+  const Guest& guest = guest_of(launch);
+  Descriptor shim, host;
+  open_image(shim, shim_image, library_descriptor);
+  open_image(host, host_image, host_descriptor);
+  ChildOptions options{{"/proc/self/fd/" + std::to_string(host_descriptor), disk_.folder(),
+                        guest.file, guest.guest_file},
+                       guest.directory,
+                       guest.variables,
+                       {their_control_.get(), shim.get(), host.get()},
+                       disk_.folder()};
+  options.words.insert(options.words.end(), guest.arguments.begin(), guest.arguments.end());
+  child_.emplace(launch, options);
+}
+
+void Stepper::start_with_library(const Launch& launch) {
+  Descriptor library;
+  open_image(library, preload_image, library_descriptor);
+  const FixedAddresses fixed;
+  child_.emplace(launch, ChildOptions{.environment = {preload_variable(), "PERL_HASH_SEED=0"},
+                                      .inherited = {their_control_.get(), library.get()}});
+}
+
+std::string Stepper::run(Time wall, Time monotonic, bool wakes) {
+  const auto set_clocks = [&] {
+    now_.wall = std::clamp(wall.ns, -wall_origin, wall_origin) + wall_origin + busy_;
+    now_.monotonic = std::min(monotonic.ns, wall_origin) + monotonic_origin + busy_;
+  };
+  set_clocks();
+  if (now_.monotonic > logged_at_ + longest_dying) child_->forget_taken_log();
+  if (!deadline_) await_wait();
+  while (feed() || wakes || sleep() == Duration{}) {
+    wakes = false;
+    set_clocks();
+    answer();
+    await_wait();
+  }
+  const std::string lines = output_.substr(0, output_.rfind('\n') + 1);
+  output_.erase(0, lines.size());
+  count_lines(lines);
+  return lines;
+}
+
+// A program that sends in a loop would keep the run at one moment for hours.
+void Stepper::count_lines(std::string_view lines) {
+  constexpr std::int64_t most = 15'000, second = 1'000'000'000;
+  if (!is_busy_ || now_.monotonic > counted_since_ + second) {
+    busy_lines_ = 0;
+    counted_since_ = now_.monotonic;
+  }
+  if (is_busy_ && (busy_lines_ += std::ranges::count(lines, '\n')) > most) {
+    throw ProgramError{"the program sends in a loop that never waits",
+                       {},
+                       "; it printed over 15,000 lines within a second, and last " +
+                           excerpt(lines.substr(lines.rfind('\n', lines.size() - 2) + 1))};
+  }
+}
+
+std::string Stepper::take_log() {
+  std::string log = child_->take_log(true);
+  if (!log.empty()) logged_at_ = now_.monotonic;
+  return log;
+}
+
+std::optional<Duration> Stepper::sleep() const {
+  if (deadline_ == control_no_deadline) return std::nullopt;
+  if (*deadline_ > now_.monotonic) return Duration{*deadline_ - now_.monotonic};
+  return Duration{1'000'000} *
+         std::clamp<std::int64_t>(idle_polls_ - free_polls, 0, max_milliseconds_per_poll);
+}
+
+// Writes at most one line, and only into an empty pipe: a program that calls select() before a
+// buffered readline() would overlook a second one. Every pipe has room for a page.
+bool Stepper::feed() {
+  int unread = 0;
+  if (input_.empty() || ioctl(child_->input(), FIONREAD, &unread) != 0 || unread > 0) return false;
+  const std::size_t size = std::min<std::size_t>(input_.find('\n') + 1, 4096);
+  if (::write(child_->input(), input_.data(), size) < 0) return false;
+  input_.erase(0, size);
+  busy_ += cost_of_input;
+  idle_polls_ = 0;
+  return true;
+}
+
+void Stepper::make_durable(std::int64_t ticket) {
+  now_.durable = std::max<long long>(now_.durable, ticket);
+}
+
+// A later sync that writes nothing must not wait for the failed ones.
+void Stepper::fail_after(std::int64_t ticket) {
+  now_.failed_from = ticket + 1;
+  now_.ticket = ticket;
+}
+
+bool Stepper::set_stall(ThreadStall stall) {
+  const auto number = static_cast<long long>(stall.number);
+  now_.stall_call = static_cast<long long>(stall.call);
+  return std::exchange(now_.stall, number) != number;
+}
+
+void Stepper::answer() {
+  send(control_.get(), &now_, sizeof now_, MSG_NOSIGNAL | MSG_DONTWAIT);
+  now_.failed_from = now_.inspect = 0;
+}
+
+ControlQuestion Stepper::next_question() {
+  output_ += child_->read_until(control_.get());
+  ControlQuestion question{};
+  recv(control_.get(), &question, sizeof question, 0);
+  return question;
+}
+
+void Stepper::await_wait() try {
+  ControlQuestion question = next_question();
+  for (; question.what < control_no_deadline; question = next_question()) {
+    if (question.what == control_sync && disk_.sync(question.number)) now_.ticket = ++last_ticket_;
+    if (question.what == control_truncated) {
+      disk_.note_truncation(question.number, static_cast<std::uint64_t>(question.size));
+    }
+    if (question.what == control_spinning) {
+      throw ProgramError{"the program has spun for more than a second", {}, explain_spin(question)};
+    }
+    if (question.what == control_refused && why_no_host_.empty()) {
+      throw ProgramError{not_covered, ": " + text_of(question)};
+    }
+    if (question.what == control_refused) {
+      throw ProgramError{not_covered, ": it starts a thread",
+                         "; threads need the host, which cannot run: " + why_no_host_};
+    }
+    answer();
+  }
+  deadline_ = question.what;
+  is_busy_ = question.number != 0;
+  idle_polls_ = !why_no_host_.empty() && question.what == now_.monotonic ? idle_polls_ + 1 : 0;
+} catch (ProgramError& error) {
+  if (error.timed_out) explain_timeout(error);
+  throw;
+}
+
+std::string Stepper::explain_spin(const ControlQuestion& question) {
+  const std::string place =
+      place_in_process(child_->pid(), static_cast<std::uint64_t>(question.number));
+  collect_last_output();
+  return "; " + text_of(question) + " runs without a system call, at " + place;
+}
+
+void Stepper::explain_timeout(ProgramError& error) try {
+  if (why_no_host_.empty()) {
+    kill(child_->pid(), SIGXCPU);
+    const ControlQuestion question = next_question();
+    if (question.what == control_spinning)
+      error.evidence = explain_spin(question) + "; \"timeout\" in the group gives it longer";
+  } else if (has_loaded_library(child_->pid())) {
+    error.evidence =
+        "; it loops for ever, or waits in a call that has no virtual time, such as for a lock, a "
+        "signal or a child process; the host cannot run: " +
+        why_no_host_;
+  } else {
+    error = {not_covered, ": it is linked statically, or ignores LD_PRELOAD",
+             "; such a program needs the host, which cannot run: " + why_no_host_};
+  }
+} catch (const ProgramError&) {
+  return;  // the timeout remains the error
+}
+
+void Stepper::inspect() {
+  if (!why_no_host_.empty()) return;
+  now_.inspect = 1;
+  collect_last_output();
+}
+
+// Lets the program print its stacks, for which Java uses standard output and needs a few sleeps.
+void Stepper::collect_last_output() {
+  constexpr long long patience = 100'000'000;
+  output_.clear();
+  try {
+    for (const long long end = now_.monotonic + patience; now_.monotonic < end;) {
+      answer();
+      const long long what = next_question().what;
+      if (what == control_no_deadline || what == control_refused) break;
+      now_.monotonic = std::max(now_.monotonic, what);
+    }
+  } catch (const ProgramError&) {
+    // Go and Python end after they have printed.
+  }
+  child_->add_to_log(std::exchange(output_, {}));
+}
+
+}  // namespace ballast::external

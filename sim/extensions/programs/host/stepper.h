@@ -1,0 +1,67 @@
+// Runs a program from one wait to the next, in virtual time. The other side of control.h is the
+// host or, where that cannot run, the preloaded library.
+#pragma once
+
+#include <optional>
+
+#include "sim/extensions/programs/child.h"
+#include "sim/extensions/programs/host/control.h"
+#include "sim/extensions/programs/host/disk.h"
+#include "sim/protocol/host/process.h"
+
+namespace ballast::external {
+
+class Stepper {
+ public:
+  // The constructor and run() throw ProgramError. The disk must outlive this object.
+  Stepper(const Launch& launch, std::uint64_t seed, Disk& disk);
+
+  void queue_line(std::string_view line) { input_.append(line) += '\n'; }
+  // Runs the program until it waits for a later time or for more input. Returns the whole lines
+  // that it has written. `wakes` tells that something other than input may end a wait.
+  std::string run(Time wall, Time monotonic, bool wakes);
+  // How long the program sleeps unless input comes; nothing if only input wakes it.
+  std::optional<Duration> sleep() const;
+  std::string take_log();
+
+  // Each sync that writes something gets the next ticket, and its thread waits for one of these
+  // two.
+  std::int64_t last_ticket() const { return last_ticket_; }
+  void make_durable(std::int64_t ticket);
+  void fail_after(std::int64_t ticket);
+
+  // Returns whether this changes anything.
+  bool set_stall(ThreadStall stall);
+  // Makes the program write to its log where its threads wait. The program is of no use afterwards.
+  void inspect();
+
+ private:
+  void start_host(const Launch& launch);
+  void start_with_library(const Launch& launch);
+  bool feed();
+  void count_lines(std::string_view lines);
+  void answer();
+  ControlQuestion next_question();
+  void await_wait();
+  std::string explain_spin(const ControlQuestion& question);
+  void explain_timeout(ProgramError& error);
+  void collect_last_output();
+
+  Disk& disk_;
+  std::string why_no_host_;  // empty under the host
+  Descriptor control_, their_control_;
+  std::optional<Child> child_;
+  ControlAnswer now_{};
+  std::int64_t last_ticket_ = 0;
+  std::int64_t busy_ = 0;  // the nanoseconds that reading has cost; they add to both clocks
+  std::optional<long long> deadline_;  // nothing before the first wait
+  std::int64_t idle_polls_ = 0;        // in a row; the host counts its own
+  bool is_busy_ = false;
+  std::int64_t busy_lines_ = 0;
+  long long counted_since_ = 0;
+  long long logged_at_ = 0;
+  std::string input_;
+  std::string output_;
+};
+
+}  // namespace ballast::external

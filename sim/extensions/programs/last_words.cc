@@ -1,0 +1,106 @@
+#include "sim/extensions/programs/last_words.h"
+
+#include <algorithm>
+#include <initializer_list>
+#include <vector>
+
+#include "sim/extensions/programs/child.h"
+
+namespace ballast::external {
+namespace {
+
+constexpr std::size_t none = std::string_view::npos;
+
+bool opens_with(std::string_view line, std::initializer_list<std::string_view> openings) {
+  return std::any_of(openings.begin(), openings.end(),
+                     [&](std::string_view opening) { return line.starts_with(opening); });
+}
+
+bool is_indented(std::string_view line) { return opens_with(line, {" ", "\t"}); }
+
+// Whether the line is a stack frame, or a remark that a runtime adds to its report.
+bool is_trailer(std::string_view line) {
+  return opens_with(line, {"    at ", "\tat ", "\tfrom ", "goroutine ",
+                           "runtime stack:", "[signal ", "exit status ", "stack backtrace:",
+                           "Stack backtrace:", "note: ", "Caused by:", "(Use `node ", "Node.js v"});
+}
+
+// Ruby: "node.rb:3:in `step': undefined method (NoMethodError)".
+bool is_ruby_exception(std::string_view line) {
+  const std::size_t at = line.find(":in ");
+  return !is_indented(line) && at != none && at > 0 && line[at - 1] >= '0' && line[at - 1] <= '9' &&
+         line.find(": ", at) != none;
+}
+
+// Node.js quotes the line that threw and underlines it, and then shows the exception.
+bool is_underline(std::string_view line) {
+  return line.ends_with('^') && line.find_first_not_of(" \t^") == none;
+}
+
+// Joins a message with its further lines from the log, up to the stack trace.
+std::string message(std::string_view first, std::string_view log) {
+  std::string text(first);
+  while (!log.empty()) {
+    const std::string_view line = take_line(log);
+    // Ruby's cause of an exception follows the exception, and its source an empty line.
+    if (is_trailer(line) || is_ruby_exception(line)) break;
+    if (line.empty() && is_ruby_exception(first)) break;
+    const std::size_t start = line.find_first_not_of(" \t");
+    if (start != none) text.append(text.empty() ? "" : " ").append(line.substr(start));
+  }
+  return excerpt(text);
+}
+
+// Go's race detector names two accesses, each before its stack. Returns their innermost places
+// outside the runtime, in an order that does not depend on which access came first.
+std::string race(std::string_view log) {
+  std::vector<std::string> places;
+  for (bool wants_place = false; !log.empty() && places.size() < 2;) {
+    const std::string_view line = take_line(log);
+    if (!is_indented(line)) wants_place |= line.find(" at 0x") != none;
+    if (!wants_place || !line.starts_with("  ") || line.starts_with("  runtime.")) continue;
+    if (line.starts_with("   ")) continue;  // the file of a skipped function
+    const std::string_view file = take_line(log);
+    const std::string_view name = file.substr(file.find_last_of("/ ", file.rfind(':')) + 1);
+    places.push_back(std::string(line.substr(2, line.rfind('(') - 2)) + " at " +
+                     std::string(name.substr(0, name.find(' '))));
+    wants_place = false;
+  }
+  std::sort(places.begin(), places.end());
+  return excerpt(places.size() < 2 ? "data race"
+                                   : "data race of " + places[0] + " and " + places[1]);
+}
+
+}  // namespace
+
+std::string last_words(std::string_view log) {
+  // Python shows the causes first, and each exception after its indented frames.
+  if (const std::size_t at = log.rfind("Traceback (most recent call last):\n"); at != none) {
+    std::string_view rest = log.substr(at);
+    take_line(rest);
+    while (is_indented(rest)) take_line(rest);
+    if (!rest.empty()) return message({}, rest);
+  }
+  const bool is_node = log.find("\nNode.js v") != none;
+  std::string_view last;
+  while (!log.empty()) {
+    const std::string_view line = take_line(log);
+    if (line.starts_with("SUMMARY: ")) return excerpt(line);  // a sanitizer
+    if (line == "WARNING: DATA RACE") return race(log);
+    // Rust's name of the thread may hold its id, which differs in each run.
+    if (const std::size_t at = line.find(" panicked at ");
+        at != none && line.starts_with("thread '")) {
+      return message(line.substr(at + 1), log);
+    }
+    if (opens_with(line,
+                   {"panic: ", "fatal error: ", "Exception in thread ", "terminate called "}) ||
+        is_ruby_exception(line)) {
+      return message(line, log);
+    }
+    if (is_node && is_underline(line)) return message({}, log);
+    if (!line.empty() && !is_trailer(line) && (last.empty() || !is_indented(line))) last = line;
+  }
+  return excerpt(last);
+}
+
+}  // namespace ballast::external

@@ -1,0 +1,166 @@
+#include "sim/extensions/programs/line.h"
+
+#include <array>
+#include <charconv>
+#include <optional>
+
+#include "sim/base/json_parser.h"
+#include "sim/history/values.h"
+
+namespace ballast::external {
+namespace {
+
+class LineParser final : public JsonHandler {
+ public:
+  LineParser(Value& root, Bodies bodies) : root_(root), as_text_(bodies == Bodies::as_text) {}
+
+  bool null() override {
+    const bool is_member = !text_ && depth_ > 0 && open_[depth_ - 1]->is(Kind::object);
+    if (as_text_ && is_member) return true;
+    if (begin(Kind::null) == nullptr) text_->null();
+    return end();
+  }
+  bool boolean(bool truth) override {
+    if (Value* v = begin(Kind::boolean)) {
+      v->truth = truth;
+    } else {
+      text_->value(truth);
+    }
+    return end();
+  }
+  bool integer(std::int64_t number) override { return other_number(std::to_string(number)); }
+  bool other_number(const std::string& digits) override {
+    if (Value* v = begin(Kind::number)) {
+      v->text = digits;
+    } else {
+      text_->raw(digits);
+    }
+    return end();
+  }
+  bool string(std::string& text) override {
+    if (Value* v = begin(Kind::string)) {
+      v->text = text;
+    } else {
+      text_->value(text);
+    }
+    return end();
+  }
+  bool key(std::string& name) override {
+    if (text_) {
+      text_->key(name);
+    } else {
+      key_ = name;
+    }
+    return true;
+  }
+  bool start_object() override { return open(Kind::object); }
+  bool start_array() override { return open(Kind::array); }
+  bool end_object() override {
+    if (text_) text_->end_object();
+    --depth_;
+    return end();
+  }
+  bool end_array() override {
+    if (text_) text_->end_array();
+    --depth_;
+    return end();
+  }
+  bool parse_error(const JsonError& found) override {
+    error = "a syntax error at byte " + std::to_string(found.offset);
+    return false;
+  }
+
+  std::string error;
+
+ private:
+  using Kind = Value::Kind;
+
+  // Adds a value to the tree. Returns null if the value goes to `text_` instead.
+  Value* begin(Kind kind) {
+    if (text_) return nullptr;
+    Value& v = depth_ == 0 ? root_ : open_[depth_ - 1]->children.emplace_back();
+    v.kind = kind;
+    if (depth_ > 0 && open_[depth_ - 1]->is(Kind::object)) v.key = key_;
+    const std::string_view name = v.key;
+    if (!as_text_ || !((depth_ == 1 && name == "state") || (depth_ == 3 && name == "body")))
+      return &v;
+    text_.emplace(v.text);
+    text_depth_ = depth_;
+    return nullptr;
+  }
+  bool end() {
+    if (depth_ == text_depth_) text_.reset();
+    return true;
+  }
+  bool open(Kind kind) {
+    if (depth_ == open_.size()) {
+      error = "over " + std::to_string(open_.size()) + " levels of nesting";
+      return false;
+    }
+    Value* v = begin(kind);
+    open_[depth_++] = v;
+    if (v != nullptr) {
+      v->children.reserve(5);  // enough for most effects
+    } else if (kind == Kind::object) {
+      text_->begin_object();
+    } else {
+      text_->begin_array();
+    }
+    return true;
+  }
+
+  Value& root_;
+  bool as_text_;
+  std::array<Value*, 48> open_;  // a trace nests a body a little deeper, and allows 64 levels
+  std::size_t depth_ = 0;
+  std::string key_;
+  std::optional<JsonWriter> text_;
+  std::size_t text_depth_ = 0;
+};
+
+}  // namespace
+
+std::string parse_line(std::string_view line, Value& out, Bodies bodies) {
+  out = {};
+  LineParser parser(out, bodies);
+  parse_json_events(line, JsonComments::rejected, parser);
+  return std::move(parser.error);
+}
+
+Value parsed(std::string_view json) {
+  Value v;
+  parse_line(json, v);
+  return v;
+}
+
+const Value& get(const Value& object, std::string_view key) {
+  static const Value null;
+  const Value* member = object.is(Value::Kind::object) ? object.find(key) : nullptr;
+  return member == nullptr ? null : *member;
+}
+
+Value take(Value& object, std::string_view key) {
+  for (auto member = object.children.begin(); member != object.children.end(); ++member) {
+    if (member->key != key) continue;
+    Value taken = std::move(*member);
+    object.children.erase(member);
+    return taken;
+  }
+  return {};
+}
+
+void put(Value& object, std::string_view key, std::string_view json) {
+  take(object, key);
+  object.children.emplace_back(parsed(json)).key = key;
+}
+
+std::optional<std::int64_t> integer_of(const Value& v) {
+  constexpr std::int64_t most = history::Values::max_integer;
+  const char* end = v.text.data() + v.text.size();
+  std::int64_t number = 0;
+  const auto [stop, error] = std::from_chars(v.text.data(), end, number);
+  if (!v.is(Value::Kind::number) || error != std::errc() || stop != end) return std::nullopt;
+  return number < -most || number > most ? std::nullopt : std::optional(number);
+}
+
+}  // namespace ballast::external

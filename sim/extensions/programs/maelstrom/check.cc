@@ -1,0 +1,146 @@
+// The promise of a Maelstrom workload; see scenarios/guide/other-languages.md.
+#include <set>
+
+#include "sim/base/text.h"
+#include "sim/extensions/programs/maelstrom/body.h"
+#include "sim/extensions/programs/maelstrom/harness.h"
+#include "sim/extensions/programs/maelstrom/judge.h"
+#include "sim/run/core.h"
+#include "sim/run/run_check.h"
+
+namespace ballast {
+namespace {
+
+class MaelstromCheck final : public RunCheck {
+ public:
+  MaelstromCheck(const RunContext& run, const maelstrom::Options& options)
+      : RunCheck(maelstrom::property, run),
+        options_(options),
+        servers_(run.scenario.server_count()) {
+    run.observer.listen(*this);
+  }
+
+  void on_operation(const HistoryLine& line) override {
+    const ClientOperation& op = *line.operation;
+    const maelstrom::Call& call = *maelstrom::find_call(run_.world, op.request);
+    sends_ += line.invocation && op.operation == Operation::enqueue;
+    if (line.invocation) return calls_.push_back({call, op});
+    calls_[op.number].operation = op;
+    calls_[op.number].reply = call.reply;
+    succeeded_ += op.succeeded();
+    updates_ +=
+        op.succeeded() && (op.operation == Operation::add || op.operation == Operation::enqueue);
+  }
+
+  // Heals everything, lets the nodes settle, and reads from each of them.
+  void extend(RunExtension& extension) override {
+    if (!is_eventual(options_.workload)) return;
+    World& world = run_.world;
+    run_.injector.freeze();
+    run_.observer.metrics().stop_statistics();
+    std::vector<NodeId> all;
+    for (NodeId node{1}; node.value <= world.node_count(); ++node.value) all.push_back(node);
+    heal(all, servers_, true, world);
+    for (std::size_t i = servers_; i < all.size(); ++i) maelstrom::stop_client(world, all[i]);
+    wait(saturating_add(backlog_delivered_at(all, world), options_.settle), extension);
+
+    std::set<std::uint64_t> keys;
+    for (const maelstrom::Call& call : calls_) keys.insert(has_logs() ? call.command.key : 0);
+    reading_ = read_all_ = true;
+    for (std::size_t i = 0; i < servers_; ++i) {
+      for (const std::uint64_t key : keys) {
+        if (read_to_end(all[i], key, extension)) continue;
+        read_all_ = false;
+        if (!stopped_) cannot_judge(to_text(all[i]) + " did not answer its final read");
+        break;
+      }
+    }
+  }
+
+  void finish() override {
+    if (succeeded_ == 0) return;
+    const auto [call, sentence] = judge_calls(options_, calls_, read_all_);
+    if (call != nullptr) {
+      run_.observer.violations().raise({std::string(maelstrom::property),
+                                        sentence,
+                                        run_.world.last_event(),
+                                        std::min(call->operation.returned, run_.world.now()),
+                                        call->id.client,
+                                        {}});
+    } else if (!sentence.empty()) {
+      cannot_judge(sentence.text());
+    } else if (is_eventual(options_.workload) && run_.outcome.cut_short) {
+      undecided(cut_short_at());
+    } else if (is_eventual(options_.workload) && (updates_ == 0 || !reading_)) {
+      undecided(reading_ ? "no update succeeded" : "the run ended without final reads");
+    }
+  }
+
+  void report() override {
+    if (options_.workload != maelstrom::WorkloadKind::lin_kv) tally(succeeded_);
+    if (options_.first_id == 0 && !run_.observer.violations().empty()) {
+      run_.outcome.notes.push_back("Ballast counts the nodes from n1, so its n1 is Maelstrom's n0");
+    }
+  }
+
+ private:
+  bool has_logs() const { return options_.workload == maelstrom::WorkloadKind::kafka; }
+
+  // Executes events until `end`, or until the call with this number has returned.
+  void wait(Time end, RunExtension& extension, std::size_t call = SIZE_MAX) {
+    while (!stopped_ && (call >= calls_.size() || calls_[call].operation.returned == Time::max())) {
+      const RunExtension::Result result = extension.step(end);
+      if (result == RunExtension::Result::idle) return run_.world.advance(end);
+      stopped_ = result == RunExtension::Result::stopped;
+    }
+  }
+
+  // Reads once, or polls a log until nothing new comes. Returns whether that succeeded.
+  bool read_to_end(NodeId server, std::uint64_t key, RunExtension& extension) {
+    constexpr int max_failures = 10;  // in a row: the scenario's own message loss goes on
+    std::int64_t offset = 0;
+    // A log has no more messages than there were sends, unless the node invents some.
+    std::size_t polls_left = sends_;
+    for (int failures = 0; failures < max_failures && !stopped_;) {
+      const std::size_t number = calls_.size();
+      const Time end = saturating_add(run_.world.now(), run_.scenario.workload->timeout);
+      maelstrom::begin_final_read(run_.world, {servers_ + 1}, server, key, offset);
+      wait(end, extension, number);
+      if (number == calls_.size() || !calls_[number].operation.succeeded()) {
+        wait(end, extension);
+        ++failures;
+        continue;
+      }
+      const std::vector<Value>& polled = result_of(options_.workload, calls_[number]).children;
+      if (!has_logs() || polled.empty() || polls_left-- == 0) return true;
+      const std::int64_t last = *maelstrom::integer_of(polled.back().children[0]);
+      if (last < offset) return true;
+      offset = last + 1;
+      failures = 0;
+    }
+    return false;
+  }
+
+  const maelstrom::Options options_;
+  const std::uint32_t servers_;
+  std::vector<maelstrom::RecordedCall> calls_;  // by the number of the operation
+  std::uint64_t succeeded_ = 0;
+  std::uint64_t sends_ = 0;
+  std::uint64_t updates_ = 0;  // that succeeded
+  bool reading_ = false;       // the final reads have begun
+  bool read_all_ = false;
+  bool stopped_ = false;  // by a violation or a budget
+};
+
+std::unique_ptr<RunCheck> make_maelstrom_check(const RunContext& run) {
+  const auto options = maelstrom::options_of(run.scenario.groups.front().config);
+  return std::unique_ptr<RunCheck>(options ? new MaelstromCheck(run, *options) : nullptr);
+}
+
+// This check comes last, because it stops the clients.
+const RegisterRunCheck workload_check({maelstrom::property, maelstrom::property_summary, 100,
+                                       &make_maelstrom_check});
+
+}  // namespace
+
+}  // namespace ballast

@@ -1,0 +1,37 @@
+// The requests and replies of Maelstrom's workloads. Each request stands for one of Ballast's
+// operations, so that arrivals, keys, scripts and shrinking need no other form; the guide has the
+// table.
+#pragma once
+
+#include "sim/extensions/programs/maelstrom/options.h"
+#include "sim/protocol/fact.h"
+
+namespace ballast::maelstrom {
+
+// A client's request to a node, with its reply.
+struct Call {
+  RequestId id;
+  Command command;
+  NodeId server;
+  bool is_final = false;  // a final read, which is no part of the scenario's workload
+  Value request;
+  Value reply = {};  // null without one
+};
+
+// The operations that have a request, as a JSON array.
+std::string_view operations_of(WorkloadKind workload);
+// Whether the workload promises only that nodes agree in the end, and so needs final reads.
+bool is_eventual(WorkloadKind workload);
+
+// `keys` is the number of keys. For kafka, a poll begins at `offset`, and a commit ends before it.
+Value request_for(WorkloadKind workload, const Command& command, std::uint64_t keys,
+                  std::int64_t offset);
+
+// Returns the form that the reply should have had; empty if it has that form.
+std::string missed_form(WorkloadKind workload, const Call& call);
+// The functions below REQUIRE a reply of the right form.
+Completion outcome_of(WorkloadKind workload, const Call& call);
+// The part of the reply that holds the result; null if there is none.
+const Value& result_of(WorkloadKind workload, const Call& call);
+
+}  // namespace ballast::maelstrom

@@ -1,0 +1,233 @@
+#include "sim/extensions/programs/node.h"
+
+#include <vector>
+
+#include "sim/extensions/programs/answer.h"
+#include "sim/extensions/programs/cannot_start.h"
+#include "sim/extensions/programs/conversation.h"
+
+namespace ballast::external {
+namespace {
+
+void write_item(JsonWriter& w, const Item& item) {
+  w.member("type", item.type).key("body").raw(item.body);
+}
+
+void write_records(JsonWriter& w, std::span<const Item> records) {
+  w.begin_array();
+  for (const Item& record : records) {
+    write_item(w.begin_object(), record);
+    w.end_object();
+  }
+  w.end_array();
+}
+
+void write_request_id(JsonWriter& w, const RequestId& id) {
+  w.key("request")
+      .begin_array()
+      .value(id.client.value)
+      .value(id.session)
+      .value(id.sequence)
+      .end_array();
+}
+
+void write_request(JsonWriter& w, const Request& request) {
+  const Command& command = request.command;
+  write_request_id(w, request.id);
+  w.member("operation", name_of(command.operation)).member("key", command.key);
+  w.member("value", command.value).member("expected", command.expected);
+  w.member("digest", std::string("#").append(to_hex(digest(request))));
+  if (command.operation == Operation::work) w.member("work", command.work);
+  if (command.operation == Operation::administer) {
+    constexpr auto commands = enumerators(Administration{});
+    w.member("command", commands[command.key % commands.size()]);  // the key may be corrupted
+  }
+}
+
+void write_reply(JsonWriter& w, const Answer& answer) {
+  write_request_id(w, answer.request);
+  w.member("outcome", name_of(answer.response.outcome)).member("value", answer.response.value);
+  w.member("leader", answer.response.leader.value);
+}
+
+class ProgramNode final : public Process {
+ public:
+  explicit ProgramNode(const Settings& settings)
+      : algorithm_(settings.program->algorithm()),
+        handles_write_errors_(settings.program->hello().handles_write_errors),
+        handles_connection_errors_(settings.program->hello().handles_connection_errors),
+        is_hosted_(settings.program->is_hosted()),
+        options_(to_json(settings.options)),
+        groups_(settings.groups),
+        conversation_(settings) {}
+
+  std::unique_ptr<Process> clone() const override {
+    return std::unique_ptr<Process>(new ProgramNode(*this));
+  }
+  void attach(Pools& pools) override { message_type_ = pools.index_of<Item>(); }
+
+  void start(StepContext& context) override {
+    booted_ = context.monotonic;
+    JsonWriter w = begin_event("boot", context);
+    w.member("self", context.self.value).key("members").begin_array();
+    for (const NodeId member : context.members) w.value(member.value);
+    w.end_array().key("groups").raw(groups_);
+    w.member("seed", context.choices->below(std::uint64_t{1} << 53));  // exact in JavaScript
+    write_records(w.key("options").raw(options_).key("journal"), journal_);
+    ask(w, context);
+  }
+
+  void deliver(NodeId from, PayloadRef payload, StepContext& context) override {
+    Pools& pools = *context.pools;
+    if (payload.type == message_type_) {
+      JsonWriter w = begin_event("message", context);
+      write_item(w.member("from", from.value), pools.typed<Item>(message_type_)[payload.slot]);
+      ask(w, context);
+    } else if (payload.type == Pools::request_type) {
+      JsonWriter w = begin_event("request", context);
+      write_request(w.member("from", from.value), pools.requests()[payload.slot]);
+      ask(w, context);
+    } else if (payload.type == Pools::answer_type) {
+      JsonWriter w = begin_event("reply", context);
+      write_reply(w.member("from", from.value), pools.answers()[payload.slot]);
+      ask(w, context);
+    } else if (const ConnectionError* error = pools.connection_error(payload)) {
+      JsonWriter w = begin_event("connection_error", context);
+      w.member("from", error->peer.value).member("failure", name_of(error->failure));
+      if (error->request.client) write_request_id(w, error->request);
+      ask(w, context);
+    } else if (pools[payload].message_type() != typeid(ReplyBegun)) {  // which has no event
+      context.effects->broken_rule =
+          "a built-in algorithm sends a program only requests and replies";
+    }
+  }
+
+  void fire(std::uint32_t timer, StepContext& context) override {
+    ask(begin_event("timer", context).member("timer", timer_name(timer)), context);
+  }
+
+  bool hears(ConnectionFailure failure) const override {
+    return handles_connection_errors_ && failure != ConnectionFailure::unreachable;
+  }
+  bool handles_write_errors() const override { return handles_write_errors_; }
+  void write_failed(std::uint64_t records, StepContext& context) override {
+    JsonWriter w = begin_event("write_error", context);
+    write_records(w.key("records"), std::span(journal_).last(records));
+    journal_.resize(journal_.size() - records);
+    ask(w, context);
+  }
+
+  std::optional<std::uint32_t> stall_thread(ThreadStall stall) override {
+    if (!is_hosted_) return std::nullopt;
+    stall_ = stall;
+    return timer_count() - 1;  // the channel lists its own timer last
+  }
+  std::uint64_t bytes_exchanged() const override { return is_hosted_ ? conversation_.bytes() : 0; }
+  bool log_waits(NodeId self) const override { return is_hosted_ && conversation_.inspect(self); }
+
+  void crash(std::uint64_t durable) override {
+    dropped_ = std::min(dropped_, durable);
+    while (journal_size() > durable) journal_.pop_back();
+    state_ = "{}";
+    failed_ = false;
+    conversation_.end();
+  }
+  std::uint64_t journal_size() const override { return dropped_ + journal_.size(); }
+  void drop_before(std::uint64_t record) override {
+    journal_.erase(journal_.begin(),
+                   journal_.begin() + static_cast<std::ptrdiff_t>(record - dropped_));
+    dropped_ = record;
+  }
+  std::uint64_t first_record() const override { return dropped_; }
+  std::uint64_t journal_bytes() const override {
+    Fingerprint content;
+    for (const Item& record : journal_) fold(content, record);
+    return content.words() * 8;
+  }
+  bool mutate_record(std::uint64_t index, Stream& draws) override {
+    const std::uint64_t which = draws.next();
+    return corrupt_body(journal_[index - dropped_].body, Corruptible::Of::record, which,
+                        draws.next());
+  }
+  void overwrite_record(std::uint64_t onto, std::uint64_t from) override {
+    journal_[onto - dropped_] = journal_[from - dropped_];
+  }
+  std::string_view record_name(std::uint64_t index) const override {
+    return journal_[index - dropped_].type;
+  }
+  void write_record(std::uint64_t index, JsonWriter& w) const override {
+    write_body(w, journal_[index - dropped_].body);
+  }
+
+  std::string_view algorithm() const override { return algorithm_.name; }
+  std::uint32_t timer_count() const override {
+    return static_cast<std::uint32_t>(algorithm_.timers.size());
+  }
+  std::string_view timer_name(std::uint32_t timer) const override {
+    return algorithm_.timers[timer];
+  }
+  std::uint64_t state_digest() const override { return digest(state_); }
+  void write_state(JsonWriter& w) const override { write_body(w, state_); }
+  void add_state_to(NormalisedState& shape) const override { shape.add_word(state_digest()); }
+
+ private:
+  JsonWriter begin_event(std::string_view name, const StepContext& context) {
+    event_.clear();
+    JsonWriter w(event_);
+    w.begin_object().member("event", name).member("now", context.local_now.ns);
+    w.member("monotonic", (context.monotonic - booted_).ns);
+    if (stall_.number != 0) {
+      w.key("stall")
+          .begin_object()
+          .member("number", stall_.number)
+          .member("call", stall_.call)
+          .end_object();
+    }
+    return w;
+  }
+
+  void ask(JsonWriter& event, StepContext& context) {
+    if (failed_) return;
+    event.end_object();
+    Step<StepTypes> step(context, message_type_, journal_);
+    try {
+      apply_answer(conversation_.ask(context.self, event_),
+                   {step, algorithm_.timers, context.node_count, state_});
+      conversation_.expect_silence();
+    } catch (const ProgramError& error) {
+      conversation_.abandon();
+      if (error.rule == cannot_start || error.rule == not_allowed) throw;
+      failed_ = true;
+      evidence_ = error.evidence;
+      context.effects->broken_rule = error.rule;
+      context.effects->detail = error.detail;
+      context.effects->evidence = evidence_;
+    }
+  }
+
+  const AlgorithmInfo& algorithm_;
+  bool handles_write_errors_;
+  bool handles_connection_errors_;
+  bool is_hosted_;
+  ThreadStall stall_;
+  std::string options_;
+  std::string groups_;
+  Conversation conversation_;
+  std::vector<Item> journal_;  // from record number dropped_ on
+  std::uint64_t dropped_ = 0;
+  std::uint32_t message_type_ = 0;
+  Time booted_;  // on the monotonic clock
+  std::string state_ = "{}";
+  std::string event_;
+  // A run ends at a mistake, but an experiment on a copy goes on. The node is then silent.
+  bool failed_ = false;
+  std::string evidence_;
+};
+
+}  // namespace
+
+std::unique_ptr<Process> make_node(const Settings& settings) {
+  return std::unique_ptr<Process>(new ProgramNode(settings));
+}
+
+}  // namespace ballast::external

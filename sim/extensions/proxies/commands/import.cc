@@ -1,0 +1,271 @@
+// `ballast import`: writes a scenario from the configuration of HAProxy, nginx or Envoy.
+#include "sim/extensions/proxies/commands/import.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+
+#include "sim/base/escape.h"
+#include "sim/base/parse.h"
+#include "sim/base/rounded.h"
+#include "sim/base/text.h"
+#include "sim/cli/commands.h"
+#include "sim/extensions/proxies/import/import.h"
+#include "sim/output/files/invocation.h"
+#include "sim/output/files/output.h"
+
+namespace ballast {
+namespace {
+
+using importing::Imported;
+
+constexpr std::array import_options{
+    OptionSpec{"--backend", "NAME", "The proxy's backend, upstream or cluster, if it has several"},
+    OptionSpec{"--servers", "N", "Number of servers behind each name of DNS or server-template"},
+    OptionSpec{"--service", "TIME", "Mean time that a server works on a request; default 50ms"},
+    OptionSpec{"--concurrency", "N", "Number of requests that a server works on at once"},
+    OptionSpec{"--rate", "RATE", "Rate of requests to the proxy; default 100/s"},
+    OptionSpec{"--log", "FILE", "Take arrivals and service times from this access log or CSV"},
+    choice_option<importing::ServerFault>("--fault",
+                                          "The fault of the first server from 10s to 30s")};
+
+// Also lets the scenario read a log that lies outside its folder.
+importing::Answers answers_of(const Arguments& arguments, ScenarioOptions& scenario) {
+  importing::Answers answers{
+      .backend = arguments.text("--backend"),
+      .servers = arguments.number("--servers", 1, importing::max_servers),
+      .service = arguments.duration("--service", Duration{1'000}),
+      .concurrency = arguments.number("--concurrency", 1, 1'000'000),
+      .rate = arguments.text("--rate"),
+      .fault = arguments.choice("--fault", importing::ServerFault::none),
+      .variable = [](const char* name) -> const char* { return std::getenv(name); }};
+  if (arguments.has("--rate") && answers.rate.find('/') == std::string::npos) answers.rate += "/s";
+  if (arguments.has("--rate") && !parse_rate(answers.rate).value)
+    reject_value("--rate", arguments.text("--rate"), "a rate such as 200/s");
+  if (!arguments.has("--log")) return answers;
+  if (arguments.has("--rate")) throw UsageError{"--log gives the arrivals; leave out --rate"};
+  std::error_code ignored;
+  if (std::filesystem::is_other(std::filesystem::status(arguments.text("--log"), ignored)))
+    throw UsageError{"--log is read more than once, so it cannot be a pipe; save it to a file"};
+  const auto resolved = [&](const std::filesystem::path& path) {
+    return std::filesystem::weakly_canonical(std::filesystem::absolute(path, ignored), ignored);
+  };
+  const auto log = resolved(arguments.text("--log"));
+  const auto folder = resolved(std::filesystem::absolute(scenario.file, ignored).parent_path());
+  answers.log = log.lexically_relative(folder).string();
+  if (answers.log.starts_with("../")) {
+    answers.log = log.string();
+    scenario.recordings = log.parent_path().string();
+  }
+  return answers;
+}
+
+std::string imported_text(const Imported& imported, const importing::Words& notes,
+                          const std::string& path, const std::string& command) {
+  std::string text = visible(utf8(imported.backend)) + ": " + counted(imported.servers, "server") +
+                     " behind " + imported.product + "\n";
+  const auto row = [&](std::string label, const std::string& rest) {
+    label.resize(14, ' ');
+    text += "  " + label + rest + "\n";
+  };
+  for (const auto& [at, remark] : imported.remarks) {
+    row(std::string(to_text(remark.fate)), "line " + std::to_string(at.line) + ", " +
+                                               remark.directive + ": " +
+                                               importing::joined(remark.reasons, "; "));
+  }
+  for (const std::string& each : imported.assumed) row("assumed", each);
+  for (const std::string& each : notes) row("note", each);
+  row("wrote", visible(path));
+  row("run", command);
+  return text;
+}
+
+std::string imported_json(const Imported& imported, const importing::Words& notes,
+                          const std::string& path, const std::string& command) {
+  std::string json;
+  JsonWriter w(json, JsonWriter::Style::indented);
+  w.begin_object().member("product", imported.product).member("backend", utf8(imported.backend));
+  w.member("servers", imported.servers).key("directives").begin_array();
+  for (const auto& [at, remark] : imported.remarks) {
+    w.begin_object().member("line", at.line).member("text", remark.directive);
+    w.member("fate", to_text(remark.fate))
+        .member("reason", importing::joined(remark.reasons, "; "));
+    w.end_object();
+  }
+  w.end_array().key("assumed").begin_array();
+  for (const std::string& each : imported.assumed) w.value(utf8(each));
+  w.end_array().key("notes").begin_array();
+  for (const std::string& each : notes) w.value(utf8(each));
+  w.end_array().member("file", utf8(path)).member("command", utf8(command)).end_object();
+  return json + "\n";
+}
+
+// Also lets `options` read the log.
+Imported import_text(const Arguments& arguments, const std::string& file, std::string_view text,
+                     ScenarioOptions& options,
+                     std::optional<importing::Words> logged_servers = {}) {
+  importing::Answers answers = answers_of(arguments, options);
+  answers.logged_servers = std::move(logged_servers);
+  Problems problems;
+  try {
+    std::optional<Imported> imported = importing::import_proxy(file, text, answers, problems);
+    if (imported) return std::move(*imported);
+  } catch (const importing::Question& question) {
+    throw UsageError{visible(file) + ": " + question.sentence};
+  }
+  throw InputError{problems.to_text()};
+}
+
+Scenario load_imported(const ScenarioOptions& options, const Imported& imported,
+                       std::vector<std::string>* varied_paths = nullptr) {
+  Problems problems;
+  std::optional<Scenario> scenario = load_text(options, imported.scenario, problems, varied_paths);
+  if (scenario) return std::move(*scenario);
+  const std::string errors = problems.to_text();
+  const bool lacks_times = errors.find("no response times") != errors.npos;
+  throw InputError{"ballast: the imported scenario would be invalid:\n" + errors +
+                   (lacks_times ? "With --service, only the arrivals come from the log.\n" : "")};
+}
+
+// Sums up what the scenario has taken from a log.
+std::vector<std::string> notes_on_log(const Scenario& scenario) {
+  std::vector<std::string> notes = scenario.notes;
+  const Workload& workload = *scenario.workload;
+  if (const std::size_t count = workload.recorded_count(); count > 0) {
+    notes.insert(notes.begin(), "the log gives " + counted(count, "request") + " in " +
+                                    rounded(workload.recorded_at(count - 1)));
+  }
+  return notes;
+}
+
+// Nothing for any other file. A pipe can be read only once, so it counts as a scenario.
+std::optional<std::string> proxy_configuration(const std::string& file) {
+  std::error_code ignored;
+  if (!std::filesystem::is_regular_file(file, ignored)) return {};
+  FileText content = read_file(file);
+  if (content.status != FileStatus::complete || !importing::is_proxy_configuration(content.text))
+    return {};
+  return std::move(content.text);
+}
+
+ExitCode execute_import(const Arguments& arguments) {
+  std::string path = arguments.has("--out") ? arguments.text("--out") : "scenario.json";
+  if (path.starts_with('-')) path = "./" + path;
+  ScenarioOptions options{path, {}, {}};
+  const std::string file = arguments.text("FILE");
+  const FileText content = read_file(file);
+  if (content.status != FileStatus::complete) {
+    throw InputError{"ballast: " + content.why + "\n", content.status == FileStatus::too_large
+                                                           ? ExitCode::invalid_scenario
+                                                           : ExitCode::no_input};
+  }
+  const Imported imported = import_text(arguments, file, content.text, options);
+  const std::vector<std::string> notes = notes_on_log(load_imported(options, imported));
+  std::error_code ignored;
+  if (std::filesystem::exists(std::filesystem::symlink_status(path, ignored)))
+    throw OutputError{true, "will not overwrite " + path + "; choose another name with --out"};
+  write_files({{path, imported.scenario, ""}}, {file});
+  const std::string command = own_command("run") + shell_quoted(path) + scenario_arguments(options);
+  return print_text(format_of(arguments) == Format::json
+                        ? imported_json(imported, notes, path, command)
+                        : imported_text(imported, notes, path, command));
+}
+
+// Loads the files of one command. All configurations get the requests that the first takes from a
+// log.
+class ProxyLoader final : public ScenarioLoader {
+ public:
+  // Throws UsageError if an option of the import is given, but none of the files needs it.
+  ProxyLoader(const Arguments& arguments, const std::vector<std::string>& files);
+
+  // The notes of an imported scenario list the directives that were not taken, and the assumptions.
+  Scenario load(ScenarioOptions options, std::vector<std::string>* varied_paths) override;
+  void drop_arrivals(Scenario& scenario) const override;
+
+ private:
+  const Arguments& arguments_;
+  std::optional<std::vector<std::string>> logged_servers_;
+};
+
+ProxyLoader::ProxyLoader(const Arguments& arguments, const std::vector<std::string>& files)
+    : arguments_(arguments) {
+  for (const OptionSpec& option : import_options) {
+    if (!arguments.has(option.names)) continue;
+    if (std::ranges::any_of(files,
+                            [](const auto& f) { return proxy_configuration(f).has_value(); }))
+      return;
+    throw UsageError{
+        std::string(option.names) +
+        " is for a configuration of HAProxy, nginx or Envoy; change a scenario with --set"};
+  }
+}
+
+Scenario ProxyLoader::load(ScenarioOptions options, std::vector<std::string>* varied_paths) {
+  const std::optional<std::string> text = proxy_configuration(options.file);
+  if (!text) return require_scenario(options, varied_paths);
+  const std::string file = options.file;
+  const Imported imported = import_text(arguments_, file, *text, options, logged_servers_);
+  if (!logged_servers_) logged_servers_ = imported.logged_servers;
+  options.file += " (imported)";  // the places of errors are not those of the file
+  Scenario scenario = load_imported(options, imported, varied_paths);
+  for (const auto& [at, remark] : imported.remarks) {
+    if (remark.fate == importing::Fate::taken) continue;
+    scenario.notes.push_back(std::string(to_text(remark.fate)) + ": " + remark.directive + " (" +
+                             importing::joined(remark.reasons, "; ") + ")");
+  }
+  for (const std::string& each : imported.assumed) scenario.notes.push_back("assumed: " + each);
+  return scenario;
+}
+
+void ProxyLoader::drop_arrivals(Scenario& scenario) const {
+  if (arguments_.has("--rate"))
+    throw UsageError{"--rate: choose the points of a curve with --load"};
+  std::erase_if(scenario.notes,
+                [](const std::string& note) { return note.find("(--rate") != note.npos; });
+  if (arguments_.has("--log") && scenario.workload) {
+    scenario.workload->arrivals = Poisson{};
+    scenario.notes.push_back("the log gives the service times; the curve chooses the arrivals");
+  }
+}
+
+CommandSpec import_spec() {
+  return {"import", "Write a scenario from a configuration of HAProxy, nginx or Envoy",
+          "Examples:\n"
+          "  ballast import haproxy.cfg --backend web --service 20ms --rate 300/s\n"
+          "  ballast import <(nginx -T) --log access.log --concurrency 4 --fault kill\n"
+          "  ballast import config_dump.json --backend api --servers 6 --out api.json\n\n"
+          "Each directive that bears on balancing is listed as taken, approximated or ignored.\n"
+          "No file is overwritten.",
+          with_import_options(
+              {{"FILE", "", "A haproxy.cfg, the output of nginx -T, or Envoy's JSON", Occurs::once},
+               {"--out", "FILE", "The scenario to write; default scenario.json"},
+               json_option}),
+          execute_import};
+}
+
+std::unique_ptr<ScenarioLoader> proxy_loader(const Arguments& arguments,
+                                             const std::vector<std::string>& files) {
+  return std::make_unique<ProxyLoader>(arguments, files);
+}
+
+void take_proxies(CommandSpec& command) {
+  if (command.name != "curve" && command.name != "compare") return;
+  command.options.front().help = "Scenarios, or configurations of HAProxy, nginx or Envoy";
+  command.options = with_import_options(std::move(command.options));
+}
+
+const RegisterCommand registered_import{CommandGroup::search, import_spec};
+const RegisterCommandEdit registered_edit{take_proxies};
+const RegisterForeignFormat registered_format{
+    {importing::is_proxy_configuration,
+     "This is the configuration of a proxy; the command import makes a scenario of it.\n",
+     proxy_loader}};
+
+}  // namespace
+
+std::vector<OptionSpec> with_import_options(std::vector<OptionSpec> options) {
+  options.insert(options.end(), import_options.begin(), import_options.end());
+  return options;
+}
+
+}  // namespace ballast

@@ -1,0 +1,405 @@
+// Reads a haproxy.cfg, by sections 2, 4 and 5 of HAProxy's configuration manual.
+#include <algorithm>
+#include <utility>
+
+#include "sim/base/escape.h"
+#include "sim/extensions/proxies/import/draft.h"
+
+namespace ballast::importing {
+namespace {
+
+constexpr Duration millisecond{1'000'000};
+constexpr std::string_view section_words =
+    "global defaults frontend backend listen resolvers peers userlist mailers cache program ring "
+    "http-errors fcgi-app log-forward log-profile crt-store traces acme";
+
+constexpr std::array unmodelled{
+    Unmodelled{"cookie stick stick-table appsession use-server force-persist option:persist "
+               "option:prefer-last-server",
+               "the policy picks the server for every request"},
+    Unmodelled{"maxconn fullconn rate-limit", "only the limits of servers are modelled"},
+    Unmodelled{"http-reuse option:http-server-close option:httpclose option:http-keep-alive",
+               "opening a connection costs no time"},
+    Unmodelled{"timeout:client timeout:tunnel option:abortonclose", "clients never go idle"},
+    Unmodelled{"option:httpchk option:tcp-check option:mysql-check option:pgsql-check "
+               "option:redis-check option:external-check",
+               "a check passes whenever the server answers"}};
+
+struct Section {
+  Directive head;
+  std::vector<Directive> lines = {};
+  std::optional<std::size_t> defaults = {};  // an earlier section
+};
+
+// Reads $NAME, ${NAME} or ${NAME-default}, and leaves `i` at its last character. A variable without
+// a value stays in the text, so that an error can name it.
+std::string expanded(std::string_view line, std::size_t& i, Draft& draft) {
+  const std::string_view rest = line.substr(i + 1, 1'000);
+  const bool has_braces = rest.starts_with('{');
+  const std::size_t end = has_braces ? rest.find('}')
+                                     : rest.find_first_not_of(
+                                           "abcdefghijklmnopqrstuvwxyz_0123456789"
+                                           "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
+  const std::string inner(has_braces ? rest.substr(1, end - 1) : rest.substr(0, end));
+  if (inner.empty() || (has_braces && end == rest.npos)) return "$";
+  i += inner.size() + (has_braces ? 2 : 0);
+  const std::size_t dash = inner.find('-');
+  const std::string name = inner.substr(0, dash);
+  if (const char* value = draft.answers.variable(name.c_str())) {
+    const std::string assumed =
+        in_quotes(utf8(name)) + " has the value that it has in this environment";
+    if (std::ranges::count(draft.result.assumed, assumed) == 0)
+      draft.result.assumed.push_back(assumed);
+    return value;
+  }
+  return dash == inner.npos ? "${" + inner + "}" : inner.substr(dash + 1);
+}
+
+Words words_of(std::string_view line, Position at, Draft& draft) {
+  Words words;
+  char quote = 0;
+  bool in_word = false;
+  for (std::size_t i = 0; i < line.size() && (quote != 0 || line[i] != '#'); ++i) {
+    const char c = line[i];
+    if (quote == 0 && (c == ' ' || c == '\t' || c == '\r')) {
+      in_word = false;
+      continue;
+    }
+    if (!std::exchange(in_word, true)) words.emplace_back();
+    if (quote == 0 ? c == '"' || c == '\'' : c == quote) {
+      quote = quote == 0 ? c : '\0';
+    } else if (c == '\\' && quote != '\'' && i + 1 < line.size()) {
+      words.back() += line[++i];
+    } else if (c == '$' && quote != '\'') {
+      words.back() += expanded(line, i, draft);
+    } else {
+      words.back() += c;
+    }
+  }
+  if (quote != 0) draft.problems.add(at, "a quote is not closed");
+  return words;
+}
+
+// Follows .if, .elif, .else and .endif as if every first condition held. `open` says for each open
+// .if whether its lines are skipped.
+void follow_condition(const Directive& line, std::vector<bool>& open, Draft& draft) {
+  if (line.words[0] == ".if") {
+    open.push_back(!open.empty() && open.back());
+    draft.note(line, Fate::approximated, "the condition counts as true");
+  } else if (is_among(line.words[0], ".elif .else .endif")) {
+    if (open.empty()) return draft.problems.add(line.at, line.words[0] + " has no .if");
+    open.back() = true;
+    if (line.words[0] == ".endif") open.pop_back();
+  }
+}
+
+std::vector<Section> sections_of(std::string_view text, std::uint32_t source, Draft& draft) {
+  std::vector<Section> sections;
+  std::map<std::string, std::size_t> named_defaults;
+  std::optional<std::size_t> last_defaults;
+  std::vector<bool> conditions;
+  for (std::uint32_t number = 1; !text.empty(); ++number) {
+    const std::string_view raw = text.substr(0, text.find('\n'));
+    text.remove_prefix(std::min(text.size(), raw.size() + 1));
+    const Position at{source, number, static_cast<std::uint32_t>(raw.find_first_not_of(" \t") + 1)};
+    const Directive line{at, words_of(raw, at, draft)};
+    if (line.words.empty()) continue;
+    const std::string& first = line.words[0];
+    if (first.starts_with('.')) follow_condition(line, conditions, draft);
+    if (first.starts_with('.') || (!conditions.empty() && conditions.back())) continue;
+    if (first.starts_with("{{") || first.starts_with("{%") || first.starts_with("<%")) {
+      draft.problems.add(at, "the file is a template; import what it renders");
+    } else if (is_among(first, section_words)) {
+      Section section{line, {}, first == "defaults" ? std::nullopt : last_defaults};
+      if (const auto from = std::ranges::find(line.words, "from"); from != line.words.end()) {
+        const std::string name = from + 1 == line.words.end() ? "" : from[1];
+        if (named_defaults.contains(name)) section.defaults = named_defaults[name];
+        if (!named_defaults.contains(name)) draft.reject(line, name, "earlier defaults after from");
+      }
+      if (first == "defaults") last_defaults = named_defaults[line.word(1)] = sections.size();
+      if (is_among(first, "backend listen") && line.word(1).empty())
+        draft.reject(line, "", "a name");
+      sections.push_back(section);
+    } else if (sections.empty()) {
+      draft.reject(line, first, "a section such as global or backend");
+    } else {
+      sections.back().lines.push_back(line);
+    }
+  }
+  if (!conditions.empty()) draft.problems.add({source}, "an .if has no .endif");
+  return sections;
+}
+
+class Backend {
+ public:
+  explicit Backend(Draft& draft) : draft_(draft) {}
+
+  void add(const Directive& line) {
+    const std::size_t skip = line.words[0] == "no" ? 1 : 0;
+    std::string name = line.word(skip);
+    if (name == "server" || name == "server-template") return add_server(line);
+    if (name == "default-server") {
+      read_parameters(line, 1, default_server_);
+      return draft_.note(line, Fate::taken, "for the servers after it");
+    }
+    if (name == "option" || name == "timeout") name += ":" + line.word(skip + 1);
+    if (name == "contimeout") name = "timeout:connect";
+    if (name == "srvtimeout") name = "timeout:server";
+    for (const auto& [names, reason] : unmodelled) {
+      if (is_among(name, names)) return draft_.note(line, Fate::ignored, reason);
+    }
+    if (is_among(name,
+                 "mode balance hash-type hash-balance-factor retries retry-on timeout:connect "
+                 "timeout:server timeout:queue timeout:check option:redispatch "
+                 "option:allbackups")) {
+      if (const Directive* earlier = std::exchange(last_[name], &line))
+        draft_.note(*earlier, Fate::ignored, "line " + std::to_string(line.at.line) + " holds");
+      return;
+    }
+    if (line.word(skip) == "option")
+      draft_.note_typo(line, line.word(skip + 1), "redispatch allbackups");
+    if (line.words[0] == "timeout")
+      draft_.note_typo(line, line.word(1), "connect server queue check");
+    constexpr std::array<std::string_view, 7> known{
+        "balance", "retries", "retry-on", "timeout", "server", "default-server", "hash-type"};
+    if (const std::string_view meant = closest(name, known); !meant.empty())
+      draft_.problems.add(line.at, "unknown keyword " + in_quotes(utf8(name)), std::string(meant));
+  }
+
+  void finish() {
+    if (const Directive* line = last_["balance"]) read_policy(*line);
+    for (const char* name : {"hash-type", "hash-balance-factor"}) {
+      if (last_[name] != nullptr && !draft_.result.remarks.contains(last_[name]->at))
+        draft_.note(*last_[name], Fate::ignored, "has no effect on this policy");
+    }
+    const Directive* mode = last_["mode"];
+    if (mode == nullptr || mode->word(1) == "tcp") draft_.pin_connections();
+    if (mode != nullptr) {
+      if (!is_among(mode->word(1), "tcp http")) draft_.reject(*mode, mode->word(1), "tcp or http");
+      draft_.note(*mode, Fate::taken, mode->word(1) == "tcp" ? "connections" : "single requests");
+    }
+    for (const auto& [name, key] : {std::pair{"timeout:connect", "connect_timeout"},
+                                    {"timeout:server", "per_try_timeout"},
+                                    {"timeout:queue", "queue_timeout"},
+                                    {"timeout:check", "probe_timeout"}}) {
+      const Directive* line = last_[name];
+      if (line == nullptr) continue;
+      const std::string word = line->word(line->words[0] == "timeout" ? 2 : 1);
+      const Duration time = draft_.duration(*line, word, millisecond);
+      if (time.ns == 0) {
+        draft_.note(*line, Fate::taken, "0 leaves it unset");
+      } else if (line->word(1) == "check" && longest_interval_.ns == 0) {
+        draft_.note(*line, Fate::ignored, "no server is checked");
+      } else {
+        draft_.take(*line, key, json_of(time));
+        if (line->word(1) == "check" && time < longest_interval_)
+          draft_.note(*line, Fate::approximated, "before 3.2.1, HAProxy may wait as long as inter");
+      }
+    }
+    read_retries();
+    if (const Directive* line = last_["option:allbackups"])
+      draft_.take(*line, "all_backups", line->words[0] == "no" ? "false" : "true");
+  }
+
+ private:
+  void read_retries() {
+    if (const Directive* line = last_["retries"]) {
+      const std::uint64_t count = draft_.number(*line, line->word(1));
+      draft_.take(*line, "retries", std::to_string(std::min<std::uint64_t>(count, 1'000)));
+      if (count > 1'000) draft_.note(*line, Fate::approximated, "at most 1,000");
+    }
+    if (const Directive* line = last_["option:redispatch"]) {
+      const bool is_off = line->words[0] == "no" || line->word(2) == "0";
+      draft_.take(*line, "retry_to", json_of(is_off ? "same" : "redispatch"));
+      if (!is_off && !line->word(2).empty() && line->word(2) != "-1")
+        draft_.note(*line, Fate::approximated, "as without an interval");
+    }
+    const Directive* line = last_["retry-on"];
+    if (line == nullptr) return;
+    Words conditions;
+    for (std::size_t i = 1; i < std::max<std::size_t>(line->words.size(), 2); ++i) {
+      const std::string word = line->word(i);
+      const bool all = word == "all-retryable-errors";
+      const bool is_status = is_among(word, "401 403 404 408 421 425 429 500 501 502 503 504");
+      if (all || word == "conn-failure") conditions.push_back("connect");
+      if (all || word == "empty-response") conditions.push_back("reset");
+      if (all || word == "response-timeout") conditions.push_back("timeout");
+      if (all || (is_status && word[0] == '5')) conditions.push_back("status");
+      if (!all && !is_status &&
+          !is_among(word,
+                    "none conn-failure empty-response response-timeout junk-response "
+                    "0rtt-rejected"))
+        draft_.reject(*line, word, "a condition such as conn-failure or 503");
+    }
+    draft_.take_conditions(*line, conditions);
+  }
+
+  void read_policy(const Directive& line) {
+    const Words parts = split(line.word(1), "()");
+    const std::string name = parts.empty() ? "roundrobin" : parts[0];
+    if (is_among(name, "roundrobin static-rr leastconn first")) {
+      draft_.take(line, "policy", json_of(name));
+    } else if (name == "random") {
+      const std::uint64_t draws = parts.size() > 1 ? draft_.number(line, parts[1], 1'000) : 2;
+      draft_.take(line, "policy.random_draws.draws", std::to_string(draws));
+    } else if (is_among(name, "source uri url_param hdr rdp-cookie hash")) {
+      read_hash(line, name == "source");
+      if (name == "source") {
+        draft_.hash_by(line, "client", "address");
+      } else if (name == "uri" && (line.word(2).empty() || line.word(2) == "path-only")) {
+        draft_.hash_by(line, "path", "path");
+      } else {
+        draft_.hash_by(line, name == "uri" && line.words.back() == "whole" && line.words.size() == 3
+                                 ? "uri"
+                                 : "");
+      }
+    } else {
+      draft_.reject(line, name, "an algorithm such as roundrobin, leastconn or source");
+    }
+  }
+
+  void read_hash(const Directive& balance, bool by_source) {
+    const Directive* given = last_["hash-type"];
+    const Directive type = given != nullptr ? *given : Directive{balance.at, {"", "map-based"}};
+    const bool is_ring = type.word(1) == "consistent";
+    if (!is_ring && type.word(1) != "map-based")
+      draft_.reject(type, type.word(1), "map-based or consistent");
+    const Directive* bound = is_ring ? last_["hash-balance-factor"] : nullptr;
+    const std::uint64_t factor = bound == nullptr ? 0 : draft_.number(*bound, bound->word(1));
+    const std::string path = factor > 0 ? "policy.bounded_load."
+                             : is_ring  ? "policy.ring_hash."
+                                        : "policy.map_hash.";
+    const std::string function = type.word(2).empty() ? "sdbm" : type.word(2);
+    if (!is_among(function, "sdbm djb2 wt6 crc32 none"))
+      draft_.reject(type, function, "sdbm, djb2, wt6, crc32 or none");
+    draft_.note(balance, Fate::taken, "policy");
+    draft_.note(type, Fate::taken, "policy");
+    if (function == "none" && !by_source) draft_.note(type, Fate::approximated, "with sdbm");
+    draft_.set(path + "function",
+               json_of(by_source            ? "source"
+                       : function == "none" ? "sdbm"
+                                            : function),
+               balance.at.line);
+    const bool mixes = type.word(3) == "avalanche" || (is_ring && type.word(2).empty());
+    draft_.set(path + "avalanche", mixes ? "true" : "false");
+    if (is_ring) draft_.set(path + "dialect", json_of("haproxy"));
+    if (factor > 0) draft_.take(*bound, path + "balance_factor", std::to_string(factor));
+    if (is_ring && !std::ranges::is_sorted(draft_.servers, {}, &Server::is_backup))
+      draft_.note(type, Fate::approximated, "servers change their positions on the ring");
+  }
+
+  // The parameters of a server. `shared` holds the options of its checks even if it has none.
+  struct Parameters {
+    Server server{{}, {}, 1, 0, false, false, 0, {{"probe_interval", "\"2s\""}}};
+    Duration interval{2'000'000'000};
+    bool is_checked = false;
+  };
+
+  void read_parameters(const Directive& line, std::size_t first, Parameters& into) {
+    const Options keys{{"inter", "probe_interval"},          {"fall", "probe_failures"},
+                       {"fastinter", "probe_fast_interval"}, {"rise", "probe_successes"},
+                       {"downinter", "probe_down_interval"}, {"slowstart", "slow_start.window"}};
+    Server& server = into.server;
+    for (std::size_t i = first; i < line.words.size(); ++i) {
+      const std::string& word = line.words[i];
+      if (is_among(word, "check no-check")) {
+        into.is_checked = word == "check";
+      } else if (is_among(word, "backup no-backup")) {
+        server.is_backup = word == "backup";
+      } else if (is_among(word, "disabled enabled")) {
+        server.is_disabled = word == "disabled";
+      } else if (word == "weight") {
+        server.weight = draft_.number(line, line.word(++i), 256);
+      } else if (word == "maxconn") {
+        server.max_connections = draft_.number(line, line.word(++i));
+      } else if (word == "fall" || word == "rise") {
+        server.shared[keys.at(word)] = std::to_string(draft_.number(line, line.word(++i)));
+      } else if (keys.contains(word)) {
+        const Duration time = draft_.duration(line, line.word(++i), millisecond);
+        server.shared[keys.at(word)] = json_of(time);
+        if (word == "inter") into.interval = time;
+        if (time.ns == 0) server.shared.erase(keys.at(word));
+      } else if (word == "on-marked-down") {
+        if (line.word(++i) != "shutdown-sessions")
+          draft_.reject(line, line.word(i), "shutdown-sessions");
+        server.shared["on_marked_down"] = json_of("end_requests");
+      } else if (is_among(word,
+                          "cookie id minconn maxqueue observe on-error error-limit track "
+                          "on-marked-up hash-key agent-check")) {
+        draft_.note(line, Fate::ignored, "without " + word);
+        if (word != "agent-check") ++i;
+      } else if (word.size() > 3) {
+        draft_.note_typo(line, word,
+                         "check backup disabled weight maxconn inter fastinter downinter slowstart "
+                         "on-marked-down");
+      }
+    }
+  }
+
+  void add_server(const Directive& line) {
+    const bool is_template = line.words[0] == "server-template";
+    const std::size_t address = is_template ? 3 : 2;
+    if (line.word(address).empty()) return draft_.reject(line, "", "a name and an address");
+    Parameters parameters = default_server_;
+    read_parameters(line, address + 1, parameters);
+    Server& server = parameters.server;
+    server.directive = line;
+    server.address = line.words[address];
+    if (parameters.is_checked) longest_interval_ = std::max(longest_interval_, parameters.interval);
+    if (!parameters.is_checked) server.shared.clear();
+    if (is_template) {
+      const std::string& range = line.words[2];
+      const std::size_t dash = range.find('-');
+      const std::uint64_t low = dash == range.npos ? 1 : draft_.number(line, range.substr(0, dash));
+      const std::uint64_t high = draft_.number(line, range.substr(dash + 1));
+      if (high < low) return draft_.reject(line, range, "a count, or a range such as 1-5");
+      server.is_name = true;
+      server.slots = high - low + 1;
+    }
+    draft_.servers.push_back(server);
+  }
+
+  Draft& draft_;
+  std::map<std::string, const Directive*> last_;
+  Parameters default_server_;
+  Duration longest_interval_;  // 0 if no server is checked
+};
+
+}  // namespace
+
+void read_haproxy(std::string_view text, std::uint32_t source, Draft& draft) {
+  const std::vector<Section> sections = sections_of(text, source, draft);
+  Words names;
+  std::vector<const Section*> backends;
+  for (const Section& section : sections) {
+    const auto is_server = [](const Directive& line) {
+      return is_among(line.words[0], "server server-template");
+    };
+    if (!is_among(section.head.words[0], "backend listen") ||
+        std::ranges::none_of(section.lines, is_server))
+      continue;
+    names.push_back(section.head.word(1));
+    backends.push_back(&section);
+  }
+  const std::optional<std::size_t> chosen = draft.choose(names, {source}, "backend with servers");
+  if (!chosen) return;
+  std::vector chain{backends[*chosen]};
+  while (chain.back()->defaults) chain.push_back(&sections[*chain.back()->defaults]);
+  Backend backend(draft);
+  for (auto section = chain.rbegin(); section != chain.rend(); ++section) {
+    for (const Directive& line : (*section)->lines) backend.add(line);
+  }
+  backend.finish();
+  for (const Section& section : sections) {
+    if (!is_among(section.head.words[0], "global frontend")) continue;
+    for (const Directive& line : section.lines) {
+      if (line.words[0] == "maxconn") backend.add(line);
+      if (line.words[0] == "use_backend" && line.word(1) == names[*chosen])
+        draft.note(line, Fate::ignored, "the workload is what reaches this backend");
+    }
+  }
+  draft.result.logged_servers = {names[*chosen]};
+  draft.result.assumed.push_back("the version is 2.6; the other is \"like\": \"haproxy 3.4\"");
+}
+
+}  // namespace ballast::importing

@@ -1,0 +1,236 @@
+#include "sim/extensions/proxies/import/import.h"
+
+#include <algorithm>
+
+#include "sim/base/escape.h"
+#include "sim/base/text.h"
+#include "sim/extensions/proxies/import/draft.h"
+#include "sim/scenario/json.h"
+
+namespace ballast::importing {
+namespace {
+
+// The first line that begins with a word of one product decides.
+std::string product_of(std::string_view text) {
+  const std::size_t first = text.find_first_not_of(" \t\r\n");
+  if (first != text.npos && (text[first] == '{' || text[first] == '[')) return "envoy";
+  for (const std::string& line : split(text, "\n")) {
+    const Words words = split(line, " \t\r{");
+    if (words.empty()) continue;
+    if (is_among(words[0], "global defaults frontend backend listen peers resolvers userlist"))
+      return "haproxy";
+    if (is_among(words[0], "events http stream upstream server location")) return "nginx";
+  }
+  return "";
+}
+
+std::uint64_t servers_behind(const Server& server, Draft& draft) {
+  if (!server.is_name) return 1;
+  const std::string name = in_quotes(server.address);
+  if (const std::optional<std::uint64_t> given = draft.answers.servers) {
+    if (server.slots == 0 || *given <= server.slots) return *given;
+    throw Question{"--servers exceeds the " + counted(server.slots, "slot") + " of " + name};
+  }
+  if (server.slots == 0 && draft.servers.size() == 1)
+    throw Question{"say with --servers how many servers are behind " + name};
+  const std::uint64_t count = std::max<std::uint64_t>(server.slots, 1);
+  draft.result.assumed.push_back(name + " stands for " + counted(count, "server") + " (--servers)");
+  return count;
+}
+
+// Gives all servers the options of the first that has any.
+void share_options(Draft& draft) {
+  const auto model =
+      std::ranges::find_if(draft.servers, [](const Server& each) { return !each.shared.empty(); });
+  if (model == draft.servers.end()) return;
+  const std::uint32_t line = model->directive.at.line;
+  for (const auto& [path, json] : model->shared) draft.set(path, json, line);
+  for (const Server& server : draft.servers) {
+    if (server.shared == model->shared) continue;
+    draft.note(server.directive, Fate::approximated,
+               "all servers have the health rules of line " + std::to_string(line));
+  }
+}
+
+void list_servers(Draft& draft) {
+  const auto serves = [](const Server& each) { return each.weight > 0 && !each.is_disabled; };
+  const auto serving = std::ranges::find_if(draft.servers, serves);
+  if (serving == draft.servers.end()) return draft.servers.clear();
+  for (Server& server : draft.servers) {
+    server.is_disabled = !serves(server);
+    if (server.weight == 0) server.weight = serving->weight;  // keeps the common divisor
+  }
+  if (draft.answers.servers && std::ranges::count(draft.servers, true, &Server::is_name) == 0)
+    throw Question{"--servers has no effect: the file lists every server"};
+  std::ranges::stable_sort(draft.servers, {}, &Server::is_backup);
+  Words addresses, weights, limits, disabled;
+  std::uint64_t backups = 0;
+  const bool is_pinned = draft.has("connections");
+  for (const Server& server : draft.servers) {
+    const std::uint64_t count = servers_behind(server, draft);
+    if (addresses.size() + count > max_servers) {
+      return draft.problems.add(server.directive.at,
+                                "a backend may have up to " + counted(max_servers, "server"));
+    }
+    const std::string first = "n" + std::to_string(addresses.size() + 2);
+    for (std::uint64_t i = 1; i <= count; ++i) {
+      addresses.push_back(json_of((count > 1 ? std::to_string(i) + "." : "") + server.address));
+      if (server.is_disabled) disabled.push_back(std::to_string(addresses.size() + 1));
+      weights.push_back(std::to_string(server.weight));
+      limits.push_back(std::to_string(server.max_connections));
+    }
+    backups += server.is_backup ? count : 0;
+    draft.note(server.directive, Fate::taken,
+               count == 1 ? first : first + " to n" + std::to_string(addresses.size() + 1));
+    if (server.is_disabled) draft.note(server.directive, Fate::taken, "gets no requests");
+    if (is_pinned && server.max_connections > 0)
+      draft.note(server.directive, Fate::approximated, "no limit of long-lived connections");
+    if (count > 1) draft.note(server.directive, Fate::approximated, "the addresses are made up");
+  }
+  share_options(draft);
+  draft.set("addresses", "[" + joined(addresses, ", ") + "]");
+  draft.set("weights", "[" + joined(weights, ", ") + "]");
+  if (!is_pinned && std::ranges::count(limits, "0") < std::ssize(limits))
+    draft.set("max_connections", "[" + joined(limits, ", ") + "]");
+  if (backups > 0) draft.set("backups", std::to_string(backups));
+  if (!disabled.empty()) draft.set("disabled", "[" + joined(disabled, ", ") + "]");
+  draft.result.servers = addresses.size();
+}
+
+std::string setting_json(const Setting& setting) {
+  Words parts;
+  for (const Setting& part : setting.parts) parts.push_back(setting_json(part));
+  return json_of(setting.key) + ": " +
+         (parts.empty() ? setting.json : "{" + joined(parts, ", ") + "}");
+}
+
+// The options of the servers and of the workload, as JSON without braces.
+struct Load {
+  std::string server;
+  std::string workload;
+};
+
+std::string replay_text(const Draft& draft) {
+  const Answers& answers = draft.answers;
+  std::string text =
+      "\"requests\": " + json_of(answers.log) + ", \"key\": " + json_of(draft.logged_key);
+  if (answers.concurrency && !answers.service)
+    text += ", \"workers\": " + std::to_string(*answers.concurrency);
+  Words servers = answers.logged_servers.value_or(draft.result.logged_servers);
+  for (std::string& each : servers) each = json_of(each);
+  if (!servers.empty()) text += ", \"servers\": [" + joined(servers, ", ") + "]";
+  return "\"replay\": { " + text + " }";
+}
+
+Load load_of(Draft& draft) {
+  const Answers& answers = draft.answers;
+  Words& assumed = draft.result.assumed;
+  const bool has_log = !answers.log.empty();
+  const bool is_recorded = has_log && !answers.service;
+  if (!answers.service && !has_log)
+    assumed.push_back("a request takes 50ms on average, exponentially (--service, --log)");
+  if (!answers.concurrency) {
+    assumed.push_back(is_recorded ? "servers have no queue, so logged times stay (--concurrency)"
+                                  : "a server works on 8 requests at once (--concurrency)");
+  }
+  if (answers.rate.empty() && !has_log)
+    assumed.push_back("100 requests arrive each second, at random (--rate, --log)");
+  if (has_log && answers.logged_servers.value_or(draft.result.logged_servers).empty())
+    assumed.push_back("every request of the log went to this backend");
+  assumed.push_back(
+      "servers are equally fast and 100us away; clients wait 5 minutes and do not retry");
+
+  const std::string workers =
+      std::to_string(answers.concurrency.value_or(is_recorded ? 10'000 : 8));
+  const std::string log = json_of(answers.log);
+  const std::string service =
+      is_recorded ? "\"recorded\": " + log
+                  : "\"exponential\": " + json_of(answers.service.value_or(Duration{50'000'000}));
+  std::string arrivals = "\"poisson\": " + json_of(answers.rate.empty() ? "100/s" : answers.rate);
+  if (has_log) arrivals = replay_text(draft);
+  return {"\"service\": { " + service + " }, \"concurrency\": " + workers,
+          "\"arrivals\": { " + arrivals + " }" + (has_log ? "" : ", \"keys\": 1000")};
+}
+
+std::string fault_text(ServerFault fault) {
+  const std::string action = fault == ServerFault::freeze ? R"("pause": { "nodes": 2 })"
+                             : fault == ServerFault::lose
+                                 ? R"("crash": { "nodes": 2 })"
+                                 : R"("crash": { "nodes": 2, "refuse": true })";
+  const std::string line = R"("faults": [{ "at": "10s", )" + action + R"(, "for": "20s" }],)";
+  if (fault != ServerFault::none) return "  " + line + "\n";
+  return "  // The next line kills the first server, n2, for 20 s. Without \"refuse\" its machine "
+         "is "
+         "lost.\n  // " +
+         line + "\n";
+}
+
+std::string scenario_text(const std::string& file, Draft& draft) {
+  Imported& result = draft.result;
+  const Load load = load_of(draft);
+  std::string text =
+      "// Imported from " + in_quotes(utf8(file)) + ", whose lines the comments name.\n";
+  for (const std::string& each : result.assumed) text += "// Assumed: " + each + ".\n";
+  for (const auto& [at, remark] : result.remarks) {
+    if (remark.fate == Fate::taken) continue;
+    text += "// Line " + std::to_string(at.line) + " is " + std::string(to_text(remark.fate)) +
+            ": " + remark.directive + " (" + joined(remark.reasons, "; ") + ")\n";
+  }
+  text += "{\n  \"name\": " + json_of(result.backend) + ",\n";
+  if (draft.answers.log.empty()) text += "  \"duration\": \"60s\",\n";
+  text += R"(  "network": { "latency": "100us" },
+  "nodes": {
+    "balancer": { "algorithm": "balancer", "members": ["server"], "config": {
+)";
+  for (const Setting& each : draft.config.parts) {
+    text += "      " + setting_json(each) + (&each == &draft.config.parts.back() ? "" : ",") +
+            (each.line == 0 ? "" : "  // line " + std::to_string(each.line)) + "\n";
+  }
+  return text + R"(    } },
+    "server": { "count": )" +
+         std::to_string(result.servers) + R"(, "algorithm": "endpoint",
+                "config": { )" +
+         load.server + " } }\n  },\n" + fault_text(draft.answers.fault) + "  \"workload\": { " +
+         load.workload + R"(, "clients": 100, "timeout": "300s" }
+}
+)";
+}
+
+}  // namespace
+
+bool is_proxy_configuration(std::string_view text) {
+  Problems ignored;
+  const std::optional<Value> root = parse_limited_json(text, "", ignored);
+  if (!root) return is_among(product_of(text), "haproxy nginx");
+  return std::ranges::any_of(root->children, [](const Value& each) {
+    return is_among(each.key,
+                    "static_resources configs resources clusters lb_policy load_assignment "
+                    "eds_cluster_config");
+  });
+}
+
+std::optional<Imported> import_proxy(const std::string& file, std::string_view text,
+                                     const Answers& answers, Problems& problems) {
+  if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
+  const std::uint32_t source = problems.add_source(file, text);
+  Draft draft{answers, problems};
+  const std::string product = draft.result.product = product_of(text);
+  draft.set("like", json_of(product));
+  if (product == "haproxy") {
+    read_haproxy(text, source, draft);
+  } else if (product == "nginx") {
+    read_nginx(text, source, draft);
+  } else if (product.empty()) {
+    problems.add({source}, "expected a configuration of HAProxy or nginx, or Envoy's as JSON");
+  } else if (std::optional<Value> root = parse_limited_json(text, file, problems)) {
+    read_envoy(std::move(*root), draft);
+  }
+  if (problems.empty()) list_servers(draft);
+  if (problems.empty() && draft.servers.empty())
+    problems.add({source}, in_quotes(draft.result.backend) + " has no server that gets requests");
+  if (!problems.empty()) return {};
+  draft.result.scenario = scenario_text(file, draft);
+  return std::move(draft.result);
+}
+
+}  // namespace ballast::importing

@@ -1,0 +1,51 @@
+// Clients that speak another protocol than Ballast's own, such as Maelstrom's. These clients keep
+// to one server and send each request once. An extension supplies them.
+#pragma once
+
+#include <any>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "sim/kernel/observer.h"
+#include "sim/load/client.h"
+
+namespace ballast {
+
+// A message between a client and a server, in Ballast's terms.
+struct ClientMessage {
+  Request request;         // the command is known only if the client is the sender
+  Response response = {};  // only if the server is the sender
+  bool is_final = false;   // asked by a check after the workload has ended
+};
+
+class ClientDialect {
+ public:
+  // The word that a scenario gives.
+  virtual std::string_view name() const = 0;
+
+  // `config` is that of the group of servers.
+  virtual std::unique_ptr<Process> make_server(std::unique_ptr<Process> program,
+                                               std::uint32_t servers) const = 0;
+  virtual std::unique_ptr<Process> make_client(const std::any& config,
+                                               const ClientSettings& settings) const = 0;
+
+  // Nothing if the message that is sent or received is no client's request or reply.
+  virtual std::optional<ClientMessage> translate(const Occurrence& message,
+                                                 const World& world) const = 0;
+  // The JSON members that describe an operation in history.jsonl, from "f" to "value". Empty if
+  // those of Ballast's operation apply.
+  virtual std::string history_members(const World& world, const RequestId& id,
+                                      bool succeeded) const = 0;
+
+ protected:
+  ~ClientDialect() = default;
+};
+
+// Like ClientDialect::translate(), also for Ballast's own requests and answers. `dialect` may be
+// null.
+std::optional<ClientMessage> client_message(const ClientDialect* dialect, const Occurrence& message,
+                                            const World& world);
+
+}  // namespace ballast

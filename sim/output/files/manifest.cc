@@ -1,0 +1,50 @@
+#include "sim/output/files/manifest.h"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <ctime>
+#include <fstream>
+#include <vector>
+
+#include "sim/base/escape.h"
+#include "sim/base/fingerprint.h"
+#include "sim/base/json_writer.h"
+#include "sim/base/text.h"
+#include "sim/output/files/output.h"
+#include "sim/output/files/version.h"
+
+namespace ballast {
+
+std::string manifest_json(const std::string& command_line, std::uint64_t milliseconds) {
+  const std::time_t now = std::chrono::system_clock::to_time_t(std::chrono::system_clock::now());
+  std::tm utc{};
+  std::array<char, 32> time{};
+  if (gmtime_r(&now, &utc) != nullptr) {
+    std::strftime(time.data(), time.size(), "%Y-%m-%dT%H:%M:%SZ", &utc);
+  }
+  std::string text;
+  JsonWriter w(text, JsonWriter::Style::indented);
+  w.begin_object();
+  w.member("tool", tool_version()).member("compiler", compiler());
+  w.member("command", std::string_view(command_line));
+  w.member("time", std::string_view(time.data())).member("milliseconds", milliseconds);
+  w.member("host", std::string_view(host_name()));
+  w.end_object();
+  return utf8(text) + "\n";
+}
+
+std::string build_digest() {
+  std::ifstream program("/proc/self/exe", std::ios::binary);
+  std::vector<std::uint64_t> words(std::size_t{1} << 16);
+  Fingerprint all;
+  while (program) {
+    std::fill(words.begin(), words.end(), 0);
+    program.read(reinterpret_cast<char*>(words.data()),
+                 static_cast<std::streamsize>(words.size() * sizeof(std::uint64_t)));
+    all.fold(digest(words));
+  }
+  return to_hex(all.value());
+}
+
+}  // namespace ballast

@@ -1,0 +1,248 @@
+#include "sim/output/files/repro.h"
+
+#include <algorithm>
+#include <charconv>
+#include <filesystem>
+
+#include "sim/base/escape.h"
+#include "sim/output/files/invocation.h"
+#include "sim/output/files/summary.h"
+#include "sim/output/files/version.h"
+#include "sim/output/text/names.h"
+#include "sim/run/cause.h"
+#include "sim/scenario/json.h"
+#include "sim/scenario/programs.h"
+#include "sim/scenario/read_file.h"
+
+namespace ballast {
+namespace {
+
+// Reads required members, and refuses the file if one is missing or malformed.
+class Document {
+ public:
+  Document(const Value& value, Problems& problems) : value_(value), problems_(problems) {}
+
+  const Value* member(std::string_view key, Value::Kind kind) {
+    const Value* found = value_.find(key);
+    if (found != nullptr && found->is(kind)) return found;
+    refuse(found == nullptr ? value_.at : found->at, key);
+    return nullptr;
+  }
+  bool has(std::string_view key) const { return value_.find(key) != nullptr; }
+  std::string text(std::string_view key) {
+    const Value* found = member(key, Value::Kind::string);
+    return found == nullptr ? std::string() : found->text;
+  }
+  std::uint64_t number(std::string_view key) {
+    const Value* found = member(key, Value::Kind::number);
+    std::uint64_t number = 0;
+    if (found != nullptr) {
+      std::from_chars(found->text.data(), found->text.data() + found->text.size(), number);
+    }
+    return number;
+  }
+  std::uint64_t hash(std::string_view key) {
+    const Value* found = member(key, Value::Kind::string);
+    const auto word = found == nullptr ? std::nullopt : parse_hex(found->text);
+    if (found != nullptr && !word) refuse(found->at, key);
+    return word.value_or(0);
+  }
+  void refuse(std::string_view key) { refuse(value_.at, key); }
+  void refuse(Position at, std::string_view key) {
+    if (!good_) return;  // one reason is enough
+    problems_.add(at,
+                  "not written by a run: \"" + std::string(key) + "\" is missing or unreadable");
+    good_ = false;
+  }
+  bool good() const { return good_; }
+
+ private:
+  const Value& value_;
+  Problems& problems_;
+  bool good_ = true;
+};
+
+// The members that repro.json and summary.json share.
+void read_outcome(Document& document, Repro& out) {
+  // A summary has format 2, which renamed no member that is read here.
+  const std::uint64_t format = document.number("format");
+  if (format != 1 && format != 2) document.refuse("format");
+  out.tool = document.text("tool");
+  out.fingerprint = document.hash("fingerprint");
+  if (document.has("program_digest")) out.program_digest = document.text("program_digest");
+  const std::string verdict = document.text("verdict");
+  constexpr auto verdicts = enumerators(Verdict{});
+  const auto word = std::find(verdicts.begin(), verdicts.end(), verdict);
+  if (word == verdicts.end()) {
+    document.refuse("verdict");
+  } else {
+    out.verdict = static_cast<Verdict>(word - verdicts.begin());
+  }
+  const auto prefixes = read_prefixes(document.member("prefixes", Value::Kind::object));
+  if (!prefixes) document.refuse("prefixes");
+  out.prefixes = prefixes.value_or(PrefixHashes{});
+}
+
+std::optional<Scenario> read_recorded(Value scenario, const std::string& file, Problems& problems,
+                                      const std::string& program) {
+  replace_program(scenario, program, problems);
+  programs().locate(scenario, file, problems);
+  return problems.empty() ? read_scenario(scenario, problems, file) : std::nullopt;
+}
+
+// Writes a repro.json. `describe` adds the members that tell of the failure.
+template <class Describe>
+std::string record_json(const Scenario& scenario, const RunOutcome& outcome,
+                        const Describe& describe) {
+  std::string out;
+  JsonWriter w(out, JsonWriter::Style::indented);
+  w.begin_object().member("format", 1).member("tool", tool_version());
+  w.member("fingerprint_schema", Fingerprint::schema);
+  w.member("verdict", name_of(outcome.verdict));
+  describe(w);
+  w.member("fingerprint", std::string_view(to_hex(outcome.fingerprint)));
+  if (const std::string programs = programs_digest(scenario); !programs.empty())
+    w.member("program_digest", programs);
+  w.key("prefixes");
+  write_prefixes(w, outcome.prefixes, 512);
+  std::string resolved = resolved_json(as_it_happened(scenario, outcome));
+  resolved.pop_back();
+  std::string indented;
+  for (const char c : resolved) {
+    indented += c;
+    if (c == '\n') indented += "  ";
+  }
+  w.key("scenario").raw(indented);
+  w.end_object();
+  return out + "\n";
+}
+
+}  // namespace
+
+std::string repro_json(const Scenario& scenario, const RunOutcome& outcome) {
+  return record_json(scenario, outcome, [&](JsonWriter& w) {
+    const Violation& first = outcome.violations.front();
+    w.member("property", std::string_view(first.property));
+    w.member("sentence", std::string_view(Names(scenario).of(first.sentence)));
+    w.member("event", first.event.value).member("time", first.at.ns);
+    w.member("seed", scenario.seed);
+    w.member("failure_id", std::string_view(failure_id(cause_of(scenario, outcome))));
+  });
+}
+
+std::string fixed_repro_json(const Repro& failure, const Scenario& scenario,
+                             const RunOutcome& outcome) {
+  return record_json(scenario, outcome, [&](JsonWriter& w) {
+    w.member("property", failure.property).member("sentence", failure.sentence);
+  });
+}
+
+std::string fixed_command(const std::string& path, std::string_view corpus) {
+  return own_command("replay") + shell_quoted(path) + " --fixed --keep " +
+         shell_quoted(std::string(corpus));
+}
+
+std::optional<Repro> read_repro(const NamedText& repro, Problems& problems,
+                                const std::string& program) {
+  const std::optional<Value> value = parse_json(repro.text, repro.name, problems);
+  if (!value || !problems.empty()) return std::nullopt;
+  return read_repro(*value, repro.name, problems, program);
+}
+
+std::optional<Repro> read_repro(const Value& repro, const std::string& file, Problems& problems,
+                                const std::string& program) {
+  Document document(repro, problems);
+  Repro out;
+  read_outcome(document, out);
+  out.property = document.text("property");
+  if (document.has("sentence")) out.sentence = document.text("sentence");
+  out.schema = document.number("fingerprint_schema");
+  const Value* inner = document.member("scenario", Value::Kind::object);
+  if (!document.good()) return std::nullopt;
+  std::optional<Scenario> scenario = read_recorded(*inner, file, problems, program);
+  if (!scenario) return std::nullopt;
+  out.scenario = std::move(*scenario);
+  return out;
+}
+
+std::optional<Repro> read_result(const NamedText& scenario, const NamedText& summary,
+                                 Problems& problems, const std::string& program) {
+  const std::optional<Value> resolved = parse_json(scenario.text, scenario.name, problems);
+  const std::optional<Value> came_of_it = parse_json(summary.text, summary.name, problems);
+  if (!resolved || !came_of_it || !problems.empty()) return std::nullopt;
+  Document document(*came_of_it, problems);
+  Repro out;
+  read_outcome(document, out);
+  const Value* violations = document.member("violations", Value::Kind::array);
+  if (!document.good()) return std::nullopt;
+  if (!violations->children.empty()) {
+    const Value* property = violations->children.front().find("property");
+    if (property != nullptr) out.property = property->text;
+  }
+  std::optional<Scenario> read = read_recorded(*resolved, scenario.name, problems, program);
+  if (!read) return std::nullopt;
+  out.scenario = std::move(*read);
+  return out;
+}
+
+Sources find_sources(const std::string& path) {
+  namespace fs = std::filesystem;
+  std::error_code ignored;
+  std::vector<std::string> files{path};
+  if (fs::is_directory(path, ignored)) {
+    const std::string folder = (fs::path(path) / "").string();
+    files = {folder + "repro.json"};
+    if (!fs::exists(fs::symlink_status(files[0], ignored))) {
+      files = {folder + "scenario.resolved.json", folder + "summary.json"};
+    }
+    if (fs::exists(folder + "runs.csv", ignored)) {
+      return {{}, path + " is the result of a sweep; replay one of its failures/"};
+    }
+    const bool is_result = fs::exists(fs::symlink_status(files[0], ignored));
+    if (std::string link = is_result ? link_error_inside(path) : ""; !link.empty())
+      return {{}, link};
+  }
+  Sources sources;
+  for (const std::string& file : files) {
+    FileText content = read_file(file, result_file_bytes);
+    if (content.status != FileStatus::complete) return {{}, content.why};
+    sources.texts.push_back({file, std::move(content.text)});
+  }
+  return sources;
+}
+
+std::optional<Repro> read_sources(const Sources& sources, Problems& problems,
+                                  const std::string& program) {
+  return sources.texts.size() == 1
+             ? read_repro(sources.texts[0], problems, program)
+             : read_result(sources.texts[0], sources.texts[1], problems, program);
+}
+
+Comparison compare(const Repro& expected, const RunOutcome& outcome) {
+  Comparison result;
+  result.same_program = expected.program_digest == programs_digest(expected.scenario);
+  result.same_fingerprint = expected.fingerprint == outcome.fingerprint;
+  const std::string property =
+      outcome.violations.empty() ? std::string() : outcome.violations.front().property;
+  result.same_violation = expected.verdict == outcome.verdict && expected.property == property;
+  if (result.same_fingerprint) return result;
+  // Both intervals are powers of two: the hashes that both runs took are those of the longer one.
+  const PrefixHashes& a = expected.prefixes;
+  const PrefixHashes& b = outcome.prefixes;
+  const std::uint64_t interval = std::max(a.interval, b.interval);
+  for (std::uint64_t events = interval;; events += interval) {
+    const std::size_t i = static_cast<std::size_t>(events / a.interval) - 1;
+    const std::size_t j = static_cast<std::size_t>(events / b.interval) - 1;
+    if (i >= a.hashes.size() || j >= b.hashes.size()) {
+      result.diverged_before = outcome.counters.events;
+      return result;
+    }
+    if (a.hashes[i] != b.hashes[j]) {
+      result.diverged_before = events;
+      return result;
+    }
+    result.diverged_after = events;
+  }
+}
+
+}  // namespace ballast

@@ -1,0 +1,432 @@
+#include "sim/output/files/results.h"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <filesystem>
+#include <fstream>
+#include <system_error>
+
+#include "sim/output/files/invocation.h"
+#include "sim/output/files/repro.h"
+#include "sim/output/files/summary.h"
+#include "sim/output/files/version.h"
+#include "sim/output/record/series.h"
+#include "sim/scenario/json.h"
+#include "sim/scenario/programs.h"
+
+namespace ballast {
+namespace {
+
+namespace fs = std::filesystem;
+
+// The names that a run or a sweep writes. A directory with any other name belongs to the user.
+constexpr std::array<std::string_view, 26> known_files{
+    "curve.csv",         "elections.csv", "endpoints.csv",
+    "failures",          "grid.csv",      "history.jsonl",
+    "junit.xml",         "latency.csv",   "manifest.json",
+    "metrics.csv",       "part.json",     "plots",
+    "program.log",       "queue.csv",     "report.html",
+    "repro.json",        "runs.csv",      "scenario.resolved.json",
+    "shrunk.html",       "shrunk.json",   "shrunk.md",
+    "shrunk.repro.json", "summary.json",  "summary.md",
+    "trace.jsonl",       "violation.md"};
+
+OutputError cannot_create(const std::string& path, std::string_view why) {
+  return {true, path + ": cannot create the results: " + std::string(why)};
+}
+
+// Whether the manifest in a folder says that Ballast made it.
+bool is_marked(const fs::path& folder) {
+  const std::string file = (folder / manifest_file).string();
+  if (!link_error(file).empty()) return false;
+  const FileText text = read_file(file);
+  Problems ignored;
+  const std::optional<Value> manifest = parse_json(text.text, "", ignored);
+  const Value* tool = manifest ? manifest->find("tool") : nullptr;
+  return tool != nullptr && tool->text.starts_with("ballast ");
+}
+
+// Whether `ballast plot` wrote this file. It signs each picture in its metadata (DRAWN_BY in
+// scripts/plots/style.py); if it is killed, it leaves an unfinished NAME.png.tmp or NAME.svg.tmp.
+bool is_own_plot(const fs::path& path) {
+  std::error_code error;
+  const fs::file_status status = fs::symlink_status(path, error);
+  // A missing file is harmless: another process has just replaced the folder.
+  if (!fs::is_regular_file(status)) return !fs::exists(status);
+  const std::string name = path.filename().string();
+  if (name.ends_with(".png.tmp") || name.ends_with(".svg.tmp")) return true;
+  if (!name.ends_with(".png") && !name.ends_with(".svg")) return false;
+  std::string head(4096, '\0');
+  std::ifstream(path, std::ios::binary).read(head.data(), std::ssize(head));
+  return head.find("ballast plot") != std::string::npos;
+}
+
+std::vector<std::string> names_in(const fs::path& folder) {
+  std::vector<std::string> names;
+  std::error_code error;
+  for (auto each = fs::directory_iterator(folder, error); !error && each != fs::end(each);
+       each.increment(error)) {
+    names.push_back(each->path().filename().string());
+  }
+  // Another process may just have replaced the folder.
+  const bool gone = error == std::errc::no_such_file_or_directory;
+  if (error && !gone) throw cannot_create(folder.string(), error.message());
+  return names;
+}
+
+// The first of these names in a folder of results that no run, sweep, shrink or plot wrote; empty
+// if there is none.
+std::string foreign_among(const std::vector<std::string>& names, const fs::path& folder) {
+  std::error_code error;
+  for (const std::string& name : names) {
+    const fs::path path = folder / name;
+    const bool known = std::find(known_files.begin(), known_files.end(), name) != known_files.end();
+    const bool is_folder = fs::symlink_status(path, error).type() == fs::file_type::directory;
+    if (!known || is_folder != (name == "failures" || name == "plots")) return name;
+    if (!is_folder) continue;
+    for (const std::string& inner : names_in(path)) {
+      if (name == "plots" && !is_own_plot(path / inner)) return name + "/" + inner;
+      if (name == "plots") continue;
+      const fs::file_status failure = fs::symlink_status(path / inner, error);
+      if (fs::exists(failure) && !fs::is_directory(failure)) return name + "/" + inner;
+      const std::string foreign = foreign_among(names_in(path / inner), path / inner);
+      if (!foreign.empty()) return name + "/" + inner + "/" + foreign;
+    }
+  }
+  return {};
+}
+
+// Whether `path` is the folder or lies in it. REQUIRES that symbolic links are resolved.
+bool is_within(const std::string& folder, const std::string& path) {
+  return path == folder || path.starts_with(folder + "/");
+}
+
+}  // namespace
+
+ResultDirectory::ResultDirectory(std::string path, std::vector<std::string> inputs)
+    : path_(fs::path(std::move(path)).lexically_normal().string()), inputs_(std::move(inputs)) {
+  while (path_.size() > 1 && path_.back() == '/') path_.pop_back();
+  target_ = followed(path_);
+  std::error_code ignored;
+  const bool stays =
+      fs::is_directory(target_, ignored) &&
+      (!can_be_renamed(target_) || is_within(target_, fs::current_path(ignored).string()));
+  beside_ = stays ? target_ + "/results" : target_;
+  check_place();
+  for (const std::string& each : leftovers()) {
+    // A sweep may resume from its partial results.
+    std::error_code error;
+    if (!fs::exists(fs::path(each) / "part.json", error)) remove_leftover(each);
+  }
+  make_scratch();
+  mark();
+}
+
+ResultDirectory::~ResultDirectory() {
+  std::error_code error;
+  if (!committed_ && !kept_) fs::remove_all(scratch_, error);
+  unlock(lock_);
+}
+
+void ResultDirectory::check_place() const {
+  std::error_code error;
+  const fs::file_status status = fs::status(target_, error);
+  if (status.type() == fs::file_type::not_found) return;
+  if (status.type() != fs::file_type::directory) {
+    throw cannot_create(path_, error ? error.message() : "it exists and is not a directory");
+  }
+  for (const std::string& input : inputs_) {
+    if (!is_within(target_, fs::weakly_canonical(input, error).string())) continue;
+    throw cannot_create(
+        path_, "it holds " + input + ", which the command reads; " + "choose another --out");
+  }
+  const std::vector<std::string> names = content();
+  if (names.empty()) return;
+  if (const std::string foreign = foreign_among(names, target_); !foreign.empty()) {
+    throw cannot_create(
+        path_, "the directory holds \"" + foreign + "\", which no run wrote; choose another --out");
+  }
+  if (!is_marked(target_)) {
+    throw cannot_create(path_,
+                        "no manifest.json says that ballast wrote what the directory holds; "
+                        "choose another --out");
+  }
+}
+
+std::vector<std::string> ResultDirectory::content() const {
+  std::vector<std::string> names = names_in(target_);
+  if (beside_ == target_) return names;
+  std::erase_if(names, [](const std::string& name) {
+    return name.starts_with("results.tmp-") || name == "lost+found";
+  });
+  return names;
+}
+
+void ResultDirectory::make_scratch() {
+  std::error_code error;
+  const fs::path parent = fs::path(beside_).parent_path();
+  if (!parent.empty()) fs::create_directories(parent, error);
+  for (unsigned number = 1; !error; ++number) {
+    scratch_ = scratch_name(beside_, number);
+    if (!fs::create_directory(scratch_, error)) continue;  // another one is there already
+    lock_ = make_locked(scratch_ + "/" + std::string(manifest_file));
+    // A process that cleans up removes empty folders.
+    if (lock_ >= 0 || errno != ENOENT) return;
+  }
+  throw cannot_create(path_, error.message());
+}
+
+// Tells other processes whose folder this is.
+void ResultDirectory::mark() {
+  std::string text;
+  JsonWriter w(text);
+  w.begin_object().member("tool", tool_version()).member("complete", false).end_object();
+  try {
+    write(manifest_file, text + "\n");
+  } catch (const OutputError&) {
+    std::error_code error;
+    fs::remove_all(scratch_, error);
+    unlock(lock_);
+    throw;
+  }
+}
+
+std::string ResultDirectory::place(std::string_view name) const {
+  const fs::path place = fs::path(scratch_) / name;
+  std::error_code error;
+  fs::create_directories(place.parent_path(), error);
+  if (error) throw cannot_create(fs::path(shown(name)).parent_path().string(), error.message());
+  return place.string();
+}
+
+std::ofstream ResultDirectory::open(std::string_view name) const {
+  const std::string where = place(name);
+  errno = 0;
+  std::ofstream out(where, std::ios::binary);
+  if (out) return out;
+  const int reason = errno == 0 ? EIO : errno;
+  throw OutputError{false,
+                    shown(name) + ": cannot write: " + std::generic_category().message(reason)};
+}
+
+void ResultDirectory::write(std::string_view name, std::string_view text) const {
+  std::ofstream out = open(name);
+  out.write(text.data(), static_cast<std::streamsize>(text.size()));
+  close_or_throw(out, shown(name));
+}
+
+void ResultDirectory::replace(std::string_view name, std::string_view text) const {
+  const std::string next = std::string(name) + ".next";
+  std::error_code error;
+  try {
+    write(next, text);
+  } catch (const OutputError&) {
+    fs::remove(place(next), error);
+    throw;
+  }
+  fs::rename(place(next), place(name), error);
+  if (error) throw OutputError{false, shown(name) + ": cannot write: " + error.message()};
+}
+
+void ResultDirectory::copy(const std::string& from, std::string_view name) const {
+  const std::string where = place(name);
+  std::error_code error;
+  fs::copy(from, where, fs::copy_options::recursive, error);
+  if (error) {
+    throw OutputError{false, shown(name) + ": cannot copy " + from + ": " + error.message()};
+  }
+}
+
+std::vector<std::string> ResultDirectory::leftovers() const {
+  std::vector<std::string> found;
+  for (const Leftover& each : leftovers_of(beside_)) {
+    if (each.maker != Leftover::Maker::alive && each.path != scratch_) found.push_back(each.path);
+  }
+  return found;
+}
+
+bool ResultDirectory::take_over(const std::string& leftover,
+                                const std::vector<std::string_view>& files) {
+  bool held_by_other = false;
+  const int lock = lock_file((fs::path(leftover) / manifest_file).string(), held_by_other);
+  if (lock < 0) return false;
+  std::error_code error;
+  fs::remove_all(scratch_, error);
+  unlock(lock_);
+  lock_ = lock;
+  scratch_ = leftover;
+  kept_ = true;
+  std::vector<fs::path> others;
+  for (const fs::directory_entry& each : fs::directory_iterator(scratch_, error)) {
+    const std::string name = each.path().filename().string();
+    const bool wanted =
+        name == manifest_file || std::find(files.begin(), files.end(), name) != files.end();
+    if (!wanted) others.push_back(each.path());
+  }
+  for (const fs::path& each : others) fs::remove_all(each, error);
+  return true;
+}
+
+void ResultDirectory::remove_leftover(const std::string& leftover) const {
+  std::error_code error;
+  for (const Leftover& each : leftovers_of(beside_)) {
+    if (each.path != leftover || each.maker != Leftover::Maker::ended) continue;
+    bool held_by_other = false;
+    const int lock = lock_file((fs::path(leftover) / manifest_file).string(), held_by_other);
+    if (!held_by_other && is_marked(leftover)) fs::remove_all(leftover, error);
+    fs::remove(leftover, error);  // a process may have ended before it made its manifest
+    unlock(lock);
+  }
+}
+
+void ResultDirectory::commit(std::string_view manifest, std::string_view except) {
+  try {
+    check_place();
+  } catch (OutputError& changed) {
+    keep();
+    changed.sentence += "; the results are in " + scratch_;
+    throw;
+  }
+  // Overwrite in place: the lock is on this file, and the disk may have no room for a new one.
+  const std::string marker = place(manifest_file);
+  std::ofstream out(marker, std::ios::binary | std::ios::in | std::ios::out);
+  out.write(manifest.data(), static_cast<std::streamsize>(manifest.size()));
+  close_or_throw(out, shown(manifest_file));
+  std::error_code error;
+  fs::resize_file(marker, manifest.size(), error);
+  if (!except.empty()) fs::remove(place(except), error);
+  if (beside_ != target_) return move_content();
+  const fs::file_status before = fs::status(target_, error);
+  if (fs::exists(before)) fs::permissions(scratch_, before.permissions(), error);
+  // Another process may put its own result there at the same moment; it is as good as ours.
+  for (int attempt = 0; attempt < 10 && !committed_; ++attempt) {
+    if (exchange_names(scratch_, target_)) {
+      committed_ = true;
+      fs::remove_all(scratch_, error);  // now holds the previous results
+      return;
+    }
+    // Nothing is there yet, or this file system cannot exchange names.
+    const std::string old = scratch_ + "-old";
+    std::error_code ignored;
+    fs::rename(target_, old, ignored);
+    fs::rename(scratch_, target_, error);
+    if (error) fs::rename(old, target_, ignored);
+    committed_ = !error;
+    if (committed_) fs::remove_all(old, ignored);
+  }
+  if (committed_) return;
+  keep();
+  throw cannot_create(path_, error.message() + "; the results are in " + scratch_);
+}
+
+void ResultDirectory::move_content() {
+  const std::string old = scratch_ + "-old";
+  std::error_code error;
+  fs::create_directory(old, error);
+  const auto move_all = [&](std::vector<std::string> names, const fs::path& from,
+                            const fs::path& to, bool manifest_first) {
+    std::stable_partition(names.begin(), names.end(), [&](const std::string& name) {
+      return (name == manifest_file) == manifest_first;
+    });
+    for (const std::string& name : names) {
+      if (!error) fs::rename(from / name, to / name, error);
+    }
+  };
+  move_all(content(), target_, old, true);
+  move_all(names_in(scratch_), scratch_, target_, false);
+  committed_ = !error;
+  if (error) {
+    keep();
+    throw cannot_create(path_, error.message() + "; the results are in " + scratch_);
+  }
+  fs::remove_all(old, error);
+  fs::remove_all(scratch_, error);
+}
+
+void point_at(const std::string& name, const std::string& target) {
+  std::error_code error;
+  const fs::file_type there = fs::symlink_status(name, error).type();
+  if (there != fs::file_type::not_found && there != fs::file_type::symlink) return;
+  const std::string next = name + ".tmp-" + process_name();
+  fs::remove(next, error);
+  fs::create_symlink(target, next, error);
+  if (!error) fs::rename(next, name, error);
+  if (error) fs::remove(next, error);
+}
+
+namespace {
+
+// The tables for plots, if the run has data for them.
+void write_series(const EndpointLoad& spread, const RunOutcome& outcome,
+                  const ResultDirectory& directory, const std::string& prefix) {
+  const auto table = [&](std::string_view name, std::string_view columns, const std::string& rows) {
+    if (!rows.empty()) directory.write(prefix + std::string(name), std::string(columns) + rows);
+  };
+  table("latency.csv", latency_columns, latency_rows(outcome.latencies, outcome.failures));
+  table("elections.csv", histogram_columns, histogram_rows(outcome.leaderless));
+  if (!spread.heard_any()) return;
+  directory.write(prefix + "endpoints.csv", spread.endpoints_csv(outcome.ended));
+  directory.write(prefix + "queue.csv", spread.queue_csv(outcome.ended));
+}
+
+}  // namespace
+
+RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
+                       const ResultDirectory& directory, const std::string& prefix) {
+  const RecordingOptions& wanted = options.recording;
+  const bool with_history = wanted.trace != TraceLevel::none;
+  std::ofstream history;
+  if (with_history) history = directory.open(prefix + "history.jsonl");
+  Recording recording(wanted, with_history ? &history : nullptr);
+  RecordedRun result;
+  Scenario heard = scenario;
+  const std::unique_ptr<ProgramLog> exchanges = programs().listen(heard);
+  result.outcome = run(with_history ? heard : scenario,
+                       {&recording, options.check, options.interrupted, {}, wanted.progress});
+  recording.finish();
+  std::optional<RecordedEnd> end;
+  const bool interrupted = options.interrupted != nullptr && *options.interrupted != 0;
+  if (with_history && recording.trace().left_out() > 0 && !interrupted) {
+    end = record_end(scenario, wanted, options.check, recording.trace());
+    result.diverged = end->outcome.fingerprint != result.outcome.fingerprint;
+  }
+  const Recording& last = end ? end->recording : recording;
+  const TraceSink& kept = last.trace();
+  if (with_history) {
+    close_or_throw(history, directory.shown(prefix + "history.jsonl"));
+    std::ofstream trace = directory.open(prefix + "trace.jsonl");
+    kept.write(trace);
+    close_or_throw(trace, directory.shown(prefix + "trace.jsonl"));
+  }
+  if (const std::string log = exchanges->text(); !log.empty())
+    directory.write(prefix + "program.log", log);
+  directory.write(prefix + "metrics.csv", recording.metrics_csv());
+  write_series(recording.spread(), result.outcome, directory, prefix);
+  directory.write(prefix + "scenario.resolved.json", resolved_json(scenario));
+  result.summary = summary_json(scenario, result.outcome, with_history ? &kept : nullptr);
+  directory.write(prefix + "summary.json", result.summary);
+  if (result.outcome.verdict == Verdict::violated) {
+    StoryBuilder teller(scenario);
+    const RunOutcome again = run(scenario, {&teller, options.check, nullptr, {}, wanted.progress});
+    result.diverged |= again.fingerprint != result.outcome.fingerprint;
+    if (!result.diverged) result.story = teller.tell(result.outcome);
+    if (result.story)
+      directory.write(prefix + "violation.md", violation_md(scenario, *result.story));
+    directory.write(prefix + "repro.json", repro_json(scenario, result.outcome));
+  }
+  if (!wanted.page) return result;
+
+  // A history is judged after the run, so its violation may lie before the last records, or too
+  // early among them to show its causes.
+  const Story* story = result.story ? &*result.story : nullptr;
+  const bool too_early =
+      end && story != nullptr &&
+      story->at - last.packed().window_start() < result.outcome.ended - story->at;
+  result.page = too_early ? page_run_around(scenario, story, {}, wanted)
+                          : page_run(scenario, result.outcome, story, last);
+  directory.write(prefix + "report.html", run_page({&result.page}, invocation()));
+  return result;
+}
+
+}  // namespace ballast

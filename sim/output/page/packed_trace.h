@@ -1,0 +1,83 @@
+// A trace in the compact form that a page carries; sim/output/page/trace.js reads it.
+//
+// The form is printable ASCII without "<", so it cannot end the element that holds it. A number has
+// five bits in each character, the lowest first: "_" to "~" if more follow, else "?" to "^".
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <vector>
+
+#include "sim/base/json_writer.h"
+#include "sim/kernel/observer.h"
+
+namespace ballast {
+
+// Similar JSON texts, each as edits of the one before. Every 256th text starts afresh on a new
+// line, so that a reader unpacks only the texts that it shows. An edit is a number:
+//   0      the rest of the previous text ends this one
+//   1      the text ends
+//   n + 2  n bytes stay; the bytes from there to the next comma give way to a literal, which
+//          follows with its length. A literal writes unsafe bytes as %XX.
+class PackedTexts {
+ public:
+  void add(std::string_view text);
+  const std::string& last() const { return last_; }
+  const std::string& packed() const { return packed_; }
+
+ private:
+  std::string last_;
+  std::string packed_;
+  std::uint64_t count_ = 0;
+};
+
+// Holds all records of one window of a run. Outside the window it holds the outline: boots, faults,
+// terms and leaders.
+class PackedTrace {
+ public:
+  // Timers and writes link the causes, so a page with messages always has them.
+  static constexpr OccurrenceMask links =
+      mask_of(OccurrenceKind::fired) | mask_of(OccurrenceKind::persisted);
+
+  void begin(const World& world);
+  void see(const Occurrence& seen, const World& world, bool in_window);
+  Time window_start() const { return window_start_; }
+
+  // Writes the table of contents as a JSON object, and returns the data.
+  std::string write(JsonWriter& w) const;
+
+ private:
+  static constexpr std::uint64_t longest_outline = 100'000;
+
+  struct Kind {
+    OccurrenceKind what;
+    std::string name;
+    std::string_view outcome;  // of an operation, or the reason of a drop
+    std::uint32_t last_key = 0;
+  };
+  std::size_t kind_of(OccurrenceKind what, std::string_view name, std::string_view outcome);
+  void add(const Occurrence& seen, const World& world);
+  void format_fields(const Occurrence& seen, const World& world);
+
+  std::string nodes_ = "[]";  // as JSON
+  std::vector<Kind> kinds_;
+  // A program may give each of its messages another type.
+  std::map<std::tuple<OccurrenceKind, std::string, std::string_view>, std::size_t> kind_numbers_;
+  std::string records_;
+  std::vector<PackedTexts> fields_;  // by kind
+  std::vector<PackedTexts> states_;  // by node
+  std::string text_;
+  Time window_start_;
+  Time time_;
+  EventId event_;
+  std::uint64_t first_message_ = UINT64_MAX;  // that was sent in the window
+  std::uint64_t count_ = 0;
+  std::uint64_t before_window_ = 0;
+  std::uint64_t in_window_ = 0;
+  bool outline_complete_ = true;
+};
+
+}  // namespace ballast

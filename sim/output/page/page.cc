@@ -1,0 +1,159 @@
+#include "sim/output/page/page.h"
+
+#include <algorithm>
+
+#include "sim/base/embedded.h"
+#include "sim/base/escape.h"
+#include "sim/output/files/summary.h"
+#include "sim/run/cause.h"
+#include "sim/scenario/minimal.h"
+
+namespace ballast {
+namespace {
+
+void write_story_lines(JsonWriter& w, std::string_view key, const std::vector<StoryLine>& lines) {
+  w.key(key).begin_array();
+  for (const StoryLine& line : lines) {
+    w.begin_object().member("text", line.text).member("time", line.at.ns);
+    w.member("event", line.event.value).member("property", line.property);
+    w.member("summary", line.summary).end_object();
+  }
+  w.end_array();
+}
+
+void write_story(JsonWriter& w, const Story& story) {
+  w.begin_object().member("property", story.property).member("summary", story.summary);
+  w.member("source", story.source).member("sentence", story.sentence).member("time", story.at.ns);
+  w.member("event", story.event.value).member("left_out", story.left_out);
+  w.member("entry", story.entry).member("explanation", story.explanation);
+  write_story_lines(w, "before", story.before);
+  write_story_lines(w, "causes", story.causes);
+  write_story_lines(w, "losses", story.losses);
+  w.key("rows").begin_array();
+  for (const StoryRow& row : story.rows) {
+    w.begin_object()
+        .member("text", row.what)
+        .member("detail", row.detail)
+        .member("time", row.at.ns);
+    w.member("event", row.event.value).member("node", row.node).member("kind", row.kind);
+    w.member("clashes", row.clashes).member("named", row.named).end_object();
+  }
+  w.end_array().end_object();
+}
+
+// Counts the records of a trace, and those up to an event or, without an event, up to a time.
+class RecordCounter final : public Recorder {
+ public:
+  RecordCounter(TraceLevel level, EventId event, Time at)
+      : wants_(TraceSink(level, 0).wants()), event_(event), at_(at) {}
+  OccurrenceMask wants() const override { return wants_; }
+  void see(const Occurrence& seen, const World&) override {
+    ++all_;
+    if (event_ ? seen.event <= event_ : seen.at <= at_) ++before_;
+  }
+
+  // The records before a window of this size that has the event in its middle, if it can.
+  std::uint64_t skipped(std::uint64_t size) const {
+    const std::uint64_t end = std::min(all_, before_ + size / 2);
+    return end - std::min(end, size);
+  }
+
+ private:
+  OccurrenceMask wants_;
+  EventId event_;
+  Time at_;
+  std::uint64_t all_ = 0;
+  std::uint64_t before_ = 0;
+};
+
+// Joins the modules into one. A module's imports stand together, and end with an empty line.
+std::string page_script() {
+  std::string script;
+  for (const EmbeddedFile& file : embedded_files("sim/output/page/")) {
+    if (!file.path.ends_with(".js")) continue;
+    const std::size_t imports = file.text.find("\nimport ");
+    script += file.text.substr(0, imports);
+    if (imports != std::string::npos) script += file.text.substr(file.text.find("\n\n", imports));
+  }
+  return script;
+}
+
+std::string whole_page(std::string_view json, std::initializer_list<const PageRun*> runs) {
+  std::string page(embedded_files("sim/output/page/page.html").front().text);
+  page.insert(page.find("</style>"), embedded_files("sim/output/page/page.css").front().text);
+  page += "<script type=\"module\">\n" + page_script() + "showPage();\n</script>\n";
+  page += R"(<script type="application/json" id="data">)";
+  // Without "<", no text can end the element.
+  for (std::size_t at = json.find('<'); at != std::string::npos; at = json.find('<')) {
+    page.append(json.substr(0, at)).append("\\u003c");
+    json.remove_prefix(at + 1);
+  }
+  page.append(json).append("</script>\n");
+  for (const PageRun* each : runs) {
+    page += R"(<script type="text/plain" class="records">)";
+    page.append(each->records).append("</script>\n");
+  }
+  return page;
+}
+
+}  // namespace
+
+PageRun page_run(const Scenario& scenario, const RunOutcome& outcome, const Story* story,
+                 const Recording& recording) {
+  PageRun page;
+  JsonWriter w(page.json);
+  w.begin_object().key("summary").raw(summary_json(scenario, outcome, &recording.trace()));
+  w.member("description", scenario.description).key("groups").begin_array();
+  for (const auto& group : scenario.groups) w.value(group.count);
+  std::vector<std::string> places(scenario.server_count() + scenario.client_count());
+  for (const Group& group : telling_groups(scenario)) {
+    for (const NodeId node : group.nodes) {
+      std::string& place = places[node.value - 1];
+      place += (place.empty() ? "" : " ") + group.name;
+    }
+  }
+  w.end_array().key("places").begin_array();
+  for (const std::string& place : places) w.value(place);
+  w.end_array().member("metrics", recording.metrics_csv());
+  w.key("request_times").raw(recording.request_times_json());
+  w.member("fixable", story != nullptr && !is_meant_to_fail(scenario));
+  if (story != nullptr) write_story(w.key("story"), *story);
+  page.records = recording.packed().write(w.key("trace"));
+  w.end_object();
+  return page;
+}
+
+PageRun page_run_around(const Scenario& scenario, const Story* story, EventId event,
+                        RecordingOptions options) {
+  RecordCounter counter(options.trace, event, story != nullptr ? story->at : Time::max());
+  run(scenario, {&counter, true, nullptr, {}, options.progress});
+  options.trace_skipped = counter.skipped(options.trace_cap);
+  Recording recording(options);
+  const RunOutcome outcome = run(scenario, {&recording, true, nullptr, {}, options.progress});
+  return page_run(scenario, outcome, story, recording);
+}
+
+std::string run_page(std::initializer_list<const PageRun*> runs, const std::string& program,
+                     std::uint64_t divergence) {
+  std::string json;
+  JsonWriter w(json);
+  w.begin_object().member("program", utf8(program)).member("divergence", divergence);
+  w.key("runs").begin_array();
+  for (const PageRun* each : runs) {
+    w.begin_object().member("path", utf8(each->path)).member("beside", each->beside);
+    w.member("replayable", each->replayable).key("run").raw(each->json).end_object();
+  }
+  w.end_array().end_object();
+  return whole_page(json, runs);
+}
+
+std::string sweep_page(std::string_view summary, std::string_view grid,
+                       const Histogram& recoveries) {
+  std::string json;
+  JsonWriter w(json);
+  w.begin_object().key("sweep").raw(summary).member("grid", utf8(grid));
+  w.member("recoveries", std::string(histogram_columns) + histogram_rows(recoveries)).end_object();
+  return whole_page(json, {});
+}
+
+}  // namespace ballast

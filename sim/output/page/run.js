@@ -1,0 +1,317 @@
+// Derives from a trace the things that last: roles, faults, operations, queues and logs. All come
+// from the shared facts of sim/protocol/fact.h, so any algorithm that states them gets the picture.
+import { Intervals, countUpTo } from "./axis.js";
+import { stateBands } from "./states.js";
+import { parseCsv } from "./text.js";
+import { Trace } from "./trace.js";
+
+const ROLES = {
+  term_started: "follower", stepped_down: "follower", campaigned: "candidate", elected: "leader",
+};
+// A run without terms shows the rounds of its ballots.
+const BALLOT_ROLES = { prepared: "candidate", promised: "follower", accept_asked: "leader" };
+
+// The number of requests in flight at an endpoint, over time.
+export class Queue {
+  times = [0];
+  lengths = [0];
+  areas = [0];
+
+  change(time, by) {
+    this.areas.push(this.area(time, this.times.length - 1));
+    this.lengths.push(this.lengths.at(-1) + by);
+    this.times.push(time);
+  }
+
+  area(time, at = countUpTo(this.times, time) - 1) {
+    return at < 0 ? 0 : this.areas[at] + this.lengths[at] * (time - this.times[at]);
+  }
+
+  mean(from, to) {
+    const at = countUpTo(this.times, from) - 1;
+    if (!(this.times[at + 1] < to)) return this.lengths[at] ?? 0;
+    return (this.area(to) - this.area(from, at)) / (to - from);
+  }
+}
+
+export class Run {
+  constructor({ run, ...target }, records) {
+    this.target = target;
+    this.summary = run.summary;
+    this.description = run.description;
+    this.story = run.story;
+    this.fixable = run.fixable;
+    this.groupOf = [-1].concat(run.groups.flatMap((count, group) => Array(count).fill(group)));
+    this.servers = this.groupOf.length - 1;
+    this.places = [""].concat(run.places);
+    this.contents = run.trace;
+    this.metrics = parseCsv(run.metrics);
+    this.end = Number(run.summary.time);
+    const trace = (this.trace = new Trace(run.trace, records));
+    this.nodes = trace.nodes.slice(1);
+    this.recorded = run.summary.trace.left_out === 0 ? { from: 0, to: this.end }
+      : { from: trace.time[trace.first], to: trace.time[trace.last] };
+    this.faults = trace.select((kind) => kind.isFault || kind.what === "booted");
+    this.findRoles();
+    this.findBands();
+    this.findOperations();
+    this.findQueues(run.request_times);
+    this.findLogs();
+    const showsRole = ({ id }) => trace.lastStep(id, trace.last)?.after?.role !== undefined;
+    this.states = this.story || this.nodes.slice(0, 12).some(showsRole)
+      ? stateBands(this, Number(this.story?.time ?? this.end)) : [];
+  }
+
+  byNode(make) {
+    return this.trace.nodes.map(make);
+  }
+
+  factsAndCrashes(names) {
+    return this.trace.select(({ what, name }) =>
+      what === "crashed" || (what === "stated" && names.includes(name)));
+  }
+
+  findRoles() {
+    const { trace } = this;
+    const stated = (names) => trace.facts(...Object.keys(names)).length > 0;
+    const ballots = !stated(ROLES) && stated(BALLOT_ROLES);
+    const names = ballots ? BALLOT_ROLES : ROLES;
+    const spans = this.byNode(() => []);
+    for (const record of this.factsAndCrashes(Object.keys(names))) {
+      const last = spans[trace.node[record]].at(-1);
+      const { name } = trace.kindOf(record);
+      const fields = trace.fields(record);
+      const term = fields.term ?? fields.ballot?.round ?? last?.term;
+      const role = names[name] ?? "follower";
+      if (term === undefined) continue;
+      if (last?.term === term && (last.role === role || name === "promised")) continue;
+      if (last) last.to = trace.time[record];
+      spans[trace.node[record]].push(
+        { from: trace.time[record], to: this.end, record, role, term });
+    }
+    const termsOf = (list) => [...new Set(list.map((span) => span.term))].sort((a, b) => a - b);
+    const led = termsOf(spans.flat().filter((span) => span.role === "leader"));
+    this.termName = ballots ? "round" : "term";
+    this.terms = termsOf(spans.flat());
+    this.ranks = new Map((led.length > 0 ? led : this.terms).map((term, i) => [term, i]));
+    this.roles = spans.map(Intervals.of);
+    this.roleRecords = spans.map((list) => list.map((span) => span.record));
+  }
+
+  roleAt(node, record) {
+    return this.roles[node].items[countUpTo(this.roleRecords[node], record) - 1];
+  }
+
+  // Names a colour of page.css. Terms without a leader leave the hues to those with one.
+  termColour(term) {
+    return this.ranks.has(term) ? `term${this.ranks.get(term) % 5}` : "plain";
+  }
+
+  // A band is one condition of a node, or of its links to a set of peers. Faults can overlap, so
+  // each peer has a count.
+  findBands() {
+    const { trace } = this;
+    const bands = this.byNode(() => []);
+    const open = this.byNode(() => new Map());
+    const change = (record, name, by) => {
+      const [node, peer, from] = [trace.node[record], trace.peer[record], trace.time[record]];
+      let band = open[node].get(name);
+      if (!band && by < 0) return;
+      if (band?.from !== from) {
+        if (band) Object.assign(band, { to: from, until: record });
+        band = { name, from, to: this.end, record, until: Infinity, peers: new Map(band?.peers) };
+        open[node].set(name, band);
+        bands[node].push(band);
+      }
+      band.peers.set(peer, (band.peers.get(peer) ?? 0) + by);
+      if (band.peers.get(peer) <= 0) band.peers.delete(peer);
+    };
+    for (const record of this.faults) {
+      const { what } = trace.kindOf(record);
+      if (what === "crashed") change(record, "down", 1);
+      if (what === "booted") change(record, "down", -Infinity);
+      if (what === "paused") change(record, "paused", 1);
+      if (what === "resumed" || what === "crashed") change(record, "paused", -Infinity);
+      if (what === "cut" || what === "healed") change(record, "cut", what === "cut" ? 1 : -1);
+      if (what === "imposed" || what === "lifted") {
+        change(record, trace.fields(record).name, what === "imposed" ? 1 : -1);
+      }
+    }
+    const all = bands.map((list, node) =>
+      list.filter((band) => band.peers.size > 0).map((band) => this.labelled(band, node)));
+    // The band of a node that is cut off stands for the other ends of its links too.
+    const isolations = new Set(all.flatMap((list, node) => list
+      .filter((band) => band.isolated).map(({ from, to }) => `${node} ${from} ${to}`)));
+    const isMirror = ({ name, isolated, peers, from, to }) => name === "cut" && !isolated &&
+      [...peers.keys()].every((peer) => isolations.has(`${peer} ${from} ${to}`));
+    for (const list of all) list.sort((a, b) => a.from - b.from);
+    this.bands = all.map((list) => Intervals.of(inTracks(list.filter((band) => !isMirror(band)))));
+  }
+
+  labelled(band, node) {
+    const peers = [...band.peers.keys()].filter((peer) => peer > 0);
+    const others = this.servers - (node <= this.servers ? 1 : 0);
+    const all = others > 0 && peers.filter((p) => p <= this.servers && p !== node).length >= others;
+    const isolated = band.name === "cut" && all;
+    const names = all ? "all" : peers.map((peer) => this.trace.nodes[peer].name).join(" ");
+    const name = { cut: "no link", slow_flush: "slow disk" }[band.name] ??
+      band.name.replaceAll("_", " ");
+    const label = isolated ? "cut off" : peers.length > 0 ? `${name} to ${names}` : name;
+    return { ...band, label, isolated, stops: isolated || name === "down" || name === "paused" };
+  }
+
+  // ["down"], ["leader"] or ["leader", "cut off"]; empty for a follower.
+  statusAt(node, cursor) {
+    const time = this.trace.time[cursor];
+    const stops = this.bands[node].within({ from: time, to: time })
+      .filter((band) => band.stops && band.record <= cursor && cursor < band.until);
+    const role = this.roleAt(node, cursor)?.role ?? "follower";
+    return [...(role === "follower" ? [] : [role]), ...stops.map((band) => band.label)];
+  }
+
+  findOperations() {
+    const { trace } = this;
+    const operations = this.byNode(() => []);
+    const open = this.byNode(() => new Map());
+    this.failureTimes = this.byNode(() => []);
+    for (const record of trace.facts("invoked", "returned")) {
+      const node = trace.node[record];
+      const time = trace.time[record];
+      const { outcome } = trace.kindOf(record);
+      if (!outcome) {
+        const to = this.recorded.to;
+        operations[node].push({ from: time, to, record, end: -1, outcome: "open", track: 0 });
+        open[node].set(trace.key[record], operations[node].at(-1));
+        continue;
+      }
+      const operation = open[node].get(trace.key[record]);
+      if (!operation || operation.end >= 0) continue;
+      operation.to = time;
+      operation.end = record;
+      operation.outcome = outcome;
+      if (outcome !== "ok") this.failureTimes[node].push(time);
+      const slowest = (this.slowest ??= operation);
+      if (time - operation.from > slowest.to - slowest.from) this.slowest = operation;
+    }
+    this.operations = operations.map((list) => Intervals.of(inTracks(list)));
+  }
+
+  // "write 7", "read → 7", "add 2 → 9"
+  nameOf({ record, end, outcome }) {
+    const { operation, value } = this.trace.fields(record);
+    if (operation === "read" && outcome === "ok") return `read → ${this.trace.fields(end).value}`;
+    const tells = outcome === "ok" && ["add", "dequeue", "acquire"].includes(operation);
+    return (value ? `${operation} ${value}` : operation) +
+      (tells ? ` → ${this.trace.fields(end).value}` : "");
+  }
+
+  // Returns the sending of the answer that ended the operation, or -1.
+  answerTo({ end, outcome }) {
+    return outcome === "ok" ? this.trace.sending[this.trace.causeOf(end)] ?? -1 : -1;
+  }
+
+  // Returns the facts and messages that name the operation's request, until it returned.
+  pathOf({ record, end }) {
+    const { trace } = this;
+    const request = JSON.stringify(trace.fields(record).request);
+    const path = [];
+    for (let i = record; i <= (end < 0 ? trace.last : end); ++i) {
+      if (trace.fieldsIndex[i] < 0 || !trace.fieldsText(i).includes(request)) continue;
+      path.push(i, ...(trace.kindOf(i).isSending ? trace.fates(i) : []));
+    }
+    return path.sort((a, b) => a - b);
+  }
+
+  // Counts as Spread does, in sim/output/record/series.h. Where records are left out,
+  // `sampled` has the mean length in each interval of the metrics.
+  findQueues(requestTimes) {
+    const { trace } = this;
+    const queues = [];
+    this.exactFrom = this.recorded.from;
+    const open = this.byNode(() => new Map());
+    for (const record of this.factsAndCrashes(["routed", "ended"])) {
+      const tickets = open[trace.node[record]];
+      const { label } = trace.kindOf(record);
+      // The count lacks the requests from before the first record, until they have ended.
+      const isOld = label === "ended" && this.recorded.from > 0 &&
+        !tickets.has(trace.key[record]) && trace.fields(record).ending !== "rejected";
+      if (isOld) this.exactFrom = trace.time[record];
+      for (const ticket of label === "crashed" ? [...tickets.keys()] : [trace.key[record]]) {
+        tickets.get(ticket)?.change(trace.time[record], -1);
+        tickets.delete(ticket);
+      }
+      if (label !== "routed" || !trace.nodes[trace.peer[record]]) continue;
+      const queue = (queues[trace.peer[record]] ??= new Queue());
+      queue.change(trace.time[record], 1);
+      tickets.set(trace.key[record], queue);
+    }
+    this.queues = Object.keys(requestTimes.at(-1) ?? {}).map((node) => {
+      const sampled = new Queue();
+      this.metrics.forEach(({ from_ns, to_ns }, i) => {
+        const time = 1000 * ((requestTimes[i][node] ?? 0) - (requestTimes[i - 1]?.[node] ?? 0));
+        sampled.change(Number(from_ns), time / (to_ns - from_ns || 1) - sampled.lengths.at(-1));
+      });
+      return { name: trace.nodes[node].name, exact: queues[node] ?? new Queue(), sampled };
+    });
+  }
+
+  queueLength({ exact, sampled }, from, to) {
+    if (from > this.end) return 0;
+    const isExact = this.trace.count > 0 && from >= this.exactFrom && from <= this.recorded.to;
+    return (isExact ? exact : sampled).mean(from, to);
+  }
+
+  findLogs() {
+    const { trace } = this;
+    this.logs = this.byNode(() => []);
+    for (const record of trace.facts("appended", "truncated", "snapshot_installed", "committed")) {
+      this.logs[trace.node[record]].push(record);
+    }
+    this.hasLogs = trace.kinds.some(({ what, name }) => what === "stated" && name === "appended");
+  }
+
+  // Returns the nodes that keep copies of the same log as this node, or else of the first log.
+  replicasWith(node) {
+    const keeper = this.logs[node]?.length > 0 ? node : this.logs.findIndex((log) => log.length);
+    return this.nodes.filter(({ id }) => this.groupOf[id] === this.groupOf[keeper]);
+  }
+
+  // Reads a node's log backwards from the cursor, down to the index `low`. Returns its length, its
+  // entries {term, value} by index, and the last index that the node has committed. Whatever the
+  // records do not tell is absent.
+  logAt(node, cursor, low) {
+    const records = this.logs[node];
+    const log = { entries: new Map() };
+    if (cursor > this.trace.last) return log;
+    let unknown = Infinity; // the highest index that later records do not settle
+    for (let at = countUpTo(records, cursor) - 1; at >= 0; --at) {
+      const { name } = this.trace.kindOf(records[at]);
+      if (name === "committed") {
+        log.committed ??= this.trace.fields(records[at]).index;
+      } else if (unknown >= low) {
+        const { index, term, value, last_kept } = this.trace.fields(records[at]);
+        log.length ??= index ?? last_kept;
+        if (index <= unknown) log.entries.set(index, { term, value });
+        unknown = name === "snapshot_installed" ? 0 : Math.min(unknown, last_kept ?? index - 1);
+      } else if (log.committed !== undefined) {
+        break;
+      }
+    }
+    if (this.recorded.from === 0) log.length ??= 0;
+    return log;
+  }
+}
+
+export const TRACKS = 6;
+
+// Gives each span the first track that is free, or else shares the tracks in turn.
+function inTracks(spans) {
+  const ends = new Array(TRACKS).fill(0);
+  spans.forEach((span, i) => {
+    if (span.stops) return;
+    const free = ends.findIndex((end) => end <= span.from);
+    span.track = free < 0 ? i % TRACKS : free;
+    ends[span.track] = Math.max(ends[span.track], span.to);
+  });
+  return spans;
+}

@@ -1,0 +1,157 @@
+#include "sim/output/record/event_log.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "sim/kernel/world.h"
+#include "sim/run/faults.h"
+
+namespace ballast {
+
+EventLog::EventLog(const Scenario& scenario)
+    : dialect_(scenario.dialect()),
+      checks_(scenario.node_groups(), scenario.groups.size(), checks()) {
+  checks_.follow_faults();
+  const std::vector<Group> groups = scenario.node_groups();
+  std::size_t nodes = 0;
+  for (const Group& group : groups) nodes += group.nodes.size();
+  group_of_.resize(nodes + 1, groups.size());
+  records_.resize(nodes + 1);
+  states_.resize(nodes + 1);
+  for (std::size_t g = 0; g < groups.size(); ++g) {
+    for (const NodeId node : groups[g].nodes) group_of_[node.value] = g;
+  }
+}
+
+void EventLog::see(const Occurrence& seen, const World& world) {
+  notify_checks(checks_, group_of_[seen.node.value], seen, world);
+  TraceRecord& logged = entries_.emplace_back(TraceRecord::of(seen, world, state_style()));
+  logged.number = forgotten_ + entries_.size() - 1;
+  if (!seen.state.empty()) states_[seen.node.value] = seen.state;
+  if (seen.fact != nullptr) {
+    hear(seen);
+  } else if (seen.what == OccurrenceKind::sent || seen.what == OccurrenceKind::received) {
+    if (const auto message = client_message(dialect_, seen, world)) {
+      logged.request = message->request.id;
+      logged.response = message->response;
+    }
+    if (seen.what == OccurrenceKind::sent) sendings_[seen.message] = logged.number;
+    if (seen.what == OccurrenceKind::received || seen.payload.type == Pools::answer_type) {
+      logged.state = seen.state;
+    }
+  } else {
+    keep_records(logged, seen, world);
+  }
+  if (entries_.size() > most) {
+    const TraceRecord& oldest = entries_.front();
+    if (oldest.what == OccurrenceKind::sent) sendings_.erase(oldest.message);
+    entries_.pop_front();
+    ++forgotten_;
+  }
+}
+
+// A crash reports only how many records it loses. Those are the node's newest records.
+void EventLog::keep_records(TraceRecord& logged, const Occurrence& seen, const World& world) {
+  const Process& process = world.process(seen.node);
+  std::deque<std::string>& newest = records_[seen.node.value];
+  JsonWriter w(logged.json, state_style());
+  if (seen.what == OccurrenceKind::booted) {
+    w.raw(seen.state);
+  } else if (seen.what == OccurrenceKind::persisted) {
+    w.begin_array();
+    for (std::uint64_t i = world.written(seen.node) - seen.records; i < world.written(seen.node);
+         ++i) {
+      std::string record;
+      JsonWriter one(record, state_style());
+      one.begin_object().key(process.record_name(i)).begin_object();
+      process.write_record(i, one);
+      one.end_object().end_object();
+      w.raw(record);
+      newest.push_back(std::move(record));
+      if (newest.size() > max_records) newest.pop_front();
+    }
+    w.end_array();
+  } else if (seen.what == OccurrenceKind::crashed) {
+    const std::size_t known = std::min<std::size_t>(seen.records, newest.size());
+    w.begin_array();
+    for (std::size_t i = newest.size() - known; i < newest.size(); ++i) w.raw(newest[i]);
+    w.end_array();
+    newest.resize(newest.size() - known);
+  }
+}
+
+void EventLog::hear(const Occurrence& seen) {
+  const StatedFact heard{seen.fact, seen.event, seen.cause, seen.at, seen.node, seen.life};
+  checks_.hear(group_of_[seen.node.value], heard);
+  const Violations violations = std::exchange(checks_.violations(), {});
+  for (const Violation& violation : violations.all()) {
+    const bool known =
+        std::any_of(first_violations_.begin(), first_violations_.end(),
+                    [&](const Violation& other) { return other.property == violation.property; });
+    if (!known) first_violations_.push_back(violation);
+  }
+}
+
+std::vector<const TraceRecord*> EventLog::of(EventId event) const {
+  std::vector<const TraceRecord*> found;
+  auto at = std::lower_bound(entries_.begin(), entries_.end(), event,
+                             [](const TraceRecord& m, EventId wanted) { return m.event < wanted; });
+  for (; at != entries_.end() && at->event == event; ++at) found.push_back(&*at);
+  return found;
+}
+
+const TraceRecord* EventLog::start_of(EventId step) const {
+  for (const TraceRecord* logged : of(step)) {
+    if (logged->what == OccurrenceKind::received || logged->what == OccurrenceKind::fired ||
+        logged->what == OccurrenceKind::booted) {
+      return logged;
+    }
+  }
+  return nullptr;
+}
+
+const TraceRecord* EventLog::sending(std::uint64_t message) const {
+  const auto found = sendings_.find(message);
+  return found == sendings_.end() ? nullptr : &(*this)[found->second];
+}
+
+const TraceRecord* EventLog::returned(NodeId client, Time at) const {
+  auto logged = std::lower_bound(entries_.begin(), entries_.end(), at,
+                                 [](const TraceRecord& m, Time wanted) { return m.at < wanted; });
+  for (; logged != entries_.end() && logged->at == at; ++logged) {
+    const bool ends = logged->fact && logged->fact->is<Returned>();
+    if (ends && logged->node == client) return &*logged;
+  }
+  return nullptr;
+}
+
+const TraceRecord* EventLog::leader_at(const TraceRecord& answer) const {
+  const TraceRecord* latest = nullptr;
+  Term highest;
+  for (const TraceRecord& logged : entries_) {
+    if (logged.number > answer.number) break;
+    if (!logged.fact || group_of_[logged.node.value] != group_of_[answer.node.value]) continue;
+    const auto* elected = logged.fact->get_if<Elected>();
+    if (elected == nullptr || elected->term < highest) continue;
+    highest = elected->term;
+    latest = &logged;
+  }
+  return latest;
+}
+
+const TraceRecord* EventLog::shown_before(const TraceRecord& answer, NodeId node) const {
+  for (std::uint64_t number = answer.number; number-- > forgotten_;) {
+    const TraceRecord& logged = (*this)[number];
+    if (logged.node == node && !logged.state.empty()) return &logged;
+  }
+  return nullptr;
+}
+
+const TraceRecord* EventLog::written_by(EventId step) const {
+  for (const TraceRecord* logged : of(step)) {
+    if (logged->what == OccurrenceKind::persisted) return logged;
+  }
+  return nullptr;
+}
+
+}  // namespace ballast

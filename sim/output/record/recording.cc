@@ -1,0 +1,85 @@
+#include "sim/output/record/recording.h"
+
+#include <initializer_list>
+#include <ostream>
+
+#include "sim/load/dialect.h"
+#include "sim/measure/latency.h"
+
+namespace ballast {
+namespace {
+
+constexpr std::size_t buffer_bytes = std::size_t{1} << 20;
+
+}  // namespace
+
+Recording::Recording(const RecordingOptions& options, std::ostream* history)
+    : trace_(options.trace, options.trace_cap, options.trace_skipped),
+      history_(history),
+      metrics_(
+          "from_ns,to_ns,invoked,ok,fail,info,failed_share,p50_ns,p99_ns,max_ns,sent,received,"
+          "dropped,elections,nodes_up,routed,max_routed,moved\n") {
+  if (!options.page) return;
+  packed_occurrences_ =
+      trace_.wants() | (options.trace >= TraceLevel::messages ? PackedTrace::links : 0);
+}
+
+void Recording::begin(const Scenario& scenario, const World& world) {
+  trace_.begin(scenario, world);
+  packed_.begin(world);
+  spread_.begin(scenario);
+  world_ = &world;
+  dialect_ = scenario.dialect();
+}
+
+void Recording::line(const HistoryLine& line) {
+  if (history_ == nullptr) return;
+  JsonWriter w(lines_);
+  const ClientOperation& op = *line.operation;
+  write_json(w, line, next_line_++, world_->name(op.client),
+             dialect_ == nullptr ? ""
+                                 : dialect_->history_members(*world_, op.request,
+                                                             !line.invocation && op.succeeded()));
+  lines_ += '\n';
+  if (lines_.size() >= buffer_bytes) finish();
+}
+
+void Recording::finish() {
+  if (history_ == nullptr) return;
+  history_->write(lines_.data(), static_cast<std::streamsize>(lines_.size()));
+  lines_.clear();
+}
+
+void Recording::sample(const Sample& s) {
+  metrics_ += std::to_string(s.from.ns);
+  metrics_ += ',' + std::to_string(s.to.ns);
+  for (const std::uint64_t count : {s.invoked, s.ok, s.fail, s.info}) {
+    metrics_ += ',' + std::to_string(count);
+  }
+  const std::uint64_t ended = s.ok + s.fail + s.info;
+  metrics_ += ',' + share_decimal(s.fail + s.info, ended);
+  for (const Duration latency : {s.p50, s.p99, s.max}) {
+    metrics_ += ',' + (ended > 0 ? std::to_string(latency.ns) : "");
+  }
+  for (const std::uint64_t count : {s.sent, s.received, s.dropped, s.elections}) {
+    metrics_ += ',' + std::to_string(count);
+  }
+  const EndpointLoad::Interval chosen = spread_.take_interval();
+  for (const std::uint64_t count :
+       {std::uint64_t{s.nodes_up}, chosen.routed, chosen.most, chosen.moved}) {
+    metrics_ += ',' + std::to_string(count);
+  }
+  metrics_ += '\n';
+  if (!request_times_.empty()) request_times_ += ',';
+  request_times_ += spread_.request_times_json(s.to);
+}
+
+RecordedEnd record_end(const Scenario& scenario, RecordingOptions options, bool check,
+                       const TraceSink& begun) {
+  options.trace_skipped = begun.left_out();
+  RecordedEnd end{Recording(options), {}};
+  end.outcome = run(scenario, {&end.recording, check, nullptr, {}, options.progress});
+  return end;
+}
+
+}  // namespace ballast

@@ -1,0 +1,78 @@
+// Records a run: its trace, the client history, and metrics over time.
+#pragma once
+
+#include <cstdint>
+#include <iosfwd>
+#include <string>
+#include <vector>
+
+#include "sim/output/page/packed_trace.h"
+#include "sim/output/record/series.h"
+#include "sim/output/record/trace.h"
+#include "sim/run/run.h"
+
+namespace ballast {
+
+struct RecordingOptions {
+  TraceLevel trace = TraceLevel::messages;
+  std::uint64_t trace_cap = 200'000;
+  std::uint64_t trace_skipped = 0;  // records before the first one that is kept
+  bool page = true;                 // whether to pack the same records for report.html
+  RunProgress* progress = nullptr;  // also hears the repeats of the run
+};
+
+// The history goes to its stream as it comes, so that memory does not grow with it; without a
+// stream it is not written. Trace and metrics are taken from here when the run is over.
+class Recording final : public Recorder {
+ public:
+  explicit Recording(const RecordingOptions& options, std::ostream* history = nullptr);
+
+  OccurrenceMask wants() const override {
+    return trace_.wants() | EndpointLoad::wants() | packed_occurrences_;
+  }
+  bool wants_states() const override { return trace_.wants_states(); }
+  bool wants_next_state() const override { return trace_.wants_next_state(); }
+  void see(const Occurrence& seen, const World& world) override {
+    if ((packed_occurrences_ & mask_of(seen.what)) != 0)
+      packed_.see(seen, world, trace_.keeps_next());
+    if ((trace_.wants() & mask_of(seen.what)) != 0) trace_.see(seen, world);
+    if ((EndpointLoad::wants() & mask_of(seen.what)) != 0) spread_.see(seen);
+  }
+  void begin(const Scenario& scenario, const World& world) override;
+  void line(const HistoryLine& line) override;
+  void sample(const Sample& sample) override;
+
+  const TraceSink& trace() const { return trace_; }
+  const PackedTrace& packed() const { return packed_; }
+  // A header line, and one line for each sample.
+  const std::string& metrics_csv() const { return metrics_; }
+  const EndpointLoad& spread() const { return spread_; }
+  // EndpointLoad::request_times_json() at the end of each sample, as a JSON array.
+  std::string request_times_json() const { return "[" + request_times_ + "]"; }
+  // Flushes the rest of the history.
+  void finish();
+
+ private:
+  TraceSink trace_;
+  PackedTrace packed_;
+  OccurrenceMask packed_occurrences_ = 0;
+  std::ostream* history_;
+  const World* world_ = nullptr;  // during the run
+  const ClientDialect* dialect_ = nullptr;
+  std::string lines_;
+  std::uint64_t next_line_ = 0;
+  std::string metrics_;
+  std::string request_times_;
+  EndpointLoad spread_;
+};
+
+// Keeps the last records of a trace that exceeds its cap. Their start is known only after the run,
+// so the run is repeated. `begun` is the trace of the first run.
+struct RecordedEnd {
+  Recording recording;
+  RunOutcome outcome;
+};
+RecordedEnd record_end(const Scenario& scenario, RecordingOptions options, bool check,
+                       const TraceSink& begun);
+
+}  // namespace ballast

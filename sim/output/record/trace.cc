@@ -1,0 +1,217 @@
+#include "sim/output/record/trace.h"
+
+#include <charconv>
+#include <ostream>
+#include <variant>
+
+#include "sim/base/describe.h"
+#include "sim/kernel/world.h"
+#include "sim/output/text/json_changes.h"
+
+namespace ballast {
+namespace {
+
+constexpr std::size_t chunk_bytes = std::size_t{1} << 20;
+
+constexpr OccurrenceMask faults =
+    mask_of(OccurrenceKind::crashed) | mask_of(OccurrenceKind::paused) |
+    mask_of(OccurrenceKind::resumed) | mask_of(OccurrenceKind::cut) |
+    mask_of(OccurrenceKind::healed) | mask_of(OccurrenceKind::clock_set) |
+    mask_of(OccurrenceKind::imposed) | mask_of(OccurrenceKind::lifted) |
+    mask_of(OccurrenceKind::damaged) | mask_of(OccurrenceKind::refused);
+constexpr OccurrenceMask of_facts = faults | mask_of(OccurrenceKind::booted) |
+                                    mask_of(OccurrenceKind::stated) |
+                                    mask_of(OccurrenceKind::assertion_failed);
+constexpr OccurrenceMask of_messages =
+    of_facts | mask_of(OccurrenceKind::sent) | mask_of(OccurrenceKind::received) |
+    mask_of(OccurrenceKind::dropped) | mask_of(OccurrenceKind::corrupted);
+
+// All records share one prefix format. Formatting it dominates the cost, so it is done by hand.
+void append(std::string& out, std::string_view key, std::uint64_t number) {
+  out += key;
+  char digits[20];
+  const auto end = std::to_chars(digits, digits + sizeof digits, number);
+  out.append(digits, static_cast<std::size_t>(end.ptr - digits));
+}
+
+// A name that needs no escaping, as those of nodes, messages and enumerators.
+void append(std::string& out, std::string_view key, std::string_view name) {
+  out += key;
+  out += name;
+  out += '"';
+}
+
+void append_fields(std::string& out, const AnyPool& pool, std::uint32_t slot) {
+  out += ",\"fields\":";
+  JsonWriter w(out);
+  w.begin_object();
+  pool.write_members(slot, w);
+  w.end_object();
+}
+
+void append_records(std::string& out, const World& world, NodeId node, std::uint64_t count) {
+  const Process& process = world.process(node);
+  out += ",\"records\":";
+  JsonWriter w(out);
+  w.begin_array();
+  const std::uint64_t size = world.written(node);
+  for (std::uint64_t i = size - count; i < size; ++i) {
+    w.begin_object().key(process.record_name(i)).begin_object();
+    process.write_record(i, w);
+    w.end_object().end_object();
+  }
+  w.end_array();
+}
+
+// A condition of a link with its options, or one of a node by its name.
+void append_condition(std::string& out, const Occurrence& seen, const World& world) {
+  if (seen.condition == nullptr) {
+    append(out, ",\"name\":\"", seen.sentence);
+    return;
+  }
+  append(out, ",\"peer\":\"", world.name(seen.peer));
+  append(out, ",\"name\":\"", name_of(*seen.condition));
+  JsonWriter w(out += ",\"fields\":");
+  std::visit([&](const auto& held) { write_json(w, held); }, *seen.condition);
+}
+
+}  // namespace
+
+void append_trace_details(std::string& out, const Occurrence& seen, const World& world) {
+  switch (seen.what) {
+    case OccurrenceKind::sent:
+    case OccurrenceKind::received:
+    case OccurrenceKind::dropped:
+    case OccurrenceKind::corrupted: {
+      append(out, ",\"peer\":\"", world.name(seen.peer));
+      append(out, ",\"message\":", seen.message);
+      const AnyPool& pool = world.pools()[seen.payload];
+      append(out, ",\"name\":\"", pool.message_name(seen.payload.slot));
+      if (seen.what == OccurrenceKind::dropped) {
+        append(out, ",\"reason\":\"", name_of(seen.reason));
+      } else {
+        append_fields(out, pool, seen.payload.slot);
+      }
+      return;
+    }
+    case OccurrenceKind::stated: {
+      append(out, ",\"name\":\"", seen.fact->name());
+      out += ",\"fields\":";
+      JsonWriter w(out);
+      seen.fact->kind().write(w, *seen.fact);
+      return;
+    }
+    case OccurrenceKind::fired:
+      append(out, ",\"timer\":\"", world.process(seen.node).timer_name(seen.timer));
+      if (seen.timer_key != 0) append(out, ",\"key\":", seen.timer_key);
+      return;
+    case OccurrenceKind::persisted:
+      append_records(out, world, seen.node, seen.records);
+      return;
+    case OccurrenceKind::assertion_failed: {
+      JsonWriter w(out += ",\"rule\":");
+      w.value(seen.sentence);
+      return;
+    }
+    case OccurrenceKind::crashed:
+      append(out, ",\"lost\":", seen.records);
+      return;
+    case OccurrenceKind::cut:
+    case OccurrenceKind::healed:
+      append(out, ",\"peer\":\"", world.name(seen.peer));
+      return;
+    case OccurrenceKind::imposed:
+    case OccurrenceKind::lifted:
+      append_condition(out, seen, world);
+      return;
+    case OccurrenceKind::clock_set: {
+      JsonWriter w(out += ",\"step\":");
+      w.value(seen.step.ns);
+      return;
+    }
+    case OccurrenceKind::damaged:
+      append(out, ",\"how\":\"", seen.sentence);
+      append(out, ",\"record\":", seen.records);
+      return;
+    case OccurrenceKind::refused:
+      append(out, ",\"record\":", seen.records);
+      return;
+    case OccurrenceKind::booted:
+    case OccurrenceKind::finished:
+    case OccurrenceKind::flushed:
+    case OccurrenceKind::paused:
+    case OccurrenceKind::resumed:
+      return;
+  }
+}
+
+OccurrenceMask TraceSink::wants() const {
+  switch (level_) {
+    case TraceLevel::none:
+      return 0;
+    case TraceLevel::facts:
+      return of_facts;
+    case TraceLevel::messages:
+      return of_messages;
+    case TraceLevel::full:
+      return all_occurrences;
+  }
+  return 0;
+}
+
+void TraceSink::begin(const Scenario& scenario, const World& world) {
+  states_.resize(world.node_count());
+  JsonWriter w(about_);
+  w.begin_object().member("seq", 0).member("what", "trace").member("format", 3);
+  w.member("scenario", std::string_view(scenario.name)).member("seed", scenario.seed);
+  w.member("level", name_of(level_));
+  w.key("nodes").begin_object();
+  for (std::uint32_t i = 1; i <= world.node_count(); ++i) {
+    w.member(world.name({i}), world.process({i}).algorithm());
+  }
+  w.end_object();
+}
+
+void TraceSink::see(const Occurrence& seen, const World& world) {
+  const bool keeps = keeps_next();
+  ++seen_;
+  if (!keeps) return;
+  ++kept_;
+  if (chunks_.empty() || chunks_.back().size() >= chunk_bytes) chunks_.emplace_back();
+  std::string& out = chunks_.back();
+  append(out, "{\"seq\":", seen_);
+  append(out, ",\"time\":", static_cast<std::uint64_t>(seen.at.ns));
+  append(out, ",\"event\":", seen.event.value);
+  append(out, ",\"cause\":", seen.cause.value);
+  append(out, ",\"node\":\"", world.name(seen.node));
+  append(out, ",\"life\":", seen.life.value);
+  append(out, ",\"what\":\"", name_of(seen.what));
+  append_trace_details(out, seen, world);
+  if (!seen.state.empty()) append_state(out, seen);
+  out += "}\n";
+}
+
+void TraceSink::append_state(std::string& out, const Occurrence& seen) {
+  std::string& last = states_[seen.node.value - 1];
+  const bool may_shorten =
+      level_ != TraceLevel::full && !last.empty() && seen.what != OccurrenceKind::booted;
+  if (may_shorten && seen.state == last) return;
+  const std::size_t end = out.size();
+  if (!may_shorten || !append_changes(out += ",\"changed\":", last, seen.state)) {
+    out.resize(end);
+    out.append(",\"state\":").append(seen.state);
+  }
+  last = seen.state;
+}
+
+void TraceSink::write(std::ostream& out) const {
+  std::string line = about_;
+  append(line, ",\"records\":", kept_);
+  append(line, ",\"left_out\":", left_out());
+  out << line << "}\n";
+  for (const std::string& chunk : chunks_) {
+    out.write(chunk.data(), static_cast<std::streamsize>(chunk.size()));
+  }
+}
+
+}  // namespace ballast

@@ -1,0 +1,98 @@
+#include "sim/output/record/trace_record.h"
+
+#include "sim/kernel/world.h"
+#include "sim/output/text/json_text.h"
+
+namespace ballast {
+namespace {
+
+std::string message(const Occurrence& seen, const World& world, const Names& names) {
+  const AnyPool& pool = world.pools()[seen.payload];
+  std::string json;
+  JsonWriter w(json, JsonWriter::Style::typed);
+  w.begin_object();
+  pool.write_members(seen.payload.slot, w);
+  w.end_object();
+  return message_text(pool.message_name(seen.payload.slot), json, names);
+}
+
+}  // namespace
+
+std::string occurrence_text(const Occurrence& seen, const World& world, const Names& names) {
+  const std::string name(name_of(seen.what));
+  switch (seen.what) {
+    case OccurrenceKind::received:
+      return "received " + message(seen, world, names) + " from " + names.of(seen.peer);
+    case OccurrenceKind::sent:
+      return "sent " + message(seen, world, names) + " to " + names.of(seen.peer);
+    case OccurrenceKind::dropped:
+      return message(seen, world, names) + " to " + names.of(seen.peer) + " will not arrive (" +
+             std::string(name_of(seen.reason)) + ")";
+    case OccurrenceKind::fired:
+      return "timer \"" + std::string(world.process(seen.node).timer_name(seen.timer)) + "\" fired";
+    case OccurrenceKind::stated:
+      return names.words(*seen.fact);
+    case OccurrenceKind::persisted:
+    case OccurrenceKind::crashed:
+      return name + ", " + with_commas(seen.records) +
+             (seen.what == OccurrenceKind::crashed ? " records lost" : " records");
+    case OccurrenceKind::assertion_failed:
+      return "broke its rule \"" + std::string(seen.sentence) + "\"";
+    case OccurrenceKind::cut:
+    case OccurrenceKind::healed:
+      return name + " the link to " + names.of(seen.peer);
+    case OccurrenceKind::imposed:
+    case OccurrenceKind::lifted:
+      if (seen.condition == nullptr) return name + " \"" + std::string(seen.sentence) + "\"";
+      return name + " \"" + std::string(name_of(*seen.condition)) + "\" on the link to " +
+             names.of(seen.peer);
+    case OccurrenceKind::corrupted:
+      return "a message to " + names.of(seen.peer) + " is damaged on its way, to " +
+             message(seen, world, names);
+    case OccurrenceKind::damaged:
+      return "record " + with_commas(seen.records) + " of its disk: " + std::string(seen.sentence);
+    case OccurrenceKind::refused:
+      return "does not start: record " + with_commas(seen.records) + " is unreadable";
+    case OccurrenceKind::clock_set:
+      return name + " by " + to_text(seen.step);
+    case OccurrenceKind::booted:
+    case OccurrenceKind::finished:
+    case OccurrenceKind::flushed:
+    case OccurrenceKind::paused:
+    case OccurrenceKind::resumed:
+      break;
+  }
+  return name;
+}
+
+TraceRecord TraceRecord::of(const Occurrence& seen, const World& world, JsonWriter::Style style) {
+  TraceRecord record;
+  record.what = seen.what;
+  record.event = seen.event;
+  record.cause = seen.cause;
+  record.at = seen.at;
+  record.node = seen.node;
+  record.life = seen.life;
+  record.peer = seen.peer;
+  record.message = seen.message;
+  record.reason = seen.reason;
+  record.records = seen.records;
+  if (seen.delivery != nullptr) record.arrivals = seen.delivery->arrivals;
+  if (seen.fact != nullptr) {
+    record.fact = *seen.fact;
+    record.name = seen.fact->name();
+  } else if (seen.message != 0) {
+    const AnyPool& pool = world.pools()[seen.payload];
+    record.name = pool.message_name(seen.payload.slot);
+    JsonWriter w(record.json, style);
+    pool.write_members(seen.payload.slot, w.begin_object());
+    w.end_object();
+  } else if (seen.what == OccurrenceKind::fired) {
+    record.name = world.process(seen.node).timer_name(seen.timer);
+  } else {
+    record.name = seen.condition == nullptr ? seen.sentence : name_of(*seen.condition);
+  }
+  return record;
+}
+
+}  // namespace ballast

@@ -1,0 +1,46 @@
+// An Occurrence that outlives its world. Stories, `show`, `diff` and the exports all read these.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "sim/kernel/observer.h"
+#include "sim/output/text/names.h"
+
+namespace ballast {
+
+struct TraceRecord {
+  // Copies the numbers, the name and the fact. Also writes a message as JSON of this style.
+  static TraceRecord of(const Occurrence& seen, const World& world,
+                        JsonWriter::Style style = JsonWriter::Style::compact);
+
+  // As in Occurrence.
+  OccurrenceKind what = OccurrenceKind::booted;
+  EventId event;
+  EventId cause;
+  Time at;
+  NodeId node;
+  Life life;
+  NodeId peer;
+  std::uint64_t message = 0;
+  DropReason reason = DropReason::lost;
+  std::uint64_t records = 0;
+  std::optional<Fact> fact;
+
+  std::uint8_t arrivals = 0;  // sent: the number of copies on their way
+  std::string name;           // of the message, fact, timer or condition; the broken rule
+  std::string json;           // the fields of the message
+
+  // These cost more, so only the recorders that need them set them.
+  std::uint64_t number = 0;          // the position among the recorder's records, from 0
+  std::string text;                  // see occurrence_text()
+  std::string state;                 // of the node, as JSON
+  std::optional<RequestId> request;  // sent, received: set for a request or a response
+  Response response;                 // sent, received: of a response
+};
+
+// Describes the parts of an occurrence that enter the fingerprint: "voted for n1 in term 1".
+std::string occurrence_text(const Occurrence& seen, const World& world, const Names& names);
+
+}  // namespace ballast

@@ -1,0 +1,501 @@
+#include "sim/output/story/story.h"
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <set>
+
+#include "sim/check/checks.h"
+#include "sim/output/story/stall_story.h"
+#include "sim/output/story/subjects.h"
+#include "sim/output/text/json_text.h"
+#include "sim/run/run_check.h"
+#include "sim/scenario/programs.h"
+
+namespace ballast {
+namespace {
+
+constexpr int max_hops = 3;
+constexpr std::size_t max_losses = 4;
+constexpr std::size_t max_before = 3;
+constexpr std::size_t max_states = 9;
+constexpr std::size_t max_faults = 10;
+constexpr std::size_t longest_state = 220;
+constexpr std::size_t longest_final_state = 600;
+constexpr int clash = 100;  // the weight of a row that cannot be left out
+
+struct Property {
+  std::string_view summary;
+  std::string_view source;
+  std::optional<FactSet> facts = {};  // that it depends on; none means any
+};
+
+Property property_of(const Scenario& scenario, std::string_view name) {
+  if (const CheckInfo* info = find_check(name)) {
+    return {info->summary, info->source, facts_of(*info, scenario.node_groups())};
+  }
+  if (const RunCheckInfo* info = find_run_check(name)) return {info->summary, ""};
+  return {"The algorithm's own assertions hold.", "ensure() in its code"};
+}
+
+StoryLine line_at(const TraceRecord& logged, std::string text) {
+  return {std::move(text), logged.at, logged.event};
+}
+
+// Selects the logged events that belong to the story of one violation.
+class StoryDraft {
+ public:
+  StoryDraft(const Scenario& scenario, const EventLog& log, const RunOutcome& outcome)
+      : scenario_(scenario),
+        names_(scenario),
+        log_(log),
+        outcome_(outcome),
+        violation_(outcome.violations.front()),
+        property_(property_of(scenario, violation_.property)) {}
+
+  Story tell() {
+    Story story;
+    story.property = violation_.property;
+    story.summary = property_.summary;
+    story.source = property_.source;
+    story.sentence = names_.brief(violation_.sentence);
+    story.explanation = outcome_.explanation;
+    story.at = violation_.at;
+    if (!violation_.witnesses.empty()) story.event = violation_.event;
+    subjects_.add(violation_.sentence.subjects());
+    if (violation_.node) subjects_.nodes.insert(violation_.node);
+    find_witnesses();
+    if (!subjects_.entries.empty()) story.entry = *subjects_.entries.begin();
+    for (const Violation& violation : log_.violations()) {
+      if (violation.property == violation_.property || violation.event > violation_.event) continue;
+      if (story.before.size() == max_before) break;
+      story.before.push_back({violation.property + " at " + to_brief_text(violation.at) + ": " +
+                                  names_.brief(violation.sentence),
+                              violation.at, violation.event, violation.property,
+                              std::string(property_of(scenario_, violation.property).summary)});
+      subjects_.add(violation.sentence.subjects());
+      for (const EventId event : violation.witnesses) involve(event);
+    }
+    for (const TraceRecord* witness : witnesses_) {
+      story.causes.push_back(line_at(*witness, cause_of(*witness)));
+    }
+    if (outcome_.stall) {
+      add_stall(story);
+    } else {
+      tell_answers(story);
+      weigh_facts();
+    }
+    weigh_node_faults(story);
+    for (const NodeId node : subjects_.nodes) {
+      if (story.states.size() == max_states || names_.is_client(node)) continue;
+      if (log_.state(node).empty()) continue;
+      const std::string state = state_text(log_.state(node), names_, longest_final_state);
+      if (!state.empty()) story.states.push_back(names_.of(node) + ": " + state);
+    }
+    choose(story);
+    return story;
+  }
+
+ private:
+  // Finds the facts in the witness events that the property depends on. Among several in one event,
+  // it prefers those about the violation's subjects. An unrelated fact at which the violation
+  // merely came to light is not a witness.
+  void find_witnesses() {
+    const Subjects named = subjects_;
+    for (const EventId event : violation_.witnesses) {
+      const TraceRecord* last = nullptr;
+      std::vector<const TraceRecord*> fitting;
+      for (const TraceRecord* logged : log_.of(event)) {
+        if (logged->what == OccurrenceKind::assertion_failed) fitting.push_back(logged);
+        if (!logged->fact) continue;
+        if (property_.facts && !property_.facts->contains(logged->fact->kind())) continue;
+        last = logged;
+        if (named.concern(*logged->fact)) fitting.push_back(logged);
+      }
+      const bool bystander = event == violation_.witnesses.back() && !witnesses_.empty();
+      if (fitting.empty() && last != nullptr && (!bystander || named.share_topic(*last->fact))) {
+        fitting.push_back(last);
+      }
+      for (const TraceRecord* logged : fitting) {
+        if (logged->fact) subjects_.add_witness(*logged->fact);
+        if (!named.entries.empty()) subjects_.entries = named.entries;
+        subjects_.nodes.insert(logged->node);
+        keep(logged, clash);
+      }
+      if (!fitting.empty()) witnesses_.push_back(fitting.back());
+    }
+  }
+
+  // A stall has no clashing facts, and involves every server.
+  void add_stall(Story& story) {
+    const StallStory stall = tell_stall(*outcome_.stall, violation_.at, log_, names_);
+    story.causes = stall.sentences;
+    if (violation_.at == outcome_.ended) story.event = violation_.event;
+    for (const StallStory::Row& row : stall.rows) {
+      keep(row.event, row.weight);
+      if (row.repeats > 0) repeats_[row.event->number] = row.repeats;
+    }
+    for (NodeId node{1}; !names_.is_client(node); ++node.value) subjects_.nodes.insert(node);
+  }
+
+  void involve(EventId event) {
+    for (const TraceRecord* logged : log_.of(event)) {
+      if (logged->fact && subjects_.concern(*logged->fact)) keep(logged, 85);
+    }
+  }
+
+  // "n4 was elected leader of term 7 at 1.203 s, on receiving VoteReply (...) from n3, which n3 had
+  // sent at 1.199 s on receiving RequestVote (...) from n4, which ..."
+  std::string cause_of(const TraceRecord& witness) {
+    std::string text = names_.of(witness.node) + " " + deed(witness) + " at " +
+                       to_brief_text(witness.at) + " (event " + with_commas(witness.event.value) +
+                       ")";
+    EventId step = witness.cause;
+    for (int hop = 0; hop < max_hops; ++hop) {
+      const TraceRecord* start = log_.start_of(step);
+      if (start == nullptr) break;
+      keep(start, 90 - hop);
+      if (hop == 0) with_state_.insert(start->number);
+      if (start->what == OccurrenceKind::fired && start->name == sleep_timer)
+        return text + " when it woke from a sleep.";
+      if (start->what == OccurrenceKind::fired)
+        return text + " when its timer \"" + start->name + "\" fired.";
+      if (start->what == OccurrenceKind::booted) return text + " when it started.";
+      text += std::string(hop == 0 ? "," : "") + " on receiving " +
+              message_text(start->name, start->json, names_) + " from " + names_.of(start->peer);
+      const TraceRecord* sending = log_.sending(start->message);
+      if (sending == nullptr || hop + 1 == max_hops || is_answer_of_service(*start)) break;
+      text += ", which " + names_.of(start->peer) + " had sent at " + to_brief_text(sending->at);
+      step = sending->cause;
+    }
+    return text + ".";
+  }
+
+  // Whether a server has got the answer to a call of its own, as a lock service does from its
+  // store. The messages within the other group are then no part of the story.
+  bool is_answer_of_service(const TraceRecord& arrival) const {
+    if (arrival.name != Answer::name || names_.is_client(arrival.node)) return false;
+    std::uint32_t last = 0;
+    const auto holds = [&](const NodeGroup& group) {
+      return (last += group.count) >= arrival.node.value;
+    };
+    return !std::ranges::find_if(scenario_.groups, holds)->forwards();
+  }
+
+  // A wrong answer points at no cause: any earlier fault of any node may have led to it.
+  bool is_about_history() const { return !outcome_.explanation.empty(); }
+
+  // For a verdict on the history, tells which nodes answered the operations that clash.
+  void tell_answers(Story& story) {
+    if (!violation_.witnesses.empty() || !names_.is_client(violation_.node)) return;
+    const TraceRecord* last = log_.returned(violation_.node, violation_.at);
+    for (const TraceRecord& logged : log_.all()) {
+      if (logged.at > violation_.at) break;
+      const bool named = logged.fact && logged.fact->is<Returned>() && is_named_operation(logged);
+      if (!named && &logged != last) continue;
+      const TraceRecord* answer = tell_answer(logged, story);
+      if (answer != nullptr && &logged == last) tell_leader(*answer, story);
+    }
+  }
+
+  // Returns the sending of the answer that ended the operation, if the log has it.
+  const TraceRecord* tell_answer(const TraceRecord& end, Story& story) {
+    keep(&end, clash);
+    const TraceRecord* arrival = log_.start_of(end.cause);
+    if (arrival == nullptr || arrival->what != OccurrenceKind::received) return nullptr;
+    keep(arrival, 90);
+    subjects_.nodes.insert(arrival->peer);
+    const TraceRecord* answer = log_.sending(arrival->message);
+    if (answer == nullptr) return nullptr;
+    const RequestId request = end.fact->get<Returned>().request;
+    story.causes.push_back(line_at(
+        *answer, names_.of(answer->node) + " answered " + names_.of(Sentence("{}", request)) +
+                     " at " + to_brief_text(answer->at) + shown(answer->state) + "."));
+    return answer;
+  }
+
+  // Tells who led when the answer was sent, and what that leader knew.
+  void tell_leader(const TraceRecord& answer, Story& story) {
+    const TraceRecord* elected = log_.leader_at(answer);
+    if (elected == nullptr) return;
+    const std::string term = std::to_string(elected->fact->get<Elected>().term.value);
+    if (elected->node == answer.node) {
+      story.causes.push_back(line_at(*elected, names_.of(answer.node) +
+                                                   " was the leader then, elected in term " + term +
+                                                   " at " + to_brief_text(elected->at) + "."));
+      return;
+    }
+    keep(elected, 90);
+    subjects_.nodes.insert(elected->node);
+    const TraceRecord* known = log_.shown_before(answer, elected->node);
+    story.causes.push_back(
+        line_at(*elected, "The leader then was " + names_.of(elected->node) + ", elected in term " +
+                              term + " at " + to_brief_text(elected->at) +
+                              (known == nullptr ? std::string() : shown(known->state)) + "."));
+  }
+  std::string shown(const std::string& state) const {
+    const std::string words = state_text(state, names_, longest_state);
+    return words.empty() ? words : ", with " + words;
+  }
+
+  std::string deed(const TraceRecord& logged) const {
+    return logged.fact ? names_.words(*logged.fact) : "broke its rule \"" + logged.name + "\"";
+  }
+
+  void keep(const TraceRecord* logged, int weight) {
+    int& known = weights_[logged->number];
+    known = std::max(known, weight);
+  }
+
+  // Gives weight to the facts that share a subject with the violation.
+  void weigh_facts() {
+    std::map<NodeId, std::uint64_t> last_index;
+    std::map<NodeId, std::uint64_t> committed;
+    std::map<NodeId, std::uint64_t> snapshots;
+    for (const TraceRecord& logged : log_.all()) {
+      if (logged.at > violation_.at) break;  // a history is judged when the run is over
+      if (logged.what == OccurrenceKind::crashed) committed[logged.node] = 0;
+      if (!logged.fact) continue;
+      const bool involved = subjects_.nodes.contains(logged.node);
+      bool concerns = subjects_.concern(*logged.fact);
+      if (const auto* appended = logged.fact->get_if<Appended>()) {
+        last_index[logged.node] = appended->index.value;
+        // The preceding entry shows which log an entry continues.
+        if (involved && !concerns && subjects_.entries.contains(appended->index.value + 1)) {
+          keep(&logged, 55);
+        }
+      } else if (const auto* truncated = logged.fact->get_if<Truncated>()) {
+        concerns = crosses(truncated->last_kept.value, last_index[logged.node]);
+        last_index[logged.node] = truncated->last_kept.value;
+      } else if (const auto* taken = logged.fact->get_if<SnapshotTaken>()) {
+        concerns = crosses(snapshots[logged.node], taken->index.value);
+        snapshots[logged.node] = taken->index.value;
+      } else if (const auto* now = logged.fact->get_if<Committed>()) {
+        concerns = crosses(committed[logged.node], now->index.value);
+        committed[logged.node] = now->index.value;
+      }
+      // Returned does not name the key, so it is matched by its request.
+      if (const auto* begun = logged.fact->get_if<Invoked>(); begun != nullptr && concerns) {
+        subjects_.add(begun->request);
+      }
+      if (is_named_operation(logged)) keep(&logged, 95);
+      if (!concerns || stated_at_first_boot(logged)) continue;
+      keep(&logged, involved ? 70 : 50);
+      // The message that caused a truncation usually explains it.
+      const TraceRecord* start = log_.start_of(logged.cause);
+      if (involved && start != nullptr && logged.fact->is<Truncated>()) {
+        keep(start, 60);
+      }
+      if (start != nullptr && (logged.fact->kind().is_vote || logged.fact->is<Truncated>())) {
+        with_state_.insert(start->number);
+      }
+    }
+  }
+
+  // Whether this event begins or ends an operation that the violation names. A few operations
+  // explain a wrong answer, while its register may have thousands.
+  bool is_named_operation(const TraceRecord& logged) const {
+    if (!violation_.witnesses.empty()) return false;
+    if (const auto* begun = logged.fact->get_if<Invoked>()) {
+      return violation_.sentence.mentions(begun->request);
+    }
+    const auto* ended = logged.fact->get_if<Returned>();
+    return ended != nullptr && violation_.sentence.mentions(ended->request);
+  }
+
+  // Facts of the first boot only describe the setup, such as a balancer's weights.
+  bool stated_at_first_boot(const TraceRecord& logged) const {
+    const TraceRecord* start = log_.start_of(logged.cause);
+    return start != nullptr && start->what == OccurrenceKind::booted && start->life == Life{1};
+  }
+
+  // Whether an entry that the story is about lies above `low` and not above `high`.
+  bool crosses(std::uint64_t low, std::uint64_t high) const {
+    const auto next = subjects_.entries.upper_bound(low);
+    return next != subjects_.entries.end() && *next <= high;
+  }
+
+  // Gives weight to the crashes, pauses and disk faults of the nodes involved.
+  void weigh_node_faults(Story& story) {
+    begin_ = weights_.empty() ? violation_.at : log_[weights_.begin()->first].at;
+    for (const TraceRecord& logged : log_.all()) {
+      if (logged.at > violation_.at) break;
+      const bool reboot = logged.what == OccurrenceKind::booted && logged.life > Life{1};
+      const bool is_fault =
+          logged.what == OccurrenceKind::crashed || logged.what == OccurrenceKind::paused ||
+          logged.what == OccurrenceKind::damaged || logged.what == OccurrenceKind::refused;
+      if (!is_fault && !reboot) continue;
+      if (logged.at < begin_ || !subjects_.nodes.contains(logged.node)) {
+        if (is_about_history()) keep(&logged, 60);
+        continue;
+      }
+      keep(&logged, 80);
+      if (story.losses.size() >= max_losses) continue;
+      if (logged.what == OccurrenceKind::crashed)
+        story.losses.push_back(line_at(logged, loss(logged)));
+      if (reboot) {
+        const std::string state = state_text(logged.json, names_, longest_state);
+        story.losses.push_back(line_at(logged, names_.of(logged.node) + " started again at " +
+                                                   to_brief_text(logged.at) +
+                                                   (state.empty() ? "" : " with ") + state + "."));
+      }
+    }
+  }
+
+  std::string loss(const TraceRecord& crash) const {
+    return names_.of(crash.node) + " crashed at " + to_brief_text(crash.at) + " and " +
+           lost(crash) + ".";
+  }
+  std::string lost(const TraceRecord& crash) const {
+    if (crash.records == 0) return "lost no record";
+    return "lost " + with_commas(crash.records) +
+           (crash.records == 1 ? " record that was" : " records that were") +
+           " not durable yet: " + records_text(crash.json, names_);
+  }
+  std::string what(const TraceRecord& logged) const {
+    switch (logged.what) {
+      case OccurrenceKind::received:
+        return received(logged);
+      case OccurrenceKind::fired:
+        return "timer " + logged.name + " fired";
+      case OccurrenceKind::booted:
+        return logged.life > Life{1} ? "started again" : "started";
+      case OccurrenceKind::stated:
+      case OccurrenceKind::assertion_failed:
+        return deed(logged);
+      case OccurrenceKind::crashed:
+        return "crashed";
+      case OccurrenceKind::paused:
+        return "paused";
+      case OccurrenceKind::damaged:
+        return "its journal was damaged, unnoticed until it recovers";
+      case OccurrenceKind::refused:
+        return "did not start";
+      case OccurrenceKind::persisted:
+      case OccurrenceKind::sent:
+      case OccurrenceKind::dropped:
+      case OccurrenceKind::finished:
+      case OccurrenceKind::flushed:
+      case OccurrenceKind::resumed:
+      case OccurrenceKind::cut:
+      case OccurrenceKind::healed:
+      case OccurrenceKind::clock_set:
+      case OccurrenceKind::imposed:
+      case OccurrenceKind::lifted:
+      case OccurrenceKind::corrupted:
+        break;
+    }
+    return std::string(name_of(logged.what));
+  }
+
+  // Continues what(), and begins with its own punctuation.
+  std::string detail(const TraceRecord& logged) const {
+    if (logged.what == OccurrenceKind::booted) return state_after(": ", logged.json);
+    if (logged.what == OccurrenceKind::stated) return written(logged);
+    if (logged.what == OccurrenceKind::crashed) return ", " + lost(logged);
+    if (logged.what == OccurrenceKind::refused) return ": it found its journal unreadable";
+    const bool shows_state =
+        logged.what == OccurrenceKind::received && with_state_.contains(logged.number);
+    return shows_state && !logged.state.empty() ? state_after("; had ", logged.state) : "";
+  }
+
+  // Empty for a program that shows no state.
+  std::string state_after(const char* opening, const std::string& state) const {
+    const std::string words = state_text(state, names_, longest_state);
+    return words.empty() ? words : opening + words;
+  }
+
+  std::string received(const TraceRecord& logged) const {
+    const TraceRecord* sending = log_.sending(logged.message);
+    std::string text = "received " + message_text(logged.name, logged.json, names_) + " from " +
+                       names_.of(logged.peer);
+    if (sending != nullptr) text += ", sent at " + to_brief_text(sending->at);
+    return text;
+  }
+
+  // Votes and promises must be written down before they are given.
+  std::string written(const TraceRecord& logged) const {
+    if (!logged.fact->kind().is_vote) return {};
+    const TraceRecord* records = log_.written_by(logged.cause);
+    if (records == nullptr) return "; wrote nothing";
+    return "; wrote " + records_text(records->json, names_);
+  }
+
+  void choose(Story& story) {
+    // Among equal weights, prefer the events closest to the violation.
+    std::vector<std::pair<int, std::uint64_t>> ranked;
+    for (const auto& [number, weight] : weights_) ranked.emplace_back(weight, number);
+    std::stable_sort(ranked.begin(), ranked.end(), std::greater<>());
+    std::vector<StoryRow> faults = fault_rows();
+    const std::size_t room = StoryBuilder::max_rows - faults.size();
+    if (ranked.size() > room) {
+      story.left_out = ranked.size() - room;
+      ranked.resize(room);
+    }
+    std::set<std::uint64_t> chosen;
+    for (const auto& [weight, number] : ranked) chosen.insert(number);
+    auto fault = faults.begin();
+    for (const std::uint64_t number : chosen) {
+      const TraceRecord& logged = log_[number];
+      // A fault bears the number of the last event before it.
+      for (; fault != faults.end() && fault->event < logged.event; ++fault) {
+        story.rows.push_back(std::move(*fault));
+      }
+      story.rows.push_back({logged.at, names_.of(logged.node), what(logged), logged.event,
+                            logged.cause, weights_[number] == clash,
+                            std::string(logged.fact ? logged.fact->name() : name_of(logged.what)),
+                            logged.fact && is_named_operation(logged), detail(logged)});
+      if (repeats_.contains(number)) {
+        story.rows.back().detail += " (and " + with_commas(repeats_[number]) + " more like it)";
+      }
+    }
+  }
+
+  // The faults that were active during the story. Crashes and pauses have rows of their own.
+  std::vector<StoryRow> fault_rows() const {
+    std::vector<StoryRow> rows;
+    for (const FiredFault& each : outcome_.faults) {
+      const Fault& fault = each.fault;
+      if (!each.fired || fault.action.is<Crash>() || fault.action.is<Pause>()) {
+        continue;
+      }
+      const Time end = fault.lasts ? saturating_add(fault.at, *fault.lasts) : Time::max();
+      if (end < begin_ && !is_about_history()) continue;
+      std::string text = "fault: " + std::string(name_of(fault.action));
+      const std::string options = options_text(fault.action, scenario_);
+      if (!options.empty()) text += ", " + options;
+      if (fault.lasts) text += names_.brief({", for {}", *fault.lasts});
+      rows.push_back({fault.at, "", text, {fault.after_event.value_or(0)}, {}, false});
+    }
+    if (rows.size() > max_faults) rows.erase(rows.begin(), rows.end() - max_faults);
+    return rows;
+  }
+
+  const Scenario& scenario_;
+  Names names_;
+  const EventLog& log_;
+  const RunOutcome& outcome_;
+  const Violation& violation_;
+  Property property_;
+  Subjects subjects_;
+  std::vector<const TraceRecord*> witnesses_;
+  std::map<std::uint64_t, int> weights_;  // by position in the log
+  std::set<std::uint64_t> with_state_;    // arrivals whose meaning depends on what the node knew
+  std::map<std::uint64_t, std::uint64_t> repeats_;  // see StallStory::Row
+  Time begin_;
+};
+
+}  // namespace
+
+Story StoryBuilder::tell(const RunOutcome& outcome) const {
+  return StoryDraft(scenario_, log_, outcome).tell();
+}
+
+std::optional<Story> story_of(const Scenario& scenario) {
+  StoryBuilder teller(scenario);
+  const RunOutcome outcome = run(scenario, {&teller});
+  if (outcome.violations.empty()) return std::nullopt;
+  return teller.tell(outcome);
+}
+
+}  // namespace ballast

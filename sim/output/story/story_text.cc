@@ -1,0 +1,73 @@
+#include "sim/base/escape.h"
+#include "sim/output/story/story.h"
+
+namespace ballast {
+namespace {
+
+std::string list(std::string_view heading, const std::vector<std::string>& items) {
+  if (items.empty()) return {};
+  std::string text = "\n## " + std::string(heading) + "\n\n";
+  for (const std::string& item : items) text += "- " + markdown(item) + "\n";
+  return text;
+}
+
+void append_texts(std::vector<std::string>& texts, const std::vector<StoryLine>& lines,
+                  const std::string& opening = {}) {
+  for (const StoryLine& line : lines) texts.push_back(opening + line.text);
+}
+
+std::string table(const Story& story) {
+  if (story.rows.empty()) return {};
+  std::string text =
+      "\n## Timeline\n\n"
+      "Any facts that clash are bold. The last column names the causing event.\n\n"
+      "| time | node | what | event | cause |\n|--:|---|---|--:|--:|\n";
+  for (const StoryRow& row : story.rows) {
+    const std::string mark = row.clashes ? "**" : "";
+    const bool own = row.cause == row.event || !row.cause;
+    text += "| " + to_brief_text(row.at) + " | " + markdown(row.node) + " | " + mark +
+            markdown(row.what + row.detail) + mark + " | " + with_commas(row.event.value) + " | " +
+            (own ? std::string() : with_commas(row.cause.value)) + " |\n";
+  }
+  if (story.left_out > 0) {
+    text += "\nLeft out: " + with_commas(story.left_out) + " more related events.\n";
+  }
+  return text;
+}
+
+}  // namespace
+
+std::string violation_md(const Scenario& scenario, const Story& story, std::string_view more) {
+  std::string text =
+      "# " + markdown(story.property) + " is violated\n\n**" + markdown(story.sentence) + ".**\n\n";
+  if (!story.explanation.empty()) text += "In detail: " + markdown(story.explanation) + ".\n\n";
+  text += "The property: " + markdown(story.summary);
+  if (!story.source.empty()) text += " (" + markdown(story.source) + ")";
+  text += "\n\nScenario \"" + markdown(scenario.name) + "\", seed " +
+          std::to_string(scenario.seed) + ", at " + to_brief_text(story.at) + ", " +
+          (story.event ? "event " + with_commas(story.event.value)
+                       : std::string("found when the run was over")) +
+          ".\n";
+  text += more;
+  std::vector<std::string> causes;
+  append_texts(causes, story.causes);
+  append_texts(causes, story.losses);
+  std::vector<std::string> before;
+  append_texts(before, story.before);
+  text += list("How it came about", causes);
+  text += list("Earlier violations of other properties", before);
+  text += table(story);
+  text += list("Final state of the nodes involved", story.states);
+  return text;
+}
+
+std::vector<std::string> in_short(const Story& story, std::size_t most) {
+  std::vector<std::string> lines{story.sentence + "."};
+  append_texts(lines, story.before, "before: ");
+  append_texts(lines, story.causes);
+  append_texts(lines, story.losses);
+  if (lines.size() > most) lines.resize(most);
+  return lines;
+}
+
+}  // namespace ballast

@@ -1,0 +1,33 @@
+// Turns the JSON of messages, records, states and faults into short text for stories. Nodes get
+// their names if the JSON has the style JsonWriter::Style::typed.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include "sim/fault/fault.h"
+#include "sim/output/text/names.h"
+#include "sim/protocol/fact.h"
+
+namespace ballast {
+
+// The members of a JSON object without its punctuation: {"term":7,"vote":"granted"} becomes
+// "term 7, vote granted". Lists of objects are counted, and longer text is cut short.
+std::string members_text(std::string_view json, const Names& names, std::size_t longest = 110);
+
+// The same for a node's state. Omits empty members, and spells out lists that have an entry for
+// each node.
+std::string state_text(std::string_view json, const Names& names, std::size_t longest = 220);
+
+// The options of a fault that differ from their defaults: "n3, unflushed prefix".
+std::string options_text(const FaultAction& action, const Scenario& scenario);
+
+// [{"TermAndVote":{"term":7,"voted_for":{"$node":1}}}] becomes "TermAndVote (term 7, voted_for
+// n1)".
+std::string records_text(std::string_view json, const Names& names);
+
+// "RequestVote (term 7, last_index 3)". A client request is worded as in the history.
+std::string message_text(std::string_view name, std::string_view json, const Names& names);
+
+}  // namespace ballast

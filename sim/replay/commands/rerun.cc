@@ -1,0 +1,45 @@
+#include "sim/replay/commands/rerun.h"
+
+#include "sim/base/text.h"
+#include "sim/command/options.h"
+#include "sim/output/files/invocation.h"
+
+namespace ballast {
+
+Rerun::Rerun(const Arguments& arguments)
+    : from_{arguments.duration("--from", {}).value_or(Duration{}).ns},
+      until_{arguments.duration("--until", {}).value_or(Duration::max()).ns},
+      words_(shell_quoted(arguments.text("RUN"))) {
+  if (until_ <= from_) {
+    reject_value("--until", arguments.text("--until"), "a time after " + to_text(from_ - Time{}));
+  }
+  named_ = find_run(arguments.text("RUN"), arguments);
+  if (!named_.scenario) throw InputError{named_.errors, named_.code};
+  for (const std::string option : {"--from", "--until", "--recordings"}) {
+    if (arguments.has(option)) words_ += " " + option + " " + shell_quoted(arguments.text(option));
+  }
+  words_ += consent_arguments(arguments);
+}
+
+RunOutcome Rerun::record(Recorder& recorder) {
+  RunOutcome outcome = run(scenario(), {&recorder});
+  if (named_.repro && !compare(*named_.repro, outcome).same_fingerprint) {
+    throw InputError{"ballast: the run no longer repeats as it was recorded; " +
+                         own_command("replay") + "shows where it diverges\n",
+                     ExitCode::diverged};
+  }
+  id_ = outcome.fingerprint + static_cast<std::uint64_t>(from_.ns);
+  return outcome;
+}
+
+Excerpt Rerun::excerpt(const Arguments& arguments, ExcerptOptions options) {
+  options.from = from_;
+  options.until = until_;
+  options.limit = arguments.number("--limit", 1, 1'000'000'000).value_or(options.limit);
+  options.keeps_first = arguments.has("--from");
+  ExcerptRecorder recorder(scenario(), options);
+  record(recorder);
+  return recorder.take(record(recorder));
+}
+
+}  // namespace ballast

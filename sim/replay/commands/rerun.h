@@ -1,0 +1,46 @@
+// Repeats the run that the command line names, for commands that need more than its files hold.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "sim/command/sources.h"
+#include "sim/replay/excerpt.h"
+
+namespace ballast {
+
+inline constexpr OptionSpec rerun_option{
+    "RUN", "", "A scenario, FILE@SEED, a repro.json or the directory of a run", Occurs::once};
+inline constexpr OptionSpec window_from_option{
+    "--from", "TIME", "Leave out the events before this simulated time, as in 4s"};
+inline constexpr OptionSpec window_until_option{
+    "--until", "TIME", "Leave out the events after this simulated time, as in 5s"};
+
+// The members throw UsageError and InputError.
+class Rerun {
+ public:
+  // Reads RUN, --from, --until, --recordings and --program.
+  explicit Rerun(const Arguments& arguments);
+
+  const Scenario& scenario() const { return *named_.scenario; }
+  Time from() const { return from_; }
+  Time until() const { return until_; }
+  // The arguments that name the same run and window, for a shell.
+  const std::string& words() const { return words_; }
+
+  // Runs the scenario, and refuses a result that differs from the recorded one.
+  RunOutcome record(Recorder& recorder);
+  // Completes the options with the window and --limit.
+  Excerpt excerpt(const Arguments& arguments, ExcerptOptions options);
+  // Identifies the run and the window. REQUIRES record().
+  std::uint64_t id() const { return id_; }
+
+ private:
+  Time from_;
+  Time until_;
+  std::string words_;
+  NamedRun named_;
+  std::uint64_t id_ = 0;
+};
+
+}  // namespace ballast

@@ -1,0 +1,163 @@
+// `ballast run`: runs one scenario and writes its result directory.
+#include "sim/base/assert.h"
+#include "sim/base/wide.h"
+#include "sim/command/interrupt.h"
+#include "sim/command/load.h"
+#include "sim/command/present.h"
+#include "sim/output/files/invocation.h"
+#include "sim/output/files/manifest.h"
+#include "sim/output/files/repro.h"
+#include "sim/output/files/results.h"
+#include "sim/replay/commands/commands.h"
+#include "sim/scenario/programs.h"
+#include "sim/trials/random_faults.h"
+#include "sim/trials/trials.h"
+
+namespace ballast {
+namespace {
+
+// A run is repeated to record the end of a long trace, and to tell the story of a violation.
+class RunProgressLine final : public RunProgress {
+ public:
+  explicit RunProgressLine(Duration duration) : end_{duration.ns} {}
+  void erase() { line_.erase(); }
+
+  void reached(Time now, std::uint64_t events) override {
+    const std::uint64_t wall = wall_milliseconds();
+    if (events < events_) {
+      ++pass_;
+      pass_begun_ = wall;
+      end_ = now_;
+    }
+    events_ = events;
+    now_ = now;
+    if (wall == pass_begun_ || !line_.is_due(wall - begun_)) return;
+    const std::uint64_t spent = wall - pass_begun_;
+    std::string text = pass_ == 1 ? "" : "pass " + std::to_string(pass_) + ": ";
+    // The check of liveness may run beyond the scenario's duration.
+    text += fixed_point(now.ns / 1'000'000, 3) + " of " +
+            fixed_point(std::max(now, end_).ns / 1'000'000, 3) + " s simulated, " +
+            with_commas(events * 1000 / spent) + " events/s";
+    if (now > Time{} && now < end_) {
+      const Wide left = Wide{spent} * static_cast<std::uint64_t>(end_.ns - now.ns) /
+                        static_cast<std::uint64_t>(now.ns);
+      text += ", " + with_commas(static_cast<std::uint64_t>(left / 1000)) + " s left";
+    }
+    line_.show(text);
+  }
+
+ private:
+  ProgressLine line_;
+  const std::uint64_t begun_ = wall_milliseconds();
+  std::uint64_t pass_begun_ = begun_;
+  int pass_ = 1;
+  std::uint64_t events_ = 0;
+  Time now_;
+  Time end_;
+};
+
+ExitCode verdict_code(bool expect_violation, const Scenario& scenario,
+                      const RecordedRun& recorded) {
+  if (recorded.diverged) return ExitCode::diverged;
+  const Verdict verdict = recorded.outcome.verdict;
+  if (expect_violation) {
+    if (verdict == Verdict::violated) return ExitCode::held;
+    return verdict == Verdict::held ? ExitCode::violated : ExitCode::inconclusive;
+  }
+  return worse(exit_code(scenario.expect, verdict, recorded.outcome.as_expected),
+               recorded.outcome.missed.empty() ? ExitCode::held : ExitCode::too_slow);
+}
+
+ExitCode execute_run(const Arguments& arguments) {
+  const Format format = format_of(arguments);
+  const Painter paint = painter_of(arguments);
+  ScenarioOptions options = scenario_options(arguments, arguments.text("FILE"));
+  options.profile = arguments.text("--profile");
+  RecordOptions recording{
+      {trace_of(arguments), trace_cap_of(arguments)}, !arguments.has("--no-check"), interrupted()};
+  const bool expect_violation = expects_violation(arguments);
+  const std::string out = arguments.text("--out");
+  const std::optional<std::uint64_t> seed = parse_seed(arguments.text("--seed"));
+  if (arguments.has("--seed") && !seed) {
+    reject_value("--seed", arguments.text("--seed"),
+                 "a number from 0 to 2^64 - 1, in decimal or after 0x");
+  }
+
+  const std::uint64_t begun = wall_milliseconds();
+  Loaded loaded = load(options);
+  if (!loaded.scenario) throw InputError{loaded.errors, loaded.code};
+  Scenario& scenario = *loaded.scenario;
+  if (seed) scenario.seed = *seed;
+
+  if (!options.profile.empty() && options.profile != "none") {
+    const Profile profile = require_profile(options.profile);
+    scenario = with_random_faults(scenario, profile, scenario.seed);
+    loaded.changed += (loaded.changed.empty() ? "" : "-") + folder_name(profile.title);
+  }
+
+  const std::string stem = stem_of(options.file);
+  std::string name = "seed-" + std::to_string(scenario.seed);
+  if (!loaded.changed.empty()) name += "-" + loaded.changed;
+  ResultDirectory directory(out.empty() ? in_results(stem + "/" + name) : out,
+                            {options.file, options.profile});
+
+  const std::string again = own_command("run") + shell_quoted(options.file) + " --seed " +
+                            std::to_string(scenario.seed) + scenario_arguments(options);
+  set_replay_command(again.c_str());
+  catch_interrupts();
+  RunProgressLine progress(scenario.length());
+  if (!arguments.has("--quiet")) recording.recording.progress = &progress;
+  const RecordedRun recorded = record_run(scenario, recording, directory);
+  progress.erase();
+  set_replay_command(nullptr);
+  directory.commit(manifest_json(arguments.command_line(), wall_milliseconds() - begun));
+  if (out.empty()) point_at("results/latest", stem + "/" + name);
+
+  const std::string text =
+      format == Format::json
+          ? recorded.summary
+          : present(scenario, recorded.outcome, recorded.story ? &*recorded.story : nullptr,
+                    {options.file, directory.path(),
+                     own_command("replay") + shell_quoted(directory.path()) +
+                         consent_arguments(arguments),
+                     arguments.has("--quiet"),
+                     fixed_command(directory.path()) + consent_arguments(arguments)},
+                    paint);
+  if (!print(text)) return ExitCode::io_error;
+  if (recorded.diverged) {
+    complain("ballast: not deterministic: a second run with the same seed gave another result\n");
+    complain(programs().why_not_deterministic(scenario));
+  }
+  if (*interrupted() != 0) return ExitCode::interrupted;
+  return verdict_code(expect_violation, scenario, recorded);
+}
+
+}  // namespace
+
+CommandSpec run_spec() {
+  return {"run",
+          "Run a scenario once and record what happened",
+          "Examples:\n"
+          "  ballast run scenarios/quick/raft_leader_crash.json\n"
+          "  ballast run scenarios/quick/raft_leader_crash.json --seed 7 --set network.loss=5%\n"
+          "  ballast run scenarios/quick/raft_leader_crash.json --trace full --out /tmp/crash",
+          {file_option,
+           set_option,
+           until_option,
+           profile_option,
+           recordings_option,
+           program_option,
+           allow_programs_option,
+           {"--seed", "N", "Use this seed instead of the scenario's"},
+           trace_option,
+           trace_cap_option,
+           out_option,
+           expect_option,
+           quiet_option,
+           {"--no-check", "", "Disable all checks, to measure their cost"},
+           json_option,
+           color_option},
+          execute_run};
+}
+
+}  // namespace ballast

@@ -1,0 +1,109 @@
+#include "sim/replay/corpus.h"
+
+#include <algorithm>
+#include <filesystem>
+
+#include "sim/base/assert.h"
+#include "sim/base/escape.h"
+#include "sim/output/files/invocation.h"
+#include "sim/output/text/names.h"
+#include "sim/scenario/json.h"
+#include "sim/scenario/programs.h"
+
+namespace ballast {
+namespace {
+
+CorpusCase replay(const Corpus::Entry& entry, const volatile int* interrupted) {
+  const std::string again = own_command("replay") + shell_quoted(entry.file);
+  set_replay_command(again.c_str());
+  const RunOutcome outcome = run(entry.repro.scenario, {nullptr, true, interrupted});
+  set_replay_command(nullptr);
+  std::string sentence;
+  if (!outcome.violations.empty()) {
+    const Violation& first = outcome.violations.front();
+    sentence = first.property + ": " + Names(entry.repro.scenario).of(first.sentence);
+  } else if (!outcome.reasons.empty()) {
+    sentence = outcome.reasons.front();
+  }
+  return {entry.file, entry.repro.property, judge_entry(entry.repro, outcome), sentence};
+}
+
+void add_entry(const std::string& file, const std::string& text, const std::vector<Scenario>& swept,
+               Corpus& corpus) {
+  Problems problems;
+  std::optional<Value> value = parse_json(text, file, problems);
+  if (value && problems.empty()) {
+    for (Value& member : value->children) {
+      const std::string why = member.key == "scenario" ? programs().adopt(member, file, swept) : "";
+      if (!why.empty()) return corpus.skipped.push_back({file, {}, CorpusResult::skipped, why});
+    }
+    std::optional<Repro> repro = read_repro(*value, file, problems);
+    if (repro) corpus.entries.push_back({file, std::move(*repro)});
+  }
+  corpus.errors += problems.to_text();
+}
+
+}  // namespace
+
+Corpus load_corpus(const std::string& directory, const std::vector<Scenario>& swept) {
+  namespace fs = std::filesystem;
+  Corpus corpus;
+  std::vector<std::string> files;
+  std::error_code error;
+  for (auto each = fs::directory_iterator(directory, error); !error && each != fs::end(each);
+       each.increment(error)) {
+    const std::string name = each->path().filename().string();
+    if (name.ends_with(".repro.json")) files.push_back((fs::path(directory) / name).string());
+  }
+  if (error) {
+    corpus.errors = "ballast: " + visible(directory) + ": " + error.message() + "\n";
+    corpus.unreadable = true;
+    return corpus;
+  }
+  std::stable_sort(files.begin(), files.end());
+  for (const std::string& file : files) {
+    const std::string link = link_error(file);
+    const FileText text = link.empty() ? read_file(file, result_file_bytes)
+                                       : FileText{FileStatus::unreadable, {}, link};
+    if (text.status == FileStatus::complete) {
+      add_entry(file, text.text, swept, corpus);
+    } else {
+      corpus.errors += "ballast: " + text.why + "\n";
+      corpus.unreadable = true;
+    }
+  }
+  return corpus;
+}
+
+CorpusResult judge_entry(const Repro& repro, const RunOutcome& outcome) {
+  const bool canary = repro.scenario.expect && repro.scenario.expect->verdict == Verdict::violated;
+  if (canary) {
+    const Comparison compared = compare(repro, outcome);
+    if (!compared.same_violation) return CorpusResult::missed;
+    return compared.same_fingerprint ? CorpusResult::reproduced : CorpusResult::same_violation;
+  }
+  switch (outcome.verdict) {
+    case Verdict::held:
+      return CorpusResult::held;
+    case Verdict::violated:
+      return CorpusResult::regression;
+    case Verdict::inconclusive:
+      break;
+  }
+  // A shrunk failure may end too soon to show other work than that of its own check.
+  const bool tested =
+      std::any_of(outcome.checks.begin(), outcome.checks.end(), [&](const CheckTally& check) {
+        return check.property == repro.property && check.decided > 0;
+      });
+  return outcome.is_starved() && tested ? CorpusResult::held : CorpusResult::inconclusive;
+}
+
+std::vector<CorpusCase> replay_corpus(const Corpus& corpus, const volatile int* interrupted) {
+  std::vector<CorpusCase> cases = corpus.skipped;
+  for (const Corpus::Entry& entry : corpus.entries) {
+    if (*interrupted == 0) cases.push_back(replay(entry, interrupted));
+  }
+  return cases;
+}
+
+}  // namespace ballast

@@ -1,0 +1,58 @@
+// The corpus is a directory of past failures. A sweep replays them before it tries new seeds.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "sim/base/problems.h"
+#include "sim/output/files/repro.h"
+
+namespace ballast {
+
+// The outcome of replaying a corpus entry.
+enum class CorpusResult : std::uint8_t {
+  held,            // a fixed bug that stays away
+  regression,      // a fixed bug that is back: some property is violated
+  inconclusive,    // a fixed bug whose run is now inconclusive
+  reproduced,      // a canary that fails as recorded, bit for bit
+  same_violation,  // a canary that violates the same property with another trace
+  missed,          // a canary that no longer violates its property
+  skipped          // an entry for a program that the sweep does not have
+};
+constexpr auto enumerators(CorpusResult) {
+  return std::array<std::string_view, 7>{
+      "held", "regression", "inconclusive", "reproduced", "same_violation", "missed", "skipped"};
+}
+
+struct CorpusCase {
+  std::string file;
+  std::string property;  // the property that the entry records
+  CorpusResult result = CorpusResult::held;
+  std::string sentence;  // the violation, or why the run is inconclusive or was skipped
+  static constexpr auto fields = Fields{field("file", &CorpusCase::file).needed(),
+                                        field("property", &CorpusCase::property).needed(),
+                                        field("result", &CorpusCase::result).needed(),
+                                        field("sentence", &CorpusCase::sentence).needed()};
+};
+
+// The *.repro.json files of a directory, sorted by name.
+struct Corpus {
+  struct Entry {
+    std::string file;
+    Repro repro;
+  };
+  std::vector<Entry> entries;
+  std::vector<CorpusCase> skipped;
+  std::string errors;       // empty if every entry was loaded
+  bool unreadable = false;  // a file could not be read, as opposed to being invalid
+};
+// An entry never runs the program that it has recorded, but that of the `swept` scenarios.
+Corpus load_corpus(const std::string& directory, const std::vector<Scenario>& swept);
+
+// An entry that expects a violation is a canary: it must violate the recorded
+// property, which shows that the check still works. Any other entry is a fixed bug and must hold.
+CorpusResult judge_entry(const Repro& repro, const RunOutcome& outcome);
+// Replays and judges each entry.
+std::vector<CorpusCase> replay_corpus(const Corpus& corpus, const volatile int* interrupted);
+
+}  // namespace ballast

@@ -1,0 +1,78 @@
+#include "sim/replay/fix.h"
+
+#include <algorithm>
+
+namespace ballast {
+namespace {
+
+constexpr std::uint64_t max_other_seeds = 20;
+constexpr std::uint64_t max_other_events = 200'000;
+
+// Correct code often leaves the fatal request unanswered, and a shrunk run ends right there. This
+// scenario begins alike, then ends the faults, lets the nodes recover, and repeats the script.
+Scenario continued(Scenario scenario) {
+  const Duration end = scenario.duration;
+  for (Fault& fault : scenario.faults) {
+    if (fault.has_trigger() || !has_duration(fault.action) || own_duration(fault.action)) continue;
+    const Duration left = std::max(Time{} + end - fault.at, Duration{}) + Duration{1'000'000};
+    fault.lasts = std::min(fault.lasts.value_or(left), left);
+  }
+  const Duration recovery{
+      std::max<std::int64_t>(5 * inactivity_timeout_of(scenario).ns, 2'000'000'000)};
+  scenario.duration = end + recovery + end + recovery;
+  if (scenario.workload && scenario.workload->script) {
+    std::vector<ScriptedOperation>& script = *scenario.workload->script;
+    for (ScriptedOperation each : std::vector(script)) {
+      each.at += end + recovery;
+      script.push_back(std::move(each));
+    }
+  }
+  return scenario;
+}
+
+FixTrial try_record(Repro record) {
+  record.scenario.expect.reset();
+  FixTrial trial;
+  for (const bool longer : {false, true}) {
+    trial.continued = longer;
+    trial.scenario = longer ? continued(record.scenario) : record.scenario;
+    trial.outcome = run(trial.scenario);
+    trial.result = judge_entry(record, trial.outcome);
+    if (trial.result != CorpusResult::inconclusive) break;
+  }
+  return trial;
+}
+
+FixTrial with_other_seeds(FixTrial trial, const std::string& property) {
+  Scenario scenario = trial.scenario;
+  for (std::uint64_t events = 0;
+       trial.other_seeds < max_other_seeds && events < max_other_events;) {
+    ++scenario.seed;
+    ++trial.other_seeds;
+    RunOutcome outcome = run(scenario);
+    events += outcome.counters.events;
+    if (outcome.violations.empty() || outcome.violations.front().property != property) continue;
+    trial.result = CorpusResult::regression;
+    trial.scenario = std::move(scenario);
+    trial.outcome = std::move(outcome);
+    break;
+  }
+  return trial;
+}
+
+}  // namespace
+
+FixTrial try_fix(const std::vector<Repro>& records) {
+  FixTrial best;
+  for (std::size_t i = 0; i < records.size(); ++i) {
+    FixTrial trial = try_record(records[i]);
+    trial.record = i;
+    if (trial.result == CorpusResult::held)
+      trial = with_other_seeds(std::move(trial), records[i].property);
+    if (trial.result == CorpusResult::regression) return trial;
+    if (best.result != CorpusResult::held) best = std::move(trial);
+  }
+  return best;
+}
+
+}  // namespace ballast

@@ -1,0 +1,104 @@
+#include "sim/sweep/bug_catalogue.h"
+
+#include <algorithm>
+
+#include "sim/base/assert.h"
+#include "sim/base/read.h"
+#include "sim/protocol/catalogues.h"
+#include "sim/scenario/json.h"
+
+namespace ballast {
+namespace {
+
+Value* member_of(Value& object, std::string_view key) {
+  const auto at = std::find_if(object.children.begin(), object.children.end(),
+                               [&](const Value& member) { return member.key == key; });
+  return at == object.children.end() ? nullptr : &*at;
+}
+
+Value& member_or_new(Value& object, std::string_view key, Value::Kind kind) {
+  if (Value* known = member_of(object, key)) return *known;
+  Value added{kind};
+  added.key = std::string(key);
+  object.children.push_back(std::move(added));
+  return object.children.back();
+}
+
+// The options of the first group that runs the algorithm, or else of the first group.
+Value& config_of(Value& scenario, std::string_view algorithm) {
+  Value* nodes = member_of(scenario, "nodes");
+  SIM_ASSERT(nodes != nullptr && !nodes->children.empty(), "a scenario of the catalogue has nodes");
+  for (Value& group : nodes->children) {
+    const Value* runs = group.find("algorithm");
+    if (runs == nullptr || runs->text != algorithm) continue;
+    return member_or_new(group, "config", Value::Kind::object);
+  }
+  return member_or_new(nodes->children.front(), "config", Value::Kind::object);
+}
+
+}  // namespace
+
+bool BugCatalogue::add(std::string_view text, std::string_view name, Problems& problems) {
+  const std::optional<Value> root = parse_json(text, name, problems);
+  if (!root) return false;
+  Reader r(problems, name);
+  ObjectReader object(*root, r);
+  const Value* scenarios = object.take("scenarios");
+  std::vector<MutantInfo> mutants;
+  object.must_have("bugs", mutants);
+  if (!object.finish() || !problems.empty()) return false;
+  if (scenarios != nullptr) {
+    scenarios_.insert(scenarios_.end(), scenarios->children.begin(), scenarios->children.end());
+  }
+  mutants_.insert(mutants_.end(), mutants.begin(), mutants.end());
+  return true;
+}
+
+const MutantInfo* BugCatalogue::find(std::string_view id) const {
+  const auto at = std::find_if(mutants_.begin(), mutants_.end(),
+                               [&](const MutantInfo& mutant) { return mutant.id == id; });
+  return at == mutants_.end() ? nullptr : &*at;
+}
+
+const Value* BugCatalogue::scenario_of(const MutantInfo& mutant, Problems& problems) const {
+  const std::string name = mutant.planted_in();
+  const auto at = std::find_if(scenarios_.begin(), scenarios_.end(),
+                               [&](const Value& scenario) { return scenario.key == name; });
+  if (at != scenarios_.end()) return &*at;
+  Reader r(problems, "bugs");
+  r.error({}, "\"" + mutant.id + "\" is planted in \"" + name + "\", which is not a scenario");
+  return nullptr;
+}
+
+std::optional<Scenario> BugCatalogue::planted(const MutantInfo& mutant, Problems& problems) const {
+  const Value* found = scenario_of(mutant, problems);
+  if (found == nullptr) return std::nullopt;
+  Value scenario = *found;
+  const bool is_word = mutant.option == "bug";
+  const std::string algorithm = mutant.id.substr(0, mutant.id.find('.'));
+  Value& option = member_or_new(config_of(scenario, algorithm), mutant.option,
+                                is_word ? Value::Kind::string : Value::Kind::boolean);
+  if (is_word) {
+    option.text = mutant.word();
+  } else {
+    option.truth = true;
+  }
+  return read_scenario(scenario, problems);
+}
+
+std::optional<Scenario> BugCatalogue::correct(const MutantInfo& mutant, Problems& problems) const {
+  const Value* found = scenario_of(mutant, problems);
+  return found == nullptr ? std::nullopt : read_scenario(*found, problems);
+}
+
+BugCatalogue built_in_bugs() {
+  BugCatalogue catalogue;
+  for (const std::string_view text : bug_catalogues()) {
+    Problems problems;
+    const bool good = catalogue.add(text, "bugs.json", problems);
+    SIM_ASSERT(good, "the corpora that algorithms register can be read");
+  }
+  return catalogue;
+}
+
+}  // namespace ballast

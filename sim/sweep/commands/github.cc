@@ -1,0 +1,63 @@
+#include "sim/sweep/commands/github.h"
+
+#include <cstdlib>
+#include <fstream>
+
+#include "sim/command/terminal.h"
+#include "sim/sweep/results/phrases.h"
+
+namespace ballast {
+namespace {
+
+constexpr std::size_t max_annotations = 10;
+
+std::string annotation(const std::string& file, const std::string& title,
+                       const std::string& message) {
+  return "::error file=" + github_property(file) + ",title=" + github_property(title) +
+         "::" + github_message(message) + "\n";
+}
+
+}  // namespace
+
+std::string github_annotations(const SweepResult& result) {
+  std::string text;
+  std::size_t written = 0;
+  for (const CorpusCase& each : result.part().corpus) {
+    if (is_good(each.result) || written == max_annotations) continue;
+    text += annotation(each.file, "corpus", to_text(each));
+    ++written;
+  }
+  if (result.plan().expect_violation) return text;
+  for (std::size_t i = 0; i < result.plan().cells.size(); ++i) {
+    const SweepCell& cell = result.plan().cells[i];
+    const std::optional<Example>& missed = result.totals().cells[i].first_missed;
+    if (!missed || written++ >= max_annotations) continue;
+    text +=
+        annotation(cell.file, "expect", missed->sentence + "\n" + run_command(cell, missed->seed));
+  }
+  for (const FailureKind& kind : result.totals().kinds) {
+    const SweepCell& cell = result.plan().cells[static_cast<std::size_t>(kind.cell)];
+    if (result.verdict_of(cell) == SweepResult::FileVerdict::as_expected) continue;
+    if (written++ >= max_annotations) break;
+    text += annotation(cell.file, kind.property + " after " + kind.how,
+                       kind.first.sentence + "\n" + share(kind, result.sum()) + "\n" +
+                           run_command(cell, kind.first.seed));
+  }
+  return text;
+}
+
+bool on_github() {
+  const char* value = std::getenv("GITHUB_ACTIONS");
+  return value != nullptr && std::string_view(value) == "true";
+}
+
+void add_step_summary(const std::string& markdown) {
+  const char* path = std::getenv("GITHUB_STEP_SUMMARY");
+  if (path == nullptr || *path == '\0') return;
+  std::ofstream out(path, std::ios::binary | std::ios::app);
+  out << markdown;
+  out.close();
+  if (!out) complain("ballast: " + std::string(path) + ": cannot write the summary of the step\n");
+}
+
+}  // namespace ballast

@@ -1,0 +1,130 @@
+#include "sim/sweep/commands/job_script.h"
+
+#include <algorithm>
+#include <span>
+
+#include "sim/base/embedded.h"
+#include "sim/command/load.h"
+#include "sim/output/files/invocation.h"
+#include "sim/scenario/programs.h"
+
+namespace ballast {
+namespace {
+
+// Quotes for a shell the options that decide what a shard runs and writes.
+std::string sweep_arguments(const SweepCommand& command, const std::string& seeds) {
+  std::string text;
+  for (const std::string& file : command.files) text += shell_quoted(file) + " ";
+  text += "--seeds " + seeds + scenario_arguments(command.scenario);
+  for (const GridAxis& axis : command.grid) {
+    std::string values;
+    for (const std::string& value : axis.values) values += (values.empty() ? "" : ",") + value;
+    text += " --vary " + shell_quoted(axis.path + "=" + values);
+  }
+  if (command.time) text += " --for " + to_text(*command.time);
+  if (command.min_runs != 1) text += " --min-runs " + std::to_string(command.min_runs);
+  if (command.corpus) {
+    text += " --corpus " + (command.corpus->empty() ? "none" : shell_quoted(*command.corpus));
+  }
+  if (command.expect_violation) text += " --expect violation";
+  const SweepCommand usual;
+  if (command.shrink_milliseconds != usual.shrink_milliseconds) {
+    text += " --shrink " + std::to_string(command.shrink_milliseconds) + "ms";
+  }
+  if (command.trace != usual.trace) text += " --trace " + std::string(name_of(command.trace));
+  if (command.trace_cap != usual.trace_cap) {
+    text += " --trace-cap " + std::to_string(command.trace_cap);
+  }
+  return text;
+}
+
+// The seeds, moved by the shell variable `offset`. An offset of `span` gives none of them again.
+struct NightlySeeds {
+  std::string text;
+  std::uint64_t span = 0;
+};
+
+NightlySeeds nightly_seeds(const SeedList& seeds) {
+  const std::string& list = seeds.text();
+  std::string text;
+  std::uint64_t least = ~std::uint64_t{0}, most = 0;
+  for (std::size_t i = 0; i < list.size();) {
+    const std::string number = list.substr(i, list.find_first_of(".,", i) - i);
+    if (number.empty()) {
+      text += list[i++];
+      continue;
+    }
+    least = std::min(least, *parse_seed(number));
+    most = std::max(most, *parse_seed(number));
+    text += "$((offset + " + number + "))";
+    i += number.size();
+  }
+  return {'"' + text + '"', most - least + 1};
+}
+
+// Protects shell text from the scheduler's own expansions.
+std::string escaped_for(JobScheduler scheduler, const std::string& text) {
+  if (scheduler == JobScheduler::github) return replaced(text, "${{", "${{ '${{' }}");
+  if (scheduler == JobScheduler::make || scheduler == JobScheduler::kubernetes) {
+    return replaced(text, "$", "$$");
+  }
+  return text;
+}
+
+struct Placeholder {
+  std::string_view name;
+  std::string value;
+};
+
+// Makes one pass, so that a file named like a placeholder keeps its name.
+std::string filled(std::string_view form, std::span<const Placeholder> placeholders) {
+  std::string text;
+  while (!form.empty()) {
+    const Placeholder* found = nullptr;
+    for (const Placeholder& each : placeholders) {
+      if (form.starts_with(each.name)) found = &each;
+    }
+    text += found != nullptr ? std::string_view(found->value) : form.substr(0, 1);
+    form.remove_prefix(found != nullptr ? found->name.size() : 1);
+  }
+  return text;
+}
+
+}  // namespace
+
+std::string job_script(const SweepCommand& command, const LoadedPlan& loaded) {
+  const SweepPlan& plan = loaded.plan;
+  // The user has allowed these programs, or the plan would not have loaded.
+  const bool has_programs =
+      std::any_of(loaded.scenarios.begin(), loaded.scenarios.end(),
+                  [](const Scenario& each) { return !programs_digest(each).empty(); });
+  const JobScheduler scheduler = *command.emit;
+  const auto escaped = [&](const std::string& text) { return escaped_for(scheduler, text); };
+  const std::string out = command.out.empty() ? "results/" + plan.place : command.out;
+  const std::string parts = out + ".parts";
+  std::string program = own_path();
+  if (program.empty() || visible(program) != program) program = "ballast";  // make cannot quote it
+  std::string shards = "1";
+  for (std::uint64_t i = 2; i <= command.shards; ++i) shards += ", " + std::to_string(i);
+  const NightlySeeds nightly = nightly_seeds(command.seeds);
+
+  const Placeholder placeholders[] = {
+      {"@count@", std::to_string(command.shards)},
+      {"@shards@", shards},
+      {"@consent@", has_programs ? "BALLAST_ALLOW_PROGRAMS=1 " : ""},
+      {"@program@", shell_quoted(program)},
+      {"@program_in_make@", replaced(escaped(program), "#", "\\#")},
+      {"@simulator@", escaped(replaced(program.substr(program.rfind('/') + 1), "'", "''"))},
+      {"@arguments@", escaped(sweep_arguments(command, shell_quoted(command.seeds.text())))},
+      {"@nightly_arguments@", escaped(sweep_arguments(command, nightly.text))},
+      {"@seed_span@", std::to_string(nightly.span)},
+      {"@out@", escaped(shell_quoted(out))},
+      {"@parts@", escaped(shell_quoted(parts))},
+      {"@merge@", "merge " + shell_quoted(parts) + " --out " + shell_quoted(out)},
+      {"@logs@", shell_quoted(replaced(parts, "%", "%%"))}};  // Slurm expands % in a log's name
+  const std::string form = "sim/sweep/jobs/" + std::string(name_of(scheduler)) +
+                           (command.shards == 0 ? "_pull_request." : ".");
+  return filled(embedded_files(form).front().text, placeholders);
+}
+
+}  // namespace ballast

@@ -1,0 +1,112 @@
+#include "sim/sweep/commands/sweep.h"
+
+#include <algorithm>
+
+#include "sim/command/interrupt.h"
+#include "sim/scenario/programs.h"
+#include "sim/sweep/commands/job_script.h"
+#include "sim/sweep/commands/sweep_output.h"
+#include "sim/sweep/results/record.h"
+#include "sim/trials/trials.h"
+
+namespace ballast {
+namespace {
+
+class SweepProgressLine final : public ProgressDisplay {
+ public:
+  void update(const SweepProgress& p) override {
+    if (!line_.is_due(p.milliseconds)) return;
+    std::string text = with_commas(p.runs) + " of " + with_commas(p.total) + " runs, " +
+                       with_commas(p.new_runs * 1000 / p.milliseconds) + "/s, " +
+                       with_commas(p.events * 1000 / p.milliseconds) + " events/s, " +
+                       with_commas(p.violated) + " violated";
+    if (p.new_runs > 0) {
+      text +=
+          ", " + with_commas((p.total - p.runs) * p.milliseconds / p.new_runs / 1000) + " s left";
+    }
+    line_.show(text);
+  }
+
+ private:
+  ProgressLine line_;
+};
+
+// Returns the result directory to use without --out.
+std::string default_directory(const SweepCommand& command, const SweepPlan& plan) {
+  return in_results(command.shard ? plan.place + ".parts/" + command.shard->name() : plan.place);
+}
+
+// Returns the checkpoint for --resume, and tells the user whether one exists.
+std::optional<SweepCheckpoint> resume_point(const SweepCommand& command, const LoadedPlan& loaded,
+                                            const ResultDirectory& directory) {
+  std::optional<SweepCheckpoint> checkpoint =
+      find_checkpoint(directory, loaded.plan, command.shard.value_or(Shard{}));
+  const std::string before = checkpoint ? with_commas(checkpoint->part.rows) + " runs" : "";
+  std::string message;
+  if (command.resume) {
+    message = checkpoint ? "resuming after " + before
+                         : "no checkpoint found; starting from the beginning";
+  } else if (checkpoint && !checkpoint->part.complete) {
+    message = "starting over; --resume would continue after " + before + " of an earlier sweep";
+  }
+  if (!message.empty() && !command.quiet) complain("ballast sweep: " + message + "\n");
+  return command.resume ? std::move(checkpoint) : std::nullopt;
+}
+
+ExitCode finish_shard(const SweepPart& part, const std::string& path, const SweepCommand& command) {
+  const std::string text =
+      command.format == Format::json ? part_json(part) : present_shard(part, path);
+  if (!print(text)) return ExitCode::io_error;
+  if (part.ended == SweepEnd::interrupted) return ExitCode::interrupted;
+  return part.complete ? ExitCode::held : ExitCode::inconclusive;
+}
+
+// The files and folders that a sweep reads, and must not replace.
+std::vector<std::string> inputs_of(const SweepCommand& command, const SweepPlan& plan) {
+  std::vector<std::string> inputs = command.files;
+  for (const std::string& other : {plan.corpus, command.scenario.profile}) {
+    if (!other.empty()) inputs.push_back(other);
+  }
+  return inputs;
+}
+
+SweepPart record_with_progress(const SweepCommand& command, const LoadedPlan& loaded,
+                               const Corpus& corpus, const std::string& command_line,
+                               ResultDirectory& directory) {
+  SweepProgressLine progress;
+  EngineOptions engine{command.jobs, std::nullopt, interrupted(),
+                       command.quiet ? nullptr : &progress};
+  if (command.time) engine.time_over = wall_milliseconds() + whole_milliseconds(*command.time);
+  return record_sweep(loaded, corpus, resume_point(command, loaded, directory),
+                      {engine, command.shard, command.shrink_milliseconds, command_line},
+                      directory);
+}
+
+}  // namespace
+
+ExitCode execute(const SweepCommand& command, const std::string& command_line) {
+  const LoadedPlan loaded = load_plan(command);
+  const Corpus corpus =
+      loaded.plan.corpus.empty() ? Corpus{} : load_corpus(loaded.plan.corpus, loaded.scenarios);
+  if (!corpus.errors.empty()) {
+    throw InputError{corpus.errors,
+                     corpus.unreadable ? ExitCode::no_input : ExitCode::invalid_scenario};
+  }
+  if (command.emit) return print(job_script(command, loaded)) ? ExitCode::held : ExitCode::io_error;
+  ResultDirectory directory(
+      command.out.empty() ? default_directory(command, loaded.plan) : command.out,
+      inputs_of(command, loaded.plan));
+  catch_interrupts();
+  const SweepPart part = record_with_progress(command, loaded, corpus, command_line, directory);
+  if (const std::optional<Example>& first = part.totals.first_diverged;
+      first && *interrupted() == 0) {
+    complain(programs().why_not_deterministic(
+        loaded.scenario(first->run % loaded.plan.cells.size(), first->seed)));
+  }
+  if (command.shard) return finish_shard(part, directory.path(), command);
+  if (command.out.empty()) point_at("results/latest", loaded.plan.place);
+  return show_sweep(SweepResult(part), directory.path(), command.format, command.quiet,
+                    Painter(command.color), command.consent);
+}
+
+}  // namespace ballast

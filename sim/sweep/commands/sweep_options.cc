@@ -1,0 +1,195 @@
+// Declares and reads the options of `ballast sweep`.
+#include <algorithm>
+#include <array>
+#include <cstdlib>
+
+#include "sim/base/value.h"
+#include "sim/sweep/commands/commands.h"
+#include "sim/sweep/commands/sweep.h"
+
+namespace ballast {
+namespace {
+
+// A scheduler's environment variable for the task index, and the index of its first task.
+struct ArrayJob {
+  const char* variable;
+  std::uint64_t first;
+};
+constexpr std::array<ArrayJob, 4> schedulers{{{"SLURM_ARRAY_TASK_ID", 1},
+                                              {"SGE_TASK_ID", 1},
+                                              {"JOB_COMPLETION_INDEX", 0},
+                                              {"OMPI_COMM_WORLD_RANK", 0}}};
+
+std::string not_from(std::string_view what, const std::string& text, std::uint64_t first,
+                     std::uint64_t last) {
+  return std::string(what) + " is " + in_quotes(text) + "; expected a number from " +
+         std::to_string(first) + " to " + std::to_string(last);
+}
+
+std::string index_from_environment(Shard& out) {
+  std::string names;
+  for (const ArrayJob& scheduler : schedulers) {
+    const char* text = std::getenv(scheduler.variable);
+    names += (names.empty() ? "" : ", ") + std::string(scheduler.variable);
+    if (text == nullptr || *text == '\0') continue;
+    const std::uint64_t last = scheduler.first + out.count - 1;
+    const std::optional<std::uint64_t> task = parse_seed(text);
+    if (!task || *task < scheduler.first || *task > last) {
+      return not_from(scheduler.variable, text, scheduler.first, last);
+    }
+    out.index = *task - scheduler.first + 1;
+    return {};
+  }
+  return "auto needs a scheduler that numbers its tasks: none of " + names + " is set";
+}
+
+// Parses "3/8" or "auto/8". "auto" takes the index from Slurm, SGE, Kubernetes or Open MPI. The
+// count is always explicit, because a resubmitted array reports only its own tasks. Returns an
+// error message or an empty string.
+std::string parse_shard(std::string_view text, Shard& out) {
+  const std::size_t slash = text.find('/');
+  const std::string index(text.substr(0, slash));
+  const std::optional<std::uint64_t> count =
+      slash == std::string_view::npos ? std::nullopt : parse_seed(text.substr(slash + 1));
+  if (!count || *count < 1 || *count > Shard::most) {
+    return in_quotes(text) + " is not a shard; expected I/N or auto/N, such as 3/8";
+  }
+  out = {1, *count};
+  if (index == "auto") return index_from_environment(out);
+  const std::optional<std::uint64_t> number = parse_seed(index);
+  if (!number || *number < 1 || *number > *count) return not_from("I in I/N", index, 1, *count);
+  out.index = *number;
+  return {};
+}
+
+void read_grid(const Arguments& arguments, SweepCommand& command) {
+  std::uint64_t cells = command.files.size();
+  for (const std::string& word : arguments.all("--vary")) {
+    GridAxis axis;
+    const std::string error = parse_grid(word, axis);
+    if (!error.empty()) throw UsageError{"--vary: " + error};
+    cells = std::min<std::uint64_t>(cells * axis.values.size(), 1'000'000);
+    command.grid.push_back(std::move(axis));
+  }
+  if (cells > GridAxis::max_cells) {
+    throw UsageError{"the sweep has more than " + with_commas(GridAxis::max_cells) +
+                     " cells: files times the values of each --vary"};
+  }
+}
+
+void read_shards(const Arguments& arguments, SweepCommand& command) {
+  const char* environment = std::getenv("BALLAST_SHARD");
+  std::string shard = arguments.text("--shard");
+  // --emit ignores BALLAST_SHARD.
+  if (shard.empty() && environment != nullptr && !command.emit) shard = environment;
+  if (!shard.empty()) {
+    const std::string error = parse_shard(shard, command.shard.emplace());
+    if (!error.empty()) throw UsageError{"--shard: " + error};
+    if (command.emit)
+      throw UsageError{"--emit prints the script for all shards; leave out --shard"};
+  }
+  if (command.emit == JobScheduler::github && !arguments.has("--shards")) {
+    command.shards = 0;
+  } else if (command.emit) {
+    // GitHub allows at most 256 jobs in a matrix.
+    const std::uint64_t most = *command.emit == JobScheduler::github ? 256 : Shard::most;
+    command.shards = arguments.number("--shards", 1, most)
+                         .value_or(std::min<std::uint64_t>(command.seeds.size(), 8));
+  } else if (arguments.has("--shards")) {
+    throw UsageError{"--shards goes with --emit; use --shard I/N to run one shard"};
+  }
+  if (!command.emit && !command.shard) return;
+  if (command.until_covered) {
+    throw UsageError{
+        "--until-covered does not work with shards: a shard cannot see the goals of the others"};
+  }
+  if (command.fail_fast) {
+    throw UsageError{
+        "--fail-fast does not work with shards: a shard cannot see the failures of the others"};
+  }
+}
+
+ExitCode execute_sweep(const Arguments& arguments) {
+  SweepCommand c;
+  for (const std::string& file : arguments.all("FILES")) {
+    if (std::find(c.files.begin(), c.files.end(), file) != c.files.end()) {
+      throw UsageError{in_quotes(file) + " is named twice"};
+    }
+    c.files.push_back(file);
+  }
+  c.scenario = scenario_options(arguments, "");
+  c.scenario.profile = arguments.text("--profile");
+  c.consent = consent_arguments(arguments);
+  c.jobs = jobs_of(arguments);
+  c.time = arguments.duration("--for", Duration{1});
+  c.min_runs = arguments.number("--min-runs", 1, 1'000'000'000'000).value_or(c.min_runs);
+  const std::uint64_t usual_runs = std::max<std::uint64_t>(c.time ? 1'000'000 : 100, c.min_runs);
+  c.seeds = seeds_of(arguments, "1.." + std::to_string(usual_runs));
+  if (const auto time = arguments.duration("--shrink", Duration{})) {
+    c.shrink_milliseconds = whole_milliseconds(*time);
+  }
+  const std::string corpus = arguments.text("--corpus");
+  if (!corpus.empty()) c.corpus = corpus == "none" ? "" : corpus;
+  c.fail_fast = arguments.has("--fail-fast");
+  c.until_covered = arguments.has("--until-covered");
+  c.resume = arguments.has("--resume");
+  if (arguments.has("--emit")) c.emit = arguments.choice("--emit", JobScheduler{});
+  c.trace = trace_of(arguments);
+  c.trace_cap = trace_cap_of(arguments);
+  c.out = arguments.text("--out");
+  c.expect_violation = expects_violation(arguments);
+  c.quiet = arguments.has("--quiet");
+  c.format = format_of(arguments);
+  c.color = arguments.choice("--color", c.color);
+  read_grid(arguments, c);
+  read_shards(arguments, c);
+  return execute(c, arguments.command_line());
+}
+
+}  // namespace
+
+CommandSpec sweep_spec() {
+  return {
+      "sweep",
+      "Run scenarios with many seeds, in parallel",
+      "Examples:\n"
+      "  ballast sweep scenarios/quick/raft_five_nodes.json\n"
+      "  ballast sweep FILE --seeds 1..1000 --vary network.loss=0:0.3:0.05\n"
+      "  ballast sweep FILE --seeds 1..1000000 --emit slurm --shards 16 > sweep.sh\n\n"
+      "The results are the same for any number of jobs, and for any number of merged shards.",
+      {files_option,
+       set_option,
+       until_option,
+       profile_option,
+       recordings_option,
+       program_option,
+       allow_programs_option,
+       {"--seeds", "A..B",
+        "A range, one seed (7, 0x1f) or a list (1..10,99); default 1..100, or a million with "
+        "--for"},
+       {"--vary", "PATH=FROM:TO:STEP|A,B,C", "Also sweep over these values; may be repeated",
+        Occurs::any_number},
+       jobs_option,
+       {"--for", "TIME", "Start no run after this much wall-clock time, as in 10m"},
+       {"--min-runs", "N", "A sweep with fewer runs is inconclusive; default 1"},
+       {"--shrink", "TIME", "Time to shrink each distinct failure, 0s for none; default 10s"},
+       {"--corpus", "DIR|none", "First replay DIR/*.repro.json; default tests/corpus if it exists"},
+       {"--fail-fast", "", "Stop at the first violation"},
+       {"--until-covered", "", "Stop once every coverage goal has been reached"},
+       {"--resume", "", "Continue an unfinished sweep"},
+       {"--shard", "I/N|auto/N", "Run one of N shards; ballast merge joins them"},
+       choice_option<JobScheduler>("--emit", "Only print a job script for this scheduler"),
+       {"--shards", "N",
+        "With --emit: the number of shards; default 8, and for github one job that checks pull "
+        "requests"},
+       trace_option,
+       trace_cap_option,
+       out_option,
+       expect_option,
+       quiet_option,
+       json_option,
+       color_option},
+      execute_sweep};
+}
+
+}  // namespace ballast

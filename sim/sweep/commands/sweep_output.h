@@ -1,0 +1,21 @@
+// Prints the result of `ballast sweep` and `ballast merge`.
+#pragma once
+
+#include <string>
+
+#include "sim/command/exit_code.h"
+#include "sim/command/options.h"
+#include "sim/sweep/result.h"
+
+namespace ballast {
+
+ExitCode exit_code(const SweepResult& result);
+
+// Prints the result as text or JSON, with annotations in GitHub Actions. Returns the exit code.
+ExitCode show_sweep(const SweepResult& result, const std::string& path, Format format, bool quiet,
+                    const Painter& paint, const std::string& consent = {});
+
+// Summarises one shard. A shard has no verdict.
+std::string present_shard(const SweepPart& part, const std::string& results);
+
+}  // namespace ballast

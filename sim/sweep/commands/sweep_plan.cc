@@ -1,0 +1,162 @@
+// Turns the options and files of `ballast sweep` into a plan.
+#include <algorithm>
+#include <filesystem>
+#include <map>
+
+#include "sim/command/load.h"
+#include "sim/output/files/manifest.h"
+#include "sim/output/files/version.h"
+#include "sim/scenario/json.h"
+#include "sim/sweep/commands/sweep.h"
+
+namespace ballast {
+namespace {
+
+class Planner {
+ public:
+  explicit Planner(const SweepCommand& command) : command_(command) {}
+
+  LoadedPlan make() {
+    out_.seeds = command_.seeds;
+    for (const std::string& file : command_.files) add_file(file);
+    if (!problems_.empty() || error_.code != ExitCode::held) {
+      // A missing file takes priority over an invalid one.
+      if (!problems_.empty()) error_.text += problems_.to_text();
+      if (error_.code == ExitCode::held) error_.code = ExitCode::invalid_scenario;
+      throw error_;
+    }
+    SweepPlan& plan = out_.plan;
+    for (std::size_t axis = 0; axis < plan.paths.size(); ++axis) check_axis(axis);
+    plan.tool = tool_version();
+    plan.build = build_digest();
+    plan.seeds = command_.seeds.text();
+    plan.corpus = corpus();
+    plan.fail_fast = command_.fail_fast;
+    plan.until_covered = command_.until_covered;
+    plan.expect_violation = command_.expect_violation;
+    plan.min_runs = command_.min_runs;
+    plan.trace = command_.trace;
+    plan.trace_cap = command_.trace_cap;
+    plan.place = place();
+    return std::move(out_);
+  }
+
+ private:
+  void add_file(const std::string& file) {
+    const FileText text = read_scenario_file(file);
+    if (text.status != FileStatus::complete) {
+      error_.text += "ballast: " + text.why + "\n";
+      const bool large = text.status == FileStatus::too_large;
+      if (error_.code != ExitCode::no_input) {
+        error_.code = large ? ExitCode::invalid_scenario : ExitCode::no_input;
+      }
+      return;
+    }
+    ScenarioOptions options = command_.scenario;
+    options.file = file;
+    changed_ = changed_ || changes(options, text.text);
+    for (const std::vector<std::string>& values : grid_points(command_.grid)) {
+      options.varied.clear();
+      for (std::size_t i = 0; i < values.size(); ++i) {
+        options.varied.push_back(command_.grid[i].path + "=" + values[i]);
+      }
+      std::vector<std::string> paths;
+      std::optional<Scenario> scenario = load_text(options, text.text, problems_, &paths);
+      if (!scenario) continue;
+      name_axes(paths);
+      add_cell(options, values, std::move(*scenario));
+    }
+  }
+
+  // The results name an axis by its full path, unless that path differs between the cells.
+  void name_axes(const std::vector<std::string>& paths) {
+    std::vector<std::string>& names = out_.plan.paths;
+    if (names.empty()) names = paths;
+    for (std::size_t i = 0; i < paths.size(); ++i) {
+      if (names[i] != paths[i]) names[i] = command_.grid[i].path;
+    }
+  }
+
+  // Refuses an axis whose values would label runs that did not use them.
+  void check_axis(std::size_t axis) const {
+    const std::vector<std::string>& paths = out_.plan.paths;
+    if (std::count(paths.begin(), paths.end(), paths[axis]) > 1) {
+      throw UsageError{"--vary names " + paths[axis] + " twice"};
+    }
+    if (command_.grid[axis].values.size() < 2) return;
+    std::map<std::vector<std::string>, std::string> digests;  // by file and other values
+    for (const SweepCell& cell : out_.plan.cells) {
+      std::vector<std::string> line = cell.values;
+      line[axis] = cell.file;
+      if (digests.emplace(std::move(line), cell.digest).first->second != cell.digest) return;
+    }
+    throw UsageError{"--vary " + command_.grid[axis].path +
+                     " has no effect: all its values give the same scenario; another option or "
+                     "setting, such as workload.load, may override it"};
+  }
+
+  // A scenario without faults is swept with the default profile.
+  std::optional<Profile> profile_for(ScenarioOptions& options, const Scenario& scenario) {
+    if (options.profile.empty() && scenario.faults.empty()) options.profile = "default";
+    if (options.profile.empty() || options.profile == "none") return std::nullopt;
+    LoadedProfile loaded = load_profile(options.profile);
+    if (!loaded.profile && error_.text.find(loaded.errors) == std::string::npos) {
+      error_.text += loaded.errors;
+      error_.code = loaded.code;
+    }
+    return std::move(loaded.profile);
+  }
+
+  void add_cell(ScenarioOptions options, const std::vector<std::string>& values,
+                Scenario scenario) {
+    std::optional<Profile> profile = profile_for(options, scenario);
+    SweepCell cell;
+    cell.file = options.file;
+    cell.values = values;
+    cell.arguments = scenario_words(options);
+    out_.add_cell(std::move(cell), std::move(scenario), std::move(profile));
+  }
+
+  // Whether --set, --until or --program changes the scenario.
+  static bool changes(const ScenarioOptions& options, const std::string& text) {
+    if (!options.program.empty()) return true;
+    if (options.set.empty() && !options.until) return false;
+    Problems ignored;
+    const auto original = load_text(without_changes(options), text, ignored);
+    const auto changed = load_text(options, text, ignored);
+    return !original || !changed || resolved_json(*original) != resolved_json(*changed);
+  }
+
+  std::string corpus() const {
+    if (command_.corpus) return *command_.corpus;
+    const std::string usual(usual_corpus);
+    std::error_code ignored;
+    return std::filesystem::is_directory(usual, ignored) ? usual : "";
+  }
+
+  // Returns "partition_minority/sweep-1..200", with a digest if there are several cells or changes.
+  std::string place() const {
+    constexpr std::size_t longest = 60;
+    const SweepPlan& plan = out_.plan;
+    const std::string& seeds = plan.seeds;
+    std::string name = stem_of(plan.cells.front().file) + "/sweep-" +
+                       (seeds.size() <= longest ? seeds : to_hex(ballast::digest(seeds)));
+    if (plan.single() && !changed_) return name;
+    std::string all;
+    for (const SweepCell& cell : plan.cells)
+      all += cell.file + shell_arguments(cell.arguments) + cell.digest;
+    return name + "-" + to_hex(ballast::digest(all)).substr(0, 8);
+  }
+
+  const SweepCommand& command_;
+  Problems problems_;
+  InputError error_{"", ExitCode::held};
+  LoadedPlan out_;
+  bool changed_ = false;
+};
+
+}  // namespace
+
+LoadedPlan load_plan(const SweepCommand& command) { return Planner(command).make(); }
+
+}  // namespace ballast

@@ -1,0 +1,50 @@
+// Executes the runs of a sweep in parallel. Their results are processed in run order, so the output
+// does not depend on the number of jobs.
+#pragma once
+
+#include "sim/sweep/part.h"
+#include "sim/sweep/plan.h"
+
+namespace ballast {
+
+// Stores the rows of runs.csv. The engine never calls it from two threads at once.
+class RowSink {
+ public:
+  virtual ~RowSink() = default;
+  virtual void append(std::string_view row) = 0;
+  // Writes a checkpoint from which the sweep can resume.
+  virtual void save() = 0;
+};
+
+struct SweepProgress {
+  std::uint64_t runs = 0;  // finished, including the runs before a resume
+  std::uint64_t total = 0;
+  std::uint64_t violated = 0;
+  // The remaining figures cover this process only.
+  std::uint64_t new_runs = 0;
+  std::uint64_t events = 0;
+  std::uint64_t milliseconds = 0;
+};
+
+class ProgressDisplay {
+ public:
+  virtual ~ProgressDisplay() = default;
+  // The engine calls this about twenty times a second.
+  virtual void update(const SweepProgress& progress) = 0;
+};
+
+struct EngineOptions {
+  std::uint32_t jobs = 0;                  // 0 means one per processor
+  std::optional<std::uint64_t> time_over;  // the wall_milliseconds() at which the sweep ends
+  const volatile int* interrupted = nullptr;
+  ProgressDisplay* display = nullptr;
+};
+
+// Continues from part.next until all runs are done, time runs out, the user interrupts, or the
+// plan's stop condition holds. The first two abandon the runs under way. Those runs and all later
+// ones are not counted, so the counted runs form a prefix of the plan. Sets part.ended and
+// part.complete.
+void run_sweep(const LoadedPlan& loaded, const EngineOptions& options, SweepPart& part,
+               RowSink& sink);
+
+}  // namespace ballast

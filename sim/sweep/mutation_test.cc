@@ -1,0 +1,167 @@
+#include "sim/sweep/mutation_test.h"
+
+#include <algorithm>
+
+#include "sim/trials/random_faults.h"
+
+namespace ballast {
+namespace {
+
+void restrict_checks(SeenBy checks, Scenario& s) {
+  switch (checks) {
+    case SeenBy::all:
+      break;
+    case SeenBy::clients:
+      s.check.safety = {"agreement", "validity", "election_safety", "state_machine_safety",
+                        "conservation"};
+      break;
+    case SeenBy::history:
+      s.check.safety = std::vector<std::string>{};
+      break;
+  }
+}
+
+// Runs one trial. A failing seed runs twice, to confirm that it replays.
+MutationTrial hunt(const Scenario& base, const Profile& profile, std::uint64_t first,
+                   std::uint64_t budget, const Trials& trials) {
+  MutationTrial trial;
+  const RunOptions options{nullptr, true, trials.interrupted(), {}};
+  for (std::uint64_t seed = first; trial.events < budget && !trials.out_of_time(); ++seed) {
+    Scenario scenario = with_random_faults(base, profile, seed);
+    // A single run in a retry storm must not cost many times the budget of its trial.
+    constexpr std::uint64_t longest_usual_run = 1'000'000;
+    scenario.budget.events = std::min(scenario.budget.events, std::max(budget, longest_usual_run));
+    const RunOutcome outcome = run(scenario, options);
+    ++trial.seeds;
+    trial.events += outcome.counters.events;
+    if (outcome.verdict != Verdict::violated) continue;
+    trial.found = true;
+    trial.seed = seed;
+    trial.property = outcome.violations.front().property;
+    trial.replayed = run(scenario, options).fingerprint == outcome.fingerprint;
+    break;
+  }
+  return trial;
+}
+
+std::uint64_t percentile(std::vector<std::uint64_t> values, std::size_t percent) {
+  std::stable_sort(values.begin(), values.end());
+  return values[std::min(values.size() - 1, values.size() * percent / 100)];
+}
+
+// Some trials may miss a rare mutant. With restricted checks, all trials may miss any mutant.
+bool is_as_expected(const MutantResult& result, SeenBy checks) {
+  const MutantInfo& mutant = *result.mutant;
+  if (!result.replayed) return false;
+  if (mutant.equivalent) return result.killed == 0;
+  if (checks != SeenBy::all) return true;
+  if (mutant.survives) return 2 * result.killed <= result.trials.size();  // else the mark is stale
+  if (mutant.rarity <= Rarity::e5) return result.killed == result.trials.size();
+  return result.found_in_most_trials();
+}
+
+}  // namespace
+
+MutantResult test_mutant(const MutantInfo& mutant, Scenario base,
+                         const MutationTestOptions& options, Trials& trials) {
+  Profile profile = options.profile;
+  // A harmless mutant may still be slow.
+  if (mutant.equivalent) profile.liveness = 0;
+  restrict_checks(options.checks, base);
+  const std::uint64_t begin = wall_milliseconds();
+  MutantResult result{&mutant};
+  result.trials.resize(options.trials);
+  trials.all(options.trials, [&](std::size_t i) {
+    // The first seeds are far apart, so that trials share none.
+    result.trials[i] = hunt(base, profile, 1 + i * 1'000'000, options.budget, trials);
+  });
+  std::vector<std::uint64_t> events;
+  for (const MutationTrial& trial : result.trials) {
+    events.push_back(trial.events);
+    if (!trial.found) continue;
+    ++result.killed;
+    ++result.properties[trial.property];
+    result.replayed = result.replayed && trial.replayed;
+  }
+  result.median = percentile(events, 50);
+  result.p95 = percentile(events, 95);
+  result.milliseconds = wall_milliseconds() - begin;
+  result.as_expected = is_as_expected(result, options.checks);
+  const MutationTrial& first = result.trials.front();
+  if (first.found && options.shrink_milliseconds > 0) {
+    const Scenario failing = with_random_faults(base, profile, first.seed);
+    const Shrunk shrunk = shrink(
+        failing, run(failing),
+        {trials.jobs(), options.shrink_milliseconds, trials.interrupted(), /*explain=*/false});
+    result.shrunk = {shrunk.before, shrunk.after};
+  }
+  return result;
+}
+
+ControlResult run_control(Scenario base, std::uint64_t events, const MutationTestOptions& options,
+                          Trials& trials) {
+  restrict_checks(options.checks, base);
+  ControlResult all;
+  std::uint64_t seed = 0;
+  while (all.events < events && !trials.out_of_time()) {
+    std::vector<RunOutcome> outcomes(std::size_t{8} * trials.jobs());
+    trials.all(outcomes.size(), [&](std::size_t i) {
+      outcomes[i] = run(with_random_faults(base, options.profile, seed + 1 + i));
+    });
+    for (const RunOutcome& outcome : outcomes) {
+      ++seed;
+      ++all.runs;
+      all.events += outcome.counters.events;
+      all.inconclusive += outcome.verdict == Verdict::inconclusive;
+      if (outcome.violations.empty()) continue;
+      const Violation& first = outcome.violations.front();
+      all.false_alarms.push_back("seed " + std::to_string(seed) + ": " + first.property + ": " +
+                                 first.sentence.text(base.server_count()));
+    }
+  }
+  return all;
+}
+
+std::optional<Profile> ablated_profile(std::string_view name) {
+  static const std::map<std::string_view, void (*)(Profile&)> ablations{
+      {"no-swarm",
+       [](Profile& p) {
+         p.family_probability = {1, 1};
+         p.few_families_share = {0, 1};
+       }},
+      {"no-triggered",
+       [](Profile& p) {
+         p.triggered_share = {0, 1};
+       }},
+      {"no-event-driven", [](Profile& p) { std::erase(p.families, Family::event_driven); }},
+      {"no-combined", [](Profile& p) { std::erase(p.families, Family::combined); }},
+      {"no-clients",
+       [](Profile& p) {
+         p.vary_clients = {0, 1};
+       }},
+      {"no-targets",
+       [](Profile& p) {
+         p.targeted = {0, 1};
+       }},
+      {"no-options",
+       [](Profile& p) {
+         p.vary_options = {0, 1};
+         p.network = {0, 1};
+       }},
+      {"no-asynchronous",
+       [](Profile& p) {
+         p.asynchronous_share = {0, 1};
+       }},
+      {"no-short-runs",
+       [](Profile& p) {
+         p.short_run_share = {0, 1};
+       }},
+  };
+  const auto ablation = ablations.find(name);
+  if (ablation == ablations.end()) return std::nullopt;
+  Profile profile = *find_profile("default");
+  ablation->second(profile);
+  return profile;
+}
+
+}  // namespace ballast

@@ -1,0 +1,74 @@
+// The benchmark of the tool itself: a default sweep must find every mutant, and must report no
+// violation in a correct algorithm.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "sim/fault/profile.h"
+#include "sim/sweep/bug_catalogue.h"
+#include "sim/sweep/shrink/shrink.h"
+#include "sim/trials/trials.h"
+
+namespace ballast {
+
+// Selects the checks: all of them, those of properties that clients can observe, or only the check
+// of the client history.
+BALLAST_ENUM(SeenBy, all, clients, history);
+
+struct MutationTestOptions {
+  Profile profile;
+  SeenBy checks = SeenBy::all;
+  std::uint64_t trials = 21;
+  std::uint64_t budget = 10'000'000;      // events per trial
+  std::uint64_t shrink_milliseconds = 0;  // per mutant; 0 disables shrinking
+};
+
+// A trial runs one seed after another until it finds a violation or has spent its budget.
+struct MutationTrial {
+  bool found = false;
+  std::uint64_t seeds = 0;
+  std::uint64_t events = 0;
+  std::uint64_t seed = 0;
+  std::string property = {};
+  bool replayed = false;
+};
+
+struct MutantResult {
+  const MutantInfo* mutant = nullptr;
+  std::vector<MutationTrial> trials = {};
+  std::uint64_t killed = 0;
+  std::uint64_t median = 0;  // events per trial, including trials that found nothing
+  std::uint64_t p95 = 0;
+  std::uint64_t milliseconds = 0;
+  std::map<std::string, std::uint64_t> properties = {};  // trials by first violated property
+  bool replayed = true;
+  std::optional<std::pair<ScheduleSize, ScheduleSize>> shrunk = {};  // before and after
+  bool as_expected = false;
+
+  bool found_in_most_trials() const { return 2 * killed > trials.size(); }
+};
+
+// Searches for a violation in `base`, the scenario that runs the mutant.
+MutantResult test_mutant(const MutantInfo& mutant, Scenario base,
+                         const MutationTestOptions& options, Trials& trials);
+
+struct ControlResult {
+  std::uint64_t runs = 0;
+  std::uint64_t events = 0;
+  std::uint64_t inconclusive = 0;
+  std::vector<std::string> false_alarms = {};
+};
+
+// Sweeps a correct algorithm for at least this many events. Every violation is a false alarm.
+ControlResult run_control(Scenario base, std::uint64_t events, const MutationTestOptions& options,
+                          Trials& trials);
+
+// Returns the default profile without one technique ("no-swarm"), to measure the value of that
+// technique. Returns nothing for an unknown name.
+std::optional<Profile> ablated_profile(std::string_view name);
+
+}  // namespace ballast

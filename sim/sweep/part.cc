@@ -1,0 +1,107 @@
+#include "sim/sweep/part.h"
+
+#include <algorithm>
+
+#include "sim/base/escape.h"
+#include "sim/base/read.h"
+#include "sim/base/wide.h"
+#include "sim/run/figures.h"
+#include "sim/scenario/json.h"
+
+namespace ballast {
+namespace {
+
+// Whether the text is a plain folder name. An untrusted part.json must not point elsewhere.
+bool is_name(std::string_view text) {
+  return text.find('/') == std::string_view::npos &&
+         text.find_first_not_of('.') != std::string_view::npos;
+}
+
+// Whether the words are options that change a scenario, each with its value. A command that Ballast
+// builds from an untrusted part.json must not allow programs or choose where to write; see also
+// printed_arguments().
+bool only_changes_scenario(const std::vector<std::string>& words) {
+  constexpr std::array options{"--set", "--until", "--profile", "--recordings", "--program"};
+  for (std::size_t i = 0; i < words.size(); i += 2) {
+    if (std::count(options.begin(), options.end(), words[i]) == 0) return false;
+  }
+  return words.size() % 2 == 0;
+}
+
+}  // namespace
+
+std::string plan_json(const SweepPlan& plan) { return utf8(to_json(plan)); }
+
+std::string part_json(const SweepPart& part) { return utf8(to_json(part)) + "\n"; }
+
+std::optional<SweepPart> read_part(const std::string& text, const std::string& name,
+                                   Problems& problems) {
+  const std::size_t before = problems.count();
+  const std::optional<Value> value = parse_json(text, name, problems);
+  if (!value) return std::nullopt;
+  Reader reader(problems, "part");
+  SweepPart part;
+  if (!read(*value, part, reader) || problems.count() != before) return std::nullopt;
+  const auto refuse = [&](std::string why) {
+    problems.add(value->at, "not a part of a sweep: " + std::move(why));
+    return std::nullopt;
+  };
+  if (part.format != SweepPart::known_format) return refuse("its format is unknown");
+  if (part.shard.index > part.shard.count) return refuse("there is no such shard");
+  if (part.plan.cells.empty() || part.totals.cells.size() != part.plan.cells.size()) {
+    return refuse("its cells and its sums do not match");
+  }
+  for (const SweepCell& cell : part.plan.cells) {
+    if (cell.values.size() != part.plan.paths.size()) return refuse("a cell misses values");
+    if (!only_changes_scenario(cell.arguments)) return refuse("a cell has unknown arguments");
+  }
+  // The counts are untrusted, so add them in a type that cannot overflow.
+  Wide runs = 0;
+  Wide violated = 0;
+  for (const CellTotals& cell : part.totals.cells) {
+    if ((cell.violated > 0) != cell.first_violated.has_value() ||
+        (cell.inconclusive > cell.starved) != cell.first_inconclusive.has_value() ||
+        (cell.starved > 0) != cell.first_starved.has_value() || cell.starved > cell.inconclusive) {
+      return refuse("the counts of a cell do not match its examples");
+    }
+    runs += Wide{cell.held} + cell.violated + cell.inconclusive;
+    violated += cell.violated;
+  }
+  Wide failures = 0;
+  for (const FailureKind& kind : part.totals.kinds) failures += kind.runs;
+  if (runs != part.rows) return refuse("its totals do not match its number of rows");
+  if (failures != violated) return refuse("its failures do not match its violated runs");
+  for (const FailureKind& kind : part.totals.kinds) {
+    if (kind.cell >= part.plan.cells.size()) return refuse("a failure is in no cell");
+    if (!is_name(kind.id)) return refuse("a failure has an id that is not a folder name");
+  }
+  const std::size_t slash = part.plan.place.find('/');
+  if (slash == std::string::npos || !is_name(part.plan.place.substr(0, slash)) ||
+      !is_name(part.plan.place.substr(slash + 1))) {
+    return refuse("its directory is not inside results/");
+  }
+  SeedList seeds;
+  if (!seeds.parse(part.plan.seeds).empty()) return refuse("its seeds are unreadable");
+  return part;
+}
+
+std::string csv_header(const SweepPlan& plan) {
+  std::string text;
+  if (!plan.single()) {
+    text = "file,";
+    for (const std::string& path : plan.paths) text += csv_field(path) + ",";
+  }
+  text += row_columns;
+  for (const auto& [name, unit] : plan.figures) text += "," + figure_key(name, unit);
+  return text + "\n";
+}
+
+std::string csv_prefix(const SweepPlan& plan, std::uint64_t cell) {
+  if (plan.single()) return {};
+  const SweepCell& held = plan.cells[static_cast<std::size_t>(cell)];
+  std::string text = csv_field(held.file) + ",";
+  for (const std::string& value : held.values) text += csv_field(value) + ",";
+  return text;
+}
+
+}  // namespace ballast

@@ -1,0 +1,60 @@
+// The content of part.json: the plan, the shard, the progress and the totals. Shards, interrupted
+// sweeps and running sweeps all have this file. Together with runs.csv, it is enough to resume a
+// sweep or to merge shards.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sim/base/problems.h"
+#include "sim/replay/corpus.h"
+#include "sim/sweep/plan.h"
+#include "sim/sweep/totals.h"
+
+namespace ballast {
+
+// The reason why a sweep stopped.
+BALLAST_ENUM(SweepEnd, running, all_made, at_failure, time_over, interrupted, covered);
+
+struct SweepPart {
+  static constexpr std::uint64_t known_format = 2;
+
+  std::uint64_t format = known_format;
+  SweepPlan plan;
+  Shard shard;
+  bool complete = false;  // all runs are done, or a stop condition was met
+  SweepEnd ended = SweepEnd::running;
+  std::uint64_t rows = 0;          // valid rows in runs.csv
+  std::uint64_t bytes = 0;         // valid length of runs.csv
+  std::uint64_t next = 0;          // the run at which to resume
+  std::vector<CorpusCase> corpus;  // only the first shard replays the corpus
+  SweepTotals totals;
+
+  static constexpr auto fields = Fields{field("format", &SweepPart::format).needed(),
+                                        field("plan", &SweepPart::plan).needed(),
+                                        field("shard", &SweepPart::shard).needed(),
+                                        field("complete", &SweepPart::complete).needed(),
+                                        field("ended", &SweepPart::ended).needed(),
+                                        field("rows", &SweepPart::rows).needed(),
+                                        field("bytes", &SweepPart::bytes).needed(),
+                                        field("next", &SweepPart::next).needed(),
+                                        field("corpus", &SweepPart::corpus).needed(),
+                                        field("totals", &SweepPart::totals).needed()};
+};
+
+constexpr std::string_view part_file = "part.json";
+
+std::string plan_json(const SweepPlan& plan);
+std::string part_json(const SweepPart& part);
+// Reads and validates the output of part_json(). Adds the errors to `problems`.
+std::optional<SweepPart> read_part(const std::string& text, const std::string& name,
+                                   Problems& problems);
+
+// The header line of runs.csv, and the columns that identify a row's cell. The prefix is empty or
+// ends in a comma.
+std::string csv_header(const SweepPlan& plan);
+std::string csv_prefix(const SweepPlan& plan, std::uint64_t cell);
+
+}  // namespace ballast

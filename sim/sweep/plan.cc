@@ -1,0 +1,72 @@
+#include "sim/sweep/plan.h"
+
+#include <utility>
+
+#include "sim/base/escape.h"
+#include "sim/base/text.h"
+#include "sim/output/files/invocation.h"
+#include "sim/run/measures.h"
+#include "sim/scenario/notes.h"
+#include "sim/scenario/programs.h"
+#include "sim/trials/random_faults.h"
+
+namespace ballast {
+
+void LoadedPlan::add_cell(SweepCell cell, Scenario scenario, std::optional<Profile> profile) {
+  // The seed in the file must not affect the digest: a sweep uses its own seeds.
+  scenario.seed = seeds[0];
+  cell.name = scenario.name;
+  cell.notes = notes_of(scenario);
+  if (profile && scenario.check.heals(Heal::scheduled) && adds_liveness(*profile, scenario)) {
+    cell.notes.push_back(
+        "random faults need not end, so check.liveness heals a core in place of \"scheduled\"");
+  }
+  if (profile && scenario.expect && !scenario.expect->bounds.empty())
+    cell.notes.emplace_back(bounds_need_own_faults);
+  if (profile) cell.profile = to_json(*profile);
+  cell.digest = to_hex(digest(identity_of(scenario) + cell.profile));
+  if (scenario.expect) cell.expect = scenario.expect->verdict;
+  for (const MetricInfo& figure : figures_for(scenario.node_groups())) {
+    bool known = false;
+    for (const SweepFigure& other : plan.figures) known |= other.name == figure.name;
+    if (!known) plan.figures.push_back({std::string(figure.name), figure.unit});
+  }
+  plan.cells.push_back(std::move(cell));
+  scenarios.push_back(std::move(scenario));
+  profiles.push_back(std::move(profile));
+}
+
+Scenario LoadedPlan::scenario(std::uint64_t cell, std::uint64_t seed) const {
+  const auto place = static_cast<std::size_t>(cell);
+  if (profiles[place]) return with_random_faults(scenarios[place], *profiles[place], seed);
+  Scenario scenario = scenarios[place];
+  scenario.seed = seed;
+  return scenario;
+}
+
+std::string label(const SweepPlan& plan, const SweepCell& cell) {
+  bool several = plan.paths.empty();
+  for (const SweepCell& each : plan.cells) several = several || each.file != cell.file;
+  std::string text = several ? cell.file : "";
+  for (std::size_t i = 0; i < plan.paths.size(); ++i) {
+    text += (text.empty() ? "" : " ") + plan.paths[i] + "=" + cell.values[i];
+  }
+  return text;
+}
+
+std::string printed_arguments(const SweepCell& cell) {
+  std::string text;
+  for (std::size_t i = 0; i + 1 < cell.arguments.size(); i += 2) {
+    text += cell.arguments[i] == "--program" ? " --program \"${PROGRAM:?}\""
+                                             : shell_arguments({&cell.arguments[i], 2});
+  }
+  return text;
+}
+
+std::string run_command(const SweepCell& cell, std::uint64_t seed) {
+  const std::string file = cell.file.starts_with('-') ? "./" + cell.file : cell.file;
+  return own_command("run") + shell_quoted(file) + " --seed " + std::to_string(seed) +
+         printed_arguments(cell);
+}
+
+}  // namespace ballast

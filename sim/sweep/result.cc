@@ -1,0 +1,94 @@
+#include "sim/sweep/result.h"
+
+#include <algorithm>
+
+namespace ballast {
+
+SweepResult::SweepResult(const SweepPart& part) : part_(part), sum_(part.totals.sum()) {
+  for (const SweepCell& cell : plan().cells) {
+    // The cells of a file are adjacent.
+    if (!files_.empty() && files_.back().name == cell.file) continue;
+    files_.push_back({cell.file, judge_file(cell.file)});
+  }
+}
+
+SweepResult::FileVerdict SweepResult::verdict_of(const SweepCell& cell) const {
+  for (const File& file : files_) {
+    if (file.name == cell.file) return file.verdict;
+  }
+  return FileVerdict::inconclusive;
+}
+
+Verdict SweepResult::verdict() const {
+  Verdict verdict = Verdict::held;
+  if (doubt() || sum_.judged() == 0 || too_few() || missed_goals() > 0) {
+    verdict = Verdict::inconclusive;
+  }
+  for (const CorpusCase& each : part_.corpus) {
+    if (each.result == CorpusResult::regression) return Verdict::violated;
+    if (!is_good(each.result)) verdict = Verdict::inconclusive;
+  }
+  return sum_.violated > 0 ? Verdict::violated : verdict;
+}
+
+std::optional<Example> SweepResult::doubt() const {
+  std::optional<Example> first;
+  for (const CellTotals& cell : totals().cells) {
+    if (cell.doubt() && (!first || cell.doubt()->run < first->run)) first = cell.doubt();
+  }
+  return first;
+}
+
+SweepResult::FileVerdict SweepResult::judge_file(std::string_view name) const {
+  CellTotals all;
+  bool to_violate = false;
+  std::uint64_t shown = 0;  // expected violations
+  bool doubted = false;
+  bool unclear = false;  // unexpectedly so
+  for (std::size_t i = 0; i < plan().cells.size(); ++i) {
+    if (plan().cells[i].file != name) continue;
+    const std::optional<Verdict>& expected = plan().cells[i].expect;
+    const CellTotals& cell = part_.totals.cells[i];
+    all.held += cell.held;
+    all.violated += cell.violated;
+    all.inconclusive += cell.inconclusive;
+    all.missed += cell.missed;
+    if (expected == Verdict::violated) shown += cell.as_expected;
+    doubted = doubted || cell.doubt();
+    unclear = unclear || (cell.doubt() && expected != Verdict::inconclusive);
+    to_violate = to_violate || expected == Verdict::violated;
+  }
+  if (plan().expect_violation) {
+    if (all.violated > 0) return FileVerdict::as_expected;
+    return all.held > 0 && !doubted ? FileVerdict::held_instead : FileVerdict::inconclusive;
+  }
+  if (all.violated > shown) return FileVerdict::violated;
+  if (all.missed > 0) return FileVerdict::missed;
+  if (shown > 0) return FileVerdict::as_expected;
+  if (to_violate && all.held > 0) return FileVerdict::held_instead;
+  return all.runs() == 0 || unclear ? FileVerdict::inconclusive : FileVerdict::as_expected;
+}
+
+bool SweepResult::as_expected() const {
+  return std::all_of(files_.begin(), files_.end(),
+                     [](const File& file) { return file.verdict == FileVerdict::as_expected; });
+}
+
+// A sweep of one run is exempt, because no single run reaches every goal.
+std::size_t SweepResult::missed_goals() const {
+  if (sum_.runs() <= 1) return 0;
+  std::vector<GoalTotal> asked;
+  for (std::size_t i = 0; i < plan().cells.size(); ++i) {
+    if (!plan().cells[i].profile.empty()) add_goals(asked, part_.totals.cells[i].goals);
+  }
+  return static_cast<std::size_t>(
+      std::count_if(asked.begin(), asked.end(),
+                    [](const GoalTotal& goal) { return goal.demanded && goal.is_missed(); }));
+}
+
+bool is_good(CorpusResult result) {
+  return result == CorpusResult::held || result == CorpusResult::reproduced ||
+         result == CorpusResult::same_violation || result == CorpusResult::skipped;
+}
+
+}  // namespace ballast

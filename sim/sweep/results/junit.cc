@@ -1,0 +1,126 @@
+#include "sim/base/escape.h"
+#include "sim/output/files/invocation.h"
+#include "sim/sweep/results/files.h"
+#include "sim/sweep/results/phrases.h"
+
+namespace ballast {
+namespace {
+
+class Suite {
+ public:
+  void good(std::string_view group, std::string_view name) { add(group, name, "/>\n"); }
+  void skipped(std::string_view group, std::string_view name, std::string_view message) {
+    bad(group, name, "skipped", message, "");
+  }
+  // In JUnit's terms, a violation is a failure and an inconclusive result is an error.
+  void failure(std::string_view group, std::string_view name, std::string_view message,
+               std::string_view text) {
+    ++failures_;
+    bad(group, name, "failure", message, text);
+  }
+  void error(std::string_view group, std::string_view name, std::string_view message,
+             std::string_view text) {
+    ++errors_;
+    bad(group, name, "error", message, text);
+  }
+  std::string text(std::string_view name) const {
+    const std::string counts = " tests=\"" + std::to_string(tests_) + "\" failures=\"" +
+                               std::to_string(failures_) + "\" errors=\"" +
+                               std::to_string(errors_) + "\"";
+    return "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites" + counts +
+           ">\n <testsuite name=\"" + xml(name) + "\"" + counts + ">\n" + cases_ +
+           " </testsuite>\n</testsuites>\n";
+  }
+
+ private:
+  void add(std::string_view group, std::string_view name, const std::string& rest) {
+    ++tests_;
+    cases_ += "  <testcase classname=\"" + xml(group) + "\" name=\"" + xml(name) + "\"" + rest;
+  }
+  void bad(std::string_view group, std::string_view name, std::string_view what,
+           std::string_view message, std::string_view text) {
+    const std::string tag(what);
+    add(group, name,
+        ">\n   <" + tag + " message=\"" + xml(message) + "\">" + xml(text) + "</" + tag +
+            ">\n  </testcase>\n");
+  }
+
+  std::string cases_;
+  std::uint64_t tests_ = 0;
+  std::uint64_t failures_ = 0;
+  std::uint64_t errors_ = 0;
+};
+
+std::string of_runs(const CellTotals& totals) {
+  return with_commas(totals.runs()) + " runs: " + with_commas(totals.held) + " held, " +
+         with_commas(totals.violated) + " violated, " + with_commas(totals.inconclusive) +
+         " inconclusive";
+}
+
+std::string of_example(const SweepCell& cell, const Example& example) {
+  return example.sentence + "\n" + run_command(cell, example.seed);
+}
+
+void add_cell(const SweepResult& result, std::size_t i, Suite& suite) {
+  const SweepPlan& plan = result.plan();
+  const SweepCell& cell = plan.cells[i];
+  const CellTotals& totals = result.totals().cells[i];
+  const std::string name = plan.single() ? cell.name : label(plan, cell);
+  const SweepResult::FileVerdict verdict = result.verdict_of(cell);
+  if (verdict == SweepResult::FileVerdict::held_instead) {
+    const std::string why = of_runs(totals) + "; the scenario expects a violation";
+    return plan.expect_violation ? suite.failure(cell.file, name, why, "")
+                                 : suite.error(cell.file, name, why, "");
+  }
+  if (totals.violated > 0 && verdict == SweepResult::FileVerdict::violated) {
+    return suite.failure(cell.file, name, of_runs(totals),
+                         of_example(cell, *totals.first_violated));
+  }
+  if (totals.first_missed && verdict == SweepResult::FileVerdict::missed) {
+    return suite.failure(cell.file, name, counted(totals.missed, "run") + " missed a bound",
+                         of_example(cell, *totals.first_missed));
+  }
+  // If a violation is expected, one violated cell of the file is enough.
+  const bool to_violate = plan.expect_violation || cell.expect == Verdict::violated;
+  if (verdict == SweepResult::FileVerdict::as_expected && to_violate) {
+    return suite.good(cell.file, name);
+  }
+  if (totals.doubt()) {
+    return suite.error(cell.file, name, of_runs(totals), of_example(cell, *totals.doubt()));
+  }
+  if (totals.runs() == 0) return suite.error(cell.file, name, "no run was made", "");
+  suite.good(cell.file, name);
+}
+
+}  // namespace
+
+std::string junit_xml(const SweepResult& result) {
+  Suite suite;
+  for (const CorpusCase& each : result.part().corpus) {
+    const std::string again = own_command("replay") + shell_quoted(each.file);
+    if (each.result == CorpusResult::skipped) {
+      suite.skipped("corpus", each.file, each.sentence);
+    } else if (is_good(each.result)) {
+      suite.good("corpus", each.file);
+    } else if (each.result == CorpusResult::regression) {
+      suite.failure("corpus", each.file, to_text(each), again);
+    } else {
+      suite.error("corpus", each.file, to_text(each), again);
+    }
+  }
+  for (std::size_t i = 0; i < result.plan().cells.size(); ++i) add_cell(result, i, suite);
+  if (result.too_few()) {
+    suite.error("sweep", "enough runs",
+                with_commas(result.sum().runs()) + " of at least " +
+                    with_commas(result.plan().min_runs) + " runs",
+                "");
+  }
+  if (result.totals().diverged > 0) {
+    suite.failure("sweep", "deterministic",
+                  with_commas(result.totals().diverged) + " runs differed when repeated",
+                  "first seed " + std::to_string(result.totals().first_diverged->seed));
+  }
+  return suite.text("ballast sweep");
+}
+
+}  // namespace ballast

@@ -1,0 +1,281 @@
+#include "sim/sweep/results/merge.h"
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <fstream>
+#include <map>
+
+#include "sim/base/text.h"
+#include "sim/scenario/json.h"
+#include "sim/sweep/results/files.h"
+#include "sim/sweep/results/phrases.h"
+
+namespace ballast {
+namespace {
+
+namespace fs = std::filesystem;
+
+// The subfolders that have a part.json, unless the folder has one itself.
+std::vector<std::string> inner_parts(const std::string& folder) {
+  std::vector<std::string> inner;
+  std::error_code error;
+  if (fs::exists(fs::path(folder) / part_file, error)) return inner;
+  for (auto at = fs::directory_iterator(folder, error); !error && at != fs::end(at);
+       at.increment(error)) {
+    const std::string name = at->path().filename().string();
+    // Skip the leftovers of killed processes.
+    if (name.find(".tmp-") != std::string::npos) continue;
+    if (fs::exists(at->path() / part_file, error)) inner.push_back(at->path().string());
+  }
+  std::stable_sort(inner.begin(), inner.end());
+  return inner;
+}
+
+// Reads parts and collects their errors.
+class PartCollector {
+ public:
+  void add(const std::string& folder) {
+    const std::string file = (fs::path(folder) / part_file).string();
+    std::error_code ignored;
+    const bool is_part = fs::exists(fs::symlink_status(file, ignored));
+    if (std::string link = is_part ? link_error_inside(folder) : ""; !link.empty())
+      return wrong(link);
+    const FileText text = read_file(file, result_file_bytes);
+    if (text.status != FileStatus::complete) return wrong(text.why);
+    Problems problems;
+    std::optional<SweepPart> part = read_part(text.text, file, problems);
+    if (!part) {
+      const std::vector<Problem> why = problems.sorted();
+      wrong(file + ": " + (why.empty() ? "not a part of a sweep" : why.front().sentence));
+      return;
+    }
+    parts_.push_back({folder, std::move(*part)});
+  }
+
+  // Checks that the parts share one plan and hold every shard exactly once.
+  void check() {
+    if (parts_.empty()) return;
+    std::stable_sort(parts_.begin(), parts_.end(), [](const FoundPart& a, const FoundPart& b) {
+      return a.part.shard.index < b.part.shard.index;
+    });
+    const FoundPart& first = parts_.front();
+    for (const FoundPart& each : parts_) compare(first, each);
+    const std::uint64_t count = first.part.shard.count;
+    std::map<std::uint64_t, std::string> seen;
+    for (const FoundPart& each : parts_) {
+      const auto [before, is_new] = seen.emplace(each.part.shard.index, each.folder);
+      if (!is_new) {
+        wrong(each.folder + ": shard " + std::to_string(each.part.shard.index) +
+              " is there twice; also " + before->second);
+      }
+    }
+    std::string missing;
+    std::uint64_t more = count - std::min<std::uint64_t>(count, seen.size());
+    for (std::uint64_t i = 1, named = 0; i <= count && named < max_named; ++i) {
+      if (seen.count(i) != 0) continue;
+      missing += (missing.empty() ? "" : ", ") + std::to_string(i);
+      ++named;
+      if (more > 0) --more;
+    }
+    if (more > 0 && !missing.empty()) missing += " and " + with_commas(more) + " more";
+    if (!missing.empty()) {
+      wrong("missing of " + std::to_string(count) + " shards: " + missing);
+    }
+  }
+
+  const std::vector<FoundPart>& parts() const { return parts_; }
+  const std::vector<std::string>& problems() const { return wrong_; }
+  void wrong(std::string sentence) { wrong_.push_back(std::move(sentence)); }
+
+ private:
+  void compare(const FoundPart& first, const FoundPart& each) {
+    const SweepPlan& a = first.part.plan;
+    const SweepPlan& b = each.part.plan;
+    const std::string other = ", unlike " + first.folder;
+    if (each.part.shard.count != first.part.shard.count) {
+      wrong(each.folder + ": one of " + std::to_string(each.part.shard.count) + " shards" + other);
+    }
+    if (a.tool != b.tool) wrong(each.folder + ": made by " + b.tool + other);
+    if (a.tool == b.tool && a.build != b.build) {
+      wrong(each.folder + ": made by another build of " + b.tool + other);
+    }
+    if (a.seeds != b.seeds) wrong(each.folder + ": has the seeds " + b.seeds + other);
+    if (a.paths != b.paths || a.cells.size() != b.cells.size()) {
+      wrong(each.folder + ": has another grid or other files" + other);
+    } else {
+      for (std::size_t i = 0; i < a.cells.size(); ++i) {
+        if (a.cells[i] == b.cells[i]) continue;
+        wrong(each.folder + ": has another scenario " + label(b, b.cells[i]) + other);
+      }
+    }
+    SweepPlan rest = b;
+    rest.tool = a.tool;
+    rest.build = a.build;
+    rest.seeds = a.seeds;
+    rest.paths = a.paths;
+    rest.cells = a.cells;
+    if (plan_json(rest) != plan_json(a))
+      wrong(each.folder + ": was made with other options" + other);
+    if (!each.part.complete) {
+      wrong(each.folder + ": not complete; its shard made " + shortfall(each.part));
+    }
+  }
+
+  static constexpr std::uint64_t max_named = 20;  // missing shards to list in a message
+
+  std::vector<FoundPart> parts_;
+  std::vector<std::string> wrong_;
+};
+
+// Reads runs.csv of one part.
+class RowReader {
+ public:
+  explicit RowReader(const FoundPart& found) : folder_(found.folder) {
+    const fs::path file = fs::path(folder_) / "runs.csv";
+    std::error_code ignored;
+    // A named pipe without a writer would keep open() waiting.
+    if (fs::is_regular_file(file, ignored)) in_.open(file, std::ios::binary);
+  }
+
+  const std::string& folder() const { return folder_; }
+  // Reads a row with its newline. Returns false at the end of the file or at a torn row.
+  bool next(std::string& row) {
+    if (!std::getline(in_, row) || in_.eof()) return false;
+    row += '\n';
+    return true;
+  }
+
+ private:
+  std::string folder_;
+  std::ifstream in_;
+};
+
+// Counts the verdicts in runs.csv by cell, to compare them with part.json.
+class VerdictCounts {
+ public:
+  explicit VerdictCounts(std::size_t cells) : counted_(cells) {}
+
+  // `rest` is the part of the row after the seed.
+  void add(std::uint64_t cell, std::string_view rest) {
+    const std::string_view verdict = rest.substr(0, rest.find(','));
+    for (std::size_t i = 0; i < 3; ++i) {
+      const bool is_it = verdict == name_of(static_cast<Verdict>(i));
+      counted_[static_cast<std::size_t>(cell)][i] += is_it;
+    }
+  }
+  bool agrees(const SweepTotals& totals) const {
+    for (std::size_t i = 0; i < counted_.size(); ++i) {
+      const auto of = [&](Verdict v) { return counted_[i][static_cast<std::size_t>(v)]; };
+      const CellTotals& cell = totals.cells[i];
+      if (of(Verdict::held) != cell.held || of(Verdict::violated) != cell.violated ||
+          of(Verdict::inconclusive) != cell.inconclusive) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+ private:
+  std::vector<std::array<std::uint64_t, 3>> counted_;
+};
+
+// Interleaves the rows of all parts in run order. Returns an error message or an empty string.
+std::string join_rows(const std::vector<FoundPart>& parts, const ResultDirectory& directory) {
+  const SweepPlan& plan = parts.front().part.plan;
+  SeedList seeds;
+  seeds.parse(plan.seeds);
+  const SweepRuns runs(plan.cells.size(), seeds);
+  std::ofstream out = directory.open("runs.csv");
+  std::vector<RowReader> rows;
+  rows.reserve(parts.size());
+  std::vector<VerdictCounts> tallies(parts.size(), VerdictCounts(plan.cells.size()));
+  std::string row;
+  for (const FoundPart& each : parts) {
+    RowReader& of = rows.emplace_back(each);
+    if (!of.next(row) || row != csv_header(plan)) return of.folder() + ": runs.csv has no header";
+  }
+  out << csv_header(plan);
+  for (std::uint64_t run = 0; run < runs.size(); ++run) {
+    // The parts are complete and sorted by shard.
+    const auto shard = static_cast<std::size_t>(runs.shard(run, parts.size()) - 1);
+    RowReader& from = rows[shard];
+    const std::string start =
+        csv_prefix(plan, runs.cell(run)) + std::to_string(runs.seed(run)) + ",";
+    if (!from.next(row) || !row.starts_with(start)) {
+      return from.folder() + ": runs.csv has no row where seed " + std::to_string(runs.seed(run)) +
+             " should stand";
+    }
+    tallies[shard].add(runs.cell(run), std::string_view(row).substr(start.size()));
+    out << row;
+  }
+  for (RowReader& each : rows) {
+    if (each.next(row)) return each.folder() + ": runs.csv has more rows than runs";
+  }
+  for (std::size_t i = 0; i < parts.size(); ++i) {
+    if (tallies[i].agrees(parts[i].part.totals)) continue;
+    return parts[i].folder + ": the verdicts in runs.csv do not match part.json";
+  }
+  close_or_throw(out, directory.shown("runs.csv"));
+  return {};
+}
+
+// Copies each failure from the part with its earliest run. Returns an error message or an empty
+// string.
+std::string copy_failures(const std::vector<FoundPart>& parts, const SweepTotals& totals,
+                          const ResultDirectory& directory) {
+  for (std::size_t i = 0; i < totals.written(); ++i) {
+    const FailureKind& kind = totals.kinds[i];
+    for (const FoundPart& each : parts) {
+      for (const FailureKind& theirs : each.part.totals.kinds) {
+        if (theirs.id != kind.id || theirs.first.run != kind.first.run) continue;
+        const fs::path from = fs::path(each.folder) / failure_folder(kind);
+        std::error_code error;
+        if (!fs::is_directory(from, error)) return from.string() + " is missing";
+        directory.copy(from.string(), failure_folder(kind));
+      }
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+FoundParts find_parts(const std::vector<std::string>& folders) {
+  PartCollector found;
+  for (const std::string& named : folders) {
+    const std::vector<std::string> inner = inner_parts(named);
+    if (inner.empty()) found.add(named);
+    for (const std::string& folder : inner) {
+      const std::string link = link_error(folder);
+      link.empty() ? found.add(folder) : found.wrong(link);
+    }
+  }
+  found.check();
+  return {found.parts(), found.problems()};
+}
+
+SweepPart join_parts(const std::vector<FoundPart>& parts) {
+  SweepPart whole = parts.front().part;
+  whole.shard = {};
+  for (std::size_t i = 1; i < parts.size(); ++i) {
+    whole.totals.add(parts[i].part.totals);
+    whole.rows += parts[i].part.rows;
+  }
+  return whole;
+}
+
+std::string write_merged(const std::vector<FoundPart>& parts, const SweepPart& whole,
+                         const ResultDirectory& directory) {
+  std::string error = join_rows(parts, directory);
+  if (error.empty()) error = copy_failures(parts, whole.totals, directory);
+  if (!error.empty()) return error;
+  write_sweep(SweepResult(whole), "", directory);
+  if (whole.plan.single()) {
+    directory.copy((fs::path(parts.front().folder) / "scenario.resolved.json").string(),
+                   "scenario.resolved.json");
+  }
+  return {};
+}
+
+}  // namespace ballast

@@ -1,0 +1,33 @@
+// Joins the parts of a sharded sweep into the result that one process would have written.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "sim/output/files/results.h"
+#include "sim/sweep/part.h"
+
+namespace ballast {
+
+struct FoundPart {
+  std::string folder;
+  SweepPart part;
+};
+
+struct FoundParts {
+  std::vector<FoundPart> parts;       // ordered by shard
+  std::vector<std::string> problems;  // empty if the parts form one complete sweep
+};
+
+// Reads the parts in the folders. A folder without a part.json stands for its subfolders.
+FoundParts find_parts(const std::vector<std::string>& folders);
+
+// Adds up the totals of all parts.
+SweepPart join_parts(const std::vector<FoundPart>& parts);
+
+// Writes all files of the joined sweep except the manifest. Returns an error message if the files
+// of a part contradict its part.json, else an empty string.
+std::string write_merged(const std::vector<FoundPart>& parts, const SweepPart& whole,
+                         const ResultDirectory& directory);
+
+}  // namespace ballast

@@ -1,0 +1,106 @@
+#include "sim/sweep/results/record.h"
+
+#include "sim/base/text.h"
+#include "sim/output/files/manifest.h"
+#include "sim/sweep/results/files.h"
+#include "sim/sweep/results/shrunk.h"
+#include "sim/sweep/shrink/shrink.h"
+#include "sim/trials/trials.h"
+
+namespace ballast {
+namespace {
+
+// Shrinks a failure and writes the result into its folder.
+void shrink_failure(FailureKind& kind, const Scenario& failing, const RecordedRun& recorded,
+                    const SweepRecordOptions& options, const ResultDirectory& directory) {
+  const Shrunk shrunk =
+      shrink(failing, recorded.outcome,
+             {options.engine.jobs, options.shrink_milliseconds, options.engine.interrupted});
+  if (!shrunk.reproduced) return;
+  const std::string folder = failure_folder(kind) + "/";
+  // A relative path keeps the files identical across directories and shards.
+  record_shrunk(shrunk, recorded.page, directory, folder, ".");
+  kind.shrunk = schedule_text(shrunk.scenario);
+}
+
+// Repeats and records the first run of each distinct failure.
+void write_failures(const LoadedPlan& loaded, SweepPart& part, const SweepRecordOptions& options,
+                    const std::string& manifest, const ResultDirectory& directory) {
+  SweepTotals& totals = part.totals;
+  for (std::size_t i = 0; i < totals.written(); ++i) {
+    FailureKind& kind = totals.kinds[i];
+    const Scenario failing = loaded.scenario(kind.cell, kind.first.seed);
+    const std::string folder = failure_folder(kind) + "/";
+    const RecordedRun recorded = record_run(
+        failing, {{part.plan.trace, part.plan.trace_cap}, true, nullptr}, directory, folder);
+    directory.write(folder + "manifest.json", manifest);
+    // The recorded run must reproduce the failure that the sweep counted.
+    const bool same = recorded.outcome.verdict == Verdict::violated && !recorded.diverged &&
+                      failure_id(cause_of(failing, recorded.outcome)) == kind.id;
+    if (!same) totals.note_divergence(kind.first);
+    if (same && options.shrink_milliseconds > 0 && *options.engine.interrupted == 0) {
+      shrink_failure(kind, failing, recorded, options, directory);
+    }
+  }
+}
+
+std::string resolved_scenario(const LoadedPlan& loaded) {
+  return loaded.plan.single() ? resolved_json(loaded.scenarios[0]) : "";
+}
+
+SweepPart new_part(const LoadedPlan& loaded, const Shard& shard) {
+  SweepPart part;
+  part.plan = loaded.plan;
+  part.shard = shard;
+  part.totals.cells.resize(loaded.plan.cells.size());
+  return part;
+}
+
+// Writes and commits the result. Returns the part with the shrunk schedules and any divergences.
+SweepPart write_result(const LoadedPlan& loaded, const SweepPart& part,
+                       const SweepRecordOptions& options, const std::string& manifest,
+                       ResultDirectory& directory) {
+  SweepPart final_part = part;  // a checkpoint must not include the results of write_failures()
+  write_failures(loaded, final_part, options, manifest, directory);
+  if (!options.shard) {
+    write_sweep(SweepResult(final_part), resolved_scenario(loaded), directory);
+  } else {
+    if (loaded.plan.single()) directory.write("scenario.resolved.json", resolved_scenario(loaded));
+    if (part.complete) directory.replace(part_file, part_json(final_part));
+  }
+  directory.commit(manifest, options.shard || !part.complete ? "" : part_file);
+  if (part.complete) remove_checkpoints(directory, loaded.plan, part.shard);
+  return final_part;
+}
+
+}  // namespace
+
+SweepPart record_sweep(const LoadedPlan& loaded, const Corpus& corpus,
+                       const std::optional<SweepCheckpoint>& checkpoint,
+                       const SweepRecordOptions& options, ResultDirectory& directory) {
+  const std::uint64_t begun = wall_milliseconds();
+  SweepPart part =
+      checkpoint ? checkpoint->part : new_part(loaded, options.shard.value_or(Shard{}));
+  SweepLog journal(directory, part, checkpoint);
+  try {
+    if (part.shard.index == 1) part.corpus = replay_corpus(corpus, options.engine.interrupted);
+    run_sweep(loaded, options.engine, part, journal);
+    journal.close();
+    const std::string manifest = manifest_json(options.command_line, wall_milliseconds() - begun);
+    return write_result(loaded, part, options, manifest, directory);
+  } catch (OutputError& error) {
+    std::uint64_t rows = journal.saved_rows();
+    const std::optional<SweepCheckpoint> other =
+        find_checkpoint(directory, loaded.plan, part.shard);
+    if (other && other->part.rows >= rows) {
+      directory.keep(false);
+      rows = other->part.rows;
+    } else {
+      remove_checkpoints(directory, loaded.plan, part.shard);
+    }
+    error.sentence += "; --resume continues after " + with_commas(rows) + " runs";
+    throw;
+  }
+}
+
+}  // namespace ballast

@@ -1,0 +1,112 @@
+#include "sim/sweep/results/shrunk.h"
+
+#include "sim/base/escape.h"
+#include "sim/output/files/invocation.h"
+#include "sim/output/files/repro.h"
+#include "sim/output/story/story.h"
+#include "sim/output/text/json_text.h"
+#include "sim/output/text/names.h"
+#include "sim/scenario/minimal.h"
+
+namespace ballast {
+namespace {
+
+std::string smallest(const Shrunk& shrunk, const std::string& place) {
+  std::string text = "\nSmallest schedule found (" + to_text(shrunk.after, shrunk.before) + ")";
+  const std::string schedule = schedule_text(shrunk.scenario);
+  text += schedule.empty() ? ": no faults, only the random choices of seed " +
+                                 std::to_string(shrunk.scenario.seed) + ".\n"
+                           : ": " + markdown(schedule) + ".\n";
+  if (!shrunk.ablation.empty()) {
+    text += "\n| item | without it |\n|---|---|\n";
+    for (const Ablation& need : shrunk.ablation) {
+      text += "| " + markdown_code(need.item) + " | " + markdown(to_text(need)) + " |\n";
+    }
+  }
+  // A sweep names the files from their own folder, where a relative path misses the program.
+  const bool from_folder = place == "./shrunk";
+  const bool is_relative =
+      invocation().find('/') != std::string::npos && !invocation().starts_with('/');
+  const auto command = [&](const std::string& verb) {
+    return (from_folder && is_relative ? "\"$OLDPWD\"/" : "") + own_command(verb);
+  };
+  if (from_folder) text += "\nAfter `cd` to the folder of this file:\n";
+  text += "\n```sh\n" + command("replay") + shell_quoted(place + ".repro.json") +
+          "   # see it again, bit for bit\n";
+  text += command("run") + shell_quoted(place + ".json") +
+          " --trace full   # open it: trace, history, metrics\n```\n";
+  return text;
+}
+
+}  // namespace
+
+std::string to_text(const Ablation& need) {
+  switch (need.answer) {
+    case Ablation::Answer::holds:
+      return "holds";
+    case Ablation::Answer::another:
+      if (need.property.empty()) return "fails with another cause";
+      return "violates " + need.property + " instead";
+    case Ablation::Answer::violated:
+      break;
+  }
+  std::string text = "still violated";
+  for (std::size_t i = 0; i < need.jointly.size(); ++i) {
+    text += (i == 0 ? ", but not without " : " or ") + need.jointly[i];
+  }
+  return text;
+}
+
+std::string schedule_text(const Scenario& scenario) {
+  const Names names(scenario);
+  std::string text;
+  const auto add = [&](const std::string& item) { text += (text.empty() ? "" : "; ") + item; };
+  for (const Fault& fault : scenario.faults) {
+    const std::string options = options_text(fault.action, scenario);
+    add(std::string(name_of(fault.action)) + (options.empty() ? "" : " ") + options + " at " +
+        to_brief_text(fault.at) + (fault.lasts ? names.brief({" for {}", *fault.lasts}) : ""));
+  }
+  if (scenario.workload && scenario.workload->script) {
+    for (const ScriptedOperation& each : *scenario.workload->script) {
+      const std::string options = std::visit(
+          [&](const auto& action) { return members_text(to_json(action), names); }, each.action);
+      add("c" + std::to_string(each.client) + " requests " + std::string(name_of(each.action)) +
+          " (" + options + ")" + (each.server ? " from " + names.of(each.server) : "") + " at " +
+          to_brief_text(each.at));
+    }
+  }
+  for (const MessageSpec& each : scenario.network.messages) {
+    std::string item = each.message + " number " + std::to_string(each.nth) + " from " +
+                       names.of(each.from.parts.front().node) + " to " +
+                       names.of(each.to.parts.front().node);
+    if (each.lost) item += " is lost";
+    if (each.delay) item += names.brief({" takes {}", *each.delay});
+    if (each.copy)
+      item += std::string(each.delay ? " and" : "") + " arrives again after " + to_text(*each.copy);
+    add(item);
+  }
+  return text;
+}
+
+ShrunkFiles shrunk_files(const Shrunk& shrunk, const std::string& place) {
+  ShrunkFiles files;
+  files.scenario = minimal_json(shrunk.scenario, remarks(shrunk));
+  files.repro = repro_json(shrunk.scenario, shrunk.outcome);
+  files.id = failure_id(cause_of(shrunk.scenario, shrunk.outcome));
+  const std::optional<Story> story = story_of(shrunk.scenario);
+  if (story) files.story = violation_md(shrunk.scenario, *story, smallest(shrunk, place));
+  files.page = page_run_around(shrunk.scenario, story ? &*story : nullptr);
+  files.page.path = place.substr(place.rfind('/') + 1) + ".repro.json";
+  return files;
+}
+
+void record_shrunk(const Shrunk& shrunk, const PageRun& full, const ResultDirectory& directory,
+                   const std::string& prefix, const std::string& path) {
+  const ShrunkFiles files = shrunk_files(shrunk, path + "/shrunk");
+  directory.write(prefix + "shrunk.json", files.scenario);
+  directory.write(prefix + "shrunk.repro.json", files.repro);
+  directory.write(prefix + "violation.md", files.story);
+  directory.write(prefix + "report.html", run_page({&full, &files.page}, invocation()));
+}
+
+}  // namespace ballast

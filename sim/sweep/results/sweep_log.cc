@@ -1,0 +1,120 @@
+#include "sim/sweep/results/sweep_log.h"
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <vector>
+
+#include "sim/scenario/json.h"
+
+namespace ballast {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::string_view rows_file = "runs.csv";
+
+// The part in a folder, if there is one.
+std::optional<SweepPart> part_in(const std::string& folder) {
+  if (!link_error_inside(folder).empty()) return std::nullopt;
+  const FileText text = read_file(folder + "/" + std::string(part_file), result_file_bytes);
+  if (text.status != FileStatus::complete) return std::nullopt;
+  Problems ignored;
+  return read_part(text.text, folder, ignored);
+}
+
+// Whether runs.csv holds all rows that the checkpoint counts.
+bool has_rows(const std::string& folder, const SweepPart& part) {
+  const std::string file = folder + "/" + std::string(rows_file);
+  std::error_code ignored;
+  if (!fs::is_regular_file(file, ignored)) return false;
+  std::ifstream in(file, std::ios::binary);
+  std::array<char, 65'536> piece{};
+  std::uint64_t left = part.bytes;
+  std::uint64_t lines = 0;
+  char last = '\0';
+  while (left > 0 && in) {
+    in.read(piece.data(),
+            static_cast<std::streamsize>(std::min<std::uint64_t>(left, piece.size())));
+    const auto got = static_cast<std::size_t>(in.gcount());
+    if (got == 0) return false;
+    lines += static_cast<std::uint64_t>(std::count(piece.data(), piece.data() + got, '\n'));
+    last = piece[got - 1];
+    left -= got;
+  }
+  return left == 0 && last == '\n' && lines == part.rows + 1;
+}
+
+}  // namespace
+
+std::optional<SweepCheckpoint> find_checkpoint(const ResultDirectory& directory,
+                                               const SweepPlan& plan, const Shard& shard) {
+  std::vector<std::string> folders = directory.leftovers();
+  folders.push_back(directory.path());
+  std::optional<SweepCheckpoint> best;
+  for (const std::string& folder : folders) {
+    std::optional<SweepPart> part = part_in(folder);
+    if (!part || !(part->shard == shard) || plan_json(part->plan) != plan_json(plan)) continue;
+    if (best && part->rows <= best->part.rows) continue;
+    if (has_rows(folder, *part)) best = SweepCheckpoint{std::move(*part), folder};
+  }
+  return best;
+}
+
+void remove_checkpoints(const ResultDirectory& directory, const SweepPlan& plan,
+                        const Shard& shard) {
+  for (const std::string& folder : directory.leftovers()) {
+    std::optional<SweepPart> part = part_in(folder);
+    if (!part || !(part->shard == shard)) continue;
+    part->plan.tool = plan.tool;
+    part->plan.build = plan.build;
+    if (plan_json(part->plan) == plan_json(plan)) directory.remove_leftover(folder);
+  }
+}
+
+SweepLog::SweepLog(ResultDirectory& directory, SweepPart& part,
+                   const std::optional<SweepCheckpoint>& checkpoint)
+    : directory_(directory), part_(part) {
+  if (checkpoint) {
+    const std::string rows(rows_file);
+    // Copy from a committed result, which must stay intact until the new one replaces it.
+    if (checkpoint->folder == directory.path() ||
+        !directory.take_over(checkpoint->folder, {rows_file, part_file})) {
+      directory.copy(checkpoint->folder + "/" + rows, rows);
+    }
+    std::error_code error;
+    fs::resize_file(directory.place(rows), part.bytes, error);
+    if (error) throw OutputError{false, directory.shown(rows) + ": " + error.message()};
+    rows_.open(directory.place(rows), std::ios::binary | std::ios::app);
+  } else {
+    rows_ = directory.open(rows_file);
+    part_.bytes = 0;
+    append(csv_header(part_.plan));
+  }
+  save();
+  directory.keep();
+}
+
+void SweepLog::append(std::string_view row) {
+  rows_.write(row.data(), static_cast<std::streamsize>(row.size()));
+  check();
+  part_.bytes += row.size();
+}
+
+void SweepLog::check() {
+  if (!rows_) close_or_throw(rows_, directory_.shown(rows_file));
+}
+
+void SweepLog::save() {
+  rows_.flush();
+  check();
+  directory_.replace(part_file, part_json(part_));
+  saved_rows_ = part_.rows;
+}
+
+void SweepLog::close() {
+  save();
+  close_or_throw(rows_, directory_.shown(rows_file));
+}
+
+}  // namespace ballast

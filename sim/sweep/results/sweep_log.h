@@ -1,0 +1,55 @@
+// Writes the rows of a sweep so that Ctrl-C, `kill -9` or a full disk loses about a second of work.
+// runs.csv is append-only. part.json is a periodic checkpoint that holds the valid length of
+// runs.csv; a resumed sweep truncates the file to that length.
+#pragma once
+
+#include <fstream>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "sim/output/files/results.h"
+#include "sim/sweep/engine.h"
+#include "sim/sweep/part.h"
+
+namespace ballast {
+
+// The saved state of an earlier process, in the result directory or in a leftover folder beside it.
+struct SweepCheckpoint {
+  SweepPart part;
+  std::string folder;  // holds runs.csv, which is valid up to part.bytes
+};
+// Returns the checkpoint with the most rows. Ignores the folders of running processes.
+std::optional<SweepCheckpoint> find_checkpoint(const ResultDirectory& directory,
+                                               const SweepPlan& plan, const Shard& shard);
+
+// Removes the leftover folders of this sweep and shard, including those of other builds.
+void remove_checkpoints(const ResultDirectory& directory, const SweepPlan& plan,
+                        const Shard& shard);
+
+// Writes into an uncommitted ResultDirectory and marks it to be kept. All members throw
+// OutputError.
+class SweepLog final : public RowSink {
+ public:
+  // Starts a new runs.csv, or continues the file of the checkpoint.
+  SweepLog(ResultDirectory& directory, SweepPart& part,
+           const std::optional<SweepCheckpoint>& checkpoint);
+
+  void append(std::string_view row) override;
+  // Flushes the rows and replaces part.json.
+  void save() override;
+  // Writes the final checkpoint and closes runs.csv.
+  void close();
+  // Returns the number of rows in the last checkpoint.
+  std::uint64_t saved_rows() const { return saved_rows_; }
+
+ private:
+  void check();
+
+  const ResultDirectory& directory_;
+  SweepPart& part_;
+  std::ofstream rows_;
+  std::uint64_t saved_rows_ = 0;
+};
+
+}  // namespace ballast

@@ -1,0 +1,105 @@
+// The state and the passes of the search behind shrink().
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include "sim/sweep/shrink/shrink.h"
+#include "sim/trials/trials.h"
+
+namespace ballast {
+
+ScheduleSize size_of(const Scenario& scenario);
+
+class ShrinkSearch {
+ public:
+  ShrinkSearch(const Scenario& failing, const RunOutcome& outcome, const ShrinkOptions& options);
+
+  void search();
+  void restore_default_checks(const Scenario& original);
+  void explain();
+  Shrunk take() { return std::move(result_); }
+
+ private:
+  // The outcome of a candidate. Only `same` is accepted.
+  enum class Answer : std::uint8_t { untried, invalid, clean, diverged, same };
+  struct Trial {
+    Answer answer = Answer::untried;
+    std::uint64_t events = 0;
+    Scenario scenario;
+    RunOutcome outcome;
+  };
+  using Candidate = std::function<std::optional<Scenario>(std::size_t)>;
+  struct Found {
+    Scenario scenario;
+    RunOutcome outcome;
+  };
+  // Builds a candidate from flags that say which items to keep.
+  using Subset = std::function<std::optional<Scenario>(const std::vector<bool>&)>;
+
+  Trial judge(std::optional<Scenario> candidate) const;
+  // Adopts the first of `count` candidates that fails with the same cause, and returns its index.
+  std::optional<std::size_t> attempt(std::size_t count, const Candidate& candidate);
+  bool attempt(Scenario candidate);
+  // Applies the change to a copy of the best scenario, and tries the copy.
+  template <class Change>
+  bool attempt_change(const Change& change) {
+    Scenario candidate = result_.scenario;
+    change(candidate);
+    return attempt(std::move(candidate));
+  }
+  void minimize(std::size_t count, const Subset& subset);
+  Found keep() const { return {result_.scenario, result_.outcome}; }
+  void adopt(Found found) {
+    result_.scenario = std::move(found.scenario);
+    result_.outcome = std::move(found.outcome);
+  }
+  void tally(const std::vector<Trial>& trials, std::size_t count);
+
+  void fix_and_reduce();
+  void reduce();
+  void resample();
+  void shorten_run();
+  void start_faults_early();
+  bool make_explicit();
+  void drop_checks();
+  void rounds();
+  void one_round();
+  void drop_fault_families();
+  void drop_nodes();
+  void drop_clients();
+  void truncate();
+  void drop_faults();
+  void drop_operations();
+  void drop_operations_in_order(std::uint64_t order);
+  void drop_messages();
+  void drop_pairs();
+  std::uint64_t items() const { return size_of(result_.scenario).items(); }
+  // shrink_world.cc
+  void script_operations();
+  void drop_servers();
+  void simplify_network();
+  void pin_messages();
+  bool pin(const std::function<void(NetworkSpec&)>& simplify);
+  void reset_parts();
+  void reset_configs();
+  void simplify_values();
+  void round_times();
+
+  ShrinkOptions options_;
+  Trials trials_;
+  Cause cause_;
+  std::uint64_t seeds_ = 1;  // seeds to try for each removal
+  std::uint64_t spent_ = 0;  // events of all trials
+  static constexpr std::uint64_t no_limit = ~std::uint64_t{0};
+  std::uint64_t limit_ = no_limit;
+  Shrunk result_;
+};
+
+// Runs the scenario and lists the lost and duplicated messages; with `delays`, all latencies too.
+std::vector<MessageSpec> fates_in(const Scenario& scenario, bool delays);
+// The operations that clients began in a run.
+std::vector<ScriptedOperation> operations_in(const Scenario& scenario);
+
+}  // namespace ballast

@@ -1,0 +1,83 @@
+// Reduces a failing run to a small scenario with the same cause, and explains each remaining item.
+//
+// The search first makes the schedule explicit: the faults as they fired, the clients' operations,
+// and the messages that were lost, duplicated or delayed. It then repeats these passes until none
+// succeeds: remove kinds of faults, nodes, clients, time after the violation, single faults,
+// operations and scripted messages; reset options; round times and values. Every accepted candidate
+// is a complete scenario that ran and failed with the same cause (cause.h).
+//
+// The seed still decides the remaining random choices, such as timeouts. If the result stays large,
+// the search retries each removal with other seeds. It also tries to remove triggered faults before
+// it fixes their times and targets, and keeps the shorter result.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "sim/run/cause.h"
+#include "sim/run/run.h"
+#include "sim/scenario/scenario.h"
+
+namespace ballast {
+
+struct ShrinkOptions {
+  std::uint32_t jobs = 1;               // parallel runs; 0 means one per processor
+  std::uint64_t milliseconds = 10'000;  // wall-clock limit; 0 for none
+  const volatile int* interrupted = nullptr;
+  bool explain = true;  // whether to say why each item is needed
+};
+
+// The size of a scenario, as shrinking measures it.
+struct ScheduleSize {
+  std::uint32_t nodes = 0;  // clients not counted
+  std::uint32_t clients = 0;
+  std::uint64_t faults = 0;
+  std::uint64_t operations = 0;
+  bool drawn = false;          // a random workload, which counts as one item
+  std::uint64_t messages = 0;  // lost, duplicated or explicitly delayed
+  Duration duration;
+
+  std::uint64_t items() const { return faults + operations + messages + (drawn ? 1 : 0); }
+};
+
+// The effect of removing one item.
+//   holds      no property is violated
+//   violated   the failure remains, unless an item of `jointly` is removed too
+//   another    the run fails with another cause; `property` is set if that differs too
+struct Ablation {
+  enum class Answer : std::uint8_t { holds, violated, another };
+  std::string item;  // as written in the scenario
+  Answer answer = Answer::holds;
+  std::string property;
+  std::vector<std::string> jointly;
+};
+
+struct Shrunk {
+  // False if the explicit schedule does not reproduce the failure. Nothing is removed then.
+  bool reproduced = false;
+  Scenario scenario;
+  RunOutcome outcome;  // of the scenario
+  ScheduleSize before;
+  ScheduleSize after;
+  std::uint64_t runs = 0;      // candidates that a sequential search would have run
+  std::uint64_t diverged = 0;  // candidates that failed with another cause
+  bool complete = false;       // false if time ran out
+  std::vector<Ablation> ablation;
+};
+
+// REQUIRES that the outcome comes from a run of `failing` and holds a violation. Unless time runs
+// out, the result is the same for any number of jobs.
+Shrunk shrink(const Scenario& failing, const RunOutcome& outcome, const ShrinkOptions& options);
+
+// Reruns the scenario without each fault, operation and scripted message. REQUIRES the same as
+// shrink().
+std::vector<Ablation> ablation(const Scenario& failing, const RunOutcome& outcome,
+                               const ShrinkOptions& options);
+
+// Returns the comment lines at the top of shrunk.json.
+std::vector<std::string> remarks(const Shrunk& shrunk);
+// "3 of 41 faults, 2 of 180 operations"
+std::string to_text(const ScheduleSize& after, const ScheduleSize& before);
+
+}  // namespace ballast

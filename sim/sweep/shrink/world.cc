@@ -1,0 +1,377 @@
+// The shrinking passes for the workload, the network, the configuration and numbers.
+#include <algorithm>
+#include <array>
+#include <map>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include "sim/load/dialect.h"
+#include "sim/scenario/json.h"
+#include "sim/sweep/shrink/search.h"
+
+namespace ballast {
+namespace {
+
+// With more explicit messages than this, a distribution is easier to read.
+constexpr std::size_t max_messages = 6;
+// Latencies are not made explicit in a run with more messages than this.
+constexpr std::size_t max_delays = 3000;
+
+class SendRecorder : public Recorder {
+ public:
+  OccurrenceMask wants() const override { return mask_of(OccurrenceKind::sent); }
+};
+
+// Records each client request when it is first sent.
+class OperationRecorder final : public SendRecorder {
+ public:
+  explicit OperationRecorder(const Scenario& scenario)
+      : servers_(scenario.server_count()),
+        dialect_(scenario.dialect()),
+        keeps_servers_(dialect_ == nullptr &&
+                       (scenario.workload->spread_reads || scenario.workload->sticky ||
+                        scenario.workload->read_back)) {}
+  void see(const Occurrence& seen, const World& world) override {
+    if (seen.node.value <= servers_) return;
+    const auto message = client_message(dialect_, seen, world);
+    if (!message || message->is_final) return;
+    const Request& request = message->request;
+    if (!known_.insert(request.id).second) return;
+    operations.push_back(ScriptedOperation::of(world.local_time(seen.node),
+                                               seen.node.value - servers_, request.command));
+    if (keeps_servers_) operations.back().server = seen.peer;
+  }
+  std::vector<ScriptedOperation> operations;
+
+ private:
+  std::uint32_t servers_;
+  const ClientDialect* dialect_;
+  bool keeps_servers_;  // the choice of a server depends on the operations before
+  std::set<RequestId> known_;
+};
+
+// Records whether each message was lost, duplicated or delayed.
+class FateRecorder final : public SendRecorder {
+ public:
+  explicit FateRecorder(bool delays) : delays_(delays) {}
+  void see(const Occurrence& seen, const World& world) override {
+    if (seen.peer == seen.node) return;
+    const std::string_view name = world.pools()[seen.payload].message_name(seen.payload.slot);
+    const std::uint64_t nth = ++sent_[{seen.node, seen.peer, std::string(name)}];
+    const Delivery& delivery = *seen.delivery;
+    MessageSpec fate;
+    fate.from = Selector::of({seen.node});
+    fate.to = Selector::of({seen.peer});
+    fate.message = name;
+    fate.nth = nth;
+    fate.lost = delivery.arrivals == 0;
+    if (fate.lost && delivery.reason != DropReason::lost) return;
+    if (delays_ && delivery.arrivals > 0) fate.delay = delivery.at[0] - seen.at;
+    if (delivery.arrivals == 2) fate.copy = delivery.at[1] - seen.at;
+    if (fate.lost || fate.delay || fate.copy) fates.push_back(std::move(fate));
+  }
+  std::vector<MessageSpec> fates;
+
+ private:
+  bool delays_;
+  std::map<std::tuple<NodeId, NodeId, std::string>, std::uint64_t> sent_;
+};
+
+}  // namespace
+
+std::vector<ScriptedOperation> operations_in(const Scenario& scenario) {
+  OperationRecorder asked(scenario);
+  run(scenario, {&asked, true, nullptr, {}});
+  return std::move(asked.operations);
+}
+
+std::vector<MessageSpec> fates_in(const Scenario& scenario, bool delays) {
+  FateRecorder deliveries(delays);
+  run(scenario, {&deliveries, true, nullptr, {}});
+  return std::move(deliveries.fates);
+}
+
+// --- Workload and network ------------------------------------------------------------------------
+
+void ShrinkSearch::script_operations() {
+  if (!result_.scenario.workload || result_.scenario.workload->script) return;
+  std::vector<ScriptedOperation> operations = operations_in(result_.scenario);
+  attempt_change([&](Scenario& s) {
+    s.workload->script = std::move(operations);
+    s.workload->arrivals = Workload{}.arrivals;
+    s.workload->operations = {};
+    s.workload->start = {};
+    s.workload->stop.reset();
+    s.workload->spread_reads = s.workload->sticky = s.workload->read_back = false;
+  });
+}
+
+// Leaves the choice of the server to the client wherever the failure allows it.
+void ShrinkSearch::drop_servers() {
+  const Scenario base = result_.scenario;
+  if (!base.workload || !base.workload->script) return;
+  std::vector<std::size_t> directed;
+  for (std::size_t i = 0; i < base.workload->script->size(); ++i) {
+    if ((*base.workload->script)[i].server) directed.push_back(i);
+  }
+  minimize(directed.size(), [&](const std::vector<bool>& kept) -> std::optional<Scenario> {
+    Scenario s = base;
+    for (std::size_t i = 0; i < directed.size(); ++i) {
+      if (!kept[i]) (*s.workload->script)[directed[i]].server = {};
+    }
+    return s;
+  });
+}
+
+// Tries an ideal network, one setting at a time.
+void ShrinkSearch::simplify_network() {
+  const NetworkSpec& now = result_.scenario.network;
+  if (!now.links.empty()) attempt_change([](Scenario& s) { s.network.links.clear(); });
+  if (std::holds_alternative<RouterGraph>(now.topology)) {
+    const auto uses_routers = [](const Fault& fault) { return fault.action.is<LinkDown>(); };
+    if (std::ranges::any_of(result_.scenario.faults, uses_routers)) return;
+  } else if (!now.zone_latency.empty() || !now.zones.empty()) {
+    attempt_change([](Scenario& s) {
+      s.network.zone_latency.clear();
+      s.network.zones.clear();
+    });
+  }
+  if (!std::holds_alternative<FullMesh>(now.topology)) {
+    attempt_change([](Scenario& s) {
+      s.network.topology = FullMesh{};
+      s.network.convergence = NetworkSpec{}.convergence;
+    });
+  }
+  if (now.fifo) attempt_change([](Scenario& s) { s.network.fifo = false; });
+  if (!now.loss.is_zero()) attempt_change([](Scenario& s) { s.network.loss = {}; });
+  if (!now.duplicate.is_zero()) attempt_change([](Scenario& s) { s.network.duplicate = {}; });
+  if (now.latency.kind() == Distribution::Kind::constant) return;
+  const std::uint64_t quarter = std::uint64_t{1} << 62;
+  const std::vector<Duration> delays{
+      now.latency.at(2 * quarter), now.latency.min(), now.latency.at(quarter),
+      now.latency.at(3 * quarter), {1'000'000},       {10'000'000}};
+  const Scenario base = result_.scenario;
+  attempt(delays.size(), [&](std::size_t i) -> std::optional<Scenario> {
+    Scenario s = base;
+    s.network.latency = Distribution::constant(delays[i]);
+    return s;
+  });
+}
+
+// Replaces the network's randomness with scripted messages, then removes as many of them as
+// possible. Undoes the change and returns false if too many remain.
+bool ShrinkSearch::pin(const std::function<void(NetworkSpec&)>& simplify) {
+  const Scenario before = result_.scenario;
+  const RunOutcome outcome = result_.outcome;
+  const bool still_fails = attempt_change([&](Scenario& s) { simplify(s.network); });
+  if (still_fails) drop_messages();
+  if (still_fails && result_.scenario.network.messages.size() <= max_messages) return true;
+  result_.scenario = before;
+  result_.outcome = outcome;
+  return false;
+}
+
+void ShrinkSearch::pin_messages() {
+  const NetworkSpec& now = result_.scenario.network;
+  const bool constant = now.latency.kind() == Distribution::Kind::constant;
+  if (!now.links.empty() || !now.zone_latency.empty()) return;
+  if (!now.loss.is_zero() || !now.duplicate.is_zero()) {
+    pin([&](NetworkSpec& network) {
+      network.messages = fates_in(result_.scenario, false);
+      network.loss = {};
+      network.duplicate = {};
+    });
+  }
+  if (constant) return;
+  const Duration median = now.latency.at(std::uint64_t{1} << 63);
+  std::vector<MessageSpec> fates = fates_in(result_.scenario, true);
+  if (fates.size() > max_delays) return;
+  pin([&](NetworkSpec& network) {
+    network.messages = std::move(fates);
+    network.latency = Distribution::constant(median);
+    network.loss = {};
+    network.duplicate = {};
+  });
+}
+
+// --- Configuration -------------------------------------------------------------------------------
+
+void ShrinkSearch::reset_parts() {
+  const Scenario usual;
+  const Scenario& now = result_.scenario;
+  const auto try_unless_usual = [&](const auto& is_usual, const auto& change) {
+    if (!is_usual) attempt_change(change);
+  };
+  try_unless_usual(to_json(now.cpu) == to_json(usual.cpu), [&](Scenario& s) { s.cpu = usual.cpu; });
+  try_unless_usual(!now.nic.bandwidth, [&](Scenario& s) { s.nic = usual.nic; });
+  try_unless_usual(to_json(now.disk) == to_json(usual.disk),
+                   [&](Scenario& s) { s.disk = usual.disk; });
+  try_unless_usual(to_json(now.clock) == to_json(usual.clock),
+                   [&](Scenario& s) { s.clock = usual.clock; });
+  try_unless_usual(now.ties == usual.ties, [&](Scenario& s) { s.ties = usual.ties; });
+  try_unless_usual(to_json(now.network) == to_json(usual.network), [&](Scenario& s) {
+    std::vector<MessageSpec> messages = std::move(s.network.messages);
+    s.network = {};
+    s.network.messages = std::move(messages);
+  });
+  try_unless_usual(to_json(now.budget) == to_json(usual.budget),
+                   [&](Scenario& s) { s.budget = usual.budget; });
+  for (std::size_t g = 0; g < now.groups.size(); ++g) {
+    try_unless_usual(!now.groups[g].cpu, [&](Scenario& s) { s.groups[g].cpu.reset(); });
+    try_unless_usual(!now.groups[g].nic, [&](Scenario& s) { s.groups[g].nic.reset(); });
+    try_unless_usual(!now.groups[g].disk, [&](Scenario& s) { s.groups[g].disk.reset(); });
+    try_unless_usual(!now.groups[g].clock, [&](Scenario& s) { s.groups[g].clock.reset(); });
+  }
+  if (!now.workload) return;
+  try_unless_usual(!now.statistics, [](Scenario& s) { s.statistics.reset(); });
+  const Workload plain;
+  try_unless_usual(
+      now.workload->keys == plain.keys || !now.workload->script || !now.workload->key_names.empty(),
+      [&](Scenario& s) { s.workload->keys = plain.keys; });
+  try_unless_usual(now.workload->timeout == plain.timeout,
+                   [&](Scenario& s) { s.workload->timeout = plain.timeout; });
+  try_unless_usual(now.workload->retry_after == plain.retry_after,
+                   [&](Scenario& s) { s.workload->retry_after = plain.retry_after; });
+}
+
+// Tries to reset each option to its default, except `bug`.
+void ShrinkSearch::reset_configs() {
+  for (std::size_t g = 0; g < result_.scenario.groups.size(); ++g) {
+    const ConfigSpec& spec = result_.scenario.groups[g].algorithm->config;
+    const auto tree_of = [&](const std::any& config) {
+      std::string json;
+      JsonWriter w(json);
+      spec.write(w, config);
+      Problems none;
+      return parse_json(json, "", none).value_or(Value{});
+    };
+    const Value usual = tree_of(spec.defaults);
+    for (const Value& member : usual.children) {
+      // The reader gets all options, because some may be required.
+      Value options = tree_of(result_.scenario.groups[g].config);
+      const auto held = std::find_if(options.children.begin(), options.children.end(),
+                                     [&](const Value& each) { return each.key == member.key; });
+      if (held == options.children.end() || to_json(*held) == to_json(member)) continue;
+      *held = member;
+      Scenario candidate = result_.scenario;
+      Problems problems;
+      Reader reader(problems, "config");
+      if (!spec.read(options, candidate.groups[g].config, reader)) continue;
+      if (candidate.groups[g].mutant() == result_.scenario.groups[g].mutant())
+        attempt(std::move(candidate));
+    }
+  }
+}
+
+// --- Values and digits ---------------------------------------------------------------------------
+
+// Tries key 0, consecutive values and zero work in all operations.
+void ShrinkSearch::simplify_values() {
+  if (!result_.scenario.workload || !result_.scenario.workload->script) return;
+  const auto for_all = [&](const auto& change) {
+    Scenario candidate = result_.scenario;
+    bool changed = false;
+    std::int64_t next = 1;
+    for (ScriptedOperation& each : *candidate.workload->script) {
+      const Command before = each.command();
+      std::visit([&](auto& body) { change(body, next); }, each.action);
+      changed = changed || each.command() != before;
+    }
+    if (changed) attempt(std::move(candidate));
+  };
+  for_all([](auto& body, std::int64_t&) {
+    if constexpr (requires { body.key; }) body.key = 0;
+  });
+  for_all([](auto& body, std::int64_t& next) {
+    if constexpr (requires { body.expected; }) return;
+    if constexpr (requires { body.value; }) body.value = next++;
+  });
+  for_all([](auto& body, std::int64_t&) {
+    if constexpr (requires { body.work; }) body.work = 0;
+  });
+}
+
+namespace {
+
+// Calls visit(ns, least) for every time and duration in the schedule.
+template <class Visit>
+void for_each_span(Scenario& s, const Visit& visit) {
+  for (Fault& fault : s.faults) {
+    visit(fault.at.ns, 0);
+    if (fault.lasts) visit(fault.lasts->ns, 1);
+    for (const FaultOption& option : options_of(fault.action)) {
+      if (option.duration) visit(option.duration->ns, 1);
+    }
+  }
+  if (s.workload && s.workload->script) {
+    for (ScriptedOperation& each : *s.workload->script) visit(each.at.ns, 0);
+  }
+  for (MessageSpec& each : s.network.messages) {
+    if (each.delay) visit(each.delay->ns, 1);
+    if (each.copy) visit(each.copy->ns, 1);
+  }
+}
+
+// Rounds to the nearest multiple, ties away from zero. Rounds towards zero on overflow.
+std::int64_t rounded(std::int64_t ns, std::int64_t unit) {
+  const std::int64_t part = ns % unit;
+  const std::int64_t towards_zero = ns - part;
+  std::int64_t away = 0;
+  const bool far = part >= unit / 2 || -part >= unit / 2;
+  if (!far || __builtin_add_overflow(towards_zero, part < 0 ? -unit : unit, &away)) {
+    return towards_zero;
+  }
+  return away;
+}
+
+constexpr std::array<std::int64_t, 7> units{1'000'000'000, 100'000'000, 10'000'000, 1'000'000,
+                                            100'000,       10'000,      1'000};
+
+}  // namespace
+
+// Rounds all times together, then each alone, to the coarsest unit that keeps the failure.
+void ShrinkSearch::round_times() {
+  const Scenario base = result_.scenario;
+  attempt(units.size(), [&](std::size_t u) -> std::optional<Scenario> {
+    Scenario s = base;
+    bool changed = false;
+    for_each_span(s, [&](std::int64_t& ns, std::int64_t least) {
+      const std::int64_t round = rounded(ns, units[u]);
+      if (round == ns || round < least) return;
+      ns = round;
+      changed = true;
+    });
+    if (!changed) return std::nullopt;
+    return s;
+  });
+  std::size_t count = 0;
+  for_each_span(result_.scenario, [&](std::int64_t&, std::int64_t) { ++count; });
+  for (std::size_t i = 0; i < count; ++i) {
+    const Scenario before = result_.scenario;
+    attempt(units.size(), [&](std::size_t u) -> std::optional<Scenario> {
+      Scenario s = before;
+      std::size_t number = 0;
+      bool changed = false;
+      for_each_span(s, [&](std::int64_t& ns, std::int64_t least) {
+        if (number++ != i) return;
+        const std::int64_t round = rounded(ns, units[u]);
+        changed = round != ns && round >= least;
+        if (changed) ns = round;
+      });
+      if (!changed) return std::nullopt;
+      return s;
+    });
+  }
+  const Distribution latency = result_.scenario.network.latency;
+  if (latency.kind() != Distribution::Kind::constant) return;
+  attempt(units.size(), [&](std::size_t u) -> std::optional<Scenario> {
+    const Duration round{rounded(latency.min().ns, units[u])};
+    if (round == latency.min() || round.ns == 0) return std::nullopt;
+    Scenario s = result_.scenario;
+    s.network.latency = Distribution::constant(round);
+    return s;
+  });
+}
+
+}  // namespace ballast

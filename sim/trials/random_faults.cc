@@ -1,0 +1,276 @@
+#include "sim/trials/random_faults.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "sim/base/assert.h"
+#include "sim/run/round_trip.h"
+#include "sim/run/run.h"
+#include "sim/scenario/json.h"
+#include "sim/scenario/offered_load.h"
+
+namespace ballast {
+namespace {
+
+// Variants get the same draws as their group, because its nodes may have to agree on an option,
+// such as the length of a lease.
+void vary_options(Scenario& s, Stream& random) {
+  const Duration usual = round_trip(s);
+  for (NodeGroup& group : s.groups) {
+    for (NodeVariant& variant : group.variants) {
+      Stream same = random;
+      group.algorithm->options(variant.config).vary(same, usual);
+    }
+    group.algorithm->options(group.config).vary(random, usual);
+  }
+}
+
+// Whether some group calls another, so that all groups form one system. A balancer and its
+// independent endpoints do not count.
+bool has_connected_groups(const Scenario& s) {
+  return std::any_of(s.groups.begin(), s.groups.end(), [&](const NodeGroup& group) {
+    if (!group.forwards()) return group.algorithm->connects;
+    const std::vector<const NodeGroup*> servers = s.serving_groups(group);
+    return std::any_of(servers.begin(), servers.end(),
+                       [](const NodeGroup* each) { return !each->traits().independent_nodes; });
+  });
+}
+
+// Delays stay far below the timeouts, or no algorithm could make progress.
+Duration slowest_delay(const Scenario& s) {
+  Duration shortest = s.workload ? std::min(inactivity_timeout_of(s), s.workload->timeout)
+                                 : inactivity_timeout_of(s);
+  if (has_connected_groups(s) || s.detector.algorithm != nullptr) {
+    for (const NodeGroup& group : s.groups) {
+      shortest = std::min(shortest, group.traits().inactivity_timeout);
+    }
+  }
+  Duration slowest = shortest / 20;
+  for (const NodeGroup& group : s.groups) {
+    slowest = std::min(slowest, group.traits().longest_round_trip / 4);
+    for (const NodeVariant& variant : group.variants) {
+      slowest = std::min(slowest, group.traits(variant.config).longest_round_trip / 4);
+    }
+  }
+  return slowest;
+}
+
+// The costs reorder steps but must not overload a node, which may handle several messages of each
+// server for each request and each timeout.
+void vary_cpu(Scenario& s, Stream& random) {
+  for (const NodeGroup& group : s.groups) {
+    if (group.cpu || s.cpu.has_costs()) return;
+  }
+  const Duration period =
+      std::min(slowest_delay(s), s.workload ? mean_gap(*s.workload) : Duration::max());
+  const auto longest =
+      static_cast<std::uint64_t>(period.ns) / (std::uint64_t{40} * s.server_count());
+  if (longest < 2) return;
+  for (Distribution* cost : {&s.cpu.receive, &s.cpu.send}) {
+    const std::uint64_t most = log_uniform(random, longest / 100 + 1, longest);
+    *cost = Distribution::uniform({}, {static_cast<std::int64_t>(most)});
+  }
+  s.cpu.cores = random.below(4) == 0 ? 2 : 1;
+}
+
+// Varies only the settings that the scenario leaves at their defaults.
+void vary_network(Scenario& s, Stream& random) {
+  const NetworkSpec usual;
+  const Duration slowest = slowest_delay(s);
+  const auto longest = static_cast<std::uint64_t>(std::max<std::int64_t>(slowest.ns, 2'000));
+  const auto least = static_cast<std::int64_t>(log_uniform(random, 1'000, longest));
+  const auto most =
+      static_cast<std::int64_t>(log_uniform(random, static_cast<std::uint64_t>(least), longest));
+  const std::uint64_t loss = random.below(2) == 0 ? 0 : log_uniform(random, 1, 400);
+  const std::uint64_t duplicate = random.below(2) == 0 ? 0 : log_uniform(random, 1, 100);
+  const bool fifo = random.below(4) == 0;
+  if (s.network.latency == usual.latency) {
+    s.network.latency = Distribution::uniform({least}, {most});
+  }
+  // Loss is added as a fault, so that healing removes it.
+  if (s.network.loss.is_zero() && loss > 0) {
+    Fault fault;
+    LinkLoss lossy;
+    lossy.rate = Ratio{loss, 1000}.reduced();
+    fault.action = lossy;
+    s.faults.push_back(std::move(fault));
+  }
+  if (s.network.duplicate.is_zero()) s.network.duplicate = Ratio{duplicate, 1000}.reduced();
+  if (!s.network.fifo) s.network.fifo = fifo;
+}
+
+// Whether the fault stops a node for good although the first group needs every node, or may need it
+// after an operator's change. Liveness could not be judged after it.
+bool destroys_quorum(const Fault& fault, const Scenario& s, bool has_operator) {
+  const auto* rot = fault.action.get_if<BitRot>();
+  if (rot == nullptr || rot->on_recovery != Finding::refuse) return false;
+  if (has_operator) return true;
+  const Group group = s.node_groups().front();
+  if (group.nodes.size() < 3) return false;  // damage is bounded to a minority anyway
+  return std::none_of(group.nodes.begin(), group.nodes.end(), [&](NodeId lost) {
+    std::vector<NodeId> others = group.nodes;
+    std::erase(others, lost);
+    return group.is_quorum(Phase::one, others) && group.is_quorum(Phase::two, others);
+  });
+}
+
+// Makes clients wait indefinitely, so that requests from before a fault stay open after it.
+void disable_client_timeout(Scenario& s) {
+  if (!s.workload || !asks_until_answered(*s.workload)) return;
+  if (s.workload->timeout == Workload{}.timeout) s.workload->timeout = longest_wait;
+}
+
+// Whether the scenario keeps its meaning when it is shortened.
+bool may_end_early(const Scenario& s) {
+  if (!s.workload || s.workload->script || s.workload->stop || s.statistics) return false;
+  if (s.check.while_faults_stand()) return false;
+  const Arrivals& arrivals = s.workload->arrivals;
+  return !std::holds_alternative<RateCurve>(arrivals) &&
+         !std::holds_alternative<Diurnal>(arrivals) && !std::holds_alternative<Replay>(arrivals);
+}
+
+// Ordinary clients leave a server that stops answering writes, and so miss its stale reads. The
+// varied ones may begin at a dead server, so they need the time to try all the others.
+void vary_clients(Scenario& s, Stream& random) {
+  if (!may_end_early(s) || s.dialect() != nullptr) return;
+  Workload& workload = *s.workload;
+  if (!asks_until_answered(workload)) return;
+  if (workload.timeout / (2 * s.server_count()) < *workload.retry_after) return;
+  if (random.below(2) == 0) workload.sticky = true;
+  // Impatient clients find a new leader while the old one still serves. If they never gave up,
+  // their retries would make up most of a run.
+  const Duration soonest = std::max(round_trip(s) * 4, *workload.retry_after / 16);
+  if (random.below(2) == 0 && workload.retry_after == Workload{}.retry_after &&
+      soonest < *workload.retry_after && workload.timeout < longest_wait) {
+    workload.retry_after = Duration{static_cast<std::int64_t>(
+        log_uniform(random, static_cast<std::uint64_t>(soonest.ns),
+                    static_cast<std::uint64_t>(workload.retry_after->ns)))};
+  }
+  if (workload.operations.read == 0) return;
+  if (random.below(2) == 0) workload.spread_reads = true;
+  if (random.below(3) != 0) workload.read_back = true;
+}
+
+// Most bugs appear within an election or two, so short runs find them with fewer events. The run
+// still covers the start of the workload and the scenario's own faults.
+void shorten(Scenario& s, Stream& random) {
+  Time least = Time{} + s.workload->start + inactivity_timeout_of(s) * 2;
+  for (const Fault& fault : s.faults) {
+    const Time begins = saturating_add(fault.at, fault.delay);
+    const Time ends = saturating_add(begins, fault.lasts.value_or(Duration{}));
+    least = std::max(least, saturating_add(ends, inactivity_timeout_of(s) * 2));
+  }
+  if (least - Time{} >= s.duration) return;
+  s.end_at({static_cast<std::int64_t>(log_uniform(random,
+                                                  static_cast<std::uint64_t>((least - Time{}).ns),
+                                                  static_cast<std::uint64_t>(s.duration.ns)))});
+}
+
+// Approximates an asynchronous scheduler with heavy-tailed delays on all links. The delays are a
+// fault, so shrinking can remove them.
+void add_heavy_tailed_delays(Scenario& s) {
+  const Duration longest{std::max<std::int64_t>(inactivity_timeout_of(s).ns, 2'000)};
+  LinkDelay delay;
+  delay.add = Distribution::pareto({1'000}, longest, {1, 50});
+  Fault fault;
+  fault.action = delay;
+  fault.lasts = s.duration;  // also ends for a leader outside the healed core
+  s.faults.push_back(std::move(fault));
+}
+
+// The liveness check needs clients. An algorithm that serves none gets time to converge instead:
+// the random faults, which start at `first`, end with the duration, and the run goes on.
+void add_quiet_period(Scenario& s, std::size_t first) {
+  constexpr std::int64_t timeouts = 10;
+  for (std::size_t i = first; i < s.faults.size(); ++i) {
+    Fault& fault = s.faults[i];
+    if (!has_duration(fault.action) || (fault.when && fault.when->repeated)) continue;
+    const Duration left = Time{} + s.duration - fault.at;
+    fault.lasts = std::min(fault.lasts.value_or(left), left);
+  }
+  s.duration += std::min(inactivity_timeout_of(s), longest_wait) * timeouts;
+}
+
+NemesisContext context_of(const Scenario& s) {
+  const NodeGroup& first = s.groups.front();
+  NemesisContext context;
+  context.members = first.count;
+  context.servers = s.server_count();
+  context.clients = s.client_count();
+  context.inactivity_timeout = inactivity_timeout_of(s);
+  context.duration = s.length();
+  context.forgets = first.algorithm->forgets;
+  context.all_groups = has_connected_groups(s);
+  context.timers.assign(first.algorithm->timers.begin(), first.algorithm->timers.end());
+  context.may_count_ticks = first.program.has_value();
+  context.has_threads = first.program && first.program->is_hosted;
+  // Other groups may rely on the members, or be their operator. A command has a bit for each voter.
+  context.takes_commands =
+      first.traits().takes_commands && s.groups.size() == 1 && first.count < 64;
+  return context;
+}
+
+}  // namespace
+
+std::optional<Profile> read_profile(const Value& value, Problems& problems) {
+  Reader r(problems, "profile");
+  Profile profile;
+  if (!read(value, profile, r)) return std::nullopt;
+  return profile;
+}
+
+std::optional<Profile> find_profile(std::string_view name) {
+  for (const NamedProfile& known : built_in_profiles()) {
+    if (known.name != name) continue;
+    Problems problems;
+    const std::optional<Value> value =
+        parse_json(std::string(known.text), std::string(name), problems);
+    const std::optional<Profile> profile = value ? read_profile(*value, problems) : std::nullopt;
+    SIM_ASSERT(profile, "the profiles that come with the tool can be read");
+    return profile;
+  }
+  return std::nullopt;
+}
+
+bool adds_liveness(const Profile& profile, const Scenario& s) {
+  return s.workload && profile.liveness > 0 &&
+         (!s.check.liveness || s.check.heals(Heal::scheduled)) && !s.check.excepts(Liveness::name);
+}
+
+Scenario with_random_faults(const Scenario& scenario, const Profile& profile, std::uint64_t seed) {
+  Scenario s = scenario;
+  s.seed = seed;
+  s.has_random_faults = true;
+  Stream random(seed, Purpose::swarm, 0);
+  const bool other_options = profile.vary_options.happens(random.next());
+  const bool other_network = profile.network.happens(random.next());
+  if (other_network) vary_network(s, random);
+  if (other_options) vary_options(s, random);
+  Stream costs(seed, Purpose::swarm, 4);
+  if (profile.cpu_share.happens(costs.next())) vary_cpu(s, costs);
+  Stream length(seed, Purpose::swarm, 2);
+  if (profile.short_run_share.happens(length.next()) && may_end_early(s)) shorten(s, length);
+  Stream clients(seed, Purpose::swarm, 3);
+  if (profile.no_timeout_share.happens(clients.next())) disable_client_timeout(s);
+  if (profile.vary_clients.happens(clients.next())) vary_clients(s, clients);
+  Stream schedule(seed, Purpose::swarm, 1);
+  if (profile.asynchronous_share.happens(schedule.next())) add_heavy_tailed_delays(s);
+  std::vector<Fault> drawn = nemesis(profile, context_of(s), seed);
+  const bool has_operator =
+      std::ranges::any_of(drawn, [](const Fault& fault) { return fault.action.is<Administer>(); });
+  for (Fault& fault : drawn) {
+    if (!destroys_quorum(fault, s, has_operator)) s.faults.push_back(std::move(fault));
+  }
+  if (!s.workload && profile.liveness > 0 && s.groups.front().algorithm->operations.empty()) {
+    add_quiet_period(s, scenario.faults.size());
+  }
+  if (adds_liveness(profile, s)) {
+    s.check.liveness = Liveness{};
+    s.check.liveness->timeout_multiple = profile.liveness;
+    s.check.liveness->optional = s.until || s.workload->is_finite();
+  }
+  return s;
+}
+
+}  // namespace ballast

@@ -1,0 +1,75 @@
+#include "sim/trials/trials.h"
+
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <exception>
+#include <thread>
+#include <vector>
+
+namespace ballast {
+namespace {
+
+// Runs work(0) here and the other numbers on a thread each. Passes on the first exception.
+void on_threads(std::size_t count, const std::function<void(std::size_t)>& work) {
+  std::atomic_flag has_failed;
+  std::exception_ptr failure;
+  const auto attempt = [&](std::size_t i) {
+    try {
+      work(i);
+    } catch (...) {
+      if (!has_failed.test_and_set()) failure = std::current_exception();
+    }
+  };
+  {
+    std::vector<std::jthread> others;
+    for (std::size_t i = 1; i < count; ++i) others.emplace_back(attempt, i);
+    attempt(0);
+  }
+  if (failure) std::rethrow_exception(failure);
+}
+
+}  // namespace
+
+std::uint64_t wall_milliseconds() {
+  const auto now = std::chrono::steady_clock::now().time_since_epoch();
+  return static_cast<std::uint64_t>(
+      std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
+}
+
+Trials::Trials(std::uint32_t jobs, std::uint64_t milliseconds, const volatile int* interrupted)
+    : jobs_(jobs != 0 ? jobs : std::max(1U, std::thread::hardware_concurrency())),
+      deadline_(milliseconds == 0 ? 0 : wall_milliseconds() + milliseconds),
+      interrupted_(interrupted) {}
+
+bool Trials::out_of_time() const {
+  if (interrupted_ != nullptr && *interrupted_ != 0) return true;
+  return deadline_ != 0 && wall_milliseconds() >= deadline_;
+}
+
+std::optional<std::size_t> Trials::first(std::size_t count,
+                                         const std::function<bool(std::size_t)>& is_right) {
+  for (std::size_t next = 0; next < count; next += jobs_) {
+    if (out_of_time()) return std::nullopt;
+    const std::size_t batch = std::min<std::size_t>(jobs_, count - next);
+    std::vector<char> right(batch, 0);
+    on_threads(batch, [&](std::size_t i) { right[i] = is_right(next + i); });
+    const auto found = std::find(right.begin(), right.end(), 1);
+    if (found != right.end()) return next + static_cast<std::size_t>(found - right.begin());
+  }
+  return std::nullopt;
+}
+
+std::size_t Trials::all(std::size_t count, const std::function<void(std::size_t)>& work) {
+  std::atomic<std::size_t> next{0};
+  on_threads(std::min<std::size_t>(jobs_, count), [&](std::size_t) {
+    while (!out_of_time()) {
+      const std::size_t mine = next++;
+      if (mine >= count) return;
+      work(mine);
+    }
+  });
+  return std::min<std::size_t>(next, count);
+}
+
+}  // namespace ballast

@@ -1,0 +1,212 @@
+#!/usr/bin/env python3
+"""A balancer stands before any group, or `validate` refuses the wiring. Takes the simulator."""
+# Test: repetitive
+import csv
+import json
+
+import simulator
+from simulator import ROOT, Case, run, shipped
+
+STORES = ["raft", "multi_paxos", "viewstamped_replication", "epaxos"]
+READ_WRITE = {"clients": 3, "keys": 2, "arrivals": {"poisson": "40/s"}, "retry_after": "150ms",
+              "operations": {"read": 1, "write": 1}}
+EAGER = {"policy": "p2c", "retries": 2, "per_try_timeout": "60ms", "hedge": {"delay": "2ms"},
+         "outlier": {}}
+
+
+def balancer(members, count=1, **options):
+    return {"count": count, "algorithm": "balancer", "members": members, "config": options}
+
+
+def before(algorithm, options, **more):
+    return {"duration": "3s", "workload": READ_WRITE, **more, "nodes": {
+        "front": balancer(["store"], 2, **options), "store": {"count": 3, "algorithm": algorithm}}}
+
+
+class AnyGroup(Case):
+    def checked(self):
+        return "linearizable" in json.dumps(json.loads(
+            (self.folder / "out/scenario.resolved.json").read_text())["check"])
+
+    def test_retries_and_hedges_keep_a_log_linearizable_under_faults(self):
+        for algorithm in STORES:
+            with self.subTest(algorithm):
+                self.play(before(algorithm, EAGER), 0)
+                self.assertTrue(self.checked())
+                self.sweep(before(algorithm, EAGER), 30, (0, 2), " 0 violated")  # 2: missed goals
+
+    def test_every_shipped_service_works_behind_one_and_two_tiers(self):
+        for name in ("placement/sharding", "replication/chain", "paxos/grid",
+                     "locks/cache_invalidation", "two_phase_commit/three_shards"):
+            scenario = shipped(name)
+            target = scenario["workload"].get("target", next(iter(scenario["nodes"])))
+            scenario["faults"] = []
+            for tier, mode in (("inner", "proxy"), ("edge", "proxy"), ("router", "direct")):
+                scenario["nodes"][tier] = balancer([target], mode=mode)
+                target = scenario["workload"]["target"] = tier
+                with self.subTest(name=name, tier=tier):
+                    self.play(scenario, 0)
+
+    def test_every_policy_serves_a_store(self):
+        names = [each["name"]
+                 for each in json.loads(run("list", "policies", "--json").stdout)["policies"]]
+        self.assertGreater(len(names), 40)
+        needs = {"priority": {"levels": [0, 0, 1]}, "locality_load": {"zones": [0, 0, 1]},
+                 "zone_aware": {"zones": [0, 0, 1], "balancers": [1, 1]}}
+        for name in names:
+            with self.subTest(name):
+                self.play(before("raft", {"policy": {name: needs.get(name, {})}}), 0,
+                          options="--trace none")
+
+    def test_a_direct_balancer_between_a_proxy_and_a_store(self):
+        scenario = before("raft", {"mode": "direct"})
+        scenario["nodes"] = {"edge": balancer(["front"], retries=1), **scenario["nodes"]}
+        self.play(scenario, 0)
+
+    def test_a_hash_does_not_pin_requests_to_a_node_that_cannot_lead(self):
+        spares = before("raft", {"policy": "ring_hash"})
+        spares["nodes"]["store"].update(count=7, config={"voters": 3})
+        direct = before("raft", {"policy": "ring_hash", "mode": "direct"})
+        direct["nodes"] = {"edge": balancer(["front"]), **direct["nodes"]}
+        for scenario in (spares, direct):
+            for seed in range(1, 7):
+                self.play(scenario, 0, seed=seed)
+                operations = self.summary()["operations"]
+                self.assertGreater(operations["ok"], 0.9 * operations["invoked"], seed)
+
+    def test_redirects_during_the_first_election_eject_nobody(self):
+        for seed in range(1, 9):
+            self.play(before("raft", {"outlier": {}}), 0, seed=seed)
+            self.assertNotIn('"up":false', (self.folder / "out/trace.jsonl").read_text())
+
+    def test_a_request_that_backs_off_is_no_load(self):
+        self.play(before("raft", {"policy": "least_loaded", "retries": 2,
+                                  "backoff": {"base": "50ms"}}), 0)
+
+    def test_no_late_answer_bypasses_a_proxy_before_a_direct_balancer(self):
+        scenario = before("epaxos", {"mode": "direct"},
+                          faults=[{"at": "0s", "pause": "front", "for": "200ms"}])
+        scenario["nodes"] = {"edge": balancer(["front"], timeout="50ms"), **scenario["nodes"]}
+        self.play(scenario, 0)
+        self.assertEqual(self.senders_to_clients(), {"n1"})
+
+    def senders_to_clients(self):
+        lines = map(json.loads, (self.folder / "out/trace.jsonl").read_text().splitlines())
+        return {line["node"] for line in lines
+                if line["what"] == "sent" and line["peer"].startswith("c")}
+
+    def test_no_answer_bypasses_a_proxy(self):
+        self.play(before("raft", EAGER, faults=[{"at": "1s", "crash": 1, "for": "500ms"}]), 0)
+        self.assertEqual(self.senders_to_clients(), {"n1", "n2"})
+
+    def test_a_program_behind_retries_keeps_its_promise_only_if_it_removes_duplicates(self):
+        starter = (ROOT / "sim/extensions/programs/starters/raft/python/node.py").read_text()
+        scenario = before("raft", {"retries": 1})
+        scenario["nodes"]["store"] = {"count": 3, "program": "python3 node.py"}
+        (self.folder / "node.py").write_text(starter)
+        self.assertNotIn("removes_duplicates", self.play(scenario, 0))
+        self.assertTrue(self.checked())
+        (self.folder / "node.py").write_text(starter.replace("removes_duplicates", "reuse"))
+        self.play(scenario, 0, "a write may take effect twice, so linearizable is not checked")
+        self.assertFalse(self.checked())
+        scenario["nodes"]["front"]["config"] = {}
+        self.play(scenario, 0)
+        self.assertTrue(self.checked())
+
+    def test_two_stores_behind_one_balancer_are_not_one_register(self):
+        scenario = before("raft", {})
+        scenario["nodes"]["other"] = scenario["nodes"]["store"]
+        scenario["nodes"]["front"]["members"].append("other")
+        self.play(scenario, 0, "groups that share no data")
+
+    def test_a_lock_service_reaches_its_store_through_a_balancer(self):
+        nodes = {"app": {"algorithm": "lock_client"},
+                 "cell": {"algorithm": "lock_service", "config": {"store": "front"}},
+                 "front": balancer(["log"], retries=1), "log": {"count": 3, "algorithm": "raft"}}
+        scenario = {"duration": "30s", "nodes": nodes,
+                    "workload": {"start": "10s", "operations": {"work": 1}}}
+        self.play(scenario, 0)
+        nodes["log"]["algorithm"] = "endpoint"
+        self.play(scenario, 65, "store must name a group that serves read and cas")
+
+    def test_a_monitor_counts_the_requests_that_a_balancer_sends(self):
+        for metric in ("requests_total", "responses_total", "request_duration_seconds_count"):
+            rule = {"alert": "Busy", "expr": f"max(rate({metric}{{job='app'}}[20s])) > 15"}
+            self.play({"duration": "90s", "faults": [{"at": "30s", "crash": 2}], "nodes": {
+                "front": balancer(["app"]), "app": {"count": 2, "algorithm": "endpoint"},
+                "monitor": {"algorithm": "monitor", "config": {
+                    "interval": "5s", "route": {"group_wait": "1s"}, "rules": [rule]}},
+                "pager": {"algorithm": "pager", "config": {"expect": [
+                    {"fault": "crash", "alert": "Busy", "within": "50s", "once": False}]}}},
+                "workload": {"arrivals": {"periodic": "20/s"}}}, 0, options="--trace none")
+
+
+class Wiring(Case):
+    def refused(self, part, nodes, **workload):
+        self.play({"duration": "1s", "nodes": nodes, "workload": workload}, 65, part)
+
+    def test_members_must_serve_the_workload(self):
+        self.refused('"work", which raft does not serve', before("raft", {})["nodes"],
+                     operations={"work": 1})
+
+    def test_either_order_of_the_groups_says_what_is_missing(self):
+        crash = [{"at": "1s", "crash": "leader", "for": "1s"}]
+        scenario = before("raft", {}, faults=crash)
+        self.play(scenario, 2, "list the store first")
+        scenario["nodes"] = dict(reversed(scenario["nodes"].items()))
+        self.play(scenario, 0, "nodes.front gets no requests")
+        self.assertNotIn("note", self.play(scenario, 0, "1 crash",
+                                           workload={**READ_WRITE, "target": "front"}))
+
+    def test_a_store_is_not_scaled(self):
+        self.refused("autoscale needs members that serve jobs",
+                     before("raft", {"autoscale": {}})["nodes"], **READ_WRITE)
+
+    def test_a_cluster_is_one_group(self):
+        for algorithm in STORES:
+            half = {"count": 2, "algorithm": algorithm, "members": ["a", "b"]}
+            self.refused("must be one group", {"a": half, "b": half})
+
+    def test_members_must_understand_each_other(self):
+        self.refused("epaxos does not understand the messages of raft", {
+            "a": {"algorithm": "raft", "members": ["a", "b"]}, "b": {"algorithm": "epaxos"}})
+
+    def test_requests_must_not_circle(self):
+        app = {"algorithm": "endpoint"}
+        self.refused("in circles", {"a": balancer(["b"]), "b": balancer(["a", "e"]), "e": app})
+        self.refused("round in circles", {"a": balancer(["a", "e"], 2), "e": app})
+
+    def test_answers_take_one_way_back(self):
+        self.refused("and also a proxy before it", {
+            "a": balancer(["b", "e"], mode="direct"), "b": balancer(["e"]),
+            "e": {"algorithm": "endpoint"}})
+
+    def test_a_direct_balancer_cannot_retry(self):
+        self.refused("retries needs the mode proxy",
+                     before("raft", {"mode": "direct", "retries": 1})["nodes"])
+
+
+class Shipped(Case):
+    def routed(self, first):
+        with (self.folder / "out/endpoints.csv").open() as rows:
+            return [int(row["routed"]) for row in csv.DictReader(rows)][first:]
+
+    def test_two_tiers_of_three_attempts_make_nine(self):
+        self.play(shipped("curves/retries_over_two_tiers"), 0, options="--trace none")
+        self.assertAlmostEqual(sum(self.routed(2)), 2_000 + 9 * 1_000, delta=20)
+        budgets = " ".join(f"--set nodes.{tier}.config.retry_budget=tokens"
+                           for tier in ("edge", "inner"))
+        self.play(shipped("curves/retries_over_two_tiers"), 0, options=f"--trace none {budgets}")
+        self.assertLess(sum(self.routed(2)), 3_300)
+
+    def test_policies_that_see_load_avoid_the_slow_replica(self):
+        slow = []
+        for policy in ("round_robin", "least_request", "peak_ewma"):
+            self.play(shipped("curves/slow_replica"), 0,
+                      options=f"--trace none --set policy={policy}")
+            slow.append(min(self.routed(0)))
+        self.assertGreater(slow[0], slow[1] * 1.1)
+        self.assertGreater(slow[1], slow[2] * 5)
+
+
+simulator.main()

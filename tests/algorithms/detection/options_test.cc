@@ -1,0 +1,159 @@
+// Options of detectors, fault profiles, networks and arrivals, read from JSON. Each test gives one
+// option several values.
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "algorithms/common/detector.h"
+#include "algorithms/detection/swim/swim.h"
+#include "sim/fault/nemesis.h"
+#include "sim/load/pacer.h"
+#include "sim/run/run.h"
+#include "tests/support/bench.h"
+#include "tests/support/read_text.h"
+#include "tests/support/scenario_text.h"
+
+namespace ballast::options_test {
+namespace {
+
+using namespace literals;
+
+constexpr NodeId n1{1}, n2{2}, n3{3}, n4{4}, n5{5};
+
+// `members` holds JSON members.
+template <class Options>
+Options options_of(const std::string& members) {
+  const auto reading = read_text<Options>("{" + members + "}");
+  REQUIRE(reading.problems == "");
+  return reading.value;
+}
+
+// --- Failure detection ---------------------------------------------------------------------------
+
+TEST_CASE("a detector that is more than `max_local_pause` late abstains for that time") {
+  // The detector should run after 1 s, and runs after 10 s.
+  const auto second_of_suspicion = [](const std::string& option) {
+    detection::Detector detector(options_of<detection::DetectorOptions>(option));
+    detector.watch(n2, {});
+    int second = 9;
+    while (second < 100 && !detector.suspects(n2)) detector.advance(Time{} + 1_s * ++second);
+    return second;
+  };
+  CHECK(second_of_suspicion(R"("max_local_pause": "2s")") == 12);
+  CHECK(second_of_suspicion(R"("max_local_pause": "8s")") == 18);
+  CHECK(second_of_suspicion(R"("max_local_pause": "9s")") == 10);
+}
+
+TEST_CASE("a packet of SWIM carries at most `updates_per_packet` updates") {
+  namespace swim = detection::swim;
+  const auto updates_on_ack = [](const std::string& option) {
+    Bench<swim::Swim> member(n1, {n1, n2, n3, n4, n5}, options_of<swim::Config>(option));
+    member.start();
+    swim::Packet ping{swim::Kind::ping, 1};
+    for (const NodeId node : {n2, n3, n4}) {
+      ping.updates.push_back({node, {1, detection::Status::suspected}, n5});
+    }
+    return member.receive(n5, ping).message<swim::Packet>().updates.size();
+  };
+  CHECK(updates_on_ack(R"("updates_per_packet": 1)") == 1);
+  CHECK(updates_on_ack(R"("updates_per_packet": 3)") == 3);
+}
+
+// --- Random faults -------------------------------------------------------------------------------
+
+TEST_CASE("`triggered_share` of the seeds enable triggered faults") {
+  const auto of_1000_seeds = [](const std::string& option) {
+    const auto profile =
+        options_of<Profile>(R"("name": "test", "families": ["crash", "triggered"], )" + option);
+    double count = 0;
+    for (std::uint64_t seed = 1; seed <= 1'000; ++seed) {
+      count += static_cast<double>(std::ranges::count(swarm(profile, seed), Family::triggered));
+    }
+    return count;
+  };
+  CHECK(of_1000_seeds(R"("triggered_share": 0)") == 0);
+  CHECK(of_1000_seeds(R"("triggered_share": 0.8)") == doctest::Approx(800).epsilon(0.05));
+  CHECK(of_1000_seeds(R"("triggered_share": 1)") == 1'000);
+}
+
+// --- Networks ------------------------------------------------------------------------------------
+
+// Eight nodes, whose links take 1 ms. `network` holds further JSON members.
+World world_with(const std::string& network) {
+  return build_world(scenario_from(R"({"name": "test", "duration": "1s",
+    "nodes": {"server": {"count": 8, "algorithm": "raft"}},
+    "network": {"latency": "1ms", )" +
+                                   network + "}}"));
+}
+
+int milliseconds_between(World& world, NodeId from, NodeId to) {
+  const Delivery delivery = world.network().send(from, to, {});
+  REQUIRE(delivery.arrivals == 1);
+  return static_cast<int>((delivery.at[0] - Time{}) / 1_ms);
+}
+
+TEST_CASE("each node of a tree has `arity` children") {
+  const auto depths = [](const std::string& option) {
+    World world = world_with(R"("topology": {"tree": {)" + option + "}}");
+    std::vector<int> all;
+    for (std::uint32_t node = 2; node <= 8; ++node) {
+      all.push_back(milliseconds_between(world, n1, {node}));
+    }
+    return all;
+  };
+  CHECK(depths(R"("arity": 2)") == std::vector{1, 1, 2, 2, 2, 2, 3});
+  CHECK(depths(R"("arity": 3)") == std::vector{1, 1, 1, 2, 2, 2, 2});
+}
+
+TEST_CASE("a link changes the opposite direction only with `both_ways`") {
+  const auto there_and_back = [](const std::string& option) {
+    World world =
+        world_with(R"("links": [{"from": 1, "to": 2, "latency": "9ms", )" + option + "}]");
+    return std::vector{milliseconds_between(world, n1, n2), milliseconds_between(world, n2, n1)};
+  };
+  CHECK(there_and_back(R"("both_ways": true)") == std::vector{9, 9});
+  CHECK(there_and_back(R"("both_ways": false)") == std::vector{9, 1});
+}
+
+// --- Arrivals ------------------------------------------------------------------------------------
+
+// The arrivals per second of a single client, from `from` to `to`.
+double mean_rate(Pacer pacer, Duration from, Duration to) {
+  pacer.reseed(1);
+  Stream words(1, Purpose::arrival, 0);
+  double count = 0;
+  for (Duration now = from;; ++count) {
+    now = pacer.next(now, words.next(), {1, 1}).value_or(to);
+    if (now >= to) return count / static_cast<double>((to - from) / 1_s);
+  }
+}
+
+doctest::Approx roughly(double rate) { return doctest::Approx(rate).epsilon(0.05); }
+
+TEST_CASE("an MMPP divides its time among its states by their `holding_time`") {
+  const auto rate = [](const std::string& option) {
+    const auto law = options_of<Mmpp>(R"("states": [{"rate": "0/s", "holding_time": "10ms"},
+                                                    {"rate": "400/s", )" +
+                                      option + "}]");
+    return mean_rate(Pacer(law, 1), 0_s, 100_s);
+  };
+  CHECK(rate(R"("holding_time": "10ms")") == roughly(200));
+  CHECK(rate(R"("holding_time": "30ms")") == roughly(300));
+}
+
+TEST_CASE("a diurnal rate rises and falls by `amplitude` times its mean") {
+  const auto rate_around = [](Duration time, const std::string& option) {
+    const auto law =
+        options_of<Diurnal>(R"("mean": "1000/s", "period": "1000s", "peak": "100s", )" + option);
+    return mean_rate(Pacer(law, 1), time - 10_s, time + 10_s);
+  };
+  CHECK(rate_around(100_s, R"("amplitude": 0.2)") == roughly(1'200));
+  CHECK(rate_around(600_s, R"("amplitude": 0.2)") == roughly(800));
+  CHECK(rate_around(100_s, R"("amplitude": 0.7)") == roughly(1'700));
+  CHECK(rate_around(600_s, R"("amplitude": 0.7)") == roughly(300));
+}
+
+}  // namespace
+}  // namespace ballast::options_test

@@ -1,0 +1,146 @@
+#!/usr/bin/env python3
+"""A service must do its job: bounds, fail-overs, duties and promises. Takes the simulator."""
+# Test: repetitive
+import copy
+import json
+
+import simulator
+from simulator import shipped
+
+LOAD = {"clients": 2, "arrivals": {"poisson": "50/s"}, "keys": 8, "retry_after": "100ms"}
+REPLICAS = {"duration": "3s", "workload": LOAD, "faults": [{"at": "1s", "crash": 1}], "nodes": {
+    "replica": {"count": 3, "algorithm": "replica"},
+    "monitor": {"count": 3, "algorithm": "replica_monitor"}}}
+RAFT = {"duration": "3s", "workload": LOAD, "nodes": {"server": {"count": 5, "algorithm": "raft"}}}
+SHARDS = {"duration": "2s", "workload": LOAD, "faults": [{"at": "1s", "crash": 1}], "nodes": {
+    "server": {"count": 4, "algorithm": "shard_server"},
+    "directory": {"algorithm": "shard_directory", "config": {"shards": 4, "replicas": 2}}}}
+LOCKS = {"duration": "5s", "nodes": {
+    "app": {"count": 3, "algorithm": "lock_client",
+            "config": {"job": {"steps": 2, "step_time": "50ms"}}},
+    "cell": {"algorithm": "lock_service", "config": {
+        "lease": "800ms", "grace": "1s", "master_timeout": "400ms", "lock_delay": "500ms"}},
+    "store": {"algorithm": "raft"}},
+    "workload": {"clients": 3, "arrivals": {"poisson": "20/s"}, "operations": {"work": 1},
+                 "keys": 8, "timeout": "1s"}}
+
+
+def configured(scenario, group, **options):
+    scenario = copy.deepcopy(scenario)
+    scenario["nodes"][group].setdefault("config", {}).update(options)
+    return scenario
+
+
+def order(at, command, node):
+    return {"at": at, "administer": {"nodes": "leader", "command": command, "node": node}}
+
+
+class Bounds(simulator.Case):
+    def test_a_missed_bound_is_exit_code_3(self):
+        self.play(REPLICAS, 0, "HELD, as expected",
+                  expect={"lost_writes": 0, "p50": "< 9ms", "failed": "<=1%", "throughput": ">1.5"})
+        self.play(REPLICAS, 3, "HELD, NOT AS EXPECTED: 2 bounds missed",
+                  "lost_writes is 0, but the scenario expects >0",
+                  expect={"lost_writes": ">0", "write_outage": "<1ms", "unclean_elections": "<=0"})
+        self.assertFalse(self.summary()["as_expected"])
+        self.ballast("run out/scenario.resolved.json --out again", 3, "2 bounds missed")
+
+    def test_a_measure_without_a_value_misses_its_bound(self):
+        self.play(REPLICAS, 3, "detection_time has no value in this run", faults=[],
+                  expect={"detection_time": "<1s"})
+
+    def test_mistakes_have_a_place_and_a_suggestion(self):
+        self.play(REPLICAS, 65, "s.json:1:", 'did you mean "lost_writes"', "expect.p99",
+                  "expect.mean", expect={"lost_write": 0, "p99": "<50", "mean": "5ms"})
+        self.play(RAFT, 65, 'unknown key "lost_writes"', expect={"lost_writes": 0})
+
+    def test_a_sweep_judges_bounds_only_without_random_faults(self):
+        expect = {"p50": "<1ns"}
+        self.sweep(REPLICAS, 2, 3, "missed a bound: 2,", options="--profile none", expect=expect)
+        self.assertIn("<failure", (self.folder / "out/junit.xml").read_text())
+        self.sweep(REPLICAS, 1, (0, 2), "not judged under random ones",
+                   options="--profile default", expect=expect)
+
+    def test_a_run_that_is_cut_short_says_so(self):
+        self.play(REPLICAS, 0, "bounds of expect are not judged", options="--until 2s",
+                  expect={"p50": "<1ns"})
+
+
+class Checks(simulator.Case):
+    def finds(self, name, scenario, group, bug, **more):
+        """The scenario holds without the mutant. The seeds choose the core that is healed."""
+        self.sweep(scenario, 12, 0, options="--profile none", **more)
+        self.sweep(configured(scenario, group, bug=bug), 12, 1, f"{name} after",
+                   options="--profile none", **more)
+
+    def test_a_dead_primary_is_replaced(self):
+        self.finds("liveness", REPLICAS, "monitor", "never_promotes", check=["liveness"])
+
+    def test_the_last_replica_in_sync_is_restarted(self):
+        self.sweep(REPLICAS, 12, 0, options="--profile none", check=["liveness"],
+                   faults=[{"at": "500ms", "crash": [2, 3]}, {"at": "2s", "crash": 1}])
+
+    def test_a_replica_rejoins(self):
+        self.finds("replica_rejoins", REPLICAS, "replica", "never_readmits", check=["liveness"])
+
+    def test_writes_wait_for_the_minimum_of_replicas(self):
+        self.finds("min_in_sync", configured(REPLICAS, "replica", min_insync_replicas=2),
+                   "replica", "minimum_ignored", faults=[{"at": "1s", "crash": [2, 3]}])
+
+    def test_a_follower_goes_on_from_a_snapshot(self):
+        self.finds("follower_catches_up", configured(RAFT, "server", snapshot_after=20), "server",
+                   "snapshots_for_ever", check=["liveness"],
+                   faults=[{"at": "500ms", "crash": 5, "for": "1s"}])
+
+    def test_only_voters_stand(self):
+        self.finds("only_voters_stand", configured(RAFT, "server", voters=3), "server",
+                   "non_voter_stands")
+
+    def test_a_program_may_let_non_voters_stand(self):
+        facts = [{"reconfigured": {"index": 0, "voters": 2, "outgoing": 0, "learners": 1}},
+                 {"campaigned": {"term": 1}}]
+        answer = json.dumps({"effects": [{"do": "observe", "fact": fact} for fact in facts]})
+        for may in (False, True):
+            hello = json.dumps({"protocol": 1, "name": "eager", "non_voters_stand": may})
+            (self.folder / "node.sh").write_text(
+                f"read -r e; echo '{hello}'; while read -r e; do echo '{answer}'; done")
+            nodes = {"server": {"count": 2, "program": "sh node.sh"}}
+            text = self.play({"duration": "1s", "nodes": nodes}, (0, 2) if may else 1)
+            self.assertEqual("VIOLATED only_voters_stand" in text, not may)
+
+    def test_a_confirmed_command_takes_effect(self):
+        self.finds("command_takes_effect", configured(RAFT, "server", voters=3), "server",
+                   "dropped_change_confirmed", check=["liveness"],
+                   faults=[order("1s", "add_learner", 4), order("1s", "add_learner", 5)])
+
+    def test_lost_copies_are_restored(self):
+        self.finds("copies_restored", SHARDS, "directory", "never_repairs", check=["liveness"])
+
+    def test_a_free_lock_reaches_its_waiter(self):
+        holder_dies = {"when": {"what": "stated", "of": "lock_granted"}, "crash": "trigger"}
+        self.finds("lock_handed_over", LOCKS, "cell", "lock_delay_never_ends", check=["liveness"],
+                   faults=[holder_dies])
+
+    def test_a_lossy_network_excuses_a_duty(self):
+        self.sweep(configured(REPLICAS, "replica", bug="never_readmits"), 12, 0,
+                   options="--profile none", check=["liveness"], network={"loss": "1%"})
+
+    def test_silences_and_inhibit_rules_mute_what_they_name(self):
+        outage = shipped("monitoring/zone_outage")
+        silences = [{"matchers": "{zone='b'}", "until": "3m"}]
+        self.play(configured(outage, "monitor", silences=silences), (0, 3), "HELD")
+        self.play(configured(outage, "monitor", silences=silences, bug="silence_never_ends"), 1,
+                  "alert_muting")
+
+    def test_restarts_back_off(self):
+        loop = shipped("recovery/crash_loop")
+        self.play(configured(loop, "worker", bug="backoff_never_grows"), 1, "restart_backoff")
+
+    def test_a_refutation_ends_a_suspicion(self):
+        members = {"duration": "60s", "nodes": {"member": {"count": 4, "algorithm": "swim"}}}
+        self.finds("detector_refutation", members, "member", "refutation_ignored",
+                   faults=[{"at": "10s", "pause": 1, "for": "3s"}])
+
+
+if __name__ == "__main__":
+    simulator.main()

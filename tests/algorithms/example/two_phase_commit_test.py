@@ -1,0 +1,135 @@
+#!/usr/bin/env python3
+"""Two-phase commit brings its facts and its check in one file, and every command knows them.
+
+  two_phase_commit_test.py BALLAST [unittest options]
+"""
+import csv
+import json
+import pathlib
+import re
+import tempfile
+import unittest
+
+import simulator
+from simulator import ROOT
+
+PLAIN = ROOT / "scenarios/two_phase_commit/three_shards.json"
+RECOVERS = ROOT / "scenarios/two_phase_commit/coordinator_recovers.json"
+HEURISTIC = ("--set", "nodes.shard.config.heuristic_abort=true")
+
+
+def in_doubt(trace):
+    """Maps each participant that awaits another node's decision to (coordinator, number)."""
+    waiting = {}
+    for line in trace:
+        if line.get("what") != "stated" or not line["name"].startswith("txn_"):
+            continue
+        node, fields = line["node"], line["fields"]["txn"]
+        txn = (f"n{fields['coordinator']}", fields["number"])
+        if line["name"] == "txn_prepared" and txn[0] != node:
+            waiting[node] = txn
+        elif line["name"] == "txn_decided" and waiting.get(node) == txn:
+            del waiting[node]
+    return waiting
+
+
+class TwoPhaseCommit(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.folder = pathlib.Path(folder.name)
+
+    def ballast(self, *words, code=0):
+        result = simulator.run(*words, cwd=self.folder, timeout=300)
+        self.assertEqual(result.returncode, code, f"{words}: {result.stdout}{result.stderr}")
+        return result.stdout
+
+    def read(self, name):
+        return (self.folder / name).read_text(encoding="utf-8")
+
+    def trace(self):
+        return [json.loads(line) for line in self.read("run/trace.jsonl").splitlines()]
+
+    def sweep(self, *words, code=1):
+        """Returns the rows of the violated runs."""
+        self.ballast("sweep", PLAIN, "--seeds", "1..60", "--shrink", "0s", "--out", "sweep", *words,
+                     code=code)
+        rows = csv.DictReader(self.read("sweep/runs.csv").splitlines())
+        return [row for row in rows if row["verdict"] == "violated"]
+
+    def assert_blocked(self):
+        """Returns a participant in doubt, its cut-off coordinator, and the transaction number."""
+        story = self.read("run/violation.md")
+        core = re.search(r"the core (.*?) was healed", story)[1].split(" and ")
+        for node, (coordinator, number) in in_doubt(self.trace()).items():
+            if node in core and coordinator not in core:
+                return node, coordinator, number
+        self.fail(f"no participant waits for a lost coordinator:\n{story}")
+
+    def test_list_and_describe_know_the_facts_and_the_check(self):
+        self.assertIn("two_phase_commit", self.ballast("list", "algorithms"))
+        self.assertIn("atomicity", self.ballast("list", "checks"))
+        for fact in ("txn_begun", "txn_prepared", "txn_decided"):
+            self.assertIn(fact, self.ballast("list", "facts"))
+            self.assertIn(fact, self.ballast("describe", "check", "atomicity"))
+            self.assertIn("Checks: atomicity", self.ballast("describe", "fact", fact))
+
+    def test_the_simulator_names_none_of_them(self):
+        for path in [*ROOT.glob("sim/**/*.h"), *ROOT.glob("sim/**/*.cc")]:
+            self.assertNotRegex(path.read_text(encoding="utf-8"),
+                                r'(?i)two_phase_commit|txn_?(begun|prepared|decided)|"atomicity"')
+
+    def test_participants_stay_in_doubt_until_the_coordinator_recovers(self):
+        self.ballast("run", RECOVERS, "--out", "run")
+        trace = self.trace()
+        restart = max(i for i, line in enumerate(trace) if line.get("what") == "booted")
+        self.assertEqual(in_doubt(trace[:restart]), {"n2": ("n1", 5), "n3": ("n1", 5)})
+        aborted = {"txn": {"coordinator": 1, "number": 5}, "commit": False}
+        self.assertEqual({line["node"] for line in trace[restart:]
+                          if line.get("what") == "stated" and line["fields"] == aborted},
+                         {"n1", "n2", "n3"})
+
+    def test_every_failure_of_the_default_sweep_is_the_blocking(self):
+        for row in self.sweep():
+            with self.subTest(seed=row["seed"]):
+                self.assertEqual(row["property"], "liveness")
+                self.ballast("run", PLAIN, "--profile", "default", "--seed", row["seed"],
+                             "--out", "run", code=1)
+                self.assert_blocked()
+
+    def test_the_same_faults_stall_nothing_if_participants_do_not_wait(self):
+        # Naming another safety check turns atomicity off. The sweep still checks liveness.
+        self.sweep(*HEURISTIC, "--set", 'check=["agreement"]', code=0)
+        self.assertEqual(json.loads(self.read("sweep/summary.json"))["recovery_ns"]["runs"], 60)
+
+    def test_the_shrunk_failure_still_needs_the_coordinator_gone(self):
+        failure = "sweep/failures/" + self.sweep("--fail-fast")[0]["failure"]
+        self.ballast("shrink", failure)
+        self.ballast("run", f"{failure}/shrunk.json", "--out", "run", code=1)
+        node, coordinator, number = self.assert_blocked()
+        story = self.read(f"{failure}/shrunk.md")
+        self.assertIn("The cause is cut links", story)
+        self.assertIn(f"- {coordinator} has been cut off", story)
+        self.assertIn(f"| {node} | took its lock for transaction {number} of {coordinator}", story)
+        self.assertIn(f"| {node} | timer in_doubt fired", story)
+        self.assertIn(f"- {node}: locked_by (coordinator", story)
+        self.assertIn(f"- {coordinator}: locked_by none", story)
+
+    def test_a_heuristic_abort_breaks_atomicity_and_the_story_shows_both_decisions(self):
+        row = self.sweep(*HEURISTIC, "--fail-fast")[0]
+        self.assertEqual(row["property"], "atomicity")
+        story = self.read(f"sweep/failures/{row['failure']}/violation.md")
+        self.assertRegex(story, r"n\d committed transaction \d+ of n\d, but n\d aborted it")
+        for words in ("**committed transaction", "**aborted transaction", "took its lock for",
+                      'its timer "in_doubt" fired'):
+            self.assertIn(words, story)
+
+    def test_atomicity_holds_with_more_participants_and_slow_disks(self):
+        violated = self.sweep("--set", "nodes.shard.count=5", "--set", "disk.flush=2ms",
+                              "--set", "nodes.shard.config.participants=3",
+                              "--set", "workload.clients=3")
+        self.assertEqual({row["property"] for row in violated}, {"liveness"})
+
+
+if __name__ == "__main__":
+    simulator.main()

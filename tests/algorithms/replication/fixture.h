@@ -1,0 +1,33 @@
+// Runs the shipped scenarios of replication with other settings.
+#pragma once
+
+#include <doctest/doctest.h>
+
+#include <string>
+#include <vector>
+
+#include "tests/support/shipped.h"
+
+namespace ballast::replication {
+
+inline const std::string replica = "nodes.replica.config.";
+inline const std::string store = "nodes.store.config.";
+
+inline Scenario shipped(const std::string& name, const std::vector<std::string>& settings = {}) {
+  return load_file("scenarios/replication/" + name + ".json", settings);
+}
+
+inline RunOutcome held(const std::string& name, const std::vector<std::string>& settings = {}) {
+  RunOutcome outcome = run(shipped(name, settings));
+  REQUIRE(outcome.verdict == Verdict::held);
+  return outcome;
+}
+
+// Durations are in milliseconds.
+inline double figure(const RunOutcome& outcome, std::string_view name) {
+  const Figure* found = outcome.figures.find(name);
+  REQUIRE(found != nullptr);
+  return static_cast<double>(found->value) / (found->info.unit == MetricUnit::count ? 1 : 1e6);
+}
+
+}  // namespace ballast::replication

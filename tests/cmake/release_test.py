@@ -1,0 +1,143 @@
+#!/usr/bin/env python3
+"""The packages of cpack, as a user without root and without the source gets them, and their site.
+
+  release_test.py BUILD_DIRECTORY [unittest options]
+"""
+# Test: long lock=installation
+import os
+import pathlib
+import platform
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+import urllib.parse
+
+import simulator
+from simulator import BALLAST, ROOT
+from stranger import SKIPPED, Stranger
+
+TUTORIALS = ("1-replay.md", "2-sweep-in-ci.md", "3-curves.md")
+NOTICES = {"boost": "Boost Software License", "cli11": "University of Cincinnati",
+           "libstdc++": "RUNTIME LIBRARY EXCEPTION", "nlohmann-json": "Niels Lohmann",
+           "yaml-cpp": "Jesse Beder"}
+on_debian_12 = unittest.skipUnless(platform.libc_ver() == ("glibc", "2.36"),
+                                   "releases are built on Debian 12")
+
+
+def output(*words):
+    return subprocess.check_output(words, text=True)
+
+
+def files(folder):
+    return {path.relative_to(folder).as_posix() for path in folder.rglob("*") if path.is_file()}
+
+
+class Release(unittest.TestCase):
+    maxDiff = None
+
+    @classmethod
+    def setUpClass(cls):
+        cls.folder = pathlib.Path(tempfile.mkdtemp())
+        cls.addClassCleanup(shutil.rmtree, cls.folder)
+        cls.folder.chmod(0o755)
+        output("cpack", "--config", BUILD / "CPackConfig.cmake", "-B", cls.folder / "made")
+        shutil.rmtree(cls.folder / "made/_CPack_Packages")
+        (archive,), (cls.deb,) = (cls.folder.glob(f"made/*.{end}") for end in ("tar.gz", "deb"))
+        output("tar", "-xf", archive, "-C", cls.folder)
+        cls.prefix = cls.folder / archive.name.removesuffix(".tar.gz")
+        cls.documents = cls.prefix / "share/ballast"
+        cls.version = output(cls.prefix / "bin/ballast", "--version").split()[1]
+
+    def setUp(self):
+        self.user = Stranger(pathlib.Path(tempfile.mkdtemp(dir=self.folder)))
+        self.user.environment["PATH"] = f"{self.prefix}/bin:{self.user.environment['PATH']}"
+
+    def succeed(self, *words):
+        done = self.user.run(*words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.assertEqual(done.returncode, 0, done.stdout)
+        return done.stdout
+
+    def test_the_tutorials(self):
+        runner = shutil.copy(ROOT / "tests/scenarios/run_blocks.py", self.folder)
+        self.succeed("python3", runner, "--installed", self.prefix / "bin/ballast",
+                     *(self.documents / "scenarios/guide" / name for name in TUTORIALS))
+
+    def test_the_first_example_of_the_help(self):
+        example = re.search(r"Examples:\n +(.*)", self.succeed("ballast", "run", "--help"))[1]
+        self.assertIn("HELD", self.succeed(*shlex.split(example)))
+
+    def test_the_archive_is_complete_and_does_not_name_the_source(self):
+        shipped = files(self.prefix)
+        self.assertLessEqual(
+            {"share/man/man1/ballast.1", "share/bash-completion/completions/ballast",
+             "share/zsh/site-functions/_ballast", "share/fish/vendor_completions.d/ballast.fish",
+             "lib/cmake/ballast/ballast-config.cmake", "include/ballast/sim/protocol/step.h",
+             *(f"share/ballast/scenarios/{name}" for name in files(ROOT / "scenarios")
+               if not name.startswith("external/"))}, shipped)
+        self.assertEqual([name for name in shipped
+                          if os.fsencode(ROOT / "sim") in (self.prefix / name).read_bytes()], [])
+
+    def test_the_change_log_and_the_installation_name_this_version(self):
+        guide = self.documents / "scenarios/guide"
+        self.assertIn(f"\n## {self.version}\n", (guide / "changelog.md").read_text("utf-8"))
+        for name in (f"{self.prefix.name}.tar.gz", self.deb.name):
+            self.assertIn(re.sub("x86_64.*|a(arch|md|rm)64.*", "", name),
+                          (guide / "install.md").read_text("utf-8"))
+
+    @on_debian_12
+    def test_the_notices(self):
+        for name, words in NOTICES.items():
+            notice = self.prefix / f"share/doc/ballast/notices/{name}.txt"
+            self.assertTrue(words in notice.read_text("utf-8"), name)
+
+    @on_debian_12
+    def test_the_program_and_the_preloaded_library_need_only_glibc_2_34(self):
+        self.assertRegex(output("dpkg-deb", "--field", self.deb, "Depends"),
+                         r"^libc6 \(>= 2\.34\), libgcc-s1 [^,]*$")
+        for binary in (self.prefix / "bin/ballast", BUILD / "sim/images/preload"):
+            shown = output("readelf", "--dynamic", "--version-info", binary)
+            self.assertNotRegex(shown, "libstdc|RPATH|RUNPATH|GLIBC_ABI")
+            self.assertLessEqual(max(map(int, re.findall(r"GLIBC_2\.(\d+)", shown))), 34)
+
+    def test_the_debian_package(self):
+        control = dict(re.findall(r"(?m)^(\S+): (.*)", output("dpkg-deb", "--field", self.deb)))
+        self.assertEqual([control[key] for key in ("Package", "Version", "Architecture")],
+                         ["ballast", self.version, output("dpkg", "--print-architecture").strip()])
+        self.assertIn("python3-matplotlib", control["Recommends"])
+        for line in output("dpkg-deb", "--contents", self.deb).splitlines():
+            self.assertRegex(line, r"^[d-]rw.r-.r-. root/root .* \./usr/")
+        self.succeed("dpkg-deb", "--extract", self.deb, "root")
+        self.assertEqual(files(self.user.home / "root/usr"), {
+            name.replace("site-functions", "vendor-completions") for name in files(self.prefix)})
+        self.assertIn(self.version, self.succeed("root/usr/bin/ballast", "--version"))
+
+    def test_no_link_of_the_shipped_documents_is_dead(self):
+        """The site and the archive hold the same folder, so the site's links stand for both."""
+        site = self.folder / "site"
+        output(ROOT / "scripts/site", site)
+        links = [(page, link) for page in site.rglob("*.html") for link in re.findall(
+            r'<(?:a href|img src)="([^":]*)"', page.read_text("utf-8"))]
+        self.assertTrue(any(link.endswith(".svg") for _, link in links))
+        dead = []
+        for page, link in links:
+            path, _, anchor = urllib.parse.unquote(link).partition("#")
+            target = page.parent / path if path else page
+            if not target.is_file() or anchor and f'id="{anchor}"' not in target.read_text("utf-8"):
+                dead.append(f"{page.relative_to(site)}: {link}")
+        self.assertEqual(dead, [])
+
+
+if __name__ == "__main__":
+    BUILD = pathlib.Path(BALLAST).parent
+    if not all(map(shutil.which, ("dpkg-shlibdeps", "file", "pandoc"))):
+        print("skipped: scripts/setup --release installs dpkg-dev, file and pandoc")
+        sys.exit(SKIPPED)
+    if not (BUILD / "CPackConfig.cmake").exists():
+        print("skipped: only a release build for Linux has packages")
+        sys.exit(SKIPPED)
+    os.umask(0o022)
+    simulator.main()

@@ -1,0 +1,230 @@
+#!/usr/bin/env python3
+"""Statistics of a run and comparisons, as people type them.
+
+  compare_test.py BALLAST [unittest options]
+"""
+# Test: repetitive
+import csv
+import json
+import pathlib
+import shutil
+import tempfile
+import unittest
+
+import simulator
+from simulator import ROOT
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.folder = pathlib.Path(folder.name)
+        shutil.copy(ROOT / "scenarios/quick/balancing_equal.json", self.folder / "equal.json")
+
+    def ballast(self, *words, code=0):
+        result = simulator.run(*words, cwd=self.folder, timeout=300)
+        self.assertEqual(result.returncode, code, f"{words}: {result.stdout}{result.stderr}")
+        return result
+
+
+class Compare(Case):
+    def test_policies_are_told_apart_on_the_same_jobs(self):
+        words = ("compare", "equal.json", "--until", "4s", "--seeds", "1..6", "--vary",
+                 "policy=random,round_robin,least_loaded")
+        told = json.loads(self.ballast(*words, "--json").stdout)
+        self.assertEqual(told["path"], "nodes.balancer.config.policy")
+        self.assertTrue(told["same_jobs"])
+        self.assertIsNone(told["warning"])
+        measures = {each["name"]: each for each in told["measures"]}
+        self.assertEqual(list(measures), ["mean", "p50", "p99", "throughput"])
+        mean = {each["of"]: each["value"] for each in measures["mean"]["values"]}
+        self.assertGreater(mean["random"], mean["round_robin"])
+        self.assertGreater(mean["round_robin"], mean["least_loaded"])
+        for each in measures["mean"]["differences"]:
+            self.assertAlmostEqual(each["value"], mean[each["of"]] - mean[each["minus"]], delta=1)
+            self.assertEqual(each["real"], abs(each["value"]) > each["half_width"])
+        real = {(d["of"], d["minus"]): d["real"] for d in measures["mean"]["differences"]}
+        self.assertTrue(real["random", "least_loaded"])
+
+    def test_chosen_measures_do_not_hide_a_backlog(self):
+        words = ("compare", "equal.json", "--until", "500ms", "--seeds", "1..2", "--vary",
+                 "nodes.endpoint.count=2,10", "--measures")
+        shown = self.ballast(*words, "p50", "--out", "saved").stdout
+        self.assertRegex(shown, r"still open at the end\n  2 +[678]\d\.\d %")
+        self.assertNotIn("p99", shown)
+        self.assertEqual((self.folder / "saved/summary.json").read_text(),
+                         self.ballast(*words, "p50", "--json").stdout)
+        told = self.ballast(*words, "maen,thruput", code=64).stderr
+        self.assertRegex(told, '"maen"; did you mean.*mean.*\n.*"thruput"')
+
+    def test_an_irrelevant_setting_makes_no_real_difference(self):
+        told = json.loads(self.ballast(
+            "compare", "equal.json", "--until", "2s", "--seeds", "1..4", "--json",
+            "--vary", "queue_limit=1000000,2000000").stdout)
+        self.assertFalse(any(d["real"] for m in told["measures"] for d in m["differences"]))
+
+    def test_the_same_is_shown_for_any_number_of_jobs(self):
+        words = ("compare", "equal.json", "--until", "2s", "--seeds", "1..4", "--vary",
+                 "policy=random,least_loaded", "--jobs")
+        one = self.ballast(*words, 1).stdout
+        self.assertEqual(one, self.ballast(*words, 3).stdout)
+        self.assertIn("random", one)
+        self.assertIn("real", one)
+        self.assertIn("the same requests", one)
+
+    def test_pairs_without_any_difference_get_no_rows(self):
+        shown = self.ballast("compare", "equal.json", "--until", "1s", "--seeds", "1..2", "--vary",
+                             "queue_limit=1000000,2000000,3000000").stdout
+        self.assertIn("no difference with any seed", shown)
+        self.assertNotIn(" - ", shown)
+
+    def test_usage_errors(self):
+        says = {
+            ("policy=random",): "got one value",
+            ("policy=random,random",): "twice",
+            ("policy=random,least_loaded", "--seeds", "7"): "expected two or more",
+        }
+        for (vary, *more), sentence in says.items():
+            told = self.ballast("compare", "equal.json", "--vary", vary, *more, code=64)
+            self.assertIn(sentence, told.stderr)
+        for vary, sentence in (("polcy=random,least_loaded", 'did you mean "policy"'),
+                               ("count=1,2", "nodes.endpoint.count")):
+            told = self.ballast("compare", "equal.json", "--vary", vary, code=65)
+            self.assertIn(sentence, told.stderr)
+        told = self.ballast("compare", "equal.json", "--vary", "policy=random,magic", code=65)
+        self.assertIn("magic", told.stderr)
+        self.assertIn("--vary nodes", told.stderr)
+        self.ballast("compare", "nowhere.json", "--vary", "policy=a,b", code=66)
+        self.assertIn("Example", self.ballast("compare", "--help").stdout)
+
+
+class Failures(Case):
+    """One endpoint of six is dead. Round robin loses every sixth request. A policy that counts
+    active requests soon avoids that endpoint, so its live endpoints have more to do."""
+
+    def setUp(self):
+        super().setUp()
+        (self.folder / "dead.json").write_text(json.dumps({
+            "name": "one of six is dead", "duration": "20s",
+            "nodes": {
+                "balancer": {"algorithm": "balancer", "members": ["endpoint"],
+                             "config": {"policy": "round_robin", "timeout": "10s",
+                                        "probe_failures": 1000000}},
+                "endpoint": {"count": 6, "algorithm": "endpoint",
+                             "config": {"service": {"exponential": "5ms"}}}},
+            "network": {"latency": "100us"},
+            "workload": {"arrivals": {"poisson": "600/s"}, "timeout": "2s", "retry_after": None},
+            "faults": [{"at": "0s", "crash": {"nodes": [2]}}]}), encoding="utf-8")
+
+    def test_latencies_are_not_compared_if_failures_differ(self):
+        words = ("compare", "dead.json", "--vary", "policy=round_robin,least_loaded", "--seeds",
+                 "1..4")
+        told = json.loads(self.ballast(*words, "--json").stdout)
+        robin, least = told["failed"]["values"]
+        self.assertAlmostEqual(robin["share"], 1 / 6, delta=0.01)
+        self.assertLess(least["share"], 0.05)
+        measures = {each["name"]: each for each in told["measures"]}
+        for name in ("mean", "p50", "p99"):
+            difference, = measures[name]["differences"]
+            self.assertEqual((difference["real"], difference["failures_differ"]), (False, True))
+        # A request without an answer counts as its timeout at least.
+        self.assertGreaterEqual(measures["p99"]["values"][0]["value"], 2e9)
+        shown = self.ballast(*words).stdout
+        self.assertLess(shown.index("requests that failed"), shown.index("mean"))
+        self.assertIn("more failed", shown)
+
+    def test_a_run_says_first_what_failed(self):
+        shown = self.ballast("run", "dead.json", "--out", "run").stdout
+        self.assertRegex(shown, r"operations   16\.\d % failed: [\d,]+ ok, [\d,]+ unanswered")
+        self.assertRegex(shown, r"latency      p50 .*, p99 2\.00 s, p999 2\.00 s, max 2\.00 s\n"
+                                r" +a request that failed counts as at least its timeout")
+        summary = json.loads((self.folder / "run/summary.json").read_text())
+        self.assertAlmostEqual(summary["operations"]["failed_share"], 1 / 6, delta=0.01)
+
+    def test_a_cell_has_one_p99(self):
+        policies = "round_robin,least_loaded"
+        shown = self.ballast("sweep", "dead.json", "--profile", "none", "--seeds", "1..4", "--vary",
+                             "nodes.balancer.config.policy=" + policies, "--out", "out").stdout
+        with open(self.folder / "out/grid.csv", newline="", encoding="utf-8") as file:
+            cells = list(csv.DictReader(file))
+        markdown = (self.folder / "out/summary.md").read_text()
+        compared = json.loads(self.ballast("compare", "dead.json", "--vary", "policy=" + policies,
+                                           "--seeds", "1..4", "--json").stdout)
+        p99 = next(each for each in compared["measures"] if each["name"] == "p99")
+        for cell, value in zip(cells, p99["values"]):
+            self.assertEqual(int(cell["p99_ns"]), value["value"])
+        self.assertEqual(int(cells[0]["p99_ns"]), 2_000_000_000)
+        self.assertIn("| 2.00 s |", markdown)
+        row = next(line for line in shown.splitlines() if "policy=round_robin" in line)
+        self.assertRegex(row, r"16\.\d %.* 2\.0+ s \+- ")
+
+
+class NothingToCompare(Case):
+    def test_a_run_without_a_leader_does_not_show_zero_latency(self):
+        (self.folder / "raft.json").write_text(json.dumps({
+            "name": "all wake together", "duration": "3s",
+            "nodes": {"server": {"count": 5, "algorithm": "raft"}},
+            "workload": {"arrivals": {"poisson": "50/s"}}}), encoding="utf-8")
+        shown = self.ballast("compare", "raft.json", "--seeds", "1..2", "--vary",
+                             'election_timeout=["300ms","300ms"],["150ms","300ms"]', code=2).stdout
+        shown = " ".join(shown.split())
+        self.assertIn("no leader: all five election timeouts are 300 ms", shown)
+        self.assertNotIn(" 0 ns", shown)
+        self.assertIn("100 %", shown)
+        said = self.ballast("validate", "raft.json").stdout
+        self.assertEqual(said, "raft.json: ok\n")
+        same = json.loads((self.folder / "raft.json").read_text())
+        same["nodes"]["server"]["config"] = {"election_timeout": ["300ms", "300ms"]}
+        (self.folder / "raft.json").write_text(json.dumps(same))
+        said = self.ballast("validate", "raft.json").stdout
+        self.assertEqual(said, "raft.json: ok\n  note: all five election timeouts are 300 ms\n")
+        run = self.ballast("run", "raft.json", code=2).stdout
+        self.assertIn("INCONCLUSIVE: no leader: all five election timeouts are 300 ms", run)
+        self.assertNotIn("no elections, decisions or crashes", run)
+
+
+class Statistics(Case):
+    def test_a_run_says_its_intervals_and_keeps_its_fingerprint(self):
+        plain = json.loads(self.ballast("run", "equal.json", "--json").stdout)
+        self.assertNotIn("statistics", plain)
+        told = json.loads(self.ballast("run", "equal.json", "--json", "--set",
+                                       "statistics={}").stdout)
+        self.assertEqual(told["fingerprint"], plain["fingerprint"])
+        mean = told["statistics"]["latency"]["mean"]
+        self.assertLess(abs(mean["ns"] - plain["latency_ns"]["mean"]), mean["half_width_ns"])
+        self.assertIsNone(told["statistics"]["converged"])
+        shown = self.ballast("run", "equal.json", "--set", "statistics={}").stdout
+        self.assertIn("statistics   mean ", shown)
+
+    def test_a_run_ends_when_it_is_precise_enough(self):
+        precise = json.loads(self.ballast(
+            "run", "equal.json", "--json", "--set",
+            'statistics={"precision": "10%"}', "--set", "duration=100s").stdout)
+        self.assertTrue(precise["statistics"]["converged"])
+        self.assertLess(precise["time"], 100_000_000_000)
+        mean = precise["statistics"]["latency"]["mean"]
+        self.assertLessEqual(mean["half_width_ns"], mean["ns"] / 10)
+        resolved = json.loads((self.folder / "results/latest/scenario.resolved.json").read_text())
+        self.assertEqual(resolved["statistics"]["precision"], "1/10")
+
+    def test_a_run_that_does_not_converge_is_inconclusive(self):
+        told = self.ballast("run", "equal.json", "--set", 'statistics={"precision": "0.1%"}',
+                            code=2).stdout
+        self.assertIn("INCONCLUSIVE", told)
+        self.assertIn("NOT CONVERGED: the mean is known to ", told)
+
+    def test_invalid_statistics_are_reported(self):
+        for wrong, sentence in {
+            '{"precision": "0%"}': "a precision of 0",
+            '{"confidence": "100%"}': "less than 100%",
+            '{"warmup": "soon"}': "auto",
+            '{"metric": "p98"}': "p99",
+            '{"max_requests": 0}': "max_requests",
+        }.items():
+            told = self.ballast("run", "equal.json", "--set", "statistics=" + wrong, code=65)
+            self.assertIn(sentence, told.stderr)
+
+
+if __name__ == "__main__":
+    simulator.main()

@@ -1,0 +1,207 @@
+#!/usr/bin/env python3
+"""`ballast curve` and `ballast fit`, as people type them.
+
+  curve_test.py BALLAST [unittest options]
+"""
+# Test: repetitive
+import csv
+import json
+import os
+
+import simulator
+
+ENDPOINTS = {
+    "nodes": {"balancer": {"algorithm": "balancer", "members": ["fast", "slow"]},
+              "fast": {"algorithm": "endpoint", "config": {"service": {"exponential": "5ms"}}},
+              "slow": {"algorithm": "endpoint", "config": {"service": {"exponential": "20ms"}}}},
+    "workload": {"load": "30%"}}
+RAFT = {"nodes": {"server": {"count": 3, "algorithm": "raft"}},
+        "network": {"latency": "100us"}, "workload": {"operations": {"write": 1}}}
+COSTS = {"receive": "20us", "send": "20us"}
+QUICK = "--no-plot --seeds 1..2 --requests 3000 "
+
+
+class Curve(simulator.Case):
+    def curve(self, scenario, options="", *parts, code=0, **more):
+        return self.play(scenario, code, *parts, verb="curve", options=QUICK + options, **more)
+
+    def test_capacity_and_bottleneck_of_uneven_servers(self):
+        self.curve(ENDPOINTS, "--vary policy=round_robin,least_loaded --objective p99=300ms",
+                   "no faults", "n3's workers", "least_loaded has the lowest p99",
+                   "the highest capacity")
+        turns, least = self.summary()["lines"]
+        self.assertAlmostEqual(turns["capacity"] / (2 * 50), 1, delta=0.07)
+        self.assertAlmostEqual(least["capacity"] / (200 + 50), 1, delta=0.07)
+        for line in turns, least:
+            self.assertLess(line["within_objective"], line["capacity"])
+            self.assertTrue(line["points"][-1]["overloaded"])
+        rows = list(csv.DictReader((self.folder / "out/curve.csv").read_text().splitlines()))
+        self.assertEqual({row["p99_ns"] for row in rows if row["overloaded"] == "true"}, {""})
+        self.assertIn("plots/curve.svg", (self.folder / "out/report.html").read_text())
+
+    def test_each_resource_is_named_when_it_is_the_limit(self):
+        large = {"workload": {**RAFT["workload"], "value_size": 10000}}
+        for more, named in (
+                ({"cpu": COSTS}, "'s processor, "),
+                ({"cpu": COSTS, "nic": {"bandwidth": "100Mbit/s"}, **large},
+                 "% busy, mostly sending AppendEntries"),
+                ({"cpu": COSTS, "disk": {"bandwidth": "20MB/s"}, **large}, "'s disk, "),
+                ({"cpu": COSTS, "network": {"latency": "50ms"},
+                  "nodes": {"server": {**RAFT["nodes"]["server"], "config": {"max_pending": 20}}}},
+                 "admission control")):
+            self.curve(RAFT, "", named, **more)
+
+    def test_the_result_does_not_depend_on_the_number_of_jobs(self):
+        summaries = []
+        for jobs in 1, 3:
+            self.curve(RAFT, f"--vary count=1,3 -j{jobs}", cpu=COSTS)
+            summaries.append(self.summary())
+        self.assertEqual(*summaries)
+
+    def test_given_loads_and_closed_loops(self):
+        self.curve(RAFT, "--load 300/s,100", ">= ", "not reached")
+        points = self.summary()["lines"][0]["points"]
+        self.assertEqual([point["offered"] for point in points], [100, 300])
+        self.curve(RAFT, "--clients 1,7 --set workload.clients=3", "closed loop")
+        for point in self.summary()["lines"][0]["points"]:
+            inside = point["throughput"]["value"] * point["mean_ns"]["value"] / 1e9
+            self.assertAlmostEqual(inside, point["clients"], delta=0.1)
+
+    def test_a_store_behind_a_balancer_sheds_load_and_stays_linearizable(self):
+        nodes = {"server": {**RAFT["nodes"]["server"], "cpu": COSTS, "config": {"max_pending": 16}},
+                 "front": {"algorithm": "balancer", "members": ["server"]}}
+        workload = {"target": "front", "start": "1s", "keys": 50,
+                    "arrivals": {"poisson": "30000/s"}}
+        self.play(RAFT, 0, "refused for overload", "linearizable", nodes=nodes, workload=workload,
+                  duration="1100ms", network={"latency": "100us", "duplicate": "5%"})
+        self.curve(RAFT, "", "'s processor", nodes=nodes, workload=workload)
+
+    def test_limits_of_a_resource_without_costs_get_a_note(self):
+        self.play(RAFT, 0, "cpu.overtake_after has no effect", "nic.backlog has no effect",
+                  cpu={"overtake_after": "1ms"}, nic={"backlog": "5ms"}, duration="1s")
+
+    def test_given_loads_bracket_the_capacity(self):
+        self.curve(RAFT, "--load 1000/s,90000/s", "/s to 90,000/s", "'s processor", cpu=COSTS)
+
+    def test_the_faults_of_the_scenario_stay(self):
+        crash = [{"at": "3s", "crash": "leader", "for": "1s"}]
+        self.curve(RAFT, "--load 500/s", "keeps its duration", code=64, faults=crash)
+        self.play(RAFT, 0, "1 fault of the scenario", verb="curve", faults=crash, duration="5s",
+                  options="--load 500/s --no-plot")
+        self.assertGreater(self.summary()["lines"][0]["points"][0]["p99_ns"]["value"], 100e6)
+
+    def test_what_has_no_curve_is_refused_with_a_remedy(self):
+        self.curve(RAFT, "", "nothing in it is finite", '"etcd"', code=65)
+        self.curve(RAFT, "", "script fixes every request", code=65, cpu=COSTS,
+                   workload={"script": [{"at": "1s", "write": 1}]})
+        self.curve(ENDPOINTS, "--vary load=10%,20%", "--load or --clients", code=64)
+        self.curve(ENDPOINTS, "--load fast", "such as 500/s", code=64)
+        self.curve(ENDPOINTS, "--objective p98=1ms", "p99", code=64)
+        self.curve(ENDPOINTS, "--until 1s", "the run ended at 1.000 s", code=2)
+
+    def test_without_matplotlib_the_table_still_comes(self):
+        (self.folder / "sitecustomize.py").write_text(
+            "import sys; sys.modules['matplotlib'] = None")
+        (self.folder / "s.json").write_text(json.dumps({"name": "s", **RAFT}))
+        clean = {key: value for key, value in os.environ.items() if key != "BALLAST_SETUP"}
+        done = simulator.run("curve", "s.json", "--load", "100", "--requests", "100",
+                             cwd=self.folder, env={**clean, "PYTHONPATH": str(self.folder)})
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("capacity", done.stdout)
+        self.assertIn("install python3-matplotlib", done.stderr)
+
+    def test_hardware_gives_what_the_scenario_leaves_open(self):
+        nodes = {"server": {**RAFT["nodes"]["server"], "cpu": {"cores": 2}}}
+        self.play({"hardware": "logcabin", "cpu": {"send": "1us"}, "nodes": nodes}, (0, 2))
+        resolved = json.loads((self.folder / "out/scenario.resolved.json").read_text())
+        own = resolved["nodes"]["server"]["cpu"]
+        self.assertEqual((own["receive"], own["send"], own["cores"]), ("10us", "1us", 2))
+        self.assertEqual(resolved["nic"]["bandwidth"], "1Gbit/s")
+        self.play(RAFT, 65, "logcabin", hardware="logcabbin")
+        self.play(RAFT, 0, "value_size has no effect", workload={"value_size": 9})
+
+    def test_a_sweep_names_its_profile_and_draws_costs(self):
+        profile = {"name": "costly", "families": [], "cpu_share": 1}
+        (self.folder / "p.json").write_text(json.dumps(profile))
+        self.sweep(RAFT, 2, (0, 2), "random faults of the profile costly",
+                   options="--profile p.json")
+        self.play(RAFT, 0, options="--profile p.json --trace full")
+        self.assertIn('"what":"finished"', (self.folder / "out/trace.jsonl").read_text())
+
+
+class Fit(simulator.Case):
+    def fit(self, scenario, rows, options, *parts, code=0):
+        (self.folder / "s.json").write_text(json.dumps({"name": "s", **scenario}))
+        (self.folder / "m.csv").write_text("\n".join(rows) + "\n")
+        return self.ballast(f"fit s.json m.csv --requests 1000 {options}", code, *parts)
+
+    # With one client a write takes 4 latencies and 10 costs, less one that overlaps. With many, the
+    # leader of n needs 2 n costs. These rows are for a cost of 30 us and a latency of 200 us.
+    UNBATCHED = {**RAFT, "cpu": {"receive": "30us"}, "nodes": {"server": {
+        "algorithm": "raft", "config": {"max_batch": 1, "max_in_flight": 1000}}}}
+    ROWS = ["count,clients,throughput,mean,predict", "1,1,,460us,no", "1,100,16667,,no",
+            "3,100,5556,,no", "5,100,3333,30ms,yes"]
+
+    def test_costs_come_back_and_predict_another_size(self):
+        told = json.loads(self.fit(self.UNBATCHED, self.ROWS,
+                                   "--free cpu.send,latency --json --out fitted.json"))
+        send, latency = told["settings"]
+        self.assertAlmostEqual(float(send["value"].removesuffix("us")), 30, delta=1)
+        self.assertAlmostEqual(float(latency["value"].removesuffix("us")), 200, delta=5)
+        self.assertEqual(told["warnings"], [])
+        self.assertEqual([abs(p["error"]) < 0.03 for p in told["points"] if p["predicted"]],
+                         [True, True])
+        self.assertIn(send["value"], (self.folder / "fitted.json").read_text())
+        self.ballast("fit fitted.json m.csv --requests 1000", 0, "predicted median error 0.")
+
+    def test_settings_that_the_data_cannot_determine_are_named(self):
+        rows = [row for row in self.ROWS if not row.startswith("1,1,")]
+        self.fit(self.UNBATCHED, rows, "--free cpu.send,cpu.receive,latency",
+                 "cannot determine cpu.send: cpu.receive can make up for it",
+                 "cannot determine network.latency: it hardly changes any measured value")
+
+    def test_a_cost_that_starts_far_too_small_comes_back_and_keeps_its_shape(self):
+        scenario = RAFT | {"nodes": {"server": {"count": 1, "algorithm": "raft"}},
+                           "cpu": {"receive": {"exponential": "100ns"}}}
+        told = json.loads(self.fit(scenario, ["clients,throughput", "50,1000"],
+                                   "--json --free cpu.receive"))
+        self.assertEqual(told["settings"][0]["path"], "cpu.receive.exponential.mean")
+        self.assertLess(abs(told["points"][0]["error"]), 0.05)
+
+    def test_the_step_of_an_inference_server_comes_back(self):
+        scenario = simulator.shipped("inference/formula") | {"duration": "10s"}
+        group = scenario["nodes"]["gpu"]
+        group["config"] = group.get("config", {}) | {"step": "11ms", "running_request": "150us"}
+        self.play(scenario, 0, verb="curve", options="--no-plot --clients 1,40 --seeds 1 "
+                                                     "--requests 1000")
+        rows = ["clients,mean"] + [f"{point['clients']},{round(point['mean_ns']['value'])}ns"
+                                   for point in self.summary()["lines"][0]["points"]]
+        told = json.loads(self.fit(scenario, rows, "--json --free config.step,running_request "
+                                   "--set config.step=5ms --set running_request=50us"))
+        step, running = (each["value"] for each in told["settings"])
+        self.assertAlmostEqual(float(step.removesuffix("ms")), 11, delta=0.3)
+        self.assertAlmostEqual(float(running.removesuffix("us")), 150, delta=10)
+
+    def test_every_bad_row_is_told_with_its_line(self):
+        self.fit(RAFT, ["count,clients,thruput,p99", "3,0,,1ms", "3,1,,fast", "3,1", "x,1,,1ms",
+                        "3,1,5,1ms", "3,1,,"], "",
+                 'm.csv:2:3: error: clients is "0"', 'm.csv:3:6: error: p99 is "fast"',
+                 "m.csv:4:1", "m.csv:5:1", "throughput",
+                 "m.csv:7:1: error: the row has no measured",
+                 code=65)
+        self.fit(RAFT, ["count,p99", "3,1ms"], "", '"clients" or "load"', code=65)
+        self.fit(RAFT, self.ROWS, "--free cpu.cores", "a duration or a bandwidth", code=64)
+        self.fit(RAFT, self.ROWS, "--free nic.bandwidth", "--set nic.bandwidth=", code=64)
+        (self.folder / "mine.json").write_text("{}")
+        self.fit(RAFT, self.ROWS, "--free cpu.send --out mine.json", code=73)
+
+    def test_the_presets_reproduce_their_measurements(self):
+        for name in "logcabin", "etcd":
+            files = [simulator.ROOT / "scenarios/measured" / f"{name}.{x}" for x in ("json", "csv")]
+            told = json.loads(simulator.run("fit", *files, "--json", check=True).stdout)
+            errors = sorted(abs(point["error"]) for point in told["points"])
+            self.assertLess(errors[len(errors) // 2], 0.15, name)
+
+
+if __name__ == "__main__":
+    simulator.main()

@@ -1,0 +1,276 @@
+"""Runs right and wrong Maelstrom nodes."""
+import itertools
+import json
+import os
+import pathlib
+import platform
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+from unittest import mock
+
+import simulator
+from simulator import COMPILER
+
+os.environ["BALLAST_ALLOW_PROGRAMS"] = "1"
+HERE = pathlib.Path(__file__).resolve().parent
+
+# Each workload, with what Ballast says about nodes that share no state.
+WORKLOADS = {
+    "echo": None,
+    "unique-ids": "the id 1 was given out twice",
+    "broadcast": "lacks an element",
+    "g-set": "lacks an element",
+    "g-counter": "the acknowledged deltas add up to",
+    "pn-counter": "the acknowledged deltas add up to",
+    "kafka": "an offset has two messages",
+    "lin-kv": "linearizable",
+    "txn-list-append": "not strict-serializable",
+    "txn-rw-register": "not strict-serializable",
+}
+
+# Nodes for unique-ids in other languages. Each sleeps a second, and answers [random number, time].
+IN_C = r"""#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+int main(void) {
+  srand(getpid());
+  for (char line[999]; fgets(line, sizeof line, stdin); fflush(stdout)) {
+    const int init = strstr(line, "init") != NULL;
+    sleep(!init);
+    printf("{\"src\":\"n1\",\"dest\":\"c%d\",\"body\":{\"type\":\"%s_ok\",\"in_reply_to\":%d,"
+           "\"id\":[%d,%ld]}}\n", !init, init ? "init" : "generate",
+           atoi(strstr(line, "msg_id") + 8), rand(), (long)time(NULL));
+  }
+}"""
+IN_JAVASCRIPT = """require("readline").createInterface({input: process.stdin}).on("line", line => {
+  const {src, dest, body} = JSON.parse(line);
+  setTimeout(() => console.log(JSON.stringify({src: dest, dest: src, body: {type: body.type + "_ok",
+    in_reply_to: body.msg_id, id: [Math.random(), Date.now() / 1000]}})), body.node_id ? 0 : 1000);
+})"""
+
+
+def python(*words):
+    return shlex.join([sys.executable, "-S", *words])
+
+
+def node(*words):
+    return python(str(HERE / "node.py"), *words)
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(tempfile.mkdtemp())
+        self.addCleanup(shutil.rmtree, self.folder)
+
+    def write(self, kind, program, count=1, config=(), group=(), **members):
+        server = {"count": count, "program": program, "protocol": "maelstrom",
+                  "config": {"workload": kind, **dict(config)}, **dict(group)}
+        workload = {"clients": count, "keys": 2, "arrivals": {"poisson": "20/s"}}
+        (self.folder / "s.json").write_text(json.dumps({
+            "name": "s", "duration": "3s", "nodes": {"server": server}, "workload": workload,
+            **members}))
+
+    def ballast(self, code, *words):
+        done = simulator.run(*words, cwd=self.folder, timeout=300)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return " ".join((done.stdout + done.stderr).split())
+
+    def play(self, code, *words):
+        return self.ballast(code, "run", "s.json", "--out", "out", *words)
+
+    def results(self):
+        lines = map(json.loads, (self.folder / "out/history.jsonl").read_text().splitlines())
+        return [line["value"] for line in lines if line["type"] == "ok"]
+
+    def expect_virtual(self, program):
+        self.write("unique-ids", program, workload={"script": [{"at": "1.5s", "read": 0}]})
+        for no_host in ("", "1"):
+            ids = []
+            for seed in "112":
+                with mock.patch.dict(os.environ, BALLAST_NO_HOST=no_host):
+                    self.play(0, "--seed", seed)
+                ids += self.results()
+            self.assertEqual(ids[0], ids[1])
+            self.assertNotEqual(ids[0][0], ids[2][0])
+            self.assertEqual(int(ids[0][1]), 1704067200 + 2)
+
+
+class Runs(Case):
+    def test_right_nodes_hold_despite_duplicates_loss_and_a_crash(self):
+        for kind in WORKLOADS:
+            with self.subTest(kind):
+                self.write(kind, node(kind, "lin-kv"), 2,
+                           network={"duplicate": "30%", "loss": "3%"},
+                           faults=[{"at": "1s", "crash": 1, "for": "1ms"}])
+                self.play(0)
+
+    def test_nodes_that_share_no_state_fail(self):
+        for kind, sentence in WORKLOADS.items():
+            with self.subTest(kind):
+                self.write(kind, node(kind, "memory"), 2)
+                self.assertIn(sentence or "HELD", self.play(1 if sentence else 0))
+
+    def test_time_and_randomness_are_virtual(self):
+        self.expect_virtual(node("unique-ids", "memory", """import os, time; time.sleep(1)
+reply["id"] = [os.urandom(8).hex() + open("/dev/urandom", "rb").read(8).hex(), time.time()]"""))
+
+    def test_the_scenario_of_new_runs(self):
+        self.ballast(0, "new", "scenario", "maelstrom", "s.json", "--workload", "kafka",
+                     "--program", node("kafka", "lin-kv", 'reply["x"] = "\\""'))
+        self.assertIn("3 maelstrom-kafka", self.play(0))
+
+    def test_mistakes_in_the_scenario(self):
+        self.write("brodcast", "./none", config={"setle": "1s"})
+        text = self.play(65)
+        self.assertIn('"broadcast"?', text)
+        self.assertIn('"settle"?', text)
+        self.write("echo", "./none")
+        self.assertIn("cannot be started", self.play(65))
+        self.write("echo", node("echo", "memory"), workload=None)
+        self.assertIn("needs clients", self.play(65))
+
+
+@simulator.long
+class Sweeps(Case):
+    def test_each_spoilt_reply_is_named(self):
+        polls = "for log in reply.get('msgs', {}).values(): "
+        for kind, change, sentence in [
+                ("echo", "reply['echo'] = 7", "has 7 instead of"),
+                ("echo", "del reply['echo']", 'expected the member "echo"'),
+                ("echo", "reply['type'] = 'ok'", "expected the type echo_ok or error"),
+                ("echo", "reply['in_reply_to'] = -1", 'as "in_reply_to"'),
+                ("echo", "print('got here')", "standard output belongs to the protocol"),
+                ("echo", "send('n1', {})", 'a node from n0 to n0'),
+                ("echo", "1 / 0", "ZeroDivisionError"),
+                ("g-set", "reply['value'] = [-5]", "which no client has added"),
+                ("g-set", "reply['value'] = ['a']", "a list of whole numbers"),
+                ("kafka", polls + "del log[:1]", "skips to offset"),
+                ("kafka", polls + "log += log", "goes back to offset"),
+                ("kafka", polls + "log.clear()", "a message is lost"),
+                ("kafka", polls + "log.append([999, -5])", "no client has sent it"),
+                ("kafka", "reply['offset'] = 999 + body['msg_id']", "another offset too"),
+                ("kafka", "reply.update(offset=999 - body['msg_id'], msgs={})", "although earlier"),
+                ("kafka", "reply.update(offsets={'0': 999, '1': 999}, msgs={})",
+                 "no client has committed"),
+                ("txn-list-append", "reply['txn'].pop()", "the request's steps"),
+                ("txn-list-append", "if body['msg_id'] < 9: reply.update(type='error', code=30)",
+                 "G1a")]:
+            with self.subTest(change):
+                self.write(kind, node(kind, "memory", change))
+                self.assertIn(sentence, self.play(1))
+
+    def test_an_indefinite_error_may_take_effect(self):
+        change = "if (n := body['msg_id']) < 9: reply.update(type='error', code=n % 2 * 13 or None)"
+        self.write("txn-list-append", node("txn-list-append", "memory", change))
+        self.play(0)
+        self.ballast(0, "check", "out", "--model", "list-append")
+
+    def test_a_missing_final_read_proves_nothing(self):
+        change = "if 'value' in reply: reply.update(type='error', code=11)"
+        self.write("g-set", node("g-set", "memory", change))
+        self.assertIn("n1 did not answer its final read", self.play(2))
+
+    def test_each_service_is_as_weak_as_it_says(self):
+        for store, isolation, code in [("seq-kv", "strict-serializable", 1),
+                                       ("seq-kv", "serializable", 0),
+                                       ("lww-kv", "serializable", 1)]:
+            self.write("txn-list-append", node("txn-list-append", store), 2,
+                       {"isolation": isolation})
+            self.play(code)
+
+    def test_ids_and_topology(self):
+        self.write("broadcast", node("broadcast", "lin-kv"), 3)
+        self.play(0)
+        self.assertIn('{"n0": ["n1", "n2"], "n1": ["n0"], "n2": ["n0"]}',
+                      (self.folder / "out/program.log").read_text())
+        self.ballast(0, "check", "out", "--model", "set-full")
+        self.assertNotIn('"n0"', self.play(0, "--set", "nodes.server.config.first_id=1") +
+                         (self.folder / "out/program.log").read_text())
+
+    def test_gossip_waits_for_the_topology_of_a_restarted_node(self):
+        slow_start = """import json, sys, time
+time.sleep(0.2)
+say = lambda dest, **body: print(json.dumps({"src": me, "dest": dest, "body": body}), flush=True)
+for m in map(json.loads, sys.stdin):
+    me, body = m["dest"], m["body"]
+    if body["type"] == "topology": neighbours = body["topology"][me]
+    if body["type"] != "init": first = neighbours[0]
+    if body["type"] == "gossip": continue
+    if body["type"] == "read": say(first, type="gossip")
+    say(m["src"], type=body["type"] + "_ok", in_reply_to=body["msg_id"], messages=[])"""
+        self.write("broadcast", python("-c", slow_start), 2,
+                   workload={"clients": 2, "arrivals": {"poisson": "100/s"},
+                             "operations": {"read": 1}},
+                   faults=[{"at": "1s", "crash": 1, "for": "1ms"}])
+        self.assertIn("no update succeeded", self.play(2))
+
+    def test_every_way_to_wait_has_a_timeout(self):
+        waits = "select", "poll", "epoll", "busy", "sleep"
+        for wait, no_host in itertools.product(waits, ("", "1")):
+            with self.subTest(wait + no_host), mock.patch.dict(os.environ, BALLAST_NO_HOST=no_host):
+                self.write("g-set", python(str(HERE / "gossip.py"), wait), 2, {"settle": "2s"},
+                           faults=[{"at": "0s", "partition": [1, 2]}])
+                self.play(0)
+
+    def test_long_lines_pass_both_ways(self):
+        change = "tasks.append(_ for _ in ()); next(tasks[-1], 0); " + "; ".join(
+            f"send(STORE, dict(type='{kind}', key=1, value='x' * 200000, msg_id=len(tasks) - 1))"
+            for kind in ("write", "read"))
+        self.write("echo", node("echo", "lin-kv", change),
+                   workload={"script": [{"at": f"{at}s", "write": 1} for at in range(3)]})
+        self.play(0)
+        self.assertEqual(len(self.results()), 3)
+
+    def test_a_silent_node_gets_advice(self):
+        self.write("echo", "sh -c 'read a; read b'")
+        self.assertIn("flush its standard output", self.play(1))
+
+    def test_c_runs_and_needs_the_host_only_if_it_is_static(self):
+        build = [COMPILER, "-x", "c", "-", "-o", self.folder / "node"]
+        subprocess.run(build, input=IN_C, text=True, check=True)
+        self.expect_virtual("./node")
+        if subprocess.run([*build, "-static"], input=IN_C, text=True).returncode != 0:
+            self.skipTest("no static C library")
+        if platform.machine() == "x86_64":
+            self.write("unique-ids", "./node")
+            self.play(0)
+        self.write("unique-ids", "./node", group={"timeout": "300ms"})
+        with mock.patch.dict(os.environ, BALLAST_NO_HOST="1"):
+            self.assertIn("linked statically", self.play(65))
+
+    @unittest.skipUnless(shutil.which("node"), "no Node.js")
+    def test_javascript_runs(self):
+        self.expect_virtual(shlex.join(["node", "-e", IN_JAVASCRIPT]))
+
+    def test_right_nodes_pass_the_default_sweep(self):
+        for first, kind in enumerate(WORKLOADS):
+            with self.subTest(kind):
+                self.write(kind, node(kind, "lin-kv"), 3)
+                self.ballast(0, "sweep", "s.json", "--seeds", f"{2 * first + 1}..{2 * first + 2}")
+
+    def test_the_faults_of_maelstrom_never_cut_off_a_service(self):
+        self.write("echo", node("echo", "lin-kv"), 3, duration="8s")
+        for seed in "123456":
+            self.assertIn(" 0 dropped", self.play(0, "--profile", "maelstrom", "--seed", seed))
+
+    def test_a_crash_is_shrunk_and_replayed(self):
+        self.write("pn-counter", node("pn-counter", "memory"), faults=[
+            {"at": "200ms", "pause": 1, "for": "100ms"}, {"at": "1s", "crash": 1, "for": "100ms"}])
+        self.play(1)
+        self.assertIn("bit for bit", self.ballast(0, "replay", "out"))
+        self.ballast(0, "shrink", "out", "--out", "small.json", "--for", "200s")
+        small = json.loads(re.sub(r"(?m)^//.*", "", (self.folder / "small.json").read_text()))
+        self.assertEqual(["crash" in fault for fault in small["faults"]], [True])
+        self.assertEqual(["add" in each for each in small["workload"]["script"]], [True])
+        self.assertIn("has the value 0", self.ballast(1, "run", "small.json", "--out", "out"))
+
+
+if __name__ == "__main__":
+    simulator.main()

@@ -1,0 +1,236 @@
+#!/usr/bin/env python3
+"""Tests `ballast new`, `ballast validate --program`, and the node of each language."""
+# Test: repetitive
+import json
+import os
+import pathlib
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+import simulator
+from simulator import BALLAST
+
+SHORTER = {"sweep": "--jobs 1", "compare": "--jobs 1 --seeds 1..2",
+           "curve": "--jobs 1 --seeds 1..1 --load 1000/s,2000/s --requests 1000 --no-plot"}
+# A version manager's python3 may be a slow script.
+os.environ["PATH"] = os.path.dirname(sys.executable) + os.pathsep + os.environ["PATH"]
+
+
+class Case(unittest.TestCase):
+    language = "python"
+
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.folder = pathlib.Path(folder.name)
+
+    def call(self, *words, code=0):
+        done = subprocess.run(words, cwd=self.folder, text=True, capture_output=True, check=False,
+                              timeout=300)
+        self.assertEqual(done.returncode, code, f"{words}: {done.stdout}{done.stderr}")
+        return done
+
+    def ballast(self, command, *words, code=0):
+        return json.loads(self.call(BALLAST, command, "--json", *words, code=code).stdout)
+
+    def paste_commands(self, kind, seeds):
+        """Writes a program, types the printed commands, and returns the path of its scenario."""
+        made = self.ballast("new", kind, "--language", self.language, "it's $a folder/my-own/")
+        self.assertEqual(list(made["commands"])[-3:], ["validate", "run", "sweep"])
+        made["commands"]["sweep"] += f" --seeds 1..{seeds} --jobs 1"
+        for step, command in made["commands"].items():
+            done = self.call("sh", "-c", command)
+            if step == "build":
+                self.assertNotIn("warning", done.stderr)
+            else:
+                self.assertIn("\nHELD", done.stdout)
+                self.assertIn("my-own", done.stdout)
+        return "it's $a folder/my-own/my-own.json"
+
+
+class Language:
+    """The tests of each language but Python."""
+
+    def setUp(self):
+        if not shutil.which(self.tool):
+            self.skipTest(f"no {self.tool}; scripts/setup --languages installs it")
+        super().setUp()
+
+    def compare_with_python(self, kind, seeds):
+        """Returns the names of the events in the traces, which must be equal."""
+        self.ballast("new", kind, "model")
+        scenarios = self.paste_commands(kind, 8), "model/model.json"
+        covered = set()
+        for seed in seeds:
+            traces = []
+            for scenario in scenarios:
+                self.ballast("run", scenario, "--profile", "default", "--seed", str(seed),
+                             "--out", "out")
+                lines = (self.folder / "out/trace.jsonl").read_text(encoding="utf-8").splitlines()
+                traces.append([json.loads(line) for line in lines[1:]])
+            for ours, model in zip(*traces, strict=True):
+                self.assertEqual(ours, model)
+            covered |= {each.get("name", each["what"]) for each in traces[0]}
+        return covered
+
+    def test_the_node_holds_and_acts_like_the_one_in_python(self):
+        covered = self.compare_with_python("node", (1, 2, 3))
+        self.assertLess({"fire_timer", "decided", "crashed"}, covered)
+
+
+@simulator.long
+class C(Language, Case):
+    language, tool = "c", "cc"
+
+
+@simulator.long
+class Rust(Language, Case):
+    language, tool = "rust", "rustc"
+
+
+@simulator.long
+class JavaScript(Language, Case):
+    language, tool = "javascript", "node"
+
+
+@simulator.long
+class Go(Language, Case):
+    language, tool = "go", "go"
+
+    def test_the_raft_holds_and_acts_like_the_one_in_python(self):
+        covered = self.compare_with_python("raft", [1])
+        self.assertLess({"truncated", "NewerTerm", "crashed"}, covered)
+
+
+class New(Case):
+    def test_the_printed_commands_work(self):
+        self.paste_commands("node", 20)
+
+    def test_a_run_says_which_value_was_decided(self):
+        self.ballast("new", "node", "x")
+        self.assertRegex(self.ballast("run", "x/x.json")["findings"][0], "first to decide.* value")
+
+    def test_the_printed_commands_work_for_the_raft(self):
+        self.paste_commands("raft", 2)
+
+    def test_a_sweep_finds_the_mistakes_that_a_run_misses(self):
+        self.ballast("new", "node", "x")
+        file = self.folder / "x/node.py"
+        source = file.read_text(encoding="utf-8")
+        for old, new in (('persist("Accepted", ', "dict("),
+                         ('"Accept" and ballot >= self.promised', '"Accept"')):
+            with self.subTest(old):
+                self.assertIn(old, source)
+                file.write_text(source.replace(old, new), encoding="utf-8")
+                self.ballast("run", "x/x.json")
+                done = self.call(BALLAST, "sweep", "x/x.json", "--seeds", "1..40", "--jobs", "1",
+                                 "--shrink", "0s", code=1)
+                self.assertIn("two values are decided", done.stdout)
+
+    def test_each_scenario_holds_without_a_note_and_its_commands_work(self):
+        for kind in ("raft", "regions", "balancer", "curve", "platform"):
+            with self.subTest(kind):
+                self.call(BALLAST, "new", "scenario", kind)
+                self.assertNotIn("note:", self.call(BALLAST, "validate", f"{kind}.json").stdout)
+                self.assertIn("\nHELD", self.call(BALLAST, "run", f"{kind}.json").stdout)
+                text = (self.folder / f"{kind}.json").read_text(encoding="utf-8")
+                commands = re.findall(r"(?m)^//   ballast (.+?)(?:  |$)", text)
+                self.assertGreater(len(commands), 2)
+                for words in map(shlex.split, commands):
+                    self.call(BALLAST, *words, *SHORTER.get(words[0], "").split())
+
+    def test_a_scenario_overwrites_nothing(self):
+        (self.folder / "mine.json").touch()
+        self.call(BALLAST, "new", "scenario", "raft", "mine.json", code=73)
+        self.assertEqual((self.folder / "mine.json").read_bytes(), b"")
+
+    def test_nothing_is_overwritten(self):
+        for number, name in enumerate(("node.rs", "ballast.rs", "x.json", "node")):
+            mine = self.folder / str(number) / "x" / name
+            mine.parent.mkdir(parents=True)
+            if number == 0:
+                mine.symlink_to("nowhere")
+            else:
+                mine.touch()
+            done = self.call(BALLAST, "new", "node", "--language", "rust", mine.parent, code=73)
+            self.assertIn(str(mine), done.stderr)
+            self.assertEqual(list(mine.parent.iterdir()), [mine])
+            self.assertTrue(mine.is_symlink() or mine.read_bytes() == b"")
+
+    def test_a_wrong_command_line_writes_nothing(self):
+        for words, hint in ((["nod", "x"], "did you mean node?"),
+                            (["node", "x", "--language", "pyton"], "did you mean python?"),
+                            (["node", "x", "--format", "xml"], "--json"),
+                            (["raft", "x", "--language", "c"], "python"),
+                            (["scenario", "regoins"], "did you mean regions?"),
+                            (["scenario", "maelstrom", "--program", "x"], "--workload"),
+                            (["scenario", "maelstrom", "--program", "x", "--workload", "kafak"],
+                             "did you mean kafka?"),
+                            (["scenario", "raft", "--program", "x"], "scenario maelstrom"),
+                            (["node", "x", "--threads", "--language", "c"], "go"),
+                            (["node", "x", "--kit", "6.584"], "6.5840"),
+                            (["raft", "x", "--threads"], "new node"),
+                            *((["node", name, "--language", "cpp"], "NAME")
+                              for name in ("raft", "my-node")),
+                            *((["node", name], "NAME") for name in ("", "/", "..", 'a"b', "1a"))):
+            self.assertIn(hint, self.call(BALLAST, "new", *words, code=64).stderr)
+        self.assertEqual(list(self.folder.iterdir()), [])
+
+
+class Validate(Case):
+    def setUp(self):
+        super().setUp()
+        self.ballast("new", "raft", "x")
+        self.source = (self.folder / "x/node.py").read_text(encoding="utf-8")
+
+    def talk(self, *options, old="", new="", code=0):
+        self.assertIn(old, self.source)
+        (self.folder / "my node.py").write_text(self.source.replace(old, new), encoding="utf-8")
+        return self.ballast("validate", "--nodes", "1", *options,
+                            "--program", "python3 -S 'my node.py'", code=code)
+
+    def test_the_first_exchange_of_each_kind_is_shown(self):
+        some, every = self.talk("--config", '{"a": 1}'), self.talk("--all")
+        events = [json.loads(each["event"]) for each in some["exchanges"]]
+        self.assertEqual([(bool(each["journal"]), each["options"]) for each in events
+                          if each["event"] == "boot"], [(False, {"a": 1}), (True, {"a": 1})])
+        self.assertLess(len(events), 10)
+        self.assertEqual(len(every["exchanges"]), some["events"])
+        self.assertIn("linearizable", some["checked"])
+
+    def test_the_first_mistake_is_explained_after_its_event(self):
+        for old, new, event, words in (
+                ("node = None", "print('up', flush=True)", "hello", "belongs to the protocol"),
+                ('timer="heartbeat"', 'timer="hartbeat"', "election", "did you mean"),
+                ('record["body"]', 'record["bdy"]', '"journal":[{', "KeyError: 'bdy'"),
+                ("value=result", "value=result // (sequence != 9)", ",0,9]", "ZeroDivisionError"),
+                ('"role": self.role', '"pid": __import__("os").getpid()', "boot", "deterministic"),
+                ('self.observe("proposed", ', "dict(", "request", "proposed")):
+            with self.subTest(new):
+                result = self.talk(old=old, new=new, code=1)
+                self.assertIn(words, result["sentence"])
+                self.assertIn(event, result["exchanges"][-1]["event"])
+
+    def test_the_printed_scenario_repeats_the_mistake(self):
+        result = self.talk(old='event["journal"]', new="[]", code=1)
+        (self.folder / "again.json").write_text(json.dumps(result["scenario"]), encoding="utf-8")
+        self.assertIn("VIOLATED  " + result["property"],
+                      self.call(BALLAST, "run", "again.json", "--allow-programs", code=1).stdout)
+
+    def test_a_node_that_serves_nobody_does_not_hold(self):
+        result = self.talk(old="self.on_request(event)", new="pass", code=2)
+        self.assertIn("served 0 of", result["sentence"])
+
+    def test_standard_error_is_shown(self):
+        shown = self.call(BALLAST, "validate", "--program", "sh -c 'read x; echo sorry >&2'",
+                          code=1).stdout
+        self.assertRegex(shown, r'^   > \{"event":"hello".*\n   ! sorry\nVIOLATED')
+
+
+if __name__ == "__main__":
+    simulator.main()

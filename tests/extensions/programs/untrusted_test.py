@@ -1,0 +1,332 @@
+#!/usr/bin/env python3
+"""A stranger's scenario, result, part or corpus can do no harm. Takes the simulator."""
+import json
+import os
+import pathlib
+import pty
+import shlex
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+import simulator
+from simulator import BALLAST
+
+# A register that states nothing. With the file `forgets` beside it, it drops every write.
+CELL = """echo started >started
+read -r hello; echo '{"protocol":1,"name":"cell","operations":["read","write"]}'
+while read -r e; do
+  id=${e#*\\"request\\":}; id="${id%%]*}]"; given=${e#*\\"value\\":}
+  case $e in
+    *'"boot"'*) value=0; echo '{}'; continue ;;
+    *'"write"'*) [ -e forgets ] || value=${given%%,*} ;;
+  esac
+  echo "{\\"effects\\":[{\\"do\\":\\"reply\\",\\"request\\":$id,\\"value\\":$value}]}"
+done
+"""
+WRITE, READ = {"at": "100ms", "write": 7}, {"at": "200ms", "read": 0}
+DOUBLE_VOTE = {
+    "name": "bug report", "seed": 5, "duration": "204ms", "network": {"latency": "10ms"},
+    "nodes": {"server": {"count": 3, "algorithm": "raft", "config": {
+        "election_timeout": ["150ms", "200ms"], "bug": "vote_not_persisted"}}},
+    "faults": [{"at": "0s", "partition": [1, 2], "for": "1s"},
+               {"at": "187ms", "crash": 3, "for": "4ms"}],
+    "check": ["vote_once_per_term"]}
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.top = pathlib.Path(tempfile.mkdtemp()).resolve()
+        self.addCleanup(shutil.rmtree, self.top)
+        self.here = self.top / "checkout"
+        (self.here / "node").mkdir(parents=True)
+        (self.here / "node/cell.sh").write_text(CELL)
+        self.environment = {"PATH": os.environ["PATH"], "HOME": str(self.top / "home")}
+        self.cell()
+
+    def cell(self, script=(WRITE, READ), name="cell", folder="node", **group):
+        (self.here / folder / "cell.json").write_text(json.dumps({
+            "name": name, "duration": "1s", "workload": {"script": script},
+            "nodes": {"server": {"program": "sh cell.sh", **group}}}))
+
+    def ballast(self, words, code, *parts, cwd=None, stdin=subprocess.DEVNULL, **variables):
+        done = simulator.run(*shlex.split(words), cwd=cwd or self.here,
+                             env={**self.environment, **variables}, stdin=stdin,
+                             timeout=120, close_fds=False)
+        text = " ".join((done.stdout + done.stderr).split())
+        self.assertEqual(done.returncode, code, f"{words}: {text}")
+        for part in parts:
+            self.assertIn(part, text)
+        return text
+
+    def has_started(self):
+        """Whether the program has started since the last call."""
+        marks = list(self.top.rglob("started"))
+        for mark in marks:
+            mark.unlink()
+        return bool(marks)
+
+    def failure(self):
+        """Records a lost write in the folder `found`."""
+        (self.here / "node/forgets").touch()
+        self.ballast("run node/cell.json --allow-programs --out found", 1)
+        self.assertTrue(self.has_started())
+
+    def double_vote(self):
+        (self.here / "vote.json").write_text(json.dumps(DOUBLE_VOTE))
+
+
+class Consent(Case):
+    def answer(self, word):
+        """Runs the scenario on a terminal, and returns the exit code and the terminal's text."""
+        ours, theirs = pty.openpty()
+        os.write(ours, word.encode() + b"\n")
+        done = simulator.run("run", "node/cell.json", cwd=self.here, stdin=theirs,
+                             stderr=theirs, stdout=subprocess.DEVNULL, env=self.environment,
+                             timeout=120)
+        os.write(theirs, b"END")
+        text = ""
+        while not text.endswith("END"):
+            text += os.read(ours, 65536).decode()
+        os.close(ours)
+        os.close(theirs)
+        return done.returncode, text
+
+    def test_no_command_starts_a_program_without_consent(self):
+        self.failure()
+        refusing = {
+            "run": "node/cell.json", "fingerprints": "node/cell.json", "replay": "found",
+            "sweep": "node/cell.json --seeds 1..2 --emit make --shards 2", "shrink": "found",
+            "compare": "node/cell.json --vary loss=0%,1%", "show": "found",
+            "frontier": "node/cell.json --vary loss=0:1", "diff": "found node/cell.json",
+            "export": "found --to perfetto", "diagnose": "found",
+            "curve": "node/cell.json", "fit": "node/cell.json none.csv"}
+        for verb, rest in refusing.items():
+            self.ballast(f"{verb} {rest}", 65, "sh cell.sh (in node)", "--allow-programs")
+        self.ballast("validate node/cell.json", 0, "sh cell.sh was not started")
+        self.assertFalse(self.has_started())
+        verbs = [each["name"] for each in json.loads(self.ballast("help --json", 0))["commands"]]
+        reading = {verb for verb in verbs if "--program " in self.ballast("help " + verb, 0)}
+        self.assertEqual(reading, {*refusing, "validate", "new"})  # new only writes the command
+
+    def test_validate_checks_the_rest_of_the_file(self):
+        self.cell(count=0)
+        self.ballast("validate node/cell.json", 65, "nodes.server.count")
+        self.assertFalse(self.has_started())
+        self.cell([{"at": "0s", "add": 1}])
+        self.ballast("validate node/cell.json", 0)
+        self.ballast("validate node/cell.json --allow-programs", 65, "does not serve")
+
+    def test_a_refusal_escapes_the_command(self):
+        self.cell(program="sh cell.sh \x1b[2K\rls")
+        self.assertNotIn("\x1b", self.ballast("run node/cell.json", 65, r"\u001b[2K\rls"))
+
+    def test_the_flag_and_the_variable_allow_programs(self):
+        self.ballast("run node/cell.json --allow-programs", 0, "seed-1 --allow-programs")
+        self.ballast("run node/cell.json", 0, BALLAST_ALLOW_PROGRAMS="1")
+        self.ballast("run node/cell.json", 65, BALLAST_ALLOW_PROGRAMS="0")
+
+    def test_a_typed_program_allows_no_other(self):
+        typed = "run node/cell.json --program 'sh node/cell.sh'"
+        self.ballast(typed, 0, "--program 'sh node/cell.sh'")
+        self.cell(environment=["SECRET"])
+        self.ballast(typed, 65, "with your SECRET")
+        (self.here / "node/cell.json").write_text(json.dumps({"name": "two", "nodes": {
+            "a": {"program": "true"}, "b": {"program": "touch second"}}}))
+        self.ballast(typed, 65, "touch second")
+        self.assertFalse((self.here / "node/second").exists())
+
+    def test_a_yes_is_remembered_for_the_folder_the_command_and_the_variables(self):
+        code, text = self.answer("")
+        self.assertEqual(code, 65)
+        self.assertIn(str(self.here / "node"), text)
+        self.assertFalse(self.has_started())
+        self.assertEqual(self.answer("y")[0], 0)
+        self.ballast("run node/cell.json --out kept", 0)
+        self.ballast("replay kept", 0)
+        shutil.copytree(self.here, self.top / "other")
+        self.ballast("run node/cell.json", 65, cwd=self.top / "other")
+        for change in ({"program": "sh cell.sh 2"}, {"environment": ["SECRET"]}):
+            self.cell(**change)
+            self.ballast("run node/cell.json", 65)
+
+    def test_consent_never_comes_from_a_checkout_or_a_pipe(self):
+        self.answer("y")
+        shutil.move(self.top / "home/.config", self.here / "config")
+        self.ballast("run node/cell.json", 65, XDG_CONFIG_HOME="config")
+        self.ballast("run node/cell.json", 0, XDG_CONFIG_HOME=str(self.here / "config"))
+        (self.top / "yes").write_text("y\n")
+        with open(self.top / "yes", encoding="utf-8") as yes:
+            self.ballast("run node/cell.json", 65, stdin=yes)
+
+    def test_new_allows_what_it_writes(self):
+        self.ballast("new node mine", 0)
+        self.ballast("validate mine/mine.json", 0, "answers as mine")
+
+    def test_job_scripts_allow_programs_only_if_the_sweep_has_one(self):
+        self.double_vote()
+        for scheduler in ("github", "kubernetes", "make", "parallel", "slurm"):
+            emit = f"--seeds 1..2 --emit {scheduler} --shards 2 --allow-programs"
+            self.ballast("sweep node/cell.json " + emit, 0, "BALLAST_ALLOW_PROGRAMS=1")
+            self.assertNotIn("ALLOW", self.ballast("sweep vote.json " + emit, 0))
+
+    def test_a_program_gets_few_variables_and_no_other_descriptors(self):
+        (self.here / "node/cell.sh").write_text("env >seen; ls /proc/$$/fd >open\n" + CELL)
+        self.cell(environment=["WANTED"])
+        with open(self.top / "private", "w", encoding="utf-8") as private:
+            os.dup2(private.fileno(), 77)
+            self.addCleanup(os.close, 77)
+        self.ballast("run node/cell.json --allow-programs", 0, SECRET="1", WANTED="2")
+        names = {line.partition("=")[0] for line in (self.here / "node/seen").read_text().split()}
+        self.assertEqual(names & {"SECRET", "WANTED", "PATH"}, {"WANTED", "PATH"})
+        self.assertNotIn("77", (self.here / "node/open").read_text().split())
+        self.cell(environment=["LD_PRELOAD=evil.so"])
+        self.ballast("validate node/cell.json", 65, "without its value")
+
+
+class Corpus(Case):
+    SWEEP = "sweep node/cell.json --seeds 1..2 --profile none --allow-programs"
+
+    def setUp(self):
+        super().setUp()
+        self.failure()
+        self.entry = self.here / "tests/corpus/lost.repro.json"
+        self.entry.parent.mkdir(parents=True)
+        shutil.copy(self.here / "found/repro.json", self.entry)
+
+    def test_an_entry_tests_the_checkout_that_is_swept(self):
+        shutil.copytree(self.here, self.top / "mended")
+        (self.top / "mended/node/forgets").unlink()
+        self.ballast(self.SWEEP, 0, "1 as expected", cwd=self.top / "mended")
+        self.ballast(self.SWEEP, 1, "is back")
+
+    def test_an_entry_never_starts_its_own_command(self):
+        self.entry.write_text(self.entry.read_text().replace("sh cell.sh", "touch forged"))
+        self.ballast(self.SWEEP, 1, "is back")
+        self.double_vote()
+        self.ballast("sweep vote.json --seeds 5 --shrink 0s --allow-programs", 1, "skipped")
+        self.assertEqual(list(self.top.rglob("forged")), [])
+
+    def test_an_entry_of_another_program_is_skipped(self):
+        shutil.copytree(self.here / "node", self.here / "lock")
+        (self.here / "lock/forgets").unlink()
+        self.cell(name="lock", folder="lock")
+        self.ballast(self.SWEEP.replace("node/", "lock/"), 0, "skipped")
+
+    def test_an_entry_of_another_program_in_the_same_folder_is_skipped(self):
+        shutil.copy(self.here / "node/cell.sh", self.here / "node/other.sh")
+        (self.here / "node/forgets").unlink()
+        self.cell(name="other", program="sh other.sh")
+        self.ballast(self.SWEEP, 0, "skipped")
+
+    def test_an_entry_is_no_link(self):
+        self.entry.unlink()
+        self.entry.symlink_to(self.here / "found/repro.json")
+        self.ballast(self.SWEEP, 66, "symbolic link")
+
+
+class Results(Case):
+    def test_a_result_holds_no_absolute_path(self):
+        (self.here / "node/forgets").touch()
+        (self.here / "ballast").symlink_to(BALLAST)
+        subprocess.run(["./ballast", "sweep", "node/cell.json", "--seeds", "1", "--profile", "none",
+                        "--allow-programs", "--out", "out"], cwd=self.here, check=False,
+                       stdout=subprocess.DEVNULL)
+        files = [path for path in (self.here / "out").rglob("*") if path.is_file()]
+        self.assertIn("shrunk.json", [path.name for path in files])
+        for path in files:
+            for absolute in (str(self.top), os.path.dirname(BALLAST), "--allow-programs")[
+                    :2 if path.name == "manifest.json" else 3]:
+                self.assertNotIn(absolute, path.read_text(), path)
+        folder = next((self.here / "out/failures").iterdir())
+        self.ballast("replay . --allow-programs", 0, "bit for bit", cwd=folder)
+        self.ballast("run shrunk.json --allow-programs --out ../../../again", 1, "VIOLATED",
+                     cwd=folder)
+
+    def test_a_typed_program_never_runs_beside_the_result(self):
+        self.failure()
+        shutil.copytree(self.here / "found", self.here / "node/report")
+        self.ballast("run node/report/scenario.resolved.json --program 'sh cell.sh' "
+                     "--allow-programs", 65)
+        self.assertFalse(self.has_started())
+
+    def test_links_in_a_result_are_refused(self):
+        self.double_vote()
+        self.ballast("run vote.json --out report", 1)
+        notes = self.top / "notes.md"
+        notes.write_text("# my notes\n")
+        (self.here / "report/shrunk.repro.json").touch()
+        (self.here / "report/shrunk.md").symlink_to(notes)
+        for verb in ("shrink", "replay", "show"):
+            self.ballast(verb + " report", 66, "shrunk.md is a symbolic link")
+        self.ballast("shrink report/repro.json", 73, "shrunk.md is a symbolic link")
+        self.assertEqual(notes.read_text(), "# my notes\n")
+
+    def test_links_below_results_are_refused(self):
+        self.double_vote()
+        (self.top / "outside").mkdir()
+        (self.here / "results").mkdir()
+        for name in ("vote", "export"):
+            (self.here / "results" / name).symlink_to(self.top / "outside")
+        for words in ("run vote.json", "sweep vote.json --seeds 1", "shrink vote.json",
+                      "export vote.json --to perfetto"):
+            self.ballast(words, 73, "symbolic link")
+        self.assertEqual(list((self.top / "outside").iterdir()), [])
+
+    def parts(self):
+        self.double_vote()
+        for i in (1, 2):
+            self.ballast(f"sweep vote.json --seeds 4..5 --shard {i}/2 --shrink 0s --out parts/{i}",
+                         0)
+
+    def test_merge_copies_nothing_from_outside(self):
+        self.parts()
+        (self.top / "secrets").mkdir()
+        link = next(self.here.glob("parts/*/failures/*")) / "more"
+        link.symlink_to(self.top / "secrets")
+        self.ballast("merge parts --out merged", 2, "more is a symbolic link")
+        link.unlink()
+        (self.here / "parts/1").rename(self.top / "elsewhere")
+        (self.here / "parts/1").symlink_to(self.top / "elsewhere")
+        self.ballast("merge parts --out merged", 2, "1 is a symbolic link")
+        self.ballast("merge parts/1 parts/2 --out merged", 1)  # the user names this link
+
+    def test_a_part_cannot_forge_a_command(self):
+        self.parts()
+
+        def forge(**members):
+            for path in self.here.glob("parts/*/part.json"):
+                part = json.loads(path.read_text())
+                part["plan"]["cells"][0].update(members)
+                path.write_text(json.dumps(part))
+
+        forge(arguments=["--allow-programs", "--quiet"])
+        self.ballast("merge parts --out merged", 2, "unknown arguments")
+        forge(arguments=["--program", "touch forged"])
+        self.ballast("merge parts --out merged", 1)
+        for name in ("summary.json", "summary.md", "junit.xml", "report.html"):
+            self.assertNotIn("touch forged", (self.here / "merged" / name).read_text())
+        forge(arguments=["--set", "a; touch forged"], file="--allow-programs")
+        self.ballast("merge parts --out merged", 1)
+        summary = json.loads((self.here / "merged/summary.json").read_text())
+        again = summary["failures"][0]["replay_command"]
+        self.assertEqual(shlex.split(again)[2::4], ["./--allow-programs", "a; touch forged"])
+
+    def test_what_a_run_writes_is_read_whatever_its_size(self):
+        rows = "".join(f"{i}017us,{1000003 + i}ns,{i // 3}\n" for i in range(1, 550_000))
+        (self.here / "long.csv").write_text("at,service,key\n" + rows)
+        (self.here / "long.json").write_text(json.dumps({
+            "name": "long", "duration": "2s",
+            "nodes": {"e": {"algorithm": "endpoint",
+                            "config": {"service": {"recorded": "long.csv"}}}},
+            "workload": {"keys": 200_000, "arrivals": {"replay": "long.csv"}}}))
+        self.ballast("run long.json --set loss=0% --trace none --out out", 0)
+        self.assertGreater((self.here / "out/scenario.resolved.json").stat().st_size, 16 << 20)
+        for words in ("replay out", "export out --to perfetto",
+                      "validate out/scenario.resolved.json"):
+            self.ballast(words, 0)
+
+
+if __name__ == "__main__":
+    simulator.main()

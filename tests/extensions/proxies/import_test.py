@@ -1,0 +1,303 @@
+"""`ballast import`: from configurations of HAProxy, nginx and Envoy to scenarios that run."""
+import json
+import os
+import random
+import re
+
+import simulator
+from simulator import Case, run
+
+HAPROXY = """\
+global
+  maxconn 500
+defaults base
+  mode http
+  timeout connect 250
+  timeout server 1m
+  retries 5
+defaults quick from base
+  timeout server "${PATIENCE-2s}"  # a comment
+  option redispatch
+  default-server check inter 500ms fall 2
+defaults other
+  retries 9
+backend 'web shop' from quick
+  balance leastconn
+  retry-on conn-failure 503
+  server spare 10.0.0.9:80 backup
+  server a 10.0.0.1:80 weight 3 maxconn 4 cookie backup
+  server b 10.0.0.2:80 fall 7
+  server c 10.0.0.3:80 disabled
+listen cache
+  balance uri
+  hash-type consistent
+  server-template node 2-5 cache.test:11211
+"""
+
+NGINX = """\
+nginx: configuration file /etc/nginx/nginx.conf test is successful
+# configuration file /etc/nginx/nginx.conf:
+http {
+  include sites/*.conf;
+  proxy_connect_timeout 2;
+  proxy_read_timeout 9s;
+  upstream app {
+    least_conn;
+    server 10.0.0.1:80 weight=2 max_fails=3 fail_timeout=1m30s;
+    server 10.0.0.2:80 down;
+    server 10.0.0.3:80 max_conns=7 backup;
+  }
+}
+stream {
+  upstream db { hash $remote_addr consistent; server db.test:5432; }
+  server { proxy_pass db; proxy_connect_timeout 1s; }
+}
+# configuration file /etc/nginx/sites/a.conf:
+server {
+  proxy_next_upstream error http_503;
+  location /slow { proxy_pass http://app/x; proxy_read_timeout 1h; }
+  location ~ "^/a{2};" { content_by_lua_block { if x then y = {1} end } }
+  location / { proxy_pass "http://app"; proxy_read_timeout 300ms; proxy_next_upstream_tries 2; }
+}
+"""
+
+HOSTS = [{"endpoint": {"address": {"socket_address": {"address": f"10.0.0.{i}", "port_value": 80}}},
+          "load_balancing_weight": i} for i in (1, 2)]
+CLUSTER = {"name": "api", "connectTimeout": "0.25s", "lbPolicy": "LEAST_REQUEST",
+           "least_request_lb_config": {"choice_count": 3}, "eds_cluster_config": {},
+           "health_checks": [{"interval": "1s", "unhealthy_threshold": 2, "interval_jitter": "1s"}],
+           "outlier_detection": {"max_ejection_percent": 50}}
+ENVOY = json.dumps({"configs": [
+    {"dynamic_active_clusters": [{"cluster": CLUSTER}]},
+    {"endpoint_config": {"cluster_name": "api", "endpoints": [{"lb_endpoints": HOSTS}]}},
+    {"virtual_hosts": [{"retry_policy": {"retry_on": "connect-failure", "num_retries": 2},
+                        "routes": [{"route": {"cluster": "else", "timeout": "9s"}},
+                                   {"route": {"cluster": "api", "timeout": "3s"}}]}]}]}, indent=1)
+
+
+class Import(Case):
+    def imported(self, text, *options, **variables):
+        """Imports and runs. Returns the options of the balancer."""
+        (self.folder / "proxy").write_text(text)
+        path = self.folder / "scenario.json"
+        path.unlink(missing_ok=True)
+        done = run("import", "proxy", "--json", *options, cwd=self.folder,
+                   env={**os.environ, **variables})
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.answer = json.loads(done.stdout)
+        self.scenario = json.loads(re.sub(r"(?m)(^|  )// .*", "", path.read_text()))
+        self.ballast("run scenario.json --until 2s --trace none --out out", (0, 2))
+        return self.scenario["nodes"]["balancer"]["config"]
+
+    def lines(self, fate):
+        return [each["line"] for each in self.answer["directives"] if each["fate"] == fate]
+
+    def refused(self, text, options, code, *parts):
+        (self.folder / "proxy").write_text(text)
+        self.ballast(f"import proxy --out refused.json {options}", code, *parts)
+        self.assertFalse((self.folder / "refused.json").exists())
+
+    def test_haproxy_inherits_from_named_defaults(self):
+        self.assertEqual(self.imported(HAPROXY, "--backend", "web shop"), {
+            "like": "haproxy", "policy": "leastconn", "connect_timeout": "250ms",
+            "per_try_timeout": "2s", "retries": 5, "retry_to": "redispatch",
+            "retry_on": ["connect", "status"], "probe_interval": "500ms", "probe_failures": 2,
+            "addresses": ["10.0.0.1:80", "10.0.0.2:80", "10.0.0.3:80", "10.0.0.9:80"],
+            "weights": [3, 1, 1, 1], "max_connections": [4, 0, 0, 0], "backups": 1,
+            "disabled": [4]})
+        self.assertEqual(self.lines("ignored"), [2, 6])
+        self.assertEqual(self.lines("approximated"), [16, 18, 19])
+        config = self.imported(HAPROXY, "--backend", "web shop", PATIENCE="70000us")
+        self.assertEqual(config["per_try_timeout"], "70ms")
+
+    def test_haproxy_takes_the_last_defaults_and_fills_a_template(self):
+        config = self.imported(HAPROXY, "--backend", "cache")
+        self.assertEqual((config["retries"], len(config["addresses"])), (9, 4))
+        self.assertIn("connections", config)
+        self.assertNotIn("probe_interval", config)
+        self.assertEqual(config["policy"], {"ring_hash": {"function": "sdbm", "avalanche": True,
+                                                          "dialect": "haproxy"}})
+        config = self.imported(HAPROXY.replace("consistent", "consistent djb2"),
+                               "--backend", "cache", "--servers", "2")
+        self.assertEqual(len(config["addresses"]), 2)
+        self.assertFalse(config["policy"]["ring_hash"]["avalanche"])
+
+    def test_nginx_inherits_through_includes(self):
+        self.assertEqual(self.imported(NGINX, "--backend", "app"), {
+            "like": "nginx", "policy": "least_conn", "connect_timeout": "2s",
+            "per_try_timeout": "300ms", "retries": 1, "retry_on": ["refused", "reset", "status"],
+            "max_fails": 3, "fail_timeout": "90s", "disabled": [3], "backups": 1,
+            "addresses": ["10.0.0.1:80", "10.0.0.2:80", "10.0.0.3:80"],
+            "weights": [2, 1, 1], "max_connections": [0, 0, 7]})
+        self.assertEqual(self.lines("ignored"), [21])
+        off = NGINX.replace("error http_503", "off")
+        self.assertEqual(self.imported(off, "--backend", "app")["retries"], 0)
+
+    def test_nginx_streams(self):
+        config = self.imported(NGINX, "--backend", "db", "--servers", "3")
+        self.assertEqual([config[key] for key in ("hash_on", "connect_timeout", "weights")],
+                         ["client", "1s", [1, 1, 1]])
+        self.assertIn("connections", config)
+
+    def test_envoy_joins_cluster_endpoints_and_route(self):
+        self.assertEqual(self.imported(ENVOY), {
+            "like": "envoy", "policy": {"least_request": {"choices": 3}}, "timeout": "3s",
+            "retry_on": ["connect"], "retries": 2, "connect_timeout": "250ms",
+            "retry_budget": {"share": {"min_concurrency": 3, "percent": "0%"}},
+            "probe_interval": "1s", "probe_failures": 2,
+            "outlier": {"rule": "within_share", "max_share": "50%"},
+            "addresses": ["10.0.0.1:80", "10.0.0.2:80"], "weights": [1, 2]})
+        (line,) = self.lines("ignored")
+        self.assertIn("interval_jitter", ENVOY.split("\n")[line - 1])
+
+    def test_a_needed_answer_is_asked_for(self):
+        self.refused(HAPROXY, "", 64, "--backend one of: web shop, cache")
+        self.refused(NGINX, "--backend db", 64, "--servers", "db.test:5432")
+        self.refused(json.dumps(CLUSTER), "", 64, "--servers")
+        self.refused(HAPROXY, "--backend cache --servers 5", 64, "4 slots")
+        self.refused(ENVOY, "--servers 5", 64, "no effect")
+
+    def test_an_answer_replaces_its_assumption(self):
+        options = {"--service": "7ms", "--concurrency": "3", "--rate": "20"}
+        self.imported(ENVOY)
+        for option in options:
+            self.assertIn(option, " ".join(self.answer["assumed"]))
+            self.assertIn(option, (self.folder / "scenario.json").read_text())
+        self.imported(ENVOY, *sum(options.items(), ()))
+        self.assertNotIn("--", " ".join(self.answer["assumed"]))
+        self.assertEqual(self.scenario["nodes"]["server"]["config"],
+                         {"service": {"exponential": "7ms"}, "concurrency": 3})
+        self.assertEqual(self.scenario["workload"]["arrivals"], {"poisson": "20/s"})
+
+    def test_a_log_is_found_from_the_folder_of_the_scenario(self):
+        (self.folder / "day.csv").write_text("at,service\n1ms,5ms\n90ms,7ms\n")
+        self.imported(ENVOY, "--log", "day.csv")
+        self.assertEqual(self.scenario["workload"]["arrivals"]["replay"]["requests"], "day.csv")
+        self.imported(ENVOY, "--log", "day.csv", "--concurrency", "2")
+        self.assertEqual(self.scenario["workload"]["arrivals"]["replay"]["workers"], 2)
+        shown = self.ballast("import proxy --log day.csv --out new/s.json", 0)
+        self.ballast("run new/s.json" + shown.rpartition("new/s.json")[2], (0, 2))
+        self.refused(ENVOY, "--log lost.csv", 65, "lost.csv")
+
+    def test_nothing_is_overwritten(self):
+        self.imported(ENVOY)
+        self.ballast("import proxy", 73, "will not overwrite scenario.json")
+
+    def test_all_errors_have_their_lines(self):
+        self.refused('backend b from x\n balanse first\n timeout server 5x\n server a\n'
+                     ' server b "c:1" weight ${UNSET_}\n log "x\n', "", 65,
+                     *(f"proxy:{line}:" for line in range(1, 7)), '"balance"', "has no value")
+        self.refused("upstream u {\n server a:1\n server b:1;\n least_conn }\n}\nserver {\n", "",
+                     65, "proxy:2:", "proxy:4:", "proxy:5:", "proxy:6:")
+        self.refused('{"name": "a",\n"connect_timeout": 5,\n"lb_policy": "BEST"}', "", 65,
+                     "proxy:2:", "proxy:3:")
+        self.refused("static_resources:\n", "", 65, "as JSON")
+
+    def write_two_files(self, policy="balance roundrobin", change="option redispatch"):
+        text = (f"backend b\n mode http\n timeout client 9s\n {policy}\n" +
+                "".join(f" server s{n} 10.0.0.{n}:80 check\n" for n in (1, 2, 3, 4)))
+        (self.folder / "old.cfg").write_text(text)
+        (self.folder / "new.cfg").write_text(f"{text} {change}\n")
+
+    def test_compare_takes_two_configurations_or_scenarios(self):
+        self.write_two_files()
+        self.ballast("import new.cfg --fault kill --rate 20 --out new.json", 0)
+        for other in ("new.cfg", "new.json"):
+            self.ballast(f"compare old.cfg {other} --fault kill --rate 20", 0,
+                         "ignored: timeout client 9s", f"{other} has the fewest failed requests")
+        self.ballast("compare old.cfg new.json --rate 30", 0, "different workloads", "their faults")
+        self.assertRegex(self.ballast("compare old.cfg new.cfg --fault kill --rate 20", 0),
+                         r"old.cfg - new.cfg \+[12]\.\d+ % \+- \S+ % real")
+        self.ballast("compare old.cfg new.cfg --rate 20 --seeds 1..2", 0, "no request failed")
+        self.ballast("compare old.cfg", 64, "several files")
+        self.ballast("compare old.cfg new.cfg --vary retries=1,2", 64, "several files")
+        self.ballast("compare new.json new.json --fault kill", 64, "--fault is for")
+
+    def test_curve_draws_a_line_for_each_file(self):
+        self.write_two_files(change="server s5 10.0.0.5:80")
+        (self.folder / "day.csv").write_text("at,service\n0s,10ms\n1s,30ms\n")
+        self.ballast("curve old.cfg new.cfg --log day.csv --concurrency 1 --load 220/s --seeds 1 "
+                     "--requests 3000 --no-plot --out out", (0, 2), "chooses the arrivals")
+        lines = (self.folder / "out/curve.csv").read_text().splitlines()[1:]
+        self.assertEqual([line.split(",")[0] for line in lines], ["old.cfg", "new.cfg"])
+
+    def routes(self, words):
+        return json.loads(run("route", *words.split(), "--json", cwd=self.folder).stdout)["keys"]
+
+    def test_route_gives_the_map_of_haproxy(self):
+        self.write_two_files("balance uri\n hash-type consistent", "server s5 10.0.0.5:80")
+        keys = " ".join(f"user{n}" for n in range(40))
+        measured = "4223443121333434321443321344411131111214"  # HAProxy 2.6.12
+        self.assertEqual("".join(each["server"][7] for each in self.routes(f"old.cfg {keys}")),
+                         measured)
+        for name in ("n3", "10.0.0.2:80"):
+            self.assertEqual(["moves_to" in each
+                              for each in self.routes(f"old.cfg {keys} --without {name}")],
+                             [server == "2" for server in measured])
+        self.assertEqual({each.get("moves_to") for each in self.routes("old.cfg --to new.cfg")},
+                         {None, "10.0.0.5:80"})
+        self.ballast("route old.cfg --without n2", 0, "of 1,000 keys, 0 of them between")
+        self.ballast("route old.cfg --without n9", 64, "10.0.0.1:80")
+        self.ballast("route old.cfg --set policy=leastconn", 65, "does not pick by a hash")
+
+    def test_a_log_gives_the_requests_of_the_backend_and_the_key_of_the_hash(self):
+        # These lines are of HAProxy 2.6.12 and nginx 1.22.1.
+        (self.folder / "h.log").write_text(
+            '127.1.11.3:35087 [27/Dec/2026:00:59:23.406] www static/s1 0/0/0/2/2 200 70 - - ---- '
+            '5/5/0/0/0 0/0 {shop.example} "GET /static/9.css HTTP/1.1"\n'
+            '127.3.1.1:60445 [27/Dec/2026:00:59:23.386] www b/app3 0/0/0/38/38 200 70 - - ---- '
+            '6/6/5/0/0 0/0 {shop.example} "GET /item/195?v=2 HTTP/1.1"\n')
+        (self.folder / "n.log").write_text(
+            '127.1.11.3 - - [27/Dec/2026:01:00:33 +0000] "GET /static/9.css HTTP/1.1" 200 3 "-" '
+            '"drv/1.0" 0.002 0.002 127.0.0.21:9102 1798333233.553\n'
+            '127.3.1.1 - - [27/Dec/2026:01:00:45 +0000] "GET /item/195?v=2 HTTP/1.1" 200 3 "-" '
+            '"drv/1.0" 0.167 0.093, 0.075 10.0.0.2:80, 10.0.0.1:80 1798333245.012\n')
+        for policy, key in [("balance uri", "/item/195"), ("balance source", "127.3.1.1")]:
+            self.write_two_files(policy)
+            self.assertEqual([each["key"] for each in self.routes("old.cfg --log h.log")], [key])
+        self.ballast("import old.cfg --log h.log", 0, "gives 1 request", "left out 1 of the 2")
+        for policy, key in [("hash $request_uri", "/item/195?v=2"), ("ip_hash", "127.3.1.1")]:
+            (self.folder / "n.conf").write_text(f"upstream u {{ {policy}; server 10.0.0.1; }}")
+            self.assertEqual([each["key"] for each in self.routes("n.conf --log n.log")], [key])
+        self.ballast("compare n.conf old.cfg --log n.log --seeds 1..2", 0, "the same requests")
+        self.ballast("import n.conf --log h.log --out other.json", 65, "no line names")
+
+    def test_a_query_does_not_count_under_balance_uri(self):
+        self.write_two_files("balance uri")
+        keys = " ".join(f"/a?v={n}" for n in range(9))
+        self.assertEqual(len({each["server"] for each in self.routes(f"old.cfg /a {keys}")}), 1)
+
+    def test_a_mistyped_word_is_named(self):
+        self.write_two_files("option redispach\n timeout sever 1s", "server x 10.0.0.9:80 weigth 5")
+        self.ballast("import new.cfg", 0, "mean redispatch?", "mean server?", "mean weight?")
+        self.ballast("run new.cfg", 65, "the command import")
+
+    def test_route_agrees_with_a_run(self):
+        (self.folder / "r.csv").write_text("at,key\n" + "".join(f"{n}s,{n}\n" for n in range(20)))
+        for policy, form in [("maglev", "binary"), ("ring_hash", "text"), ("bounded_load", "text")]:
+            self.play({"nodes": {
+                "front": {"algorithm": "balancer", "members": ["app"],
+                          "config": {"policy": policy, "key_form": form, "weights": [1, 2, 3]}},
+                "app": {"count": 3, "algorithm": "endpoint"}},
+                "workload": {"arrivals": {"replay": "r.csv"}}}, 0, options="--trace facts")
+            routed = re.findall(r'"routed".*"endpoint":(\d)',
+                                (self.folder / "out/trace.jsonl").read_text())
+            self.assertEqual([each["server"][1] for each in self.routes("s.json")], routed)
+
+    def test_no_input_crashes(self):
+        twice = "# configuration file /a:\nhttp { include a; include a; }\n"
+        for text in (twice, "http {" * 100_000, "[" * 100_000, "backend b\n server-template a "
+                     "1000000000 b\n", "listen a\n server a a\n timeout queue 99999999999999999d"):
+            self.refused(text, "", 65)
+        chance = random.Random(1)
+        for text, backend in ((HAPROXY, "web shop"), (NGINX, "app"), (ENVOY, "api")) * 25:
+            data = bytearray(text.encode())
+            at = chance.randrange(len(data))
+            data[at:at + chance.randrange(9)] = chance.choices(b"{}\"';$\\\n 0\0\xff", k=2)
+            (self.folder / "proxy").write_bytes(data)
+            (self.folder / "scenario.json").unlink(missing_ok=True)
+            self.ballast(f"import proxy --backend '{backend}'", (0, 64, 65))
+
+
+if __name__ == "__main__":
+    simulator.main()

@@ -1,0 +1,57 @@
+// A user's algorithm that is not linearizable: every node answers from its own register. Only the
+// client history shows the bug; no fact does.
+#include <array>
+#include <variant>
+
+#include "sim/output/story/story.h"
+#include "sim/protocol/register.h"
+#include "tests/support/recorded.h"
+
+namespace ballast {
+
+class Separate : public Algorithm {
+ public:
+  struct State {
+    std::int64_t held = 0;
+    static constexpr auto fields = Fields{field("held", &State::held)};
+  };
+  static constexpr std::string_view name = "separate_registers";
+  static constexpr std::string_view summary = "A mistake, for a test.";
+  static constexpr std::array operations = {Operation::read, Operation::write};
+
+  void on_request(const Request& request, Step<Separate>& step) {
+    if (request.command.operation == Operation::write) held_ = request.command.value;
+    step.reply(request.id, {Outcome::ok, held_, {}});
+  }
+  State state() const { return {held_}; }
+
+ private:
+  std::int64_t held_ = 0;
+};
+
+namespace {
+const Register<Separate> registered;
+}  // namespace
+
+TEST_CASE("a history that cannot be explained is told by the operations on that register") {
+  const Scenario scenario = scenario_of(R"({
+    "name": "registers", "duration": "2s",
+    "nodes": { "server": { "count": 2, "algorithm": "separate_registers" } },
+    "workload": { "clients": 2, "arrivals": { "poisson": "20/s" },
+                  "operations": { "read": 1, "write": 1 } },
+    "check": [ { "linearizable": "register" } ] })");
+  StoryBuilder teller(scenario);
+  const RunOutcome outcome = run(scenario, {&teller, true, nullptr});
+  REQUIRE(outcome.verdict == Verdict::violated);
+  const Story story = teller.tell(outcome);
+  CHECK(story.property == "linearizable");
+  const std::string text = violation_md(scenario, story);
+  CHECK(text.find("In detail: key 0: read -> 1 ") != std::string::npos);
+  CHECK(text.find("began request ") != std::string::npos);
+  CHECK(text.find(" end: answered ") != std::string::npos);
+  CHECK(text.find("found when the run was over") != std::string::npos);
+  REQUIRE(story.rows.size() > 5);
+  CHECK(story.rows.back().at == story.at);  // what came later explains nothing
+}
+
+}  // namespace ballast

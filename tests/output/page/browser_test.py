@@ -1,0 +1,265 @@
+#!/usr/bin/env python3
+"""The pages of runs and sweeps in a headless Chromium, with real keys and clicks.
+
+  browser_test.py BALLAST Pages      what the pages show and do
+  browser_test.py BALLAST Speed      a million records; needs an idle machine
+
+Exit code 77, skipped, where there is no Chromium.
+"""
+# Test: long
+import html
+import itertools
+import json
+import re
+import shlex
+import time
+
+import commands
+import copies
+import simulator
+from browser import Browser, skip_without_browser
+from simulator import ROOT
+
+SCENARIOS = ROOT / "scenarios"
+FIGURE_8 = SCENARIOS / "bugs/raft_commit_prior_term.json"
+
+
+class PageCase(commands.Case):
+    @classmethod
+    def setUpClass(cls):
+        cls.browser = Browser()
+        cls.addClassCleanup(cls.browser.close)
+        cls.js, cls.key = cls.browser.evaluate, cls.browser.key
+
+    def tearDown(self):
+        self.assertEqual(self.browser.errors, [])
+
+    def open(self, page, *more, **options):
+        self.browser.open(self.folder / page, *more, **options)
+        self.assertEqual(self.browser.errors, [])
+        self.assertEqual(self.js("performance.getEntriesByType('resource').length"), 0)
+        self.assertFalse(self.js("document.documentElement.scrollWidth > innerWidth"))
+
+    def show(self, *words, code=0):
+        self.ballast("run", *words, "--out", "my run", code=code)
+        self.open("my run/report.html")
+
+    def texts(self, selector):
+        return self.js(f"[...document.querySelectorAll('{selector}')].map(e => e.textContent)")
+
+    def focus(self):
+        return self.texts(".effects b")[0]
+
+    def picture(self):
+        return hash(self.js("document.querySelector('canvas').toDataURL()"))
+
+    def place(self, text):
+        """Returns the middle of the last thing in the diagram whose record has this text."""
+        return self.js(f"""(() => {{
+          const {{ ends: [a, b] }} = views[0].diagram.pen.hits
+            .findLast(hit => hit.run.trace.describe(hit.record).includes('{text}'));
+          const box = document.querySelector('canvas').getBoundingClientRect();
+          return [box.x + (a[0] + b[0]) / 2, box.y + (a[1] + b[1]) / 2]; }})()""")
+
+
+class Pages(PageCase):
+    def test_keys_step_from_the_contradiction(self):
+        self.show(FIGURE_8)
+        self.assertIn("n5, leader of term 8, lacks entry 9", self.texts("h1")[0])
+        self.assertEqual(self.texts(".scene:last-child td.disputed"), ["1✓", "1✓", "", "1", "3"])
+        self.assertEqual(self.texts("td.changed")[0], "leader")
+        for key, focus, violated in (
+                ("r", "n5 elected", 2), ("p", "n5 received VoteReply from n1", 1),
+                ("n", "n5 elected", 2), ("v", "n2 committed (index 9", 1),
+                ("M", "n2 received", 0), ("f", "n2 crashed", 1), ("f", "n2 crashed", 0),
+                ("f", "n2 booted", 0), ("m", "n2 received", 0), ("c", "to n2", 0)):
+            self.key(key)
+            self.assertIn(focus, self.focus(), key)
+            self.assertEqual(len(self.texts(".checks .bad")), violated, key)
+        self.assertIn("n2 crashed", self.texts(".story tr:has(.link)")[0])  # the earliest sentence
+        self.js("[...document.querySelectorAll('.story .link')]"
+                ".find(link => link.closest('tr').textContent.includes('n2 committed')).focus()")
+        self.key("Enter")
+        self.assertIn("n2 committed", self.focus())
+        self.key(*"+" * 30)
+        self.assertAlmostEqual(self.js("views[0].range.to - views[0].range.from"), 4, 3)
+        self.place("n2 received AppendReply from n1")
+
+    def test_the_pointer_follows_causes_and_the_address_keeps_the_moment(self):
+        self.show(FIGURE_8)
+        place = self.place("n5 received VoteReply from n1 (term 3")
+        self.browser.mouse(*place, "Moved")
+        self.assertRegex(self.texts(".tip")[0], "vote granted.*because n1 received RequestVote")
+        for focus in ("n5 received VoteReply", "n1 sent VoteReply", "n1 received RequestVote"):
+            self.browser.click(*place)
+            self.assertIn(focus, self.focus())
+        pictures = [self.picture()]
+        self.browser.mouse(*place, "Wheel", deltaX=0, deltaY=-200)
+        for menu, value in (("nodes", "n3"), ("kinds", "Request"), ("terms", "2")):
+            pictures.append(self.picture())
+            for selector in ("summary", f'[value="{value}"]'):
+                self.js(f"document.querySelector('.{menu} {selector}').focus()")
+                self.key(" ")
+        self.assertEqual(len({*pictures, self.picture()}), 5)
+        address = self.js("new Promise(done => setTimeout(() => done(location.hash), 200))")
+        state = "[views[0].strong, views[0].diagram.sendings, views[0].parts.states.textContent]"
+        before = self.js(state)
+        self.open("my run/report.html", address[1:])
+        self.assertEqual(self.js(state), before)
+        self.open("my run/report.html", "event=99999&picked=-3&request=5&side=7&from=9&to=1&nodes=")
+        self.open("my run/report.html", "picked=999999")
+
+    def test_both_schemes_have_contrast(self):
+        def light(colour):
+            parts = [(int(colour[i:i + 2], 16) / 255 + 0.055) / 1.055 for i in (1, 3, 5)]
+            return 0.05 + sum(w * part ** 2.4 for w, part in zip((0.2126, 0.7152, 0.0722), parts))
+
+        self.ballast("run", "bug.json", "--out", "run")
+        pairs = [(a, b) for a in ("ink", "muted", "accent", "bad") for b in ("paper", "panel")]
+        pairs += [("ink", "changed"), *(("on-term", f"term{i}") for i in range(5))]
+        for scheme in ("light", "dark"):
+            self.open("run/report.html", scheme=scheme, size=(600, 800))
+            corner = self.js("views[0].diagram.pen.context.getImageData(0, 0, 1, 1).data[0]")
+            self.assertEqual(corner > 128, scheme == "light")
+            for pair in self.js(f"{json.dumps(pairs)}.map(pair => pair.map(name => "
+                                "getComputedStyle(document.body).getPropertyValue('--' + name)))"):
+                self.assertGreater(max(map(light, pair)) / min(map(light, pair)), 4.5, pair)
+
+    def test_no_text_becomes_markup(self):
+        evil = "</script><!--<script><img src=x onerror=alert(1)>%41 &amp; \"'é𝄞"
+        self.write("hello", json.dumps({"protocol": 1, "name": "evil"}) + "\n")
+        self.write("boot", json.dumps({"state": {evil: evil}, "effects": [
+            {"do": "send", "to": 1, "type": "Ping", "body": {evil: evil}}]}) + "\n")
+        self.write("fail", json.dumps({"effects": [{"do": "fail", "sentence": evil}]}) + "\n")
+        self.write("node.sh", "while read e; do case $e in *hello*) cat hello;; "
+                              "*boot*) cat boot;; *) cat fail;; esac; done\n")
+        self.write("evil.json", json.dumps({"name": evil, "description": evil, "duration": "1s",
+                                            "nodes": {"server": {"program": "sh node.sh"}}}))
+        self.show("evil.json", "--allow-programs", code=1)
+        for selector in ("header", "h1", ".story", ".effects", ".state"):
+            self.assertIn(evil, self.texts(selector)[0], selector)
+        self.assertEqual(self.js("[document.images.length, document.scripts.length]"), [0, 3])
+        self.ballast("sweep", "evil.json", "--seeds", "1..1", "--profile", "none", "--out", "sweep",
+                     "--allow-programs", code=1)
+        self.open("sweep/report.html")
+        self.assertIn(evil, self.texts("table")[0])
+        self.assertEqual(self.js("[document.images.length, document.scripts.length]"), [0, 2])
+
+    def test_the_commands_run_and_shrinking_shows_both_runs(self):
+        self.show("bug.json")
+        for page, count in (("report.html", 3), ("shrunk.html", 6)):
+            self.open(f"my run/{page}")
+            self.assertEqual(len(self.texts("code")), count)
+            for command in self.texts("code"):
+                self.ballast(*shlex.split(command)[1:])
+        self.assertEqual(self.js("views.map(view => view.lanes.length)"), [5, 3])
+        shown = "views.map(view => view.parts.diagram.checkVisibility())"
+        self.assertEqual(self.js(shown), [False, True])
+        self.js("document.querySelector('.runs button:last-child').click()")
+        address = self.js("new Promise(done => setTimeout(() => done(location.hash), 300))")
+        self.open("my run/shrunk.html", address[1:])
+        self.assertEqual(self.js(shown), [True, False])
+
+    def test_a_stale_read_is_framed_with_the_missed_write_and_the_states(self):
+        self.write("copies.py", copies.node())
+        self.show(self.write("s.json", json.dumps(copies.SCENARIO)), "--allow-programs", code=1)
+        self.assertIn("Stale read: c2 read 0 from n2", self.texts("h1")[0])
+        self.assertEqual(self.texts(".scene.clashes > span:nth-child(2) b"),
+                         ["c1 write 7, answered by n1", "c2 read → 0, answered by n2"])
+        self.assertEqual(len(self.texts(".checks .bad")), 1)
+        self.assertLess(self.js("views[0].range.from"), 100e6)
+        self.assertEqual(
+            self.js("views[0].diagram.lanes.slice(0, 2).map(({ role, rows }) => [role, "
+                    "...rows.map(row => row.spans)].map(s => s.items.map(span => span.text)))"),
+            [[["primary"], ["0", "7"]], [["backup"], ["0"]]])
+        labels = self.js("views[0].diagram.pen.labels")
+        for a, b in itertools.combinations(labels, 2):
+            self.assertTrue(any(2 * abs(a[i] - b[i]) >= a[i + 2] + b[i + 2] for i in (0, 1)))
+
+    def test_a_sweep_links_to_its_failures(self):
+        self.ballast("sweep", "bug.json", "--seeds", "1..4", "--vary", "network.loss=0%,5%",
+                     "--out", "sweep")
+        self.open("sweep/report.html")
+        self.assertEqual(self.texts(".grid td:first-child"), ["0%", "5%"])
+        self.assertRegex(self.js("document.body.innerText"), r"run bug.json .*--seed \d")
+        self.open("sweep/" + self.js("document.links[0].getAttribute('href')"))
+        self.assertEqual(self.texts(".runs button"), ["Shrunk run", "Full run"])
+        self.ballast("sweep", self.small, "--seeds", "1..2", "--out", "sweep", code=2)
+        self.open("sweep/report.html")
+        self.assertEqual(sum(map(int, self.texts(".recoveries td + td"))), 2)
+
+    def test_a_diff_opens_where_the_runs_part(self):
+        self.write("later.json", FIGURE_8.read_text().replace('"500ms"', '"560ms"'))
+        self.ballast("diff", FIGURE_8, "later.json", "--html", self.small, code=73)
+        shown = self.ballast("diff", FIGURE_8, "later.json", "--html", "d.html", code=1).stdout
+        self.open("d.html")
+        self.assertIn(re.search(r"at event \d+", shown)[0], self.texts("h1")[0])
+        self.assertIn("n2 crashed", self.focus())
+        self.assertEqual(self.js("new Set(views[0].diagram.pen.hits.map(hit => hit.run)).size"), 2)
+        self.key("o", "f")
+        self.assertRegex(self.texts(".event")[0], "^B: .* at 0.560.*n2 crashed")
+        self.ballast("diff", self.small, self.small, "--html", "d.html")
+
+    def test_balancing_has_queues_and_a_slow_request(self):
+        self.show(SCENARIOS / "balancing/endpoint_crashes.json", "--until", "3500ms",
+                  "--set", "on_marked_down=end_requests", code=2)
+        self.assertIn("Request from n1 to n4 was dropped: down", self.texts(".request td"))
+        reds = self.js("""[0, 1, 2, 3, 4].map(row => { const { pen, strips } = views[0].diagram;
+          return pen.context.getImageData(pen.x(3.25e9), strips[2].top + 23 + 12 * row, 1, 1)
+            .data[0]; })""")
+        self.assertEqual(reds.index(min(reds)), 2, "the row of the crashed endpoint is darkest")
+
+    def test_the_page_says_what_it_lacks(self):
+        for option, advice in (("--trace-cap=9", "--trace-cap 1395"),
+                               ("--trace=none", "--trace messages")):
+            self.show(FIGURE_8, option)
+            self.assertIn(advice, self.texts(".note")[0])
+            self.key(*"npmfvcs+-0")
+            self.browser.click(500, 500)
+            self.assertEqual(self.browser.errors, [])
+        self.assertLess((self.folder / "my run/report.html").stat().st_size, 200_000)
+
+    def test_a_frame_exchanges_the_moment_with_its_parent(self):
+        self.ballast("run", "bug.json", "--out", "run")
+        page = html.escape((self.folder / "run/report.html").read_text(encoding="utf-8"))
+        self.write("outer.html", """<meta charset=utf-8><script>
+          const obeyed = new Promise(done => onmessage = ({ source, data }) =>
+            data.moment.startsWith('event=14&') ? done(true)
+              : source.postMessage({ ballast: 'moment', moment: 'event=14' }, '*'));
+          </script>""" + f'<iframe sandbox=allow-scripts srcdoc="{page}"></iframe>')
+        self.open("outer.html")
+        self.assertTrue(self.js("obeyed"))
+
+
+@simulator.nightly
+class Speed(PageCase):
+    PAN = """(async () => {
+      const [view] = views;
+      view.setRange({ from: 0.2 * view.run.end, to: (0.2 + SHARE) * view.run.end });
+      const begin = performance.now();
+      for (let i = 0; i < 30; ++i) {
+        view.pan(0.004);
+        await new Promise(requestAnimationFrame);
+      }
+      return 30000 / (performance.now() - begin); })()"""
+
+    def test_a_million_records(self):
+        for scenario, until in (("raft_leader_crash", "240s"), ("balancing_equal", "81s")):
+            self.ballast("run", SCENARIOS / f"quick/{scenario}.json", "--set", f"duration={until}",
+                         "--trace-cap", 2_000_000, "--out", "run")
+            begin = time.monotonic()
+            self.open("run/report.html")
+            opened = time.monotonic() - begin
+            rate = min(self.js(self.PAN.replace("SHARE", str(0.7 / 4 ** i))) for i in range(8))
+            records = self.js("views[0].run.trace.count")
+            print(f"{scenario}: {records} records open in {opened:.1f} s, "
+                  f"and move at {rate:.0f} frames a second or more")
+            with self.subTest(scenario):
+                self.assertGreater(records, 1_000_000)
+                self.assertLess(opened, 3)
+                self.assertGreater(rate, 30)
+
+
+if __name__ == "__main__":
+    skip_without_browser()
+    simulator.main()

@@ -1,0 +1,172 @@
+// The modules of the page, without a browser. The other result files of a run are the oracle.
+//
+//   node modules_test.mjs BALLAST
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import fs from "node:fs";
+import os from "node:os";
+import test from "node:test";
+import { fileURLToPath } from "node:url";
+
+import { Intervals, confined, histogram, ticks, zoomed } from "../../../sim/output/page/axis.js";
+import { Layer } from "../../../sim/output/page/layer.js";
+import { readMoment, writeMoments } from "../../../sim/output/page/moment.js";
+import { Run } from "../../../sim/output/page/run.js";
+import { entryRemark, opening } from "../../../sim/output/page/story.js";
+import { coarseBuckets } from "../../../sim/output/page/sweep.js";
+import { parseCsv, parseJson, seconds, shellQuoted } from "../../../sim/output/page/text.js";
+
+const root = fileURLToPath(new URL("../../../", import.meta.url));
+const folder = fs.mkdtempSync(`${os.tmpdir()}/ballast-page-`);
+process.on("exit", () => fs.rmSync(folder, { recursive: true }));
+
+// Runs a scenario, and unpacks its page.
+function record(scenario, ...options) {
+  const out = fs.mkdtempSync(`${folder}/run-`);
+  const { status, stderr } = spawnSync(process.argv[2],
+    ["run", `${root}scenarios/${scenario}.json`, "--out", out, ...options]);
+  assert.ok([0, 1, 2].includes(status), String(stderr));
+  const read = (name) => fs.readFileSync(`${out}/${name}`, "utf8");
+  const [, data, records] =
+    /id="data">([^<]*)<.*class="records">([^<]*)</s.exec(read("report.html"));
+  const lines = (name) => read(name).trimEnd().split("\n").map(parseJson);
+  return Object.assign(new Run(parseJson(data).runs[0], records), { read, lines });
+}
+const figure8 = record("bugs/raft_commit_prior_term");
+
+test("the page holds the same records as trace.jsonl", () => {
+  for (const cap of ["100000", "700"]) {
+    const { trace, lines } = record("quick/raft_five_nodes", "--profile", "default",
+      "--until", "1500ms", "--trace", "full", "--trace-cap", cap);
+    const wanted = lines("trace.jsonl").slice(1).filter((line) => line.what !== "flushed");
+    assert.equal(trace.last - trace.first + 1, wanted.length);
+    wanted.forEach((line, at) => {
+      const i = trace.first + at;
+      assert.deepEqual([trace.time[i], trace.event[i], trace.cause[i], trace.kindOf(i).what,
+        trace.nodes[trace.node[i]].name, trace.nodes[trace.peer[i]]?.name, trace.state(i)],
+      [line.time, line.event, line.cause, line.what, line.node, line.peer, line.state ?? null]);
+      if (!["sent", "received", "stated"].includes(line.what)) return;
+      const fields = parseJson(trace.fieldsText(i).replace(/\{"\$node":(\d+)\}/g, "$1"));
+      assert.deepEqual([trace.kindOf(i).name, fields], [line.name, line.fields]);
+    });
+  }
+});
+
+test("roles and logs from facts agree with the states of Raft", () => {
+  const run = record("quick/raft_leader_crash", "--until", "2s", "--set", "disk.flush=0s",
+    "--set", 'faults=[{"at":"600ms","cut":{"from":"leader","to":"server"},"for":"600ms"}]');
+  const [cut] = run.trace.facts("truncated");
+  const [kept, log] = [run.trace.fields(cut).last_kept, run.logAt(run.trace.node[cut], cut, 1)];
+  assert.deepEqual([log.length, log.entries.size], [kept, kept]);
+  for (const fact of run.trace.facts("appended", "truncated", "committed", "term_started")) {
+    const [node, cursor] = [run.trace.node[fact], run.trace.lastOfEvent(run.trace.event[fact])];
+    const { after } = run.trace.lastStep(node, cursor);
+    const { length, committed = 0, entries } = run.logAt(node, cursor, after.last_index - 3);
+    const { role, term } = run.roleAt(node, cursor);
+    assert.deepEqual(
+      [role, term, length, entries.get(length)?.term ?? 0, committed, entries.has(length + 1)],
+      [after.role, after.term, after.last_index, after.last_term, after.commit_index, false]);
+  }
+});
+
+test("the scenes of Figure 8 follow the two versions of the entry", () => {
+  const { scenes, range, cursor } = opening(figure8);
+  assert.deepEqual(scenes.map((s) => [s.node, s.kind, s.clashes, entryRemark(figure8, s).text]), [
+    ["n2", "appended", false, "Its entry 9 is in 1 of 5 logs."],
+    ["n5", "appended", false, "Its entry 9 is in 1 of 5 logs; a different one is on n2."],
+    ["n2", "elected", false, "Its entry 9 is in 1 of 5 logs; a different one is on n5."],
+    ["n2", "committed", true, "Its entry 9 is in 3 of 5 logs; a different one is on n5."],
+    ["n5", "elected", true, "Its entry 9 is not the one committed on n1, n2."]]);
+  const { trace } = figure8;
+  assert.ok(range.from > 0 && trace.event[cursor] === figure8.summary.violations[0].event);
+  assert.deepEqual(trace.chain(scenes[4].record, 99).map((i) => trace.describe(i, false)), [
+    "n5 elected", "n5 received VoteReply from n1", "n1 sent VoteReply to n5",
+    "n1 received RequestVote from n5", "n5 sent RequestVote to n1",
+    'timer "election" of n5 fired']);
+});
+
+test("faults become bands, also before the last records", () => {
+  const faults = [{ crash: 1 }, { pause: 2 }, { slow_disk: { nodes: 3, flush: "9ms" } },
+    { isolate: 4 }, { isolate: 4 }, { partition: [1, 5] }]
+    .map((fault, i) => ({ ...fault, at: `${[1, 1, 1, 4, 5, 8][i]}00ms`, for: "200ms" }));
+  const run = record("quick/raft_leader_crash", "--until", "1200ms", "--trace-cap", "20",
+    "--set", `faults=${JSON.stringify(faults)}`);
+  const bands = run.nodes.flatMap(({ id, name }) => run.bands[id].items
+    .map(({ label, from, to }) => `${name} ${label} ${from / 1e8}-${to / 1e8}`));
+  assert.deepEqual(bands, ["n1 down 1-3", "n1 no link to n5 8-10", "n2 paused 1-3",
+    "n3 slow disk 1-3", "n4 cut off 4-5", "n4 cut off 5-6", "n4 cut off 6-7",
+    "n5 no link to n1 8-10"]);
+});
+
+test("a capped page keeps a stale read from the middle of the run", () => {
+  const run = record("bugs/raft_read_without_quorum", "--until", "3s", "--trace-cap", "1000");
+  assert.ok(run.lines("trace.jsonl")[1].time > run.story.time);
+  const { text, detail } = opening(run).scenes.at(-1);
+  assert.match(text + detail, /^read → \d+, answered by n\d after/);
+});
+
+test("queues agree with endpoints.csv, and operations with the history", () => {
+  const run = record("balancing/endpoint_crashes", "--until", "800ms",
+    "--set", "faults.0.at=200ms");
+  for (const row of parseCsv(run.read("endpoints.csv"))) {
+    const { exact: queue, sampled } = run.queues.find(({ name }) => name === row.node);
+    assert.ok(Math.abs(queue.mean(0, run.end) - row.mean_under_way_milli / 1000) < 0.002);
+    assert.ok(Math.abs(queue.mean(80e6, 400e6) - sampled.mean(80e6, 400e6)) < 0.002);
+    assert.equal(Math.max(...queue.lengths), Number(row.max_under_way));
+  }
+  const begun = [];
+  const wanted = run.lines("history.jsonl").flatMap(({ type, process, time }) => {
+    if (type === "invoke") begun[process] = time;
+    return type === "invoke" ? [] : [[time - begun[process], type]];
+  });
+  const found = run.operations.flatMap(({ items }) => items).filter(({ end }) => end >= 0);
+  assert.deepEqual(found.map((o) => [o.to - o.from, o.outcome]).sort(), wanted.sort());
+  assert.equal(run.slowest.to - run.slowest.from, Math.max(...wanted.map(([took]) => took)));
+  const path = run.pathOf(run.slowest);
+  assert.deepEqual([path[0], path.at(-1)], [run.slowest.record, run.slowest.end]);
+  assert.equal(path.filter((i) => run.trace.kindOf(i).name === "admitted").length, 1);
+});
+
+test("filters combine", () => {
+  const layer = new Layer(figure8, ["n1", "n5"], { kinds: ["RequestVote"], terms: ["8"] });
+  assert.deepEqual(layer.messages.items.map((i) => figure8.trace.describe(i)),
+    ["n5 sent RequestVote to n1 (term 8, last_index 9, last_term 3)"]);
+});
+
+test("the axis", () => {
+  assert.deepEqual([...histogram([1, 10, 11, 11, 35, 40, 41], { from: 10, to: 40 }, 3)], [3, 0, 2]);
+  const spans = [{ from: 0, to: 90 }, { from: 5, to: 6 }, { from: 50, to: 60 }];
+  assert.deepEqual(Intervals.of(spans).within({ from: 20, to: 30 }), [spans[0]]);
+  assert.equal(Intervals.of(spans).within({ from: 0, to: 50 }, 2), null);
+  const { times, digits } = ticks(zoomed({ from: 0, to: 6e9 }, 0, 3e9), 8);
+  assert.deepEqual(times.slice(1, 3).map((time) => seconds(time, digits)),
+    ["2.999999999 s", "3.000000000 s"]);
+  assert.deepEqual(confined({ from: 95, to: 115 }, { from: 0, to: 100 }), { from: 80, to: 100 });
+});
+
+test("texts and addresses", () => {
+  assert.deepEqual(parseJson('[18446744073709551615, "\\" 18446744073709551615", 1.5]'),
+    ["18446744073709551615", '" 18446744073709551615', 1.5]);
+  assert.deepEqual(parseCsv('a,b,c\n"x,""y""",,\n'), [{ a: 'x,"y"', b: "", c: "" }]);
+  const word = "a b'$(false)\n";
+  assert.equal(String(spawnSync("sh", ["-c", `printf %s ${shellQuoted(word)}`]).stdout), word);
+  const moments = [{ event: 7, from: -5, to: 9, kinds: ["a&b", "c"] }, { event: 1, nodes: [] }];
+  assert.deepEqual([0, 1].map((view) => readMoment(writeMoments(moments), view)), moments);
+  assert.deepEqual(readMoment("event=x&from=1e999&%", 0), {});
+  assert.deepEqual(coarseBuckets(parseCsv("up_to_ns,count\n15,1\n20,2\n99,4\n")),
+    [{ upTo: 20, count: 3 }, { upTo: 50, count: 0 }, { upTo: 100, count: 4 }]);
+});
+
+// The page joins the modules, so a browser would not notice a wrong import.
+test("each module imports the functions that it calls", async () => {
+  const place = new URL("../../../sim/output/page/", import.meta.url);
+  const files = fs.readdirSync(place).filter((name) => name.endsWith(".js"));
+  const modules = await Promise.all(files.map((name) => import(new URL(name, place))));
+  files.forEach((file, i) => {
+    const text = fs.readFileSync(new URL(file, place), "utf8");
+    const imported = text.match(/^import \{[^}]*/gm)?.join().match(/\w+/g) ?? [];
+    const missing = modules.flatMap(Object.keys).filter((name) => !(name in modules[i]) &&
+      !imported.includes(name) && new RegExp(`[^.\\w]${name}\\(`).test(text));
+    assert.deepEqual(missing, [], file);
+  });
+});

@@ -1,0 +1,241 @@
+// A violation tells its story: the facts that clash, what led to them, what was lost on the way.
+#include "sim/output/story/story.h"
+
+#include <algorithm>
+
+#include "sim/output/story/subjects.h"
+#include "sim/output/text/json_text.h"
+#include "tests/support/recorded.h"
+
+using namespace ballast;
+
+namespace {
+
+struct Told {
+  RunOutcome outcome;
+  Story story;
+  std::string text;
+};
+
+Told tell(const Scenario& scenario) {
+  StoryBuilder teller(scenario);
+  Told told;
+  told.outcome = run(scenario, {&teller, true, nullptr});
+  REQUIRE(told.outcome.verdict == Verdict::violated);
+  told.story = teller.tell(told.outcome);
+  told.text = violation_md(scenario, told.story);
+  return told;
+}
+
+bool says(const Told& told, std::string_view words) {
+  return told.text.find(words) != std::string::npos;
+}
+
+Names three_nodes() { return Names(scenario_of(small_raft)); }
+
+}  // namespace
+
+TEST_CASE("a forgotten vote is seen: two votes, the crash between them, and nothing on disk") {
+  const Told told = tell(shipped("bugs/raft_vote_not_persisted.json"));
+  CHECK(told.story.property == "vote_once_per_term");
+  CHECK(says(told, "A node votes for one candidate in a term"));
+  const auto clashing = std::count_if(told.story.rows.begin(), told.story.rows.end(),
+                                      [](const StoryRow& row) { return row.clashes; });
+  CHECK(clashing == 2);
+  CHECK(says(told, "n3 voted for n1 in term 1 at"));
+  CHECK(says(told, "n3 voted for n2 in term 1 at"));
+  CHECK(says(told, "on receiving RequestVote (term 1"));
+  CHECK(says(told, "when its timer \"election\" fired"));
+  CHECK(says(told, "n3 crashed at 0.187 s"));
+  CHECK(says(told, "n3 started again at 0.191 s with term 1, voted_for none"));
+  CHECK(says(told, "fault: partition, groups [n1, n2], for 1s"));
+}
+
+TEST_CASE("a fact that stories usually leave out is told if it is the one that clashes") {
+  const Told told = tell(scenario_of(R"({ "name": "falls", "seed": 4, "duration": "4s",
+    "nodes": { "server": { "count": 3, "algorithm": "raft",
+                           "config": { "bug": "commit_index_falls" } } },
+    "network": { "latency": { "uniform": ["1ms", "20ms"] }, "loss": "10%" },
+    "workload": { "clients": 2, "arrivals": { "poisson": "100/s" } },
+    "faults": [ { "every": "500ms", "crash": "leader", "for": "200ms" } ] })"));
+  REQUIRE(told.story.property == "commit_monotonic");
+  const auto clashes = [](const StoryRow& row) { return row.clashes && row.kind == "committed"; };
+  CHECK(std::count_if(told.story.rows.begin(), told.story.rows.end(), clashes) == 2);
+}
+
+TEST_CASE(
+    "every planted mistake in reach tells a story of clashing facts, in order and in bounds") {
+  for (const char* file :
+       {"raft_append_without_previous_check", "raft_truncate_on_commit", "paxos_largest_value",
+        "paxos_promise_not_persisted", "paxos_no_ballots", "balancing_crashed_requests_vanish"}) {
+    CAPTURE(file);
+    const Told told = tell(shipped("bugs/" + std::string(file) + ".json"));
+    const std::vector<StoryRow>& rows = told.story.rows;
+    CHECK(rows.size() >= 5);
+    CHECK(rows.size() <= StoryBuilder::max_rows);
+    CHECK(std::any_of(rows.begin(), rows.end(), [](const StoryRow& r) { return r.clashes; }));
+    CHECK(std::is_sorted(rows.begin(), rows.end(),
+                         [](const StoryRow& a, const StoryRow& b) { return a.event < b.event; }));
+    CHECK_FALSE(told.story.causes.empty());
+    CHECK_FALSE(told.story.states.empty());
+    CHECK(in_short(told.story).size() <= 10);
+  }
+}
+
+TEST_CASE("a stale read: which node answered, at which index, and what the leader knew") {
+  const Told told = tell(shipped("bugs/raft_read_without_quorum.json"));
+  REQUIRE(told.story.property == "linearizable");
+  REQUIRE(told.story.causes.size() == 3);  // the missed write comes first
+  const std::string& answer = told.story.causes[1].text;
+  const std::string& leader = told.story.causes.back().text;
+  CHECK(answer.find(" answered request ") != std::string::npos);
+  CHECK(answer.find(", role leader, ") != std::string::npos);
+  CHECK(answer.find(", applied_index ") != std::string::npos);
+  CHECK(leader.starts_with("The leader then was n"));
+  CHECK(leader.find(", commit_index ") != std::string::npos);
+  // Not the one that answered.
+  CHECK(leader.find("was " + answer.substr(0, answer.find(' ')) + ",") == std::string::npos);
+}
+
+TEST_CASE("states show whose votes a node holds, and what a leader knows of its followers") {
+  CHECK(says(tell(shipped("bugs/paxos_largest_value.json")), "votes [n"));
+  const Told raft = tell(shipped("bugs/raft_truncate_on_commit.json"));
+  CHECK(says(raft, ", next_index ["));
+  CHECK(says(raft, ", match_index ["));
+}
+
+TEST_CASE("a story shows the snapshots that nodes take") {
+  CHECK(says(tell(shipped("bugs/raft_sessions_not_in_snapshot.json")), "took a snapshot up to"));
+}
+
+TEST_CASE("a story shows violations of checks that the scenario did not name") {
+  const Scenario scenario = shipped("bugs/paxos_no_ballots.json", {R"(check=["agreement"])"});
+  const Told told = tell(scenario);
+  CHECK(told.story.property == "agreement");
+  const auto& before = told.story.before;
+  CHECK(std::any_of(before.begin(), before.end(), [](const StoryLine& line) {
+    return line.text.starts_with("one_value_per_ballot at ");
+  }));
+}
+
+TEST_CASE("a crash shows exactly the records that it loses") {
+  const Scenario scenario = scenario_of(
+      small_raft, {"disk.flush=20ms", R"(faults=[{"at":"700ms","crash":"leader","for":"100ms"},)"
+                                      R"({"at":"1300ms","crash":"leader","for":"100ms"}])"});
+  EventLog log(scenario);
+  run(scenario, {&log, true, nullptr});
+  std::vector<std::vector<std::string>> journals(4);  // by node, as JSON
+  std::uint64_t lost = 0;
+  for (const TraceRecord& logged : log.all()) {
+    if (logged.what != OccurrenceKind::persisted && logged.what != OccurrenceKind::crashed)
+      continue;
+    std::vector<std::string>& journal = journals[logged.node.value];
+    std::vector<std::string> records;
+    for (const Value& record : tree_of(logged.json).children) {
+      JsonWriter w(records.emplace_back());
+      write_json(w, record);
+    }
+    if (logged.what == OccurrenceKind::persisted) {
+      journal.insert(journal.end(), records.begin(), records.end());
+    } else {
+      REQUIRE(records.size() == logged.records);
+      CHECK(std::equal(records.begin(), records.end(), journal.end() - std::ssize(records)));
+      journal.resize(journal.size() - records.size());
+      lost += logged.records;
+    }
+  }
+  CHECK(lost > 2);
+}
+
+TEST_CASE("clients go by their own names") {
+  const Names names = three_nodes();
+  CHECK(names.of(NodeId{3}) == "n3");
+  CHECK(names.of(NodeId{4}) == "c1");
+  CHECK(names.of(Sentence("{} went to {}, not to n5", RequestId{{5}, 0, 7}, NodeId{2})) ==
+        "request 7 of c2 went to n2, not to n5");
+}
+
+TEST_CASE("a sentence is about the terms, entries, ballots, requests and nodes that it names") {
+  Subjects s;
+  s.add(Sentence("{} {} {} {} {}, term 2", Term{7}, NodeId{1}, NodeId{4}, LogIndex{3},
+                 entry_term({2}))
+            .subjects());
+  CHECK(s.contains(Term{7}));
+  CHECK_FALSE(s.contains(Term{2}));
+  CHECK(s.entries == std::set<std::uint64_t>{3});
+  CHECK(s.nodes == std::set<NodeId>{{1}, {4}});
+  CHECK(s.concern(VoteGranted{{7}, {2}}));
+  CHECK_FALSE(s.concern(VoteGranted{{2}, {2}}));
+  CHECK(s.concern(Elected{{2}}));
+  CHECK(s.concern(Appended{{3}, {9}, {}}));
+
+  Subjects t;
+  t.add(Sentence("{} {} {} {}", Ballot{3, {2}}, RequestId{{6}, 2, 9}, Ticket{12}, KeyId{4})
+            .subjects());
+  CHECK(t.concern(Prepared{{3, {2}}}));
+  CHECK_FALSE(t.concern(Prepared{{3, {1}}}));
+  CHECK(t.concern(Returned{{{6}, 2, 9}}));
+  CHECK_FALSE(t.concern(Returned{{{6}, 1, 9}}));
+  CHECK(t.concern(Routed{{12}, {}, {}}));
+  CHECK(t.concern(Invoked{{}, Operation::read, 4}));
+  CHECK_FALSE(t.concern(Invoked{{}, Operation::read, 12}));
+}
+
+TEST_CASE("JSON reads as words") {
+  const Names names = three_nodes();
+  CHECK(members_text(R"({"term":7,"vote":"granted","to":null,"list":[1,2],"none":[]})", names) ==
+        "term 7, vote granted, to none, list [1, 2], none none");
+  CHECK(members_text(R"({"ballot":{"round":3,"proposer":2},"phase":{"Idle":{}}})", names) ==
+        "ballot 3.n2, phase Idle");
+  CHECK(message_text("AppendEntries", R"({"entries":[{"a":1},{"a":2}]})", names) ==
+        "AppendEntries (entries of 2)");
+  CHECK(message_text("Request",
+                     R"({"id":{"client":4,"session":0,"sequence":2},)"
+                     R"("command":{"operation":"write","key":3,"value":9,"expected":0,"work":0}})",
+                     names) == "request 2 of c1 (write 9, key 3)");
+  CHECK(state_text(R"({"lock":null,"term":1})", names, 80) == "term 1");
+  CHECK(state_text(R"({"lock":null})", names, 80) == "lock none");
+  const Answer redirect{{{1}, 1, 7}, {Outcome::redirect, 0, {2}}};
+  CHECK(message_text(Answer::name, to_json(redirect), names) ==
+        names.of(Sentence("the answer to {} (redirect to n2)", redirect.request)));
+  CHECK(records_text(R"([{"Vote":{"term":1}},{"Cut":{"last":2}}])", names) ==
+        "Vote (term 1), Cut (last 2)");
+  CHECK(members_text(R"({"long":")" + std::string(500, 'x') + R"("})", names).size() == 110);
+}
+
+TEST_CASE("digests and times are cut to what tells them apart") {
+  const ValueDigest a{0x12c3'45aa'aaaa'aaaa};
+  const ValueDigest b{0x12c3'45bb'bbbb'bbbb};
+  const Time at{183'117'142};
+  CHECK(Sentence("{} at {}", a, at).brief(3) == "#12c345 at 0.183117 s");
+  CHECK(Sentence("{} {}", a, b).brief(3) == "#12c345aaaaaaaaaa #12c345bbbbbbbbbb");
+  CHECK(Sentence("{} {}", at, at + Duration{1}).brief(3) == "0.183117142 s 0.183117143 s");
+  CHECK(Sentence("plain 0.183117142 s").brief(3) == "plain 0.183117142 s");
+}
+
+TEST_CASE("a story names the nodes in messages and states") {
+  std::string json;
+  JsonWriter w(json, JsonWriter::Style::typed);
+  write_json(w.begin_object().key("to"), std::vector<NodeId>{{2}, {4}, {}});
+  write_json(w.key("term"), Term{2});
+  write_json(w.key("ballot"), Ballot{3, {2}});
+  w.end_object();
+  CHECK(members_text(json, three_nodes()) == "to [n2, c1, none], term 2, ballot 3.n2");
+  CHECK(state_text(R"({"heard":[{"peer":{"$node":2},"vote":7}]})", three_nodes()) ==
+        "heard [n2: vote 7]");
+}
+
+TEST_CASE("a story does not accuse a paused balancer of holding its requests") {
+  const Scenario scenario = shipped("quick/balancing_equal.json",
+                                    {"duration=4s", "nodes.balancer.config.timeout=100ms",
+                                     R"(faults=[{"at":"500ms","pause":"balancer","for":"3s"}])"});
+  EventLog log(scenario);
+  CHECK(run(scenario, {&log, true, nullptr}).violations.empty());
+  CHECK(log.violations().empty());
+}
+
+TEST_CASE("a sentence gives a duration in seconds if it would take many digits of nanoseconds") {
+  CHECK(Sentence("{}", Duration{1'323'096'210}).text() == "1.32309621 s");
+  CHECK(Sentence("{}", Duration{4'000'000}).text() == "4ms");
+  CHECK(Sentence("{}", Duration{999}).text() == "999ns");
+}

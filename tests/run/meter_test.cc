@@ -1,0 +1,109 @@
+// Meters: what they see of a run, and how their figures reach sweeps and comparisons.
+#include "sim/protocol/checking/meter.h"
+
+#include <doctest/doctest.h>
+
+#include "sim/curve/compare.h"
+#include "sim/run/figures.h"
+#include "sim/sweep/part.h"
+#include "tests/support/scenario_text.h"
+
+namespace ballast::metering {
+namespace {
+
+constexpr MetricInfo messages{"test_messages", MetricUnit::count, ""};
+constexpr MetricInfo delay{"test_delay", MetricUnit::duration, ""};
+constexpr MetricInfo paused_for{"test_paused", MetricUnit::duration, ""};
+constexpr MetricInfo boots_per_crash{"test_boots", MetricUnit::number, ""};
+
+struct TestMeter final : Meter {
+  void subscribe(Subscriptions& to) override {
+    to.faults(this);
+    to.messages(this);
+  }
+  void crashed(NodeId, Time) override { ++crashes; }
+  void on_fault(const FaultPeriod& fault, Time) override {
+    if (fault.is_open()) return;
+    boots += fault.target == FaultTarget::crash;
+    if (fault.target == FaultTarget::pause) pause += fault.until - fault.from;
+  }
+  void sent(NodeId, NodeId, Time at, std::optional<Time> arrives) override {
+    ++count;
+    if (arrives) longest = std::max(longest, *arrives - at);
+  }
+  void report(Figures& out, Time) override {
+    out.set(messages, count);
+    out.set(delay, longest);
+    out.set(paused_for, std::max(pause, Duration{}));
+    out.set(boots_per_crash, boots, crashes);
+  }
+  std::uint64_t count = 0, boots = 0, crashes = 0;
+  Duration longest, pause;
+};
+const RegisterMeter<TestMeter> test_meter({"echo"}, {messages, delay, paused_for, boots_per_crash});
+
+Scenario metered(const std::string& algorithm, const std::string& latency,
+                 const std::string& faults = "") {
+  return scenario_from(R"({"name": "m", "duration": "200ms", "workload": {"clients": 1},
+      "nodes": {"s": {"count": 2, "algorithm": ")" +
+                       algorithm + R"("}},
+      "network": {"latency": ")" +
+                       latency + R"("}, "faults": [)" + faults + "]}");
+}
+
+TEST_CASE("meters: a meter sees the truth, and runs only for its algorithms") {
+  const RunOutcome outcome = run(metered("echo", "3ms", R"(
+      {"at": "10ms", "for": "7ms", "pause": "n1"},
+      {"at": "50ms", "for": "5ms", "crash": ["n1", "n2"]})"));
+  REQUIRE(outcome.figures.all().size() == 4);
+  CHECK(outcome.figures.find(messages.name)->value == outcome.counters.sent);
+  CHECK(outcome.figures.find(delay.name)->value == 3'000'000);
+  CHECK(outcome.figures.find(paused_for.name)->value == 7'000'000);
+  CHECK(outcome.figures.find(boots_per_crash.name)->value == 1'000'000);
+  CHECK(run(metered("paxos", "3ms")).figures.all().empty());
+}
+
+TEST_CASE("meters: a sweep has a column for each figure, and skips runs without a value") {
+  LoadedPlan loaded;
+  loaded.seeds.parse("1..2");
+  CellTotals totals;
+  for (const std::string millis : {"2", "5"}) {
+    const Scenario scenario = metered("echo", millis + "ms");
+    loaded.add_cell({}, scenario, {});
+    const SweepRow row = sweep_row(loaded.plan, 0, 0, scenario, run(scenario), false);
+    CHECK(row.csv.ends_with("," + millis + "000000,0,\n"));
+    totals.add(row);
+  }
+  CHECK(csv_header(loaded.plan)
+            .ends_with("fingerprint,test_messages,test_delay_ns,test_paused_ns,test_boots\n"));
+  CellTotals merged;
+  merged.add(totals);
+  CHECK(figure_words(delay.unit, merged.figure(1)) == "3.5 ms +- 19.1 ms");
+  CHECK(figure_words(boots_per_crash.unit, merged.figure(3)) == "-");
+}
+
+TEST_CASE("meters: a comparison pairs the variants that have a figure") {
+  SeedList seeds;
+  seeds.parse("1..3");
+  Trials trials(1, 0, nullptr);
+  const PairedComparison result =
+      compare_variants({metered("paxos", "1ms"), metered("echo", "2ms"), metered("echo", "5ms")},
+                       seeds, {95, 100}, trials);
+  REQUIRE(result.figures.size() == 3);
+  REQUIRE(result.figures[1].differences.size() == 1);
+  const Difference& pair = result.figures[1].differences.front();
+  CHECK((pair.a == 1 && pair.b == 2 && pair.is_real()));
+  CHECK(figure_words(delay.unit, pair.estimate.mean, 1 << fine_bits) == "-3 ms");
+}
+
+TEST_CASE("meters: small values keep their digits") {
+  CHECK(figure_words(MetricUnit::count, 1, 5000) == "0.0002");
+  CHECK(figure_words(MetricUnit::count, 123'456) == "123456");
+  CHECK(figure_words(MetricUnit::share, 7'812) == "0.781 %");
+  CHECK(figure_words(MetricUnit::share, 999'999) == "99.999 %");
+  CHECK(figure_decimal(MetricUnit::share, 7'812) == "0.007812");
+  CHECK(figure_decimal(MetricUnit::duration, 5, 3) == "2");
+}
+
+}  // namespace
+}  // namespace ballast::metering

@@ -1,0 +1,201 @@
+// A lack of progress is diagnosed, told as a story, and shrunk without changing its cause.
+#include "sim/run/stall.h"
+
+#include <doctest/doctest.h>
+
+#include "sim/output/story/story.h"
+#include "sim/scenario/minimal.h"
+#include "sim/sweep/shrink/shrink.h"
+#include "tests/support/scenario_text.h"
+
+using namespace ballast;
+using namespace ballast::literals;
+
+namespace {
+
+const std::string cut_off = R"({ "at": "1s", "partition": [[1], [2]] })";
+const std::string slow_disk = R"({ "at": "1s", "slow_disk": { "nodes": 2, "flush": "1h" } })";
+const std::string participant_down = R"({ "at": "1s", "crash": 2 })";
+const std::string harmless_drift = R"({ "at": "1s", "clock_drift": { "nodes": 2, "ppm": 10 } })";
+
+// Clients call n1, which forwards their requests to the coordinator n2.
+Scenario coordinated(const std::string& faults) {
+  return scenario_from(R"({ "name": "coordinator", "duration": "4s",
+    "nodes": { "front": { "count": 1, "algorithm": "balancer", "members": ["coordinator"],
+                          "config": { "mode": "direct", "probe_failures": 1000 } },
+               "coordinator": { "count": 1, "algorithm": "raft" } },
+    "workload": { "clients": 1, "arrivals": { "poisson": "20/s" }, "operations": { "write": 1 } },
+    "check": [ { "availability": { "timeout_multiple": 2 } } ], "faults": [)" +
+                       faults + "]}");
+}
+
+// Two-phase commit blocks without n2, although a quorum is left.
+Scenario blocking(const std::string& faults) {
+  return scenario_from(R"({ "name": "blocking", "duration": "6s",
+    "nodes": { "server": { "count": 3, "algorithm": "two_phase_commit" } },
+    "workload": { "clients": 1, "arrivals": { "poisson": "20/s" } },
+    "check": [ { "availability": { "timeout_multiple": 2 } } ], "faults": [)" +
+                       faults + "]}");
+}
+
+// The balancer n1 forwards all requests to n2, and the other endpoints are idle.
+Scenario pinned(const std::string& faults) {
+  return scenario_from(R"({ "name": "pinned", "duration": "8s",
+    "nodes": { "front": { "algorithm": "balancer", "members": ["e"], "config": {
+                 "mode": "direct", "policy": "first", "probe_failures": 1000 } },
+               "e": { "count": 3, "algorithm": "endpoint" } },
+    "workload": { "clients": 1, "arrivals": { "poisson": "20/s" }, "attempts": 100 },
+    "check": [ { "availability": { "timeout_multiple": 2 } } ], "faults": [)" +
+                       faults + "]}");
+}
+
+StallCause diagnosis_of(const Scenario& scenario) {
+  const RunOutcome outcome = run(scenario);
+  REQUIRE(outcome.stall.has_value());
+  return outcome.stall->diagnosis;
+}
+
+StallCause blocked_by(Obstacle obstacle) { return {StallCause::Kind::blocked, {obstacle}}; }
+
+std::string stall_story_of(const Scenario& scenario) {
+  StoryBuilder teller(scenario);
+  const RunOutcome outcome = run(scenario, {&teller});
+  REQUIRE(outcome.verdict == Verdict::violated);
+  return violation_md(scenario, teller.tell(outcome));
+}
+
+void check_story_has(const std::string& story, std::initializer_list<std::string> phrases) {
+  for (const std::string& phrase : phrases) {
+    CHECK_MESSAGE(story.find(phrase) != std::string::npos, phrase, " is missing from\n", story);
+  }
+}
+
+TEST_CASE("stall: the diagnosis names the blocking fault and ignores a harmless one") {
+  const auto with = [](const std::string& fault) {
+    return diagnosis_of(blocking(fault + "," + harmless_drift));
+  };
+  CHECK(with(cut_off) == blocked_by(Obstacle::cut));
+  CHECK(with(slow_disk) == blocked_by(Obstacle::disk));
+  CHECK(with(participant_down) == blocked_by(Obstacle::crash));
+  CHECK(with(R"({ "at": "1s", "pause": 2 })") == blocked_by(Obstacle::pause));
+  CHECK(with(R"({ "at": "1s", "loss": "100%" })") == blocked_by(Obstacle::link));
+}
+
+TEST_CASE("stall: no fault is blamed if the stall ends by itself, or if no repair ends it") {
+  Scenario slow = coordinated(harmless_drift);
+  slow.network.latency = Distribution::constant(700_ms);
+  CHECK(diagnosis_of(slow) == StallCause{StallCause::Kind::transient});
+  slow.network.latency = Distribution::constant(100_s);
+  CHECK(diagnosis_of(slow) == StallCause{StallCause::Kind::stuck});
+}
+
+TEST_CASE("stall: a cut-off participant does not shrink into a slow disk") {
+  const Scenario both = blocking(cut_off + "," + slow_disk);
+  const RunOutcome outcome = run(both);
+  // The slow disk alone violates the same property, and the search tries that candidate first.
+  const Scenario disk_only = blocking(slow_disk);
+  REQUIRE(run(disk_only).violations.at(0).property == outcome.violations.at(0).property);
+  const Shrunk shrunk = shrink(both, outcome, {1, 0, nullptr, true});
+  REQUIRE(shrunk.scenario.faults.size() == 1);
+  CHECK(name_of(shrunk.scenario.faults[0].action) == "partition");
+  const std::string id = failure_id(cause_of(both, outcome));
+  CHECK(failure_id(cause_of(shrunk.scenario, shrunk.outcome)) == id);
+  CHECK(failure_id(cause_of(disk_only, run(disk_only))) != id);
+  // The default checks stay implicit.
+  CHECK(minimal_json(shrunk.scenario).find("agreement") == std::string::npos);
+}
+
+// The second fault alone violates the same property, and the search tries that candidate first.
+void check_keeps_first_fault(const Scenario& both) {
+  Scenario second = both;
+  second.faults.erase(second.faults.begin());
+  const RunOutcome outcome = run(both);
+  REQUIRE(run(second).violations.at(0).property == outcome.violations.at(0).property);
+  CHECK(failure_id(cause_of(second, run(second))) != failure_id(cause_of(both, outcome)));
+  const Shrunk shrunk = shrink(both, outcome, {1, 0, nullptr, false});
+  REQUIRE(shrunk.scenario.faults.size() == 1);
+  CHECK(name_of(shrunk.scenario.faults[0].action) == name_of(both.faults[0].action));
+}
+
+TEST_CASE("stall: slow progress after a crash does not shrink into another fault, or into none") {
+  Scenario s = coordinated(R"({ "at": "1s", "crash": 2, "for": "1s" },
+    { "at": "1s", "latency": "500ms", "for": "1s" })");
+  s.network.fifo = true;  // later messages queue behind the delayed ones
+  s.check.availability.reset();
+  s.check.liveness = Liveness{.within = 20_ms, .heal = Heal::scheduled};
+  check_keeps_first_fault(s);
+  check_story_has(stall_story_of(s), {"The cause is the earlier fault \"crash\""});
+}
+
+TEST_CASE("stall: a retry storm after a pause does not shrink into one after slow links") {
+  Scenario s = scenario_from(R"({ "name": "storm", "duration": "4s",
+    "nodes": { "balancer": { "algorithm": "balancer", "members": ["endpoint"],
+                 "config": { "policy": "random", "timeout": "750ms", "probe_failures": 1000 } },
+               "endpoint": { "algorithm": "endpoint", "config": { "service": "10ms" } } },
+    "workload": { "clients": 1, "arrivals": { "periodic": "60/s" }, "timeout": "750ms",
+                  "retry_after": "250ms", "attempts": 3 },
+    "check": [ { "liveness": { "heal": "all", "timeout_multiple": 4, "share": "90%" } } ],
+    "faults": [ { "at": "1s", "pause": 2, "for": "2s" },
+                { "at": "1s", "latency": "600ms", "for": "2s" } ] })");
+  check_keeps_first_fault(s);
+  check_story_has(stall_story_of(s), {"The cause is the earlier fault \"pause\""});
+  s.workload->attempts = 1;
+  CHECK(run(s).verdict == Verdict::held);
+}
+
+TEST_CASE("stall: leaders that slow disks unseat do not shrink into lossy links") {
+  const Scenario s = scenario_from(R"({ "name": "unstable", "duration": "6s",
+    "nodes": { "server": { "count": 3, "algorithm": "raft" } },
+    "workload": { "clients": 1, "arrivals": { "poisson": "5/s" }, "operations": { "write": 1 } },
+    "check": [ { "stable_leader": { "min_tenure": 3, "timeout_multiple": 12 } } ],
+    "faults": [ { "at": "0s", "slow_disk": { "nodes": "all", "flush": "400ms" } },
+                { "at": "0s", "loss": "95%" } ] })");
+  check_keeps_first_fault(s);
+  check_story_has(stall_story_of(s), {"The cause is disk faults: a leader stays in office"});
+}
+
+TEST_CASE("stall: the story says what is broken, since when, and what a request waits for") {
+  check_story_has(
+      stall_story_of(pinned(R"({ "at": "1s", "partition": [[1], [2]] })")),
+      {"The cause is cut links", "n1 has been cut off from n2 since 1.000 s",
+       "The oldest unanswered request is", "from n1 to n2 was dropped (cut)",
+       "During the stall, Request from n1 to n2 was dropped", "fault: partition", "- n2: "});
+  check_story_has(stall_story_of(coordinated(R"({ "at": "1s", "loss": "100%" })")),
+                  {"more like it"});
+  check_story_has(stall_story_of(coordinated(slow_disk)),
+                  {"The disk of n2 has been slow since 1.000 s", "waits for the disk of n2"});
+  const std::string healed_cut = R"({ "at": "500ms", "partition": [[1], [2]], "for": "100ms" })";
+  const std::string down = stall_story_of(pinned(healed_cut + R"(, { "at": "1s", "crash": 2 })"));
+  check_story_has(down, {"n2 has been down since 1.000 s", "was dropped (down)"});
+  CHECK(down.find("cut off") == std::string::npos);
+}
+
+TEST_CASE("stall: idle clients do not violate availability") {
+  Scenario late = coordinated("");
+  late.workload->start = 3_s;
+  CHECK(run(late).verdict == Verdict::held);
+  Scenario early = coordinated("");
+  early.workload->stop = 1_s;
+  CHECK(run(early).verdict == Verdict::held);
+}
+
+TEST_CASE("stall: the budget also ends a run that checks availability") {
+  Scenario s = coordinated("");
+  s.budget.events = 100;
+  const RunOutcome outcome = run(s);
+  CHECK(outcome.counters.events == 100);
+  CHECK(outcome.reasons.size() == 1);
+}
+
+TEST_CASE("stall: numbers in the plain text of a violation are not part of its cause") {
+  const auto cause_with = [](const Sentence& sentence) {
+    RunOutcome outcome;
+    outcome.violations.push_back({"agreement", sentence, {}, {}, {}, {}});
+    return cause_of(coordinated(""), outcome);
+  };
+  CHECK(cause_with("slot " + std::to_string(1)) == cause_with("slot " + std::to_string(2)));
+  CHECK(cause_with({"slot {} differs", 1}) == cause_with({"slot {} differs", 2}));
+  CHECK(cause_with({"slot {} differs", 1}) != cause_with({"slot {} is lost", 1}));
+}
+
+}  // namespace

@@ -1,0 +1,111 @@
+// A run passes only if it did some work, and a run without a leader explains why.
+#include "sim/run/work.h"
+
+#include "sim/run/elections.h"
+#include "tests/support/scenario_text.h"
+
+using namespace ballast;
+
+namespace {
+
+// Raft with these election timeouts, and more members of the scenario.
+Scenario raft(const std::string& timeouts, const std::string& more = "",
+              const std::string& group = R"("count": 5)") {
+  return scenario_from(R"({ "name": "five", "duration": "2s", "nodes": { "server": { )" + group +
+                       R"(, "algorithm": "raft", "config": { "election_timeout": )" + timeouts +
+                       " } } }" + more + " }");
+}
+const std::string asked = R"(, "workload": { "arrivals": { "poisson": "50/s" } })";
+
+std::string verdict_of(const Scenario& scenario) {
+  const RunOutcome outcome = run(scenario);
+  std::string text(name_of(outcome.verdict));
+  for (const std::string& reason : outcome.reasons) text += "; " + reason;
+  return text;
+}
+bool says(const Scenario& scenario, std::string_view reason) {
+  return verdict_of(scenario).find(reason) != std::string::npos;
+}
+
+}  // namespace
+
+TEST_CASE("a run without a leader says why") {
+  CHECK(verdict_of(raft(R"(["300ms", "300ms"])", asked)) ==
+        "inconclusive; no leader: all five election timeouts are 300 ms; no client operation "
+        "succeeded");
+  const std::string usual = R"(["150ms", "300ms"])";
+  CHECK(says(raft(usual, asked + R"(, "network": { "latency": "200ms" })"),
+             "no leader: the longest election timeout is 300 ms, and a message and its answer "
+             "take 400 ms"));
+  Scenario early = raft(usual, asked);
+  early.end_at({100'000'000});
+  CHECK(says(early,
+             "no leader: the run ended at 0.100 s, before the first election timeout of 150 ms"));
+  CHECK(
+      says(raft(usual, asked + R"(, "faults": [{ "at": "0s", "crash": { "nodes": [1, 2, 3] } }])"),
+           "no leader: only two of five nodes were up in the end"));
+}
+
+TEST_CASE("timeouts that split most votes are known beforehand") {
+  const std::string equal = R"(["300ms", "300ms"])";
+  CHECK(split_votes(raft(equal)) == "all five election timeouts are 300 ms");
+  CHECK(split_votes(raft(R"(["150ms", "300ms"])")).empty());
+  CHECK(split_votes(raft(equal, "", R"("count": 1)")).empty());
+  CHECK(split_votes(raft(R"(["150ms", "151ms"])", R"(, "network": { "latency": "10ms" })")) ==
+        "the election timeouts lie 1 ms apart at most, and a message takes 10 ms");
+  // A node that always times out first is elected; four nodes with equal timeouts split the vote.
+  const auto with = [&](const std::string& nodes) {
+    return raft(equal, "",
+                R"("count": 5, "variants": [{ "nodes": )" + nodes +
+                    R"(, "config": { "election_timeout": ["200ms", "200ms"] } }])");
+  };
+  CHECK(split_votes(raft(equal, "", R"("count": 2)")) == "both election timeouts are 300 ms");
+  CHECK(split_votes(with("[1]")).empty());
+  CHECK(split_votes(with("[1, 2, 3, 4]")) == "four of five election timeouts are 200 ms");
+}
+
+TEST_CASE("a warning comes only where a trial finds no leader either") {
+  Scenario scenario = raft(R"(["300ms", "300ms"])", asked);
+  CHECK(votes_will_split(scenario) == "all five election timeouts are 300 ms");
+  // Multi-Paxos breaks ties by the owner of a ballot.
+  Scenario paxos = scenario_from(R"({ "name": "five", "nodes": { "server": { "count": 5,
+      "algorithm": "multi_paxos", "config": { "election_timeout": ["300ms", "300ms"] } } } })");
+  CHECK_FALSE(split_votes(paxos).empty());
+  CHECK(votes_will_split(paxos).empty());
+  // A mean latency of 1.2 ms is enough to separate timeouts within a range of 1 ms.
+  CHECK(votes_will_split(raft(R"(["150ms", "151ms"])")).empty());
+}
+
+TEST_CASE("a run without requests is inconclusive") {
+  const std::string usual = R"(["150ms", "300ms"])";
+  CHECK(says(raft(usual), "inconclusive; no operation was asked for: "));
+  // A scenario that checks only elections needs no clients.
+  CHECK(verdict_of(raft(usual, R"(, "check": ["election_safety"])")) == "held");
+  CHECK(verdict_of(raft(usual, R"(, "check": ["election_safety", "promise_never_lowered"])")) ==
+        "inconclusive; no operation was asked for, and promise_never_lowered decided nothing");
+  CHECK(verdict_of(
+            raft(usual, R"(, "workload": { "arrivals": { "poisson": "50/s" }, "start": "9s" })")) ==
+        "inconclusive; no operation was asked for: clients begin at 9.000 s, and the run ended at "
+        "2.000 s");
+}
+
+TEST_CASE("the checks of the whole run report how much they checked") {
+  Scenario scenario = raft(R"(["150ms", "300ms"])",
+                           asked + R"(, "check": ["agreement", { "linearizable": "register" },
+      { "liveness": { "heal": "scheduled", "within": "1s" } }, { "availability": {} }])");
+  const auto heard = [&](std::string_view property) {
+    for (const CheckTally& tally : run(scenario).checks) {
+      if (tally.property == property) return tally.decided;
+    }
+    FAIL("not among the checks");
+    return std::uint64_t{0};
+  };
+  CHECK(heard("agreement") > 0);
+  CHECK(heard("linearizable") > 10);
+  CHECK(heard("liveness") > 0);
+  CHECK(heard("availability") > 0);
+  scenario.workload->start = {1'900'000'000};
+  scenario.workload->stop = Duration{1'900'000'001};
+  CHECK(heard("linearizable") == 0);
+  CHECK(heard("availability") == 0);
+}

@@ -1,0 +1,177 @@
+"""Routers, GraphML, round trips and rerouting: geography_test.py BALLAST [Routes] [Graphml]."""
+import json
+
+import simulator
+
+RAFT = {"server": {"count": 3, "algorithm": "raft"}}
+ZONES = [{"name": "a", "nodes": ["n1", "c1"]}, {"name": "b", "nodes": "n2"},
+         {"name": "c", "nodes": "n3"}]
+LOAD = {"arrivals": {"poisson": "20/s"}}
+TRIANGLE = {"routers": {"links": [
+    {"between": ends, "latency": latency} for ends, latency in (
+        (["a", "b"], "5ms"), (["b", "c"], "7ms"), (["a", "hub"], "10ms"), (["hub", "c"], "10ms"))]}}
+
+
+class Case(simulator.Case):
+    def go(self, network, code, *parts, **more):
+        scenario = {"nodes": RAFT, "workload": LOAD, "network": {"zones": ZONES, **network}}
+        return self.play(scenario, code, *parts, **more)
+
+    def resolved(self):
+        return json.loads((self.folder / "out/scenario.resolved.json").read_text())["network"]
+
+    def trace(self):
+        return [json.loads(line) for line in (self.folder / "out/trace.jsonl").open()][1:]
+
+
+class Routes(Case):
+    def fates(self, sender, receiver):
+        """The delays in ms, or reasons of loss, of the messages sent in each second."""
+        sent, fates = {}, {}
+        for each in self.trace():
+            if each["what"] == "sent" and (each["node"], each["peer"]) == (sender, receiver):
+                sent[each["message"]] = each["time"]
+            elif each.get("message") in sent and 0.1 < sent[each["message"]] / 1e9 % 1 < 0.9:
+                begun = sent[each["message"]]
+                fate = each.get("reason", (each["time"] - begun) / 1e6)
+                fates.setdefault(begun // 10**9, set()).add(fate)
+        return [fate for second in sorted(fates) for fate in sorted(fates[second], key=str)]
+
+    def beats(self, count, network, fault, **more):
+        config = {"detector": {"interval": "100ms"}}
+        nodes = {"m": {"count": count, "algorithm": "heartbeat", "config": config}}
+        self.play({"nodes": nodes, "network": {"latency": "1ms", **network}, "duration": "7s",
+                   "faults": [{"at": "1s", "for": "3s", **fault}]}, 0, **more)
+
+    def test_a_ring_is_routed_around_a_cut_link(self):
+        cut = {"partition": [[1], [2]]}
+        self.beats(5, {"topology": "ring"}, cut)
+        self.assertEqual(self.fates("n1", "n3"), [2, "cut", 3, 3, 3, 2, 2])
+        self.assertEqual(self.fates("n2", "n1"), [1, "cut", 4, 4, 4, 1, 1])
+        self.beats(5, {"topology": "ring", "convergence": None}, cut)
+        self.assertEqual(self.fates("n1", "n3"), [2, "cut", "cut", "cut", 2, 2, 2])
+
+    def test_routers_lead_around_a_link_that_is_down(self):
+        zones = [{"name": name, "nodes": f"n{k}"} for k, name in enumerate("abc", 1)]
+        self.beats(3, {"topology": TRIANGLE, "zones": zones, "convergence": "2s"},
+                   {"link_down": ["b", "a"]})
+        self.assertEqual(self.fates("n1", "n2"), [6, "cut", "cut", 28, 28, 28, 6])
+        self.assertEqual(self.fates("n1", "n3"), [13, "cut", "cut", 21, 21, 21, 13])
+        self.assertEqual(set(self.fates("n2", "n3")), {8})
+        self.ballast("replay out", 0, "bit for bit")
+
+    def test_sweeps_accuse_nobody_while_routes_change(self):
+        down = [{"at": "0s", "every": "3s", "for": "2s", "link_down": ends}
+                for ends in (["a", "b"], ["hub", "c"])]
+        for network, faults in (({"topology": TRIANGLE, "zones": ZONES}, down),
+                                ({"topology": "ring", "convergence": "300ms"}, [])):
+            self.sweep({"nodes": RAFT, "workload": LOAD, "network": network, "faults": faults,
+                        "failure_detector": "swim"}, 12, (0, 2), "0 violations",
+                       options="--profile default --corpus none")
+
+    def test_liveness_heals_a_link_that_a_slow_detour_has_replaced(self):
+        links = [{"between": [end, hub], "latency": latency} for end in "abc"
+                 for hub, latency in (("hub", "1ms"), ("satellite", "300ms"))]
+        for heal in ("core", "all"):
+            self.go({"topology": {"routers": {"links": links}}}, 0,
+                    check=[{"liveness": {"heal": heal}}],
+                    faults=[{"at": "3s", "link_down": [end, "hub"]} for end in "ab"])
+
+    def test_mistakes_about_routers_are_named(self):
+        wrong = [*ZONES[:2], {"name": "hubb", "nodes": "n3"}]
+        self.go({"topology": TRIANGLE, "zones": wrong}, 65, 'did you mean "hub"',
+                'no link joins "a" and "c"', faults=[{"at": "1s", "link_down": ["a", "c"]}])
+        self.go({"topology": TRIANGLE, "zones": ZONES[1:]}, 65, 'every node of "client"')
+        self.go({"topology": TRIANGLE, "links": [{"from": 1, "to": 2, "loss": 0.1}]}, 65, "remove")
+        self.go({}, 65, "link_down needs routers", faults=[{"at": "1s", "link_down": ["a", "b"]}])
+        self.go({"convergence": "3s"}, 0, "a full mesh has no routes")
+
+    def test_a_run_names_missing_routes_and_links_that_are_down(self):
+        links = [{"between": ends, "latency": "1ms"} for ends in (["a", "b"], ["hub", "c"])]
+        text = self.go({"topology": {"routers": {"links": links}}}, 0,
+                       'no route between "a" and "c"', 'link_down between "hub" and "c" at 1',
+                       faults=[{"at": "1s", "link_down": ["hub", "c"]}])
+        self.assertNotIn('no route between "a" and "b"', text)
+
+    def test_a_matrix_gives_half_the_mean_round_trip(self):
+        (self.folder / "m.csv").write_text(
+            "# ms\nfrom,a,b,c,unused\na,.5,1e1,,1\nb,1200.0000001e-2,0,-,1\nc,30ms,99,,1\n")
+        self.go({"round_trips": "m.csv",
+                 "zone_latency": [{"between": ["c", "b"], "latency": "2ms"}]}, 0)
+        self.assertEqual({"".join(each["between"]): each["latency"]
+                          for each in self.resolved()["zone_latency"]},
+                         {"cb": "2ms", "aa": "250us", "ab": "5.5ms", "ac": "15ms"})
+        (self.folder / "m.csv").unlink()
+        self.ballast("replay out", 0, "bit for bit")
+
+    def test_the_preset_has_the_published_times(self):
+        zones = [{"name": "us-east-1", "nodes": ["n1", "n2", "c1"]},
+                 {"name": "eu-west-1", "nodes": "n3"}]
+        self.go({"round_trips": "aws", "zones": zones}, 0)
+        self.assertIn({"between": ["us-east-1", "eu-west-1"], "latency": "35250us"},
+                      self.resolved()["zone_latency"])
+
+    def test_every_mistake_of_a_matrix_has_its_place(self):
+        (self.folder / "m.csv").write_text("from,a,b,b\na,0,fast,1\nb,1\nc,-3,1,1\n")
+        self.go({"round_trips": "m.csv"}, 65, 'm.csv:1:10: error: "b" is named twice',
+                'm.csv:2:5: error: the round trip is "fast"', "m.csv:3:1:", "m.csv:4:3:")
+        (self.folder / "m.csv").write_text("from,a,b,cc\na,0,1,1\n")
+        self.go({"round_trips": "m.csv"}, 65, 'has no zone "c"')
+        (self.folder / "m.csv").write_text("from,a,b,c\na,0,1,1\n")
+        self.go({"round_trips": "m.csv"}, 65, 'no round trip between "b" and "c"')
+        self.go({"round_trips": "/etc/passwd"}, 65, "outside of the scenario's folder")
+
+
+@simulator.needs("graphml")
+class Graphml(Case):
+    KEYS = ('<key id="n" for="node" attr.name="label" attr.type="string"/>'
+            '<key id="y" for="node" attr.name="Latitude" attr.type="double"/>'
+            '<key id="x" for="node" attr.name="Longitude" attr.type="double"/>'
+            '<key id="d" for="edge" attr.name="latency" attr.type="string"/>')
+    NODES = ['<node id="a"/>', "<node id='b'></node>", '<node id="c"/>']
+
+    def read(self, lines, code, *parts, direction="undirected"):
+        (self.folder / "g.graphml").write_text("\n".join([
+            f'<graphml>{self.KEYS}<graph edgedefault="{direction}">', *lines,
+            "</graph></graphml>"]))
+        self.go({"topology": {"routers": "g.graphml"}}, code, *parts)
+
+    def test_delays_come_from_attributes_or_from_the_globe(self):
+        def place(name, label, north, east):
+            return (f'<node id="{name}"><data key="n">{label}</data><data key="y">{north}</data>'
+                    f'<data key="x">{east}</data></node>')
+        # The airports of Los Angeles and New York are 3,974 km apart.
+        lines = [place("1", "a", 33.9425, -118.4081), place("2", "b", 40.6398, -73.7789),
+                 '<!-- <node id="9"/> --><node id="c"/>', place("4", "x", 0, 179.5),
+                 place("5", "x", 0, -179.5), '<edge source="1" target="2"/>',
+                 '<edge source="2" target="c"><data key="d">9</data></edge>',
+                 '<edge source="c" target="2"><data key="d">300us</data></edge>',
+                 '<edge source="c" target="4"/><edge source="4" target="5"/>']
+        for direction in ("undirected", "directed"):
+            self.read(lines, 0, "1 ms is assumed for 1 link", direction=direction)
+            links = self.resolved()["topology"]["routers"]["links"]
+            self.assertEqual({"-".join(each["between"]): each["latency"] for each in links},
+                             {"a-b": "19871us", "b-c": "300us", "c-x (4)": "1ms",
+                              "x (4)-x (5)": "556us"})
+
+    def test_every_mistake_has_its_place(self):
+        self.read([*self.NODES, '<edge source="a" target="d"/>',
+                   ' <edge source="a" target="b"><data key="d">slow</data></edge>',
+                   '<node id="e"><data key="y">91</data></node>'], 65,
+                  "g.graphml:5:1: error: the source or the target",
+                  'g.graphml:6:2: error: the delay is "slow"', "g.graphml:7:1: error: the latitude")
+        self.read([*self.NODES, '<node id="a"/>'], 65, "g.graphml:5:1: error: the node in line 2")
+        self.read([*self.NODES, "<edge source=a>"], 65, "g.graphml:5:1: error: the file is not XML",
+                  "1 error;")
+        self.read([*self.NODES, '<edge source="a"/>'], 65, "a source and a target")
+        self.read(self.NODES, 65, "no edge")
+        for nested in ("<a>", "<a>/>", '<a b="/>">', "<a><?b </a> ?>"):
+            self.read([nested * 200_000], 65, "nested too deeply")
+        for nested in ('<a b="</a>">', "<a><!DOCTYPE [</a>]>"):
+            self.read([nested * 200_000], 65, "g.graphml:2:")
+        self.read([*self.NODES, '<edge source="a" target="b"/>',
+                   '<edge source="a" target="c" directed="true"/>'], 65, "some edges are directed")
+
+
+if __name__ == "__main__":
+    simulator.main()

@@ -1,0 +1,214 @@
+#!/usr/bin/env python3
+"""Recordings: CSV files, access logs and traces, as users have them.
+
+  recordings_test.py BALLAST [unittest options]
+"""
+import heapq
+import json
+import random
+
+import simulator
+from commands import Case
+from simulator import ROOT
+
+MS = 1_000_000
+EPOCH = 1_738_324_800  # 2025-01-31T12:00:00Z
+NGINX = '10.0.0.{} - - [31/Jan/2025:13:00:{:02} +0100] "GET {} HTTP/1.1" {} 5 "-" "a b/1.000"{}\n'
+
+
+def nanoseconds(text):
+    digits = text.rstrip("nums")
+    return round(float(digits) * {"ns": 1, "us": 1e3, "ms": 1e6, "s": 1e9}[text[len(digits):]])
+
+
+class RecordingCase(Case):
+    def scenario(self, text, service="1ms", workload=(), **options):
+        self.write("r.log", text)
+        replay = {"requests": "r.log", **options} if options else "r.log"
+        return self.write("s.json", json.dumps({
+            "name": "s", "nodes": {"e": {"algorithm": "endpoint", "config": {"service": service}}},
+            "workload": {"arrivals": {"replay": replay}, **dict(workload)}}))
+
+    def play(self, *arguments, **options):
+        """The time, the service time (in milliseconds) and the key of each request."""
+        self.ballast("run", self.scenario(*arguments, **options), "--out", "out")
+        self.notes = self.ballast("validate", "s.json").stdout
+        self.resolved = self.read("out", "scenario.resolved.json")
+        workload = self.resolved["workload"]
+        names = dict(enumerate(workload.get("key_names", [])))
+        return [(nanoseconds(each["at"]) / MS,
+                 each["service"] and nanoseconds(each["service"]) / MS,
+                 names.get(each["key"], each["key"]))
+                for each in workload["arrivals"]["replay"]["requests"]]
+
+    def error(self, *arguments, **options):
+        return self.ballast("validate", self.scenario(*arguments, **options), code=65).stderr
+
+    def invoked(self):
+        lines = (self.folder / "out/trace.jsonl").read_text().splitlines()
+        return [json.loads(line) for line in lines if '"name":"invoked"' in line]
+
+
+class Csv(RecordingCase):
+    def test_rows_are_sorted_and_keys_may_be_text(self):
+        rows = self.play('at,agent,key\n2s,"a, b",/home\n1s,c,"/x,y"\n2s,d,7\n2s,e,/home\n')
+        self.assertEqual(rows, [(1000, None, "/x,y"), (2000, None, "/home"), (2000, None, "7"),
+                                (2000, None, "/home")])
+        self.assertEqual(self.resolved["workload"]["key_names"], ["/home", "/x,y", "7"])
+        self.assertEqual(self.resolved["workload"]["keys"], 3)
+        self.assertIn('the column "agent" of "r.log" has no effect', self.notes)
+
+    def test_small_numbers_stay_numbers(self):
+        self.assertEqual([row[2] for row in self.play("at,key\n1s,7\n2s,3\n")], [7, 3])
+        self.assertEqual(self.resolved["workload"]["keys"], 8)
+        for other in ("07", "1000000"):
+            self.assertEqual([row[2] for row in self.play(f"at,key\n1s,7\n2s,{other}\n")],
+                             ["7", other])
+
+    def test_a_key_that_is_not_utf8_can_be_replayed(self):
+        self.scenario("")
+        (self.folder / "r.log").write_bytes(b"at,key\n1s,caf\xe9\n2s,caf\xc3\xa9\n")
+        self.ballast("run", "s.json", "--out", "out")
+        self.assertEqual(self.read("out", "scenario.resolved.json")["workload"]["key_names"],
+                         ["caf\\xE9", "caf\u00e9"])
+        self.ballast("replay", "out")
+
+    def test_absolute_times_count_from_the_first(self):
+        rows = self.play(f"at\n2025-01-31T13:00:01.5+01:00\n{EPOCH}.25\n2025-01-31 12:00:02Z\n"
+                         f"{EPOCH}750ms\n2025-01-31T06:30:03-0530\n")
+        self.assertEqual([row[0] for row in rows], [0, 500, 1250, 1750, 2750])
+        self.assertIn("others do not", self.error(f"at\n1s\n{EPOCH}\n"))
+        self.assertIn("r.log:2:1", self.error("at\n15\n"))
+
+    def test_speed(self):
+        self.play("at\n2s\n100s\n", workload={"speed": 4, "clients": 2})
+        self.assertEqual([each["time"] for each in self.invoked()], [500 * MS, 25_000 * MS])
+        self.assertEqual(self.resolved["duration"], "30s")
+        self.assertIn("speed is 0", self.error("at\n2s\n", workload={"speed": 0}))
+
+    def test_a_long_recording_is_packed_and_replayed(self):
+        text = "at,service,key\n" + "".join(f"{i}ms,{i % 7}us,k{i % 9}\n" for i in range(1500))
+        self.ballast("run", self.scenario(text, {"recorded": "r.log"}), "--out", "out")
+        (self.folder / "r.log").unlink()
+        resolved = (self.folder / "out/scenario.resolved.json").read_text()
+        self.assertIn('"packed": "0,0,0 1000000,1000,1 ', resolved)
+        self.ballast("replay", "out")
+        self.ballast("run", "out/scenario.resolved.json", "--out", "again")
+        self.assertEqual((self.folder / "again/scenario.resolved.json").read_text(), resolved)
+        self.assertEqual(self.read("again", "summary.json")["operations"]["ok"], 1500)
+        for row in ("1,1", "1,1,x", f"{2**63},1,1"):
+            self.write("bad.json", resolved.replace("1000000,1000,1", row, 1))
+            self.assertIn("row 2 is invalid", self.ballast("validate", "bad.json", code=65).stderr)
+
+    def test_shrinking_keeps_the_names_of_keys(self):
+        bug = self.read(ROOT / "scenarios/bugs/balancing_crashed_requests_vanish.json")
+        self.write("r.csv", "at,key\n" + "".join(f"{i * 20}ms,k{i % 2}\n" for i in range(800)))
+        bug["workload"] = {"arrivals": {"replay": "r.csv"}, "speed": 2}
+        self.ballast("shrink", self.write("keyed.json", json.dumps(bug)), "--out", "out")
+        shrunk = (self.folder / "out/shrunk.json").read_text()
+        self.assertIn('"key_names": ["k0", "k1"]', shrunk)
+        self.assertIn('"script"', shrunk)
+        self.ballast("run", "out/shrunk.json", "--out", "again")
+
+
+class Logs(RecordingCase):
+    def test_haproxy(self):
+        http = ('Jan 31 12:00:01 lb haproxy[7]: 10.0.0.1:5 [31/Jan/2025:12:00:00.100] in~ b/s1 '
+                '10/0/1/69/90 200 27 - - ---- 1/1/1/1/0 0/0 {a b} "GET /a?x=1 HTTP/1.1"\n'
+                '::1:6 [31/Jan/2025:12:00:00.050] in b/s2 0/0/0/5/+5 200 +27 - - ---- 1/1/1/1/0 '
+                '0/0 "GET https://host/b HTTP/2.0"\n'
+                '[WARNING] (7) : Server b/s2 is DOWN\n'
+                '10.0.0.3:7 [31/Jan/2025:12:00:01.050] in b/<NOSRV> 0/-1/-1/-1/0 503 2 - - SC-- '
+                '1/1/0/0/0 0/0 "GET /a HTTP/1.1"\n')
+        self.assertEqual(self.play(http), [(0, 5, "/b"), (60, 69, "/a"), (1000, None, "/a")])
+        self.assertIn('skipped 1 of the 4 lines of "r.log" as no requests; the first is line 3',
+                      self.notes)
+        self.assertIn("include the waiting", self.notes)
+        for key, keys in (("uri", ["/b", "/a?x=1", "/a"]), ("none", [None] * 3),
+                          ("client", ["::1", "10.0.0.1", "10.0.0.3"])):
+            self.assertEqual([row[2] for row in self.play(http, key=key)], keys)
+        self.assertEqual(self.play("10.0.0.1:5 [31/Jan/2025:12:00:00.100] in b/s1 3/2/50 212 -- "
+                                   "0/0/0/0/3 0/0\n"), [(0, 45, "10.0.0.1")])
+
+    def test_nginx_with_times(self):
+        for form in (" {} {} {} {}", ' rt={} uct="0.001" urt="{}" ua="{}" msec={}',
+                     " request_time={} upstream_response_time={} upstream_addr={} {}"):
+            text = "".join(NGINX.format(1, 0, path, status, form.format(*fields, f"{EPOCH}{end}"))
+                           for path, status, end, *fields in [
+                               ("/a", 200, ".100", "0.100", "0.100", "10.1.0.1:80"),
+                               ("/b", 200, ".130", "0.120", "0.001, 0.119", "x:80, 10.1.0.1:80"),
+                               ("/c", 200, ".140", "0.120", "0.120", "10.1.0.2:80"),
+                               ("/d", 200, ".150", "0.000", "-", "-"),
+                               ("/e", 502, ".160", "0.001", "0.001", "10.1.0.3:80")])
+            with self.subTest(form=form):
+                self.assertEqual(self.play(text, workers=1), [
+                    (0, 100, "/a"), (10, 30, "/b"), (20, 120, "/c"), (150, None, "/d"),
+                    (159, None, "/e")])
+
+    def test_nginx_with_whole_seconds(self):
+        text = "".join(NGINX.format(1, second, "/", 200, "") for second in (1, 1, 1, 1, 3, 3))
+        self.assertEqual([row[0] for row in self.play(text)], [0, 250, 500, 750, 2000, 2500])
+        self.assertIn("log_format", self.notes)
+        self.assertIn("log_format", self.error(text, {"recorded": "r.log"}))
+        timed = text.replace("\n", " 0.020\n")
+        self.assertEqual(self.play(timed)[1], (250, 20, "/"))
+        self.assertIn("workers needs times finer than seconds", self.error(timed, workers=1))
+
+    def test_a_file_of_mostly_other_lines_is_refused(self):
+        error = self.error(NGINX.format(1, 0, "/", 200, "") + "one\ntwo\n")
+        self.assertIn("r.log:2:1", error)
+        self.assertIn("2 of the 3 lines", error)
+
+    def test_the_waiting_is_taken_out(self):
+        for workers in (1, 3):
+            draw = random.Random(workers)
+            free = {server: [0] * workers for server in "ab"}
+            at, lines, services = 0, [], []
+            for _ in range(300):
+                at += draw.randint(1, 20)
+                server = draw.choice("ab")
+                services.append(draw.randint(1, 38 * workers))
+                end = max(at, heapq.heappop(free[server])) + services[-1]
+                heapq.heappush(free[server], end)
+                lines.append((end, f"{at}ms,{end - at}ms,{server}\n"))
+            text = "at,service,server\n" + "".join(line for _, line in sorted(lines))
+            self.assertGreater(sum(row[1] for row in self.play(text)), 1.5 * sum(services))
+            rows = self.play(text, {"recorded": "r.log"}, workers=workers)
+            self.assertEqual([row[1] for row in rows], services)
+            shared = self.resolved["nodes"]["e"]["config"]["service"]
+            self.assertEqual([nanoseconds(x) / MS for x in shared["recorded"]], sorted(services))
+            self.play(text, {"recorded": {"values": "r.log", "workers": workers}})
+            self.assertEqual(self.resolved["nodes"]["e"]["config"]["service"], shared)
+        self.play(text, workers=1)
+        self.assertIn("workers is too small", self.notes)
+
+
+class Others(RecordingCase):
+    def test_a_trace_may_be_unsorted_and_have_further_columns(self):
+        self.write("t.jsonl", "".join(
+            json.dumps({"timestamp": EPOCH * 1000 + at, "input_length": length, "output_length": 1,
+                        "user": "x"}) + "\n" for at, length in ((900, 7), (100, 8))))
+        self.write("s.json", json.dumps({
+            "name": "s", "nodes": {"gpu": {"algorithm": "inference_server"}},
+            "workload": {"inference": {"trace": "t.jsonl"}, "speed": 2}}))
+        self.assertIn('"user"', self.ballast("validate", "s.json").stdout)
+        self.ballast("run", "s.json", "--out", "out")
+        self.assertEqual([(each["time"], each["fields"]["value"]) for each in self.invoked()],
+                         [(0, 8), (400 * MS, 7)])
+
+    def test_a_histogram_is_scaled_to_its_mean(self):
+        def history(service):
+            self.play("at\n" + "".join(f"{i}s\n" for i in range(20)), {"empirical": service})
+            return (self.folder / "out/history.jsonl").read_text()
+
+        points = [[0, "0s"], ["50%", "100ms"], [1, "500ms"]]  # the mean is 175 ms
+        scaled = history({"points": points, "mean": "35ms"})
+        self.ballast("replay", "out")
+        self.assertEqual(scaled, history([[0, "0s"], ["50%", "20ms"], [1, "100ms"]]))
+        self.assertNotEqual(scaled, history(points))
+        self.assertIn("cannot be scaled", self.error(
+            "at\n1s\n", {"empirical": {"points": [[1, "0s"]], "mean": "1s"}}))
+
+
+if __name__ == "__main__":
+    simulator.main()

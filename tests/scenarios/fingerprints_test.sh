@@ -1,0 +1,3 @@
+#!/bin/sh
+# Each shipped scenario has its recorded fingerprint, also in another environment.
+exec scripts/fingerprints "$1"

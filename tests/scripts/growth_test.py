@@ -1,0 +1,92 @@
+"""Checks that large worlds and long runs fit into little memory: growth_test.py BALLAST."""
+# Test: heavy
+import json
+import os
+import resource
+import subprocess
+
+import simulator
+
+LOAD = {"start": "300ms", "arrivals": {"poisson": "50/s"}}
+HEAVY_LOAD = {"keys": 20, "arrivals": {"poisson": "1000/s"}}
+
+
+def replicas(algorithm, **config):
+    return {"s": {"count": 3, "algorithm": algorithm, "config": config}}
+
+
+class Growth(simulator.Case):
+    def megabytes(self, code, **scenario):
+        """Runs the scenario, requires an exit code, and returns the most resident memory."""
+        (self.folder / "s.json").write_text(json.dumps({"duration": "1s", **scenario}))
+        with subprocess.Popen(
+                [simulator.BALLAST, "run", "s.json", "--trace", "none", "--quiet", "--out", "out"],
+                cwd=self.folder, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_AS, (2 << 30,) * 2)) as child:
+            self.said = " ".join(child.stdout.read().split())
+            _, status, usage = os.wait4(child.pid, 0)
+            child.returncode = os.waitstatus_to_exitcode(status)
+        self.assertEqual(child.returncode, code, self.said[-500:])
+        return usage.ru_maxrss / 1024
+
+    def test_the_memory_of_a_group_does_not_grow_with_the_groups_before_it(self):
+        groups = {f"g{n}": {"count": 3, "algorithm": "raft"} for n in range(2000)}
+        self.assertLess(self.megabytes(0, nodes=groups, workload=LOAD), 400)
+
+    def test_a_thousand_shards_are_placed_on_two_thousand_servers(self):
+        self.assertLess(self.megabytes(0, workload=LOAD, nodes={
+            "server": {"count": 2000, "algorithm": "shard_server"},
+            "directory": {"algorithm": "shard_directory", "config": {"shards": 1000}}}), 500)
+
+    def test_a_pair_of_swim_members_takes_a_few_bytes(self):
+        self.assertLess(self.megabytes(0, nodes={"m": {"count": 3000, "algorithm": "swim"}},
+                                       duration="25s", faults=[{"at": "1s", "crash": 7}],
+                                       expect={"verdict": "held", "undetected": 0}), 200)
+
+    def test_a_worker_holds_only_its_own_tasks(self):
+        self.assertLess(self.megabytes(0, duration="8m", faults=[{"at": "1m", "crash": 7}], nodes={
+            "worker": {"count": 1200, "algorithm": "worker"},
+            "store": {"algorithm": "cluster_store", "config": {"services": [{"tasks": 1200}]}},
+            "controller": {"algorithm": "controller"}},
+            expect={"verdict": "held", "missing_tasks": 0, "reassignments": 1}), 60)
+
+    def test_a_long_log_is_forgotten_while_nodes_crash_or_stay_down(self):
+        faults = [{"at": "20s", "crash": 3, "for": "200s"},
+                  {"at": "250s", "every": "20s", "crash": "leader", "for": "2s"}]
+        self.assertLess(self.megabytes(0, nodes=replicas("raft", snapshot_after=1000),
+                                       duration="500s", workload=HEAVY_LOAD, faults=faults), 110)
+        summary = self.summary()
+        self.assertEqual(summary["checks"]["linearizable"], summary["operations"]["ok"])
+
+    def test_the_order_of_the_log_still_spares_the_search_after_a_part_is_forgotten(self):
+        load = {"operations": {"read": 1, "write": 1, "cas": 1},
+                "arrivals": {"poisson": "20000/s"}}
+        for reads, keys in (("log", 5), ("read_index", 200)):
+            self.megabytes(0, nodes=replicas("raft", reads=reads), duration="8s",
+                           workload={**load, "keys": keys}, network={"loss": "3%"},
+                           check=[{"linearizable": {"budget": 100_000}}])
+
+    def test_a_late_violation_names_a_write_that_the_run_has_forgotten(self):
+        # For 70 s no client reaches n2, which has heard nothing since the tenth second.
+        faults = [{"at": "0s", "client_only": 2, "for": "70s"},
+                  {"at": "10s", "partition": [[1], [2]]}, {"at": "70s", "client_only": 1}]
+        store = {"count": 2, "algorithm": "quorum_store", "config": {"n": 2, "r": 1, "w": 1}}
+        load = {**HEAVY_LOAD, "keys": 50, "operations": {"read": 1, "write": 1},
+                "retry_after": "10ms"}
+        self.megabytes(1, nodes={"s": store}, duration="71s", faults=faults, workload=load,
+                       check=["linearizable"])
+        self.assertRegex(self.said, r"Stale read: c1 read \d+ from n2, 60.\d s after n1 had")
+
+    def test_a_budget_of_memory_holds_within_a_factor_of_two(self):
+        for name in ("quick/raft_five_nodes", "paxos/grid", "epaxos/steady", "replication/chain",
+                     "placement/sharding", "locks/chubby", "two_phase_commit/three_shards"):
+            scenario = {key: value for key, value in simulator.shipped(name).items()
+                        if key not in ("expect", "$schema")}
+            used = self.megabytes(2, **{**scenario, "duration": "1000h",
+                                        "budget": {"megabytes": 60}})
+            self.assertIn("the budget of 60 MB of memory was spent", self.said, name)
+            self.assertTrue(30 < used < 120, (name, used))
+
+
+if __name__ == "__main__":
+    simulator.main()

@@ -1,0 +1,141 @@
+#!/usr/bin/env python3
+"""The runner of scripts/nightly, and the verdicts of scripts/false_alarms.
+
+  nightly_test.py BALLAST
+"""
+# Test: heavy
+import contextlib
+import fcntl
+import io
+import pathlib
+import subprocess
+import sys
+import tempfile
+import types
+import unittest
+from unittest import mock
+
+import simulator
+from simulator import ROOT
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(ROOT / "scripts"))
+from night import runner  # noqa: E402
+
+BALLAST = None
+
+
+class InFolder(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.out = pathlib.Path(folder.name)
+
+    def night(self, steps, budget, named=False):
+        with contextlib.redirect_stdout(io.StringIO()) as printed:
+            code = runner.run_steps(steps, types.SimpleNamespace(out=self.out), budget, named)
+        return code, printed.getvalue()
+
+
+def shell(name, command, cost=100):
+    return runner.Step(name, lambda _, job: job.run("sh", "-c", command), cost)
+
+
+class Outcomes(InFolder):
+    def test_only_exit_code_zero_passes(self):
+        code, printed = self.night([
+            shell("good", "echo proof"), shell("unclear", "exit 2"), shell("crash", "kill -9 $$"),
+            runner.Step("broken", lambda *_: 1 / 0, 100), shell("no_tool", "exit 77")], 1000)
+        self.assertEqual(code, 1)
+        for line in ("passed: good", "FAILED: unclear .*inconclusive", "FAILED: crash .*signal 9",
+                     "FAILED: broken", "skipped: no_tool", "\n1 passed, 3 failed, 1 skipped\n$"):
+            self.assertRegex(printed, line)
+        self.assertIn("\nproof\n", (self.out / "good.log").read_text("utf-8"))
+
+    def test_a_night_in_which_nothing_ran_is_no_pass(self):
+        self.assertEqual(self.night([shell("no_tool", "exit 77")], 1000)[0], 1)
+
+    def test_a_step_that_hangs_fails_and_leaves_no_process(self):
+        lock = self.out / "lock"
+        hangs = shell("hangs", f"trap '' TERM; flock {lock} sleep 9999 & sleep 9999", cost=0.1)
+        code, printed = self.night([hangs, shell("next", "true")], 1000)
+        self.assertEqual(code, 1)
+        self.assertRegex(printed, "FAILED: hangs .*ran over its limit.*\npassed: next")
+        with lock.open("a") as file:
+            fcntl.flock(file, fcntl.LOCK_EX)  # blocks while the background process lives
+
+
+class Budget(InFolder):
+    """Steps advance a clock of the test."""
+
+    def setUp(self):
+        super().setUp()
+        self.now, self.shares = 0, {}
+        clock = mock.patch.object(runner, "time", types.SimpleNamespace(monotonic=lambda: self.now))
+        clock.start()
+        self.addCleanup(clock.stop)
+
+    def step(self, name, cost, weight=0, takes=lambda job: job.left()):
+        def work(_, job):
+            self.shares[name] = job.left()
+            self.now += takes(job)
+        return runner.Step(name, work, cost, weight)
+
+    def test_steps_share_by_weight_and_get_unused_time(self):
+        self.night([self.step("a", 0, 1, lambda job: 0), self.step("b", 0, 1), self.step("c", 0, 2),
+                    self.step("fixed", 400, takes=lambda job: 100)], 1300)
+        self.assertAlmostEqual(self.shares["a"], 0.8 * 1200 / 4)
+        self.assertAlmostEqual(self.shares["b"], 0.8 * 1200 / 3)
+        self.assertAlmostEqual(self.shares["c"], 0.8 * (1200 - self.shares["b"]))
+
+    def test_the_limits_keep_the_budget(self):
+        self.night([self.step(f"s{number}", 100, number % 2, lambda job: job.limit)
+                    for number in range(6)], 1000)
+        self.assertTrue(900 < self.now <= 1000, self.now)
+
+    def test_a_step_that_does_not_fit_fails_only_if_it_was_named(self):
+        steps = [shell("small", "true"), shell("large", "true", cost=1200)]
+        for named, code, word in ((False, 0, "skipped"), (True, 1, "FAILED")):
+            result, printed = self.night(steps, 600, named)
+            self.assertEqual(result, code)
+            self.assertIn(f"{word}: large: not run: needs about 20 min", printed)
+
+    def test_growing_work_fills_its_share(self):
+        def work(size):
+            self.now += size / 10
+        job = runner.Job(self.out / "log", 1000, 1000)
+        self.assertGreater(job.grow(work, 10), 4000)
+        self.assertLessEqual(self.now, job.share)
+
+
+class Scripts(InFolder):
+    def script(self, name, sweep_does, *words):
+        """Runs a script with a Ballast whose sweeps end in this shell command."""
+        ballast = self.out / "ballast"
+        ballast.write_text(f'#!/bin/sh\n[ "$1" = sweep ] || exec "{BALLAST}" "$@"\n{sweep_does}\n')
+        ballast.chmod(0o755)
+        return subprocess.run([ROOT / "scripts" / name, "--ballast", ballast, "--out", self.out,
+                               *words], stdout=subprocess.PIPE, text=True, check=False)
+
+    def test_a_failed_configuration_is_kept_and_repeats(self):
+        for ending in ("exit 1", "exit 4", "exit 70", "kill -9 $$"):
+            done = self.script("false_alarms", ending, "--configurations", "1")
+            self.assertEqual(done.returncode, 1)
+            self.assertRegex(done.stdout, r"FAILED: .* sweep .*1\.json --profile default --seeds")
+            self.assertTrue((self.out / "1.json").exists())
+        shown = {self.script("false_alarms", "", "--show", "7").stdout for _ in range(2)}
+        self.assertEqual(len(shown), 1)
+        self.assertIn("configuration 7", shown.pop())
+
+    def test_an_inconclusive_sweep_fails_its_step(self):
+        summary = ('{"runs": 9, "inconclusive": 1, "starved": 0, "diverged": 0, '
+                   '"cells": [{"arguments": ""}]}')
+        write = f'''while [ "$1" != --out ]; do shift; done; mkdir "$2"
+                    echo '{summary}' >"$2/summary.json"; case $2 in *chubby) exit 2; esac'''
+        done = self.script("nightly", write, "--for", "1h", "sweeps")
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("scenarios/locks/chubby.json: inconclusive", done.stdout)
+
+
+if __name__ == "__main__":
+    simulator.main()

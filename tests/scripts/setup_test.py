@@ -1,0 +1,96 @@
+#!/usr/bin/env python3
+"""scripts/setup and scripts/ballast on machines that are not Debian: PATH holds only what a test
+puts there."""
+# Test: heavy
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+import simulator
+from simulator import ROOT
+from stranger import Stranger, advice_of_setup
+
+HEADERS = ("nlohmann/json.hpp", "CLI/CLI.hpp", "doctest/doctest.h",
+           "boost/graph/adjacency_list.hpp")
+
+
+class Machine(unittest.TestCase):
+    """A prefix with a compiler, the build tools and the libraries."""
+
+    def setUp(self):
+        self.prefix = pathlib.Path(tempfile.mkdtemp(" prefix")).resolve()
+        self.addCleanup(shutil.rmtree, self.prefix)
+        self.bin = self.prefix / "bin"
+        for name in (*(f"include/{name}" for name in HEADERS), "bin/c++", "bin/cmake", "bin/ninja"):
+            self.write(name)
+        for name in "bash dirname env find ln mkdir mv readlink rm sleep touch".split():
+            (self.bin / name).symlink_to(shutil.which(name))
+        shutil.copytree(ROOT / "scripts", self.prefix / "source/scripts")
+
+    def write(self, name, commands=""):
+        path = self.prefix / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(f"#!/bin/sh\n{commands}\n", "utf-8")
+        path.chmod(0o755)
+
+
+class Setup(Machine):
+    def test_each_system_gets_its_own_names(self):
+        (self.bin / "ninja").unlink()
+        (self.prefix / "include/CLI/CLI.hpp").unlink()
+        told = advice_of_setup(PATH=str(self.bin))
+        self.assertEqual(told.returncode, 69)
+        for line in ("there is no apt-get", "Ubuntu +sudo apt-get install ninja-build libcli11-dev",
+                     "Fedora +sudo dnf install ninja-build cli11-devel",
+                     "macOS .* brew install ninja cli11",
+                     "-c conda-forge cxx-compiler cmake ninja .* libboost-devel"):
+            self.assertRegex(told.stderr, line + "\n")
+
+    def test_a_package_without_a_name_elsewhere_is_not_dropped_in_silence(self):
+        self.assertRegex(advice_of_setup("--scale").stderr, "dnf install .* # without parallel")
+
+    def test_apt_without_root_gives_the_same_advice(self):
+        self.write("bin/apt-get")
+        (self.bin / "ninja").unlink()
+        user = Stranger(self.prefix)
+        user.environment["PATH"] = str(self.bin)
+        told = user.run("source/scripts/setup", capture_output=True)
+        self.assertRegex(told.stderr, "(?s)needs root.*conda create")
+        self.assertEqual(told.returncode, 69)
+
+    def test_libraries_beside_the_path_or_in_the_prefixes_of_cmake_suffice(self):
+        self.assertEqual(advice_of_setup(PATH=str(self.bin)).returncode, 0)
+        (self.prefix / "include").rename(self.prefix / "source/include")
+        self.assertEqual(advice_of_setup(PATH=str(self.bin)).returncode, 69)
+        self.assertEqual(advice_of_setup(
+            PATH=str(self.bin), CMAKE_PREFIX_PATH=f"/opt:{self.prefix}/source").returncode, 0)
+
+
+class Build(Machine):
+    def setUp(self):
+        super().setUp()
+        self.write("source/build/release/build.ninja")
+        self.write("source/build/release/ballast", 'echo "ran $*"')
+        self.write("bin/cmake", 'mkdir "$2/busy" && sleep 0.3 && rm -r "$2/busy"')
+        (self.bin / "ballast").symlink_to("../source/scripts/ballast")
+
+    def succeed(self, count):
+        calls = [subprocess.Popen([self.bin / "ballast", "run"], env={"PATH": str(self.bin)},
+                                  text=True, stdout=subprocess.PIPE) for _ in range(count)]
+        for call in calls:
+            self.assertEqual(call.communicate(timeout=60)[0], "ran run\n")
+        self.assertFalse(os.path.lexists(self.prefix / "source/build/release/.builder"))
+
+    def test_calls_through_a_link_build_one_after_the_other(self):
+        self.succeed(3)
+
+    def test_the_lock_of_a_killed_build_stops_nobody(self):
+        (self.prefix / "source/build/release/.builder").symlink_to("99999999")
+        self.succeed(1)
+
+
+if __name__ == "__main__":
+    simulator.main()

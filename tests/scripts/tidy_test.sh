@@ -1,0 +1,4 @@
+#!/bin/sh
+# The tree keeps the rules of scripts/tidy.py.
+# Test: heavy
+exec python3 -B scripts/tidy.py

@@ -1,0 +1,58 @@
+// The catalogue of mutants: each is one that its algorithm can be told to make, and is planted in a
+// scenario that reads with the mutant and without it.
+#include "sim/sweep/bug_catalogue.h"
+
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <set>
+
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/register.h"
+
+using namespace ballast;
+
+TEST_CASE("the scenario of every mutant is valid, with and without the mutant") {
+  const BugCatalogue catalogue = built_in_bugs();
+  CHECK(catalogue.mutants().size() >= 60);
+  std::set<std::string> ids;
+  for (const MutantInfo& mutant : catalogue.mutants()) {
+    CAPTURE(mutant.id);
+    CHECK(ids.insert(mutant.id).second);
+    CHECK_FALSE(mutant.source.empty());
+    CHECK(mutant.property.empty() == mutant.equivalent);
+    Problems problems;
+    const std::optional<Scenario> wrong = catalogue.planted(mutant, problems);
+    REQUIRE_MESSAGE(wrong.has_value(), problems.to_text());
+    if (mutant.option != "bug") continue;
+    const std::optional<Scenario> right = catalogue.correct(mutant, problems);
+    REQUIRE_MESSAGE(right.has_value(), problems.to_text());
+    CHECK(resolved_json(*wrong) != resolved_json(*right));
+  }
+}
+
+TEST_CASE("the properties that mutants break are checks") {
+  const BugCatalogue catalogue = built_in_bugs();
+  for (const MutantInfo& mutant : catalogue.mutants()) {
+    CAPTURE(mutant.id);
+    static const std::set<std::string> others{"", "ensure", "liveness", "linearizable"};
+    const bool is_check =
+        std::any_of(checks().begin(), checks().end(),
+                    [&](const CheckInfo& check) { return check.name == mutant.property; });
+    CHECK((is_check || others.count(mutant.property) == 1));
+  }
+}
+
+TEST_CASE("an error in a catalogue is reported with its position") {
+  BugCatalogue catalogue;
+  Problems problems;
+  CHECK_FALSE(catalogue.add(R"({ "bugs": [ { "id": "a.b", "source": "c", "propertie": "d" } ] })",
+                            "mine.json", problems));
+  CHECK(problems.to_text().find("propertie") != std::string::npos);
+  CHECK(catalogue.mutants().empty());
+  Problems of_scenario;
+  REQUIRE(catalogue.add(R"({ "bugs": [ { "id": "a.b", "source": "c", "property": "d" } ] })",
+                        "mine.json", of_scenario));
+  CHECK_FALSE(catalogue.planted(*catalogue.find("a.b"), of_scenario).has_value());
+  CHECK(of_scenario.to_text().find("\"a.b\" is planted in \"a\"") != std::string::npos);
+}

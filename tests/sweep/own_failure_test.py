@@ -1,0 +1,121 @@
+#!/usr/bin/env python3
+"""A user's failure, from its headline to the regression test.
+
+  own_failure_test.py BALLAST [unittest options]
+"""
+import json
+import os
+import re
+import shlex
+import subprocess
+
+import commands
+import copies
+import simulator
+from simulator import BALLAST
+
+HEADLINE = r"Stale read: c2 read 0 from n2, 29\d ms after n1 had acknowledged write 7\b"
+
+
+class OwnFailure(commands.Case):
+    def setUp(self):
+        super().setUp()
+        self.write("copies.py", copies.node())
+        self.write("s.json", json.dumps(copies.SCENARIO))
+
+    def say(self, line, code):
+        done = self.ballast(*shlex.split(line), code=code, env={"BALLAST_ALLOW_PROGRAMS": "1"})
+        return done.stdout
+
+    def sweep(self, code):
+        return self.say("sweep s.json --seeds 1..1 --profile none --out 'my sweep'", code)
+
+    def fix_command(self, shown):
+        return re.search(r"when fixed:? +\S+ (replay .*)", shown)[1]
+
+    def test_the_story_names_the_anomaly_the_servers_and_the_clients(self):
+        self.assertRegex(self.say("run s.json --out r", 1), HEADLINE)
+        story = (self.folder / "r/violation.md").read_text().replace("\\", "")
+        for part in ("In detail: key 0: read -> nothing (0.400 s to", "groups [[n1, c1], [n2, c2]]",
+                     "n1 answered request 1 of c1", "n2 answered request 1 of c2"):
+            self.assertIn(part, story)
+        self.assertEqual(self.read("r/repro.json")["scenario"]["faults"][0]["partition"]["groups"],
+                         [[1, "c1"], [2, "c2"]])
+        self.assertRegex(self.say("check r/history.jsonl --model register", 1),
+                         r"Stale read: process 1 read nothing, 29\d ms after process 0 had "
+                         r"completed write 7\nkey 0: read")
+
+    def test_a_sweep_tells_a_lost_write_from_a_stale_read_and_shrinks_each(self):
+        faults = [*copies.SCENARIO["faults"], {"at": "200ms", "crash": 1}]
+        workload = dict(copies.SCENARIO["workload"])
+        workload["script"] = [*workload["script"], {"at": "450ms", "client": 2, "read": 0}]
+        lost = {**copies.SCENARIO, "faults": faults, "workload": workload}
+        self.write("lost.json", json.dumps(lost))
+        self.say("sweep s.json lost.json --seeds 1..1 --profile none --out out", 1)
+        names = [(each["sentence"][:10],
+                  self.read("out", each["directory"], "shrunk.repro.json")["sentence"][:10])
+                 for each in self.read("out/summary.json")["failures"]]
+        self.assertCountEqual(names, [("Stale read", "Stale read"), ("Lost write", "Lost write")])
+
+    def test_zones_and_groups_keep_their_names(self):
+        scenario = {**copies.SCENARIO, "faults": [{"at": "50ms", "partition": ["east", "west"]}],
+                    "network": {"zones": [{"name": "east", "nodes": [1, "c1"]},
+                                          {"name": "west", "nodes": [2, "c2"]}]}}
+        self.write("s.json", json.dumps(scenario))
+        self.say("run s.json --out r", 1)
+        story = (self.folder / "r/violation.md").read_text().replace("\\", "")
+        self.assertIn("partition, groups [east, west]", story)
+        scenario = {**copies.SCENARIO, "faults": [{"at": "50ms", "pause": "spare"}]}
+        scenario["nodes"] = {**scenario["nodes"], "spare": {"algorithm": "echo"}}
+        self.write("s.json", json.dumps(scenario))
+        self.say("run s.json --out r", 1)
+        self.assertIn('"places":["server","server","spare","",""]',
+                      (self.folder / "r/report.html").read_text())
+
+    def test_the_printed_command_confirms_a_fix_and_keeps_the_failure(self):
+        command = self.fix_command(self.sweep(1))
+        self.assertIn("NOT FIXED", self.say(command, 1))
+        self.assertFalse((self.folder / "tests").exists())
+        self.write("copies.py", copies.node("False"))
+        # The fixed backup leaves the read unanswered, so the run must go on to prove anything.
+        self.assertRegex(self.say(command, 0), r"(?s)^FIXED.*Stale read.*went on.*kept")
+        [kept] = (self.folder / "tests/corpus").iterdir()
+        self.assertIn("reproduced, bit for bit", self.say(f"replay {kept}", 0))
+        self.assertIn("1 earlier failure repeated: 1 as expected", self.sweep(2))
+        self.write("copies.py", copies.node())
+        self.assertIn("is back: linearizable: Stale read", " ".join(self.sweep(1).split()))
+
+    def test_a_shrunk_scenario_fails_until_the_fix(self):
+        self.say("run s.json --out r", 1)
+        self.assertIn("--fixed", self.fix_command(self.say("shrink r", 0)))
+        self.say("run r/shrunk.json --out again", 1)
+        self.write("copies.py", copies.node("False"))
+        self.assertIn("--fixed", self.fix_command(self.say("replay r", 4)))
+        self.assertNotIn("expect", (self.folder / "r/shrunk.json").read_text())
+
+    def test_neither_luck_nor_silence_is_a_fix(self):
+        command = self.fix_command(self.say("run s.json --out r", 1))
+        shown = ""
+        for parity in (0, 1):  # one of these hides the bug from the recorded seed
+            self.write("copies.py", copies.node(f"e['now'] < 450e6 and e['now'] % 2 == {parity}"))
+            shown += self.say(command, 1)
+        self.assertIn("the recorded seed passes", shown)
+        self.write("copies.py", copies.node("False").replace('"primary" if', '"backup" if'))
+        self.assertIn("INCONCLUSIVE", self.say(command, 2))
+        self.assertFalse(json.loads(self.say(command + " --json", 2))["fixed"])
+        self.assertFalse((self.folder / "tests").exists())
+        self.say("replay r --keep tests/corpus", 64)
+
+    def test_the_workflow_for_pull_requests_fails_with_the_sweep(self):
+        workflow = self.say("sweep s.json --seeds 1..2 --profile none --emit github", 0)
+        self.assertIn("on: pull_request", workflow)
+        self.assertNotRegex(workflow, r"@\w+@")
+        *_, step = re.findall(r"run: \|\n((?: {10}.*\n)+)", workflow)
+        done = subprocess.run(["bash", "-e"], input=step, text=True, cwd=self.folder, check=False,
+                              env={**os.environ, "SIMULATOR": BALLAST}, capture_output=True)
+        self.assertEqual(done.returncode, 1, done.stderr)
+        self.assertRegex(done.stdout, HEADLINE)
+
+
+if __name__ == "__main__":
+    simulator.main()

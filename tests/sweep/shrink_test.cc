@@ -1,0 +1,215 @@
+// Shrinking makes a scenario smaller, keeps its cause, and explains what remains.
+#include "sim/sweep/shrink/shrink.h"
+
+#include <filesystem>
+
+#include "sim/output/files/repro.h"
+#include "sim/scenario/minimal.h"
+#include "sim/sweep/shrink/subset.h"
+#include "sim/trials/random_faults.h"
+#include "sim/trials/trials.h"
+#include "tests/support/effort.h"
+#include "tests/support/print.h"
+#include "tests/support/recorded.h"
+#include "tests/support/scenario_text.h"
+
+using namespace ballast;
+using namespace ballast::literals;
+
+namespace {
+
+constexpr ShrinkOptions no_bound{0, 0, nullptr, true};
+
+Shrunk shrink_all(const Scenario& scenario, const ShrinkOptions& options = no_bound) {
+  const RunOutcome outcome = run(scenario);
+  REQUIRE(outcome.verdict == Verdict::violated);
+  return shrink(scenario, outcome, options);
+}
+
+// A lost vote among many irrelevant faults.
+Scenario noisy_vote() {
+  return shipped("bugs/raft_vote_not_persisted.json",
+                 {R"(faults=[{"at": "0s", "partition": [[1], [2]], "for": "1s"},
+                             {"at": "20ms", "slow_disk": 1, "for": "10ms"},
+                             {"at": "30ms", "pause": "c1", "for": "10ms"},
+                             {"at": "40ms", "cut": {"from": 1, "to": "c2"}, "for": "10ms"},
+                             {"at": "187ms", "crash": 3, "for": "4ms"},
+                             {"at": "2s", "crash": 1, "for": "4ms"}])"});
+}
+
+TEST_CASE("every mutant's scenario shrinks to a few lines that read back to the same run" *
+          doctest::test_suite("long")) {
+  std::uint64_t number = 0;
+  for (const auto& entry : std::filesystem::directory_iterator("scenarios/bugs")) {
+    const std::string file = entry.path().filename().string();
+    CAPTURE(file);
+    if (sanitized && ++number % 5 != 0) continue;
+    const Scenario scenario = shipped("bugs/" + file);
+    const Shrunk shrunk = shrink_all(scenario);
+    REQUIRE(shrunk.reproduced);
+    CHECK(shrunk.outcome.violations.front().property == *scenario.expect->property);
+    const Scenario read = scenario_of(minimal_json(shrunk.scenario, remarks(shrunk)));
+    CHECK(run(read).fingerprint == shrunk.outcome.fingerprint);
+    // Figure 8 needs three crashes and a partly replicated log. The EPaxos bug needs three
+    // recoveries of one instance.
+    const bool is_figure_8 = file == "raft_commit_prior_term.json";
+    const bool is_sutra = file == "epaxos_one_ballot_variable.json";
+    CHECK(shrunk.after.items() <= (is_figure_8 ? 12 : is_sutra ? 22 : 10));
+    CHECK(shrunk.ablation.size() == shrunk.after.items());
+    for (const Ablation& need : shrunk.ablation) {
+      CHECK_MESSAGE(need.answer != Ablation::Answer::violated, need.item);
+    }
+    // The option that enables the mutant survives shrinking.
+    const std::string text = minimal_json(read);
+    const bool planted = text.find("\"bug\"") != std::string::npos;
+    CHECK((planted || text.find("\"unsafe_quorums\"") != std::string::npos));
+  }
+}
+
+TEST_CASE("random faults shrink to a few lines, if necessary under another seed") {
+  Scenario calm = shipped("bugs/raft_vote_not_persisted.json");
+  calm.faults.clear();
+  calm.expect.reset();
+  const Profile profile = *find_profile("default");
+  Scenario drawn;
+  RunOutcome outcome;
+  for (std::uint64_t seed = 1; outcome.violations.empty(); ++seed) {
+    REQUIRE(seed < 1000);
+    drawn = with_random_faults(calm, profile, seed);
+    outcome = run(drawn);
+  }
+  const Shrunk shrunk = shrink(drawn, outcome, {0, 0, nullptr, false});
+  REQUIRE(shrunk.reproduced);
+  CHECK(shrunk.outcome.violations.front().property == outcome.violations.front().property);
+  CHECK(run(shrunk.scenario).fingerprint == shrunk.outcome.fingerprint);
+  CHECK(shrunk.after.items() <= 10);
+}
+
+TEST_CASE("shrinking removes irrelevant items") {
+  const Shrunk shrunk = shrink_all(noisy_vote());
+  CHECK(shrunk.before.faults == 6);
+  CHECK(shrunk.after.faults == 2);
+  CHECK(shrunk.after.operations == 0);
+  CHECK(shrunk.after.clients == 0);
+  CHECK(shrunk.after.duration < 300_ms);
+  CHECK(shrunk.scenario.seed == 5);
+  CHECK(to_text(shrunk.after, shrunk.before).starts_with("2 of 6 faults, 0 of 1 operation"));
+}
+
+TEST_CASE("shrinking handles the longest possible durations") {
+  const Scenario silent = scenario_from(R"({ "name": "silent", "duration": "1s",
+    "nodes": { "server": { "count": 3, "algorithm": "raft" } },
+    "network": { "latency": "9223372036854775807ns" },
+    "workload": { "clients": 1, "arrivals": { "poisson": "20/s" } }, "check": ["liveness"] })");
+  const Shrunk shrunk = shrink_all(silent);
+  CHECK(shrunk.outcome.verdict == Verdict::violated);
+  CHECK(shrunk.scenario.network.latency.min() > 1'000'000_s);
+}
+
+TEST_CASE("the result does not depend on the number of jobs") {
+  const Scenario scenario = shipped("bugs/raft_append_without_previous_check.json");
+  const Shrunk one = shrink_all(scenario, {1, 0, nullptr, true});
+  const Shrunk three = shrink_all(scenario, {3, 0, nullptr, true});
+  CHECK(resolved_json(one.scenario) == resolved_json(three.scenario));
+  CHECK(one.runs == three.runs);
+  CHECK(one.ablation.size() == three.ablation.size());
+}
+
+TEST_CASE("a search that is interrupted says that it is not complete") {
+  const volatile int interrupted = 1;
+  const Scenario scenario = noisy_vote();
+  const RunOutcome outcome = run(scenario);
+  const Shrunk shrunk = shrink(scenario, outcome, {1, 0, &interrupted, true});
+  CHECK_FALSE(shrunk.complete);
+}
+
+TEST_CASE("two redundant faults are reported as jointly necessary") {
+  // A single crash of n3 between its two votes suffices; this scenario has two.
+  Scenario scenario = noisy_vote();
+  std::erase_if(scenario.faults, [](const Fault& fault) {
+    return !fault.action.is<Partition>() && fault.at != Time{} + 187_ms;
+  });
+  scenario.faults.push_back(scenario.faults.back());
+  scenario.faults.back().at = Time{} + 192_ms;
+  const RunOutcome outcome = run(scenario);
+  REQUIRE(outcome.verdict == Verdict::violated);
+  const std::vector<Ablation> needs = ablation(scenario, outcome, no_bound);
+  REQUIRE(needs.size() == 3);
+  CHECK(needs[0].answer == Ablation::Answer::holds);
+  for (const std::size_t i : {std::size_t{1}, std::size_t{2}}) {
+    CHECK(needs[i].answer == Ablation::Answer::violated);
+    REQUIRE(needs[i].jointly.size() == 1);
+    CHECK(needs[i].jointly[0] == needs[3 - i].item);
+  }
+}
+
+TEST_CASE("a failure keeps its id through shrinking; another failure has another id") {
+  const auto id_of = [](const Scenario& s) { return failure_id(cause_of(s, run(s))); };
+  const std::string id = id_of(noisy_vote());
+  CHECK(id.size() == 12);
+  CHECK(id_of(shipped("bugs/raft_vote_not_persisted.json")) == id);
+  CHECK(id_of(shrink_all(noisy_vote()).scenario) == id);
+  const Scenario other_mutant = shipped("bugs/raft_append_without_previous_check.json");
+  CHECK(failure_id(cause_of(other_mutant, run(noisy_vote()))) != id);
+  CHECK(failure_id(cause_of(noisy_vote(), run(other_mutant))) != id);
+}
+
+TEST_CASE("a simpler run may give an anomaly a sharper name, and must keep the rest of the cause") {
+  const Cause stale{"copies", "linearizable", "Stale read"};
+  const Cause vague{"copies", "linearizable", "Non-monotonic read"};
+  CHECK(shows(stale, vague));
+  CHECK_FALSE(shows(vague, stale));
+  CHECK_FALSE(shows({"other", "linearizable", "Stale read"}, vague));
+}
+
+TEST_CASE("only a scenario with a mutant is meant to fail") {
+  CHECK_FALSE(is_meant_to_fail(shipped("quick/raft_leader_crash.json")));
+  Scenario planted = noisy_vote();
+  planted.expect.reset();
+  CHECK(is_meant_to_fail(planted));
+}
+
+TEST_CASE("removing nodes updates every reference to a node") {
+  const Scenario scenario = scenario_of(R"({
+    "name": "many",
+    "nodes": { "a": { "count": 3, "algorithm": "raft" }, "b": { "count": 2, "algorithm": "raft" } },
+    "network": { "messages": [ { "from": 5, "to": "c2", "message": "X", "lost": true },
+                               { "from": 2, "to": 1, "message": "X", "lost": true } ],
+                 "links": [ { "from": [2, 3], "to": "c1" } ] },
+    "workload": { "clients": 2, "script": [ { "at": "1s", "client": 2, "read": 0 },
+                                            { "at": "1s", "client": 1, "read": 0 } ] },
+    "faults": [ { "at": "1s", "partition": [[1, 2], [3], [4]] },
+                { "at": "1s", "partition": [[2], [3]] },
+                { "at": "1s", "crash": "c2" }, { "at": "1s", "crash": 2 } ] })");
+  // Without n2 and c1.
+  const auto fewer = with_nodes(scenario, {true, false, true, true, true, false, true});
+  REQUIRE(fewer.has_value());
+  CHECK(fewer->groups[0].count == 2);
+  CHECK(fewer->groups[1].count == 2);
+  REQUIRE(fewer->faults.size() == 2);
+  CHECK(fewer->faults[0].action.get<Partition>().groups ==
+        std::vector<Selector>{Selector::of({NodeId{1}}), Selector::of({NodeId{2}}),
+                              Selector::of({NodeId{3}})});
+  CHECK(fewer->faults[1].action.get<Crash>().nodes == Selector::of({NodeId{5}}));
+  REQUIRE(fewer->network.messages.size() == 1);
+  CHECK(fewer->network.messages[0].from == Selector::of({NodeId{4}}));
+  CHECK(fewer->network.messages[0].to == Selector::of({NodeId{5}}));
+  CHECK(fewer->network.links.empty());
+  REQUIRE(fewer->workload->script->size() == 1);
+  CHECK(fewer->workload->script->front().client == 1);
+  CHECK_FALSE(with_nodes(scenario, {true, true, true, false, false, true, true}).has_value());
+  CHECK_FALSE(with_nodes(scenario, {true, true, true, true, true, false, false}).has_value());
+}
+
+TEST_CASE("parallel trials return the lowest successful index") {
+  for (const std::uint32_t jobs : {1U, 2U, 5U, 16U}) {
+    Trials trials(jobs, 0);
+    CHECK(trials.first(12, [](std::size_t i) { return i == 7 || i == 9; }) == 7);
+    CHECK_FALSE(trials.first(12, [](std::size_t) { return false; }).has_value());
+    std::vector<int> done(9, 0);
+    CHECK(trials.all(9, [&](std::size_t i) { done[i] = 1; }) == 9);
+    CHECK(std::count(done.begin(), done.end(), 1) == 9);
+  }
+}
+
+}  // namespace

@@ -1,0 +1,165 @@
+// Besides faults, a sweep varies the duration of its runs and the network delays.
+#include "sim/trials/random_faults.h"
+
+#include <doctest/doctest.h>
+
+#include <set>
+#include <string>
+
+#include "sim/run/run.h"
+#include "sim/scenario/json.h"
+#include "tests/support/scenario_text.h"
+
+using namespace ballast;
+using namespace literals;
+
+namespace {
+
+Scenario swept(const std::string& more) {
+  const std::string text = R"({ "name": "random faults", "duration": "10s",
+    "nodes": { "server": { "count": 3, "algorithm": "raft" } })" +
+                           more + "}";
+  return scenario_from(text);
+}
+
+const std::string with_clients =
+    R"(, "workload": { "clients": 2, "arrivals": { "poisson": "20/s" } })";
+
+// Collects the durations that the seeds draw, with all other variation disabled.
+std::set<std::int64_t> drawn_lengths(const Scenario& base, Ratio shorter = {1, 1}) {
+  Profile profile = *find_profile("default");
+  profile.vary_options = profile.network = {0, 1};
+  profile.short_run_share = shorter;
+  std::set<std::int64_t> all;
+  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+    all.insert(with_random_faults(base, profile, seed).duration.ns);
+  }
+  return all;
+}
+
+const std::set<std::int64_t> as_the_scenario_says{(10_s).ns};
+
+}  // namespace
+
+TEST_CASE("random variation of the longest durations does not overflow") {
+  const Profile profile = *find_profile("default");
+  Scenario s = swept(R"(, "network": { "latency": { "uniform": "9223372036854775807ns" } },
+    "workload": { "arrivals": { "poisson": "20/s" } })");
+  CHECK(inactivity_timeout_of(s) < 1'000'000'000_s);
+  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+    const Scenario drawn = with_random_faults(s, profile, seed);
+    CHECK(inactivity_timeout_of(drawn) > Duration{});
+    CHECK(inactivity_timeout_of(drawn) < 100'000'000_s);
+    for (const Fault& fault : drawn.faults) CHECK(fault.at >= Time{});
+  }
+}
+
+TEST_CASE("random delays stay below the clients' timeout") {
+  // Seeds 20 and 64 raised false alarms of liveness: no answer was possible within 100 ms.
+  const Scenario impatient = scenario_from(R"({ "name": "impatient", "duration": "10s",
+    "nodes": { "server": { "count": 3, "algorithm": "epaxos" } },
+    "workload": { "clients": 3, "arrivals": { "poisson": "20/s" }, "timeout": "100ms" } })");
+  const Profile profile = *find_profile("default");
+  std::set<std::int64_t> longest;
+  for (std::uint64_t seed = 1; seed <= 400; ++seed) {
+    const Scenario drawn = with_random_faults(impatient, profile, seed);
+    longest.insert(drawn.network.latency.at(~std::uint64_t{0}).ns);
+  }
+  CHECK(*longest.rbegin() <= (5_ms).ns);
+  CHECK(*longest.rbegin() > (4_ms).ns);
+  for (const std::uint64_t seed : {20U, 64U}) {
+    CHECK(run(with_random_faults(impatient, profile, seed)).verdict == Verdict::held);
+  }
+}
+
+TEST_CASE("shortened runs last at least two inactivity timeouts, and vary widely") {
+  const Scenario base = swept(with_clients);
+  const std::set<std::int64_t> all = drawn_lengths(base);
+  REQUIRE(all.size() > 100);
+  CHECK(*all.begin() >= (600_ms).ns);  // the longest election timeout is 300 ms
+  CHECK(*all.begin() < (800_ms).ns);
+  CHECK(*all.rbegin() <= (10_s).ns);
+  CHECK(*all.rbegin() > (8_s).ns);
+  CHECK(drawn_lengths(base, {0, 1}) == as_the_scenario_says);
+  CHECK(drawn_lengths(base, {1, 2}).count((10_s).ns) == 1);
+}
+
+TEST_CASE("a shortened run still covers the scenario's own faults and its clients") {
+  const Scenario faulty = swept(with_clients + R"(, "faults": [ { "at": "1s", "crash": 1 },
+                               { "at": "2s", "isolate": "leader", "for": "3s" } ])");
+  CHECK(*drawn_lengths(faulty).begin() >= (5'600_ms).ns);
+  Profile profile = *find_profile("default");
+  for (std::uint64_t seed = 1; seed <= 50; ++seed) {
+    const Scenario drawn = with_random_faults(faulty, profile, seed);
+    REQUIRE(drawn.faults.size() >= 2);
+    CHECK(drawn.faults[0].at == Time{} + 1_s);
+    CHECK(drawn.faults[1].at == Time{} + 2_s);
+  }
+  const Scenario late =
+      swept(R"(, "workload": { "clients": 2, "arrivals": { "poisson": "20/s" }, "start": "4s" })");
+  CHECK(*drawn_lengths(late).begin() >= (4'600_ms).ns);
+}
+
+TEST_CASE("a run is not shortened if its duration matters") {
+  CHECK(drawn_lengths(swept("")) == as_the_scenario_says);  // without clients
+  CHECK(drawn_lengths(swept(with_clients + R"(, "check": [ "availability" ])")) ==
+        as_the_scenario_says);
+  CHECK(drawn_lengths(swept(with_clients + R"(, "statistics": {})")) == as_the_scenario_says);
+  CHECK(drawn_lengths(swept(R"(, "workload": { "clients": 1, "arrivals": { "curve": { "points": [
+          { "at": "0s", "rate": "10/s" }, { "at": "9s", "rate": "50/s" } ] } } })")) ==
+        as_the_scenario_says);
+  CHECK(drawn_lengths(swept(R"(, "workload": { "clients": 1, "arrivals": { "poisson": "20/s" },
+          "stop": "9s" })")) == as_the_scenario_says);
+}
+
+TEST_CASE("random crashes reach a store behind a balancer, but not its independent endpoints") {
+  const auto crashes_members = [](const std::string& algorithm) {
+    const Scenario base = scenario_from(R"({ "name": "behind", "duration": "20s", "nodes": {
+      "front": { "algorithm": "balancer", "members": ["back"] },
+      "back": { "count": 3, "algorithm": ")" +
+                                        algorithm + R"(" } } })");
+    bool found = false;
+    for (std::uint64_t seed = 1; seed <= 50; ++seed) {
+      for (const Fault& fault : with_random_faults(base, *find_profile("default"), seed).faults) {
+        const auto* crash = fault.action.get_if<Crash>();
+        if (crash == nullptr) continue;
+        for (const Selector::Part& part : crash->nodes.parts)
+          found |= part.node.value > 1 && part.node.value <= 4;
+      }
+    }
+    return found;
+  };
+  CHECK(crashes_members("raft"));
+  CHECK_FALSE(crashes_members("endpoint"));
+}
+
+TEST_CASE("even the shortest run has a liveness phase") {
+  Profile profile = *find_profile("default");
+  profile.short_run_share = {1, 1};
+  std::uint64_t brief = 0;
+  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+    CAPTURE(seed);
+    const Scenario drawn = with_random_faults(swept(with_clients), profile, seed);
+    const RunOutcome outcome = run(drawn);
+    CHECK(outcome.violations.empty());
+    if (drawn.duration > 2_s || outcome.verdict != Verdict::held) continue;
+    ++brief;
+    CHECK(outcome.recovery.has_value());
+    CHECK(outcome.ended - Time{} > drawn.duration);
+  }
+  CHECK(brief > 5);
+}
+
+TEST_CASE("a request without a timeout counts only the time that it has waited") {
+  const Scenario base = swept(with_clients + R"(, "faults": [ { "at": "1s", "crash": [1, 2] } ])");
+  Profile profile = *find_profile("default");
+  profile.vary_options = profile.network = profile.short_run_share = {0, 1};
+  profile.no_timeout_share = {1, 1};
+  profile.liveness = 0;
+  Scenario waits = with_random_faults(base, profile, 1);
+  waits.faults = base.faults;
+  REQUIRE(waits.workload->timeout > waits.duration);
+  const RunOutcome outcome = run(waits);
+  CHECK(outcome.failures.count() > 0);
+  CHECK(outcome.failures.max() <= waits.duration);
+}
