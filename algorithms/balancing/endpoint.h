@@ -202,6 +202,7 @@ class Endpoint : public Algorithm {
   using Config = balancing::EndpointConfig;
   using Message = balancing::Message;
   using Timer = balancing::EndpointTimer;
+  enum Unhandled { on_connection_error };
   using State = balancing::EndpointState;
 
   static constexpr std::string_view name = "endpoint";

@@ -13,6 +13,7 @@ class Responder : public Algorithm {
  public:
   static constexpr std::string_view name = "responder";
   using Message = balancing::Message;
+  enum Unhandled { on_start, on_request, on_connection_error, on_main_flush };
   struct Config : AlgorithmConfig {
     Duration timeout;  // a request without a reply counts as in flight for this long
     BALLAST_DESCRIBE(Config, timeout);
@@ -66,7 +67,7 @@ std::unique_ptr<Process> BalancerConfig::sidecar(NodeId server) const {
   if (!is_other_member(server)) return nullptr;
   Responder::Config config;
   config.timeout = timeout;
-  return make_process<Responder>(config);
+  return make_sidecar<Responder>(config);
 }
 
 }  // namespace ballast::balancing

@@ -50,6 +50,8 @@ class EchoNode : public Algorithm {
   using Message = std::variant<Ask, Echo>;
   using Record = std::variant<Taken, Answered>;
   using Timer = echo::Timer;
+  // The events that this class has no handler for. Without the list, a misspelt handler would pass.
+  enum Unhandled { on_write_error, on_connection_error };
 
   explicit EchoNode(const Config& config) : config_(config) {}
 

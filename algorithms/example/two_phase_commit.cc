@@ -123,6 +123,7 @@ class Shard : public Algorithm {
   using Message = std::variant<Prepare, Vote, Decision>;
   using Record = std::variant<TxnPrepared, TxnDecided>;
   using Timer = two_phase_commit::Timer;
+  enum Unhandled { on_write_error, on_connection_error };
   using State = two_phase_commit::State;
 
   explicit Shard(const Config& config) : config_(config) {}

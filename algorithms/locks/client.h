@@ -44,6 +44,7 @@ class LockClient : public WithMutants<LockClient> {
   using Config = ClientConfig;
   using Message = locks::Message;
   using Timer = locks::Timer;
+  enum Unhandled { on_connection_error };
   struct State {
     SessionId session;
     SessionState status = SessionState::expired;

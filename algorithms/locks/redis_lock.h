@@ -79,6 +79,7 @@ class RedisLock : public WithMutants<RedisLock> {
   using Config = RedisLockConfig;
   using Message = locks::Message;
   using Timer = RedisLockTimer;
+  enum Unhandled { on_start, on_connection_error };
   struct State {
     bool holds = false;
     std::uint64_t jobs = 0;

@@ -44,6 +44,7 @@ class RedisServer : public WithMutants<RedisServer> {
   };
   using Message = locks::Message;
   using Record = std::variant<RestartDelay>;
+  enum Unhandled { on_write_error, on_connection_error };
   struct State {
     std::uint64_t keys = 0;
     BALLAST_DESCRIBE(State, keys);
@@ -112,6 +113,7 @@ class Redlock : public Algorithm {
   using Config = RedlockConfig;
   using Message = locks::Message;
   using Timer = locks::Timer;
+  enum Unhandled { on_start, on_connection_error };
   struct State {
     bool holds = false;
     std::uint64_t jobs = 0;

@@ -40,6 +40,7 @@ class Resource : public WithMutants<Resource> {
   };
   using Message = locks::Message;
   using Record = std::variant<Fence>;
+  enum Unhandled { on_write_error, on_connection_error };
   struct State {
     FlatMap<std::uint64_t, Revision> highest;  // by key
     BALLAST_DESCRIBE(State, highest);

@@ -53,6 +53,7 @@ class Service : public WithMutants<Service> {
   using Message = locks::Message;
   using Record = std::variant<LogWord>;
   using Timer = locks::Timer;
+  enum Unhandled { on_write_error, on_connection_error };
   struct State {
     bool master = false;
     Revision epoch = 0;

@@ -113,6 +113,7 @@ class Exporter : public Algorithm {
   using Config = ExporterConfig;
   using Message = monitoring::Message;
   using Timer = ExporterTimer;
+  enum Unhandled { on_request, on_connection_error };
 
   explicit Exporter(const Config& config) : writes_(config.writes) {
     for (const NodeId peer : config.probed) peers_.try_emplace(peer);
@@ -241,7 +242,7 @@ ExporterConfig exporter_config(const MonitorConfig::Target& target, bool probes)
 
 std::unique_ptr<Process> MonitorConfig::sidecar(NodeId server) const {
   for (const Target& target : scraped) {
-    if (target.node == server) return make_process<Exporter>(exporter_config(target, probes_peers));
+    if (target.node == server) return make_sidecar<Exporter>(exporter_config(target, probes_peers));
   }
   return nullptr;
 }

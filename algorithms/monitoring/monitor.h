@@ -65,6 +65,7 @@ class Monitor : public WithMutants<Monitor>, public Engine {
   using Message = monitoring::Message;
   using Record = std::variant<Round, LogEntry, Checkpoint>;
   using Timer = MonitorTimer;
+  enum Unhandled { on_write_error, on_connection_error };
   struct State {
     std::uint64_t series = 0;
     std::uint64_t alerts = 0;

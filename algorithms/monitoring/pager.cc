@@ -25,6 +25,7 @@ class Pager : public Algorithm {
   using Message = monitoring::Message;
   using Record = std::variant<PageAck>;
   using Timer = PagerTimer;
+  enum Unhandled { on_write_error, on_connection_error };
   struct State {
     bool monitors_silent = false;
     BALLAST_DESCRIBE(State, monitors_silent);

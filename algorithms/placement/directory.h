@@ -58,6 +58,7 @@ class Directory : public WithMutants<Directory> {
   using Message = placement::Message;
   using Record = std::variant<JournalCall>;
   using Timer = DirectoryTimer;
+  enum Unhandled { on_write_error, on_connection_error };
   using State = DirectoryState;
 
   explicit Directory(const Config& config);

@@ -39,6 +39,7 @@ class Router : public WithMutants<Router> {
       "silent_node_left", "A node of a shard was silent, and the router went on to another."}};
   using Config = RouterConfig;
   using Timer = RouterTimer;
+  enum Unhandled { on_start };
   struct State {
     std::uint64_t in_flight = 0;
     std::vector<NodeId> contacts;  // by shard

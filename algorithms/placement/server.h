@@ -63,6 +63,7 @@ class Server : public WithMutants<Server> {
   using Message = placement::Message;
   using Record = std::variant<Booted, MapUpdate, Row>;
   using Timer = ServerTimer;
+  enum Unhandled { on_write_error, on_connection_error };
   using State = ServerState;
 
   explicit Server(const Config& config);

@@ -14,6 +14,7 @@ class Agent : public Algorithm {
   static constexpr std::string_view name = "agent";
   using Message = recovery::Message;
   using Timer = AgentTimer;
+  enum Unhandled { on_request, on_connection_error, on_main_step, on_main_flush };
   struct Config : AlgorithmConfig {
     NodeId store;
     Duration renewal;
@@ -57,7 +58,7 @@ std::unique_ptr<Process> StoreConfig::sidecar(NodeId server) const {
   config.store = own_node;
   config.renewal = lease / 4;
   config.restart_time = restart_time;
-  return make_process<Agent>(config);
+  return make_sidecar<Agent>(config);
 }
 
 }  // namespace ballast::recovery

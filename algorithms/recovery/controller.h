@@ -39,6 +39,7 @@ class Controller : public WithMutants<Controller> {
   using Config = ControllerConfig;
   using Message = recovery::Message;
   using Timer = ControllerTimer;
+  enum Unhandled { on_request, on_connection_error };
   using State = KnownRevision;
 
   explicit Controller(const Config& config) : config_(config) {}

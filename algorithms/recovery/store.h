@@ -52,6 +52,7 @@ class Store : public WithMutants<Store> {
   using Message = recovery::Message;
   using Record = std::variant<Change>;
   using Timer = StoreTimer;
+  enum Unhandled { on_request, on_write_error, on_connection_error };
   using State = KnownRevision;
 
   explicit Store(const Config& config) : config_(config) {}

@@ -37,6 +37,7 @@ class Worker : public WithMutants<Worker> {
   using Message = recovery::Message;
   using Record = std::variant<Progress>;
   using Timer = WorkerTimer;
+  enum Unhandled { on_request, on_write_error, on_connection_error };
   using State = Progress;
 
   explicit Worker(const Config& config) : config_(config) {}

@@ -334,9 +334,8 @@ def dead_headers(tree):
             yield path, 1, "nothing includes it"
 
 
-# The optional functions of an algorithm whose misspelling the compiler cannot see.
-HOOKS = ["on_start", "state", "account", "remembers", "has_declared_failed", "on_main_step",
-         "bytes_held"]
+# The optional functions of an algorithm. They are no handlers, so the compiler does not miss them.
+HOOKS = ["state", "account", "remembers", "has_declared_failed", "bytes_held"]
 
 
 @rule("misspelt hook", {"algorithms/a/a.cc": "struct A {\n  bool remembres() const;\n};\n"})

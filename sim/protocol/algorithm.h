@@ -16,8 +16,13 @@
 // the disk is still full, the node crashes.
 //
 // The class has a `name` for scenarios, a `summary` with its source, and a constructor that takes
-// its Config. Everything else is optional: a member of the class hides that of Algorithm. A class
-// that declares a Message, Record or Timer does not compile without the handler for it.
+// its Config. Its types and lists are optional: a member of the class hides that of Algorithm.
+//
+// The class must name each handler whose event can reach it, so that a misspelt handler does not
+// compile. A Message, Record or Timer needs its handler, and so does a call. The class either
+// defines each of the other handlers, or lists it in one line (on_write_error only with a Record):
+//
+//   enum Unhandled { on_start, on_request, on_write_error, on_connection_error };
 //
 // Seven more functions, if present, tell the simulator about a node:
 //
@@ -33,7 +38,6 @@
 #pragma once
 
 #include <array>
-#include <concepts>
 #include <variant>
 
 #include "sim/protocol/config.h"
@@ -70,33 +74,10 @@ struct Algorithm {
   static constexpr std::array<std::string_view, 0> metric_names{};
 
   void on_recover(const Record&) {}
-  void on_start(auto& /*step*/) {}
-  // Only an operator's command reaches an algorithm that serves nothing.
-  void on_request(const Request&, auto& /*step*/) {}
   void on_message(NodeId, const Message&, auto& /*step*/) {}
   void on_timer(Timer, auto& /*step*/) {}
   // The described part of the node that traces, monitors and searches can see.
   NoState state() const { return {}; }
 };
-
-template <class P>
-using StateOf = decltype(std::declval<const P&>().state());
-
-template <class P>
-concept HasHandlers = requires(P node, Step<P>& step, NodeId from, const Request& request,
-                               const typename P::Message& message, const typename P::Record& record,
-                               typename P::Timer timer) {
-  node.on_recover(record);
-  node.on_start(step);
-  node.on_request(request, step);
-  node.on_message(from, message, step);
-  node.on_timer(timer, step);
-};
-
-// The compiler names the part of this concept that a class does not meet.
-template <class P>
-concept Protocol = std::derived_from<P, Algorithm> && std::copyable<P> && HasHandlers<P> &&
-    std::derived_from<typename P::Config, AlgorithmConfig> && Described<typename P::Config> &&
-    Described<StateOf<P>> && NamedEnum<typename P::Timer>;
 
 }  // namespace ballast

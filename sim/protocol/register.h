@@ -19,10 +19,13 @@
 
 namespace ballast {
 
-template <Protocol P>
+template <class P>
 class Register {
  public:
-  Register() { register_algorithm(info()); }
+  // A constraint on the class would bury the contract's one sentence under further errors.
+  Register() {
+    if constexpr (meets_contract<P>()) register_algorithm(info());
+  }
 
   static AlgorithmInfo info() {
     static constexpr auto timers = enumerators(typename P::Timer{});
@@ -37,7 +40,7 @@ class Register {
             .make = &make,
             .connects = !std::same_as<decltype(&Config::connect), decltype(&NoConfig::connect)>,
             .forgets = can_forget,
-            .detects = can_detect,
+            .detects = DetectsFailures<P>,
             .writes = !std::same_as<typename P::Record, Algorithm::Record>,
             .message_type = sends ? &typeid(typename P::Message) : nullptr,
             .messages = names_of(Type<typename P::Message>{}),
@@ -50,10 +53,6 @@ class Register {
  private:
   using Config = typename P::Config;
   static constexpr bool can_forget = requires { &P::remembers; };
-  static constexpr bool can_detect = requires { &P::has_declared_failed; };
-  static constexpr bool takes_requests = requires { &P::on_request; };
-  static_assert(takes_requests || std::empty(P::operations),
-                "an algorithm that lists operations has on_request()");
   static_assert(std::size(P::goals) <= max_goals, "a step keeps a bit for each goal");
 
   static const AlgorithmConfig& view(const std::any& config) {

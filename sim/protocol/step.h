@@ -49,6 +49,15 @@ struct StepContext {
   void record_exception(std::string_view rule);
 };
 
+template <class T>
+constexpr bool described_variant = false;
+template <class... Ts>
+constexpr bool described_variant<std::variant<Ts...>> = (Described<Ts> && ...);
+// Step compiles no code for a Message or Record that fails this, because host/contract.h reports
+// the mistake in fewer words.
+template <class T>
+concept Encodable = Described<T> || described_variant<T>;
+
 template <class P>
 class Step {
  public:
@@ -96,7 +105,7 @@ class Step {
   // leave the node. After a crash, on_recover() receives every durable record, in order.
   void persist(Record record) {
     Fingerprint content;
-    fold(content, record);
+    if constexpr (Encodable<Record>) fold(content, record);
     Effects& effects = *context_.effects;
     effects.records_digest = mix(effects.records_digest ^ content.value());
     effects.record_bytes += content.words() * 8;
@@ -136,16 +145,18 @@ class Step {
   // Sends the same message to all members but oneself.
   template <class M = Message>
   void broadcast(M message) {
-    const PayloadRef payload{message_type_, pool().put(std::move(message))};
-    std::uint32_t copies = 0;
-    for (const NodeId to : members()) {
-      if (to == self()) continue;
-      append(context_.effects->sends, to, payload);
-      ++copies;
+    if constexpr (Encodable<Message>) {
+      const PayloadRef payload{message_type_, pool().put(std::move(message))};
+      std::uint32_t copies = 0;
+      for (const NodeId to : members()) {
+        if (to == self()) continue;
+        append(context_.effects->sends, to, payload);
+        ++copies;
+      }
+      // A group of one has no receivers, so the message is released at once.
+      pool().retain(payload.slot, copies == 0 ? 1 : copies);
+      if (copies == 0) pool().release(payload.slot);
     }
-    // A group of one has no receivers, so the message is released at once.
-    pool().retain(payload.slot, copies == 0 ? 1 : copies);
-    if (copies == 0) pool().release(payload.slot);
   }
 
   // Passes a client's request on to another node, as if the client had asked there; that node's
@@ -232,8 +243,8 @@ class Step {
   template <class M>
   [[gnu::always_inline]] void send(NodeId to, M&& message, std::vector<Outgoing>& way) {
     ensure(to && to.value <= context_.node_count, "a message is sent to a node that exists");
-    const PayloadRef payload{message_type_, pool().put(std::forward<M>(message), 1)};
-    append(way, to, payload);
+    if constexpr (Encodable<Message>)
+      append(way, to, PayloadRef{message_type_, pool().put(std::forward<M>(message), 1)});
   }
 
   StepContext& context_;

@@ -17,6 +17,7 @@ struct Careful : Algorithm {
   using Message = std::variant<Note>;
   using Record = std::variant<Kept>;
   using Timer = Bell;
+  enum Unhandled { on_request, on_connection_error };
   static constexpr std::string_view name = "careful";
 
   explicit Careful(const Config& config) : retries(config.retries) {}

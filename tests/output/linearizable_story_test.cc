@@ -18,6 +18,7 @@ class Separate : public Algorithm {
   static constexpr std::string_view name = "separate_registers";
   static constexpr std::string_view summary = "A mistake, for a test.";
   static constexpr std::array operations = {Operation::read, Operation::write};
+  enum Unhandled { on_start, on_connection_error };
 
   void on_request(const Request& request, Step<Separate>& step) {
     if (request.command.operation == Operation::write) held_ = request.command.value;

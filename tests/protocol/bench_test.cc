@@ -26,6 +26,7 @@ class Counter : public Algorithm {
   using Message = std::variant<Count>;
   using Record = std::variant<Count>;
   using Timer = CounterTimer;
+  enum Unhandled { on_write_error, on_connection_error };
   using State = Count;
   static constexpr std::string_view name = "counter";
   static constexpr std::string_view summary = "Counts what it is told.";

@@ -30,6 +30,7 @@ class TermCounter : public Algorithm {
   friend constexpr auto enumerators(Timer) { return std::array<std::string_view, 1>{"tick"}; }
   using Message = std::variant<State>;
   using Record = std::variant<State>;
+  enum Unhandled { on_write_error, on_connection_error };
   static constexpr std::string_view name = "term_counter";
   static constexpr std::string_view summary = "Counts terms, for a test.";
   static constexpr std::array operations = {Operation::work};

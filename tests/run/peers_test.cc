@@ -19,6 +19,7 @@ struct Proxy : Algorithm {
   static constexpr std::string_view name = "proxy";
   static constexpr std::string_view summary = "Calls the store.";
   static constexpr std::array operations = {Operation::read};
+  enum Unhandled { on_start, on_connection_error };
   struct Config : AlgorithmConfig {
     NodeId store;
     std::string connect(const Peers& peers) override {

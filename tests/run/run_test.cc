@@ -47,6 +47,7 @@ class Shop : public Algorithm {
   friend constexpr auto enumerators(Timer) { return std::array<std::string_view, 1>{"open"}; }
   using Message = std::variant<Nothing>;
   using Record = std::variant<Page>;
+  enum Unhandled { on_write_error, on_connection_error };
   using State = Nothing;
   static constexpr std::string_view name = "shop";
   static constexpr std::string_view summary = "A test's own.";

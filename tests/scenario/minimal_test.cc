@@ -26,6 +26,7 @@ class Sized : public Algorithm {
   static constexpr std::string_view name = "sized";
   static constexpr std::string_view summary = "Has a required option, for a test.";
   static constexpr std::array operations = {Operation::work};
+  enum Unhandled { on_connection_error };
 
   explicit Sized(const Config& config) : size_(config.size) {}
   void on_start(Step<Sized>&) { ensure(size_ < 7, "the size is below seven"); }

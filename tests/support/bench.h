@@ -22,6 +22,7 @@
 #include <variant>
 #include <vector>
 
+#include "sim/protocol/host/contract.h"
 #include "sim/protocol/mutant.h"
 #include "sim/protocol/step.h"
 
@@ -169,9 +170,9 @@ class Bench {
 
   // Boots the node: replays the journal through on_recover, then runs on_start.
   Result start() {
-    return run([this](P& node, Step<P>& step) {
+    return run([this](P& node, [[maybe_unused]] Step<P>& step) {
       for (const Record& record : journal_) node.on_recover(record);
-      node.on_start(step);
+      if constexpr (HasOnStart<P>) node.on_start(step);
     });
   }
   Result receive(NodeId from, const Message& message) {
@@ -181,7 +182,10 @@ class Bench {
     return run([&](P& node, Step<P>& step) { node.on_timer(timer, step); }, {}, key);
   }
   Result ask(const Request& request, ReturnPath path = {}) {
-    return run([&](P& node, Step<P>& step) { node.on_request(request, step); }, path);
+    const auto handle = [&]([[maybe_unused]] P& node, [[maybe_unused]] Step<P>& step) {
+      if constexpr (HasOnRequest<P>) node.on_request(request, step);
+    };
+    return run(handle, path);
   }
   // Delivers the answer to a call; to one of Step::proxy() if there is a ticket.
   Result answer(NodeId from, const Answer& given, Ticket ticket = {}) {

@@ -15,6 +15,7 @@ namespace {
 // The base of the broken algorithms, which never answer a client.
 struct Broken : Algorithm {
   static constexpr std::array operations = {Operation::work};
+  enum Unhandled { on_start, on_connection_error };
 };
 
 // Looks up a key that is not there.

@@ -47,6 +47,7 @@ class StubNode : public Algorithm {
   using Message = std::variant<Note>;
   using Record = std::variant<Kept>;
   using Timer = Bell;
+  enum Unhandled { on_write_error, on_connection_error };
   static constexpr std::string_view name = "stub";
   static constexpr std::string_view summary = "Does what a test says.";
   static constexpr std::array operations = {Operation::work};

@@ -26,6 +26,7 @@ class InferenceServer : public WithMutants<InferenceServer> {
   using Config = InferenceConfig;
   using Message = balancing::Message;
   using Timer = InferenceTimer;
+  enum Unhandled { on_connection_error };
   using State = EngineReport;
   // In this class a "step" is one pass of the model, so the handlers call their Step `io`.
   using Io = Step<InferenceServer>;

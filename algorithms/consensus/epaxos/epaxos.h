@@ -185,6 +185,7 @@ class Epaxos : public WithMutants<Epaxos> {
   using Message = epaxos::Message;
   using Record = epaxos::Record;
   using Timer = epaxos::Timer;
+  enum Unhandled { on_write_error, on_connection_error };
   using State = epaxos::State;
 
   explicit Epaxos(const Config& config);

@@ -73,6 +73,7 @@ class FastPaxos : public WithMutants<FastPaxos> {
   using Message = fast_paxos::Message;
   using Record = fast_paxos::Record;
   using Timer = fast_paxos::Timer;
+  enum Unhandled { on_write_error, on_connection_error };
   using State = fast_paxos::State;
 
   explicit FastPaxos(const Config& config) : config_(config) {}

@@ -66,6 +66,7 @@ class MultiPaxos : public WithMutants<MultiPaxos> {
   using Message = multi_paxos::Message;
   using Record = multi_paxos::Record;
   using Timer = multi_paxos::Timer;
+  enum Unhandled { on_write_error, on_connection_error };
   using State = multi_paxos::State;
 
   explicit MultiPaxos(const Config& config);

@@ -84,6 +84,7 @@ class Paxos : public WithMutants<Paxos> {
   using Message = paxos::Message;
   using Record = paxos::Record;
   using Timer = paxos::Timer;
+  enum Unhandled { on_write_error, on_connection_error };
   using State = paxos::State;
 
   explicit Paxos(const Config& config) : config_(config) {}

@@ -166,6 +166,7 @@ class Raft : public WithMutants<Raft> {
                    raft::InstallSnapshot, raft::InstallReply, raft::Written>;
   using Record = std::variant<raft::TermAndVote, raft::Append, raft::Truncate, raft::Snapshot>;
   using Timer = raft::Timer;
+  enum Unhandled { on_write_error, on_connection_error };
   using State = raft::State;
 
   static constexpr std::string_view name = "raft";

@@ -175,6 +175,7 @@ class ViewstampedReplication : public WithMutants<ViewstampedReplication> {
   using Message = viewstamped_replication::Message;
   using Record = viewstamped_replication::Record;
   using Timer = viewstamped_replication::Timer;
+  enum Unhandled { on_write_error, on_connection_error };
   using State = viewstamped_replication::State;
 
   explicit ViewstampedReplication(const Config& config);

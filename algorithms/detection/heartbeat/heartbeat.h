@@ -81,6 +81,7 @@ class Heartbeat : public WithMutants<Heartbeat> {
   using Config = heartbeat::Config;
   using Message = std::variant<Beat, Outdated>;
   using Timer = heartbeat::Timer;
+  enum Unhandled { on_request, on_connection_error, on_main_step, on_main_flush };
   using State = Beat;
 
   explicit Heartbeat(const Config& config) : options_(config.detector), detector_(options_) {}

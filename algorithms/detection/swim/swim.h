@@ -46,6 +46,7 @@ class Swim : public WithMutants<Swim> {
   using Config = swim::Config;
   using Message = std::variant<Packet>;
   using Timer = swim::Timer;
+  enum Unhandled { on_connection_error, on_main_step, on_main_flush };
 
   explicit Swim(const Config& config) : config_(config) {}
 

@@ -40,6 +40,7 @@ class Monitor : public WithMutants<Monitor> {
   using Message = LogMessage;
   using Record = std::variant<MonitorState>;
   using Timer = LogTimer;
+  enum Unhandled { on_write_error, on_connection_error };
   using State = MonitorState;
 
   explicit Monitor(const Config& config);

@@ -64,6 +64,7 @@ class Replica : public WithMutants<Replica> {
   using Message = LogMessage;
   using Record = std::variant<View, Entry, Truncation>;
   using Timer = LogTimer;
+  enum Unhandled { on_write_error, on_connection_error };
   using State = ReplicaState;
 
   explicit Replica(const Config& config);

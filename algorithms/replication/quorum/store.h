@@ -94,6 +94,7 @@ class QuorumStore : public WithMutants<QuorumStore> {
   using Message = std::variant<Get, Put, Held, Compare, Repair, Membership>;
   using Record = std::variant<Object, Hint, Membership>;
   using Timer = StoreTimer;
+  enum Unhandled { on_write_error, on_connection_error };
   using State = StoreState;
 
   explicit QuorumStore(const Config& config);

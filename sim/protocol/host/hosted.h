@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "sim/base/corrupt.h"
-#include "sim/protocol/algorithm.h"
+#include "sim/protocol/host/contract.h"
 #include "sim/protocol/host/process.h"
 #include "sim/protocol/mutant.h"
 
@@ -24,10 +24,11 @@ class Hosted final : public Process {
   void attach(Pools& pools) override { message_type_ = pools.index_of<typename P::Message>(); }
 
   void start(StepContext& context) override {
-    guarded(context, "on_recover and on_start throw no exception", [&](Step<P>& step) {
-      for (const typename P::Record& record : journal_) node_->on_recover(record);
-      node_->on_start(step);
-    });
+    guarded(context, "on_recover and on_start throw no exception",
+            [&]([[maybe_unused]] Step<P>& step) {
+              for (const typename P::Record& record : journal_) node_->on_recover(record);
+              if constexpr (HasOnStart<P>) node_->on_start(step);
+            });
   }
 
   void deliver(NodeId from, PayloadRef payload, StepContext& context) override {
@@ -40,7 +41,7 @@ class Hosted final : public Process {
         return;
       }
     }
-    if constexpr (requires { &P::on_connection_error; }) {
+    if constexpr (HasOnConnectionError<P>) {
       if (const auto* error = context.pools->connection_error(payload)) {
         guarded(context, "on_connection_error throws no exception",
                 [&](Step<P>& step) { node_->on_connection_error(*error, step); });
@@ -56,7 +57,8 @@ class Hosted final : public Process {
             from, context.pools->typed<typename P::Message>(message_type_)[payload.slot], step);
       } else if (payload.type == Pools::request_type) {
         context.path = context.pools->requests().path(payload.slot);
-        node_->on_request(context.pools->requests()[payload.slot], step);
+        if constexpr (HasOnRequest<P>)
+          node_->on_request(context.pools->requests()[payload.slot], step);
       } else {
         ensure(false, "a node is only sent messages of its own algorithm, and requests");
       }
@@ -69,17 +71,14 @@ class Hosted final : public Process {
   }
 
   bool hears(ConnectionFailure failure) const override {
-    constexpr bool has_handler = requires { &P::on_connection_error; };
-    if (failure != ConnectionFailure::unreachable) return has_handler;
+    if (failure != ConnectionFailure::unreachable) return HasOnConnectionError<P>;
     if constexpr (requires { &P::has_connect_timeout; }) return node_->has_connect_timeout();
     return false;
   }
-  bool handles_write_errors() const override {
-    return requires { &P::on_write_error; };
-  }
+  bool handles_write_errors() const override { return HasOnWriteError<P>; }
   void write_failed([[maybe_unused]] std::uint64_t records,
                     [[maybe_unused]] StepContext& context) override {
-    if constexpr (requires { &P::on_write_error; }) {
+    if constexpr (HasOnWriteError<P>) {
       const auto first = place(journal_size() - records);
       const std::vector<typename P::Record> lost(first, journal_.end());
       journal_.erase(first, journal_.end());
@@ -137,14 +136,12 @@ class Hosted final : public Process {
     return true;
   }
   void see([[maybe_unused]] const MainStep& main) override {
-    if constexpr (requires { &P::on_main_step; }) node_->on_main_step(main);
+    if constexpr (HasOnMainStep<P>) node_->on_main_step(main);
   }
   void see_flush([[maybe_unused]] Duration took) override {
-    if constexpr (requires { &P::on_main_flush; }) node_->on_main_flush(took);
+    if constexpr (HasOnMainFlush<P>) node_->on_main_flush(took);
   }
-  bool detects() const override {
-    return requires { &P::has_declared_failed; };
-  }
+  bool detects() const override { return DetectsFailures<P>; }
   bool suspects([[maybe_unused]] NodeId node) const override {
     if constexpr (requires { node_->has_declared_failed(node); }) {
       return node_->has_declared_failed(node);
@@ -212,6 +209,13 @@ class Hosted final : public Process {
 template <Protocol P>
 std::unique_ptr<Process> make_process(typename P::Config config = {}) {
   return std::unique_ptr<Process>(new Hosted<P>(std::move(config)));
+}
+
+// For AlgorithmConfig::sidecar(); see sidecar.h.
+template <class P>
+std::unique_ptr<Process> make_sidecar(typename P::Config config) {
+  if constexpr (meets_contract<P, /*IsSidecar=*/true>()) return make_process<P>(std::move(config));
+  return nullptr;
 }
 
 }  // namespace ballast

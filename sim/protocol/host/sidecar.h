@@ -3,14 +3,16 @@
 //
 // A sidecar is an ordinary algorithm without records. It gets the messages of its own Message type,
 // its members are all servers, and its effects never wait for the flushes of the main process. It
-// may have these members:
+// has the first two of these members or lists them as Unhandled (algorithm.h), and may have the
+// others:
 //
 //   void on_main_step(const MainStep&)        sees each step of the processes inside it
 //   void on_main_flush(Duration)              hears how long each flush of the journal took
 //   static bool handles(const Message&)       leaves the other messages to the main process
 //   bool has_declared_failed(NodeId) const    answers Step::suspects() of the main process
 //
-// A scenario names its `failure_detector`. Other sidecars come from AlgorithmConfig::sidecar().
+// A scenario names its `failure_detector`. Other sidecars come from AlgorithmConfig::sidecar(),
+// which calls make_sidecar().
 #pragma once
 
 #include <memory>

@@ -81,6 +81,7 @@ class Node : public WithMutants<Node> {
   using Message = std::variant<Query, Latest, Store, Stored>;
   using Record = std::variant<Booted, Entry, Stamped>;
   using Timer = abd_register::Timer;
+  enum Unhandled { on_write_error, on_connection_error };
 
   explicit Node(const Config&) {}
 

@@ -73,6 +73,7 @@ class LockServer : public WithMutants<LockServer> {
   using Message = expiring_lock::Message;
   using Record = std::variant<Lock>;
   using Timer = ServerTimer;
+  enum Unhandled { on_request, on_write_error, on_connection_error };
 
   explicit LockServer(const Config&) {}
 
@@ -128,6 +129,7 @@ class Storage : public WithMutants<Storage> {
   using Config = StorageConfig;
   using Message = expiring_lock::Message;
   using Record = std::variant<File>;
+  enum Unhandled { on_start, on_request, on_write_error, on_connection_error };
 
   explicit Storage(const Config&) {}
 
@@ -181,6 +183,7 @@ class Worker : public WithMutants<Worker> {
   using Config = expiring_lock::Config;
   using Message = expiring_lock::Message;
   using Timer = WorkerTimer;
+  enum Unhandled { on_start, on_connection_error };
 
   explicit Worker(const Config& config) : server_(config.server), storage_(config.storage) {}
 

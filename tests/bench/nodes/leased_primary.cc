@@ -74,6 +74,7 @@ class Node : public WithMutants<Node> {
   using Message = std::variant<Campaign, Vote, Store, Stored, Outdated>;
   using Record = std::variant<Disk>;
   using Timer = leased_primary::Timer;
+  enum Unhandled { on_write_error, on_connection_error };
 
   explicit Node(const Config&) {}
 

@@ -44,6 +44,7 @@ class Node : public WithMutants<Node> {
   using Message = std::variant<Relay, Result>;
   using Record = std::variant<Change>;
   using Timer = retried_counter::Timer;
+  enum Unhandled { on_start, on_write_error, on_connection_error };
 
   explicit Node(const Config&) {}
 

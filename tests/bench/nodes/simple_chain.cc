@@ -53,6 +53,7 @@ class Node : public WithMutants<Node> {
   using Message = std::variant<Updates, Ack>;
   using Record = std::variant<Update, Snapshot>;
   using Timer = simple_chain::Timer;
+  enum Unhandled { on_write_error, on_connection_error };
 
   explicit Node(const Config&) {}
 

@@ -50,6 +50,7 @@ class Store : public WithMutants<Store> {
   using Config = StoreConfig;
   using Message = store_election::Message;
   using Record = std::variant<Document>;
+  enum Unhandled { on_start, on_request, on_write_error, on_connection_error };
 
   explicit Store(const Config&) {}
 
@@ -88,6 +89,7 @@ class Node : public WithMutants<Node> {
   using Config = store_election::Config;
   using Message = store_election::Message;
   using Timer = store_election::Timer;
+  enum Unhandled { on_connection_error };
 
   explicit Node(const Config& config) : store_(config.store) {}
 

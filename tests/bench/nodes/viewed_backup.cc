@@ -72,6 +72,7 @@ class ViewService : public WithMutants<ViewService> {
   using Message = viewed_backup::Message;
   using Record = std::variant<View>;
   using Timer = viewed_backup::Timer;
+  enum Unhandled { on_request, on_write_error, on_connection_error };
 
   explicit ViewService(const Config&) {}
 
@@ -156,6 +157,7 @@ class Server : public WithMutants<Server> {
   using Message = viewed_backup::Message;
   using Record = std::variant<Disk>;
   using Timer = viewed_backup::Timer;
+  enum Unhandled { on_write_error, on_connection_error };
 
   explicit Server(const Config& config) : views_(config.views) {}
 

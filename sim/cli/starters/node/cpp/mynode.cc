@@ -34,11 +34,14 @@ class Node : public Algorithm {
   using Message = std::variant<Prepare, Promise, Accept, Accepted>;
   using Record = std::variant<Prepare, Accept>;  // the messages that the acceptor has agreed to
   using Timer = mynode_algorithm::Timer;
+  enum Unhandled { on_write_error, on_connection_error };  // to add one, take it off this list
 
   void on_recover(const Record& record) {
     promised_ = std::visit([](const auto& each) { return each.ballot; }, record);
     if (const auto* accept = std::get_if<Accept>(&record)) last_ = *accept;
   }
+
+  void on_start(Step<Node>&) {}  // at each boot, after the recovery
 
   void on_request(const Request& request, Step<Node>& step) {
     if (chosen_) return step.reply(request.id, {Outcome::ok, proposal_, {}});
