@@ -372,6 +372,22 @@ class Numbers(unittest.TestCase):
         self.assertEqual(timeline.end_of(restart, [crash, restart], 10.0), 4.0)
         style.plt.close(fig)
 
+    def test_the_lists_of_faults_forget_no_kind(self):
+        schema = json.loads((ROOT / "scenarios/schema.json").read_text())
+        kinds = schema["properties"]["faults"]["items"]["properties"]
+
+        def defined_in(*headers):
+            text = "".join((ROOT / "sim" / header).read_text() for header in headers)
+            return {kind for kind in kinds if f'name = "{kind}";' in text}
+
+        self.assertEqual(timeline.NETWORK,
+                         defined_in("fault/network_faults.h", "fault/partition_faults.h",
+                                    "fault/link_faults.h", "kernel/link_conditions.h"))
+        self.assertEqual(timeline.LOAD, defined_in("fault/load_faults.h"))
+        for kind, described in kinds.items():
+            if described["description"].endswith("Has no duration."):
+                self.assertIn(kind, timeline.MOMENTARY)
+
     def test_messages_are_counted_for_each_commit(self):
         rows = [{"sent": "100", "decisions": "10", "ok": "5"},
                 {"sent": "50", "decisions": "10", "ok": "5"}]
