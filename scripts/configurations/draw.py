@@ -14,7 +14,6 @@ ROLES = ("leader", "follower", "any", "all", "minority", "majority", "random", "
 # The members of a fault that are not its action.
 TRIGGERS = ("at", "every", "when", "after")
 MODIFIERS = ("delay", "id", "for", "until", "optional", "after_event")
-INSTANT = ("administer", "clock_jump", "fire_timer", "restart")  # faults without a duration
 
 
 class Draw:
@@ -140,9 +139,10 @@ class Draw:
             trigger = self.one_of(fault, TRIGGERS if number else TRIGGERS[:-1])
             chosen = (trigger, self.one_of(fault, actions))
             others = [name for name in (*TRIGGERS, *actions) if name not in chosen]
-            if chosen[1] in INSTANT:
+            is_instant = fault.fields[chosen[1]].description.endswith("Has no duration.")
+            if is_instant:
                 others.append("until")
-            lasting = ("for",) if chosen[1] not in INSTANT and self.plan.maybe(0.8) else ()
+            lasting = ("for",) if not is_instant and self.plan.maybe(0.8) else ()
             given = {"id": f"f{number}", "optional": True}
             result.append(self.fill(fault, given, chosen + lasting, others))
         return result

@@ -208,7 +208,7 @@ bool has_finite_resource(const Scenario& s) {
            group.algorithm->options(group.config).capacity() > 0;
   };
   const auto limits = [](const Fault& fault) {
-    return fault.action.is<SlowNode>() || fault.action.is<LinkBandwidth>();
+    return properties_of(fault.action).limits_throughput;
   };
   return std::any_of(s.groups.begin(), s.groups.end(), is_finite) ||
          std::any_of(s.faults.begin(), s.faults.end(), limits) || (s.workload && s.workload->jobs);

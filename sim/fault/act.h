@@ -1,5 +1,5 @@
-// Applies faults to the world and undoes them. To add a fault, write a described struct in the
-// header of its family, list it in AnyFault, and add the overloads that it needs here.
+// Applies faults to the world and undoes them. To add a fault, write a described struct with its
+// properties in the header of its family, list it in AnyFault, and add its overloads here.
 #pragma once
 
 #include <cstdint>
@@ -131,8 +131,8 @@ template <class Condition>
 Wake begin(const Imposed<Condition>& imposed, FaultContext& context) {
   return impose(static_cast<const Condition&>(imposed), imposed, context);
 }
-template <PartitionShape Action>
-Wake begin(const Action&, FaultContext&) {
+template <class Action>
+requires(Action::properties.is_shape) Wake begin(const Action&, FaultContext&) {
   SIM_ASSERT(false, "a partition shape is resolved before it is applied");
   return std::nullopt;
 }

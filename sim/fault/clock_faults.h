@@ -8,6 +8,7 @@
 #include "sim/base/describe.h"
 #include "sim/base/distribution.h"
 #include "sim/base/time.h"
+#include "sim/fault/properties.h"
 #include "sim/fault/selector.h"
 
 namespace ballast {
@@ -15,8 +16,9 @@ namespace ballast {
 struct ClockJump {
   Selector nodes;
   Duration by;
-  static constexpr bool instant = true;
   static constexpr std::string_view name = "clock_jump";
+  static constexpr FaultProperties properties{
+      .needs = FaultNeeds::nothing, .instant = true, .phrase = "{}'s clock jumped"};
   static constexpr std::string_view doc =
       "Sets the nodes' clocks forward, or back. Running timers are not affected. Has no duration.";
   static constexpr auto fields =
@@ -30,6 +32,8 @@ struct ClockDrift {
   Selector nodes;
   std::int64_t ppm = 0;
   static constexpr std::string_view name = "clock_drift";
+  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing,
+                                              .phrase = "{}'s clock drifted"};
   static constexpr std::string_view doc =
       "The nodes' clocks, and the timers that they set, run fast or slow until the fault ends.";
   static constexpr auto fields =
@@ -45,6 +49,7 @@ struct ClockStrobe {
   Duration by{1'000'000'000};
   Duration period{100'000'000};
   static constexpr std::string_view name = "clock_strobe";
+  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing};
   static constexpr std::string_view doc =
       "The nodes' clocks jump forward and, one period later, back again. This repeats until the "
       "fault ends, and leaves no offset.";
@@ -60,6 +65,7 @@ struct ClockFreeze {
   Selector nodes;
   bool catch_up = true;
   static constexpr std::string_view name = "clock_freeze";
+  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing};
   static constexpr std::string_view doc =
       "The nodes' clocks stop until the fault ends. Timers keep running.";
   static constexpr auto fields =
@@ -72,6 +78,7 @@ struct LateTimers {
   Selector nodes;
   Distribution delay = Distribution::uniform({}, {100'000'000});
   static constexpr std::string_view name = "late_timers";
+  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing};
   static constexpr std::string_view doc =
       "Timers that the nodes set during the fault fire late, each by a random delay.";
   static constexpr auto fields =

@@ -40,12 +40,6 @@ std::vector<FaultOption> options_of(FaultAction& action) {
   return options;
 }
 
-bool has_duration(const FaultAction& action) {
-  return action.visit([](const auto& held) {
-    return !requires { std::remove_cvref_t<decltype(held)>::instant; };
-  });
-}
-
 bool leaves_model(const FaultAction& action) {
   return action.visit([](const auto& held) {
     if constexpr (requires { held.leaves_model(); }) return held.leaves_model();
@@ -54,8 +48,10 @@ bool leaves_model(const FaultAction& action) {
 }
 
 std::optional<Duration> own_duration(const FaultAction& action) {
-  if (const auto* swizzle = action.get_if<Swizzle>()) return swizzle->over;
-  return std::nullopt;
+  return action.visit([](const auto& held) -> std::optional<Duration> {
+    if constexpr (requires { held.own_duration(); }) return held.own_duration();
+    return std::nullopt;
+  });
 }
 
 }  // namespace ballast

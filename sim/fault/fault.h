@@ -27,6 +27,10 @@ struct FaultKinds {
   template <class T>
   static constexpr std::size_t index_of = index_in<T, std::variant<Ts...>>;
   static constexpr std::array<std::string_view, sizeof...(Ts)> names{Ts::name...};
+  static constexpr std::array<FaultProperties, sizeof...(Ts)> properties{Ts::properties...};
+  // Scripts learn this property from the schema.
+  static_assert(((Ts::properties.instant == Ts::doc.ends_with("Has no duration.")) && ...),
+                "the doc of each instant fault, and of no other, ends with: Has no duration.");
 };
 
 using AnyFault =
@@ -112,6 +116,9 @@ class FaultAction {
 inline std::string_view name_of(const FaultAction& action) {
   return AnyFault::names[action.index()];
 }
+inline const FaultProperties& properties_of(const FaultAction& action) {
+  return AnyFault::properties[action.index()];
+}
 // Writes the options of an action as an object.
 void write_json(JsonWriter& w, const FaultAction& action);
 TypeInfo options_info(const FaultAction& action);
@@ -149,7 +156,7 @@ struct Fault {
 };
 
 // Whether the action has an end that `for` could set.
-bool has_duration(const FaultAction& action);
+inline bool has_duration(const FaultAction& action) { return !properties_of(action).instant; }
 // The duration that applies without `for`; nothing means the rest of the run.
 std::optional<Duration> own_duration(const FaultAction& action);
 // Whether the action breaks the algorithms' assumptions about disks, even on a single node.

@@ -61,10 +61,9 @@ void FaultInjector::listen_for(const Trigger& trigger) {
 void FaultInjector::note_needs(std::size_t index) {
   FaultAction action = schedule_[index].action;
   Needs& needs = needs_[index];
-  needs.any_event =
-      schedule_[index].after_event || action.is<BitRot>() || action.is<MisdirectedWrite>();
-  needs.leader =
-      action.is<ConstrainedElection>() || action.is<OldLeaderBridge>() || action.is<TwoLeaf>();
+  const FaultNeeds of_kind = properties_of(action).needs;
+  needs.any_event = schedule_[index].after_event || of_kind == FaultNeeds::durable_record;
+  needs.leader = of_kind == FaultNeeds::leader;
   for_each_selector(action, [&](const Selector& selector) {
     needs.leader |= selector.asks_for_leader();
     for (const Selector::Part& part : selector.parts) {

@@ -9,6 +9,7 @@
 
 #include "sim/base/describe.h"
 #include "sim/base/time.h"
+#include "sim/fault/properties.h"
 #include "sim/fault/selector.h"
 #include "sim/kernel/link_conditions.h"
 
@@ -40,18 +41,28 @@ struct OnLinks {
 template <class Condition>
 struct Imposed : Condition, OnLinks {
   static constexpr std::string_view name = Condition::name;
+  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing};
   static constexpr std::string_view doc = Condition::doc;
   static constexpr auto fields = Condition::fields + OnLinks::fields;
 };
 
-using LinkDelay = Imposed<condition::Delay>;
-using LinkLoss = Imposed<condition::Loss>;
+struct LinkDelay : Imposed<condition::Delay> {
+  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing,
+                                              .phrase = "links of {} were slow"};
+};
+struct LinkLoss : Imposed<condition::Loss> {
+  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing,
+                                              .phrase = "links of {} lost messages"};
+};
 using LinkDuplicate = Imposed<condition::Duplicate>;
 using LinkReplay = Imposed<condition::Replay>;
 using LinkReorder = Imposed<condition::Reorder>;
 using LinkCorrupt = Imposed<condition::Corrupt>;
 using LinkClog = Imposed<condition::Clog>;
-using LinkBandwidth = Imposed<condition::Bandwidth>;
+struct LinkBandwidth : Imposed<condition::Bandwidth> {
+  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing,
+                                              .limits_throughput = true};
+};
 
 // One clog of a swizzle: all links of a node, or one link. Times are relative to the fault's start.
 struct ClogSpan {
@@ -76,6 +87,7 @@ struct Swizzle {
   std::uint64_t pairs = 0;
   std::optional<std::vector<ClogSpan>> spans;
   static constexpr std::string_view name = "swizzle";
+  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing};
   static constexpr std::string_view doc =
       "Clogs some nodes one after the other and unclogs them in a different order, to test unusual "
       "orders of recovery. Each node is clogged with probability `share`, from a random time in "
@@ -91,6 +103,7 @@ struct Swizzle {
                  .at_most(10'000),
              field("spans", &Swizzle::spans,
                    "Explicit clogs instead of random ones. Runs record them for replay.")};
+  Duration own_duration() const { return over; }
 };
 
 }  // namespace ballast

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "sim/base/describe.h"
+#include "sim/fault/properties.h"
 #include "sim/fault/selector.h"
 
 namespace ballast {
@@ -14,6 +15,8 @@ struct RateChange {
   Ratio factor{10, 1};
   Selector clients = Selector::group("client");
   static constexpr std::string_view name = "rate";
+  static constexpr FaultProperties properties{.needs = FaultNeeds::clients,
+                                              .phrase = "{} changed their request rate"};
   static constexpr std::string_view doc =
       "Multiplies the clients' request rate until the fault ends; a factor below 1 reduces it. A "
       "wait that has already begun keeps its length.";
@@ -29,6 +32,7 @@ struct DoubleSubmit {
   Selector clients = Selector::group("client");
   SecondServer to = SecondServer::next;
   static constexpr std::string_view name = "double_submit";
+  static constexpr FaultProperties properties{.needs = FaultNeeds::clients};
   static constexpr std::string_view doc =
       "Clients send two copies of a request at once, with the same sequence number. A server that "
       "does not recognise the duplicate executes it again.";

@@ -6,6 +6,7 @@
 
 #include "sim/base/describe.h"
 #include "sim/base/time.h"
+#include "sim/fault/properties.h"
 #include "sim/fault/selector.h"
 
 namespace ballast {
@@ -13,6 +14,8 @@ namespace ballast {
 struct Partition {
   std::vector<Selector> groups;
   static constexpr std::string_view name = "partition";
+  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing,
+                                              .phrase = "a partition cut off {}"};
   static constexpr std::string_view doc =
       "Splits the network: nodes of different groups cannot reach each other. Nodes in no group "
       "keep all their links.";
@@ -23,6 +26,8 @@ struct Partition {
 struct Isolate {
   Selector nodes;
   static constexpr std::string_view name = "isolate";
+  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing,
+                                              .phrase = "a partition isolated {}"};
   static constexpr std::string_view doc =
       "Cuts each of the nodes off from every other node, clients included, in both directions.";
   static constexpr auto fields =
@@ -33,6 +38,8 @@ struct Cut {
   Selector from;
   Selector to;
   static constexpr std::string_view name = "cut";
+  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing,
+                                              .phrase = "links of {} were cut one way"};
   static constexpr std::string_view doc =
       "Cuts links in one direction: messages from `from` to `to` are lost; messages in the other "
       "direction arrive.";
@@ -43,6 +50,7 @@ struct Cut {
 struct LinkDown {
   std::vector<std::string> between;
   static constexpr std::string_view name = "link_down";
+  static constexpr FaultProperties properties{.needs = FaultNeeds::routers};
   static constexpr std::string_view doc =
       "Cuts the link between two routers of network.topology, in both directions. After "
       "network.convergence the routes lead around it.";
@@ -53,6 +61,7 @@ struct LinkDown {
 struct Bridge {
   Selector node;
   static constexpr std::string_view name = "bridge";
+  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing};
   static constexpr std::string_view doc =
       "Splits the group of this node into two halves that can reach each other only through it: "
       "the "
@@ -66,6 +75,8 @@ struct Flap {
   Duration down{100'000'000};
   Duration up{100'000'000};
   static constexpr std::string_view name = "flap";
+  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing,
+                                              .phrase = "links of {} flapped"};
   static constexpr std::string_view doc =
       "A flapping link: cut in both directions for `down`, then working for `up`, repeatedly until "
       "the fault ends.";

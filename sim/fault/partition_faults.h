@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "sim/base/describe.h"
+#include "sim/fault/properties.h"
 #include "sim/fault/selector.h"
 
 namespace ballast {
@@ -17,6 +18,8 @@ struct LinksOnly {
   std::vector<Selector> keep;
   Selector among = Selector::all();
   static constexpr std::string_view name = "links_only";
+  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing,
+                                              .phrase = "a partial partition split {}"};
   static constexpr std::string_view doc =
       "Cuts all links between the nodes except those in `keep`, in both directions: the general "
       "form of a partition. [[1, 2], [2, 3]] is a chain of three; a longer list keeps all links "
@@ -38,6 +41,7 @@ struct Split {
   Selector nodes = Selector::all();
   bool clients = false;
   static constexpr std::string_view name = "split";
+  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing, .is_shape = true};
   static constexpr std::string_view doc =
       "Splits the nodes at random into parts that cannot reach each other. The sizes: halves (as "
       "equal as possible); minority (the first part is the largest minority); majority (the first "
@@ -57,6 +61,7 @@ struct Split {
 struct ClientOnly {
   Selector nodes = Selector::all();
   static constexpr std::string_view name = "client_only";
+  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing, .is_shape = true};
   static constexpr std::string_view doc =
       "Cuts clients off from the nodes, which still reach each other.";
   static constexpr auto fields =
@@ -66,6 +71,7 @@ struct ClientOnly {
 struct DropInbound {
   Selector nodes;
   static constexpr std::string_view name = "drop_inbound";
+  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing};
   static constexpr std::string_view doc =
       "The nodes receive nothing, not even from clients, but can still send.";
   static constexpr auto fields =
@@ -75,6 +81,7 @@ struct DropInbound {
 struct DropOutbound {
   Selector nodes;
   static constexpr std::string_view name = "drop_outbound";
+  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing};
   static constexpr std::string_view doc =
       "All messages from the nodes are lost, even to clients, but the nodes still receive.";
   static constexpr auto fields =
@@ -84,6 +91,7 @@ struct DropOutbound {
 struct MajoritiesRing {
   Selector nodes = Selector::all();
   static constexpr std::string_view name = "ring";
+  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing, .is_shape = true};
   static constexpr std::string_view doc =
       "Puts the nodes into a ring, in random order, in which each sees a different bare majority "
       "around itself (Jepsen's majorities-ring). With 3, 7, 11 ... nodes one of them sees one more "
@@ -95,6 +103,7 @@ struct MajoritiesRing {
 struct Chain {
   Selector nodes = Selector::all();
   static constexpr std::string_view name = "chain";
+  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing, .is_shape = true};
   static constexpr std::string_view doc =
       "Puts the nodes into a chain, in random order; each reaches only its neighbours. An "
       "algorithm must not pass leadership back and forth forever.";
@@ -105,6 +114,7 @@ struct Star {
   Selector center = Selector::of(Role::follower);
   Selector nodes = Selector::all();
   static constexpr std::string_view name = "star";
+  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing, .is_shape = true};
   static constexpr std::string_view doc =
       "The nodes reach only the center: the leader loses its quorum, and only the center can lead "
       "(the quorum-loss scenario of Omni-Paxos).";
@@ -117,6 +127,7 @@ struct ConstrainedElection {
   Selector center = Selector::of(Role::shortest_log);
   Selector nodes = Selector::all();
   static constexpr std::string_view name = "constrained_election";
+  static constexpr FaultProperties properties{.needs = FaultNeeds::leader, .is_shape = true};
   static constexpr std::string_view doc =
       "A star with an isolated leader: only the center reaches a quorum, but an outdated log may "
       "keep it from winning (the constrained-election scenario of Omni-Paxos).";
@@ -131,6 +142,7 @@ struct ConstrainedElection {
 struct OldLeaderBridge {
   Selector nodes = Selector::all();
   static constexpr std::string_view name = "old_leader_bridge";
+  static constexpr FaultProperties properties{.needs = FaultNeeds::leader, .is_shape = true};
   static constexpr std::string_view doc =
       "A bare majority of followers reach each other, and one of them also reaches the leader. All "
       "other links are cut. The majority must elect a new leader although the old one still talks "
@@ -142,6 +154,7 @@ struct OldLeaderBridge {
 struct TwoLeaf {
   Selector nodes = Selector::all();
   static constexpr std::string_view name = "two_leaf";
+  static constexpr FaultProperties properties{.needs = FaultNeeds::leader, .is_shape = true};
   static constexpr std::string_view doc =
       "The leader and enough followers for a bare majority reach each other. Each other node keeps "
       "one link, alternately to one of these followers and to the leader. Writes must continue, "
@@ -149,12 +162,5 @@ struct TwoLeaf {
   static constexpr auto fields =
       Fields{field("nodes", &TwoLeaf::nodes, "The nodes whose links are cut; at least three.")};
 };
-
-// The faults that resolve() replaces by an explicit Partition or LinksOnly.
-template <class Action>
-concept PartitionShape = std::is_same_v<Action, Split> || std::is_same_v<Action, ClientOnly> ||
-    std::is_same_v<Action, MajoritiesRing> || std::is_same_v<Action, Chain> ||
-    std::is_same_v<Action, Star> || std::is_same_v<Action, ConstrainedElection> ||
-    std::is_same_v<Action, OldLeaderBridge> || std::is_same_v<Action, TwoLeaf>;
 
 }  // namespace ballast

@@ -105,7 +105,7 @@ bool make_disjoint(Partition& partition) {
 bool resolve(FaultAction& action, const SelectorContext& context, Stream& random,
              std::vector<NodeId>& without_timer) {
   bool good = true;
-  const bool up = !action.is<Restart>();
+  const bool up = properties_of(action).needs != FaultNeeds::down_nodes;
   Stream drawn = random;
   FaultAction resolved = action;
   for_each_selector(resolved, [&](Selector& selector) {

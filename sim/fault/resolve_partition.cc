@@ -237,6 +237,7 @@ std::optional<FaultAction> explicit_fault(const TwoLeaf& cut, const SelectorCont
 
 template <class Action>
 std::optional<FaultAction> explicit_fault(const Action& action, const SelectorContext&, Stream&) {
+  static_assert(!Action::properties.is_shape, "a shape has an overload of explicit_fault()");
   return action;
 }
 

@@ -142,15 +142,9 @@ StallCause diagnose(World world, const Experiment& recovers) {
 }  // namespace
 
 std::optional<Obstacle> obstacle_of(const NodeCondition& c) {
-  using std::holds_alternative;
-  if (holds_alternative<condition::RateMultiplier>(c) ||
-      holds_alternative<condition::DoubleSubmit>(c))
-    return std::nullopt;
-  const bool timing =
-      holds_alternative<condition::SlowSteps>(c) || holds_alternative<condition::LateTimers>(c) ||
-      holds_alternative<condition::Drift>(c) || holds_alternative<condition::FrozenClock>(c) ||
-      holds_alternative<condition::StalledThread>(c);
-  return timing ? Obstacle::timing : Obstacle::disk;
+  const FaultTarget target = std::visit([](const auto& held) { return held.target; }, c);
+  if (target == FaultTarget::load) return std::nullopt;
+  return target == FaultTarget::disk ? Obstacle::disk : Obstacle::timing;
 }
 
 StallEvidence observe_stall(const World& world, Time since) {

@@ -362,9 +362,6 @@ void note_network(const Scenario& s, const Notes& notes) {
 
 // --- Faults --------------------------------------------------------------------------------------
 
-using DiskFaults = FaultKinds<SlowDisk, DiskStall, WriteError, DiskFull, LyingDisk, BitRot,
-                              MisdirectedWrite, CrashAtWrite>;
-
 // Explains why a fault cannot act; returns an empty string if it may.
 class IdleFault {
  public:
@@ -380,7 +377,8 @@ class IdleFault {
   std::string of(const T& fault) const {
     if constexpr (requires { fault.acts(); }) {
       return fault.acts() ? "" : "its options leave every message as it is";
-    } else if constexpr (DiskFaults::index_of<T> < DiskFaults::names.size()) {
+    } else if constexpr (T::properties.needs == FaultNeeds::disk ||
+                         T::properties.needs == FaultNeeds::durable_record) {
       return may_hit(fault.nodes, [](const NodeGroup& group) { return group.algorithm->writes; })
                  ? ""
                  : "its nodes keep nothing on disk";

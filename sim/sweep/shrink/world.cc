@@ -129,7 +129,9 @@ void ShrinkSearch::simplify_network() {
   const NetworkSpec& now = result_.scenario.network;
   if (!now.links.empty()) attempt_change([](Scenario& s) { s.network.links.clear(); });
   if (std::holds_alternative<RouterGraph>(now.topology)) {
-    const auto uses_routers = [](const Fault& fault) { return fault.action.is<LinkDown>(); };
+    const auto uses_routers = [](const Fault& fault) {
+      return properties_of(fault.action).needs == FaultNeeds::routers;
+    };
     if (std::ranges::any_of(result_.scenario.faults, uses_routers)) return;
   } else if (!now.zone_latency.empty() || !now.zones.empty()) {
     attempt_change([](Scenario& s) {

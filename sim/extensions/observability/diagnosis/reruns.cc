@@ -23,7 +23,7 @@ std::vector<Place> places_of(const Selector& selector, const Telemetry& telemetr
 
 // A fault lies at the smallest set of nodes that it names, such as the minority of a partition.
 std::vector<Place> places_of(FaultAction action, const Telemetry& telemetry) {
-  if (action.is<RateChange>() || action.is<DoubleSubmit>()) return {telemetry.clients()};
+  if (properties_of(action).needs == FaultNeeds::clients) return {telemetry.clients()};
   const Selector* fewest = nullptr;
   for_each_selector(action, [&](const Selector& selector) {
     if (selector.parts.empty()) return;
@@ -35,31 +35,12 @@ std::vector<Place> places_of(FaultAction action, const Telemetry& telemetry) {
 
 // Sets the places and the text of a test.
 void locate(const Fault& fault, const Telemetry& telemetry, FaultTest& test) {
-  // The kind, and the words before and after the places.
-  static constexpr std::string_view phrases[][3] = {
-      {"crash", "", " crashed"},
-      {"pause", "", " paused"},
-      {"slow_node", "", " ran slowly"},
-      {"disk_stall", "", "'s disk stalled"},
-      {"slow_disk", "", "'s disk was slow"},
-      {"disk_full", "", "'s disk was full"},
-      {"clock_jump", "", "'s clock jumped"},
-      {"clock_drift", "", "'s clock drifted"},
-      {"partition", "a partition cut off ", ""},
-      {"isolate", "a partition isolated ", ""},
-      {"links_only", "a partial partition split ", ""},
-      {"cut", "links of ", " were cut one way"},
-      {"flap", "links of ", " flapped"},
-      {"latency", "links of ", " were slow"},
-      {"loss", "links of ", " lost messages"},
-      {"rate", "", " changed their request rate"}};
   test.places = places_of(fault.action, telemetry);
   const std::string places = places_text(test.places, telemetry);
   std::string& text = test.text;
-  text = "the fault \"" + std::string(test.kind) + "\" hit " + places;
-  for (const auto& phrase : phrases) {
-    if (phrase[0] == test.kind) text = std::string(phrase[1]) + places + std::string(phrase[2]);
-  }
+  text = properties_of(fault.action).phrase;
+  if (text.empty()) text = "the fault \"" + std::string(test.kind) + "\" hit {}";
+  text.replace(text.find("{}"), 2, places);
   // A partition that leaves other servers alone lies at both of its sides.
   if (const auto* split = fault.action.get_if<Partition>(); split && split->groups.size() == 2) {
     const std::vector<Place> left = places_of(split->groups[0], telemetry);
