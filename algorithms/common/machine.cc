@@ -42,21 +42,6 @@ Support support_by(MachineKind kind, Operation operation) {
   return {.served = false};
 }
 
-Command idle_command(MachineKind kind, std::uint64_t key) {
-  switch (kind) {
-    case MachineKind::register_:
-    case MachineKind::kv:
-      return {Operation::write, key, 0, 0, 0};
-    case MachineKind::counter:
-      return {Operation::add, key, 0, 0, 0};
-    case MachineKind::queue:
-      return {Operation::dequeue, key, 0, 0, 0};
-    case MachineKind::lock:
-      return {Operation::release, key, 0, 0, 0};
-  }
-  return {};
-}
-
 StateMachine::StateMachine(MachineKind kind) : kind_(kind) {
   switch (kind) {
     case MachineKind::register_:

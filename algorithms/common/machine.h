@@ -29,9 +29,6 @@ std::span<const Operation> operations_of(MachineKind kind);
 bool serves(MachineKind kind, Operation operation);
 // The advice names the value of the option `machine` that serves the operation.
 Support support_by(MachineKind kind, Operation operation);
-// A command that creates the key in a new machine and has no effect that clients can see: the
-// register or counter stays 0, the queue empty, the lock free.
-Command idle_command(MachineKind kind, std::uint64_t key);
 // The operations that at least one kind of machine serves.
 inline constexpr std::array machine_operations = {
     Operation::read,    Operation::write,   Operation::cas,     Operation::delete_, Operation::add,

@@ -139,7 +139,6 @@ void Config::notes(const Peers& peers, Notes notes) const {
   if (reads != Reads::lease) notes.unused({"clock_drift"}, "only reads: lease relies on clocks");
   if (snapshot_after == 0)
     notes.unused({"snapshot_chunk"}, "snapshot_after is 0, so no node takes a snapshot");
-  if (initial_log == 0) notes.unused({"initial_keys"}, "initial_log is 0");
 }
 
 }  // namespace ballast::raft

@@ -181,8 +181,6 @@ struct Config : AlgorithmConfig, FlowControl {
   std::uint64_t snapshot_after = 0;
   std::uint64_t snapshot_chunk = 64;
   std::uint32_t voters = 0;
-  std::uint64_t initial_log = 0;
-  std::uint64_t initial_keys = 1;
   bool parallel_writes = false;
   QuorumSystem quorums;
   bool unsafe_quorums = false;
@@ -286,19 +284,6 @@ struct Config : AlgorithmConfig, FlowControl {
                 "members wait to be added (dissertation 4).")
               .group_wide()
               .at_most(63),
-          field("initial_log", &Config::initial_log,
-                "The number of entries in each voter's log when the run begins, as after a restart "
-                "of "
-                "the whole group. The first leader commits them. The entries change no value that "
-                "clients can see.")
-              .group_wide()
-              .at_most(1'000'000),
-          field("initial_keys", &Config::initial_keys,
-                "The number of keys that the entries of initial_log write, in turn. More keys make "
-                "snapshots larger.")
-              .group_wide()
-              .at_least(1)
-              .at_most(1'000'000),
           field(
               "parallel_writes", &Config::parallel_writes,
               "Whether a leader sends entries while its own disk is still writing them. The leader "

@@ -57,7 +57,6 @@ void Raft::on_start(Step<Raft>& step) {
     }
   }
   if (configuration() != raft::Configuration{}) observe_configuration(step);
-  if (config_.initial_log > 0 && !term_) begin_with_log(step);
   // A lease may rely on a heartbeat that this node answered just before it restarted.
   if (config_.reads == raft::Reads::lease) heard_at_ = step.now();
   if (voted_for_) step.reach(Goal::vote_recovered);
@@ -67,20 +66,6 @@ void Raft::on_start(Step<Raft>& step) {
     draw_ticks(step);
   }
   reset_election_timer(step);
-}
-
-// The option initial_log gives every voter the same log of term 1. That term had no leader, and as
-// after a restart no node knows yet that the entries are committed.
-void Raft::begin_with_log(Step<Raft>& step) {
-  if (!configuration().is_voter(step.self())) return;
-  set_term_and_vote(Term{1}, NodeId{}, step);
-  step.observe(TermStarted{term_});
-  for (std::uint64_t i = 1; i <= config_.initial_log; ++i) {
-    const Command command = idle_command(config_.machine, i % config_.initial_keys);
-    const Entry entry{term_, Request{{NodeId{}, 0, i}, command}};
-    step.observe(Proposed{raft::value_of(entry)});
-    append(entry, step);
-  }
 }
 
 void Raft::on_timer(Timer timer, Step<Raft>& step) {

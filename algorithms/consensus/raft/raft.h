@@ -210,7 +210,6 @@ class Raft : public WithMutants<Raft> {
   virtual void refuse_stale(NodeId from, const Message& message, Step<Raft>& step);
   virtual void set_term_and_vote(Term term, NodeId voted_for, Step<Raft>& step);
   virtual NodeId durable_vote() const;
-  void begin_with_log(Step<Raft>& step);
 
   // 5.2 and 5.4.1: elections.
   void receive(NodeId from, const raft::RequestVote& request, Step<Raft>& step);

@@ -33,7 +33,7 @@ class LeaderTermDurable final : public Checker {
   // The leader may not be known yet, so any candidate that another node has voted for will do.
   void on(const Appended& appended, const StatedFact& heard) {
     const auto votes = votes_.find(appended.term);
-    if (votes == votes_.end()) return;  // a single voter, or an initial log
+    if (votes == votes_.end()) return;  // a single voter
     decided();
     for (const Vote& vote : votes->second) {
       if (durable_[vote.candidate] >= appended.term) return;

@@ -153,34 +153,4 @@ TEST_CASE("raft: every node that applies the same log reaches the same registers
   CHECK_FALSE(a.apply(read(3)).has_value());
 }
 
-TEST_CASE("raft: the first leader commits initial_log, and clients see no effect") {
-  for (const MachineKind machine : {MachineKind::register_, MachineKind::kv, MachineKind::counter,
-                                    MachineKind::queue, MachineKind::lock}) {
-    CAPTURE(machine);
-    Config config;
-    config.initial_log = 5;
-    config.initial_keys = 2;
-    config.machine = machine;
-    RaftBench node({n1, n2, n3}, config);
-    CHECK(node.state().last_index == LogIndex{5});
-    CHECK(node.state().commit_index == LogIndex{});
-    node.crash_and_recover();  // the initial log is not written again
-    CHECK(node.state().last_index == LogIndex{5});
-    node.be_elected();
-    CHECK(node.state().term == Term{2});
-    node.receive(n2, matched(2, 5, 6));
-    CHECK(node.state().applied_index == LogIndex{6});
-  }
-}
-
-TEST_CASE("raft: a node that is not yet a voter starts without initial_log") {
-  Config config;
-  config.initial_log = 5;
-  config.voters = 2;
-  CHECK(RaftBench({n1, n2, n3}, config).state().last_index == LogIndex{5});
-  Bench<Raft> other(n3, {n1, n2, n3}, config);
-  other.start();
-  CHECK(other.state().last_index == LogIndex{});
-}
-
 }  // namespace raft_client_test
