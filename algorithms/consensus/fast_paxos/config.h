@@ -21,6 +21,8 @@ std::size_t least_fast_quorum(const QuorumSystem& classic, std::size_t members);
 using Bug = MutantOption<struct BugTag>;  // names a class of mutants.cc
 
 struct Config : AlgorithmConfig {
+  static constexpr std::uint32_t max_back_off_doublings = 5;
+
   Recovery recovery = Recovery::coordinated;
   std::uint64_t fast_turns = 1;
   QuorumSystem quorums;
@@ -28,7 +30,6 @@ struct Config : AlgorithmConfig {
   bool unsafe_quorums = false;
   DurationRange retransmit = {{150'000'000}, {200'000'000}};
   DurationRange back_off = {{10'000'000}, {100'000'000}};
-  std::uint32_t back_off_doublings = 5;
   DurationRange takeover_timeout = {{300'000'000}, {600'000'000}};
   DurationRange inquiry_interval = {{300'000'000}, {500'000'000}};
   Bug bug = {};
@@ -76,12 +77,9 @@ struct Config : AlgorithmConfig {
           .at_most(3'600'000'000'000),
       field("back_off", &Config::back_off,
             "How long a refused coordinator waits before it begins a higher round; twice as long "
-            "after each further refusal.")
+            "after each further refusal, up to 32 times as long.")
           .at_least(1'000)
           .at_most(3'600'000'000'000),
-      field("back_off_doublings", &Config::back_off_doublings,
-            "The maximum number of times that back_off is doubled.")
-          .at_most(16),
       field("takeover_timeout", &Config::takeover_timeout,
             "How long a proposer waits for a decision before it coordinates a round itself.")
           .at_least(1'000)

@@ -100,7 +100,7 @@ void FastPaxos::receive(NodeId /*from*/, const Refused& refused, Step<FastPaxos>
     return;
   }
   const std::int64_t factor = std::int64_t{1}
-                              << std::min(coordinator_.refusals, config_.back_off_doublings);
+                              << std::min(coordinator_.refusals, Config::max_back_off_doublings);
   ++coordinator_.refusals;
   coordinator_.phase = BackingOff{refused.promised.round};
   step.set_timer(Timer::back_off, config_.back_off.min * factor, config_.back_off.max * factor);

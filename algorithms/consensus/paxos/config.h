@@ -14,9 +14,10 @@ namespace ballast::paxos {
 using Bug = MutantOption<struct BugTag>;  // names a class of mutants.cc
 
 struct Config : AlgorithmConfig {
+  static constexpr std::uint32_t max_back_off_doublings = 5;
+
   DurationRange retransmit = {{150'000'000}, {200'000'000}};
   DurationRange back_off = {{10'000'000}, {100'000'000}};
-  std::uint32_t back_off_doublings = 5;
   DurationRange inquiry_interval = {{300'000'000}, {500'000'000}};
   QuorumSystem quorums;
   bool unsafe_quorums = false;
@@ -42,12 +43,9 @@ struct Config : AlgorithmConfig {
           .at_most(3'600'000'000'000),
       field("back_off", &Config::back_off,
             "How long a refused proposer waits before it tries a higher ballot; twice as long "
-            "after each further refusal.")
+            "after each further refusal, up to 32 times as long.")
           .at_least(1'000)
           .at_most(3'600'000'000'000),
-      field("back_off_doublings", &Config::back_off_doublings,
-            "The maximum number of times that back_off is doubled.")
-          .at_most(16),
       field("inquiry_interval", &Config::inquiry_interval,
             "How often a learner that does not know the decision asks for it.")
           .at_least(1'000)

@@ -138,7 +138,7 @@ void Paxos::receive(NodeId /*from*/, const Refused& refused, Step<Paxos>& step) 
                           (asking != nullptr && asking->ballot == refused.ballot);
   if (!is_current) return;
   const std::int64_t factor = std::int64_t{1}
-                              << std::min(proposer_.refusals, config_.back_off_doublings);
+                              << std::min(proposer_.refusals, Config::max_back_off_doublings);
   if (++proposer_.refusals > 1) step.reach(Goal::back_off_doubled);
   proposer_.phase = BackingOff{refused.promised.round};
   step.cancel_timer(Timer::retransmit);
