@@ -138,7 +138,6 @@ struct ServerConfig : AlgorithmConfig {
   std::vector<std::uint32_t> zones;
   std::vector<std::uint32_t> machines;
   std::vector<std::uint32_t> zones_after_restart;
-  std::uint32_t row_bytes = 1'000;
   std::uint32_t copy_batch = 16;
   Duration retransmit = {50'000'000};
   ServerBug bug = {};
@@ -170,9 +169,6 @@ struct ServerConfig : AlgorithmConfig {
             "per machine."),
       field("zones_after_restart", &ServerConfig::zones_after_restart,
             "Replaces zones for a server that has restarted, as when an operator has moved it."),
-      field("row_bytes", &ServerConfig::row_bytes,
-            "The size of a key with its value, for the figure moved_bytes.")
-          .at_least(1),
       field("copy_batch", &ServerConfig::copy_batch,
             "The number of keys that a move copies per round trip.")
           .at_least(1),

@@ -10,6 +10,9 @@
 namespace ballast::placement {
 namespace {
 
+// The size of a key with its value, for the figure moved_bytes.
+constexpr std::uint64_t row_bytes = 1'000;
+
 bool same_session(const RequestId& a, const RequestId& b) {
   return a.client == b.client && a.session == b.session;
 }
@@ -312,8 +315,7 @@ void Server::transmit(const Transfer& transfer, Step<Server>& step) {
 void Server::on_copy(NodeId from, const Copy& copy, Step<Server>& step) {
   if (!is_current(copy.shard, copy.epoch)) return;
   for (const Row& row : copy.rows) store(row, step);
-  step.observe(ShardCopied{copy.shard, copy.epoch,
-                           copy.rows.size() * std::uint64_t{config_.row_bytes}, copy.last});
+  step.observe(ShardCopied{copy.shard, copy.epoch, copy.rows.size() * row_bytes, copy.last});
   step.send(from, Ack{copy.call});
 }
 

@@ -366,17 +366,12 @@ TEST_CASE("server: copy_batch is the number of rows that a move copies per round
   CHECK(batches(5) == std::vector<std::size_t>{5});
 }
 
-TEST_CASE("server: a learner counts row_bytes for each row that it receives") {
-  for (const std::uint32_t bytes : {10u, 4'000u}) {
-    CAPTURE(bytes);
-    ServerConfig config = server_config();
-    config.row_bytes = bytes;
-    ServerBench node(config);
-    node.place(Replicas().with(n2), n1);
-    const std::vector<Row> rows{{1, 5, Epoch{1}, 1, {}}, {2, 5, Epoch{1}, 1, {}}};
-    const auto step = node.receive(n2, Copy{{}, {}, node.state().epoch, rows, true});
-    CHECK(step.fact<ShardCopied>().bytes == 2 * bytes);
-  }
+TEST_CASE("server: a learner counts 1,000 bytes for each row that it receives") {
+  ServerBench node(server_config());
+  node.place(Replicas().with(n2), n1);
+  const std::vector<Row> rows{{1, 5, Epoch{1}, 1, {}}, {2, 5, Epoch{1}, 1, {}}};
+  const auto step = node.receive(n2, Copy{{}, {}, node.state().epoch, rows, true});
+  CHECK(step.fact<ShardCopied>().bytes == 2'000);
 }
 
 }  // namespace placement_rules_test
