@@ -124,7 +124,7 @@ void Detector::watch(NodeId id, Time now) {
   } else if (options_.method == Method::phi_cassandra) {
     peer.window.add(options_.interval * 2, options_.window);
   }
-  peer.deadline = now_ + allowed_silence(peer);
+  peer.deadline = now + allowed_silence(peer);
 }
 
 void Detector::forget(NodeId id) {
@@ -135,27 +135,27 @@ void Detector::heard(NodeId id, Time now, std::uint64_t sequence) {
   if (id.value >= peers_.size() || !peers_[id.value].watched) watch(id, now);
   read_clock(now);
   Peer& peer = peers_[id.value];
-  const Duration gap = now_ - peer.last_heard;
+  const Duration gap = now - peer.last_heard;
   if (peer.sequence != 0) {
     const auto inferred =
         static_cast<std::uint64_t>((gap + options_.interval / 2) / options_.interval);
     learn(peer, gap, sequence > peer.sequence ? sequence - peer.sequence : inferred);
   }
   peer.sequence = std::max<std::uint64_t>(sequence, 1);
-  peer.last_heard = now_;
-  peer.deadline = now_ + allowed_silence(peer);
+  peer.last_heard = now;
+  peer.deadline = now + allowed_silence(peer);
   peer.suspected = false;
 }
 
 // A heartbeat has arrived `gap` after the previous one, and was sent `intervals` after it. A gap of
-// zero comes from a backlog or a stopped clock, and says nothing about the peer.
+// zero comes from a backlog, and says nothing about the peer.
 void Detector::learn(Peer& peer, Duration gap, std::uint64_t intervals) {
   switch (options_.method) {
     case Method::fixed_timeout:
       return;
     case Method::phi_akka:
       // Akka leaves out a gap that was long enough for a suspicion.
-      if (gap == Duration{} || now_ >= peer.deadline) return;
+      if (gap == Duration{} || peer.last_heard + gap >= peer.deadline) return;
       longest_gap_ = std::max(longest_gap_, gap);
       return peer.window.add(gap, options_.window);
     case Method::phi_cassandra:
@@ -190,20 +190,19 @@ Duration Detector::longest_timeout() const {
 }
 
 // After a pause of this node every peer seems silent, although its heartbeats may be waiting in the
-// queue. A forward jump of the clock looks the same.
+// queue.
 void Detector::read_clock(Time now) {
-  const Duration elapsed = std::max(now - last_reading_.value_or(now), Duration{});
+  const Duration elapsed = now - last_reading_.value_or(now);
   last_reading_ = now;
-  now_ += elapsed;
   if (elapsed - options_.interval > options_.max_local_pause) {
-    abstains_until_ = now_ + options_.max_local_pause;
+    abstains_until_ = now + options_.max_local_pause;
   }
 }
 
 void Detector::advance(Time now) {
   read_clock(now);
-  if (now_ < abstains_until_) return;
-  for (Peer& peer : peers_) peer.suspected = peer.watched && now_ >= peer.deadline;
+  if (now < abstains_until_) return;
+  for (Peer& peer : peers_) peer.suspected = peer.watched && now >= peer.deadline;
 }
 
 std::optional<Duration> Detector::next_deadline() const {
@@ -212,7 +211,7 @@ std::optional<Duration> Detector::next_deadline() const {
     if (peer.watched && !peer.suspected) next = std::min(next, peer.deadline);
   }
   if (next == Time::max()) return std::nullopt;
-  return std::max({next, abstains_until_, now_}) - now_;
+  return std::max({next, abstains_until_, *last_reading_}) - *last_reading_;
 }
 
 }  // namespace ballast::detection

@@ -1,5 +1,6 @@
 // The rules that judge heartbeats. A Detector sends nothing and sets no timers: its owner reports
-// heartbeats and the local time, and asks for verdicts. Other algorithms use it through health.h.
+// heartbeats and the monotonic time, and asks for verdicts. Other algorithms use it through
+// health.h.
 //
 // Each method is a rule for the deadline of the next heartbeat; see Detector::allowed_silence().
 #pragma once
@@ -139,7 +140,6 @@ class Detector {
   std::vector<Peer> peers_;  // by node number
   Duration longest_gap_;     // phi_akka: the largest sample so far
   std::optional<Time> last_reading_;
-  Time now_;  // the local clock without its backward jumps; all other times refer to it
   Time abstains_until_;
 };
 

@@ -61,18 +61,14 @@ TEST_CASE("detector: NFD-E counts from the expected arrival, until the schedule 
   CHECK(*detector.next_deadline() == 1500_ms);
 }
 
-TEST_CASE("detector: its own pause delays the verdict, and a clock that is set back does not") {
+TEST_CASE("detector: its own pause delays the verdict") {
   Detector detector(DetectorOptions{});
   detector.watch(n2, {});
-  Detector set_back = detector;
   detector.advance(Time{} + 60_s);
   detector.advance(Time{} + 64_s);
   CHECK_FALSE(detector.suspects(n2));
   detector.advance(Time{} + 65_s);
   CHECK(detector.suspects(n2));
-  set_back.advance(Time{} - 60_s);
-  set_back.advance(Time{} - 57_s);
-  CHECK(set_back.suspects(n2));
 }
 
 }  // namespace
