@@ -43,15 +43,21 @@ void LockClient::on_answer(NodeId from, const Answer& answer, Step<LockClient>& 
   advance_all(step);
 }
 
-void LockClient::on_timer(Timer, Step<LockClient>& step) {
-  alarm_.fired();
+void LockClient::on_timer(Timer timer, Step<LockClient>& step) {
   check_lease(step);
-  if (alarm_.is_due(session_.next_keep_alive, step)) {
-    if (session_.answered == session_.keep_alives) {
-      send_keep_alive(false, step);
-    } else {
-      keep_alive_overdue(step);
-    }
+  switch (timer) {
+    case Timer::keep_alive:
+      session_.answered == session_.keep_alives ? send_keep_alive(false, step)
+                                                : keep_alive_overdue(step);
+      break;
+    case Timer::lease:
+      set_lease_timer(step);  // a fault may have fired the timer early
+      break;
+    case Timer::phase:
+      phase_timed_out(handles_[{step.timer_key()}], step);
+      break;
+    case Timer::hold_limit:
+      break;  // advance() releases the lock
   }
   advance_all(step);
 }
@@ -63,7 +69,7 @@ void LockClient::on_request(const Request& request, Step<LockClient>& step) {
   handle.key = {request.command.key};
   // An acquire counts on arrival, or the owner would lose its lock while jeopardy blocks the call.
   if (request.command.operation == Operation::acquire && handle.is_owner(request.id))
-    handle.owner_heard = step.now();
+    handle.owner_heard = step.monotonic();
   std::vector<Request>& queue = handle.requests;
   if (request.command.operation == Operation::read && handle.cached) {
     step.reply(request.id, read(*handle.cached, config_.service.caching(), step));
@@ -78,7 +84,7 @@ void LockClient::on_request(const Request& request, Step<LockClient>& step) {
 void LockClient::open_session(Step<LockClient>& step) {
   session_ = {};
   session_.nonce = static_cast<std::uint32_t>(step.choose(std::uint64_t{1} << 32));
-  session_.lease_ends = step.now();
+  session_.lease_ends = step.monotonic();
   step.observe(LeaseRequested{config_.cell_nodes.front(), config_.cell_nodes.back(),
                               config_.service.max_drift, config_.excuse_clock_faults});
   send_keep_alive(true, step);
@@ -87,16 +93,16 @@ void LockClient::open_session(Step<LockClient>& step) {
 // A client finds the master by asking all nodes of the cell. Only the master answers.
 void LockClient::send_keep_alive(bool to_all, Step<LockClient>& step) {
   const ServiceConfig& service = config_.service;
-  const KeepAlive keep_alive{session_.id, session_.nonce, ++session_.keep_alives, step.now(),
+  const KeepAlive keep_alive{session_.id, session_.nonce, ++session_.keep_alives, step.monotonic(),
                              to_all,      session_.epoch, session_.last_event};
   for (const NodeId node : config_.cell_nodes) {
     if (to_all || node == session_.master) step.send(node, keep_alive);
   }
-  Time overdue = step.now() + service.retry();
+  Time overdue = step.monotonic() + service.retry();
   if (service.style == Style::chubby && !to_all) {
     overdue = std::max(overdue, session_.lease_ends - service.margin() / 2);
   }
-  session_.next_keep_alive = alarm_.wake_at(overdue, step);
+  step.set_timer(Timer::keep_alive, overdue - step.monotonic());
 }
 
 void LockClient::keep_alive_overdue(Step<LockClient>& step) { send_keep_alive(true, step); }
@@ -137,13 +143,14 @@ Time LockClient::end_of(const Lease& lease, Time) const {
 void LockClient::renew(const Lease& lease, Step<LockClient>& step) {
   const ServiceConfig& service = config_.service;
   session_.answered = lease.keep_alive;
-  session_.lease_ends = std::max(session_.lease_ends, end_of(lease, step.now()));
+  session_.lease_ends = std::max(session_.lease_ends, end_of(lease, step.monotonic()));
   if (service.style != Style::chubby) {
-    session_.next_keep_alive = alarm_.wake_at(lease.sent + service.renewal_interval(), step);
+    step.set_timer(Timer::keep_alive, lease.sent + service.renewal_interval() - step.monotonic());
   }
-  if (alarm_.is_due(session_.lease_ends, step) || session_.state == SessionState::safe) return;
+  if (session_.lease_ends <= step.monotonic()) return;
   if (session_.state == SessionState::jeopardy) step.reach(ClientGoal::jeopardy_survived);
-  enter(SessionState::safe, step);
+  if (session_.state != SessionState::safe) enter(SessionState::safe, step);
+  set_lease_timer(step);
 }
 
 // 2.9: after a fail-over, any other event may have been lost.
@@ -168,14 +175,21 @@ void LockClient::handle_event(const Event& event, Step<LockClient>& step) {
 // 2.8: when its lease ends, the client cannot know whether the master has ended the session. The
 // session is in jeopardy, and is given up if the grace period passes without a new lease.
 void LockClient::check_lease(Step<LockClient>& step) {
-  if (session_.state == SessionState::safe && alarm_.is_due(session_.lease_ends, step)) {
-    session_.grace_ends = step.now() + config_.service.grace;
+  if (session_.state == SessionState::safe && session_.lease_ends <= step.monotonic()) {
+    session_.grace_ends = step.monotonic() + config_.service.grace;
     enter(SessionState::jeopardy, step);
+    set_lease_timer(step);
   }
-  if (session_.state == SessionState::jeopardy && alarm_.is_due(session_.grace_ends, step)) {
+  if (session_.state == SessionState::jeopardy && session_.grace_ends <= step.monotonic()) {
     step.reach(ClientGoal::grace_ran_out);
     end_session(step);
   }
+}
+
+void LockClient::set_lease_timer(Step<LockClient>& step) const {
+  if (session_.state == SessionState::expired) return;
+  const Time end = session_.state == SessionState::safe ? session_.lease_ends : session_.grace_ends;
+  step.set_timer(Timer::lease, end - step.monotonic());
 }
 
 void LockClient::enter(SessionState state, Step<LockClient>& step) {
@@ -211,8 +225,6 @@ void LockClient::advance_all(Step<LockClient>& step) {
 
 // Does all that can be done for a key now.
 void LockClient::advance(Handle& handle, Step<LockClient>& step) {
-  const bool has_deadline = handle.phase != Phase::idle && handle.phase != Phase::queued;
-  if (has_deadline && alarm_.is_due(handle.deadline, step)) deadline_passed(handle, step);
   for (;;) {
     const bool holds = handle.token != 0 && may_act(handle);
     if (holds && !handle.stated)
@@ -221,9 +233,11 @@ void LockClient::advance(Handle& handle, Step<LockClient>& step) {
     handle.stated = holds;
     if (handle.phase != Phase::idle || !may_act(handle)) return;
 
-    const std::optional<Duration>& limit = config_.hold_limit;
-    if (handle.owner && limit && alarm_.is_due(handle.owner_heard + *limit, step))
-      handle.owner.reset();
+    if (handle.owner && config_.hold_limit) {
+      const Duration left = handle.owner_heard + *config_.hold_limit - step.monotonic();
+      left > Duration{} ? step.set_timer({Timer::hold_limit, handle.key.value}, left)
+                        : handle.owner.reset();
+    }
     if (holds && !handle.in_job && !handle.owner) {
       handle.token = 0;
       call(handle, Method::unlock, step);
@@ -251,7 +265,7 @@ void LockClient::serve(Handle& handle, Step<LockClient>& step) {
     case Operation::acquire:
       if (handle.token == 0) return call(handle, Method::try_lock, step);
       if (!is_owner) return finish(handle, {}, step);
-      handle.owner_heard = step.now();
+      handle.owner_heard = step.monotonic();
       use_lock(handle, false, step);
       return finish(handle, {Outcome::ok, static_cast<std::int64_t>(handle.token), {}}, step);
     case Operation::release:
@@ -273,7 +287,7 @@ void LockClient::continue_job(Handle& handle, Step<LockClient>& step) {
   use_lock(handle, shared, step);
   handle.access = {handle.key, handle.token, handle.token, handle.steps_done + 1, shared};
   handle.phase = Phase::computing;
-  handle.deadline = alarm_.wake_in(config_.job.step_time, step);
+  step.set_timer({Timer::phase, handle.key.value}, config_.job.step_time);
 }
 
 void LockClient::finish(Handle& handle, Response response, Step<LockClient>& step) {
@@ -298,7 +312,7 @@ void LockClient::call(Handle& handle, Method method, Step<LockClient>& step) {
 void LockClient::send_call(Handle& handle, Step<LockClient>& step) {
   handle.call.epoch = session_.epoch;
   if (session_.state == SessionState::safe) step.send(session_.master, handle.call);
-  handle.deadline = alarm_.wake_in(config_.service.retry(), step);
+  step.set_timer({Timer::phase, handle.key.value}, config_.service.retry());
 }
 
 void LockClient::take_result(const Reply& reply, Step<LockClient>& step) {
@@ -339,7 +353,7 @@ void LockClient::take_lock(Handle& handle, Revision token, Step<LockClient>& ste
     handle.in_job = true;
   } else {
     handle.owner = handle.requests.front().id;
-    handle.owner_heard = step.now();
+    handle.owner_heard = step.monotonic();
   }
 }
 
@@ -361,14 +375,15 @@ void LockClient::use_lock(const Handle& handle, bool shared, Step<LockClient>& s
 
 // A step ends with its write, whatever has become of the lock since the check. No real process can
 // rule out a pause between the two, which is why the resource checks the token.
-void LockClient::deadline_passed(Handle& handle, Step<LockClient>& step) {
+void LockClient::phase_timed_out(Handle& handle, Step<LockClient>& step) {
+  if (handle.phase == Phase::idle || handle.phase == Phase::queued) return;
   if (handle.phase == Phase::calling) return send_call(handle, step);
   const NodeId resource = config_.job.resource_of(handle.key.value);
   if (!resource) return end_step(handle, true, step);
   if (config_.job.uses_store) {
     const bool has_begun = std::exchange(handle.phase, Phase::writing) == Phase::writing;
     has_begun ? handle.write.retry(step) : handle.write.begin(handle.access, config_.job, step);
-    handle.deadline = alarm_.wake_in(config_.job.retry_after, step);
+    step.set_timer({Timer::phase, handle.key.value}, config_.job.retry_after);
     return;
   }
   if (handle.phase == Phase::writing) {
@@ -377,7 +392,7 @@ void LockClient::deadline_passed(Handle& handle, Step<LockClient>& step) {
   }
   step.send(resource, handle.access);
   handle.phase = Phase::writing;
-  handle.deadline = alarm_.wake_in(config_.service.lease / 2, step);
+  step.set_timer({Timer::phase, handle.key.value}, config_.service.lease / 2);
 }
 
 // After a refusal, the job unlocks and queues for the lock again.

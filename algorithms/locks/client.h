@@ -18,13 +18,18 @@
 #include <variant>
 #include <vector>
 
-#include "algorithms/locks/alarm.h"
 #include "algorithms/locks/facts.h"
 #include "algorithms/locks/fenced_write.h"
 #include "algorithms/locks/goals.h"
+#include "sim/protocol/step.h"
 
 namespace ballast::locks {
 
+// `lease` also ends the grace period. `phase` and `hold_limit` have the key of a handle.
+BALLAST_ENUM(ClientTimer, keep_alive, lease, phase, hold_limit);
+
+// All times are on the monotonic clock.
+//
 // Invariants:
 //   - The end of a session's lease never moves back.
 //   - A handle has a cached value only while the session is safe.
@@ -43,7 +48,7 @@ class LockClient : public WithMutants<LockClient> {
   static constexpr auto goals = client_goals;
   using Config = ClientConfig;
   using Message = locks::Message;
-  using Timer = locks::Timer;
+  using Timer = ClientTimer;
   enum Unhandled { on_connection_error };
   struct State {
     SessionId session;
@@ -59,7 +64,7 @@ class LockClient : public WithMutants<LockClient> {
 
   void on_start(Step<LockClient>& step);
   void on_message(NodeId from, const Message& message, Step<LockClient>& step);
-  void on_timer(Timer, Step<LockClient>& step);
+  void on_timer(Timer timer, Step<LockClient>& step);
   void on_request(const Request& request, Step<LockClient>& step);
   void on_answer(NodeId from, const Answer& answer, Step<LockClient>& step);
   State state() const;
@@ -76,7 +81,6 @@ class LockClient : public WithMutants<LockClient> {
     std::uint64_t last_event = 0;
     std::uint64_t keep_alives = 0;  // sent
     std::uint64_t answered = 0;     // the number of the latest KeepAlive with an answer
-    Time next_keep_alive;
   };
 
   //   calling    waits for the master's answer      computing  is within a step of a job
@@ -88,7 +92,6 @@ class LockClient : public WithMutants<LockClient> {
     KeyId key;
     std::vector<Request> requests;
     Phase phase = Phase::idle;
-    Time deadline;  // of the phase
     Call call;
     std::optional<Result> cached;
     // The recipe: the numbers of the own child, and of the one before it.
@@ -117,6 +120,7 @@ class LockClient : public WithMutants<LockClient> {
   void renew(const Lease& lease, Step<LockClient>& step);
   virtual void handle_event(const Event& event, Step<LockClient>& step);
   void check_lease(Step<LockClient>& step);
+  void set_lease_timer(Step<LockClient>& step) const;
   void enter(SessionState state, Step<LockClient>& step);
   virtual void end_session(Step<LockClient>& step);
   virtual void forget_lock(Handle& handle);
@@ -135,7 +139,7 @@ class LockClient : public WithMutants<LockClient> {
   Response read(const Result& result, Caching source, Step<LockClient>& step);
   void continue_job(Handle& handle, Step<LockClient>& step);
   void use_lock(const Handle& handle, bool shared, Step<LockClient>& step);
-  void deadline_passed(Handle& handle, Step<LockClient>& step);
+  void phase_timed_out(Handle& handle, Step<LockClient>& step);
   void end_step(Handle& handle, bool accepted, Step<LockClient>& step);
   virtual std::optional<Command> update_for(const Access& access, std::int64_t found) const {
     return fenced_update(access, found);
@@ -147,7 +151,6 @@ class LockClient : public WithMutants<LockClient> {
   void take_lock(Handle& handle, Revision token, Step<LockClient>& step);
 
   Config config_;
-  Alarm alarm_;
   Session session_;
   FlatMap<KeyId, Handle> handles_;
   std::uint64_t calls_ = 0;

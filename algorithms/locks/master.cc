@@ -18,20 +18,21 @@ void Service::take_over(Step<Service>& step) {
   master_ = Master();
   master_->draft = database_;
   master_->announced = database_.revision - 1;
-  master_->next_heartbeat = step.now();
   for (const auto& [id, stored] : database_.sessions) {
     step.reach(ServiceGoal::sessions_inherited);
     const Duration left =
         config_.lifetime() / whole_lifetime * static_cast<std::int64_t>(stored.checkpoint);
-    Session& session = master_->sessions[id];
-    session.checkpoint_due = step.now() + config_.checkpoint_interval();
-    session.expires =
-        stored.checkpoint > 0 ? step.now() + left : config_.end_of_session(step.now());
+    expire_at(
+        id,
+        stored.checkpoint > 0 ? step.monotonic() + left : config_.end_of_session(step.monotonic()),
+        step);
+    checkpoint_after(id, config_.checkpoint_interval(), step);
     raise(id, EventKind::master_failed_over, {}, step);
   }
   // Finish the clean-up that the previous master may have begun.
   delete_orphans(step);
-  check_leases(step);
+  check_health(step);
+  clean_up(step);
 }
 
 void Service::receive(NodeId from, const KeepAlive& keep_alive, Step<Service>& step) {
@@ -47,7 +48,7 @@ void Service::receive(NodeId from, const KeepAlive& keep_alive, Step<Service>& s
   Session& session = master_->sessions.at(id);
   if (keep_alive.number <= session.latest.number) return;
   session.latest = keep_alive;
-  session.received = step.now();
+  session.received = step.monotonic();
   const auto acknowledged = std::erase_if(session.events, [&](const Event& event) {
     return keep_alive.epoch == draft.epoch && event.number <= keep_alive.last_event;
   });
@@ -61,8 +62,8 @@ SessionId Service::open_session(NodeId client, std::uint32_t nonce, Step<Service
   }
   record({ChangeKind::open, {client.value}, {}, nonce});
   const SessionId id{master_->draft.revision};
-  master_->sessions[id].expires = alarm_.wake_at(config_.end_of_session(step.now()), step);
-  master_->sessions[id].checkpoint_due = step.now() + config_.checkpoint_interval();
+  expire_at(id, config_.end_of_session(step.monotonic()), step);
+  checkpoint_after(id, config_.checkpoint_interval(), step);
   return id;
 }
 
@@ -71,26 +72,55 @@ SessionId Service::open_session(NodeId client, std::uint32_t nonce, Step<Service
 void Service::renew_if_due(SessionId id, Session& session, Step<Service>& step) {
   if (session.lease.keep_alive == session.latest.number) return;
   const bool holds_back = config_.style == Style::chubby && !session.latest.urgent;
-  if (holds_back && !alarm_.is_due(session.expires - config_.margin(), step)) return;
+  const Duration wait = session.expires - config_.margin() - step.monotonic();
+  if (holds_back && wait > Duration{}) return step.set_timer({Timer::renewal, id.value}, wait);
   // A client cannot keep its session without acknowledging events, so no write waits for ever.
-  Time from = step.now();
+  Time from = step.monotonic();
   if (!session.events.empty()) from = std::min(from, session.events.front().raised);
-  session.expires = std::max(session.expires, config_.end_of_session(from));
+  expire_at(id, std::max(session.expires, config_.end_of_session(from)), step);
   // A session that is renewed on time needs no checkpoint.
-  session.checkpoint_due = step.now() + config_.renewal_interval() + config_.checkpoint_interval();
+  checkpoint_after(id, config_.renewal_interval() + config_.checkpoint_interval(), step);
   if (master_->draft.sessions.at(id).checkpoint > 0) clear_checkpoint(id, session);
-  checkpoint_if_due(id, session, step);  // sets the alarm
   session.lease = {session.latest.number, session.latest.sent,
                    from + config_.lease - session.received};
   reply(id, {}, step);
 }
 
+void Service::expire_at(SessionId id, Time end, Step<Service>& step) {
+  master_->sessions[id].expires = end;
+  step.set_timer({Timer::expiry, id.value}, end - step.monotonic());
+}
+
+void Service::on_session_timer(Timer timer, SessionId id, Step<Service>& step) {
+  if (timer == Timer::lock_delay) return clean_up(step);
+  if (!master_->draft.is_alive(id)) return;
+  Session& session = master_->sessions.at(id);
+  if (timer == Timer::checkpoint) return checkpoint(id, session, step);
+  // A KeepAlive that is being held back saves its session, even if the renewal timer is late.
+  renew_if_due(id, session, step);
+  if (timer == Timer::renewal) return;
+  if (step.monotonic() < session.expires) return expire_at(id, session.expires, step);
+  step.reach(ServiceGoal::session_expired);
+  end_session(ChangeKind::expire, id, step);
+}
+
+void Service::end_session(ChangeKind how, SessionId id, Step<Service>& step) {
+  record({how, {}, id});
+  master_->sessions.erase(id);
+  delete_orphans(step);
+  clean_up(step);
+}
+
+void Service::checkpoint_after(SessionId id, Duration wait, Step<Service>& step) const {
+  if (config_.lease_checkpoint) step.set_timer({Timer::checkpoint, id.value}, wait);
+}
+
 // Without checkpoints, a session never ends while the master changes more often than once a lease.
-void Service::checkpoint_if_due(SessionId id, Session& session, Step<Service>& step) {
-  if (!config_.lease_checkpoint || !alarm_.is_due(session.checkpoint_due, step)) return;
-  session.checkpoint_due = alarm_.wake_in(config_.checkpoint_interval(), step);
+void Service::checkpoint(SessionId id, Session& session, Step<Service>& step) {
+  checkpoint_after(id, config_.checkpoint_interval(), step);
   if (session.checkpointed_in > database_.revision) return;  // the store lags
-  const std::int64_t left = (session.expires - step.now()) / (config_.lifetime() / whole_lifetime);
+  const std::int64_t left =
+      (session.expires - step.monotonic()) / (config_.lifetime() / whole_lifetime);
   record({ChangeKind::checkpoint,
           {static_cast<std::uint64_t>(std::clamp<std::int64_t>(left + 1, 1, 2 * whole_lifetime))},
           id});
@@ -110,21 +140,17 @@ bool Service::fails_health_check(NodeId client, Step<Service>& step) const {
   return config_.style == Style::consul && config_.health_check && step.suspects(client);
 }
 
-// Acts on the deadlines of all sessions and locks.
-void Service::check_leases(Step<Service>& step) {
-  for (auto& [id, session] : master_->sessions) renew_if_due(id, session, step);
-  const auto expired = std::erase_if(master_->sessions, [&](const auto& each) {
-    if (fails_health_check(master_->draft.sessions.at(each.first).client, step)) {
-      record({ChangeKind::revoke, {}, each.first});
-      return true;
-    }
-    if (!alarm_.is_due(each.second.expires, step)) return false;
-    step.reach(ServiceGoal::session_expired);
-    record({ChangeKind::expire, {}, each.first});
-    return true;
-  });
-  for (auto& [id, session] : master_->sessions) checkpoint_if_due(id, session, step);
-  if (expired > 0) delete_orphans(step);
+// No event announces a verdict of the detector, so the master looks with each heartbeat.
+void Service::check_health(Step<Service>& step) {
+  std::vector<SessionId> failed;
+  for (const auto& [id, stored] : master_->draft.sessions) {
+    if (fails_health_check(stored.client, step)) failed.push_back(id);
+  }
+  for (const SessionId id : failed) end_session(ChangeKind::revoke, id, step);
+}
+
+// Continues all that has waited for the end of a session or of a lock-delay.
+void Service::clean_up(Step<Service>& step) {
   finish_writes(step);
   for (const auto& each : master_->draft.locks) pass_on(each.first, step);
   for (const auto& each : master_->draft.children) delete_children(each.first, {}, step);
@@ -133,7 +159,7 @@ void Service::check_leases(Step<Service>& step) {
 void Service::raise(SessionId id, EventKind kind, KeyId key, Step<Service>& step) {
   if (!master_->draft.is_alive(id)) return;
   Session& session = master_->sessions.at(id);
-  session.events.push_back({++session.last_event, kind, key, step.now()});
+  session.events.push_back({++session.last_event, kind, key, step.monotonic()});
   reply(id, {}, step);
 }
 
@@ -275,8 +301,10 @@ bool Service::may_wait(SessionId waiter) const { return master_->draft.is_alive(
 bool Service::lock_delay_is_over(SessionId holder, Step<Service>& step) {
   if (database_.is_alive(holder)) return false;
   std::optional<Time>& until = master_->blocked_until[holder];
-  if (!until) until = step.now() + config_.delay();
-  return alarm_.is_due(*until, step);
+  if (!until) until = step.monotonic() + config_.delay();
+  if (*until <= step.monotonic()) return true;
+  step.set_timer({Timer::lock_delay, holder.value}, *until - step.monotonic());
+  return false;
 }
 
 // --- Files --------------------------------------------------------------------------------------

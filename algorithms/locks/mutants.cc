@@ -77,8 +77,8 @@ struct LeasesNotExtended final : Mutant<LeasesNotExtended, Service> {
   using Mutant::Mutant;
   void take_over(Step<Service>& step) override {
     Service::take_over(step);
-    for (auto& [id, session] : master_->sessions) {
-      session.expires = alarm_.wake_in(config_.margin(), step);
+    for (const auto& [id, session] : master_->sessions) {
+      expire_at(id, step.monotonic() + config_.margin(), step);
     }
   }
 };
@@ -189,7 +189,7 @@ struct LeaseFromDisconnect final : Mutant<LeaseFromDisconnect, LockClient> {
   using Mutant::Mutant;
   void keep_alive_overdue(Step<LockClient>& step) override {
     if (session_.state == SessionState::safe && session_.keep_alives == session_.answered + 1) {
-      session_.lease_ends = step.now() + config_.service.lease;
+      session_.lease_ends = step.monotonic() + config_.service.lease;
     }
     LockClient::keep_alive_overdue(step);
   }

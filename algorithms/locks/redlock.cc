@@ -79,7 +79,7 @@ void Redlock::on_timer(Timer, Step<Redlock>& step) {
     case Phase::writing:
       if (!config_.job.uses_store) return begin_step(step);  // no answer: the step is repeated
       write_.retry(step);
-      return step.set_timer(Timer::alarm, config_.job.retry_after);
+      return step.set_timer(Timer::phase, config_.job.retry_after);
     case Phase::computing:
       break;
   }
@@ -88,7 +88,7 @@ void Redlock::on_timer(Timer, Step<Redlock>& step) {
   const Access access{key_, 0, value_, steps_done_ + 1};
   config_.job.uses_store ? write_.begin(access, config_.job, step) : step.send(resource, access);
   phase_ = Phase::writing;
-  step.set_timer(Timer::alarm, config_.job.uses_store ? config_.job.retry_after : config_.ttl / 2);
+  step.set_timer(Timer::phase, config_.job.uses_store ? config_.job.retry_after : config_.ttl / 2);
 }
 
 // The validity counts from before the first request.
@@ -103,7 +103,7 @@ void Redlock::lock(Step<Redlock>& step) {
   grants_ = 0;
   for (const NodeId node : config_.server_nodes)
     step.send(node, RedisCommand{key_, value_, config_.ttl});
-  step.set_timer(Timer::alarm, config_.ttl / 4);
+  step.set_timer(Timer::phase, config_.ttl / 4);
 }
 
 void Redlock::count_answer(NodeId from, bool granted, Step<Redlock>& step) {
@@ -124,7 +124,7 @@ void Redlock::begin_step(Step<Redlock>& step) {
   if (!holds()) step.observe(LockGranted{key_.value, step.self(), 0});
   step.observe(LockUsed{key_, {}, value_});
   phase_ = Phase::computing;
-  step.set_timer(Timer::alarm, config_.job.step_time);
+  step.set_timer(Timer::phase, config_.job.step_time);
 }
 
 void Redlock::end_step(Step<Redlock>& step) {
@@ -142,7 +142,7 @@ void Redlock::unlock(Step<Redlock>& step) {
   if (holds()) step.observe(LockReleased{key_.value, step.self()});
   for (const NodeId node : config_.server_nodes) step.send(node, RedisCommand{key_, value_, {}});
   phase_ = Phase::backing_off;
-  step.set_timer(Timer::alarm, config_.ttl / 100, config_.ttl / 4);
+  step.set_timer(Timer::phase, config_.ttl / 100, config_.ttl / 4);
 }
 
 }  // namespace ballast::locks

@@ -12,17 +12,17 @@
 #include <variant>
 #include <vector>
 
-#include "algorithms/locks/alarm.h"
 #include "algorithms/locks/fenced_write.h"
 #include "sim/protocol/algorithm.h"
 #include "sim/protocol/config.h"
 #include "sim/protocol/mutant.h"
+#include "sim/protocol/step.h"
 
 namespace ballast::locks {
 
 using RedisBug = MutantOption<struct RedisBugTag>;  // names a class of mutants.cc
 
-// Keeps keys with a time to live, in memory only.
+// Keeps keys with a time to live, in memory only. As in Redis, the wall clock expires them.
 //
 // Invariants:
 //   - Until an entry expires, only a delete that names its value changes it.
@@ -96,6 +96,8 @@ struct RedlockConfig : AlgorithmConfig {
              field("excuse_clock_faults", &RedlockConfig::excuse_clock_faults, excuse_help)};
 };
 
+BALLAST_ENUM(RedlockTimer, phase);
+
 // Runs the same jobs as LockClient, one at a time.
 //
 // Invariants:
@@ -112,7 +114,7 @@ class Redlock : public Algorithm {
   static constexpr std::array operations = {Operation::work};
   using Config = RedlockConfig;
   using Message = locks::Message;
-  using Timer = locks::Timer;
+  using Timer = RedlockTimer;
   enum Unhandled { on_start, on_connection_error };
   struct State {
     bool holds = false;

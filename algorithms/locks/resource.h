@@ -7,11 +7,11 @@
 #include <string_view>
 #include <variant>
 
-#include "algorithms/locks/alarm.h"
 #include "algorithms/locks/facts.h"
 #include "algorithms/locks/goals.h"
 #include "sim/protocol/config.h"
 #include "sim/protocol/mutant.h"
+#include "sim/protocol/step.h"
 
 namespace ballast::locks {
 

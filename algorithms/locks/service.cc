@@ -44,17 +44,21 @@ void Service::on_message(NodeId from, const Message& message, Step<Service>& ste
   flush(step);
 }
 
-void Service::on_timer(Timer, Step<Service>& step) {
-  alarm_.fired();
-  if (asking_ && alarm_.is_due(retry_at_, step)) {
+void Service::on_timer(Timer timer, Step<Service>& step) {
+  if (timer == Timer::election) {
+    if (!master_ && !asking_) ask_store(0, step);
+  } else if (timer == Timer::store_retry) {
+    if (!asking_) return;
     store_index_ = step.choose(config_.store_nodes.size());
     send_to_store(step);
-  }
-  if (master_) {
-    check_leases(step);
+  } else if (master_) {
+    if (timer == Timer::heartbeat) {
+      master_->heartbeat_due = true;
+      check_health(step);
+    } else {
+      on_session_timer(timer, {step.timer_key()}, step);
+    }
     flush(step);
-  } else if (!asking_ && alarm_.is_due(suspect_at_, step)) {
-    ask_store(0, step);
   }
 }
 
@@ -84,7 +88,7 @@ void Service::wait_for_master(Step<Service>& step) {
   const Duration jitter{static_cast<std::int64_t>(step.choose(spread))};
   asking_ = false;
   watched_epoch_ = database_.epoch;
-  suspect_at_ = alarm_.wake_in(config_.master_timeout + jitter, step);
+  step.set_timer(Timer::election, config_.master_timeout + jitter);
 }
 
 // The suspicious standby has read the whole log. It claims the cell, unless another node just has.
@@ -107,7 +111,7 @@ void Service::ask_store(std::uint64_t word, Step<Service>& step) {
 void Service::send_to_store(Step<Service>& step) {
   step.call(config_.store_nodes[store_index_], request_);
   redirected_ = false;
-  retry_at_ = alarm_.wake_in(config_.master_timeout / 8, step);
+  step.set_timer(Timer::store_retry, config_.master_timeout / 8);
 }
 
 void Service::on_answer(NodeId from, const Answer& answer, Step<Service>& step) {
@@ -120,6 +124,7 @@ void Service::on_answer(NodeId from, const Answer& answer, Step<Service>& step) 
     return;
   }
   asking_ = false;
+  step.cancel_timer(Timer::store_retry);
   for (std::size_t i = 0; i < config_.store_nodes.size(); ++i) {
     if (config_.store_nodes[i] == from) store_index_ = i;
   }
@@ -134,7 +139,7 @@ void Service::on_answer(NodeId from, const Answer& answer, Step<Service>& step) 
     if (master_) {
       ensure(!master_->unwritten.empty(), "the master writes only the words of its draft");
       master_->unwritten.erase(master_->unwritten.begin());
-      if (change && ends_session(change->kind)) check_leases(step);  // starts lock-delays
+      if (change && ends_session(change->kind)) clean_up(step);  // starts lock-delays
     } else if (database_.epoch == database_.revision) {
       take_over(step);
     }
@@ -176,9 +181,9 @@ void Service::still_master(Step<Service>& step) {
     step.send(held.to, held.reply);
     return true;
   });
-  if (master_->next_heartbeat <= step.now()) {
+  if (std::exchange(master_->heartbeat_due, false)) {
     step.broadcast(words_after(std::exchange(master_->announced, database_.revision)));
-    master_->next_heartbeat = step.now() + config_.master_timeout / 4;
+    step.set_timer(Timer::heartbeat, config_.master_timeout / 4);
     for (const auto& [id, session] : master_->sessions) {
       if (!session.events.empty()) reply(id, {}, step);  // the events may have been lost
     }
@@ -210,7 +215,7 @@ void Service::flush(Step<Service>& step) {
   if (asking_) return;
   if (!master_->unwritten.empty()) {
     ask_store(master_->unwritten.front(), step);
-  } else if (!master_->outbox.empty() || alarm_.is_due(master_->next_heartbeat, step)) {
+  } else if (!master_->outbox.empty() || master_->heartbeat_due) {
     ask_store(0, step);
   }
 }

@@ -20,9 +20,9 @@
 #include <variant>
 #include <vector>
 
-#include "algorithms/locks/alarm.h"
 #include "algorithms/locks/facts.h"
 #include "algorithms/locks/goals.h"
+#include "sim/protocol/step.h"
 
 namespace ballast::locks {
 
@@ -33,6 +33,14 @@ struct LogWord {
   BALLAST_DESCRIBE(LogWord, revision, word);
 };
 
+// A standby sets `election`, and any node `store_retry`. The other timers are the master's, and the
+// last four have the key of a session.
+BALLAST_ENUM(ServiceTimer, election, store_retry, heartbeat, renewal, checkpoint, expiry,
+             lock_delay);
+
+// All times are on the monotonic clock. A lease or a lock-delay ends only when that clock says so,
+// because a fault may fire a timer early.
+//
 // Invariants:
 //   - database_ is the result of log_, and log_ only grows.
 //   - An open request to the store names the register after log_.
@@ -52,7 +60,7 @@ class Service : public WithMutants<Service> {
   using Config = ServiceConfig;
   using Message = locks::Message;
   using Record = std::variant<LogWord>;
-  using Timer = locks::Timer;
+  using Timer = ServiceTimer;
   enum Unhandled { on_write_error, on_connection_error };
   struct State {
     bool master = false;
@@ -69,7 +77,7 @@ class Service : public WithMutants<Service> {
   void on_recover(const Record& record);
   void on_start(Step<Service>& step);
   void on_message(NodeId from, const Message& message, Step<Service>& step);
-  void on_timer(Timer, Step<Service>& step);
+  void on_timer(Timer timer, Step<Service>& step);
   void on_request(const Request& request, Step<Service>& step);
   void on_answer(NodeId from, const Answer& answer, Step<Service>& step);
   State state() const;
@@ -78,7 +86,6 @@ class Service : public WithMutants<Service> {
   // The master's volatile state of a session.
   struct Session {
     Time expires;
-    Time checkpoint_due;
     Revision checkpointed_in = 0;  // the change that has set its last checkpoint
     Revision renewed_in = 0;       // the change that has cleared it
     KeepAlive latest;
@@ -109,7 +116,7 @@ class Service : public WithMutants<Service> {
     std::vector<PendingWrite> writes;
     FlatMap<SessionId, std::optional<Time>> blocked_until;  // lock-delays
     Revision announced = 0;                                 // to the standbys
-    Time next_heartbeat;
+    bool heartbeat_due = true;
   };
 
   // --- The log and the election (service.cc) ---
@@ -132,10 +139,15 @@ class Service : public WithMutants<Service> {
   void receive(NodeId from, const KeepAlive& keep_alive, Step<Service>& step);
   SessionId open_session(NodeId client, std::uint32_t nonce, Step<Service>& step);
   void renew_if_due(SessionId id, Session& session, Step<Service>& step);
-  void checkpoint_if_due(SessionId id, Session& session, Step<Service>& step);
+  void expire_at(SessionId id, Time end, Step<Service>& step);
+  void on_session_timer(Timer timer, SessionId id, Step<Service>& step);
+  void end_session(ChangeKind how, SessionId id, Step<Service>& step);
+  void checkpoint_after(SessionId id, Duration wait, Step<Service>& step) const;
+  void checkpoint(SessionId id, Session& session, Step<Service>& step);
   virtual void clear_checkpoint(SessionId id, Session& session);
   bool fails_health_check(NodeId client, Step<Service>& step) const;
-  void check_leases(Step<Service>& step);
+  void check_health(Step<Service>& step);
+  void clean_up(Step<Service>& step);
   void raise(SessionId id, EventKind kind, KeyId key, Step<Service>& step);
   void reply(SessionId id, const Result& result, Step<Service>& step);
   bool awaits(EventKind kind, KeyId key) const;
@@ -162,21 +174,17 @@ class Service : public WithMutants<Service> {
   void delete_children(KeyId key, SessionId owner, Step<Service>& step);
 
   Config config_;
-  Alarm alarm_;
   std::vector<std::uint64_t> log_;
   Database database_;  // the result of log_
   std::optional<Master> master_;
 
-  // A standby suspects the master of this epoch at this time.
-  Revision watched_epoch_ = 0;
-  Time suspect_at_;
+  Revision watched_epoch_ = 0;  // of the master that a standby waits for
 
   // The latest request to the store. At most one is open.
   Request request_;
   bool asking_ = false;
   bool redirected_ = false;
   std::size_t store_index_ = 0;
-  Time retry_at_;
 };
 
 }  // namespace ballast::locks

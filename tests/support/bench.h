@@ -13,9 +13,12 @@
 // test.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
+#include <optional>
 #include <stdexcept>
 #include <string_view>
 #include <utility>
@@ -179,7 +182,16 @@ class Bench {
     return run([&](P& node, Step<P>& step) { node.on_message(from, message, step); });
   }
   Result fire(Timer timer, std::uint64_t key = 0) {
+    deadlines_.erase({timer, key});
     return run([&](P& node, Step<P>& step) { node.on_timer(timer, step); }, {}, key);
+  }
+  // Fires the earliest of the timers whose shortest duration has passed, if there is one.
+  std::optional<Result> fire_due() {
+    const auto first =
+        std::ranges::min_element(deadlines_, {}, [](auto& each) { return each.second; });
+    if (first == deadlines_.end() || first->second > monotonic_) return std::nullopt;
+    const auto [timer, key] = first->first;
+    return fire(timer, key);
   }
   Result ask(const Request& request, ReturnPath path = {}) {
     const auto handle = [&]([[maybe_unused]] P& node, [[maybe_unused]] Step<P>& step) {
@@ -202,6 +214,7 @@ class Bench {
     while (journal_.size() > durable) journal_.pop_back();
     node_ = NodeOf<P>(config_);
     calls_.close_all(self_);
+    deadlines_.clear();
     return start();
   }
   Result crash_and_recover() { return crash_and_recover(journal_.size()); }
@@ -234,6 +247,11 @@ class Bench {
     Performed done = perform(*node_, choices_, calls_, handler);
     if (done.digest != copy.digest) throw ImpureStep();
     for (const Record& record : done.result.persist) journal_.push_back(record);
+    for (const TimerChange& change : done.result.timers) {
+      const std::pair timer{static_cast<Timer>(change.timer), change.key};
+      deadlines_[timer] = saturating_add(monotonic_, change.min);
+      if (change.cancel) deadlines_.erase(timer);
+    }
     return std::move(done.result);
   }
 
@@ -312,6 +330,7 @@ class Bench {
   std::vector<Record> journal_;
   Time now_;
   Time monotonic_;
+  std::map<std::pair<Timer, std::uint64_t>, Time> deadlines_;  // of the timers that are set
   ProxyCalls calls_;
   ReturnPath path_;              // of this step
   std::uint64_t timer_key_ = 0;  // likewise

@@ -38,7 +38,7 @@ struct App {
   }
   void pass(Duration time) {
     bench.set_clock(now += time);
-    keep(bench.fire(LockClient::Timer::alarm));
+    while (const auto step = bench.fire_due()) keep(*step);
   }
   // Answers the latest KeepAlive.
   void renew() {
@@ -190,6 +190,16 @@ TEST_CASE("lock client: a fail-over empties the cache") {
     app.ask(Operation::read);
     CHECK(app.answers == (bug == Bug{} ? Values{} : Values{5}));
   }
+}
+
+TEST_CASE("lock client: neither an early timer nor a clock that is set back moves the lease") {
+  App app(Bug{});
+  app.keep(app.bench.fire(ClientTimer::lease));
+  app.bench.set_clock(app.now = Time{} - 60_s);
+  app.pass(11879_ms);
+  CHECK(app.status() == SessionState::safe);
+  app.pass(1_ms);
+  CHECK(app.status() == SessionState::jeopardy);
 }
 
 }  // namespace client_rules_test

@@ -63,7 +63,7 @@ struct Cell {
   }
   void pass_without_store(Duration time) {
     bench.set_clock(now += time);
-    keep(bench.fire(Service::Timer::alarm));
+    while (const auto step = bench.fire_due()) keep(*step);
   }
 
   // Answers the node's requests until it has no more.
@@ -131,8 +131,9 @@ TEST_CASE("lock service: a deposed master drops the expiries that it has not wri
     CAPTURE(bug.name);
     Cell cell(bug);
     const SessionId session = cell.open();
+    cell.pass(11999_ms);
     cell.put_in_store(rival_elected);
-    cell.pass_without_store(12_s);
+    cell.pass_without_store(1_ms);
     REQUIRE(cell.asked.value().command.operation == Operation::cas);
     cell.run_store();
     CHECK_FALSE(cell.bench.state().master);
@@ -163,6 +164,17 @@ TEST_CASE("lock service: a new master gives each session a whole lease") {
     cell.pass(1_ms);
     CHECK_FALSE(cell.stored().is_alive(inherited));
   }
+}
+
+TEST_CASE("lock service: neither an early timer nor a clock that is set back moves an expiry") {
+  Cell cell(Bug{});
+  const SessionId session = cell.open();
+  cell.keep(cell.bench.fire(ServiceTimer::expiry, session.value));
+  cell.bench.set_clock(cell.now = Time{} - 60_s);
+  cell.pass(11999_ms);
+  CHECK(cell.stored().is_alive(session));
+  cell.pass(1_ms);
+  CHECK_FALSE(cell.stored().is_alive(session));
 }
 
 TEST_CASE("lock service: the master renews a lease only after the store has confirmed it") {
