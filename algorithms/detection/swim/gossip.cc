@@ -20,7 +20,7 @@ void Swim::refute(Belief claim, Step<Swim>& step) {
   change_health(+1);
   step.reach(Goal::refuted);
   step.observe(Believes{self_, belief(self_)});
-  broadcast({self_, belief(self_)});
+  broadcast({self_, belief(self_)}, step);
 }
 
 // A failed member keeps its entry, as a tombstone that outranks older gossip.
@@ -33,10 +33,10 @@ void Swim::adopt(const Update& update, Step<Swim>& step) {
   member.belief = update.belief;
   member.since = now_;
   member.accusers.clear();
-  cancel_suspicion(update.member);
-  if (update.belief.status == Status::suspected) add_accuser(update.member, update.accuser);
+  cancel_suspicion(update.member, step);
+  if (update.belief.status == Status::suspected) add_accuser(update.member, update.accuser, step);
   step.observe(Believes{update.member, update.belief});
-  broadcast(update);
+  broadcast(update, step);
 }
 
 // Lifeguard: each of the first few independent accusers shortens the suspicion and is passed on.
@@ -45,20 +45,27 @@ void Swim::confirm(const Update& update, Step<Swim>& step) {
   if (accusers.size() > config_.expected_confirmations(size())) return;
   if (std::find(accusers.begin(), accusers.end(), update.accuser) != accusers.end()) return;
   step.reach(Goal::suspicion_confirmed);
-  cancel_suspicion(update.member);
-  add_accuser(update.member, update.accuser);
-  broadcast(update);
+  add_accuser(update.member, update.accuser, step);
+  broadcast(update, step);
 }
 
-void Swim::add_accuser(NodeId id, NodeId accuser) {
+void Swim::add_accuser(NodeId id, NodeId accuser, Step<Swim>& step) {
   Member& member = members_[id];
   const Duration timeout = config_.suspicion_timeout(size(), member.accusers.size());
   member.accusers.push_back(accuser);
-  suspicions_.push_back({id, member.since + timeout});
+  member.fails_at = member.since + timeout;
+  step.set_timer({Timer::suspicion, id.value}, member.fails_at - now_);
 }
 
-void Swim::cancel_suspicion(NodeId member) {
-  std::erase_if(suspicions_, [&](const Suspicion& each) { return each.member == member; });
+void Swim::cancel_suspicion(NodeId member, Step<Swim>& step) {
+  step.cancel_timer({Timer::suspicion, member.value});
+}
+
+// A fault may fire the timer early, but the suspect keeps its time to refute.
+void Swim::suspicion_timed_out(NodeId member, Step<Swim>& step) {
+  const Duration left = members_[member].fails_at - now_;
+  if (left > Duration{}) return step.set_timer({Timer::suspicion, member.value}, left);
+  declare_failed(member, step);
 }
 
 void Swim::declare_failed(NodeId member, Step<Swim>& step) {
@@ -67,14 +74,15 @@ void Swim::declare_failed(NodeId member, Step<Swim>& step) {
 }
 
 // Queues an update in place of any older one about the same member.
-void Swim::broadcast(const Update& update) {
+void Swim::broadcast(const Update& update, Step<Swim>& step) {
   std::erase_if(broadcasts_,
                 [&](const Broadcast& old) { return old.update.member == update.member; });
   broadcasts_.insert(broadcasts_.begin(), {update});
-  if (gossip_at_ != Time::max() || config_.gossip_nodes == 0) return;
+  if (gossiping_ || config_.gossip_nodes == 0) return;
+  gossiping_ = true;
   // Rounds follow a fixed schedule, but idle ones are skipped.
   const Duration interval = config_.gossip_interval;
-  gossip_at_ = now_ + interval - Duration{(now_ + gossip_phase_).ns % interval.ns};
+  step.set_timer(Timer::gossip, interval - Duration{(now_ + gossip_phase_).ns % interval.ns});
 }
 
 void Swim::gossip(Step<Swim>& step) {
@@ -83,8 +91,8 @@ void Swim::gossip(Step<Swim>& step) {
   for (const NodeId to : receivers) {
     if (!broadcasts_.empty()) send(to, {}, step);
   }
-  const bool idle = broadcasts_.empty() || receivers.empty();
-  gossip_at_ = idle ? Time::max() : now_ + config_.gossip_interval;
+  gossiping_ = !broadcasts_.empty() && !receivers.empty();
+  if (gossiping_) step.set_timer(Timer::gossip, config_.gossip_interval);
 }
 
 // Piggybacks the updates that have been sent least often.

@@ -51,8 +51,8 @@ const RegisterMutant<FailedKeepsIncarnation> failed_keeps_incarnation("failed_ke
 // The suspicion timer belongs to the member and not to its incarnation, so it kills the next one.
 struct TimerOutlivesIncarnation final : Mutant<TimerOutlivesIncarnation, Swim> {
   using Mutant::Mutant;
-  void cancel_suspicion(NodeId member) override {
-    if (belief(member).status != Status::alive) Swim::cancel_suspicion(member);
+  void cancel_suspicion(NodeId member, Step<Swim>& step) override {
+    if (belief(member).status != Status::alive) Swim::cancel_suspicion(member, step);
   }
 };
 const RegisterMutant<TimerOutlivesIncarnation> timer_outlives_incarnation(

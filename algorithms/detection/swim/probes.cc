@@ -8,9 +8,10 @@ namespace ballast::detection::swim {
 void Swim::begin_probe(Step<Swim>& step) {
   probe_ = {};
   const NodeId target = next_target(step);
-  if (!target) return;
+  if (!target) return step.cancel_timer(Timer::probe_timeout);
   ping(target, step);
-  probe_ = {target, belief(target).incarnation, sequence_, now_ + config_.probe_timeout};
+  probe_ = {target, belief(target).incarnation, sequence_};
+  step.set_timer(Timer::probe_timeout, config_.probe_timeout);
 }
 
 NodeId Swim::next_target(Step<Swim>& step) {
@@ -33,7 +34,6 @@ void Swim::ping(NodeId target, Step<Swim>& step) {
 }
 
 void Swim::ask_helpers(Step<Swim>& step) {
-  probe_.ask_helpers_at = Time::max();
   probe_.silent_helpers = draw(config_.indirect_checks, step, {}, probe_.target);
   probe_.has_helpers = !probe_.silent_helpers.empty();
   for (const NodeId helper : probe_.silent_helpers) {
@@ -44,16 +44,21 @@ void Swim::ask_helpers(Step<Swim>& step) {
 void Swim::relay_ping(NodeId requester, const Packet& request, Step<Swim>& step) {
   if (!is_listed(request.target, step)) return;
   ping(request.target, step);
-  const Time nack_at = config_.lifeguard ? now_ + config_.nack_timeout() : Time::max();
-  relays_.push_back(
-      {requester, request.sequence, sequence_, nack_at, now_ + config_.probe_timeout});
+  relays_.push_back({requester, request.sequence, sequence_, now_ + config_.probe_timeout});
+  if (config_.lifeguard) step.set_timer({Timer::nack, sequence_}, config_.nack_timeout());
+}
+
+// The relay is gone if its ack has come.
+void Swim::send_nack(std::uint64_t sequence, Step<Swim>& step) {
+  const auto relay = std::ranges::find(relays_, sequence, &Relay::sequence);
+  if (relay != relays_.end()) send(relay->requester, {Kind::nack, relay->their_sequence}, step);
 }
 
 void Swim::on_ack(NodeId from, std::uint64_t sequence, Step<Swim>& step) {
   if (sequence == probe_.sequence && !probe_.answered) {
     if (from != probe_.target) step.reach(Goal::indirect_ack);
     probe_.answered = true;
-    probe_.ask_helpers_at = Time::max();
+    step.cancel_timer(Timer::probe_timeout);
   }
   for (auto relay = relays_.begin(); relay != relays_.end(); ++relay) {
     if (relay->sequence != sequence || now_ >= relay->expires) continue;

@@ -26,8 +26,7 @@ void Swim::on_request(const Request& request, Step<Swim>& step) {
     has_left_ = false;
     ++incarnation_;
     join(step);
-    broadcast({self_, belief(self_)});
-    arm_deadline(step);
+    broadcast({self_, belief(self_)}, step);
   } else if (!joins && !has_left_) {
     leave(step);
   }
@@ -40,8 +39,9 @@ void Swim::leave(Step<Swim>& step) {
   step.observe(Believes{self_, belief(self_)});
   for (const NodeId to : draw(config_.transmissions(size()), step))
     send(to, {.updates = {{self_, belief(self_)}}}, step);
-  step.cancel_timer(Timer::period);
-  step.cancel_timer(Timer::deadline);
+  for (const Timer timer : {Timer::period, Timer::probe_timeout, Timer::gossip})
+    step.cancel_timer(timer);
+  for (const auto& [id, member] : members_) step.cancel_timer({Timer::suspicion, id.value});
   Swim outside(config_);
   outside.self_ = self_;
   outside.incarnation_ = incarnation_;
@@ -90,7 +90,6 @@ void Swim::on_message(NodeId from, const Message& message, Step<Swim>& step) {
   if (!is_listed(from, step)) return;  // a node that has left lists nobody
   now_ = step.monotonic();
   receive(from, std::get<Packet>(message), step);
-  arm_deadline(step);
 }
 
 void Swim::receive(NodeId from, const Packet& packet, Step<Swim>& step) {
@@ -127,12 +126,22 @@ void Swim::receive(NodeId from, const Packet& packet, Step<Swim>& step) {
 
 void Swim::on_timer(Timer timer, Step<Swim>& step) {
   now_ = step.monotonic();
-  meet_deadlines(step);
-  if (timer == Timer::period) begin_period(step);
-  arm_deadline(step);
+  switch (timer) {
+    case Timer::period:
+      return begin_period(step);
+    case Timer::probe_timeout:
+      return ask_helpers(step);
+    case Timer::nack:
+      return send_nack(step.timer_key(), step);
+    case Timer::suspicion:
+      return suspicion_timed_out({static_cast<std::uint32_t>(step.timer_key())}, step);
+    case Timer::gossip:
+      return gossip(step);
+  }
 }
 
 void Swim::begin_period(Step<Swim>& step) {
+  std::erase_if(relays_, [&](const Relay& each) { return now_ >= each.expires; });
   end_probe(step);
   begin_probe(step);
   if (now_ >= reconnect_at_) reconnect(step);
@@ -143,28 +152,6 @@ void Swim::begin_period(Step<Swim>& step) {
   if (health_ > 0) step.reach(Goal::probes_slowed);
   step.set_timer(Timer::period, config_.probe_interval * (health_ + 1));
   step.observe(guarantees());
-}
-
-void Swim::meet_deadlines(Step<Swim>& step) {
-  if (now_ >= probe_.ask_helpers_at) ask_helpers(step);
-  for (Relay& each : relays_) {
-    if (now_ < each.nack_at) continue;
-    each.nack_at = Time::max();
-    send(each.requester, {Kind::nack, each.their_sequence}, step);
-  }
-  std::erase_if(relays_, [&](const Relay& each) { return now_ >= each.expires; });
-  // The loop runs backwards, because declare_failed() removes the suspicion.
-  for (std::size_t i = suspicions_.size(); i-- > 0;) {
-    if (now_ >= suspicions_[i].deadline) declare_failed(suspicions_[i].member, step);
-  }
-  if (now_ >= gossip_at_) gossip(step);
-}
-
-void Swim::arm_deadline(Step<Swim>& step) const {
-  Time next = std::min(probe_.ask_helpers_at, gossip_at_);
-  for (const Relay& each : relays_) next = std::min(next, each.nack_at);
-  for (const Suspicion& suspicion : suspicions_) next = std::min(next, suspicion.deadline);
-  if (next != Time::max()) step.set_timer(Timer::deadline, std::max(next - now_, Duration{1}));
 }
 
 // Neither bound relies on gossip, which promises nothing. Round robin probes every member within

@@ -31,8 +31,8 @@ struct State {
 // Invariants:
 //   - members_ holds only other members. Those without an entry are alive at incarnation 1.
 //   - The belief about another member only rises, in the order of Belief.
-//   - A suspected member has one entry in suspicions_ and at least one accuser, and no accuser
-//     twice. Any other member has neither an entry nor an accuser.
+//   - A suspected member has a suspicion timer and at least one accuser, and no accuser twice.
+//     Any other member has neither a timer nor an accuser.
 //   - broadcasts_ has at most one update for each member, in ascending order of transmissions. Each
 //     update has been sent less often than the limit.
 //   - health_ lies between 0 and max_slowdown() - 1.
@@ -70,12 +70,12 @@ class Swim : public WithMutants<Swim> {
     Belief belief;
     Time since;
     std::vector<NodeId> accusers;  // while suspected
+    Time fails_at;                 // likewise
   };
   struct Probe {
     NodeId target;  // none if all members have failed
     std::uint32_t incarnation = 1;
     std::uint64_t sequence = 0;
-    Time ask_helpers_at = Time::max();
     bool answered = false;
     bool has_helpers = false;
     std::vector<NodeId> silent_helpers = {};
@@ -86,7 +86,7 @@ class Swim : public WithMutants<Swim> {
   virtual void suspect_target(Step<Swim>& step);
   virtual void receive(NodeId from, const Packet& packet, Step<Swim>& step);
   virtual void adopt(const Update& update, Step<Swim>& step);
-  virtual void cancel_suspicion(NodeId member);
+  virtual void cancel_suspicion(NodeId member, Step<Swim>& step);
   virtual void declare_failed(NodeId member, Step<Swim>& step);
   virtual Status in_full_state(Status status) const;
 
@@ -100,12 +100,7 @@ class Swim : public WithMutants<Swim> {
     NodeId requester;
     std::uint64_t their_sequence = 0;
     std::uint64_t sequence = 0;
-    Time nack_at;  // Time::max() if no nack is due
     Time expires;
-  };
-  struct Suspicion {
-    NodeId member;
-    Time deadline;
   };
   struct Broadcast {
     Update update;
@@ -118,8 +113,6 @@ class Swim : public WithMutants<Swim> {
   void leave(Step<Swim>& step);
   bool is_spare(NodeId node, const Step<Swim>& step) const;
   void begin_period(Step<Swim>& step);
-  void meet_deadlines(Step<Swim>& step);
-  void arm_deadline(Step<Swim>& step) const;
   Watching guarantees() const;
   // Draws up to `count` members that have not left, and not been failed for `grace` or longer.
   std::vector<NodeId> draw(std::size_t count, Step<Swim>& step, Duration grace = {},
@@ -134,6 +127,7 @@ class Swim : public WithMutants<Swim> {
   NodeId next_target(Step<Swim>& step);
   void ping(NodeId target, Step<Swim>& step);
   void relay_ping(NodeId requester, const Packet& request, Step<Swim>& step);
+  void send_nack(std::uint64_t sequence, Step<Swim>& step);
   void on_ack(NodeId from, std::uint64_t sequence, Step<Swim>& step);
   void end_probe(Step<Swim>& step);
   void change_health(std::int64_t by);
@@ -143,8 +137,9 @@ class Swim : public WithMutants<Swim> {
   void merge(const Update& update, Step<Swim>& step);
   void refute(Belief claim, Step<Swim>& step);
   void confirm(const Update& update, Step<Swim>& step);
-  void add_accuser(NodeId member, NodeId accuser);
-  void broadcast(const Update& update);
+  void add_accuser(NodeId member, NodeId accuser, Step<Swim>& step);
+  void suspicion_timed_out(NodeId member, Step<Swim>& step);
+  void broadcast(const Update& update, Step<Swim>& step);
   void gossip(Step<Swim>& step);
   void send(NodeId to, Packet packet, Step<Swim>& step);
   void send_state(NodeId to, Kind kind, Step<Swim>& step) const;
@@ -159,11 +154,10 @@ class Swim : public WithMutants<Swim> {
   std::vector<NodeId> unprobed_;  // the rest of the current pass
   NodeId reconnected_;            // the turn goes to the next failed member after this one
   std::vector<Relay> relays_;
-  std::vector<Suspicion> suspicions_;
   std::vector<Broadcast> broadcasts_;  // fewest transmissions first
   Time now_;  // the monotonic time of this step; all other times refer to it
   Duration gossip_phase_;
-  Time gossip_at_ = Time::max();
+  bool gossiping_ = false;  // the gossip timer is set
   Time push_pull_at_;
   Time reconnect_at_;
 };

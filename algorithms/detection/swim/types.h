@@ -31,7 +31,8 @@ struct Packet {
 };
 
 // `deadline` is set to the earliest of all timeouts within and across periods.
-BALLAST_ENUM(Timer, period, deadline);
+// `nack` has the sequence number of a relayed ping as its key, and `suspicion` a member.
+BALLAST_ENUM(Timer, period, probe_timeout, nack, suspicion, gossip);
 
 enum class Goal : std::uint8_t {
   probe_answered,

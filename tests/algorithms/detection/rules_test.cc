@@ -91,6 +91,10 @@ struct Member : Started<swim::Swim> {
   void hear_of_n2(Belief belief) { receive(n3, Packet{.updates = {{n2, belief, n3}}}); }
   // Begins the first period, and returns the target of its ping.
   NodeId probe() { return fire_at(1_s, Timer::period).send.at(0).to; }
+  void run_until(Duration since_start) {
+    set_clock(Time{} + since_start);
+    while (fire_due()) continue;
+  }
 };
 
 TEST_CASE("swim: a sender with an old incarnation is told which one it must exceed") {
@@ -121,7 +125,7 @@ TEST_CASE("swim: a refutation cancels the timeout of the suspicion") {
     Member member(bug);
     member.hear_of_n2({1, Status::suspected});
     member.hear_of_n2({2, Status::alive});
-    member.fire_at(4_s, Timer::deadline);
+    member.run_until(4_s);
     CHECK(member.node().belief(n2) == Belief{2, bug == Bug{} ? Status::alive : Status::failed});
   }
 }
@@ -131,7 +135,7 @@ TEST_CASE("swim: a node suspects a silent member only after the helpers have had
     CAPTURE(bug.name);
     Member member(bug);
     const NodeId target = member.probe();
-    CHECK(member.fire_at(1500_ms, Timer::deadline).message<Packet>().kind == Kind::ping_req);
+    CHECK(member.fire_at(1500_ms, Timer::probe_timeout).message<Packet>().kind == Kind::ping_req);
     CHECK((member.node().belief(target).status == Status::alive) == (bug == Bug{}));
     member.fire_at(2_s, Timer::period);
     CHECK(member.node().belief(target).status == Status::suspected);
@@ -143,7 +147,7 @@ TEST_CASE("swim: a failed member keeps a tombstone that outranks old gossip") {
     CAPTURE(bug.name);
     Member member(bug);
     member.hear_of_n2({1, Status::suspected});
-    member.fire_at(4_s, Timer::deadline);
+    member.run_until(4_s);
     REQUIRE(member.has_failed(n2));
     member.hear_of_n2({1, Status::alive});
     CHECK(member.has_failed(n2) == (bug == Bug{}));

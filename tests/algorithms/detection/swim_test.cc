@@ -21,21 +21,22 @@ struct Member {
   }
   void receive(NodeId from, const Packet& packet) { keep(bench.receive(from, packet)); }
   void hear(const Update& update) { receive(n5, {.updates = {update}}); }
-  void fire(Timer timer, Duration after) {
+  void fire(Timer timer, Duration after, std::uint64_t key = 0) {
     bench.set_clock(clock += after);
-    keep(bench.fire(timer));
+    keep(bench.fire(timer, key));
   }
   void keep(const Bench<Swim>::Result& step) {
     sent.clear();
     for (const auto& each : step.send) sent.emplace_back(each.to, std::get<Packet>(each.message));
     if (step.timer_set(Timer::period)) period = step.timer(Timer::period)->min;
-    if (step.timer_set(Timer::deadline)) deadline = step.timer(Timer::deadline)->min;
+    if (step.timer_set(Timer::suspicion)) suspicion = step.timer(Timer::suspicion)->min;
+    if (step.timer_set(Timer::nack)) nack = step.timer(Timer::nack)->min;
   }
 
   Bench<Swim> bench;
   std::vector<std::pair<NodeId, Packet>> sent;
   Time clock;
-  Duration period, deadline;
+  Duration period, suspicion, nack;
 };
 
 TEST_CASE("swim: timeouts and retransmissions scale as in memberlist") {
@@ -61,11 +62,13 @@ TEST_CASE("swim: only independent accusers shorten a suspicion") {
   Member member;
   member.hear({n2, {1, Status::suspected}, n3});
   member.hear({n2, {1, Status::suspected}, n3});
-  CHECK(member.deadline == 24_s);
+  CHECK(member.suspicion == 24_s);
   member.hear({n2, {1, Status::suspected}, n4});
   member.hear({n2, {1, Status::suspected}, n5});
-  CHECK(member.deadline == 4_s);
-  member.fire(Timer::deadline, 4_s);
+  CHECK(member.suspicion == 4_s);
+  member.fire(Timer::suspicion, 3_s, n2.value);  // too early
+  CHECK(member.suspicion == 1_s);
+  member.fire(Timer::suspicion, 1_s, n2.value);
   CHECK(member.bench.node().belief(n2).status == Status::failed);
 }
 
@@ -94,7 +97,7 @@ TEST_CASE("swim: a refutation exceeds the accusation, and is sent a limited numb
 TEST_CASE("swim: each helper that does not even send a nack stretches the period") {
   Member member;
   member.fire(Timer::period, 1_s);
-  member.fire(Timer::deadline, 500_ms);
+  member.fire(Timer::probe_timeout, 500_ms);
   REQUIRE(member.sent.size() == 3);
   const auto [helper, request] = member.sent.front();
   member.receive(helper, {Kind::nack, request.sequence});
@@ -113,7 +116,8 @@ TEST_CASE("swim: a helper tells a suspect, sends a nack in time, and still relay
   member.receive(n3, {Kind::ping_req, 7, n2});
   const Packet ping = member.sent.at(0).second;
   CHECK(ping.updates.size() == 1);
-  member.fire(Timer::deadline, 400_ms);
+  CHECK(member.nack == 400_ms);
+  member.fire(Timer::nack, 400_ms, ping.sequence);
   CHECK(member.sent.at(0).second.kind == Kind::nack);
   member.receive(n2, {Kind::ack, ping.sequence});
   CHECK(member.sent.at(0).second.kind == Kind::ack);
