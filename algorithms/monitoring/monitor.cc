@@ -87,8 +87,9 @@ void Monitor::on_message(NodeId from, const Message& message, Step<Monitor>& ste
   }
 }
 
-// Rounds lie on multiples of the interval. A clock that was set back must first catch up, because
-// the times of a series only rise.
+// Rounds lie on multiples of the interval on the wall clock, which stamps their samples. A clock
+// that was set back must first catch up, because the times of a series only rise. The least wait
+// keeps the monitor from spinning if that clock stops just before a round.
 void Monitor::scrape(Step<Monitor>& step) {
   const Duration interval = config_.interval;
   const Duration late{(step.now().ns % interval.ns + interval.ns) % interval.ns};

@@ -12,6 +12,7 @@
 
 namespace ballast::monitoring {
 
+// `notify` has the digest of a group's labels as its key.
 BALLAST_ENUM(MonitorTimer, scrape, evaluate, notify);
 
 // A pending or firing alert. Several rules may raise the same labels, each in its own time.
@@ -91,7 +92,8 @@ class Monitor : public WithMutants<Monitor>, public Engine {
 
  protected:
   // The alerts that share a page. A flush begins with the wait for this monitor's turn, and ends
-  // when the log agrees with the alerts.
+  // when the log agrees with the alerts. As in Alertmanager, these waits follow the monotonic
+  // clock, while silences and the log follow the wall clock.
   struct AlertGroup {
     Time due;  // of the next flush, turn or retry
     std::optional<Time> flush_began = {};

@@ -117,7 +117,7 @@ void Monitor::state_muting(const AlertSet& fired, Step<Monitor>& step) const {
 void Monitor::notify(Step<Monitor>& step) {
   if (!config_.pager) return;
   update_active(step);
-  const Time now = step.now();
+  const Time now = step.monotonic();
   AlertSet wanted;
   for (const Labels& alert : active_) insert(wanted, group_of(alert));
   // A logged alert needs its "resolved", even if this monitor has restarted since.
@@ -126,21 +126,18 @@ void Monitor::notify(Step<Monitor>& step) {
   }
   for (const Labels& key : wanted)
     groups_.try_emplace(key, AlertGroup{now + route_of(key).group_wait});
-  Time next = Time::max();
   for (auto entry = groups_.begin(); entry != groups_.end();) {
     auto& [key, group] = *entry;
     if (group.due <= now && !group.flush_began) begin_flush(key, group, now);
     if (group.due <= now) take_turn(key, group, step);
     if (!group.flush_began && !contains(wanted, key)) {
+      step.cancel_timer({Timer::notify, digest(key)});
       entry = groups_.erase(entry);
     } else {
-      next = std::min(next, group.due);
+      step.set_timer({Timer::notify, digest(key)}, group.due - now);
       ++entry;
     }
   }
-  // The least wait keeps a monitor from spinning while its clock stands still.
-  if (!groups_.empty())
-    step.set_timer(Timer::notify, std::max(next - now, config_.retry_interval / 100));
 }
 
 void Monitor::begin_flush(const Labels&, AlertGroup& group, Time now) {
@@ -191,7 +188,7 @@ void Monitor::take_turn(const Labels& key, AlertGroup& group, Step<Monitor>& ste
   group.unacknowledged = std::move(page);
   // Without jitter, all monitors would reach a pager that returns at the same instant.
   const auto thousandths = static_cast<std::int64_t>(500 + step.choose(500));
-  group.due = step.now() + config_.retry_interval / 1000 * thousandths;
+  group.due = step.monotonic() + config_.retry_interval / 1000 * thousandths;
 }
 
 void Monitor::acknowledged(std::uint64_t id, Step<Monitor>& step) {
