@@ -29,8 +29,9 @@ void Worker::on_timer(Timer timer, Step<Worker>& step) {
       }
       break;
     case Timer::supervise:
-      ticking_ = false;
-      for (Container& container : containers_) container.elapsed += tick();
+      for (Container& container : containers_) {
+        if (container.task.value == step.timer_key()) supervise(container, step);
+      }
       break;
     case Timer::upload:
       ensure(!uploads_.empty(), "the upload timer runs only while a chunk is queued");
@@ -113,25 +114,32 @@ void Worker::on_chunk(NodeId from, const Chunk& chunk, Step<Worker>& step) {
   }
 }
 
-bool Worker::supervise(Container& container, Step<Worker>& step) {
-  if (container.status == Status::backing_off) {
-    if (container.elapsed < container.backoff) return true;
-    set_status(container, Status::running, step);
-  }
-  if (container.status != Status::running) return false;
+// The length of a back-off, or of a run until the task finishes or crashes. Other statuses end only
+// by a message.
+std::optional<Duration> Worker::duration_of_status(const Container& container) const {
+  if (container.status == Status::backing_off) return container.backoff;
+  if (container.status != Status::running) return std::nullopt;
   const Service& service = config_.services.at(assigned(container.task).task.service);
-  if (service.runs_for && container.elapsed >= *service.runs_for) {
+  if (container.crashes == service.crashes_after.size()) return service.runs_for;
+  return std::min(service.crashes_after[container.crashes],
+                  service.runs_for.value_or(Duration::max()));
+}
+
+void Worker::supervise(Container& container, Step<Worker>& step) {
+  const std::optional<Duration> duration = duration_of_status(container);
+  if (!duration) return;
+  // A fault may have fired the timer early.
+  const Duration left = *duration - (step.monotonic() - container.since);
+  if (left > Duration{}) return step.set_timer({Timer::supervise, container.task.value}, left);
+  if (container.status == Status::backing_off) return set_status(container, Status::running, step);
+  if (duration == config_.services.at(assigned(container.task).task.service).runs_for) {
     set_status(container, Status::finished, step);
-    send_effect(container, step);
-    return false;
+    return send_effect(container, step);
   }
-  if (container.crashes == service.crashes_after.size()) return service.runs_for.has_value();
-  if (container.elapsed < service.crashes_after[container.crashes]) return true;
   ++container.crashes;
-  if (container.elapsed >= config_.backoff_reset) container.backoff = {};
+  if (*duration >= config_.backoff_reset) container.backoff = {};
   container.backoff = next_backoff(container.backoff);
   set_status(container, Status::backing_off, step);
-  return true;
 }
 
 Duration Worker::next_backoff(Duration last) const {
@@ -141,7 +149,9 @@ Duration Worker::next_backoff(Duration last) const {
 void Worker::set_status(Container& container, Status status, Step<Worker>& step) {
   if (container.status == status) return;
   container.status = status;
-  container.elapsed = {};
+  container.since = step.monotonic();
+  if (const std::optional<Duration> duration = duration_of_status(container))
+    step.set_timer({Timer::supervise, container.task.value}, *duration);
   must_renew_ = true;
   step.observe<AttemptStatus>(container);
 }
@@ -153,11 +163,6 @@ void Worker::send_effect(const Container& container, Step<Worker>& step) const {
 }
 
 void Worker::end_step(Step<Worker>& step) {
-  for (Container& container : containers_) {
-    if (!supervise(container, step) || ticking_) continue;
-    ticking_ = true;
-    step.set_timer(Timer::supervise, tick());
-  }
   if (!must_renew_) return;
   must_renew_ = false;
   Renew renew{(progress_.life << 32) + ++renewals_};

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <variant>
 #include <vector>
@@ -13,6 +14,7 @@
 
 namespace ballast::recovery {
 
+// `supervise` has a task as its key.
 BALLAST_ENUM(WorkerTimer, renew, supervise, upload);
 
 // Invariants:
@@ -56,7 +58,7 @@ class Worker : public WithMutants<Worker> {
 
  private:
   struct Container : AttemptStatus {
-    Duration elapsed = {};  // in this status
+    Time since = {};  // in this status, on the monotonic clock
     Duration backoff = {};
     std::size_t crashes = 0;
     std::uint64_t asked = 0;   // one bit for each chunk
@@ -69,13 +71,11 @@ class Worker : public WithMutants<Worker> {
   void on_chunk(NodeId from, const Chunk& chunk, Step<Worker>& step);
   void resume_copy(Container& container, Step<Worker>& step);
   void fetch(Container& container, NodeId source, Step<Worker>& step);
-  // Returns whether the container waits for time to pass.
-  bool supervise(Container& container, Step<Worker>& step);
+  std::optional<Duration> duration_of_status(const Container& container) const;
+  void supervise(Container& container, Step<Worker>& step);
   void set_status(Container& container, Status status, Step<Worker>& step);
   void send_effect(const Container& container, Step<Worker>& step) const;
   void end_step(Step<Worker>& step);
-  // Run times and delays are counted in ticks, so a jump of the clock cannot change them.
-  Duration tick() const { return config_.renewal() / 10; }
 
   Progress progress_;
   Assignment view_;
@@ -83,7 +83,6 @@ class Worker : public WithMutants<Worker> {
   std::vector<Chunk> uploads_;  // a queue
   std::uint64_t renewals_ = 0;
   bool must_renew_ = false;
-  bool ticking_ = false;
 };
 
 }  // namespace ballast::recovery

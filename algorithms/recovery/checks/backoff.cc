@@ -1,5 +1,5 @@
-// Compares the delay of each restart with the worker's options, in true time. A worker counts time
-// in ticks of a clock that may drift, so only a delay that is off by half is a violation.
+// Compares the delay of each restart with the worker's options, in true time. A worker's clock may
+// drift, so only a delay that is off by half is a violation.
 #include <algorithm>
 #include <cstdlib>
 #include <map>
@@ -32,7 +32,7 @@ class RestartBackoff final : public Checker {
     Course& course = tasks_[heard.node][now.task];
     const Course before = std::exchange(course, {now, heard.at, heard.event, {}});
     const Duration lasted = heard.at - before.since;
-    const Duration slack = options->renewal() / 5;  // two ticks
+    const Duration slack = options->renewal() / 5;  // a fact may wait for the disk
     // A fact that has waited for a stalled disk comes after the end of the stall.
     const Time calm_since = before.since - std::max(options->backoff, slack);
     const bool timely = before.attempt == now.attempt &&
