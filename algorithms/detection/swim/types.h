@@ -30,7 +30,6 @@ struct Packet {
   BALLAST_DESCRIBE(Packet, kind, sequence, target, incarnation, updates);
 };
 
-// `deadline` is set to the earliest of all timeouts within and across periods.
 // `nack` has the sequence number of a relayed ping as its key, and `suspicion` a member.
 BALLAST_ENUM(Timer, period, probe_timeout, nack, suspicion, gossip);
 
