@@ -24,12 +24,11 @@ const Kind* find_kind(std::string_view word) {
   return nullptr;
 }
 
-ExitCode unknown_kind(std::string_view command, std::string_view word, bool many) {
+[[noreturn]] void reject_kind(std::string_view word, bool many) {
   std::vector<std::string_view> words;
   for (const Kind& kind : kinds()) words.push_back(many ? kind.many : kind.one);
-  complain("ballast " + std::string(command) + ": there is no category " + in_quotes(word) +
-           did_you_mean(word, words) + "\nExpected " + one_of(words) + ".\n");
-  return ExitCode::usage;
+  throw UsageError{"there is no category " + in_quotes(word) + did_you_mean(word, words) +
+                   "\nExpected " + one_of(words) + "."};
 }
 
 // Whether a type has members that deserve a table of their own.
@@ -165,7 +164,7 @@ std::string list_as_json(std::span<const Kind> chosen) {
 ExitCode execute_list(const Arguments& arguments) {
   const std::string word = arguments.text("KIND");
   const Kind* chosen = find_kind(word);
-  if (chosen == nullptr && !word.empty()) return unknown_kind("list", word, true);
+  if (chosen == nullptr && !word.empty()) reject_kind(word, true);
   std::string text;
   if (format_of(arguments) == Format::json) {
     text = list_as_json(chosen == nullptr ? kinds() : std::span(chosen, 1));
@@ -423,7 +422,7 @@ ExitCode execute_describe(const Arguments& arguments) {
   } else if (name.empty()) {
     found = describe_any_item(word);
   } else {
-    return unknown_kind("describe", word, false);
+    reject_kind(word, false);
   }
   std::string text;
   if (format_of(arguments) == Format::json) {

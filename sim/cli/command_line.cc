@@ -213,11 +213,10 @@ ExitCode execute_and_report_errors(const std::vector<std::string>& words) {
   CommandLine line;
   try {
     return line.execute(words);
-  } catch (const UsageError& error) {
-    complain(line.name() + ": " + error.sentence + "\nSee " + line.help_command() + ".\n");
-    return ExitCode::usage;
   } catch (const InputError& error) {
-    complain(error.text);
+    complain(error.code == ExitCode::usage
+                 ? line.name() + ": " + error.text + "\nSee " + line.help_command() + ".\n"
+                 : error.text);
     return error.code;
   } catch (const OutputError& error) {
     complain("ballast: " + visible(error.sentence) + "\n");

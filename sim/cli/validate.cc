@@ -56,14 +56,14 @@ ExitCode for_each_file(const Arguments& arguments, Examine examine) {
     options.recordings = arguments.text("--recordings");
     options.program = arguments.text("--program");
     const Loaded loaded = load(options);
-    code = both(code, loaded.code);
+    code = both(code, loaded.error.code);
     w.begin_object().member("file", visible(file)).member("valid", loaded.scenario.has_value());
     if (loaded.scenario) {
       const std::string text = examine(file, *loaded.scenario, w);
       if (!as_json && !print(text)) return ExitCode::io_error;
     } else {
       write_json(w.key("errors"), loaded.problems);
-      complain(loaded.errors);
+      complain(loaded.error.text);
     }
     w.end_object();
   }

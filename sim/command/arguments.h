@@ -13,17 +13,6 @@
 
 namespace ballast {
 
-// A wrong command line. The program prints the sentence, points to --help and exits with 64.
-struct UsageError {
-  std::string sentence;
-};
-
-// An input file that is missing or invalid. The program prints the text and exits with the code.
-struct InputError {
-  std::string text;
-  ExitCode code = ExitCode::invalid_scenario;
-};
-
 // Throws a UsageError of the form: --until is "3"; expected a duration.
 [[noreturn]] void reject_value(std::string_view option, std::string_view value,
                                std::string_view expected);

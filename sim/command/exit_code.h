@@ -1,30 +1,14 @@
-// The exit codes of the program; 0 means "as expected". The numbers avoid those that shells, ctest,
-// git bisect and timeout use themselves.
+// The exit code that follows from verdicts.
 #pragma once
 
 #include <algorithm>
 #include <array>
 #include <optional>
 
+#include "sim/base/errors.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast {
-
-enum class ExitCode {
-  held = 0,
-  violated = 1,
-  inconclusive = 2,
-  too_slow = 3,  // a bound of `expect` was missed
-  diverged = 4,  // the same run came out differently: not deterministic
-  usage = 64,
-  invalid_scenario = 65,
-  no_input = 66,
-  unavailable = 69,  // a picture needs matplotlib
-  internal_error = 70,
-  cannot_create = 73,
-  io_error = 74,
-  interrupted = 130,
-};
 
 // Combines two codes by priority: 70 > 4 > 1 > 3 > 2 > 0. Any other code ends the command at once.
 constexpr ExitCode worse(ExitCode a, ExitCode b) {

@@ -59,18 +59,18 @@ Loaded load(const ScenarioOptions& options, std::vector<std::string>* varied_pat
   Loaded loaded;
   const FileText file = read_scenario_file(options.file);
   if (file.status != FileStatus::complete) {
-    loaded.code =
+    loaded.error.code =
         file.status == FileStatus::too_large ? ExitCode::invalid_scenario : ExitCode::no_input;
-    loaded.errors = "ballast: " + file.why + "\n";
+    loaded.error.text = "ballast: " + file.why + "\n";
     loaded.problems.add({loaded.problems.add_source(options.file)}, file.why);
     return loaded;
   }
   loaded.scenario = load_text(options, file.text, loaded.problems, varied_paths);
   if (!loaded.scenario) {
-    loaded.code = ExitCode::invalid_scenario;
-    loaded.errors = loaded.problems.to_text();
+    loaded.error.code = ExitCode::invalid_scenario;
+    loaded.error.text = loaded.problems.to_text();
     if (foreign_format() && foreign_format()->recognises(file.text))
-      loaded.errors += foreign_format()->advice;
+      loaded.error.text += foreign_format()->advice;
     return loaded;
   }
   if (options.set.empty() && !options.until && options.program.empty()) return loaded;
@@ -95,30 +95,21 @@ std::string folder_name(std::string text) {
   return only_dots || text == "latest" ? "scenario-" + text : text;
 }
 
-LoadedProfile load_profile(const std::string& word) {
-  LoadedProfile loaded;
-  loaded.profile = find_profile(word);
-  if (loaded.profile) return loaded;
+Profile require_profile(const std::string& word) {
+  if (std::optional<Profile> built_in = find_profile(word)) return std::move(*built_in);
   const FileText file = read_file(word);
   if (file.status != FileStatus::complete) {
     std::vector<std::string_view> names;
     const std::vector<NamedProfile> known = built_in_profiles();
     for (const NamedProfile& each : known) names.push_back(each.name);
-    const std::string_view meant = closest(word, names);
-    loaded.errors = "ballast: --profile is \"" + word + "\"; expected " + one_of(names) +
-                    ", \"none\", or a file" +
-                    (meant.empty() ? "" : "; did you mean " + std::string(meant) + "?") + "\n";
-    loaded.code = ExitCode::usage;
-    return loaded;
+    reject_value("--profile", word,
+                 one_of(names) + ", \"none\", or a file" + did_you_mean(word, names));
   }
   Problems problems;
   const std::optional<Value> value = parse_limited_json(file.text, word, problems);
-  if (value) loaded.profile = read_profile(*value, problems);
-  if (loaded.profile && problems.empty()) return loaded;
-  loaded.profile.reset();
-  loaded.errors = problems.to_text();
-  loaded.code = ExitCode::invalid_scenario;
-  return loaded;
+  std::optional<Profile> profile = value ? read_profile(*value, problems) : std::nullopt;
+  if (!profile || !problems.empty()) throw InputError{problems.to_text()};
+  return std::move(*profile);
 }
 
 std::vector<std::string> scenario_words(const ScenarioOptions& options) {
@@ -141,14 +132,8 @@ std::string scenario_arguments(const ScenarioOptions& options) {
 
 Scenario require_scenario(const ScenarioOptions& options, std::vector<std::string>* varied_paths) {
   Loaded loaded = load(options, varied_paths);
-  if (!loaded.scenario) throw InputError{loaded.errors, loaded.code};
+  if (!loaded.scenario) throw loaded.error;
   return std::move(*loaded.scenario);
-}
-
-Profile require_profile(const std::string& word) {
-  LoadedProfile loaded = load_profile(word);
-  if (!loaded.profile) throw InputError{loaded.errors, loaded.code};
-  return std::move(*loaded.profile);
 }
 
 Scenario ScenarioLoader::load(ScenarioOptions options, std::vector<std::string>* varied_paths) {

@@ -16,9 +16,7 @@ namespace ballast {
 
 struct Loaded {
   std::optional<Scenario> scenario;
-  // The error messages and the exit code, if loading failed.
-  std::string errors;
-  ExitCode code = ExitCode::held;
+  InputError error = {{}, ExitCode::held};  // why there is no scenario
   // A digest of the changed scenario, in eight digits; empty if the options changed nothing.
   std::string changed;
   Problems problems = {};  // the errors, one by one
@@ -44,21 +42,14 @@ std::string stem_of(const std::string& file);
 // Makes a safe folder name, which neither escapes results/ nor collides with `latest`.
 std::string folder_name(std::string text);
 
-// A profile, loaded by its built-in name or from a file.
-struct LoadedProfile {
-  std::optional<Profile> profile;
-  std::string errors;
-  ExitCode code = ExitCode::held;
-};
-LoadedProfile load_profile(const std::string& word);
-
 // The options besides the file: as words, and for a shell, each with a leading space.
 std::vector<std::string> scenario_words(const ScenarioOptions& options);
 std::string scenario_arguments(const ScenarioOptions& options);
 
-// Like load() and load_profile(), but these throw InputError.
+// Like load(), but throws InputError.
 Scenario require_scenario(const ScenarioOptions& options,
                           std::vector<std::string>* varied_paths = nullptr);
+// Loads a profile by its built-in name or from a file. Throws InputError.
 Profile require_profile(const std::string& word);
 
 // Loads the files of a command that also takes other formats than scenarios. This class knows none.

@@ -30,10 +30,7 @@ std::string consent_arguments(const Arguments& arguments) {
 
 SeedList seeds_of(const Arguments& arguments, std::string_view fallback) {
   const std::string text = arguments.text("--seeds");
-  SeedList seeds;
-  const std::string error = seeds.parse(text.empty() ? fallback : text);
-  if (!error.empty()) throw UsageError{"--seeds: " + error};
-  return seeds;
+  return SeedList::parse(text.empty() ? fallback : text);
 }
 
 std::uint32_t jobs_of(const Arguments& arguments) {

@@ -10,26 +10,6 @@
 
 namespace ballast {
 
-namespace {
-
-NamedRun refused(const Problems& problems) {
-  NamedRun run;
-  run.errors = problems.to_text();
-  run.code = ExitCode::invalid_scenario;
-  return run;
-}
-
-NamedRun of_repro(const Sources& sources, const std::string& program) {
-  Problems problems;
-  NamedRun run;
-  run.repro = read_sources(sources, problems, program);
-  if (!run.repro) return refused(problems);
-  run.scenario = run.repro->scenario;
-  return run;
-}
-
-}  // namespace
-
 NamedRun find_run(const std::string& path, const Arguments& arguments) {
   std::error_code ignored;
   std::string file = path;
@@ -40,27 +20,26 @@ NamedRun find_run(const std::string& path, const Arguments& arguments) {
     if (seed) file.resize(at);
   }
   const Sources sources = find_sources(file);
-  if (!sources.error.empty()) {
-    NamedRun run;
-    run.errors = "ballast: " + sources.error + "\n";
-    run.code = ExitCode::no_input;
-    return run;
-  }
+  if (!sources.error.empty())
+    throw InputError{"ballast: " + sources.error + "\n", ExitCode::no_input};
   NamedRun run;
   Problems problems;
   std::optional<Value> value = parse_json(sources.texts[0].text, sources.texts[0].name, problems);
-  if (!value || !problems.empty()) return refused(problems);
+  if (!value || !problems.empty()) throw InputError{problems.to_text()};
   if (sources.texts.size() == 2 || value->find("scenario") != nullptr) {
-    run = of_repro(sources, arguments.text("--program"));
+    run.repro = read_sources(sources, problems, arguments.text("--program"));
+    if (!run.repro) throw InputError{problems.to_text()};
+    run.scenario = run.repro->scenario;
   } else {
     embed_recordings(*value, sources.texts[0].name, problems, arguments.text("--recordings"));
     replace_program(*value, arguments.text("--program"), problems);
     programs().locate(*value, sources.texts[0].name, problems);
-    run.scenario = read_scenario(*value, problems, file);
-    if (!run.scenario || !problems.empty()) return refused(problems);
+    std::optional<Scenario> scenario = read_scenario(*value, problems, file);
+    if (!scenario || !problems.empty()) throw InputError{problems.to_text()};
+    run.scenario = std::move(*scenario);
   }
-  if (run.scenario && seed) {
-    run.scenario->seed = *seed;
+  if (seed) {
+    run.scenario.seed = *seed;
     run.repro.reset();
   }
   return run;
@@ -68,9 +47,9 @@ NamedRun find_run(const std::string& path, const Arguments& arguments) {
 
 PageRun page_run_of(const NamedRun& given, const std::string& path, EventId event) {
   // The log of a story costs much more than a run.
-  const bool violated = run(*given.scenario).verdict == Verdict::violated;
-  const std::optional<Story> story = violated ? story_of(*given.scenario) : std::nullopt;
-  PageRun page = page_run_around(*given.scenario, story ? &*story : nullptr, event);
+  const bool violated = run(given.scenario).verdict == Verdict::violated;
+  const std::optional<Story> story = violated ? story_of(given.scenario) : std::nullopt;
+  PageRun page = page_run_around(given.scenario, story ? &*story : nullptr, event);
   page.path = path;
   page.beside = false;
   page.replayable = given.repro.has_value();

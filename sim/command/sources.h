@@ -13,13 +13,10 @@ namespace ballast {
 
 // A run given as a result directory, a repro.json, a scenario, or FILE@SEED.
 struct NamedRun {
-  std::optional<Scenario> scenario;
+  Scenario scenario;
   std::optional<Repro> repro;  // set if the expected outcome is known
-  // The error messages and the exit code, if loading failed.
-  std::string errors;
-  ExitCode code = ExitCode::held;
 };
-// Reads --recordings and --program.
+// Reads --recordings and --program. Throws InputError.
 NamedRun find_run(const std::string& path, const Arguments& arguments);
 
 // Repeats the run that `path` names, for a page; see page_run_around().

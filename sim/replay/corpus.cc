@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "sim/base/assert.h"
+#include "sim/base/errors.h"
 #include "sim/base/escape.h"
 #include "sim/output/files/invocation.h"
 #include "sim/output/text/names.h"
@@ -29,7 +30,7 @@ CorpusCase replay(const Corpus::Entry& entry, const volatile int* interrupted) {
 }
 
 void add_entry(const std::string& file, const std::string& text, const std::vector<Scenario>& swept,
-               Corpus& corpus) {
+               Corpus& corpus, InputError& mistakes) {
   Problems problems;
   std::optional<Value> value = parse_json(text, file, problems);
   if (value && problems.empty()) {
@@ -40,7 +41,7 @@ void add_entry(const std::string& file, const std::string& text, const std::vect
     std::optional<Repro> repro = read_repro(*value, file, problems);
     if (repro) corpus.entries.push_back({file, std::move(*repro)});
   }
-  corpus.errors += problems.to_text();
+  mistakes.text += problems.to_text();
 }
 
 }  // namespace
@@ -55,23 +56,22 @@ Corpus load_corpus(const std::string& directory, const std::vector<Scenario>& sw
     const std::string name = each->path().filename().string();
     if (name.ends_with(".repro.json")) files.push_back((fs::path(directory) / name).string());
   }
-  if (error) {
-    corpus.errors = "ballast: " + visible(directory) + ": " + error.message() + "\n";
-    corpus.unreadable = true;
-    return corpus;
-  }
+  if (error)
+    throw InputError{"ballast: " + visible(directory) + ": " + error.message() + "\n",
+                     ExitCode::no_input};
+  InputError mistakes;
   std::stable_sort(files.begin(), files.end());
   for (const std::string& file : files) {
     const std::string link = link_error(file);
     const FileText text = link.empty() ? read_file(file, result_file_bytes)
                                        : FileText{FileStatus::unreadable, {}, link};
     if (text.status == FileStatus::complete) {
-      add_entry(file, text.text, swept, corpus);
+      add_entry(file, text.text, swept, corpus, mistakes);
     } else {
-      corpus.errors += "ballast: " + text.why + "\n";
-      corpus.unreadable = true;
+      mistakes = {mistakes.text + "ballast: " + text.why + "\n", ExitCode::no_input};
     }
   }
+  if (!mistakes.text.empty()) throw mistakes;
   return corpus;
 }
 

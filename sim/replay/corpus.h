@@ -43,10 +43,9 @@ struct Corpus {
   };
   std::vector<Entry> entries;
   std::vector<CorpusCase> skipped;
-  std::string errors;       // empty if every entry was loaded
-  bool unreadable = false;  // a file could not be read, as opposed to being invalid
 };
 // An entry never runs the program that it has recorded, but that of the `swept` scenarios.
+// Throws InputError with the mistakes of all entries.
 Corpus load_corpus(const std::string& directory, const std::vector<Scenario>& swept);
 
 // An entry that expects a violation is a canary: it must violate the recorded

@@ -382,9 +382,9 @@ Value option_value(std::string_view text, Position at, Problems& problems) {
 
 // The child of `parent` for one part of a path; creates a missing member of an object. On failure,
 // sets `why` and returns null.
-Value* child_of(Value& parent, std::string_view name, Position at, std::string& why) {
+Value* child_of(Value& parent, std::string_view name, Position at, Problems& problems) {
   if (name.empty()) {
-    why = "no empty name in a path";
+    problems.add(at, "no empty name in a path");
     return nullptr;
   }
   if (parent.is(Value::Kind::array)) {
@@ -394,12 +394,12 @@ Value* child_of(Value& parent, std::string_view name, Position at, std::string& 
         index < parent.children.size()) {
       return &parent.children[index];
     }
-    why = "no element " + in_quotes(name) + " in a list of " +
-          std::to_string(parent.children.size()) + ", numbered from 0";
+    problems.add(at, "no element " + in_quotes(name) + " in a list of " +
+                         std::to_string(parent.children.size()) + ", numbered from 0");
     return nullptr;
   }
   if (!parent.is(Value::Kind::object)) {
-    why = "no member " + in_quotes(name) + " in " + to_text(parent);
+    problems.add(at, "no member " + in_quotes(name) + " in " + to_text(parent));
     return nullptr;
   }
   for (Value& child : parent.children) {
@@ -448,12 +448,8 @@ bool set_value(Value& root, std::string_view assignment, Problems& problems,
   Value* place = &root;
   for (std::size_t start = 0; start <= path.size();) {
     const std::size_t end = std::min(path.find('.', start), path.size());
-    std::string why;
-    place = child_of(*place, path.substr(start, end - start), at, why);
-    if (place == nullptr) {
-      problems.add(at, why);
-      return false;
-    }
+    place = child_of(*place, path.substr(start, end - start), at, problems);
+    if (place == nullptr) return false;
     start = end + 1;
   }
   Value value = option_value(assignment.substr(equals + 1), at, problems);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/base/errors.h"
 #include "sim/base/escape.h"
 #include "sim/base/read.h"
 #include "sim/base/wide.h"
@@ -81,7 +82,11 @@ std::optional<SweepPart> read_part(const std::string& text, const std::string& n
     return refuse("its directory is not inside results/");
   }
   SeedList seeds;
-  if (!seeds.parse(part.plan.seeds).empty()) return refuse("its seeds are unreadable");
+  try {
+    seeds = SeedList::parse(part.plan.seeds);
+  } catch (const UsageError&) {
+    return refuse("its seeds are unreadable");
+  }
   return part;
 }
 

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <optional>
 
+#include "sim/base/errors.h"
 #include "sim/base/parse.h"
 #include "sim/base/text.h"
 #include "sim/base/value.h"
@@ -117,48 +118,55 @@ std::optional<Steps> parse_steps(const std::vector<std::string_view>& parts) {
   return Steps{ns[0], ns[1], ns[2], true, 0, {}};
 }
 
-std::string parse_range(std::string_view text, const std::vector<std::string_view>& parts,
-                        GridAxis& out) {
+[[noreturn]] void reject_grid(std::string_view option, std::string_view text,
+                              const std::string& why) {
+  throw UsageError{std::string(option) + ": " + in_quotes(text) + " " + why};
+}
+
+std::string too_many_values() {
+  return "is more than " + with_commas(GridAxis::max_values) + " values";
+}
+
+std::vector<std::string> values_of_range(std::string_view text,
+                                         const std::vector<std::string_view>& parts,
+                                         std::string_view option) {
   const std::optional<Steps> steps = parse_steps(parts);
   if (!steps) {
-    return in_quotes(text) +
-           " is not a range; expected FROM:TO:STEP, three numbers of one unit or three durations";
+    reject_grid(
+        option, text,
+        "is not a range; expected FROM:TO:STEP, three numbers of one unit or three durations");
   }
-  if (steps->by <= 0) return in_quotes(text) + " has an invalid step; expected a step above 0";
-  if (steps->from > steps->to) return in_quotes(text) + " counts down; expected the smaller first";
+  if (steps->by <= 0) reject_grid(option, text, "has an invalid step; expected a step above 0");
+  if (steps->from > steps->to) reject_grid(option, text, "counts down; expected the smaller first");
   constexpr auto most = static_cast<WideSigned>(GridAxis::max_values);
-  if ((steps->to - steps->from) / steps->by >= most) {
-    return in_quotes(text) + " is more than " + with_commas(GridAxis::max_values) + " values";
-  }
-  for (WideSigned at = steps->from; at <= steps->to; at += steps->by) {
-    out.values.push_back(steps->text(at));
-  }
-  return {};
+  if ((steps->to - steps->from) / steps->by >= most) reject_grid(option, text, too_many_values());
+  std::vector<std::string> values;
+  for (WideSigned at = steps->from; at <= steps->to; at += steps->by)
+    values.push_back(steps->text(at));
+  return values;
 }
 
 }  // namespace
 
-std::string parse_grid(std::string_view text, GridAxis& out) {
+GridAxis parse_grid(std::string_view text, std::string_view option) {
   const std::size_t equals = text.find('=');
-  out = {std::string(text.substr(0, equals)), {}};
   if (equals == std::string_view::npos || equals == 0) {
-    return in_quotes(text) + " is not a grid; expected PATH=FROM:TO:STEP or PATH=A,B,C";
+    reject_grid(option, text, "is not a grid; expected PATH=FROM:TO:STEP or PATH=A,B,C");
   }
+  GridAxis axis{std::string(text.substr(0, equals)), {}};
   const std::string_view values = text.substr(equals + 1);
   const std::vector<std::string_view> list = split(values, ',');
   const std::vector<std::string_view> range = split(values, ':');
-  if (list.size() == 1 && range.size() == 3) return parse_range(values, range, out);
-  if (list.size() > GridAxis::max_values) {
-    return in_quotes(text) + " is more than " + with_commas(GridAxis::max_values) + " values";
-  }
+  if (list.size() == 1 && range.size() == 3)
+    return {axis.path, values_of_range(values, range, option)};
+  if (list.size() > GridAxis::max_values) reject_grid(option, text, too_many_values());
   for (const std::string_view value : list) {
-    if (value.empty()) return in_quotes(text) + " has an empty value";
-    if (std::find(out.values.begin(), out.values.end(), value) != out.values.end()) {
-      return in_quotes(text) + " has the value " + in_quotes(value) + " twice";
-    }
-    out.values.emplace_back(value);
+    if (value.empty()) reject_grid(option, text, "has an empty value");
+    if (std::ranges::count(axis.values, value) > 0)
+      reject_grid(option, text, "has the value " + in_quotes(value) + " twice");
+    axis.values.emplace_back(value);
   }
-  return {};
+  return axis;
 }
 
 std::vector<std::vector<std::string>> grid_points(const std::vector<GridAxis>& axes) {

@@ -21,8 +21,8 @@ struct GridAxis {
 // Parses a list ("nodes.server.count=3,5,7") or an inclusive range FROM:TO:STEP
 // ("network.loss=0:0.3:0.05"). A range has three numbers with one unit ("0%:30%:5%") or three
 // durations ("500us:2ms:500us"), and is stepped exactly. Commas and colons inside brackets or
-// quotes are not separators. Returns an error message or an empty string.
-std::string parse_grid(std::string_view text, GridAxis& out);
+// quotes are not separators. Throws a UsageError that names the option.
+GridAxis parse_grid(std::string_view text, std::string_view option = "--vary");
 
 // Returns every combination of values, with the last axis varying fastest. A grid without axes has
 // one empty point.

@@ -2,6 +2,8 @@
 
 #include <charconv>
 
+#include "sim/base/errors.h"
+
 namespace ballast {
 
 std::optional<std::uint64_t> parse_seed(std::string_view text) {
@@ -26,15 +28,17 @@ bool is_round(std::string_view text) {
   return text.size() > 1 && text.back() == '0' && text.find_first_not_of("0123456789") == text.npos;
 }
 
+[[noreturn]] void reject_seeds(const std::string& why) { throw UsageError{"--seeds: " + why}; }
+
 }  // namespace
 
-std::string SeedList::parse(std::string_view text) {
-  *this = {};
-  text_ = text;
+SeedList SeedList::parse(std::string_view text) {
+  SeedList seeds;
+  seeds.text_ = text;
   if (is_round(text) && parse_seed(text)) {
     const std::string number(text);
-    return number + " is one seed, not " + number + " of them; write 1.." + number + " for " +
-           number + " seeds, or " + number + ".." + number + " for this one";
+    reject_seeds(number + " is one seed, not " + number + " of them; write 1.." + number + " for " +
+                 number + " seeds, or " + number + ".." + number + " for this one");
   }
   for (bool more = true; more;) {
     const std::size_t comma = text.find(',');
@@ -46,23 +50,24 @@ std::string SeedList::parse(std::string_view text) {
     const auto last = dots == std::string_view::npos ? first : parse_seed(item.substr(dots + 2));
     const std::string quoted = "\"" + std::string(item) + "\"";
     if (!first || !last) {
-      return quoted +
-             " is not a seed or a range of seeds; expected a number from 0 to 2^64 - 1, in decimal "
-             "or after 0x, or A..B";
+      reject_seeds(
+          quoted +
+          " is not a seed or a range of seeds; expected a number from 0 to 2^64 - 1, in decimal "
+          "or after 0x, or A..B");
     }
-    if (*first > *last) return quoted + " counts down; expected the smaller seed first";
-    for (const Range& range : ranges_) {
+    if (*first > *last) reject_seeds(quoted + " counts down; expected the smaller seed first");
+    for (const Range& range : seeds.ranges_) {
       if (*first <= range.last && range.first <= *last) {
-        return quoted + " repeats a seed that was named before";
+        reject_seeds(quoted + " repeats a seed that was named before");
       }
     }
-    if (*last - *first >= most || size_ + (*last - *first) + 1 > most) {
-      return "these are more than 1,000,000,000 seeds";
+    if (*last - *first >= most || seeds.size_ + (*last - *first) + 1 > most) {
+      reject_seeds("these are more than 1,000,000,000 seeds");
     }
-    ranges_.push_back({*first, *last});
-    size_ += *last - *first + 1;
+    seeds.ranges_.push_back({*first, *last});
+    seeds.size_ += *last - *first + 1;
   }
-  return {};
+  return seeds;
 }
 
 std::string SeedList::alone() const {

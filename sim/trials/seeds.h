@@ -17,9 +17,9 @@ class SeedList {
  public:
   static constexpr std::uint64_t most = 1'000'000'000;
 
-  // Parses "7", "1..1000", "1,5,9" or "0x10..0x1f,99". Returns an error message or an empty string.
-  // Rejects a single round number, because "100" usually means a hundred seeds.
-  std::string parse(std::string_view text);
+  // Parses "7", "1..1000", "1,5,9" or "0x10..0x1f,99". Throws UsageError, also for a single round
+  // number, because "100" usually means a hundred seeds.
+  static SeedList parse(std::string_view text);
 
   std::uint64_t size() const { return size_; }
   std::uint64_t operator[](std::uint64_t index) const;

@@ -6,6 +6,7 @@
 #include "sim/curve/compare.h"
 #include "sim/run/figures.h"
 #include "sim/sweep/part.h"
+#include "tests/support/needs.h"
 #include "tests/support/scenario_text.h"
 
 namespace ballast::metering {
@@ -51,7 +52,7 @@ Scenario metered(const std::string& algorithm, const std::string& latency,
                        latency + R"("}, "faults": [)" + faults + "]}");
 }
 
-TEST_CASE("meters: a meter sees the truth, and runs only for its algorithms") {
+TEST_CASE("meters: a meter sees the truth, and runs only for its algorithms" * needs({"paxos"})) {
   const RunOutcome outcome = run(metered("echo", "3ms", R"(
       {"at": "10ms", "for": "7ms", "pause": "n1"},
       {"at": "50ms", "for": "5ms", "crash": ["n1", "n2"]})"));
@@ -65,7 +66,7 @@ TEST_CASE("meters: a meter sees the truth, and runs only for its algorithms") {
 
 TEST_CASE("meters: a sweep has a column for each figure, and skips runs without a value") {
   LoadedPlan loaded;
-  loaded.seeds.parse("1..2");
+  loaded.seeds = SeedList::parse("1..2");
   CellTotals totals;
   for (const std::string millis : {"2", "5"}) {
     const Scenario scenario = metered("echo", millis + "ms");
@@ -82,9 +83,8 @@ TEST_CASE("meters: a sweep has a column for each figure, and skips runs without 
   CHECK(figure_words(boots_per_crash.unit, merged.figure(3)) == "-");
 }
 
-TEST_CASE("meters: a comparison pairs the variants that have a figure") {
-  SeedList seeds;
-  seeds.parse("1..3");
+TEST_CASE("meters: a comparison pairs the variants that have a figure" * needs({"paxos"})) {
+  SeedList seeds = SeedList::parse("1..3");
   Trials trials(1, 0, nullptr);
   const PairedComparison result =
       compare_variants({metered("paxos", "1ms"), metered("echo", "2ms"), metered("echo", "5ms")},

@@ -50,8 +50,7 @@ SweepRow row_of(std::uint64_t run) {
 }  // namespace
 
 TEST_CASE("the sums of shards are the sums of one process") {
-  SeedList seeds;
-  REQUIRE(seeds.parse("1..40") == "");
+  SeedList seeds = SeedList::parse("1..40");
   const SweepRuns runs(cells, seeds);
   SweepPart whole = empty_part();
   for (std::uint64_t run = 0; run < runs.size(); ++run) whole.totals.add(row_of(run));
@@ -81,8 +80,7 @@ TEST_CASE("the sums of shards are the sums of one process") {
 }
 
 TEST_CASE("each shard has its share of each cell") {
-  SeedList seeds;
-  REQUIRE(seeds.parse("1..100") == "");
+  SeedList seeds = SeedList::parse("1..100");
   const SweepRuns runs(8, seeds);
   for (std::uint64_t index = 1; index <= 8; ++index) {
     std::vector<int> of_cell(8);

@@ -2,13 +2,14 @@
 
 #include <doctest/doctest.h>
 
+#include "tests/support/errors.h"
+
 using namespace ballast;
 
 namespace {
 
 std::vector<std::string> values(std::string_view text) {
-  GridAxis axis;
-  CHECK(parse_grid(text, axis) == "");
+  const GridAxis axis = parse_grid(text);
   return axis.values;
 }
 using List = std::vector<std::string>;
@@ -36,8 +37,7 @@ TEST_CASE("a range of durations may mix units") {
 }
 
 TEST_CASE("a list is split at commas outside brackets and quotes") {
-  GridAxis axis;
-  CHECK(parse_grid("a.b=3,5,7", axis) == "");
+  const GridAxis axis = parse_grid("a.b=3,5,7");
   CHECK(axis.path == "a.b");
   CHECK(axis.values == List{"3", "5", "7"});
   CHECK(values("x=[\"1ms\",\"2ms\"],[\"3ms\",\"4ms\"]") ==
@@ -71,7 +71,6 @@ TEST_CASE("an invalid grid is refused with the reason") {
                           {"x=0:99999999999999999:0.0000000000000001", "not a range"},
                           {"x=1:1001:1", "more than 1,000 values"}}) {
     CAPTURE(wrong.text);
-    GridAxis axis;
-    CHECK(parse_grid(wrong.text, axis).find(wrong.reason) != std::string::npos);
+    CHECK(usage_error_of([&] { parse_grid(wrong.text); }).find(wrong.reason) != std::string::npos);
   }
 }

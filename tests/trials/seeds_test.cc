@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include "tests/support/errors.h"
+
 using namespace ballast;
 
 TEST_CASE("a seed is a number of 64 bits in decimal or hexadecimal, and nothing else") {
@@ -17,13 +19,12 @@ TEST_CASE("a seed is a number of 64 bits in decimal or hexadecimal, and nothing 
 }
 
 TEST_CASE("seeds are listed in the order in which they were named") {
-  SeedList seeds;
-  CHECK(seeds.parse("5..8,1,0x10") == "");
+  SeedList seeds = SeedList::parse("5..8,1,0x10");
   REQUIRE(seeds.size() == 6);
   std::vector<std::uint64_t> all;
   for (std::uint64_t i = 0; i < seeds.size(); ++i) all.push_back(seeds[i]);
   CHECK(all == std::vector<std::uint64_t>{5, 6, 7, 8, 1, 16});
-  CHECK(seeds.parse("18446744073709551615") == "");
+  seeds = SeedList::parse("18446744073709551615");
   CHECK(seeds[0] == ~std::uint64_t{0});
 }
 
@@ -31,15 +32,15 @@ TEST_CASE("a single round number is refused, because it looks like a count of se
   SeedList seeds;
   for (const char* word : {"10", "100", "5000"}) {
     CAPTURE(word);
-    const std::string wrong = seeds.parse(word);
+    const std::string wrong = usage_error_of([&] { SeedList::parse(word); });
     CHECK(wrong.find("1.." + std::string(word) + " for " + word + " seeds") != std::string::npos);
   }
-  CHECK(seeds.parse("100..100") == "");
+  seeds = SeedList::parse("100..100");
   CHECK(seeds.alone() == "");
-  CHECK(seeds.parse("25") == "");
+  seeds = SeedList::parse("25");
   CHECK(seeds.alone() == "the seed 25 alone; --seeds 1..25 runs 25 seeds");
-  CHECK(seeds.parse("0") == "");
-  CHECK(seeds.parse("10,20") == "");
+  seeds = SeedList::parse("0");
+  seeds = SeedList::parse("10,20");
 }
 
 TEST_CASE("an invalid list of seeds is refused") {
@@ -47,6 +48,6 @@ TEST_CASE("an invalid list of seeds is refused") {
                             "0..18446744073709551615", "1..2000000000", "-1..4"}) {
     CAPTURE(wrong);
     SeedList seeds;
-    CHECK(seeds.parse(wrong) != "");
+    CHECK_THROWS_AS(SeedList::parse(wrong), UsageError);
   }
 }

@@ -78,8 +78,7 @@ std::vector<Scenario> load_values(const Arguments& arguments, GridAxis& axis) {
     }
     return variants;
   }
-  const std::string error = parse_grid(arguments.text("--vary"), axis);
-  if (!error.empty()) throw UsageError{"--vary: " + error};
+  axis = parse_grid(arguments.text("--vary"));
   if (axis.values.size() < 2) throw UsageError{"--vary: got one value; expected two or more"};
   const ScenarioOptions options = scenario_options(arguments, files.front());
   loader->load(options, nullptr);  // an error of the file is none of a value

@@ -32,9 +32,7 @@ std::vector<OfferedLoad> given_loads(const Arguments& arguments) {
   }
   const std::string_view option = is_closed ? "--clients" : "--load";
   if (!arguments.has(option)) return {};
-  GridAxis axis;
-  const std::string error = parse_grid("load=" + arguments.text(option), axis);
-  if (!error.empty()) throw UsageError{std::string(option) + ": " + error};
+  const GridAxis axis = parse_grid("load=" + arguments.text(option), option);
   std::vector<OfferedLoad> loads;
   for (const std::string& value : axis.values) {
     const std::optional<OfferedLoad> load = parse_load(value, is_closed);
@@ -68,8 +66,7 @@ std::vector<GridAxis> axes_of(const Arguments& arguments, std::size_t files) {
   std::vector<GridAxis> axes;
   std::size_t count = files;
   for (const std::string& text : arguments.all("--vary")) {
-    const std::string error = parse_grid(text, axes.emplace_back());
-    if (!error.empty()) throw UsageError{"--vary: " + error};
+    axes.push_back(parse_grid(text));
     if (axes.back().path == "seed") throw UsageError{"--vary: choose the seeds with --seeds"};
     count *= axes.back().values.size();
     if (count > max_curve_lines) break;

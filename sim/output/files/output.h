@@ -7,13 +7,9 @@
 #include <string_view>
 #include <vector>
 
-namespace ballast {
+#include "sim/base/errors.h"
 
-// The destination cannot be created (exit 73), or writing failed (exit 74).
-struct OutputError {
-  bool cannot_create = false;
-  std::string sentence;  // with path and reason
-};
+namespace ballast {
 
 // Closes a file that was written; throws OutputError if anything went wrong on the way.
 void close_or_throw(std::ofstream& out, const std::string& where);

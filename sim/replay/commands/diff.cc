@@ -57,11 +57,6 @@ ExitCode execute_diff(const Arguments& arguments) {
   const std::uint64_t context = arguments.number("--context", 0, 1000).value_or(3);
   const NamedRun a = find_run(arguments.text("A"), arguments);
   const NamedRun b = find_run(arguments.text("B"), arguments);
-  for (const NamedRun* each : {&a, &b}) {
-    if (each->scenario) continue;
-    complain(each->errors);
-    return each->code;
-  }
   OutputFile page{arguments.text("--html"), {}, std::string(report_begins)};
   std::vector<std::string> inputs;
   for (const char* name : {"A", "B"}) {
@@ -69,13 +64,13 @@ ExitCode execute_diff(const Arguments& arguments) {
     inputs.push_back(arguments.text(name) + "/report.html");
   }
   if (!page.path.empty()) check_output(page, inputs);
-  const Divergence parted = first_divergence(*a.scenario, *b.scenario, context);
+  const Divergence parted = first_divergence(a.scenario, b.scenario, context);
   if (!page.path.empty()) {
     page.text = diff_page(arguments, a, b, parted);
     write_files({page}, inputs);
   }
-  const Names of_a(*a.scenario);
-  const Names of_b(*b.scenario);
+  const Names of_a(a.scenario);
+  const Names of_b(b.scenario);
   std::string text;
   if (format == Format::json) {
     text = as_json(parted, of_a, of_b);

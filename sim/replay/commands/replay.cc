@@ -118,7 +118,6 @@ ExitCode confirm_fix(const Repro& given, const std::string& path, const Argument
   const std::string shrunk = (std::filesystem::path(path) / "shrunk.repro.json").string();
   if (std::error_code ignored; std::filesystem::exists(shrunk, ignored)) {
     const NamedRun smaller = find_run(shrunk, arguments);
-    if (!smaller.scenario) throw InputError{smaller.errors, smaller.code};
     if (smaller.repro) {
       records.insert(records.begin(), *smaller.repro);
       files.insert(files.begin(), shrunk);

@@ -14,7 +14,6 @@ Rerun::Rerun(const Arguments& arguments)
     reject_value("--until", arguments.text("--until"), "a time after " + to_text(from_ - Time{}));
   }
   named_ = find_run(arguments.text("RUN"), arguments);
-  if (!named_.scenario) throw InputError{named_.errors, named_.code};
   for (const std::string option : {"--from", "--until", "--recordings"}) {
     if (arguments.has(option)) words_ += " " + option + " " + shell_quoted(arguments.text(option));
   }

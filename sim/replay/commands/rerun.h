@@ -22,7 +22,7 @@ class Rerun {
   // Reads RUN, --from, --until, --recordings and --program.
   explicit Rerun(const Arguments& arguments);
 
-  const Scenario& scenario() const { return *named_.scenario; }
+  const Scenario& scenario() const { return named_.scenario; }
   Time from() const { return from_; }
   Time until() const { return until_; }
   // The arguments that name the same run and window, for a shell.

@@ -85,7 +85,7 @@ ExitCode execute_run(const Arguments& arguments) {
 
   const std::uint64_t begun = wall_milliseconds();
   Loaded loaded = load(options);
-  if (!loaded.scenario) throw InputError{loaded.errors, loaded.code};
+  if (!loaded.scenario) throw loaded.error;
   Scenario& scenario = *loaded.scenario;
   if (seed) scenario.seed = *seed;
 

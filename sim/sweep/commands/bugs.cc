@@ -235,8 +235,7 @@ class BugsSession {
 
 // Selects mutants by id or by prefix, such as "raft." or "raft.commit". A complete id is not a
 // prefix.
-std::vector<const MutantInfo*> choose(const BugCatalogue& catalogue, const BugsCommand& command,
-                                      std::string& wrong) {
+std::vector<const MutantInfo*> choose(const BugCatalogue& catalogue, const BugsCommand& command) {
   std::vector<const MutantInfo*> chosen;
   for (const MutantInfo& mutant : catalogue.mutants()) {
     const bool named =
@@ -246,6 +245,7 @@ std::vector<const MutantInfo*> choose(const BugCatalogue& catalogue, const BugsC
         });
     if (named && mutant.rarity <= command.up_to) chosen.push_back(&mutant);
   }
+  std::string wrong;
   for (const std::string& id : command.ids) {
     const bool known = std::any_of(catalogue.mutants().begin(), catalogue.mutants().end(),
                                    [&](const auto& mutant) { return mutant.id.starts_with(id); });
@@ -253,11 +253,11 @@ std::vector<const MutantInfo*> choose(const BugCatalogue& catalogue, const BugsC
     std::vector<std::string_view> ids;
     for (const MutantInfo& mutant : catalogue.mutants()) ids.push_back(mutant.id);
     const std::string_view meant = closest(id, ids);
-    wrong += "ballast bugs: \"" + id + "\" is not a known mutant" +
+    wrong += (wrong.empty() ? "\"" : "\n\"") + id + "\" is not a known mutant" +
              (meant.empty() ? "; " + own_command("bugs") + "list shows them"
-                            : "; did you mean " + std::string(meant) + "?") +
-             "\n";
+                            : "; did you mean " + std::string(meant) + "?");
   }
+  if (!wrong.empty()) throw UsageError{wrong};
   return chosen;
 }
 
@@ -282,13 +282,7 @@ ExitCode execute_bugs(const Arguments& arguments) {
   const BugsAction action = arguments.choice("ACTION", BugsAction::list);
   BugsCommand command = read_bugs_options(arguments);
   const BugCatalogue catalogue = built_in_bugs();
-  std::string wrong;
-  const std::vector<const MutantInfo*> chosen = choose(catalogue, command, wrong);
-  if (!wrong.empty()) {
-    complain(wrong);
-    return ExitCode::usage;
-  }
-
+  const std::vector<const MutantInfo*> chosen = choose(catalogue, command);
   if (action == BugsAction::list) return list_mutants(chosen, command.format);
   if (action == BugsAction::show) return show_planted(catalogue, chosen);
   const std::optional<Profile> ablated = ablated_profile(command.profile);

@@ -102,11 +102,7 @@ ExitCode execute_shrink(const Arguments& arguments) {
   const Duration limit =
       arguments.duration("--for", Duration{1'000'000}).value_or(Duration{30'000'000'000});
   const NamedRun given = find_run(path, arguments);
-  if (!given.scenario) {
-    complain(given.errors);
-    return given.code;
-  }
-  const RunOutcome outcome = run(*given.scenario);
+  const RunOutcome outcome = run(given.scenario);
   if (outcome.verdict != Verdict::violated) {
     complain("ballast shrink: this run violates nothing (" + std::string(name_of(outcome.verdict)) +
              ")\n");
@@ -126,7 +122,7 @@ ExitCode execute_shrink(const Arguments& arguments) {
   catch_interrupts();
   const std::uint64_t begun = wall_milliseconds();
   const Shrunk shrunk =
-      shrink(*given.scenario, outcome, {jobs, whole_milliseconds(limit), interrupted(), true});
+      shrink(given.scenario, outcome, {jobs, whole_milliseconds(limit), interrupted(), true});
   if (!shrunk.reproduced) {
     complain("ballast shrink: a replay with the recorded faults does not violate " +
              outcome.violations.front().property + "\n");

@@ -88,10 +88,6 @@ ExitCode execute(const SweepCommand& command, const std::string& command_line) {
   const LoadedPlan loaded = load_plan(command);
   const Corpus corpus =
       loaded.plan.corpus.empty() ? Corpus{} : load_corpus(loaded.plan.corpus, loaded.scenarios);
-  if (!corpus.errors.empty()) {
-    throw InputError{corpus.errors,
-                     corpus.unreadable ? ExitCode::no_input : ExitCode::invalid_scenario};
-  }
   if (command.emit) return print(job_script(command, loaded)) ? ExitCode::held : ExitCode::io_error;
   ResultDirectory directory(
       command.out.empty() ? default_directory(command, loaded.plan) : command.out,

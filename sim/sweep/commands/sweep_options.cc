@@ -20,54 +20,49 @@ constexpr std::array<ArrayJob, 4> schedulers{{{"SLURM_ARRAY_TASK_ID", 1},
                                               {"JOB_COMPLETION_INDEX", 0},
                                               {"OMPI_COMM_WORLD_RANK", 0}}};
 
-std::string not_from(std::string_view what, const std::string& text, std::uint64_t first,
-                     std::uint64_t last) {
-  return std::string(what) + " is " + in_quotes(text) + "; expected a number from " +
-         std::to_string(first) + " to " + std::to_string(last);
+// Parses the number of a shard or of a task, counted from `first`. Returns it counted from 1.
+std::uint64_t shard_index(std::string_view what, const std::string& text, std::uint64_t first,
+                          std::uint64_t count) {
+  const std::uint64_t last = first + count - 1;
+  const std::optional<std::uint64_t> number = parse_seed(text);
+  if (number && *number >= first && *number <= last) return *number - first + 1;
+  throw UsageError{"--shard: " + std::string(what) + " is " + in_quotes(text) +
+                   "; expected a number from " + std::to_string(first) + " to " +
+                   std::to_string(last)};
 }
 
-std::string index_from_environment(Shard& out) {
+std::uint64_t index_from_environment(std::uint64_t count) {
   std::string names;
   for (const ArrayJob& scheduler : schedulers) {
     const char* text = std::getenv(scheduler.variable);
+    if (text != nullptr && *text != '\0')
+      return shard_index(scheduler.variable, text, scheduler.first, count);
     names += (names.empty() ? "" : ", ") + std::string(scheduler.variable);
-    if (text == nullptr || *text == '\0') continue;
-    const std::uint64_t last = scheduler.first + out.count - 1;
-    const std::optional<std::uint64_t> task = parse_seed(text);
-    if (!task || *task < scheduler.first || *task > last) {
-      return not_from(scheduler.variable, text, scheduler.first, last);
-    }
-    out.index = *task - scheduler.first + 1;
-    return {};
   }
-  return "auto needs a scheduler that numbers its tasks: none of " + names + " is set";
+  throw UsageError{"--shard: auto needs a scheduler that numbers its tasks: none of " + names +
+                   " is set"};
 }
 
 // Parses "3/8" or "auto/8". "auto" takes the index from Slurm, SGE, Kubernetes or Open MPI. The
-// count is always explicit, because a resubmitted array reports only its own tasks. Returns an
-// error message or an empty string.
-std::string parse_shard(std::string_view text, Shard& out) {
+// count is always explicit, because a resubmitted array reports only its own tasks.
+Shard parse_shard(std::string_view text) {
   const std::size_t slash = text.find('/');
   const std::string index(text.substr(0, slash));
   const std::optional<std::uint64_t> count =
       slash == std::string_view::npos ? std::nullopt : parse_seed(text.substr(slash + 1));
   if (!count || *count < 1 || *count > Shard::most) {
-    return in_quotes(text) + " is not a shard; expected I/N or auto/N, such as 3/8";
+    throw UsageError{"--shard: " + in_quotes(text) +
+                     " is not a shard; expected I/N or auto/N, such as 3/8"};
   }
-  out = {1, *count};
-  if (index == "auto") return index_from_environment(out);
-  const std::optional<std::uint64_t> number = parse_seed(index);
-  if (!number || *number < 1 || *number > *count) return not_from("I in I/N", index, 1, *count);
-  out.index = *number;
-  return {};
+  return {
+      index == "auto" ? index_from_environment(*count) : shard_index("I in I/N", index, 1, *count),
+      *count};
 }
 
 void read_grid(const Arguments& arguments, SweepCommand& command) {
   std::uint64_t cells = command.files.size();
   for (const std::string& word : arguments.all("--vary")) {
-    GridAxis axis;
-    const std::string error = parse_grid(word, axis);
-    if (!error.empty()) throw UsageError{"--vary: " + error};
+    GridAxis axis = parse_grid(word);
     cells = std::min<std::uint64_t>(cells * axis.values.size(), 1'000'000);
     command.grid.push_back(std::move(axis));
   }
@@ -83,8 +78,7 @@ void read_shards(const Arguments& arguments, SweepCommand& command) {
   // --emit ignores BALLAST_SHARD.
   if (shard.empty() && environment != nullptr && !command.emit) shard = environment;
   if (!shard.empty()) {
-    const std::string error = parse_shard(shard, command.shard.emplace());
-    if (!error.empty()) throw UsageError{"--shard: " + error};
+    command.shard = parse_shard(shard);
     if (command.emit)
       throw UsageError{"--emit prints the script for all shards; leave out --shard"};
   }

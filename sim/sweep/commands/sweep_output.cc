@@ -230,8 +230,7 @@ std::string sweep_text(const SweepResult& result, const std::string& results, bo
     text += labelled("runs", with_commas(sum.runs()) + ": " + with_commas(sum.held) + " held, " +
                                  with_commas(sum.violated) + " violated, " +
                                  with_commas(sum.inconclusive) + " inconclusive");
-    SeedList seeds;
-    seeds.parse(plan.seeds);
+    const SeedList seeds = SeedList::parse(plan.seeds);
     if (const std::string alone = seeds.alone(); !alone.empty()) text += labelled("", alone);
     const std::string less = shortfall(result.part());
     if (!less.empty()) text += labelled("completed", less);

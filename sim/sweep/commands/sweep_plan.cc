@@ -99,12 +99,14 @@ class Planner {
   std::optional<Profile> profile_for(ScenarioOptions& options, const Scenario& scenario) {
     if (options.profile.empty() && scenario.faults.empty()) options.profile = "default";
     if (options.profile.empty() || options.profile == "none") return std::nullopt;
-    LoadedProfile loaded = load_profile(options.profile);
-    if (!loaded.profile && error_.text.find(loaded.errors) == std::string::npos) {
-      error_.text += loaded.errors;
-      error_.code = loaded.code;
+    try {
+      return require_profile(options.profile);
+    } catch (const InputError& error) {
+      if (error.code == ExitCode::usage) throw;
+      // The errors of the scenarios are reported too, and those of the profile only once.
+      if (error_.text.find(error.text) == std::string::npos) error_ = {error_.text + error.text};
+      return std::nullopt;
     }
-    return std::move(loaded.profile);
   }
 
   void add_cell(ScenarioOptions options, const std::vector<std::string>& values,

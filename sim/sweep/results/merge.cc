@@ -183,8 +183,7 @@ class VerdictCounts {
 // Interleaves the rows of all parts in run order. Returns an error message or an empty string.
 std::string join_rows(const std::vector<FoundPart>& parts, const ResultDirectory& directory) {
   const SweepPlan& plan = parts.front().part.plan;
-  SeedList seeds;
-  seeds.parse(plan.seeds);
+  const SeedList seeds = SeedList::parse(plan.seeds);
   const SweepRuns runs(plan.cells.size(), seeds);
   std::ofstream out = directory.open("runs.csv");
   std::vector<RowReader> rows;

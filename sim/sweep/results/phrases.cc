@@ -124,8 +124,7 @@ std::string to_text(const CorpusCase& each) {
 }
 
 std::string shortfall(const SweepPart& part) {
-  SeedList seeds;
-  seeds.parse(part.plan.seeds);
+  const SeedList seeds = SeedList::parse(part.plan.seeds);
   const SweepRuns runs(part.plan.cells.size(), seeds);
   const std::string made = with_commas(part.rows) + " of " + with_commas(runs.size(part.shard));
   switch (part.ended) {

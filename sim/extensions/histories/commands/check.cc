@@ -215,12 +215,10 @@ ExitCode check_transactions(const CheckCommand& command, const std::string& text
                            : as_text(*read, model, command.isolation, verdict);
   if (!json && !command.read.initial && verdict.answer == history::Holds::no) {
     const std::string guess = history::guess_initial(*read);
-    std::string wrong;
-    const auto other = guess.empty()
-                           ? std::nullopt
-                           : history::read_transactions(
-                                 text, file, model, problems,
-                                 history::parse_initial(guess, history::key_of(model), wrong));
+    const auto other = guess.empty() ? std::nullopt
+                                     : history::read_transactions(
+                                           text, file, model, problems,
+                                           history::parse_initial(guess, history::key_of(model)));
     const bool explains =
         other &&
         history::judge_transactions(*other, model, command.isolation).answer == history::Holds::yes;

@@ -82,10 +82,8 @@ ExitCode execute_check(const Arguments& arguments) {
   c.read.partition = arguments.choice("--partition", c.read.partition);
   c.read.fail = arguments.choice("--fail", c.read.fail);
   if (const std::string initial = arguments.text("--initial"); !initial.empty()) {
-    std::string error;
     c.read.initial = history::parse_initial(
-        initial, c.transactions ? history::key_of(*c.transactions) : c.read.model, error);
-    if (!error.empty()) throw UsageError{"--initial is " + initial + ": " + error};
+        initial, c.transactions ? history::key_of(*c.transactions) : c.read.model);
   }
   for (const std::string& each : arguments.all("--consistency")) {
     c.consistency.push_back(consistency_of(each, c.read.model));

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sim/base/describe.h"
+#include "sim/base/errors.h"
 #include "sim/base/sort.h"
 #include "sim/extensions/histories/reading/operation_reader.h"
 #include "sim/extensions/histories/reading/vocabulary.h"
@@ -60,25 +61,29 @@ std::string expectation(Model model) {
 
 }  // namespace
 
-Datum parse_initial(std::string_view text, Model model, std::string& wrong) {
-  Datum given = parse_json(text, wrong);
-  if (!wrong.empty()) {
+Datum parse_initial(std::string_view text, Model model) {
+  const auto refusal = [&](const std::string& why) {
+    return UsageError{"--initial is " + std::string(text) + ": " + why};
+  };
+  std::string malformed;
+  Datum given = parse_json(text, malformed);
+  if (!malformed.empty()) {
     // A shell has taken the quotes off.
     const bool is_word = !text.empty() && std::string_view("[{\"").find(text[0]) == text.npos;
-    if (!is_word) return given;
-    wrong.clear();
+    if (!is_word) throw refusal(malformed);
     given = {.kind = Datum::Kind::text, .text = std::string(text)};
   }
   if (given.kind != Datum::Kind::map) {
-    if (!fits(given, model))
-      wrong = "a " + std::string(name_of(model)) + " cannot hold this value" + expectation(model);
-    return given;
+    if (fits(given, model)) return given;
+    throw refusal("a " + std::string(name_of(model)) + " cannot hold this value" +
+                  expectation(model));
   }
+  std::string wrong;
   for (std::size_t i = 0; i + 1 < given.items.size(); i += 2) {
     if (fits(given.items[i + 1], model)) continue;
     wrong += (wrong.empty() ? "a wrong value for key " : " and for key ") + given.items[i].text;
   }
-  if (!wrong.empty()) wrong += expectation(model);
+  if (!wrong.empty()) throw refusal(wrong + expectation(model));
   return given;
 }
 

@@ -15,8 +15,8 @@ namespace ballast::history {
 // list, a queue and a set take a list. A lock takes its holder or [holder, token], with null for no
 // holder. Other models take any value.
 //
-// The text is JSON or a bare word. `wrong` receives the error message, or is empty on success.
-Datum parse_initial(std::string_view text, Model model, std::string& wrong);
+// The text is JSON or a bare word. Throws UsageError.
+Datum parse_initial(std::string_view text, Model model);
 
 // Converts a value to the form of History::initial. REQUIRES a value that parse_initial accepted.
 Word initial_word(const Datum& value, Model model, Values& values);

@@ -110,8 +110,8 @@ Imported import_text(const Arguments& arguments, const std::string& file, std::s
   try {
     std::optional<Imported> imported = importing::import_proxy(file, text, answers, problems);
     if (imported) return std::move(*imported);
-  } catch (const importing::Question& question) {
-    throw UsageError{visible(file) + ": " + question.sentence};
+  } catch (const UsageError& question) {
+    throw UsageError{visible(file) + ": " + question.text};
   }
   throw InputError{problems.to_text()};
 }

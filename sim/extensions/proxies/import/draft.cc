@@ -55,7 +55,7 @@ std::optional<std::size_t> Draft::choose(const Words& names, Position file,
   if (!problems.empty()) return {};
   Words shown = names;
   if (shown.size() > 30) shown.resize(30), shown.push_back("...");
-  throw Question{"choose with --backend one of: " + visible(utf8(joined(shown, ", ")))};
+  throw UsageError{"choose with --backend one of: " + visible(utf8(joined(shown, ", ")))};
 }
 
 void Draft::note(const Directive& from, Fate fate, const std::string& reason) {

@@ -29,10 +29,10 @@ std::uint64_t servers_behind(const Server& server, Draft& draft) {
   const std::string name = in_quotes(server.address);
   if (const std::optional<std::uint64_t> given = draft.answers.servers) {
     if (server.slots == 0 || *given <= server.slots) return *given;
-    throw Question{"--servers exceeds the " + counted(server.slots, "slot") + " of " + name};
+    throw UsageError{"--servers exceeds the " + counted(server.slots, "slot") + " of " + name};
   }
   if (server.slots == 0 && draft.servers.size() == 1)
-    throw Question{"say with --servers how many servers are behind " + name};
+    throw UsageError{"say with --servers how many servers are behind " + name};
   const std::uint64_t count = std::max<std::uint64_t>(server.slots, 1);
   draft.result.assumed.push_back(name + " stands for " + counted(count, "server") + " (--servers)");
   return count;
@@ -61,7 +61,7 @@ void list_servers(Draft& draft) {
     if (server.weight == 0) server.weight = serving->weight;  // keeps the common divisor
   }
   if (draft.answers.servers && std::ranges::count(draft.servers, true, &Server::is_name) == 0)
-    throw Question{"--servers has no effect: the file lists every server"};
+    throw UsageError{"--servers has no effect: the file lists every server"};
   std::ranges::stable_sort(draft.servers, {}, &Server::is_backup);
   Words addresses, weights, limits, disabled;
   std::uint64_t backups = 0;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "sim/base/describe.h"
+#include "sim/base/errors.h"
 #include "sim/base/problems.h"
 #include "sim/base/time.h"
 
@@ -30,11 +31,6 @@ struct Answers {
   std::optional<Words> logged_servers = {};  // replaces Imported::logged_servers
   ServerFault fault = ServerFault::none;
   const char* (*variable)(const char* name) = nullptr;
-};
-
-// Thrown if an answer is needed, or does not fit the file. The sentence names the option.
-struct Question {
-  std::string sentence;
 };
 
 enum class Fate : std::uint8_t { taken, approximated, ignored };
@@ -61,7 +57,8 @@ struct Imported {
 // Whether the text looks like the configuration of a proxy, and not like a scenario.
 bool is_proxy_configuration(std::string_view text);
 
-// Tells the product from the text. Returns nothing if it has added problems. Throws Question.
+// Tells the product from the text. Returns nothing if it has added problems. Throws UsageError if
+// an answer is needed, or does not fit the file.
 std::optional<Imported> import_proxy(const std::string& file, std::string_view text,
                                      const Answers& answers, Problems& problems);
 
