@@ -1,6 +1,6 @@
 # Text files that are built in; see base/embedded.h.
 file(GLOB_RECURSE embedded CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
-  base/renamed.tsv
+  base/*.tsv
   cli/shells/* cli/starters/* extensions/programs/starters/*
   fault/profiles/*.json
   output/page/*.css output/page/*.html output/page/*.js

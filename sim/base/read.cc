@@ -2,6 +2,7 @@
 
 #include <charconv>
 
+#include "sim/base/embedded.h"
 #include "sim/base/parse.h"
 #include "sim/base/parts.h"
 #include "sim/base/text.h"
@@ -142,12 +143,20 @@ void ObjectReader::missing(std::string_view key) {
   good_ = false;
 }
 
+// A result holds every option with its default. It must still replay after an option is removed,
+// and in a build without a part that the run did not use, as in `"inference": null`.
+static bool is_default_of_absent_option(const Value& member) {
+  if (member.is(Value::Kind::null)) return !needs_absent_part(member.key).empty();
+  const std::string_view table = embedded_files("sim/base/removed.tsv").front().text;
+  return table.find("\n" + member.key + "\t" + to_text(member) + "\n") != std::string_view::npos;
+}
+
 bool ObjectReader::finish() {
   if (!object_.is(Value::Kind::object)) return false;
   for (const Value& child : object_.children) {
     bool known = is_comment_key(child.key);
     for (const std::string_view key : known_) known = known || key == child.key;
-    if (!known) good_ = reader_.unknown_key(child, known_);
+    if (!known && !is_default_of_absent_option(child)) good_ = reader_.unknown_key(child, known_);
   }
   return good_;
 }

@@ -44,6 +44,15 @@ def scenario_with(old, where):
 
 
 class OldNames(Case):
+    def test_a_removed_option_is_accepted_only_with_its_former_default(self):
+        for entries, variates, code, said in ((0, False, 0, "ok"), (5, False, 65, "initial_log"),
+                                              (0, True, 65, "control_variates")):
+            server = {"count": 3, "algorithm": "raft", "config": {"initial_log": entries}}
+            (self.folder / "s.json").write_text(json.dumps({
+                "nodes": {"server": server}, "workload": {"arrivals": {"poisson": "50/s"}},
+                "statistics": {"control_variates": variates}}))
+            self.ballast("validate s.json", code, said)
+
     def words_with(self, old, where):
         """A command line that uses an old name at this place, and its exit code."""
         (self.folder / "s.json").write_text(json.dumps({"name": "s", **RAFT}))
