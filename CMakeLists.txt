@@ -161,7 +161,7 @@ add_subdirectory(algorithms)
 if(CMAKE_SYSTEM_NAME STREQUAL "Linux")
   set(CMAKE_CXX_ARCHIVE_FINISH "")  # ar has written the index; ranlib would copy the archive again
 endif()
-ballast_objects_of(objects chosen ${ballast_parts})
+ballast_objects_of(objects chosen ${ballast_parts} added)
 add_library(ballast_archive STATIC ${objects})
 
 # The whole archive, because the linker would drop the files that only register themselves.

@@ -14,4 +14,7 @@ foreach(part IN LISTS ballast_parts)
     ballast_add_objects(${part} ${cold} . ${own})
   endif()
 endforeach()
-ballast_add_objects(algorithms ${cold} ^common/ ${sources})
+ballast_take(sources shared "^(common|example)/|^consensus/[^/]*$")
+ballast_add_objects(algorithms ${cold} ^common/ ${shared})
+# The files that users have added may need any part, so the small program has none of them.
+ballast_add_objects(added ${cold} ^$ ${sources})

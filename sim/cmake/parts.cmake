@@ -95,8 +95,9 @@ function(ballast_register_bugs source)
   configure_file(${PROJECT_SOURCE_DIR}/algorithms/bugs.cc.in ${source} @ONLY)
 endfunction()
 
-# Sets `out` to the objects of a simulator with the given parts. One of them is generated: it holds
-# the catalogues of mutants, and the words by which an error names a part that is left out.
+# Sets `out` to the objects of a simulator with the given parts; "added" stands for the folders that
+# users have added. Two objects are generated: the catalogues of mutants, and the words by which an
+# error names a part that is left out.
 function(ballast_objects_of out name)
   set(absent ${ballast_all_parts})
   list(REMOVE_ITEM absent "" ${ARGN})
@@ -111,6 +112,9 @@ function(ballast_objects_of out name)
   file(GLOB_RECURSE catalogues CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
     algorithms/bugs.json)
   ballast_leave_out(catalogues "" ${absent})
+  if(NOT added IN_LIST ARGN)
+    list(FILTER catalogues INCLUDE REGEX "^algorithms/(consensus|example)/")
+  endif()
   ballast_register_bugs(${name}_bugs.cc ${catalogues})
   configure_file(sim/base/absent_parts.cc.in ${name}_absent.cc @ONLY)
   add_library(ballast_${name}_tables OBJECT

@@ -92,5 +92,32 @@ class Build(Machine):
         self.succeed(1)
 
 
+class FirstBuild(Machine):
+    def setUp(self):
+        super().setUp()
+        self.write("source/build/release/build.ninja", "small_ballast")
+        # The small program accepts only raft.json.
+        self.write("program", '[ "$1" = validate ] && { [ "$3" = raft.json ]; exit; }; echo "$0"')
+        for name in ("raft.json", "paxos.json", "source/sim", "source/algorithms",
+                     "source/CMakeLists.txt", "source/CMakePresets.json"):
+            self.write(name)
+        self.write("bin/cmake", f'echo "$4" >>built; cp "{self.prefix}/program" "$2/$4"')
+
+    def call(self, *words):
+        """Returns the program that ran, the targets built so far, and whether it said so."""
+        done = subprocess.run([self.prefix / "source/scripts/ballast", *words], cwd=self.prefix,
+                              env={"PATH": f"{self.bin}:/bin:/usr/bin"}, text=True,
+                              capture_output=True, check=True)
+        return (os.path.basename(done.stdout.strip()), (self.prefix / "built").read_text().split(),
+                "building the rest" in done.stderr)
+
+    def test_the_rest_is_built_once_and_only_when_a_command_needs_it(self):
+        small, both = ["small_ballast"], ["small_ballast", "ballast"]
+        self.assertEqual(self.call("run", "raft.json"), ("small_ballast", small, False))
+        self.assertEqual(self.call("run", "raft.json"), ("small_ballast", small, False))
+        self.assertEqual(self.call("run", "paxos.json"), ("ballast", both, True))
+        self.assertEqual(self.call("run", "raft.json"), ("ballast", both, False))
+
+
 if __name__ == "__main__":
     simulator.main()
