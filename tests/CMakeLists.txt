@@ -84,7 +84,8 @@ function(ballast_marker out)
     list(APPEND words ${lines})
   endforeach()
   foreach(word IN LISTS words)
-    if(NOT word MATCHES "^(long|nightly|heavy|repetitive|serial|(needs|lock|simulator)=.+)$")
+    if(NOT word MATCHES "^(long|area|nightly|always|heavy|repetitive|serial)$"
+        AND NOT word MATCHES "^(needs|lock|simulator)=")
       message(FATAL_ERROR "${ARGN}: \"Test: ${word}\" is no marker; see tests/README.md")
     endif()
   endforeach()
@@ -209,7 +210,7 @@ foreach(file IN LISTS files)
   endif()
 
   ballast_can_test_alone(can ${folder})
-  if(can AND program STREQUAL "ballast" AND NOT long IN_LIST words)
+  if(can AND program STREQUAL "ballast" AND NOT words MATCHES "long|area")
     ballast_add_test(${name}:alone FOLDER ${folder} PROGRAM small_ballast TIER fast
       WORDS ${words} long LACKING ${lacking_when_alone}
       COMMAND ${command} $<TARGET_FILE:small_ballast>)
@@ -226,7 +227,7 @@ foreach(file IN LISTS files)
     file(READ ../${file} text)
     string(REGEX MATCHALL "\"id\": \"[^\"]+" ids "${text}")
     list(TRANSFORM ids REPLACE ".*\"" "")
-    ballast_add_test(${folder}:mutants FOLDER ${folder} PROGRAM ballast WORDS long
+    ballast_add_test(${folder}:mutants FOLDER ${folder} PROGRAM ballast WORDS area
       COMMAND ballast bugs run ${ids} --trials 1 --up-to 1e5 --correct 1000000)
   endif()
 endforeach()

@@ -1,5 +1,5 @@
 """Checks that the parts of a platform compose: data_path_test.py BALLAST [CLASS...]."""
-# Test: repetitive
+# Test: area repetitive
 import json
 
 import simulator

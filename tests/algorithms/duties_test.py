@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """A service must do its job: bounds, fail-overs, duties and promises. Takes the simulator."""
-# Test: repetitive
+# Test: area repetitive
 import copy
 import json
 

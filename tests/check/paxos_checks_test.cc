@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "tests/support/claims.h"
+#include "tests/support/needs.h"
 #include "tests/support/print.h"
 
 namespace ballast::paxos_checks_test {
@@ -93,7 +94,8 @@ TEST_CASE("one value per ballot: a fast round may have several") {
   CHECK_FALSE(claims.accepted());
 }
 
-TEST_CASE("one vote per ballot: an acceptor changes its mind in a fast round") {
+TEST_CASE("one vote per ballot: an acceptor changes its mind in a fast round" *
+          needs({"fast_paxos"})) {
   Claims claims("one_vote_per_ballot", trio);
   claims.state(n1, accepted(b1, 5));
   claims.state(n1, accepted(b1, 6));  // not a fast round

@@ -8,6 +8,7 @@
 
 #include "sim/curve/load_point.h"
 #include "sim/measure/over_runs.h"
+#include "tests/support/needs.h"
 #include "tests/support/shipped.h"
 
 using namespace ballast;
@@ -68,7 +69,8 @@ TEST_CASE("one server is an M/D/1 queue whose service is 2c") {
              2 * cost_c + busy * 2 * cost_c / (2 * (1 - busy)));
 }
 
-TEST_CASE("a leader without batches serves 1 / (2 n c)") {
+TEST_CASE("a leader without batches serves 1 / (2 n c)" *
+          needs({"multi_paxos", "viewstamped_replication"})) {
   for (const char* algorithm : {"raft", "multi_paxos", "viewstamped_replication"}) {
     for (const int n : {3, 5, 9}) {
       CAPTURE(std::string(algorithm));
@@ -79,7 +81,7 @@ TEST_CASE("a leader without batches serves 1 / (2 n c)") {
   }
 }
 
-TEST_CASE("a thrifty leader serves 1 / (2 q c)") {
+TEST_CASE("a thrifty leader serves 1 / (2 q c)" * needs({"multi_paxos"})) {
   for (const int n : {3, 5}) {
     const Scenario thrifty =
         group_of("multi_paxos", n, {config(unbatched + R"(, "thrifty": true)")});
@@ -87,7 +89,8 @@ TEST_CASE("a thrifty leader serves 1 / (2 q c)") {
   }
 }
 
-TEST_CASE("a leader with batches of b serves 1 / (2c + 2 (n - 1) c / b)") {
+TEST_CASE("a leader with batches of b serves 1 / (2c + 2 (n - 1) c / b)" *
+          needs({"multi_paxos", "viewstamped_replication"})) {
   for (const char* algorithm : {"raft", "multi_paxos", "viewstamped_replication"}) {
     for (const int b : {4, 16}) {
       CAPTURE(std::string(algorithm));
@@ -101,7 +104,8 @@ TEST_CASE("a leader with batches of b serves 1 / (2c + 2 (n - 1) c / b)") {
 
 // The owner of a command handles a request, a reply, and three messages for each peer: PreAccept,
 // its answer and Commit. Each peer handles those three, too.
-TEST_CASE("EPaxos serves 1 / (c times the messages of a node for each command)") {
+TEST_CASE("EPaxos serves 1 / (c times the messages of a node for each command)" *
+          needs({"epaxos"})) {
   for (const int n : {3, 5}) {
     const double messages = (2.0 + 6 * (n - 1)) / n;
     CHECK(capacity_of(group_of("epaxos", n, {config(unbatched)}), 60) ==
@@ -109,7 +113,8 @@ TEST_CASE("EPaxos serves 1 / (c times the messages of a node for each command)")
   }
 }
 
-TEST_CASE("a card limits a leader to W / ((n - 1) s), and a chain of any length to W / s") {
+TEST_CASE("a card limits a leader to W / ((n - 1) s), and a chain of any length to W / s" *
+          needs({"replication"})) {
   const Settings card{"cpu={}", "nic.bandwidth=1GB/s", "workload.value_size=100000"};
   for (const int n : {3, 5}) {
     CAPTURE(n);
@@ -148,7 +153,7 @@ TEST_CASE("a disk serves 1 / F without group commit, and its bandwidth with it")
   CHECK(capacity_of(narrow, 20) == within(1, 1e9 / 1e5));
 }
 
-TEST_CASE("each cost counts once, and cores share the steps") {
+TEST_CASE("each cost counts once, and cores share the steps" * needs({"multi_paxos"})) {
   const auto alone = [](const std::string& cpu) {
     return capacity_of(group_of("raft", 1, {"cpu={" + cpu + "}", "workload.value_size=10000"}), 50);
   };
@@ -175,7 +180,9 @@ TEST_CASE("a closed loop keeps Little's law, and each resource the utilisation l
   }
 }
 
-TEST_CASE("at three times its capacity each algorithm keeps 80 % of its goodput") {
+TEST_CASE("at three times its capacity each algorithm keeps 80 % of its goodput" *
+          doctest::test_suite("long") *
+          needs({"epaxos", "multi_paxos", "viewstamped_replication"})) {
   const auto check_overload = [](const Scenario& scenario) {
     const double capacity = capacity_of(scenario, 500);
     const LoadRun run =
@@ -215,7 +222,8 @@ TEST_CASE("overload alone changes no leader") {
   }
 }
 
-TEST_CASE("a new leader of Multi-Paxos takes over a full window in batches") {
+TEST_CASE("a new leader of Multi-Paxos takes over a full window in batches" *
+          needs({"multi_paxos"})) {
   const Scenario scenario =
       group_of("multi_paxos", 5,
                {"cpu.receive=100us", "cpu.send=100us", "network.latency=500us", "duration=4s",
@@ -224,7 +232,8 @@ TEST_CASE("a new leader of Multi-Paxos takes over a full window in batches") {
   CHECK(value_of(run, "throughput") > 2'000);
 }
 
-TEST_CASE("a follower's report of a gap repairs a lost batch within a round trip") {
+TEST_CASE("a follower's report of a gap repairs a lost batch within a round trip" *
+          needs({"replication"})) {
   const Scenario scenario = group_of("replica", 3, {"network.latency=500us", "network.loss=1%"});
   CHECK(value_of(measure_load(scenario, {1'000'000}, 1, 5'000, nullptr), "p50") < 3e-3);
 }

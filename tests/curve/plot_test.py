@@ -19,9 +19,8 @@ import unittest
 import xml.etree.ElementTree
 
 import simulator
-from simulator import ROOT
+from simulator import BALLAST, ROOT
 
-BALLAST = ""
 DEBIANS = "/usr/bin/python3"
 SCENARIO = """{
   "name": "two endpoints", "duration": "2s",

@@ -6,6 +6,7 @@
 
 #include "sim/run/run.h"
 #include "sim/scenario/json.h"
+#include "tests/support/needs.h"
 #include "tests/support/print.h"
 
 using namespace ballast;
@@ -132,7 +133,7 @@ TEST_CASE("a mute or isolated leader is replaced") {
   CHECK(elections(R"({"at": "2s", "constrained_election": {}, "for": "1s"})") >= 2);
 }
 
-TEST_CASE("correct Raft and Paxos are safe under each network fault") {
+TEST_CASE("correct Raft and Paxos are safe under each network fault" * needs({"paxos"})) {
   std::vector<Case> all = cases();
   all.push_back({"duplicate", R"("duplicate": "60%")", "duplicate"});
   all.push_back(
@@ -155,7 +156,8 @@ TEST_CASE("correct Raft and Paxos are safe under each network fault") {
   }
 }
 
-TEST_CASE("a promise that does not survive a crash is broken by a message from before the crash") {
+TEST_CASE("a promise that does not survive a crash is broken by a message from before the crash" *
+          needs({"paxos"})) {
   const auto paxos = [](const std::string& bug, const std::string& more) {
     return R"({"name": "late", "duration": "2s", "nodes": {"server": {"count": 3,
         "algorithm": "paxos", "config": {"bug": ")" +

@@ -2,6 +2,7 @@
 #include <doctest/doctest.h>
 
 #include "sim/trials/random_faults.h"
+#include "tests/support/needs.h"
 #include "tests/support/recorded.h"
 
 namespace until_test {
@@ -106,7 +107,7 @@ TEST_CASE("an until that cannot work is refused") {
             .find("no node 9") != std::string::npos);
 }
 
-TEST_CASE("event-driven and combined faults replay as an ordinary scenario") {
+TEST_CASE("event-driven and combined faults replay as an ordinary scenario" * needs({"epaxos"})) {
   Profile profile = *find_profile("default");
   profile.families = {Family::event_driven, Family::combined};
   profile.event_driven_share = {1, 2};
@@ -134,7 +135,8 @@ TEST_CASE("a timer can be fired many times in a row") {
   CHECK(forced(R"(, "times": 7)") == 7);
 }
 
-TEST_CASE("without elections, the node that answers the clients is the leader") {
+TEST_CASE("without elections, the node that answers the clients is the leader" *
+          needs({"epaxos"})) {
   Scenario s =
       scenario_of(text_with(R"({ "at": "2s", "pause": "leader", "for": "1ms" })", "epaxos"));
   for (const NodeId server : {NodeId{2}, NodeId{3}}) {
@@ -147,7 +149,7 @@ TEST_CASE("without elections, the node that answers the clients is the leader") 
   }
 }
 
-TEST_CASE("a group with an inferred leader is not leaderless") {
+TEST_CASE("a group with an inferred leader is not leaderless" * needs({"epaxos"})) {
   const std::string fault = R"({ "at": "2s", "when": "leaderless", "pause": 1, "for": "1ms" })";
   CHECK(!run(scenario_of(text_with(fault, "epaxos"))).faults.front().fired);
 }

@@ -4,6 +4,7 @@
 
 #include <set>
 
+#include "tests/support/needs.h"
 #include "tests/support/recorded.h"
 
 using namespace ballast;
@@ -46,7 +47,7 @@ std::string nodes_named(const FiredFault& fired) {
 
 }  // namespace
 
-TEST_CASE("a fault of zero intensity leaves the fingerprint unchanged") {
+TEST_CASE("a fault of zero intensity leaves the fingerprint unchanged" * needs({"paxos"})) {
   const std::string none = R"({ "at": "1500ms", "crash": 1, "for": "100ms" })";
   for (const std::string algorithm : {"raft", "paxos"}) {
     const std::uint64_t without = run(cluster(algorithm, none)).fingerprint;
@@ -65,7 +66,7 @@ TEST_CASE("a fault of zero intensity leaves the fingerprint unchanged") {
   }
 }
 
-TEST_CASE("correct algorithms are safe under all faults within their model") {
+TEST_CASE("correct algorithms are safe under all faults within their model" * needs({"paxos"})) {
   const std::string faults = R"(
     { "at": "200ms", "crash_at_write": { "nodes": "any", "nth": 3, "keep": 1, "down": "40ms" } },
     { "at": "250ms", "slow_node": { "nodes": "any", "service": { "exponential": "4ms" } },

@@ -2,6 +2,7 @@
 #include "sim/output/record/series.h"
 
 #include "sim/output/record/recording.h"
+#include "tests/support/needs.h"
 #include "tests/support/print.h"
 #include "tests/support/recorded.h"
 
@@ -52,7 +53,7 @@ TEST_CASE("failed requests are included in the latencies, and counted separately
   CHECK(latency_rows({}, {}).empty());
 }
 
-TEST_CASE("requests are counted while they are in flight") {
+TEST_CASE("requests are counted while they are in flight" * needs({"balancing"})) {
   EndpointLoad spread;
   spread.begin(scenario_of(spread_scenario));
   CHECK(!spread.heard_any());
@@ -73,7 +74,8 @@ TEST_CASE("requests are counted while they are in flight") {
   CHECK(spread.take_interval().routed == 0);
 }
 
-TEST_CASE("a key has moved if its request goes to another endpoint than the previous one") {
+TEST_CASE("a key has moved if its request goes to another endpoint than the previous one" *
+          needs({"balancing"})) {
   std::string text(spread_scenario);
   text.replace(text.find("\"arrivals\""), 0, "\"keys\": 9, ");
   EndpointLoad spread;
@@ -103,7 +105,7 @@ TEST_CASE("a key has moved if its request goes to another endpoint than the prev
   CHECK(one.take_interval().moved == 0);
 }
 
-TEST_CASE("a crash of a balancer ends its requests in flight") {
+TEST_CASE("a crash of a balancer ends its requests in flight" * needs({"balancing"})) {
   EndpointLoad spread;
   spread.begin(scenario_of(spread_scenario));
   state(spread, Routed{{1}, {}, {2}}, 1_s);
@@ -116,7 +118,8 @@ TEST_CASE("a crash of a balancer ends its requests in flight") {
   CHECK(spread.queue_csv(Time{} + 4_s) == "under_way,time_ns\n0,10000000000\n1,2000000000\n");
 }
 
-TEST_CASE("a run is recorded with the spread of its requests, and is the same run") {
+TEST_CASE("a run is recorded with the spread of its requests, and is the same run" *
+          needs({"balancing"})) {
   const Scenario scenario = scenario_of(spread_scenario);
   Recording recording({TraceLevel::none, 0});
   const RunOutcome outcome = run(scenario, {&recording, true, nullptr, {}});

@@ -5,6 +5,7 @@
 
 #include "sim/output/story/subjects.h"
 #include "sim/output/text/json_text.h"
+#include "tests/support/needs.h"
 #include "tests/support/recorded.h"
 
 using namespace ballast;
@@ -63,8 +64,8 @@ TEST_CASE("a fact that stories usually leave out is told if it is the one that c
   CHECK(std::count_if(told.story.rows.begin(), told.story.rows.end(), clashes) == 2);
 }
 
-TEST_CASE(
-    "every planted mistake in reach tells a story of clashing facts, in order and in bounds") {
+TEST_CASE("every planted mistake in reach tells a story of clashing facts, in order and in bounds" *
+          needs({"paxos"})) {
   for (const char* file :
        {"raft_append_without_previous_check", "raft_truncate_on_commit", "paxos_largest_value",
         "paxos_promise_not_persisted", "paxos_no_ballots", "balancing_crashed_requests_vanish"}) {
@@ -97,7 +98,8 @@ TEST_CASE("a stale read: which node answered, at which index, and what the leade
   CHECK(leader.find("was " + answer.substr(0, answer.find(' ')) + ",") == std::string::npos);
 }
 
-TEST_CASE("states show whose votes a node holds, and what a leader knows of its followers") {
+TEST_CASE("states show whose votes a node holds, and what a leader knows of its followers" *
+          needs({"paxos"})) {
   CHECK(says(tell(shipped("bugs/paxos_largest_value.json")), "votes [n"));
   const Told raft = tell(shipped("bugs/raft_truncate_on_commit.json"));
   CHECK(says(raft, ", next_index ["));
@@ -108,7 +110,7 @@ TEST_CASE("a story shows the snapshots that nodes take") {
   CHECK(says(tell(shipped("bugs/raft_sessions_not_in_snapshot.json")), "took a snapshot up to"));
 }
 
-TEST_CASE("a story shows violations of checks that the scenario did not name") {
+TEST_CASE("a story shows violations of checks that the scenario did not name" * needs({"paxos"})) {
   const Scenario scenario = shipped("bugs/paxos_no_ballots.json", {R"(check=["agreement"])"});
   const Told told = tell(scenario);
   CHECK(told.story.property == "agreement");
@@ -225,7 +227,8 @@ TEST_CASE("a story names the nodes in messages and states") {
         "heard [n2: vote 7]");
 }
 
-TEST_CASE("a story does not accuse a paused balancer of holding its requests") {
+TEST_CASE("a story does not accuse a paused balancer of holding its requests" *
+          needs({"balancing"})) {
   const Scenario scenario = shipped("quick/balancing_equal.json",
                                     {"duration=4s", "nodes.balancer.config.timeout=100ms",
                                      R"(faults=[{"at":"500ms","pause":"balancer","for":"3s"}])"});

@@ -7,6 +7,7 @@
 
 #include "sim/run/run.h"
 #include "sim/trials/random_faults.h"
+#include "tests/support/needs.h"
 #include "tests/support/scenario_text.h"
 
 using namespace ballast;
@@ -76,7 +77,7 @@ TEST_CASE("a request that comes after a later one of its session has no place") 
   CHECK(operations[5].slot == 7);
 }
 
-TEST_CASE("a protocol without a log is checked by the order of execution") {
+TEST_CASE("a protocol without a log is checked by the order of execution" * needs({"epaxos"})) {
   // A search spent its 2,000,000 steps on the sums of 136 operations of unknown outcome.
   const Scenario scenario = scenario_from(R"({ "name": "counters", "duration": "10s",
     "nodes": { "server": { "count": 5, "algorithm": "epaxos",

@@ -9,6 +9,7 @@
 #include "sim/run/run.h"
 #include "sim/scenario/json.h"
 #include "sim/trials/random_faults.h"
+#include "tests/support/needs.h"
 #include "tests/support/scenario_text.h"
 
 using namespace ballast;
@@ -156,7 +157,8 @@ TEST_CASE("a slow leader does not count as stuck after a single answer") {
 
 // Found by a sweep: a FIFO link of 2,388 bytes per second held a backlog of 64 messages, which
 // delayed all traffic for half a minute after healing.
-TEST_CASE("the deadline allows for the backlog of a slow FIFO link") {
+TEST_CASE("the deadline allows for the backlog of a slow FIFO link" *
+          needs({"viewstamped_replication"})) {
   const std::string text = R"({ "name": "thin", "duration": "10s",
     "nodes": { "server": { "count": 3, "algorithm": "viewstamped_replication",
       "config": { "checkpoint_every": 20, "view_change_timeout": ["100ms", "120ms"],
@@ -168,7 +170,7 @@ TEST_CASE("the deadline allows for the backlog of a slow FIFO link") {
 }
 
 // Found by a sweep: the voters changed just after a core was chosen without one of them.
-TEST_CASE("a membership change may take effect after the core is chosen") {
+TEST_CASE("a membership change may take effect after the core is chosen" * needs({"multi_paxos"})) {
   const std::string text = R"({ "name": "members", "duration": "4s",
     "nodes": { "server": { "count": 5, "algorithm": "multi_paxos",
       "config": { "window": 5, "checkpoint_every": 1, "lease": "50ms", "heartbeat": "20ms" } } },
@@ -188,7 +190,7 @@ TEST_CASE("a membership change may take effect after the core is chosen") {
 }
 
 // Found by a sweep: EPaxos decides no slots, and had thousands of instances to commit first.
-TEST_CASE("committing a backlog of instances counts as progress") {
+TEST_CASE("committing a backlog of instances counts as progress" * needs({"epaxos"})) {
   const std::string text = R"({ "name": "piled up", "duration": "4s",
     "nodes": { "server": { "count": 5, "algorithm": "epaxos",
       "config": { "fast_quorum": "simple", "resend_interval": "20ms" } } },
@@ -202,7 +204,8 @@ TEST_CASE("committing a backlog of instances counts as progress") {
 
 // Found by a sweep: the client sends one request every eight seconds and never retries. The check
 // must wait for thirty requests.
-TEST_CASE("a lossy network extends the deadline until enough requests were sent") {
+TEST_CASE("a lossy network extends the deadline until enough requests were sent" *
+          needs({"paxos"})) {
   const std::string text = R"({ "name": "losses", "duration": "2s",
     "nodes": { "acceptor": { "count": 7, "algorithm": "paxos",
       "config": { "retransmit": ["20ms", "60ms"], "back_off": ["1ms", "20ms"] } } },
@@ -316,7 +319,8 @@ TEST_CASE("a sweep's scenario is explicit, and its faults depend only on the see
 
 // --- Voters --------------------------------------------------------------------------------------
 
-TEST_CASE("progress during faults is required only while a quorum of voters is connected") {
+TEST_CASE("progress during faults is required only while a quorum of voters is connected" *
+          needs({"multi_paxos"})) {
   const auto verdict = [](const std::string& algorithm, const std::string& faults) {
     const Scenario s =
         scenario_from(R"({ "name": "voters", "duration": "20s",

@@ -7,6 +7,7 @@
 #include "sim/run/run.h"
 #include "sim/scenario/json.h"
 #include "sim/trials/random_faults.h"
+#include "tests/support/needs.h"
 #include "tests/support/scenario_text.h"
 
 using namespace ballast;
@@ -28,7 +29,8 @@ const std::string without_disk = "viewstamped_replication";
 
 }  // namespace
 
-TEST_CASE("liveness is inconclusive if too many nodes have lost their state") {
+TEST_CASE("liveness is inconclusive if too many nodes have lost their state" *
+          needs({"viewstamped_replication"})) {
   const std::string three = R"({ "at": "1s", "crash": [1, 2, 3], "for": "100ms" })";
   const RunOutcome outcome = run(crashing(three, without_disk));
   CHECK(outcome.verdict == Verdict::inconclusive);
@@ -39,7 +41,8 @@ TEST_CASE("liveness is inconclusive if too many nodes have lost their state") {
   CHECK(run(crashing(three, "raft")).verdict == Verdict::held);
 }
 
-TEST_CASE("the core of a diskless group has a majority with intact state") {
+TEST_CASE("the core of a diskless group has a majority with intact state" *
+          needs({"viewstamped_replication"})) {
   for (std::uint64_t seed = 1; seed <= 30; ++seed) {
     Scenario s = crashing(R"({ "at": "3900ms", "crash": "minority" })", without_disk);
     s.seed = seed;
@@ -48,7 +51,8 @@ TEST_CASE("the core of a diskless group has a majority with intact state") {
   }
 }
 
-TEST_CASE("a state-preserving crash spares the nodes that the group needs for recovery") {
+TEST_CASE("a state-preserving crash spares the nodes that the group needs for recovery" *
+          needs({"viewstamped_replication"})) {
   const std::string all = R"({ "at": "1s", "crash": { "nodes": "all", "keep_memory": true } })";
   const RunOutcome outcome = run(crashing(all, without_disk));
   CHECK(outcome.counters.crashes == 2);
@@ -60,7 +64,8 @@ TEST_CASE("a state-preserving crash spares the nodes that the group needs for re
   CHECK(run(crashing(all, "raft")).counters.crashes == 5);
 }
 
-TEST_CASE("random crashes preserve a majority only for algorithms without a disk") {
+TEST_CASE("random crashes preserve a majority only for algorithms without a disk" *
+          needs({"viewstamped_replication"})) {
   for (const std::string& algorithm : {without_disk, std::string("raft")}) {
     std::size_t crashes = 0;
     for (std::uint64_t seed = 1; seed <= 50; ++seed) {

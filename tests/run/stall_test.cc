@@ -6,6 +6,7 @@
 #include "sim/output/story/story.h"
 #include "sim/scenario/minimal.h"
 #include "sim/sweep/shrink/shrink.h"
+#include "tests/support/needs.h"
 #include "tests/support/scenario_text.h"
 
 using namespace ballast;
@@ -81,7 +82,8 @@ TEST_CASE("stall: the diagnosis names the blocking fault and ignores a harmless 
   CHECK(with(R"({ "at": "1s", "loss": "100%" })") == blocked_by(Obstacle::link));
 }
 
-TEST_CASE("stall: no fault is blamed if the stall ends by itself, or if no repair ends it") {
+TEST_CASE("stall: no fault is blamed if the stall ends by itself, or if no repair ends it" *
+          needs({"balancing"})) {
   Scenario slow = coordinated(harmless_drift);
   slow.network.latency = Distribution::constant(700_ms);
   CHECK(diagnosis_of(slow) == StallCause{StallCause::Kind::transient});
@@ -117,7 +119,8 @@ void check_keeps_first_fault(const Scenario& both) {
   CHECK(name_of(shrunk.scenario.faults[0].action) == name_of(both.faults[0].action));
 }
 
-TEST_CASE("stall: slow progress after a crash does not shrink into another fault, or into none") {
+TEST_CASE("stall: slow progress after a crash does not shrink into another fault, or into none" *
+          needs({"balancing"})) {
   Scenario s = coordinated(R"({ "at": "1s", "crash": 2, "for": "1s" },
     { "at": "1s", "latency": "500ms", "for": "1s" })");
   s.network.fifo = true;  // later messages queue behind the delayed ones
@@ -127,7 +130,8 @@ TEST_CASE("stall: slow progress after a crash does not shrink into another fault
   check_story_has(stall_story_of(s), {"The cause is the earlier fault \"crash\""});
 }
 
-TEST_CASE("stall: a retry storm after a pause does not shrink into one after slow links") {
+TEST_CASE("stall: a retry storm after a pause does not shrink into one after slow links" *
+          needs({"balancing"})) {
   Scenario s = scenario_from(R"({ "name": "storm", "duration": "4s",
     "nodes": { "balancer": { "algorithm": "balancer", "members": ["endpoint"],
                  "config": { "policy": "random", "timeout": "750ms", "probe_failures": 1000 } },
@@ -154,7 +158,8 @@ TEST_CASE("stall: leaders that slow disks unseat do not shrink into lossy links"
   check_story_has(stall_story_of(s), {"The cause is disk faults: a leader stays in office"});
 }
 
-TEST_CASE("stall: the story says what is broken, since when, and what a request waits for") {
+TEST_CASE("stall: the story says what is broken, since when, and what a request waits for" *
+          needs({"balancing"})) {
   check_story_has(
       stall_story_of(pinned(R"({ "at": "1s", "partition": [[1], [2]] })")),
       {"The cause is cut links", "n1 has been cut off from n2 since 1.000 s",
@@ -170,7 +175,7 @@ TEST_CASE("stall: the story says what is broken, since when, and what a request 
   CHECK(down.find("cut off") == std::string::npos);
 }
 
-TEST_CASE("stall: idle clients do not violate availability") {
+TEST_CASE("stall: idle clients do not violate availability" * needs({"balancing"})) {
   Scenario late = coordinated("");
   late.workload->start = 3_s;
   CHECK(run(late).verdict == Verdict::held);
@@ -179,7 +184,7 @@ TEST_CASE("stall: idle clients do not violate availability") {
   CHECK(run(early).verdict == Verdict::held);
 }
 
-TEST_CASE("stall: the budget also ends a run that checks availability") {
+TEST_CASE("stall: the budget also ends a run that checks availability" * needs({"balancing"})) {
   Scenario s = coordinated("");
   s.budget.events = 100;
   const RunOutcome outcome = run(s);
@@ -187,7 +192,8 @@ TEST_CASE("stall: the budget also ends a run that checks availability") {
   CHECK(outcome.reasons.size() == 1);
 }
 
-TEST_CASE("stall: numbers in the plain text of a violation are not part of its cause") {
+TEST_CASE("stall: numbers in the plain text of a violation are not part of its cause" *
+          needs({"balancing"})) {
   const auto cause_with = [](const Sentence& sentence) {
     RunOutcome outcome;
     outcome.violations.push_back({"agreement", sentence, {}, {}, {}, {}});

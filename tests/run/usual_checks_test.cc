@@ -4,6 +4,7 @@
 #include "sim/scenario/json.h"
 #include "sim/scenario/minimal.h"
 #include "sim/trials/random_faults.h"
+#include "tests/support/needs.h"
 #include "tests/support/print.h"
 #include "tests/support/recorded.h"
 
@@ -28,7 +29,7 @@ std::optional<ModelOption> judged_by(const std::string& text) {
 
 }  // namespace
 
-TEST_CASE("the operations of a workload select the history model") {
+TEST_CASE("the operations of a workload select the history model" * needs({"paxos"})) {
   CHECK(judged_by(asking("register", R"("read": 1)", "")) == ModelOption::register_);
   CHECK(judged_by(asking("register", R"("write": 1, "cas": 1)", "")) == ModelOption::register_);
   CHECK(judged_by(asking("kv", R"("read": 1, "delete": 1)", "")) == ModelOption::kv);
@@ -63,7 +64,8 @@ TEST_CASE("a written scenario reads back with the same checks") {
   }
 }
 
-TEST_CASE("linearizability is a default check only where the options promise it") {
+TEST_CASE("linearizability is a default check only where the options promise it" *
+          needs({"locks"})) {
   const auto judged = [](const char* file, const std::vector<std::string>& settings) {
     return shipped(file, settings).check.linearizable.has_value();
   };
@@ -78,7 +80,8 @@ TEST_CASE("linearizability is a default check only where the options promise it"
   CHECK(!judged("replication/primary_backup.json", {"nodes.replica.config.scheme=asynchronous"}));
 }
 
-TEST_CASE("random faults destroy no disk of a group that needs every node") {
+TEST_CASE("random faults destroy no disk of a group that needs every node" *
+          needs({"replication"})) {
   const auto destroyed = [](const char* file) {
     const Scenario scenario = shipped(file);
     const Profile profile = *find_profile("default");
@@ -94,7 +97,8 @@ TEST_CASE("random faults destroy no disk of a group that needs every node") {
   CHECK(destroyed("quick/raft_five_nodes.json") > 0);
 }
 
-TEST_CASE("every shipped scenario of consensus and locks checks its client history") {
+TEST_CASE("every shipped scenario of consensus and locks checks its client history" *
+          needs({"paxos"})) {
   namespace fs = std::filesystem;
   std::size_t judged = 0;
   for (const auto& entry : fs::recursive_directory_iterator("scenarios")) {
@@ -136,7 +140,8 @@ RunOutcome run_with(const std::string& bug) {
 
 }  // namespace
 
-TEST_CASE("the history alone reveals a lost write, and raises no false alarm") {
+TEST_CASE("the history alone reveals a lost write, and raises no false alarm" *
+          needs({"balancing"})) {
   for (const char* bug : {"committed_when_sent", "commit_by_half"}) {
     CAPTURE(bug);
     const RunOutcome outcome = run_with(bug);
@@ -146,7 +151,7 @@ TEST_CASE("the history alone reveals a lost write, and raises no false alarm") {
   CHECK(run_with("none").verdict == Verdict::held);
 }
 
-TEST_CASE("the history alone reveals conflicting decisions") {
+TEST_CASE("the history alone reveals conflicting decisions" * needs({"balancing", "paxos"})) {
   // Each group of clients hears of the decision of its side.
   const RunOutcome outcome = run(shipped(
       "bugs/paxos_no_ballots.json", {R"(check=["conservation", {"linearizable": "consensus"}])"}));
@@ -154,7 +159,7 @@ TEST_CASE("the history alone reveals conflicting decisions") {
   CHECK(outcome.violations.front().property == Linearizable::name);
 }
 
-TEST_CASE("the history alone reveals a stale read") {
+TEST_CASE("the history alone reveals a stale read" * needs({"balancing"})) {
   for (const char* checks : {clients_alone, R"(check=[])"}) {
     const Scenario scenario = shipped("bugs/raft_read_without_quorum.json", {checks});
     const RunOutcome outcome = run(scenario);

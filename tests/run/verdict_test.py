@@ -73,6 +73,7 @@ class NoFalsePass(Case):
         deaf = [{"at": "1s", "loss": {"rate": "100%"}}]
         self.play(RAFT, 2, "the limit of 15s", check=["availability"], duration="4s", faults=deaf)
 
+    @simulator.long
     def test_a_named_check_must_decide_something(self):
         self.play(RAFT, 2, "no check decided anything", check=["fencing", "shard_ownership"])
         self.play(RAFT, 0, "not checked fencing", check=["fencing", "agreement"])
@@ -124,6 +125,7 @@ class NoFalsePass(Case):
         self.play(jobs, 2, "endpoint had nothing to do",
                   nodes={"b": {**server, "members": ["e"]}, "e": {"algorithm": "endpoint"}})
 
+    @simulator.long
     def test_a_stand_in_that_does_nothing_useful_passes_in_no_area(self):
         watching = {"detects_within": "1h", "recovers_within": "1h", "max_delay": "1s"}
         areas = {
@@ -185,6 +187,7 @@ class NoFalseAccusation(Case):
                 "e": {"count": 6, "algorithm": "endpoint", "config": {"service": "1ms"}}})
         self.sweep(RAFT, 20, (0, 2), " 0 violated", network={"topology": {"random": 0.5}})
 
+    @simulator.long
     def test_progress_behind_a_proxy_needs_a_quorum_of_its_members(self):
         for mode, algorithm in (("direct", "raft"), ("proxy", "raft"), ("proxy", "endpoint")):
             nodes = behind(algorithm, {"mode": mode})

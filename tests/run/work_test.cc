@@ -2,6 +2,7 @@
 #include "sim/run/work.h"
 
 #include "sim/run/elections.h"
+#include "tests/support/needs.h"
 #include "tests/support/scenario_text.h"
 
 using namespace ballast;
@@ -64,7 +65,7 @@ TEST_CASE("timeouts that split most votes are known beforehand") {
   CHECK(split_votes(with("[1, 2, 3, 4]")) == "four of five election timeouts are 200 ms");
 }
 
-TEST_CASE("a warning comes only where a trial finds no leader either") {
+TEST_CASE("a warning comes only where a trial finds no leader either" * needs({"multi_paxos"})) {
   Scenario scenario = raft(R"(["300ms", "300ms"])", asked);
   CHECK(votes_will_split(scenario) == "all five election timeouts are 300 ms");
   // Multi-Paxos breaks ties by the owner of a ballot.

@@ -5,6 +5,7 @@
 #include <fstream>
 
 #include "sim/scenario/json.h"
+#include "tests/support/needs.h"
 #include "tests/support/recorded.h"
 
 using namespace ballast;
@@ -48,7 +49,8 @@ class Recorded {
 
 }  // namespace
 
-TEST_CASE("a recorded file becomes part of the scenario, which then runs without it") {
+TEST_CASE("a recorded file becomes part of the scenario, which then runs without it" *
+          needs({"balancing"})) {
   std::string resolved;
   {
     Recorded recorded(

@@ -9,6 +9,7 @@
 #include "sim/sweep/shrink/search.h"
 #include "sim/sweep/shrink/shrink.h"
 #include "sim/trials/random_faults.h"
+#include "tests/support/needs.h"
 #include "tests/support/recorded.h"
 
 namespace ballast::minimal_test {
@@ -50,7 +51,7 @@ std::string check_round_trip(const Scenario& scenario) {
   return text;
 }
 
-TEST_CASE("minimal form: every shipped scenario reads back") {
+TEST_CASE("minimal form: every shipped scenario reads back" * needs({"paxos"})) {
   for (const auto& folder : std::filesystem::directory_iterator("scenarios")) {
     // The programs of scenarios/external may not be installed.
     if (!folder.is_directory() || folder.path().filename() == "external") continue;

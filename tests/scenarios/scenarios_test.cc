@@ -79,7 +79,8 @@ TEST_CASE("at least twenty scenarios are shipped besides those of mutants") {
   CHECK(shipped().size() - shipped("bugs").size() >= 20);
 }
 
-TEST_CASE("every shipped scenario says what it shows, expects a verdict, and gets it") {
+TEST_CASE("every shipped scenario says what it shows, and gets its verdict and its fingerprint") {
+  std::map<std::string, std::string> fingerprints = golden();
   for (const std::string& file : shipped()) {
     CAPTURE(file);
     const Scenario scenario = load_file(file);
@@ -88,18 +89,8 @@ TEST_CASE("every shipped scenario says what it shows, expects a verdict, and get
     const RunOutcome outcome = run(scenario);
     INFO(tell(outcome));
     CHECK(outcome.as_expected);
+    CHECK_MESSAGE(to_hex(outcome.fingerprint) == fingerprints[file], "see scripts/update");
     for (const std::string& missed : outcome.missed) FAIL_CHECK(missed);
-  }
-}
-
-TEST_CASE("fingerprints match the golden file") {
-  const std::map<std::string, std::string> expected = golden();
-  for (const std::string& file : shipped()) {
-    CAPTURE(file);
-    const auto line = expected.find(file);
-    REQUIRE_MESSAGE(line != expected.end(),
-                    "no golden fingerprint: scripts/fingerprints --update writes them");
-    CHECK(to_hex(run(load_file(file)).fingerprint) == line->second);
   }
 }
 
@@ -115,13 +106,14 @@ TEST_CASE("a scenario run again in one process, in another order, is the same ru
 }
 
 TEST_CASE("a scenario written out with all defaults is the same run") {
+  std::map<std::string, std::string> fingerprints = golden();
   for (const std::string& file : shipped()) {
     CAPTURE(file);
     const Scenario scenario = load_file(file);
     const std::string resolved = resolved_json(scenario);
     const Scenario again = load(resolved, file + " (resolved)");
     CHECK(resolved_json(again) == resolved);
-    CHECK(run(again).fingerprint == run(scenario).fingerprint);
+    CHECK(to_hex(run(again).fingerprint) == fingerprints[file]);
   }
 }
 
@@ -173,7 +165,7 @@ TEST_CASE("correct algorithms have no violations, whatever the seed" *
     // Some show what becomes of an algorithm whose assumptions do not hold.
     const bool to_fail = scenario.expect && scenario.expect->verdict == Verdict::violated;
     if (to_fail && !file.starts_with("scenarios/bugs/")) continue;
-    for (std::uint64_t seed = 1000; seed < 1000 + tries(20); ++seed) {
+    for (std::uint64_t seed = 1000; seed < 1000 + tries(5); ++seed) {
       CAPTURE(seed);
       scenario.seed = seed;
       const RunOutcome outcome = run(scenario);

@@ -1,5 +1,5 @@
 """Checks that large worlds and long runs fit into little memory: growth_test.py BALLAST."""
-# Test: heavy
+# Test: area heavy
 import json
 import os
 import resource

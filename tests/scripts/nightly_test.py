@@ -16,13 +16,11 @@ import unittest
 from unittest import mock
 
 import simulator
-from simulator import ROOT
+from simulator import BALLAST, ROOT
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(ROOT / "scripts"))
 from night import runner  # noqa: E402
-
-BALLAST = None
 
 
 class InFolder(unittest.TestCase):

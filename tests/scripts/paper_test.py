@@ -13,13 +13,11 @@ import tempfile
 import unittest
 
 import simulator
-from simulator import ROOT
+from simulator import BALLAST, ROOT
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(ROOT / "scripts"))
 from published import runs, table  # noqa: E402
-
-BALLAST = ""
 
 
 def paper(*words, scenarios=None):

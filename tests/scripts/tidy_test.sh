@@ -1,4 +1,4 @@
 #!/bin/sh
 # The tree keeps the rules of scripts/tidy.py.
-# Test: heavy
+# Test: always heavy
 exec python3 -B scripts/tidy.py

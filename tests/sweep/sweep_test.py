@@ -384,6 +384,7 @@ class Interruption(SweepCase):
             time.sleep(0.01)
         return self.fail("no rows came")
 
+    @simulator.long
     def test_ctrl_c_leaves_a_resumable_result(self):
         self.whole()
         process = self.start(*self.command, "--out", "out")
@@ -399,6 +400,7 @@ class Interruption(SweepCase):
         self.assertIn(f"resuming after {summary['runs']:,} runs", on.stderr)
         self.same_directories("whole", "out")
 
+    @simulator.long
     def test_kill_9_costs_no_more_than_the_last_second(self):
         self.whole()
         sweep = (*self.command, "--out", "out", "--resume")
@@ -415,6 +417,7 @@ class Interruption(SweepCase):
         self.same_directories("whole", "out")
         self.assertEqual(list(self.folder.glob("out.tmp-*")), [])
 
+    @simulator.long
     def test_a_killed_shard_resumes(self):
         self.whole()
         first = (*self.command, "--shard", "1/2", "--out", "parts/1", "--resume")

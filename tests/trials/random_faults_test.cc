@@ -8,6 +8,7 @@
 
 #include "sim/run/run.h"
 #include "sim/scenario/json.h"
+#include "tests/support/needs.h"
 #include "tests/support/scenario_text.h"
 
 using namespace ballast;
@@ -54,7 +55,7 @@ TEST_CASE("random variation of the longest durations does not overflow") {
   }
 }
 
-TEST_CASE("random delays stay below the clients' timeout") {
+TEST_CASE("random delays stay below the clients' timeout" * needs({"epaxos"})) {
   // Seeds 20 and 64 raised false alarms of liveness: no answer was possible within 100 ms.
   const Scenario impatient = scenario_from(R"({ "name": "impatient", "duration": "10s",
     "nodes": { "server": { "count": 3, "algorithm": "epaxos" } },
@@ -112,7 +113,8 @@ TEST_CASE("a run is not shortened if its duration matters") {
           "stop": "9s" })")) == as_the_scenario_says);
 }
 
-TEST_CASE("random crashes reach a store behind a balancer, but not its independent endpoints") {
+TEST_CASE("random crashes reach a store behind a balancer, but not its independent endpoints" *
+          needs({"balancing"})) {
   const auto crashes_members = [](const std::string& algorithm) {
     const Scenario base = scenario_from(R"({ "name": "behind", "duration": "20s", "nodes": {
       "front": { "algorithm": "balancer", "members": ["back"] },

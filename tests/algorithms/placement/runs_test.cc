@@ -6,6 +6,7 @@
 
 #include "algorithms/placement/config.h"
 #include "sim/trials/random_faults.h"
+#include "tests/support/effort.h"
 #include "tests/support/shipped.h"
 
 namespace ballast::placement {
@@ -144,7 +145,7 @@ TEST_CASE("after crashes and loss, every scheme answers every request and ends i
 TEST_CASE("no scheme violates a check under random faults") {
   const Profile profile = *find_profile("default");
   for (const std::string_view scheme : enumerators(Scheme{})) {
-    for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+    for (std::uint64_t seed = 1; seed <= tries(40); ++seed) {
       CAPTURE(scheme);
       CAPTURE(seed);
       const Scenario scenario =

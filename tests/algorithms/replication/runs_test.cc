@@ -1,6 +1,7 @@
 // Whole runs: the scenarios show what they claim, and every scheme recovers from random faults.
 #include "sim/trials/random_faults.h"
 #include "tests/algorithms/replication/fixture.h"
+#include "tests/support/effort.h"
 
 namespace ballast::replication {
 
@@ -240,7 +241,7 @@ TEST_CASE("all schemes are safe and live under random faults") {
     const Scenario scenario = shipped(
         "primary_backup",
         {"faults=[]", "disk.flush=1ms", replica + option, replica + "semi_sync_timeout=null"});
-    for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+    for (std::uint64_t seed = 1; seed <= tries(40); ++seed) {
       CAPTURE(option);
       CAPTURE(seed);
       CHECK(run(with_random_faults(scenario, profile, seed)).verdict != Verdict::violated);
@@ -258,7 +259,7 @@ TEST_CASE("the rules of Patroni, Redis and Kafka are safe and live under random 
         shipped("in_sync_replicas",
                 {moves, replica + "acks=leader", replica + "flush_interval=200ms"}),
         shipped("in_sync_replicas", {moves})}) {
-    for (std::uint64_t seed = 1; seed <= 15; ++seed) {
+    for (std::uint64_t seed = 1; seed <= tries(15); ++seed) {
       CAPTURE(scenario.name);
       CAPTURE(seed);
       CHECK(run(with_random_faults(scenario, *find_profile("default"), seed)).verdict !=

@@ -248,6 +248,7 @@ class Mistakes(Case):
         self.ballast("shrink out --jobs 1", 0)
         self.ballast("run out/shrunk.json --out small", (0, 1), "tocommit(1) is out of range")
 
+    @simulator.long
     def test_a_hang_is_tried_again_and_then_told_with_its_event(self):
         self.scenario({"program": SERVICE, "timeout": "1s", "config": {"flaw": "hangs_once"}})
         self.play((0, 2))

@@ -4,7 +4,7 @@
 The test learns every fact and the range of every field from the simulator's own errors, so a new
 fact needs no change here. BALLAST_SENSELESS_ROUNDS=N repeats the random part with N seeds.
 """
-# Test: heavy
+# Test: area heavy
 import functools
 import json
 import os

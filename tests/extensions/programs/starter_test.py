@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Tests `ballast new`, `ballast validate --program`, and the node of each language."""
-# Test: repetitive
+# Test: area repetitive
 import json
 import os
 import pathlib

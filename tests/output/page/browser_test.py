@@ -147,7 +147,7 @@ class Pages(PageCase):
 
     def test_the_commands_run_and_shrinking_shows_both_runs(self):
         self.show("bug.json")
-        for page, count in (("report.html", 3), ("shrunk.html", 6)):
+        for page, count in (("report.html", 2), ("shrunk.html", 4)):
             self.open(f"my run/{page}")
             self.assertEqual(len(self.texts("code")), count)
             for command in self.texts("code"):

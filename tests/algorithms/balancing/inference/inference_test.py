@@ -1,5 +1,5 @@
 """Tests inference through the binary: inference_test.py BALLAST [CLASS...]."""
-# Test: heavy
+# Test: repetitive
 import json
 import pathlib
 import random

@@ -1,5 +1,5 @@
 // Single queues and simple dispatching against the closed forms. Times are in ms, the mean service.
-// Test: repetitive
+// Test: area repetitive
 #include <doctest/doctest.h>
 
 #include <cmath>

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Compares Ballast with HAProxy and nginx; by default with their results in recorded.json."""
-# Test: repetitive
+# Test: area repetitive
 import argparse
 import concurrent.futures
 import contextlib
