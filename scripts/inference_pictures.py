@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Draws the pictures of scenarios/guide/inference.md anew."""
+"""Draws the pictures of scenarios/guide/inference.md; `scripts/update` copies them there."""
 import argparse
 import importlib.util
 import json
@@ -138,8 +138,9 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--only", nargs="+", choices=names, default=names)
     parser.add_argument("--ballast", default=ROOT / "scripts/ballast", metavar="PROGRAM")
-    parser.add_argument("--out", default=ROOT / "scenarios/guide/pictures", metavar="DIR")
+    parser.add_argument("--out", default=ROOT / "results/inference", metavar="DIR")
     options = parser.parse_args()
+    os.makedirs(options.out, exist_ok=True)
     style.set_up()
     with tempfile.TemporaryDirectory() as work:
         pictures = Pictures(options.ballast, work)
