@@ -400,7 +400,7 @@ if __name__ == "__main__":
         if sys.executable == DEBIANS or subprocess.run(has_it, capture_output=True).returncode:
             print("skipped: no Python here has matplotlib (scripts/setup --plot installs it)")
             sys.exit(77)
-        os.execv(DEBIANS, [DEBIANS, *sys.argv])
+        os.execv(DEBIANS, [DEBIANS, "-B", sys.argv[0], BALLAST, *sys.argv[1:]])
     sys.dont_write_bytecode = True
     sys.path.insert(0, str(ROOT / "scripts/plots"))
     import data
