@@ -159,7 +159,7 @@ def history_layers(tree):
 @rule("dependencies",
       {"sim/scenario/json.h": "// A.\n#pragma once\n#include <nlohmann/json.hpp>\n"},
       {"sim/base/low.cc": "#include <boost/graph/adjacency_list.hpp>\n"},
-      {"sim/report/a.cc": "#include <unistd.h>\n"},
+      {"sim/output/a.cc": "#include <unistd.h>\n"},
       {"sim/base/low.cc": "#include <zlib.h>\n"})
 def dependencies(tree):
     for path, code in tree.code.items():

@@ -7,6 +7,7 @@
 #include <fstream>
 #include <vector>
 
+#include "sim/base/describe.h"
 #include "sim/base/escape.h"
 #include "sim/base/fingerprint.h"
 #include "sim/base/json_writer.h"

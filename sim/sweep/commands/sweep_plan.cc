@@ -5,6 +5,7 @@
 
 #include "sim/command/load.h"
 #include "sim/output/files/manifest.h"
+#include "sim/output/files/repro.h"
 #include "sim/output/files/version.h"
 #include "sim/scenario/json.h"
 #include "sim/sweep/commands/sweep.h"

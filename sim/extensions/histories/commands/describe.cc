@@ -1,5 +1,6 @@
 // The words of `ballast check`, for `ballast list` and `ballast describe`.
 #include "sim/cli/catalogue_entries.h"
+#include "sim/command/terminal.h"
 #include "sim/extensions/histories/histories.h"
 
 namespace ballast::reference {
