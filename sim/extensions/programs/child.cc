@@ -32,9 +32,11 @@ constexpr std::size_t longest_log = std::size_t{64} << 10;
 
 // The guard leads the program's process group, and reads a pipe that only the simulator holds open.
 // The kernel closes that pipe however the simulator ends, and the guard then kills the group. A
-// group of its own also keeps Ctrl-C from the program, whose death would look like a bug.
+// group of its own also keeps Ctrl-C from the program, whose death would look like a bug. The guard
+// stops a program before it removes the program's files, or the program could write new ones.
 constexpr const char* guard_script =
-    R"(trap '' HUP INT TERM; read line; [ -z "$1" ] || /bin/rm -rf -- "$1"; kill -s KILL 0)";
+    R"(trap '' HUP INT TERM; read line; kill -s TERM 0; )"
+    R"([ -z "$1" ] || /bin/rm -rf -- "$1" || /bin/rm -rf -- "$1"; kill -s KILL 0)";
 
 std::vector<char*> pointers_to(std::vector<std::string>& texts) {
   std::vector<char*> pointers(texts.size() + 1);

@@ -8,6 +8,7 @@
 #include "sim/extensions/programs/consent.h"
 #include "sim/extensions/programs/conversation.h"
 #include "sim/extensions/programs/dialect.h"
+#include "sim/extensions/programs/host/guest.h"
 #include "sim/extensions/programs/program_log.h"
 #include "sim/run/run.h"
 #include "sim/scenario/json.h"
@@ -272,6 +273,10 @@ bool ExternalPrograms::fit_to_dialect(Scenario& scenario, Position checks, Reade
     if (!group.program) continue;
     const auto* dialect = static_cast<const external::Dialect*>(group.program->dialect);
     if (dialect == nullptr) continue;
+    if (const std::string why = external::why_host_cannot_run(); !why.empty()) {
+      scenario.notes.push_back("nodes." + group.name +
+                               " runs without the host, so it writes real files: " + why);
+    }
     const std::string name(dialect->name());
     const std::string protocol = "nodes." + group.name + " protocol " + name + ", and so ";
     if (scenario.groups.size() > 1 || !group.variants.empty()) {
@@ -351,7 +356,8 @@ std::string ExternalPrograms::why_not_deterministic(const Scenario& scenario) co
         .text();
   }
   return "ballast: in one more run, two processes of the program gave the same answers. Unless a "
-         "file that the program imports or starts has changed, look for " +
+         "file that the program reads, imports or starts has changed, or the names in a folder "
+         "that it lists, look for " +
          std::string(external::usual_causes) + "\n";
 }
 

@@ -9,6 +9,11 @@ enum { control_descriptor = 100, library_descriptor = 101, host_descriptor = 102
 // The host shows a program its working directory under this name, so that a run is the same in any
 // folder. The three folders above it stand for the real ones above.
 #define BALLAST_GUEST_DIRECTORY "/ballast/1/2/node"
+// This folder exists only for the program; see runtime/python.c.
+#define BALLAST_PYTHON_DIRECTORY "/ballast-python"
+
+// The bytes that a node's files may take. A file or a folder also takes some for its name.
+enum { disk_size = 1 << 30, size_of_name = 4096 };
 
 // This bit of its mode marks the private copy of a machine's file, until the copy is synced. After
 // a crash, the program sees the machine's file again.
@@ -22,7 +27,9 @@ enum {
   control_refused = -3,      // the program has done what `text` says, and gets no answer
   control_sync = -4,         // fsync of the file with the inode `number`; answered with a `ticket`
   control_truncated = -5,    // the file with the inode `number` was cut to `size`
-  control_spinning = -6      // the thread `text` loops at the address `number`; see also SIGXCPU
+  control_spinning = -6,     // the thread `text` loops at the address `number`; see also SIGXCPU
+  control_usage = -7,        // answered with `used`
+  control_no_space = -8      // the machine's own disk is full; the program gets no answer
 };
 // In place of an inode: only the names of the files, or all their contents too.
 enum { sync_names = 0, sync_everything = -1 };
@@ -47,4 +54,5 @@ struct ControlAnswer {
   long long stall;        // the number of the fault that stalls a thread; 0 for none
   long long stall_call;   // the call since the fault began whose thread is stalled, from 1
   long long inspect;      // whether to write to standard error where each thread waits
+  long long used;         // of disk_size, by the files that have a name
 };

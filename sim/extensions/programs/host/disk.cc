@@ -11,6 +11,7 @@
 #include <fstream>
 #include <set>
 
+#include "sim/base/errors.h"
 #include "sim/base/escape.h"
 #include "sim/base/json_writer.h"
 #include "sim/base/text.h"
@@ -97,7 +98,10 @@ std::string content_of(int descriptor) {
 
 }  // namespace
 
-Disk::Disk(const Value& journal) : folder_(new_folder_name()) {
+Disk::Disk() : folder_(new_folder_name()) {}
+
+// The constructor delegates, so that an error in restore() still runs the destructor.
+Disk::Disk(const Value& journal) : Disk() {
   std::map<std::uint64_t, std::string> contents;
   for (const Value& record : journal.children) {
     const std::string& type = get(record, "type").text;
@@ -124,21 +128,44 @@ Disk::~Disk() {
   fs::remove_all(folder_, ignored);
 }
 
+std::int64_t Disk::used() const {
+  std::int64_t bytes = 0;
+  std::error_code error;
+  for (fs::recursive_directory_iterator at(folder_, error), end; !error && at != end;
+       at.increment(error)) {
+    bytes += size_of_name;
+    if (at->is_regular_file(error))
+      bytes += static_cast<std::int64_t>(at->file_size(error) / at->hard_link_count(error));
+  }
+  return bytes;
+}
+
+void Disk::report_no_space() const {
+  throw OutputError{false,
+                    fs::path(folder_).parent_path().string() +
+                        ": no space is left for the files of the nodes; free some, or set TMPDIR"};
+}
+
 // A name whose folder was lost is lost too.
 void Disk::restore(const std::map<std::uint64_t, std::string>& contents) {
-  require_success(mkdir(folder_.c_str(), 0700) == 0);
+  const auto require_written = [&](bool succeeded) {
+    if (!succeeded && (errno == ENOSPC || errno == EDQUOT)) report_no_space();
+    require_success(succeeded);
+  };
+  require_written(mkdir(folder_.c_str(), 0700) == 0);
   std::map<std::uint64_t, std::string> first_paths;
   for (const auto& [name, number] : names_) {
     const std::string path = folder_ + name;
     std::error_code error;
     if (number == 0) fs::create_directory(path, error);
+    if (error == std::errc::no_space_on_device) report_no_space();
     if (number == 0 || !fs::is_directory(fs::path(path).parent_path(), error)) continue;
     if (const auto [first, is_new] = first_paths.try_emplace(number, path); !is_new) {
       fs::create_hard_link(first->second, path, error);
       continue;
     }
     const std::string content = contents.contains(number) ? contents.at(number) : "";
-    require_success((std::ofstream(path, std::ios::binary) << content << std::flush).good());
+    require_written((std::ofstream(path, std::ios::binary) << content << std::flush).good());
     adopt(path, number).synced = content;
   }
 }

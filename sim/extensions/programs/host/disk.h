@@ -23,7 +23,7 @@
 
 namespace ballast::external {
 
-// All members throw ProgramError if the machine's own disk fails.
+// All members throw ProgramError if the machine's own disk fails, or OutputError if it is full.
 class Disk {
  public:
   // `journal` is the member of the event `boot`.
@@ -35,6 +35,10 @@ class Disk {
 
   // The folder exists only once it has a file.
   const std::string& folder() const { return folder_; }
+
+  // The bytes that count towards disk_size (control.h).
+  std::int64_t used() const;
+  [[noreturn]] void report_no_space() const;
 
   void note_truncation(std::int64_t inode, std::uint64_t size);
   // Returns whether there was anything to write. See control.h for the special inodes.
@@ -54,6 +58,7 @@ class Disk {
   };
   using Names = std::map<std::string, std::uint64_t>;  // the number of the file; 0 for a folder
 
+  Disk();
   void restore(const std::map<std::uint64_t, std::string>& contents);
   File& adopt(const std::string& path, std::uint64_t number);
   Names scan(std::int64_t synced);

@@ -14,11 +14,13 @@
 #include <fstream>
 #include <list>
 #include <mutex>
+#include <sstream>
 
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/consent.h"
 #include "sim/extensions/programs/host/control.h"
 #include "sim/extensions/programs/host/images.h"
+#include "sim/scenario/read_file.h"
 
 namespace ballast::external {
 namespace {
@@ -49,16 +51,25 @@ std::string_view name_and_sign(std::string_view variable) {
   return variable.substr(0, variable.find('=') + 1);
 }
 
-std::string why_host_cannot_run() {
-  if (const char* off = std::getenv("BALLAST_NO_HOST"); off != nullptr && *off != 0) {
-    return "BALLAST_NO_HOST is set";
+// Whether a script, or one that it sources, has the command `exec` with more than redirections.
+bool has_exec(std::string script, const fs::path& folder, int depth = 4) {
+  std::ranges::replace(script, ';', '\n');
+  std::istringstream lines(script);
+  for (std::string line; std::getline(lines, line);) {
+    std::istringstream words(line);
+    for (std::string before, word; words >> word && word[0] != '#';) {
+      if (word.find_first_of("<>") != std::string::npos) {
+        if (word.back() == '<' || word.back() == '>') words >> word;
+        continue;
+      }
+      if (before == "exec") return true;
+      if ((before == "." || before == "source") && depth > 0 &&
+          has_exec(read_file(folder / word, 1 << 20).text, folder, depth - 1))
+        return true;
+      before = word;
+    }
   }
-#if defined(__x86_64__)
-  constexpr unsigned long can_set_thread_pointer = 2;  // HWCAP2_FSGSBASE
-  if ((getauxval(AT_HWCAP2) & can_set_thread_pointer) == 0) return "it needs Linux 5.9 or later";
-  if (prctl(PR_GET_SECCOMP) < 0) return "this kernel has no seccomp";
-#endif
-  return host_image.empty() ? "it needs Linux on x86-64" : "";
+  return false;
 }
 
 // A command on its way to an executable.
@@ -113,6 +124,23 @@ struct Command {
     arguments.erase(arguments.begin(), word);
     file = arguments[0];
     return true;
+  }
+
+  // A script without exec would start its node outside the host, among the real files. So
+  // its shell is the guest, and the host refuses it when it starts a process.
+  bool may_call_exec() const {
+    const auto script =
+        std::find_if(arguments.begin() + 1, arguments.end(),
+                     [](const std::string& word) { return !word.starts_with('-'); });
+    if (script == arguments.end()) return false;
+    if (!script[-1].ends_with('c') || script[-1].starts_with("--")) {
+      return std::any_of(script, arguments.end(), [&](const std::string& word) {
+        return has_exec(read_file(fs::path(directory) / word, 1 << 20).text, directory);
+      });
+    }
+    // bash -c calls exec for a single command.
+    return has_exec(*script, directory) ||
+           (file.ends_with("/bash") && script->find_first_of(";&|<>\n") == std::string::npos);
   }
 
   // Returns false if the shell ends or waits without having called exec; see shim.c.
@@ -179,37 +207,56 @@ Guest guest_from(const Command& command, const Launch& launch) {
   }
   guest.variables.insert(guest.variables.end(), std::begin(guest_variables),
                          std::end(guest_variables));
+  for (std::string& each : guest.variables) {
+    if (each.starts_with("PYTHONPATH=")) each += ":" BALLAST_PYTHON_DIRECTORY;
+  }
+  guest.variables.emplace_back("PYTHONPATH=" BALLAST_PYTHON_DIRECTORY);
   return guest;
 }
 
 Guest find_guest(const Launch& launch) {
-  const auto refused = [](std::string why) {
-    Guest guest;
-    guest.why_not = std::move(why);
-    return guest;
-  };
-  if (std::string why = why_host_cannot_run(); !why.empty()) return refused(std::move(why));
+  const auto refusal = [](const std::string& why) { return ProgramError{not_covered, ": " + why}; };
   constexpr std::string_view shells[] = {"sh", "bash", "dash", "zsh", "ksh"};
   constexpr int max_wrappers = 16;
   const std::vector<std::string> words = words_of(launch.command);
   Command command{launch.directory, words[0], words};
   for (int step = 0; step < max_wrappers; ++step) {
-    if (!command.locate()) return refused(excerpt(command.file) + " is no executable file");
+    if (!command.locate()) {
+      throw ProgramError{
+          cannot_start, ": " + excerpt(command.file) + " is no executable file",
+          "; a file in " + excerpt(command.directory) + " is written ./NAME, and needs chmod +x"};
+    }
     const std::string name = fs::path(command.file).filename().string();
     if (command.follow_interpreter()) continue;
     if (name == "env") {
-      if (!command.follow_env()) return refused("it cannot follow the options of env");
-    } else if (std::ranges::count(shells, name) > 0) {
-      if (!command.follow_shell(launch))
-        return refused("the script does not start the node with exec");
+      if (!command.follow_env())
+        throw refusal("the host cannot follow the options of env; give it only NAME=VALUE");
+    } else if (std::ranges::count(shells, name) > 0 && command.may_call_exec()) {
+      if (!command.follow_shell(launch)) {
+        throw refusal(
+            "the script does not start the node with exec; end it with a line such as: exec "
+            "python3 node.py");
+      }
     } else {
       return guest_from(command, launch);
     }
   }
-  return refused("the command leads through too many scripts");
+  throw refusal("the command leads through too many scripts; name the node itself");
 }
 
 }  // namespace
+
+std::string why_host_cannot_run() {
+  if (const char* off = std::getenv("BALLAST_NO_HOST"); off != nullptr && *off != 0) {
+    return "BALLAST_NO_HOST is set";
+  }
+#if defined(__x86_64__)
+  constexpr unsigned long can_set_thread_pointer = 2;  // HWCAP2_FSGSBASE
+  if ((getauxval(AT_HWCAP2) & can_set_thread_pointer) == 0) return "it needs Linux 5.9 or later";
+  if (prctl(PR_GET_SECCOMP) < 0) return "this kernel has no seccomp";
+#endif
+  return host_image.empty() ? "it needs Linux on x86-64" : "";
+}
 
 const Guest& guest_of(const Launch& launch) {
   require_consent(launch);

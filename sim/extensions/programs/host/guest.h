@@ -9,9 +9,11 @@
 
 namespace ballast::external {
 
+// Empty if the host can run on this machine.
+std::string why_host_cannot_run();
+
 // The texts are as the program will see them, with its directory called BALLAST_GUEST_DIRECTORY.
 struct Guest {
-  std::string why_not;    // why the host cannot run the command; then the rest is empty
   std::string directory;  // the real one
   std::string file;       // the real executable
   std::string guest_file;
@@ -21,7 +23,7 @@ struct Guest {
 
 // Follows PATH, #! lines and env. A shell script, such as the shim of a version manager, runs once
 // outside the host, until it calls exec. The result lasts until the simulator ends. Throws
-// ProgramError.
+// ProgramError, also for a command that the host cannot follow. REQUIRES that the host can run.
 const Guest& guest_of(const Launch& launch);
 
 // Makes a program load the library that it inherits.

@@ -135,7 +135,13 @@ int select(int count, fd_set* in, fd_set* out, fd_set* errors, struct timeval* t
 
 static Nanoseconds read_clock(clockid_t clock) {
   // A busy loop that watches the clock must see it move.
-  if (++clock_reads > 20000) AWAIT(millisecond, 0);
+  static Nanoseconds computed;
+  if (++clock_reads > 20000) {
+    AWAIT(millisecond, 0);
+    computed += millisecond;
+  }
+  if (clock == CLOCK_PROCESS_CPUTIME_ID || clock == CLOCK_THREAD_CPUTIME_ID || clock < 0)
+    return computed;
   const int is_wall =
       clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE || clock == CLOCK_TAI;
   return is_wall ? now.wall : now.monotonic;

@@ -59,7 +59,7 @@ std::string text_of(const ControlQuestion& question) {
 }  // namespace
 
 Stepper::Stepper(const Launch& launch, std::uint64_t seed, Disk& disk)
-    : disk_(disk), why_no_host_(guest_of(launch).why_not) {
+    : disk_(disk), why_no_host_(why_host_cannot_run()) {
   int ends[2];
   require_success(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) == 0);
   control_.reset(ends[0]);
@@ -190,6 +190,8 @@ void Stepper::await_wait() try {
     if (question.what == control_truncated) {
       disk_.note_truncation(question.number, static_cast<std::uint64_t>(question.size));
     }
+    if (question.what == control_usage) now_.used = disk_.used();
+    if (question.what == control_no_space) disk_.report_no_space();
     if (question.what == control_spinning) {
       throw ProgramError{"the program has spun for more than a second", {}, explain_spin(question)};
     }
@@ -250,7 +252,7 @@ void Stepper::collect_last_output() {
     for (const long long end = now_.monotonic + patience; now_.monotonic < end;) {
       answer();
       const long long what = next_question().what;
-      if (what == control_no_deadline || what == control_refused) break;
+      if (what == control_no_deadline || what == control_refused || what == control_no_space) break;
       now_.monotonic = std::max(now_.monotonic, what);
     }
   } catch (const ProgramError&) {

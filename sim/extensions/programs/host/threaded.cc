@@ -48,7 +48,7 @@ class ThreadedChannel final : public Channel {
   // The seed is known only at `boot`, so a process of its own answers `hello`.
   void greet(std::string_view hello) {
     hello_ = hello;
-    if (const std::string& why = guest_of(launch_).why_not; !why.empty()) {
+    if (const std::string why = why_host_cannot_run(); !why.empty()) {
       throw ProgramError{cannot_start, ": \"threads\" needs the host, which cannot run: " + why};
     }
     life_.emplace(launch_, Value{});

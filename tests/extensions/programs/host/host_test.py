@@ -10,6 +10,7 @@ import shlex
 import shutil
 import subprocess
 import sys
+import time
 from unittest import mock
 
 import simulator
@@ -169,8 +170,20 @@ for reading, writing in os.pipe(), [each.detach() for each in socket.socketpair(
         script.chmod(0o755)
         self.play(maelstrom("./start"), 0)
         self.assertEqual(results_in(self.folder / "out"), ["hi"])
-        script.write_text("#!/bin/sh\nwhile :; do :; done\n")
-        self.play(maelstrom("./start", timeout="200ms"), 1, "does not start the node with exec")
+        for text in ("while :; do :; done; exec true", "touch real  # no exec"):
+            script.write_text(f"#!/bin/sh\n{text}\n")
+            self.play(maelstrom("./start", timeout="200ms"), 65, "exec python3 node.py")
+        self.play(maelstrom("env -i touch real"), 65, "options of env")
+        self.assertFalse((self.folder / "real").exists())
+
+    def test_a_processor_clock_counts_no_waiting(self):
+        code = ("time.sleep(1); clock = time.pthread_getcpuclockid(threading.get_ident());"
+                "result = [time.process_time(), time.thread_time(), time.clock_gettime(clock)]")
+        for seed in range(1, 7):
+            for seconds in self.probe(code, seed=seed)[0]:
+                self.assertTrue(0 < seconds < 0.01, seconds)
+        with mock.patch.dict(os.environ, BALLAST_NO_HOST="1"):
+            self.assertEqual(self.probe(code, 0, "runs without the host"), [[0, 0, 0]])
 
     def test_without_the_host_only_threads_are_refused(self):
         with mock.patch.dict(os.environ, BALLAST_NO_HOST="1"):
@@ -252,6 +265,54 @@ except PermissionError: result = open("given").read()"""), [""])
 a, b = open("a", "ab", 0), open("b", "ab", 0)
 a.write(b"+"); b.write(b"+"); os.fsync(b.fileno())""", workload=self.TWICE, faults=[self.CRASH]),
                          [["old", "old"], ["old", "old+"]])
+
+    def test_unrelated_files_move_no_object_of_python(self):
+        (self.folder / "helper.py").write_text("class Peer: pass")
+        (self.folder / "node.py").write_text(PROBE)
+        code = "import helper; result = [id(helper.Peer()), id([]), id(str(m))]"
+        self.play(maelstrom(shlex.join([sys.executable, "node.py", code])), 0)
+        for name in ("README.md", "other.py", "results/a", "x" * 200):
+            (self.folder / name).parent.mkdir(exist_ok=True)
+            (self.folder / name).touch()
+            self.ballast("replay out --allow-programs", 0, "bit for bit")
+
+    def test_the_disk_of_a_node_has_a_size(self):
+        code = """result = []
+a, b = (os.open(name, os.O_RDWR | os.O_CREAT) for name in "ab")
+os.ftruncate(a, 2**30 - 2**20)
+write = lambda: os.write(b, bytes(2**21))
+for step in (write, lambda: os.pwrite(b, b"x", 2**21), lambda: os.posix_fallocate(b, 0, 2**21),
+             lambda: os.write(a, bytes(2**21)), lambda: os.unlink("a"), write, lambda: os.close(a),
+             write):
+    try: step(); result.append(0)
+    except OSError as error: result.append(error.errno)"""
+        full = errno.ENOSPC
+        self.assertEqual(self.probe(code), [[full, full, full, 0, 0, full, 0, 0]])
+
+    def test_a_full_real_disk_gives_no_verdict(self):
+        (self.folder / "small").mkdir()
+        mount = ["unshare", "-rm", "sh", "-c", 'mount -t tmpfs -o size=1m none small && "$@"', "sh"]
+        if subprocess.run([*mount, "true"], cwd=self.folder, check=False).returncode != 0:
+            self.skipTest("this user cannot mount a small disk")
+        self.probe("result = open('a', 'wb').write(bytes(2**21))")
+        done = subprocess.run([*mount, "env", f"TMPDIR={self.folder}/small", simulator.BALLAST,
+                               "run", "s.json", "--allow-programs"],
+                              cwd=self.folder, capture_output=True, text=True, check=False)
+        self.assertEqual((done.returncode, done.stdout), (74, ""), done.stderr)
+
+    def test_a_stopped_run_leaves_no_files(self):
+        scratch = self.folder / "scratch"
+        scratch.mkdir()
+        code = "for i in range(10**9): open(str(i % 5000), 'w').close()"
+        (self.folder / "s.json").write_text(json.dumps(maelstrom(python("-c", PROBE, code))))
+        with subprocess.Popen([simulator.BALLAST, "run", "s.json", "--allow-programs"],
+                              cwd=self.folder, env={**os.environ, "TMPDIR": str(scratch)}) as run:
+            while run.poll() is None and not any(scratch.glob("*/ballast/1/2/node/999")):
+                time.sleep(0.01)
+            run.kill()
+        for _ in range(1000):
+            time.sleep(0.01 * any(scratch.iterdir()))
+        self.assertEqual(list(scratch.iterdir()), [])
 
     def test_threads_wait_for_a_locked_file(self):
         self.assertEqual(self.probe("""import fcntl

@@ -99,11 +99,11 @@ static const Call calls[512] = {
     SWITCHES(sendto), SWITCHES(sendmsg), BY(quiet, shutdown, change_descriptor),
     PASSES(getsockname), PASSES(getpeername), PASSES(getsockopt), PASSES(setsockopt),
 
-    // Files (paths.c, files.c, listing.c).
+    // Files (paths.c, files.c, listing.c, space.c).
     QUIET(open), QUIET(openat), QUIET(creat), QUIET(memfd_create), ANSWERS(openat2, -ENOSYS),
     ANSWERS(preadv2, -ENOSYS), ANSWERS(pwritev2, -ENOSYS),
-    QUIET(pread64), PASSES(preadv), BY(switches, pwrite64, do_pwrite),
-    BY(switches, pwritev, do_pwrite), QUIET(lseek), SWITCHES(flock), QUIET(getdents64),
+    QUIET(pread64), PASSES(preadv), SWITCHES(pwrite64),
+    SWITCHES(pwritev), QUIET(lseek), SWITCHES(flock), QUIET(getdents64),
     QUIET(stat), QUIET(lstat), QUIET(fstat), QUIET(newfstatat), ANSWERS(statx, -ENOSYS),
     QUIET(statfs), BY(quiet, fstatfs, do_statfs), QUIET(access), QUIET(faccessat),
     BY(quiet, faccessat2, do_faccessat), QUIET(readlink), QUIET(readlinkat), QUIET(getcwd),

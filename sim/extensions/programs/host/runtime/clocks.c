@@ -1,10 +1,11 @@
 // Reads the virtual clocks, sleeps, and keeps the timers that send signals.
 #include "sim/extensions/programs/host/runtime/handlers.h"
 
-static Nanoseconds started;
+static Nanoseconds charged_until;
+static Nanoseconds computed;  // by all threads, also by those that have ended
 
 void start_clocks(void) {
-  started = now = simulator.monotonic;
+  charged_until = now = simulator.monotonic;
   CLOCK_PAGE->wall_offset = simulator.wall - simulator.monotonic;
 }
 
@@ -37,8 +38,27 @@ Nanoseconds deadline_at(const struct timespec* time, bool on_wall_clock) {
 
 // --- Reading -------------------------------------------------------------------------------------
 
+void charge_time(Thread* thread) {
+  if (thread != NULL) {
+    thread->computed += now - charged_until;
+    computed += now - charged_until;
+  }
+  charged_until = now;
+}
+
+// Linux numbers the clock of a process or a thread ~id << 3, with bit 2 set for a thread. The id 0
+// stands for the caller.
+static Nanoseconds read_processor_clock(clockid_t clock) {
+  charge_time(current);
+  if (clock < 0 ? (clock & 4) == 0 : clock == CLOCK_PROCESS_CPUTIME_ID) return computed;
+  for (const Thread* each = threads; each < threads + thread_count; ++each) {
+    if (each->id == ~(clock >> 3)) return each->computed;
+  }
+  return current->computed;
+}
+
 static Nanoseconds read_clock(clockid_t clock) {
-  if (is_processor_clock(clock)) return now - started;
+  if (is_processor_clock(clock)) return read_processor_clock(clock);
   return now + (is_wall_clock(clock) ? CLOCK_PAGE->wall_offset : 0);
 }
 

@@ -9,7 +9,7 @@ Descriptor descriptors[max_descriptors];
 
 static bool is_valid(int descriptor) { return descriptor >= 0 && descriptor < max_descriptors; }
 static bool is_hosts(int descriptor) {
-  return descriptor == control_descriptor || descriptor == library_descriptor;
+  return descriptor >= control_descriptor && descriptor <= host_descriptor;
 }
 
 Kind kind_of(int descriptor) {
@@ -165,16 +165,9 @@ long do_sendmsg(int descriptor, const struct msghdr* message, int flags) {
   return write_stream(descriptor, message->msg_iov, (int)message->msg_iovlen, flags);
 }
 
-long do_pwrite(int descriptor) {
-  const long written = pass_to_kernel();
-  return written > 0 && is_valid(descriptor) && descriptors[descriptor].syncs
-             ? sync_file(descriptor, written)
-             : written;
-}
-
 long do_writev(int descriptor, const struct iovec* parts, int count) {
   if (kind_of(descriptor) == stream) return write_stream(descriptor, parts, count, 0);
-  if (kind_of(descriptor) != output) return do_pwrite(descriptor);
+  if (kind_of(descriptor) != output) return do_pwritev(descriptor, parts, count, -1);
   long written = 0;
   for (int i = 0; i < count; ++i) written += write_output(parts[i].iov_base, parts[i].iov_len);
   return written;

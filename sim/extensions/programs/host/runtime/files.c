@@ -50,12 +50,15 @@ static long open_device(const Path* path, int flags) {
                is_random ? entropy : shared_file);
 }
 
-static void copy_to_own(const Path* path) {
+static bool copy_to_own(const Path* path) {
+  struct stat status;
+  if (KERNEL(stat, path->shared.chars, &status) == 0 && !take_space(status.st_size)) return false;
   const long from = KERNEL(open, path->shared.chars, O_RDONLY);
   const long to = KERNEL(open, path->own.chars, O_WRONLY | O_CREAT, 0644 | mode_of_copy);
-  while (KERNEL(sendfile, to, from, 0, 1 << 30) > 0) continue;
+  while (on_real_disk(KERNEL(sendfile, to, from, 0, 1 << 30)) > 0) continue;
   KERNEL(close, from);
   KERNEL(close, to);
+  return true;
 }
 
 static long inode_of(int descriptor) {
@@ -79,11 +82,12 @@ static long open_own(const Path* path, int flags) {
     if (shared == 0 && (flags & O_CREAT) == 0) return -ENOENT;
     const long error = prepare_own(path);
     if (error != 0) return error;
-    if (shared == S_IFREG && (flags & O_TRUNC) == 0) copy_to_own(path);
+    if (shared == S_IFREG && (flags & O_TRUNC) == 0 && !copy_to_own(path)) return -ENOSPC;
     flags |= O_CREAT;
   }
   const long file =
-      adopt(KERNEL(open, path->own.chars, flags & ~(O_SYNC | O_DIRECT), 0644), private_file);
+      adopt(on_real_disk(KERNEL(open, path->own.chars, flags & ~(O_SYNC | O_DIRECT), 0644)),
+            private_file);
   if (file < 0) return file;
   descriptors[file].syncs = (flags & O_DSYNC) != 0;
   if (is_new) note_new(path);
@@ -192,16 +196,17 @@ long do_readlink(const char* name, char* target, size_t room) {
   return do_readlinkat(AT_FDCWD, name, target, room);
 }
 
-// Every file system is an empty ext4 of 64 GiB.
+// Every file system is the node's disk, an ext4.
 long do_statfs(long file, struct statfs* status) {
-  enum { ext4 = 0xef53, blocks = 1 << 24 };
+  enum { ext4 = 0xef53, blocks = disk_size / page_size };
+  const long left = free_space() / page_size;
   *status = (struct statfs){.f_type = ext4,
                             .f_bsize = page_size,
                             .f_blocks = blocks,
-                            .f_bfree = blocks,
-                            .f_bavail = blocks,
+                            .f_bfree = left,
+                            .f_bavail = left,
                             .f_files = blocks,
-                            .f_ffree = blocks,
+                            .f_ffree = left,
                             .f_namelen = 255,
                             .f_frsize = page_size};
   return 0;
@@ -219,7 +224,7 @@ long do_mkdirat(int directory_descriptor, const char* name) {
   Path path;
   long error = resolve(directory_descriptor, name, &path);
   if (error == 0) error = shared_type(&path) != 0 ? -EEXIST : prepare_own(&path);
-  if (error == 0) error = KERNEL(mkdir, path.own.chars, 0755);
+  if (error == 0) error = on_real_disk(KERNEL(mkdir, path.own.chars, 0755));
   if (error == 0) note_new(&path);
   return error;
 }
@@ -238,7 +243,8 @@ static long name_anew(long call, int from_directory, const char* from, int to_di
   if (error == 0) error = resolve(to_directory, to, &new);
   if (error == 0) error = prepare_own(&new);
   if (error != 0) return error;
-  return system_call(call, AT_FDCWD, (long)old.own.chars, AT_FDCWD, (long)new.own.chars, flags, 0);
+  return on_real_disk(
+      system_call(call, AT_FDCWD, (long)old.own.chars, AT_FDCWD, (long)new.own.chars, flags, 0));
 }
 
 long do_renameat2(int from_directory, const char* from, int to_directory, const char* to,
@@ -263,6 +269,7 @@ long do_link(const char* from, const char* to) { return do_linkat(AT_FDCWD, from
 // --- Changing sizes, and syncing -----------------------------------------------------------------
 
 long do_ftruncate(int descriptor, long size) {
+  if (!may_grow_to(descriptor, size)) return -ENOSPC;
   const long error = KERNEL(ftruncate, descriptor, size);
   if (error == 0 && kind_of(descriptor) == private_file) note_truncation(descriptor, size);
   return error;
@@ -282,6 +289,7 @@ long do_fallocate(int descriptor, int mode, long offset, long size) {
   struct stat status;
   const long error = KERNEL(fstat, descriptor, &status);
   if (error != 0 || status.st_size >= offset + size) return error;
+  if (!may_grow_to(descriptor, offset + size)) return -ENOSPC;
   return KERNEL(ftruncate, descriptor, offset + size);
 }
 

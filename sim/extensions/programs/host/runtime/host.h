@@ -90,6 +90,7 @@ typedef struct {
   size_t written;              // by a call that blocks
   int idle_polls;              // in a row
   Nanoseconds pause, spun;     // the last pause of its spin, and the sum of them
+  Nanoseconds computed;        // its processor clock
 
   uint64_t mask, pending;
   uint64_t mask_before_suspend;
@@ -135,6 +136,8 @@ Nanoseconds deadline_after(Nanoseconds span);
 Nanoseconds deadline_at(const struct timespec* time, bool on_wall_clock);
 struct timespec timespec_of(Nanoseconds span);
 void start_clocks(void);
+// Adds the time since the last call to the processor clock of a thread; null for a time of waiting.
+void charge_time(Thread* thread);
 // Sends the signals of the timers that are due, and returns the time of the next one.
 Nanoseconds ring_timers(void);
 
@@ -221,6 +224,23 @@ long prepare_own(const Path* path);
 
 // Makes the current thread wait for the disk, and returns `result`.
 long sync_file(int descriptor, long result);
+
+// --- space.c -------------------------------------------------------------------------------------
+
+// The bytes of disk_size that are left.
+long free_space(void);
+// Both return false, and take nothing, if too little is left.
+bool take_space(long bytes);
+bool may_grow_to(int descriptor, long size);
+// Passes on the kernel's result for a private file. Ends the command if the real disk is full.
+long on_real_disk(long result);
+
+// --- python.c ------------------------------------------------------------------------------------
+
+static const char python_module[] = "sitecustomize.py";
+void start_python(void);
+// Sets `shared` and returns true for a path in BALLAST_PYTHON_DIRECTORY.
+bool find_python_module(Path* path);
 
 // --- calls.c -------------------------------------------------------------------------------------
 

@@ -32,6 +32,12 @@ static void read_folder(const char* path, const char* last) {
   }
 }
 
+static void add_python_module(void) {
+  Entry* const entry = entries[entry_count++] = (Entry*)(buffer + buffer_size);
+  *entry = (Entry){.size = 2 * sizeof *entry};
+  memcpy(entry->name, python_module, sizeof python_module);
+}
+
 // Shell sort.
 static void sort_entries(void) {
   for (int gap = entry_count; gap > 1;) {
@@ -55,7 +61,11 @@ long do_getdents64(int descriptor, char* out, unsigned room) {
   buffer_size = 0;
   entry_count = 0;
   if (own_type(&path) == S_IFDIR) read_folder(path.own.chars, last);
-  if (compare(path.guest.chars, "/tmp") != 0) read_folder(path.shared.chars, last);  // in flux
+  if (compare(path.guest.chars, BALLAST_PYTHON_DIRECTORY) == 0) {
+    add_python_module();
+  } else if (compare(path.guest.chars, "/tmp") != 0) {  // which is in flux
+    read_folder(path.shared.chars, last);
+  }
   sort_entries();
   size_t size = 0;
   for (int i = 0; i < entry_count; ++i) {

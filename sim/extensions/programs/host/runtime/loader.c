@@ -175,7 +175,7 @@ __attribute__((used)) void start_host(long* stack) {
   while (*end != NULL) ++end;
   own_auxiliary = (const Elf64_auxv_t*)(end + 1);
 
-  KERNEL(close, host_descriptor);
+  start_python();
   ask((struct ControlQuestion){.what = control_loaded});
   start_memory();
   start_clocks();

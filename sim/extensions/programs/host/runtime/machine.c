@@ -4,10 +4,11 @@
 static uint64_t randomness;
 int guest_pid;
 
-// Programs seed generators with the id of their process, and make unique names from it.
+// Programs seed generators with the id of their process, and make unique names from it. The
+// ids of all threads must stay below 2^28, or they do not fit into the ids of their clocks.
 void start_machine(uint64_t seed) {
   randomness = seed;
-  guest_pid = (int)(100000000 + next_random(&randomness) % 400000000);
+  guest_pid = (int)(100000000 + next_random(&randomness) % 100000000);
 }
 
 long fill_random(char* bytes, size_t size) {

@@ -91,7 +91,7 @@ long resolve(int directory_descriptor, const char* name, Path* path) {
   if (path->guest.size == 0) append(&path->guest, "/");
   if (path->guest.size >= max_path) return -ENAMETOOLONG;
 
-  path->is_in_project = find_in_project(path);
+  path->is_in_project = find_in_project(path) || find_python_module(path);
   if (!path->is_in_project && !is_hidden(path->guest.chars)) {
     // The kernel knows where .. leads after a symbolic link.
     append(&path->shared, name[0] == '/' ? name : path->guest.chars);
@@ -120,6 +120,7 @@ const char* visible_file(const Path* path) {
 }
 
 long prepare_own(const Path* path) {
+  if (own_type(path) == 0 && !take_space(size_of_name)) return -ENOSPC;
   Path parent;
   Text name = path->guest;
   append(&name, "/..");
@@ -127,7 +128,7 @@ long prepare_own(const Path* path) {
   if (error != 0 || own_type(&parent) == S_IFDIR) return error;
   if (!parent.is_in_project) parent.shared = parent.guest;
   if (own_type(&parent) != 0 || shared_type(&parent) != S_IFDIR) return -ENOENT;
-  if (!has_private_folder && KERNEL(mkdir, private_folder.chars, 0700) != 0) {
+  if (!has_private_folder && on_real_disk(KERNEL(mkdir, private_folder.chars, 0700)) != 0) {
     refuse("the host cannot make the folder ", private_folder.chars);
   }
   has_private_folder = true;
@@ -135,7 +136,7 @@ long prepare_own(const Path* path) {
     const char next = parent.own.chars[i];
     if (next != '/' && next != 0) continue;
     parent.own.chars[i] = 0;
-    KERNEL(mkdir, parent.own.chars, 0755);
+    on_real_disk(KERNEL(mkdir, parent.own.chars, 0755));
     parent.own.chars[i] = next;
   }
   return 0;

@@ -171,6 +171,7 @@ static Thread* pick_runnable(void) {
 
 Thread* schedule(void) {
   now += ++busy_calls < calls_until_busy ? cost_of_call : cost_of_busy_call;
+  charge_time(current);
   follow_stall();
   if (current->state == runnable && calls_until_stall > 0 && --calls_until_stall == 0) {
     current->is_stalled = true;
@@ -180,6 +181,7 @@ Thread* schedule(void) {
   if (goes_on && draw_for_schedule() % calls_per_switch != 0) return current;
   if (now > woke + longest_turn) await_simulator(now);
   for (;;) {
+    charge_time(NULL);
     const Nanoseconds earliest = end_waits();
     Thread* const next = pick_runnable();
     if (next != NULL) return next;

@@ -61,7 +61,9 @@ long do_clone(long flags, long stack, int* parent_id, int* child_id, uint64_t th
   return child->id;
 }
 
-long do_fork(void) { refuse("it starts a process", ""); }
+long do_fork(void) {
+  refuse("it starts a process; a script must end with a line such as: exec python3 node.py", "");
+}
 
 // The seed decides which of several waiting threads wake.
 static long wake(const int* futex, int most) {

@@ -1,0 +1,56 @@
+// Gives the node's private folder a size that is the same on every machine.
+#include "sim/extensions/programs/host/runtime/handlers.h"
+
+// A lower bound of the free bytes: removed files return their space only when it is counted again.
+static long room;
+
+// The simulator does not see a file that is open but has lost its name.
+long free_space(void) {
+  ask((struct ControlQuestion){.what = control_usage});
+  room = disk_size - simulator.used;
+  for (int each = 0; each < max_descriptors; ++each) {
+    struct stat status;
+    if (kind_of(each) == private_file && KERNEL(fstat, each, &status) == 0 && status.st_nlink == 0)
+      room -= status.st_size;
+  }
+  return room > 0 ? room : 0;
+}
+
+bool take_space(long bytes) {
+  if (bytes <= 0) return true;
+  if (bytes > room && bytes > free_space()) return false;
+  room -= bytes;
+  return true;
+}
+
+static long size_of(int descriptor) {
+  struct stat status = {0};
+  KERNEL(fstat, descriptor, &status);
+  return status.st_size;
+}
+
+bool may_grow_to(int descriptor, long size) {
+  return kind_of(descriptor) != private_file || take_space(size - size_of(descriptor));
+}
+
+long on_real_disk(long result) {
+  while (result == -ENOSPC || result == -EDQUOT) tell(control_no_space, 0, "");
+  return result;
+}
+
+// A write that does not fit fails as a whole. The offset -1 stands for the descriptor's own.
+long do_pwritev(int descriptor, const struct iovec* parts, int count, long offset) {
+  if (kind_of(descriptor) != private_file) return pass_to_kernel();
+  long size = 0;
+  for (int i = 0; i < count; ++i) size += parts[i].iov_len;
+  if (KERNEL(fcntl, descriptor, F_GETFL) & O_APPEND) offset = size_of(descriptor);
+  if (offset < 0) offset = KERNEL(lseek, descriptor, 0, SEEK_CUR);
+  if (size > 0 && !may_grow_to(descriptor, offset + size)) return -ENOSPC;
+  const long written = pass_to_kernel();
+  on_real_disk(written >= 0 && written < size ? -ENOSPC : written);
+  return written > 0 && descriptors[descriptor].syncs ? sync_file(descriptor, written) : written;
+}
+
+long do_pwrite64(int descriptor, char* bytes, size_t size, long offset) {
+  return do_pwritev(descriptor, &(struct iovec){bytes, size}, 1, offset);
+}
