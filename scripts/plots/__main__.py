@@ -32,7 +32,9 @@ def arguments():
     parser.add_argument("--measures", type=lambda text: text.split(","))
     parser.add_argument("--value", choices=list(grids.VALUES))
     parser.add_argument("--json", action="store_true")
+    parser.add_argument("--directory", default=".")
     options = parser.parse_intermixed_args()
+    os.chdir(options.directory)
     options.kinds = [w for w in options.words if w in KINDS and not os.path.isdir(w)]
     options.places = [w for w in options.words if w not in options.kinds]
     if not options.places:

@@ -3,8 +3,12 @@ import errno
 import os
 import textwrap
 
-import matplotlib
+# The import reads the working directory's matplotlibrc, which can run code.
+started_in = os.getcwd()
+os.chdir(os.path.dirname(os.path.abspath(__file__)))
+import matplotlib  # noqa: E402
 
+os.chdir(started_in)
 matplotlib.use("Agg")  # the default may need a display
 import matplotlib.pyplot as plt  # noqa: E402
 from matplotlib.ticker import FuncFormatter, LogLocator, MaxNLocator, NullFormatter  # noqa: E402

@@ -1,13 +1,19 @@
 """Figure 16 as a picture, ours beside the paper's quantiles."""
+import os
+
 from .elections import FIGURE_16, SHARES
 
 
 def figure_16(samples, path):
     """Draws the figure. Returns a message for the user."""
+    started_in = os.getcwd()
+    os.chdir(os.path.dirname(__file__))  # a matplotlibrc in the working directory can run code
     try:
         import matplotlib
     except ImportError:
         return "no plot: matplotlib is missing; scripts/setup --plot installs it"
+    finally:
+        os.chdir(started_in)
     matplotlib.use("svg")
     matplotlib.rcParams["svg.hashsalt"] = "ballast"  # the same bytes every time
     import matplotlib.pyplot as plt

@@ -191,13 +191,16 @@ class Embedder {
     return name.starts_with('/') ? name : folder_ + name;
   }
 
+  // An error quotes the file, and a result holds it, so a stranger's scenario must name no secret.
   bool may_read(const std::string& path, const Value& name, const std::string& noun) {
-    if (lies_below(folder_.empty() ? "." : folder_, path) ||
-        (!also_.empty() && lies_below(also_, path)))
+    const FilePlace place = place_in(folder_.empty() ? "." : folder_, path);
+    if (place == FilePlace::below || (!also_.empty() && place_in(also_, path) == FilePlace::below))
       return true;
-    problems_.add(name.at, "the " + noun + " " + in_quotes(name.text) +
-                               " lies outside of the scenario's folder; --recordings DIR allows "
-                               "those below DIR");
+    problems_.add(
+        name.at,
+        "the " + noun + " " + in_quotes(name.text) +
+            (place == FilePlace::hidden ? " is hidden" : " lies outside of the scenario's folder") +
+            "; --recordings DIR allows those below DIR whose names begin with no dot");
     return false;
   }
 
@@ -248,9 +251,10 @@ class Embedder {
   }
 
   std::optional<Value> yaml_file(Value name) {
+    if (yaml_bytes_ > max_yaml_bytes) return std::nullopt;  // an earlier file has the error
     const std::optional<std::string> text = text_of(name);
     if (!text) return std::nullopt;
-    std::optional<Value> documents = parse_yaml(*text, path_of(name.text), problems_);
+    std::optional<Value> documents = parse_yaml(*text, path_of(name.text), problems_, yaml_bytes_);
     if (!documents) return std::nullopt;
     name.text = utf8(name.text);
     name.key = "file";
@@ -282,6 +286,7 @@ class Embedder {
   std::string also_;
   Problems& problems_;
   std::vector<std::string> notes_;
+  std::size_t yaml_bytes_ = 0;
   std::string replayed_name_;
   SharedList<Duration> service_times_;  // of the replay
 };

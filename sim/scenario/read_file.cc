@@ -136,13 +136,15 @@ std::vector<std::string> names_matching(const std::string& folder, const std::st
   return names;
 }
 
-bool lies_below(const std::string& folder, const std::string& path) {
+FilePlace place_in(const std::string& folder, const std::string& path) {
   namespace fs = std::filesystem;
   std::error_code error;
   const fs::path top = fs::weakly_canonical(fs::absolute(folder, error), error);
   const fs::path file = fs::weakly_canonical(fs::absolute(path, error), error);
-  return !error &&
-         std::mismatch(top.begin(), top.end(), file.begin(), file.end()).first == top.end();
+  const auto [of_top, rest] = std::mismatch(top.begin(), top.end(), file.begin(), file.end());
+  if (error || of_top != top.end()) return FilePlace::outside;
+  const auto is_hidden = [](const fs::path& name) { return name.string().starts_with('.'); };
+  return std::any_of(rest, file.end(), is_hidden) ? FilePlace::hidden : FilePlace::below;
 }
 
 }  // namespace ballast

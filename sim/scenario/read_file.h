@@ -52,7 +52,9 @@ std::string link_error_inside(const std::string& folder);
 // The names in a folder that match a pattern of the shell, sorted; none if it cannot be read.
 std::vector<std::string> names_matching(const std::string& folder, const std::string& pattern);
 
-// Whether a file lies below a folder, after resolving symbolic links.
-bool lies_below(const std::string& folder, const std::string& path);
+// Where a file lies as seen from a folder, after resolving symbolic links. A file below the folder
+// is hidden if a name on the way begins with a dot, as in .env or .ssh/id_rsa.
+enum class FilePlace { outside, hidden, below };
+FilePlace place_in(const std::string& folder, const std::string& path);
 
 }  // namespace ballast

@@ -24,7 +24,7 @@ namespace {
 // Builds the tree from the parser's events, so that each value keeps its place.
 class YamlTree final : public YAML::EventHandler {
  public:
-  explicit YamlTree(std::uint32_t source) : source_(source) {}
+  YamlTree(std::uint32_t source, std::size_t& bytes) : source_(source), bytes_(bytes) {}
 
   Position position(const YAML::Mark& mark) const {
     return {source_, static_cast<std::uint32_t>(mark.line + 1),
@@ -66,8 +66,6 @@ class YamlTree final : public YAML::EventHandler {
   void OnMapEnd() override { end(); }
 
  private:
-  // Aliases let a small file stand for a huge tree.
-  static constexpr std::size_t max_bytes = std::size_t{256} << 20;
   static constexpr std::size_t max_depth = 100;
 
   // The children of an open object are its keys and values in turn.
@@ -79,8 +77,9 @@ class YamlTree final : public YAML::EventHandler {
 
   void count(const Value& v, std::size_t depth, const YAML::Mark& mark) {
     bytes_ += sizeof v + v.text.size() + v.key.size();
-    if (bytes_ > max_bytes || depth > max_depth)
-      throw YAML::ParserException(mark, "the document is too large or too deeply nested");
+    if (bytes_ > max_yaml_bytes || depth > max_depth)
+      throw YAML::ParserException(
+          mark, "with the files before it, the document is too large or too deeply nested");
     for (const Value& child : v.children) count(child, depth + 1, mark);
   }
 
@@ -139,14 +138,15 @@ class YamlTree final : public YAML::EventHandler {
   std::vector<Open> open_ = {{{Value::Kind::array}}};
   std::map<YAML::anchor_t, Value> anchors_;
   int document_start_ = -1;
-  std::size_t bytes_ = 0;
+  std::size_t& bytes_;
   bool is_copy_ = false;  // the open value is that of an alias, so its members are complete
 };
 
 }  // namespace
 
-std::optional<Value> parse_yaml(std::string_view text, std::string_view name, Problems& problems) {
-  YamlTree tree(problems.add_source(std::string(name), text));
+std::optional<Value> parse_yaml(std::string_view text, std::string_view name, Problems& problems,
+                                std::size_t& bytes) {
+  YamlTree tree(problems.add_source(std::string(name), text), bytes);
   std::istringstream stream{std::string(text)};
   try {
     for (YAML::Parser parser(stream); parser.HandleNextDocument(tree);) {
@@ -174,7 +174,8 @@ void turn_scalars_into_strings(Value& v) {
 
 }  // namespace
 
-std::optional<Value> parse_yaml(std::string_view text, std::string_view name, Problems& problems) {
+std::optional<Value> parse_yaml(std::string_view text, std::string_view name, Problems& problems,
+                                std::size_t& /*bytes*/) {
   const std::size_t first = text.find_first_not_of(" \t\r\n");
   if (first == std::string_view::npos || text[first] != '{') {
     problems.add({problems.add_source(std::string(name)), 0, 0},

@@ -64,6 +64,18 @@ class Plots(unittest.TestCase):
     def drawn(self, *words):
         return {pathlib.Path(line).stem for line in self.plot(*words).stdout.split()}
 
+    def test_no_file_of_the_working_directory_is_read(self):
+        theirs = self.folder / "theirs"
+        theirs.mkdir()
+        (theirs / "matplotlibrc").write_text("no_such_key: 1\n")  # matplotlib would complain
+        for module in ("matplotlib", "sitecustomize", "json"):
+            (theirs / f"{module}.py").write_text("import os; os._exit(9)")
+        done = subprocess.run([BALLAST, "plot", "../raft", "cdf", "--out", "."], cwd=theirs,
+                              env={**os.environ, "PYTHONPATH": "."}, text=True,
+                              capture_output=True, check=True)
+        self.assertNotIn("no_such_key", done.stderr)
+        self.assertTrue((theirs / "cdf.png").exists())
+
     def test_results_say_how_they_are_plotted(self):
         self.assertIn(f"plot         {BALLAST} plot raft\n", self.raft)
         self.assertIn(f"plot         {BALLAST} plot grid\n", self.grid)

@@ -49,6 +49,13 @@ class Setup(Machine):
                      "-c conda-forge cxx-compiler cmake ninja .* libboost-devel"):
             self.assertRegex(told.stderr, line + "\n")
 
+    def test_python_does_not_start_in_the_working_directory(self):
+        self.write("bin/python3", f"pwd >'{self.prefix}/started_in'")
+        setup = self.prefix / "source/scripts/setup"
+        setup.write_text(setup.read_text().replace("/usr/lib/python3", "/no/such/folder"))
+        subprocess.run([setup, "--plot"], cwd=self.prefix, env={"PATH": str(self.bin)}, check=True)
+        self.assertEqual((self.prefix / "started_in").read_text(), "/\n")
+
     def test_a_package_without_a_name_elsewhere_is_not_dropped_in_silence(self):
         self.assertRegex(advice_of_setup("--scale").stderr, "dnf install .* # without parallel")
 

@@ -24,12 +24,16 @@ namespace {
 enum class ChildOutput : std::uint8_t { shown, only_errors, hidden };
 
 // Returns the exit status; nothing if the program cannot start or a signal ends it.
-std::optional<int> run_to_end(std::vector<std::string> words, ChildOutput output) {
+std::optional<int> run_to_end(std::vector<std::string> words, const std::string& folder,
+                              ChildOutput output) {
+  if (words[0].find('/') != std::string::npos)
+    words[0] = std::filesystem::absolute(words[0]).string();
   std::vector<char*> pointers;
   for (std::string& word : words) pointers.push_back(word.data());
   pointers.push_back(nullptr);
   posix_spawn_file_actions_t actions;
   posix_spawn_file_actions_init(&actions);
+  posix_spawn_file_actions_addchdir_np(&actions, folder.c_str());
   if (output != ChildOutput::shown)
     posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, "/dev/null", O_WRONLY, 0);
   if (output == ChildOutput::hidden)
@@ -44,27 +48,25 @@ std::optional<int> run_to_end(std::vector<std::string> words, ChildOutput output
   return WIFEXITED(status) ? std::optional(WEXITSTATUS(status)) : std::nullopt;
 }
 
-// Debian installs matplotlib for its own Python, which may not be the first in PATH. The probe must
-// not import from the working directory, which may hold a stranger's files.
-std::optional<std::string> python_with_matplotlib() {
+// Debian installs matplotlib for its own Python, which may not be the first in PATH.
+std::optional<std::string> python_with_matplotlib(const std::string& folder) {
   constexpr const char* probe =
-      "import sys; del sys.path[0]; import importlib.util as u; sys.exit(not "
-      "u.find_spec('matplotlib'))";
+      "import sys, importlib.util as u; sys.exit(not u.find_spec('matplotlib'))";
   for (const char* python :
        std::initializer_list<const char*>{std::getenv("PYTHON"), "python3", "/usr/bin/python3"}) {
-    if (python != nullptr && run_to_end({python, "-c", probe}, ChildOutput::hidden) == 0)
+    if (python != nullptr && run_to_end({python, "-c", probe}, folder, ChildOutput::hidden) == 0)
       return python;
   }
   return std::nullopt;
 }
 
 // scripts/ballast names the script that installs packages. No other start installs anything.
-std::optional<std::string> find_python() {
-  if (std::optional<std::string> python = python_with_matplotlib()) return python;
+std::optional<std::string> find_python(const std::string& folder) {
+  if (std::optional<std::string> python = python_with_matplotlib(folder)) return python;
   if (const char* setup = std::getenv("BALLAST_SETUP")) {
     complain("ballast: the first picture installs matplotlib, which can take three minutes\n");
-    run_to_end({setup, "--plot"}, ChildOutput::only_errors);
-    if (std::optional<std::string> python = python_with_matplotlib()) return python;
+    run_to_end({setup, "--plot"}, folder, ChildOutput::only_errors);
+    if (std::optional<std::string> python = python_with_matplotlib(folder)) return python;
   }
   complain(
       "ballast: pictures need matplotlib; install it with\n  sudo apt-get install "
@@ -104,14 +106,19 @@ class PlotCode {
   std::string folder_;
 };
 
+// Python, matplotlib and version managers all read files of the working directory, which may be a
+// stranger's. So Python starts in the folder of the plotting code. The option -I would hide a
+// matplotlib that pip has installed for the user, or that PYTHONPATH names.
 ExitCode run_plots(const std::vector<std::string>& arguments, ChildOutput output) {
   catch_interrupts();  // so that the folder is removed
-  const std::optional<std::string> python = find_python();
-  if (!python) return *interrupted() != 0 ? ExitCode::interrupted : ExitCode::unavailable;
   const PlotCode code;
-  std::vector<std::string> words{*python, "-B", code.write()};
+  const std::string& folder = code.write();
+  const std::optional<std::string> python = find_python(folder);
+  if (!python) return *interrupted() != 0 ? ExitCode::interrupted : ExitCode::unavailable;
+  std::vector<std::string> words{*python, "-B", folder,
+                                 "--directory=" + std::filesystem::current_path().string()};
   words.insert(words.end(), arguments.begin(), arguments.end());
-  const std::optional<int> status = run_to_end(words, output);
+  const std::optional<int> status = run_to_end(words, folder, output);
   if (!status || *interrupted() != 0) return ExitCode::interrupted;
   // Python ends with 1 after an exception, which must not read as a violation.
   return *status == 1 ? ExitCode::io_error : static_cast<ExitCode>(*status);

@@ -127,6 +127,20 @@ class Files(Case):
             self.assertIn("lies outside", self.simulate(code=65, rule_files=[name]))
         self.assertIn("none.yml", self.simulate(code=65, rule_files=["none.yml"]))
 
+    def test_hidden_files_are_not_read(self):
+        (self.folder / ".ssh").mkdir()
+        (self.folder / "link").symlink_to(".env")
+        for name in (".env", ".ssh/key", "link"):
+            (self.folder / name).write_text("token: [secret\n")
+            text = self.simulate(code=65, rule_files=[name])
+            self.assertIn("is hidden", text)
+            self.assertNotIn("secret", text)
+
+    def test_the_limit_of_yaml_holds_for_all_files_together(self):
+        large = f"a: &a {'x' * 2**20}\nb: [{', '.join(['*a'] * 100)}]\n"
+        self.assertNotIn("too large", self.simulate(large, code=65))
+        self.assertIn("too large", self.simulate(large, code=65, rule_files=["rules.yml"] * 50))
+
     def test_rules_that_read_nothing_are_listed_and_never_fire(self):
         text = self.simulate("""
             groups:

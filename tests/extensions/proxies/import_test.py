@@ -92,6 +92,16 @@ class Import(Case):
     def lines(self, fate):
         return [each["line"] for each in self.answer["directives"] if each["fate"] == fate]
 
+    def test_only_a_variable_that_the_user_names_is_expanded(self):
+        text = 'backend web\n option httpchk GET /?t=${TOKEN}\n server "s$TOKEN" a:80 check\n'
+        for options, value in [([], None), (["--env", "TOKEN"], "secret"),
+                               (["--env", "TOKEN=typed"], "typed")]:
+            self.imported(text, *options, TOKEN="secret")
+            written = (self.folder / "scenario.json").read_text() + json.dumps(self.answer)
+            self.assertEqual({word for word in ("secret", "typed") if word in written},
+                             {value} - {None})
+        self.ballast("import proxy --env UNSET_ --out other.json", 64, "NAME=VALUE")
+
     def refused(self, text, options, code, *parts):
         (self.folder / "proxy").write_text(text)
         self.ballast(f"import proxy --out refused.json {options}", code, *parts)
@@ -107,7 +117,8 @@ class Import(Case):
             "disabled": [4]})
         self.assertEqual(self.lines("ignored"), [2, 6])
         self.assertEqual(self.lines("approximated"), [16, 18, 19])
-        config = self.imported(HAPROXY, "--backend", "web shop", PATIENCE="70000us")
+        config = self.imported(HAPROXY, "--backend", "web shop", "--env", "PATIENCE",
+                               PATIENCE="70000us")
         self.assertEqual(config["per_try_timeout"], "70ms")
 
     def test_haproxy_takes_the_last_defaults_and_fills_a_template(self):

@@ -26,19 +26,26 @@ constexpr std::array import_options{
     OptionSpec{"--concurrency", "N", "Number of requests that a server works on at once"},
     OptionSpec{"--rate", "RATE", "Rate of requests to the proxy; default 100/s"},
     OptionSpec{"--log", "FILE", "Take arrivals and service times from this access log or CSV"},
+    OptionSpec{"--env", "NAME[=VALUE]",
+               "Expand this variable in a haproxy.cfg; by default to your environment's value",
+               Occurs::any_number},
     choice_option<importing::ServerFault>("--fault",
                                           "The fault of the first server from 10s to 30s")};
 
 // Also lets the scenario read a log that lies outside its folder.
 importing::Answers answers_of(const Arguments& arguments, ScenarioOptions& scenario) {
-  importing::Answers answers{
-      .backend = arguments.text("--backend"),
-      .servers = arguments.number("--servers", 1, importing::max_servers),
-      .service = arguments.duration("--service", Duration{1'000}),
-      .concurrency = arguments.number("--concurrency", 1, 1'000'000),
-      .rate = arguments.text("--rate"),
-      .fault = arguments.choice("--fault", importing::ServerFault::none),
-      .variable = [](const char* name) -> const char* { return std::getenv(name); }};
+  importing::Answers answers{.backend = arguments.text("--backend"),
+                             .servers = arguments.number("--servers", 1, importing::max_servers),
+                             .service = arguments.duration("--service", Duration{1'000}),
+                             .concurrency = arguments.number("--concurrency", 1, 1'000'000),
+                             .rate = arguments.text("--rate"),
+                             .fault = arguments.choice("--fault", importing::ServerFault::none)};
+  for (const std::string& each : arguments.all("--env")) {
+    const std::string name = each.substr(0, each.find('='));
+    const char* value = name == each ? std::getenv(name.c_str()) : &each[name.size() + 1];
+    if (value == nullptr) reject_value("--env", each, "a variable that is set, or NAME=VALUE");
+    answers.variables[name] = value;
+  }
   if (arguments.has("--rate") && answers.rate.find('/') == std::string::npos) answers.rate += "/s";
   if (arguments.has("--rate") && !parse_rate(answers.rate).value)
     reject_value("--rate", arguments.text("--rate"), "a rate such as 200/s");
@@ -53,10 +60,9 @@ importing::Answers answers_of(const Arguments& arguments, ScenarioOptions& scena
   const auto log = resolved(arguments.text("--log"));
   const auto folder = resolved(std::filesystem::absolute(scenario.file, ignored).parent_path());
   answers.log = log.lexically_relative(folder).string();
-  if (answers.log.starts_with("../")) {
-    answers.log = log.string();
+  if (answers.log.starts_with("../")) answers.log = log.string();
+  if (place_in(folder.string(), log.string()) != FilePlace::below)
     scenario.recordings = log.parent_path().string();
-  }
   return answers;
 }
 

@@ -130,7 +130,7 @@ void Draft::reject(const Directive& from, std::string_view word, const std::stri
   const bool is_unset = word.find("${") != word.npos;
   problems.add(from.at, visible(utf8(from.words[0])) + ": expected " + expected + ", found " +
                             (word.empty() ? "nothing" : in_quotes(utf8(word))) +
-                            (is_unset ? "; the variable has no value" : ""));
+                            (is_unset ? "; the variable has no value without --env NAME" : ""));
 }
 
 std::uint64_t Draft::number(const Directive& from, std::string_view word, std::uint64_t most) {

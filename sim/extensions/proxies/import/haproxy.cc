@@ -45,13 +45,11 @@ std::string expanded(std::string_view line, std::size_t& i, Draft& draft) {
   i += inner.size() + (has_braces ? 2 : 0);
   const std::size_t dash = inner.find('-');
   const std::string name = inner.substr(0, dash);
-  if (const char* value = draft.answers.variable(name.c_str())) {
-    const std::string assumed =
-        in_quotes(utf8(name)) + " has the value that it has in this environment";
-    if (std::ranges::count(draft.result.assumed, assumed) == 0)
-      draft.result.assumed.push_back(assumed);
-    return value;
-  }
+  const auto given = draft.answers.variables.find(name);
+  if (given != draft.answers.variables.end()) return given->second;
+  const std::string assumed = "the variable " + in_quotes(utf8(name)) + " is not set (--env)";
+  if (std::ranges::count(draft.result.assumed, assumed) == 0)
+    draft.result.assumed.push_back(assumed);
   return dash == inner.npos ? "${" + inner + "}" : inner.substr(dash + 1);
 }
 

@@ -30,7 +30,7 @@ struct Answers {
   std::string log = {};                      // as the scenario names it
   std::optional<Words> logged_servers = {};  // replaces Imported::logged_servers
   ServerFault fault = ServerFault::none;
-  const char* (*variable)(const char* name) = nullptr;
+  std::map<std::string, std::string> variables = {};  // only those that the user has named
 };
 
 enum class Fate : std::uint8_t { taken, approximated, ignored };
