@@ -180,6 +180,8 @@ Traits BalancerConfig::traits() const {
   // HAProxy and nginx have no timeout for a whole request.
   if (retry_to != RetryTo::any && !autoscale) {
     traits.inactivity_timeout = std::min(traits.longest_round_trip, Duration{10 * second_ns});
+    traits.relies_on_tcp = traits.longest_round_trip > traits.inactivity_timeout &&
+                           (!max_connections.empty() || max_in_flight > 0 || limiter || breaker);
   }
   const Wide probes = probes_in_rounds()
                           ? static_cast<Wide>(probe_interval.ns) * probe_failures

@@ -102,10 +102,23 @@ void DirectoryConfig::notes(const Peers& peers, Notes notes) const {
                  peers.has_detector);
 }
 
-std::size_t RouterConfig::shard_of(std::uint64_t key) const {
-  const Token token = token_of(key, sharding, static_cast<std::uint32_t>(shards.size()));
+namespace {
+
+std::size_t shard_among(std::size_t shards, Sharding sharding, std::uint32_t range_width,
+                        std::uint64_t key) {
+  const Token token = token_of(key, sharding, static_cast<std::uint32_t>(shards));
   if (sharding == Sharding::hash) return token.value;
-  return std::min<std::size_t>(token.value / range_width, shards.size() - 1);
+  return std::min<std::size_t>(token.value / range_width, shards - 1);
+}
+
+}  // namespace
+
+std::optional<std::size_t> ServerConfig::shard_of(std::uint64_t key) const {
+  return shard_among(cluster.shards, cluster.sharding, cluster.range_width, key);
+}
+
+std::optional<std::size_t> RouterConfig::shard_of(std::uint64_t key) const {
+  return shard_among(shards.size(), sharding, range_width, key);
 }
 
 std::string RouterConfig::connect(const Peers& peers) {

@@ -51,7 +51,9 @@ struct DirectoryConfig : AlgorithmConfig {
   bool balances() const { return placement == Scheme::least_loaded; }
 
   Traits traits() const override {
-    return {.inactivity_timeout = detector.usual_timeout(), .takes_commands = true};
+    return {.inactivity_timeout = detector.usual_timeout(),
+            .takes_commands = true,
+            .states_voters = true};
   }
   void vary(Stream& random, Duration round_trip) override;
   bool can_reach(std::size_t goal) const override;
@@ -148,6 +150,8 @@ struct ServerConfig : AlgorithmConfig {
   DirectoryConfig cluster;
 
   Location location_of(NodeId server, Life life) const;
+  // In the first map.
+  std::optional<std::size_t> shard_of(std::uint64_t key) const override;
 
   // Any server may hold the last replica of a shard, so only all of them can always serve.
   // checks/repair.cc says which of them the liveness check may leave dead.
@@ -190,7 +194,7 @@ struct RouterConfig : AlgorithmConfig {
   std::vector<std::vector<NodeId>> shards;  // set by connect()
 
   // The index in `shards`.
-  std::size_t shard_of(std::uint64_t key) const;
+  std::optional<std::size_t> shard_of(std::uint64_t key) const override;
 
   Traits traits() const override {
     return {.inactivity_timeout = suspect_after,

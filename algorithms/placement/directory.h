@@ -77,6 +77,7 @@ class Directory : public WithMutants<Directory> {
   // Each mutant overrides one of these rules.
   virtual void mark(Member changed, Step<Directory>& step);
   virtual Plan make_plan(const std::vector<Shard>& shards) const;
+  virtual bool fail_over(Shard& shard, Step<Directory>& step) const;
   virtual void start_moves(Step<Directory>& step);
   virtual void begin_move(Shard& shard, NodeId learner, const Replicas& wanted) const;
   virtual void split(const Shard& left, const Shard& right, Step<Directory>& step);
@@ -107,7 +108,6 @@ class Directory : public WithMutants<Directory> {
   void create_map(Step<Directory>& step);
   void reconcile(Step<Directory>& step);
   void follow_plan(Step<Directory>& step);
-  bool fail_over(Shard& shard, Step<Directory>& step) const;
   Replicas promote_learner(const Shard& shard, const Replicas& wanted) const;
   std::uint32_t moves() const;
   void publish(Step<Directory>& step);

@@ -155,6 +155,22 @@ struct NeverRepairs final : Mutant<NeverRepairs, Directory> {
 };
 const RegisterMutant<NeverRepairs> never_repairs("never_repairs");
 
+// A shard waits for its dead primary.
+struct NeverFailsOver final : Mutant<NeverFailsOver, Directory> {
+  using Mutant::Mutant;
+  bool fail_over(Shard& shard, Step<Directory>& step) const override {
+    return member(shard.primary()).up && Directory::fail_over(shard, step);
+  }
+};
+const RegisterMutant<NeverFailsOver> never_fails_over("never_fails_over");
+
+// A standby that gets the lock waits until it has fenced every node, also the dead holder.
+struct StandbyWaitsForAll final : Mutant<StandbyWaitsForAll, Directory> {
+  using Mutant::Mutant;
+  std::size_t nodes_to_fence() const override { return config_.nodes.size(); }
+};
+const RegisterMutant<StandbyWaitsForAll> standby_waits_for_all("standby_waits_for_all");
+
 // --- The server ---------------------------------------------------------------------------------
 
 // YDB PR #2286: after a split, the parent's replicas keep serving its whole range for a while

@@ -17,7 +17,7 @@ void Router::on_request(const Request& request, Step<Router>& step) {
   if (request.command.operation == Operation::administer)
     return step.reply(request.id, {Outcome::failed, 0, {}}, step.return_path());
   last_ticket_ = last_ticket_.next();
-  const Pending pending{request, step.return_path(), config_.shard_of(request.command.key)};
+  const Pending pending{request, step.return_path(), *config_.shard_of(request.command.key)};
   step.set_timer({Timer::timeout, last_ticket_.value}, config_.timeout);
   send(pending_.emplace(last_ticket_, pending).first, step);
 }

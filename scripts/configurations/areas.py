@@ -231,6 +231,24 @@ def composed(dice):
             **({"failure_detector": {"swim": swim}} if plan.watched else {})}
 
 
+def harsh(dice):
+    """A whole scenario of a proxy with few connections, on machines that may be far too slow."""
+    plan = Plan(dice)
+    load = (workload(plan.add("endpoint", (1, 2, 3)), ["work"]) if plan.maybe()
+            else workload(store(plan), ("read", "write"), keys=4))
+    product = {"like": dice.choice(("haproxy", "nginx", "envoy"))} if plan.maybe(0.7) else {}
+    limits = dice.choice(({"max_in_flight": 2}, {"max_connections": [2]}, {"limiter": "gradient"},
+                          {"hedge": {"delay": "20ms"}}, {"breaker": {}}))
+    load["target"] = plan.add("balancer", (1, 1, 2), [load["target"]], **product, **limits)
+    if plan.maybe(0.2):
+        monitoring(plan)
+    cpu = {"receive": dice.choice(("30us", "300us", "3ms", "10ms")),
+           "request": dice.choice(("1ms", "10ms")), "overtake_after": dice.choice((None, "50ms"))}
+    return {"duration": f"{plan.seconds}s", "nodes": plan.groups, "cpu": cpu,
+            "workload": load | {"clients": 2, "arrivals": {"poisson": "100/s"}},
+            **({"failure_detector": "heartbeat"} if plan.watched or plan.maybe(0.2) else {})}
+
+
 def plan_with(dice, algorithms):
     """A plan that has these algorithms, unless no skeleton uses them."""
     for _ in range(100):

@@ -51,14 +51,16 @@ def install(job, tools):
         raise Skipped(f"scripts/setup {tools} could not install its tools")
 
 
-def was_too_short(out):
+def misses_goals(summary):
+    return "--profile" in summary["cells"][0]["arguments"] and any(
+        goal["open"] and goal["demanded"] and not goal["count"] for goal in summary["goals"])
+
+
+def was_too_short(summary):
     """Whether a sweep ran out of time before its first verdict, or before it reached its goals."""
-    summary = json.loads((out / "summary.json").read_text("utf-8"))
-    misses_goals = ("--profile" in summary["cells"][0]["arguments"]
-                    and any(goal["open"] and not goal["count"] for goal in summary["goals"]))
     return (summary["runs"] < ENOUGH_RUNS and summary["inconclusive"] == summary["starved"]
             and summary["diverged"] == 0
-            and (misses_goals or summary["runs"] == summary["starved"]))
+            and (misses_goals(summary) or summary["runs"] == summary["starved"]))
 
 
 def sweep(night, job, scenario, seconds, *more):
@@ -70,10 +72,14 @@ def sweep(night, job, scenario, seconds, *more):
     code = job.call(night.ballast, "sweep", scenario, "--for", f"{seconds:.3f}s", "--out", out,
                     "--seeds", f"{night.first}..{night.first + SEEDS - 1}", "--jobs", night.jobs,
                     "--shrink", f"{min(seconds, 10):.3f}s", *more, within=seconds + 2 * MINUTE)
-    if code != 0 and not (code == 2 and was_too_short(out)):
+    if code not in (0, 2):
         raise Failed(meaning(code))
+    summary = json.loads((out / "summary.json").read_text("utf-8"))
+    is_complete = code == 0 and not misses_goals(summary)
+    if not is_complete and not was_too_short(summary):
+        raise Failed(meaning(code) if code else "a coverage goal was never reached")
     shutil.rmtree(out)
-    return code == 0
+    return is_complete
 
 
 @step(10, weight=6)

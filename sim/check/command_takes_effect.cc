@@ -8,7 +8,7 @@ namespace ballast {
 namespace {
 
 // A later command may undo the effect, so any membership counts that a node has stated since the
-// command was issued. A transfer of leadership promises nothing: its target may lose the election.
+// command was issued. Transfers of the leadership have a check of their own.
 class CommandTakesEffect final : public Duty {
  public:
   explicit CommandTakesEffect(const Group& group) {

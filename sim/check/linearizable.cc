@@ -61,6 +61,7 @@ class Converter {
     if (model_ == history::Model::fenced_lock) op.owner = owner_of(seen.request);
     op.argument = word(seen.value);
     op.expected = word(seen.expected);
+    op.process = static_cast<history::Word>(seen.process);
     op.invoked = seen.invoked;
     op.ended = seen.returned;
     if (seen.slot > 0) op.slot = seen.slot;
@@ -290,6 +291,17 @@ class Linearization {
 // The budget for minimising a counterexample, in configurations.
 constexpr std::uint64_t max_to_explain = 200'000;
 
+// Makes an operation a subject of the violation, which ends with the last answer that proves it.
+void mention(const history::RecordedOperation& op, bool proves, const RunHistory& recorded,
+             LinearizabilityResult& result) {
+  const auto& [request, server] = recorded.origin(op);
+  result.sentence.about(request).about(request.client);
+  if (server) result.sentence.about(server);
+  if (!proves || !op.known() || op.ended < result.at) return;
+  result.at = op.ended;
+  result.client = request.client;
+}
+
 // Fills in the parts of the result that describe a violation.
 void describe_violation(const history::History& history, const RunHistory& recorded,
                         history::Model model, const history::ObjectVerdict& verdict,
@@ -304,20 +316,12 @@ void describe_violation(const history::History& history, const RunHistory& recor
   result.sentence = std::string(name_of(headline.anomaly)).c_str();
   if (history.objects.size() > 1) result.sentence += Sentence(" on key {}", key);
   result.sentence.about(key) += ": " + headline.text;
-  const auto mention = [&](std::uint32_t index) {
-    const auto& [request, server] = recorded.origin(history.operations[index]);
-    result.sentence.about(request).about(request.client);
-    if (server) result.sentence.about(server);
-  };
-  for (const std::uint32_t index : headline.operations) {
-    mention(index);
-    const history::RecordedOperation& op = history.operations[index];
-    if (!op.known() || op.ended < result.at) continue;
-    result.at = op.ended;
-    result.client = recorded.origin(op).request.client;
-  }
+  result.symptom = headline.text;
+  for (const std::uint32_t index : headline.operations)
+    mention(history.operations[index], /*proves=*/true, recorded, result);
   if (headline.anomaly != history::ObjectAnomaly::unnamed) return;
-  for (const std::uint32_t index : why.named) mention(index);
+  for (const std::uint32_t index : why.named)
+    mention(history.operations[index], /*proves=*/false, recorded, result);
 }
 
 }  // namespace
@@ -378,11 +382,16 @@ LinearizabilityResult check_linearizable(std::deque<ClientOperation> operations,
   history::LinearizabilityCheck::Limits limits;
   limits.nodes = budget;
   history::LinearizabilityCheck check(history, model, limits);
-  while (check.advance(std::uint64_t{1} << 14)) {
-    if (interrupted == nullptr || *interrupted == 0) continue;
-    return {Linearizability::unknown, 0, "linearizable: the search was interrupted", {}, {}, {}};
+  const auto unknown = [](Sentence why) {
+    return LinearizabilityResult{Linearizability::unknown, 0, std::move(why), {}, {}, {}, {}};
+  };
+  while (check.advance(std::uint64_t{1} << 14) && check.answer() != Linearizability::no) {
+    if (interrupted != nullptr && *interrupted != 0)
+      return unknown("linearizable: the search was interrupted");
+    if (budget > 0 && check.nodes() / 3 > std::max(budget, 64 * recorded.succeeded()))
+      return unknown("linearizable: the search budget of all keys together was spent");
   }
-  LinearizabilityResult result{check.answer(), recorded.succeeded(), {}, {}, {}, {}};
+  LinearizabilityResult result{check.answer(), recorded.succeeded(), {}, {}, {}, {}, {}};
   if (result.answer == Linearizability::yes) return result;
   for (const history::ObjectVerdict& verdict : check.objects()) {
     if (verdict.answer != result.answer) continue;
@@ -397,6 +406,39 @@ LinearizabilityResult check_linearizable(std::deque<ClientOperation> operations,
   return result;
 }
 
+LinearizabilityResult check_consistency(std::deque<ClientOperation> operations,
+                                        std::string_view promise, std::uint64_t budget,
+                                        history::Model model, std::uint32_t servers) {
+  LinearizabilityResult result;
+  result.answer = Linearizability::unknown;
+  std::optional<history::WantedConsistency> wanted = history::parse_consistency(promise);
+  if (!wanted || !history::judges(wanted->model, model)) {
+    result.sentence = Sentence("consistency: {} is no model for a {}", promise, model);
+    return result;
+  }
+  wanted->writes = history::WriteOrder::any;  // no weaker model promises the order of real time
+  history::History history;
+  const RunHistory recorded(std::move(operations), model, servers, {}, history);
+  const auto verdict = history::judge_consistency(history, model, *wanted, {.nodes = budget});
+  result.succeeded = recorded.succeeded();
+  if (verdict.answer == history::Holds::yes) {
+    result.answer = Linearizability::yes;
+  } else if (verdict.breaches.empty()) {
+    result.sentence = Sentence("consistency: {} is undecided", promise);
+    for (const std::string& why : verdict.unchecked) result.sentence += "; " + why;
+  } else {
+    const history::Violation& breach = verdict.breaches.front();
+    result.answer = Linearizability::no;
+    result.key = recorded.key_of(breach.object);
+    result.symptom = breach.sentence.substr(0, breach.sentence.find_last_not_of('.') + 1);
+    result.explanation = "history.jsonl names the client and the session of each process";
+    result.sentence = Sentence("The promise {} is broken: {}", promise, result.symptom);
+    for (const std::uint32_t index : breach.operations)
+      mention(history.operations[index], /*proves=*/true, recorded, result);
+  }
+  return result;
+}
+
 bool is_sharper_anomaly(std::string_view pattern, std::string_view than) {
   using history::ObjectAnomaly;
   constexpr auto names = enumerators(ObjectAnomaly{});
@@ -404,6 +446,7 @@ bool is_sharper_anomaly(std::string_view pattern, std::string_view than) {
     return static_cast<ObjectAnomaly>(std::find(names.begin(), names.end(), name) - names.begin());
   };
   return anomaly(pattern) > anomaly(than) &&
+         anomaly(pattern) != ObjectAnomaly::duplicate_execution &&
          (anomaly(than) == ObjectAnomaly::unnamed || anomaly(pattern) <= ObjectAnomaly::stale_read);
 }
 

@@ -26,6 +26,7 @@ struct LinearizabilityResult {
   // the request, client and server of each operation that clashes. For `unknown`: the budget that
   // ran out.
   Sentence sentence;
+  std::string symptom;      // for `no`: the headline without the name of the anomaly
   std::string explanation;  // for `no`: the argument with exact times
   Time at;                  // for `no`: when the last answer arrived that the headline rests on
   NodeId client;            // for `no`: the client of that answer
@@ -41,7 +42,8 @@ std::optional<LinearizabilityResult> check_in_log_order(
     history::Model model);
 
 // Checks each key separately, as `ballast check` does. Every object starts empty, free or at 0.
-// `budget` limits the configurations that the search visits for one key. The function frees the
+// `budget` limits the configurations that the search visits for one key. All keys together get
+// three times as many, or some 200 for each operation. The function frees the
 // operations as it reads them, because a long run has no memory for a second copy.
 // `servers` names clients and servers as Sentence::text does.
 // A long search ends as `unknown` when *interrupted is not 0.
@@ -53,8 +55,14 @@ LinearizabilityResult check_linearizable(std::deque<ClientOperation> operations,
                                          std::span<const Downtime> downtimes = {},
                                          const volatile int* interrupted = nullptr);
 
+// The same for a weaker model, named as in Support::consistency. Each session is a process.
+LinearizabilityResult check_consistency(std::deque<ClientOperation> operations,
+                                        std::string_view promise, std::uint64_t budget,
+                                        history::Model model, std::uint32_t servers);
+
 // Whether the first of these patterns of headlines says all that the second says, and more. A lost
 // write does not count as a sharper stale read: removing the reads that refute a loss proves none.
+// A duplicate execution never counts, because it may be another bug.
 bool is_sharper_anomaly(std::string_view pattern, std::string_view than);
 
 }  // namespace ballast

@@ -22,6 +22,7 @@ Voters::Voters(Group group) : group_(std::move(group)) {
 
 bool Voters::hear(const StatedFact& heard) {
   Known& known = known_[heard.node];
+  are_stated_ = are_stated_ || heard.fact->is<Reconfigured>() || heard.fact->is<VotersChanged>();
   if (const auto* reconfigured = heard.fact->get_if<Reconfigured>()) {
     std::vector<VoterSet> sets;
     if (reconfigured->voters != 0) sets = {{0, reconfigured->voters, reconfigured->outgoing}};

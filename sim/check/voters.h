@@ -25,6 +25,8 @@ class Voters {
   }
   // Returns whether the fact has changed the voters that its node knows.
   bool hear(const StatedFact& heard);
+  // Whether any node has ever stated the voters.
+  bool are_stated() const { return are_stated_; }
   // Resets a node that has crashed or boots. Returns whether it knew of a membership change.
   bool forget(NodeId node);
 
@@ -60,6 +62,7 @@ class Voters {
   static bool pass(std::uint64_t executed, Known& known);
 
   Group group_;
+  bool are_stated_ = false;
   PerNode<Known> known_;
 };
 

@@ -39,6 +39,7 @@ NamedRun find_run(const std::string& path, const Arguments& arguments) {
     run.scenario = std::move(*scenario);
   }
   if (seed) {
+    if (run.repro) run.scenario = without_event_numbers(std::move(run.scenario));
     run.scenario.seed = *seed;
     run.repro.reset();
   }

@@ -42,7 +42,10 @@ class CurveMeasurer {
 
   std::vector<CurveLine> measure() {
     const bool finds_loads = options_.loads.empty();
-    if (finds_loads) trials_.all(lines_.size(), [&](std::size_t line) { find_capacity(line); });
+    trials_.all(lines_.size(), [&](std::size_t line) {
+      lines_[line].own_violation = violation_as_written(variants_[line], trials_.interrupted());
+      if (finds_loads) find_capacity(line);
+    });
     std::vector<Wanted> wanted;
     for (std::size_t line = 0; line < lines_.size(); ++line) {
       for (const OfferedLoad load : finds_loads ? loads_of(lines_[line]) : options_.loads) {
@@ -70,9 +73,10 @@ class CurveMeasurer {
     std::uint64_t high = 0;
   };
 
-  LoadRun run_once(std::size_t line, OfferedLoad load, std::uint64_t seed,
-                   std::uint64_t requests) const {
-    LoadRun run = measure_load(variants_[line], load, seed, requests, trials_.interrupted());
+  LoadRun run_once(std::size_t line, OfferedLoad load, std::uint64_t seed, std::uint64_t requests,
+                   bool checked = false) const {
+    LoadRun run =
+        measure_load(variants_[line], load, seed, requests, trials_.interrupted(), checked);
     options_.progress();
     return run;
   }
@@ -85,7 +89,7 @@ class CurveMeasurer {
   void note_trouble(std::size_t line, OfferedLoad load, std::uint64_t seed, const LoadRun& run) {
     std::optional<CurveTrouble>& known = lines_[line].trouble;
     if (run.trouble.empty() || (known && known->violated >= run.violated)) return;
-    known = {load, seed, run.trouble, run.violated};
+    known = {load, seed, run.trouble, run.violated, run.ended};
   }
 
   // Steps by `factor` percent until the answer changes, and then bisects to `precision` percent.
@@ -183,7 +187,8 @@ class CurveMeasurer {
       // An overloaded run lasts as long as one at the capacity, so that its queues fill.
       const std::uint64_t capacity = lines_[line].capacity;
       const std::uint64_t more = capacity == 0 ? 0 : requests_ * load.milli / capacity;
-      runs[i] = run_once(line, load, seeds_[i % seeds], std::max(requests_, more));
+      runs[i] =
+          run_once(line, load, seeds_[i % seeds], std::max(requests_, more), /*checked=*/true);
     });
     for (std::size_t i = 0; i < wanted.size(); ++i) {
       const auto& [line, load] = wanted[i];

@@ -35,6 +35,7 @@ struct CurveTrouble {
   std::uint64_t seed = 0;
   std::string sentence;
   bool violated = false;
+  Time ended = {};  // if it is violated
 };
 
 struct CurveLine {
@@ -45,6 +46,7 @@ struct CurveLine {
   bool is_saturated = false;
   RequestCounts lightest_failure;       // of the search; it explains a line without points
   std::optional<CurveTrouble> trouble;  // the first violation, or else the first of the others
+  std::string own_violation;            // see violation_as_written()
 
   // The lightest and the heaviest point that is not overloaded; null if there is none.
   const CurvePoint* lightest() const;

@@ -28,7 +28,7 @@ ProbedRun probe_run(const Scenario& scenario, const std::vector<Requirement>& re
                    outcome.verdict == Verdict::inconclusive,
                    outcome.latencies.count(),
                    outcome.failures.count(),
-                   measures_of(outcome),
+                   final_measures_of(outcome),
                    outcome.invoked,
                    outcome.open};
   for (const Requirement& each : required) {
@@ -46,6 +46,7 @@ FrontierProbe probe_seeds(const Scenario& base, const std::vector<Requirement>& 
   const std::size_t finished = trials.all(runs.size(), [&](std::size_t i) {
     Scenario scenario = base;
     scenario.seed = seeds[i];
+    scenario.expect = {Verdict::held, {}, required};
     runs[i] = probe_run(scenario, required);
   });
   FrontierProbe probe;

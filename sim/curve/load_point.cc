@@ -121,42 +121,20 @@ class LoadWindow final : public Recorder, public RunProgress {
   std::vector<std::int64_t> open_sums_{0};  // of open_, up to each invocation of the window
 };
 
-std::string largest_part(const BusyTime& busy) {
-  const auto shorter = [](const auto& a, const auto& b) { return a.time < b.time; };
-  const auto most = std::max_element(busy.parts().begin(), busy.parts().end(), shorter);
-  if (most == busy.parts().end()) return {};
-  const std::string what = most->activity == Activity::applying ? "commands" : "requests";
-  return std::string(name_of(most->activity)) + " " +
-         (most->message.empty() ? what : most->message);
-}
-
-std::array<Busiest, resource_count> busiest_of(const Scenario& s, const std::vector<Usage>& usage,
-                                               Duration window) {
-  std::array<Busiest, resource_count> busiest;
-  NodeId node;
-  const auto offer = [&](Resource resource, Wide ns, const std::string& mostly = {}) {
-    // Work counts when it is taken on, so an overloaded resource may have more than it can do.
-    const Wide share = std::min<Wide>(ns * 1'000'000 / static_cast<Wide>(window.ns), 1'000'000);
-    Busiest& most = busiest[static_cast<std::size_t>(resource)];
-    if (share > most.share) most = {node, static_cast<std::uint64_t>(share), mostly};
-  };
-  const auto ns = [](Duration time) { return static_cast<Wide>(time.ns); };
-  for (const NodeGroup& group : s.groups) {
-    for (std::uint32_t i = 0; i < group.count; ++i) {
-      node = node.next();
-      const Usage& used = usage[node.value - 1];
-      offer(Resource::cpu, ns(used.cpu.total()) / s.cpu_of(group).cores, largest_part(used.cpu));
-      offer(Resource::nic, ns(used.nic.total()), largest_part(used.nic));
-      offer(Resource::disk, ns(used.disk));
-      const std::uint64_t capacity = group.algorithm->options(group.config_of(node)).capacity();
-      if (capacity > 0)
-        offer(Resource::workers, Wide{used.requests} * 1'000'000'000'000 / capacity);
-    }
-  }
-  return busiest;
+std::string violation_text(const Scenario& s, const RunOutcome& outcome) {
+  if (outcome.violations.empty()) return {};
+  const Violation& first = outcome.violations.front();
+  return first.property + " is violated: " + first.sentence.brief(s.server_count());
 }
 
 }  // namespace
+
+std::string violation_as_written(const Scenario& scenario, const volatile int* interrupted) {
+  Scenario s = scenario;
+  s.budget.events = std::min<std::uint64_t>(s.budget.events, 5'000'000);
+  const std::string text = violation_text(s, run(s, {.interrupted = interrupted}));
+  return text.empty() ? text : "under the scenario's own load, " + text;
+}
 
 std::string to_text(OfferedLoad load) {
   if (load.clients > 0)
@@ -226,7 +204,7 @@ std::uint64_t usual_requests(const Scenario& scenario) {
 Scenario under_load(const Scenario& scenario, OfferedLoad load, std::uint64_t seed) {
   Scenario s = scenario;
   s.seed = seed;
-  s.check = {s.check.safety, s.check.except, {}, {}, {}, {}};
+  s.check = {s.check.safety, s.check.except, s.check.linearizable, {}, {}, {}};
   s.expect.reset();
   s.statistics.reset();
   Workload& workload = *s.workload;
@@ -249,16 +227,16 @@ Scenario under_load(const Scenario& scenario, OfferedLoad load, std::uint64_t se
 }
 
 LoadRun measure_load(const Scenario& scenario, OfferedLoad load, std::uint64_t seed,
-                     std::uint64_t requests, const volatile int* interrupted) {
+                     std::uint64_t requests, const volatile int* interrupted, bool checked) {
   const Scenario s = under_load(scenario, load, seed);
   LoadWindow window(std::max(requests, std::uint64_t{10} * load.clients), interrupted);
   RunOutcome outcome = run(
-      s, {.recorder = &window, .check = false, .interrupted = &window.stop, .progress = &window});
+      s, {.recorder = &window, .check = checked, .interrupted = &window.stop, .progress = &window});
   LoadRun measured;
   measured.violated = !outcome.violations.empty();
   if (measured.violated) {
-    const Violation& first = outcome.violations.front();
-    measured.trouble = first.property + " is violated: " + first.sentence.text();
+    measured.trouble = violation_text(s, outcome);
+    measured.ended = outcome.ended;
   } else if (!window.to || *window.to == *window.from) {
     measured.trouble = outcome.cut_short && !outcome.reasons.empty()
                            ? outcome.reasons.front()

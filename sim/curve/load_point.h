@@ -11,6 +11,7 @@
 #include <string>
 
 #include "sim/protocol/checking/meter.h"
+#include "sim/run/usage.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast {
@@ -27,17 +28,6 @@ struct OfferedLoad {
 };
 // "800/s", "100 clients".
 std::string to_text(OfferedLoad load);
-
-// The workers are those of an algorithm that states a capacity, such as an endpoint.
-BALLAST_ENUM(Resource, cpu, nic, disk, workers);
-constexpr std::size_t resource_count = 4;
-
-// The node that used a resource most.
-struct Busiest {
-  NodeId node;              // none if the resource is unused or has no limit
-  std::uint64_t share = 0;  // of the time, in millionths
-  std::string mostly = {};  // "sending AppendEntries"; may be empty
-};
 
 // The requests of a window.
 struct RequestCounts {
@@ -60,9 +50,14 @@ struct RequestCounts {
 struct LoadRun : RequestCounts {
   Figures measures;  // see measures.h; those of meters cover the whole run
   std::array<Busiest, resource_count> busiest;
-  std::string trouble;  // why the window is incomplete: a failed ensure(), or a budget
+  std::string trouble;  // why the window is incomplete: a violation, or a budget
   bool violated = false;
+  Time ended;  // if it is violated
 };
+
+// Runs the scenario with its own load, seed and checks, for at most five million events. Returns
+// the violation; empty if there is none.
+std::string violation_as_written(const Scenario& scenario, const volatile int* interrupted);
 
 // Says why the load of this scenario cannot be varied; empty if it can.
 std::string why_load_is_fixed(const Scenario& scenario);
@@ -73,11 +68,12 @@ bool has_finite_resource(const Scenario& scenario);
 // A window that suits the scenario. Many queues need many requests to settle.
 std::uint64_t usual_requests(const Scenario& scenario);
 
-// The scenario that measure_load() runs. It runs without checks, which are the work of a sweep.
+// The scenario that measure_load() runs. It has no checks of progress, which an overload fails.
 Scenario under_load(const Scenario& scenario, OfferedLoad load, std::uint64_t seed);
 
-// REQUIRES that why_load_is_fixed() is empty. `interrupted` may be null.
+// REQUIRES that why_load_is_fixed() is empty. `interrupted` may be null. Checks take time, so the
+// runs of a search leave them out. The runs whose results are shown are `checked`.
 LoadRun measure_load(const Scenario& scenario, OfferedLoad load, std::uint64_t seed,
-                     std::uint64_t requests, const volatile int* interrupted);
+                     std::uint64_t requests, const volatile int* interrupted, bool checked = false);
 
 }  // namespace ballast

@@ -4,6 +4,7 @@
 
 #include <array>
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 #include "sim/kernel/network.h"
@@ -13,6 +14,7 @@
 
 namespace ballast {
 
+class Process;
 class World;
 
 // The kinds of observable occurrences: the first column of a trace line.
@@ -98,6 +100,11 @@ struct Occurrence {
   std::string_view state;
 };
 
+// The condition of a processor from the moment at which a step has waited for `overload_wait`,
+// until no step waits. Checks treat the node as they treat one that a fault has slowed down.
+inline constexpr std::string_view cpu_overloaded = "cpu_overloaded";
+inline constexpr Duration overload_wait{250'000'000};
+
 // The command that shows that routes have changed; see World::converge().
 inline constexpr std::string_view rerouting = "rerouting";
 inline bool is_rerouting(const Occurrence& seen) {
@@ -109,11 +116,15 @@ class Observer {
   virtual ~Observer() = default;
   // The kinds of occurrences that this observer receives; queried once, when it is attached.
   virtual OccurrenceMask wants() const = 0;
+  // Whether it gets `received` for requests and answers, even if it wants no other messages.
+  virtual bool wants_requests() const { return false; }
   virtual bool wants_states() const { return false; }
   // Whether the observer needs the state of the next occurrence. Serialising a state can cost more
   // than the step itself, so the world asks each time.
   virtual bool wants_next_state() const { return true; }
   virtual JsonWriter::Style state_style() const { return JsonWriter::Style::compact; }
+  // Appends the text that comes back as Occurrence::state; by default an object in that style.
+  virtual void write_state(const Process& process, std::string& state) const;
   virtual void see(const Occurrence& occurrence, const World& world) = 0;
 };
 

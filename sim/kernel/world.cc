@@ -182,9 +182,14 @@ void World::advance(Time at) {
     return;
   }
   SIM_ASSERT(node.pauses == 0, "a paused node receives nothing");
+  if (session_ && number >= session_->from && event.payload.type == Pools::request_type &&
+      request_of(event.payload) == session_->request) {
+    return answer_from_session(event);
+  }
   ++counters_.received;
   last_sender_ = event.from;
-  if (watched(OccurrenceKind::received)) {
+  if (watched(OccurrenceKind::received) ||
+      (watcher_.requests && event.payload.type <= Pools::answer_type)) {
     capture_state(node);
     Occurrence seen = occurrence(OccurrenceKind::received, id, event.cause);
     seen.peer = event.from;
@@ -433,7 +438,26 @@ World::Held& World::hold(Node& node, EventId step) {
 // Releases facts before messages, so that checkers know the facts before a receiver acts on them.
 void World::release(NodeId id, const Effects& effects, EventId step, std::string_view state_after) {
   if (!effects.facts.empty()) state(id, effects, effects.facts.size(), step, state_after);
+  if (session_) note_session_answer(effects);
   for (const Outgoing& outgoing : effects.sends) transmit(id, outgoing, step, state_after);
+}
+
+void World::note_session_answer(const Effects& effects) {
+  for (const Outgoing& each : effects.sends) {
+    if (each.payload.type != Pools::answer_type) continue;
+    const Answer& answer = pools_.answers()[each.payload.slot];
+    if (answer.request == session_->request && answer.response.outcome == Outcome::ok)
+      session_->answer = answer;
+  }
+}
+
+void World::answer_from_session(const Event& event) {
+  StepContext context = begin_step(at(event.node), event.node, last_event());
+  if (session_->answer)
+    context.reply(*session_->answer, pools_.requests().path(event.payload.slot), effects_.sends);
+  drop(event.from, event.node, event.payload, event.message, DropReason::lost, event.cause);
+  handler_watch_.leave();
+  release(event.node, effects_, last_event(), {});
 }
 
 // Publishes the first `facts` facts of a step.
@@ -475,6 +499,10 @@ void World::state(NodeId id, const Effects& effects, std::size_t facts, EventId 
   const bool impaired = network_.may_meet_conditions(from, outgoing.to);
   const std::uint64_t bytes = impaired ? size_of(outgoing.payload) : 0;
   Delivery delivery = network_.send(from, outgoing.to, leaves, bytes);
+  if (delivery.arrivals > 1 && delivers_once_) {
+    const NodeId client = request_of(outgoing.payload).client;
+    if (client && client.value <= node_count() && at(client).is_client) delivery.arrivals = 1;
+  }
   if (delivery.acted != 0) count_conditions(delivery.acted);
   if (!message_fates_.empty()) {
     message_fates_.change(from, outgoing.to, pool.message_name(outgoing.payload.slot), leaves,
@@ -517,6 +545,11 @@ void World::state(NodeId id, const Effects& effects, std::size_t facts, EventId 
   }
 }
 
+RequestId World::request_of(PayloadRef payload) {
+  if (payload.type == Pools::request_type) return pools_.requests()[payload.slot].id;
+  return payload.type == Pools::answer_type ? pools_.answers()[payload.slot].request : RequestId{};
+}
+
 void World::drop(NodeId from, NodeId to, PayloadRef payload, std::uint64_t message,
                  DropReason reason, EventId cause) {
   ++counters_.dropped[static_cast<std::size_t>(reason)];
@@ -551,9 +584,13 @@ void World::capture_state(const Node& node) {
 }
 
 void World::serialise_state(const Node& node) {
-  JsonWriter w(state_, watcher_.observer->state_style());
+  watcher_.observer->write_state(*node.process, state_);
+}
+
+void Observer::write_state(const Process& process, std::string& state) const {
+  JsonWriter w(state, state_style());
   w.begin_object();
-  node.process->write_state(w);
+  process.write_state(w);
   w.end_object();
 }
 

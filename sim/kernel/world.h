@@ -100,6 +100,12 @@ class World {
   void set_message_fates(MessageOverrides fates) { message_fates_ = std::move(fates); }
   // The bytes of each client value in a message or a record; see Command::carries_value().
   void set_value_size(std::uint64_t bytes) { value_size_ = bytes; }
+  // No link then duplicates or replays a client's request, on any hop. Nor does it repeat an
+  // answer, because the client would follow a redirect twice.
+  void deliver_requests_once() { delivers_once_ = true; }
+  // For an experiment: from this event on, no node sees the request. As in a store with sessions,
+  // a copy gets the answer that was sent before, if there is one.
+  void deduplicate(RequestId request, EventId from) { session_ = Session{request, from, {}}; }
   // Boots every node, in order, at time 0.
   void boot();
 
@@ -307,6 +313,8 @@ class World {
     Time last_end;               // of these steps
     Duration due;                // the costs of the current step so far
     bool executes = false;       // the node has stated a fact that executes a command
+    bool is_overloaded = false;  // see cpu_overloaded
+    Time busy_since;             // a step that has waited longer has waited for a fault
     Stream draws;
 
     Time& first_free();
@@ -470,12 +478,15 @@ class World {
   bool hold_back(Node& node, NodeId id, std::uint32_t entry);
   void queue_dispatch(Node& node, NodeId id);
   std::optional<Waiting> take_waiting(Node& node, NodeId id);
-  void stop_processor(Node& node);
+  void set_overloaded(NodeId id, bool is_overloaded);
+  void stop_processor(Node& node, NodeId id);
   static void charge(Node& node, Activity activity, std::string_view message, Duration cost);
   void charge_message(Node& node, Activity activity, PayloadRef payload, bool is_request);
   static void charge_commands(Node& node, const std::vector<Fact>& facts);
   Time pay(Processor& cpu) const;
   void refuse(Node& node, NodeId id, const Event& event, StepContext& context);
+  void note_session_answer(const Effects& effects);
+  void answer_from_session(const Event& event);
   bool occupy(Node& node, NodeId id, EventId step);
   EventId resume_step(Node& node, NodeId id);
 
@@ -514,6 +525,8 @@ class World {
                                 Time arrival);
   void drop(NodeId from, NodeId to, PayloadRef payload, std::uint64_t message, DropReason reason,
             EventId cause);
+  // The request that a payload is or answers; an empty id for any other payload.
+  RequestId request_of(PayloadRef payload);
   void discard(const Effects& effects);
   // Tells the sender of a message that was dropped, if it wants to know.
   void report_failure(bool is_refused, NodeId sender, NodeId peer, PayloadRef payload);
@@ -558,11 +571,19 @@ class World {
   std::uint64_t bytes_journalled_ = 0;
   std::uint64_t value_size_ = 0;
   bool has_cards_ = false;  // some node has a card with a bandwidth
+  bool delivers_once_ = false;
+  struct Session {
+    RequestId request;
+    EventId from;
+    std::optional<Answer> answer;
+  };
+  std::optional<Session> session_;  // see deduplicate()
 
   // The observer and its subscriptions. Copies of the world do not inherit them.
   struct Watcher {
     Observer* observer = nullptr;
     OccurrenceMask wanted = 0;
+    bool requests = false;
     bool states = false;
     Occurrence stated;  // reused, because facts are the most frequent occurrences
     Watcher() { stated.what = OccurrenceKind::stated; }

@@ -76,6 +76,7 @@ void World::reseed(std::uint64_t seed) {
 void World::observe(Observer* observer) {
   watcher_.observer = observer;
   watcher_.wanted = observer == nullptr ? 0 : observer->wants();
+  watcher_.requests = observer != nullptr && observer->wants_requests();
   watcher_.states = observer != nullptr && observer->wants_states();
 }
 

@@ -46,7 +46,7 @@ void World::crash(NodeId id, CrashStyle style) {
   node.refuses = style.refuses;
   node.pauses = 0;
   node.fault_bits &= ~paused_bit;
-  stop_processor(node);
+  stop_processor(node, id);
   stop_card(node);
   truncate(node, node.durable);
   state_survivors(node, id);

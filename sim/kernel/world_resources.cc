@@ -130,7 +130,7 @@ void World::queue_dispatch(Node& node, NodeId id) {
   Processor& cpu = node.processor;
   if (!cpu.has_waiting()) {
     node.fault_bits &= ~queue_bit;
-    return;
+    return set_overloaded(id, false);
   }
   const Time free = cpu.costs ? cpu.first_free() : now_;
   cpu.dispatch = next_sequence_++;
@@ -159,11 +159,25 @@ std::optional<World::Waiting> World::take_waiting(Node& node, NodeId id) {
   part.pop();
   cpu.slowed_until.reset();
   if (&part == &cpu.queue && (head.entry & timer_bit) == 0) --cpu.messages;
+  if (!cpu.costs || cpu.first_free() < now_) cpu.busy_since = now_;
+  if (now_ - std::max(head.since, cpu.busy_since) >= overload_wait) set_overloaded(id, true);
   return head;
 }
 
+void World::set_overloaded(NodeId id, bool is_overloaded) {
+  const OccurrenceKind what = is_overloaded ? OccurrenceKind::imposed : OccurrenceKind::lifted;
+  if (std::exchange(at(id).processor.is_overloaded, is_overloaded) == is_overloaded ||
+      !watched(what))
+    return;
+  Occurrence seen = occurrence(what, id, {});
+  seen.sentence = cpu_overloaded;
+  seen.target = FaultTarget::processor;
+  show(seen);
+}
+
 // The steps in progress are lost, with their records. Waiting messages find the node down.
-void World::stop_processor(Node& node) {
+void World::stop_processor(Node& node, NodeId id) {
+  set_overloaded(id, false);
   Processor& cpu = node.processor;
   while (cpu.has_waiting()) {
     Ring<Waiting>& part = cpu.next_part(now_);

@@ -87,22 +87,17 @@ std::vector<ClientOperation> HistoryRecorder::crashed(NodeId client, Time at) {
 
 Histogram HistoryRecorder::failures(Time end) const {
   Histogram all = failures_;
-  for (const auto& of_client : sessions_) {
-    for (const Session& s : of_client) {
-      const Duration waited = end - s.current.invoked;
-      if (s.open && waited > latencies_.max()) all.record(counted(Completion::info, waited));
-    }
-  }
+  for_each_open([&](const ClientOperation& op) {
+    const Duration waited = end - op.invoked;
+    if (waited > latencies_.max()) all.record(counted(Completion::info, waited));
+  });
   return all;
 }
 
 Wide HistoryRecorder::open_for(Time now) const {
   Wide sum = 0;
-  for (const auto& of_client : sessions_) {
-    for (const Session& s : of_client) {
-      if (s.open) sum += static_cast<std::uint64_t>((now - s.current.invoked).ns);
-    }
-  }
+  for_each_open(
+      [&](const ClientOperation& op) { sum += static_cast<std::uint64_t>((now - op.invoked).ns); });
   return sum;
 }
 

@@ -44,6 +44,14 @@ class HistoryRecorder {
   // The latencies charged to failed operations; see measure/latency.h. An operation that is open at
   // `end` counts as failed only if it has waited longer than any success took.
   Histogram failures(Time end) const;
+  // Calls `visit` with each open operation.
+  void for_each_open(const auto& visit) const {
+    for (const auto& of_client : sessions_) {
+      for (const Session& s : of_client) {
+        if (s.open) visit(s.current);
+      }
+    }
+  }
   // The latency charged to an operation. A failure costs at least the timeout.
   Duration counted(Completion outcome, Duration waited) const {
     return outcome == Completion::ok ? waited : std::max(waited, timeout_);

@@ -152,6 +152,9 @@ struct Workload {
   // The requests of the job model's recording or else of the replay, and their times from `start`.
   std::size_t recorded_count() const;
   Duration recorded_at(std::size_t index) const;
+  bool has_retries_off() const {
+    return !retry_after || *retry_after >= timeout || (retry_budget && retry_budget->is_zero());
+  }
   // Whether the requests come to an end of their own.
   bool is_finite() const {
     return script || stop || std::holds_alternative<Replay>(arrivals) || jobs.recorded_count() > 0;
@@ -204,7 +207,8 @@ struct Workload {
           .at_least(1),
       field("retry_after", &Workload::retry_after,
             "The time after which a client retries an unanswered request, at another server if "
-            "possible; null for never. Retries of jobs (operation work) are limited by attempts.")
+            "possible. With null, neither clients nor links repeat a request. Retries of jobs "
+            "(operation work) are limited by attempts.")
           .at_least(1),
       field("attempts", &Workload::attempts,
             "The maximum number of attempts for a job (operation work), one per retry_after. "

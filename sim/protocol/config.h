@@ -54,7 +54,7 @@ struct Traits {
   // if a FaultTolerance (checking/duty.h) promises more.
   QuorumSystem quorums = {};
   // Whether a request takes effect once, however often and at whichever nodes it arrives. Otherwise
-  // the retries of a balancer withdraw the promise of linearizability.
+  // a write may take effect twice behind a balancer that retries.
   bool removes_duplicates = false;
   // Whether each node serves requests without the others, so that a health check says it all.
   bool independent_nodes = false;
@@ -63,11 +63,17 @@ struct Traits {
   Forwarding forwarding = Forwarding::none;
   // Whether a group that forwards may send one request several times.
   bool repeats_requests = false;
+  // Whether a group that forwards gives each request one of a few places, and counts on TCP to end
+  // the request. Links carry datagrams, so a stall after a lost message is then inconclusive.
+  bool relies_on_tcp = false;
   // Whether a group that forwards sends each key to one of its member groups, and finds a node
   // there that serves. The members are then the shards of one store.
   bool splits_keys = false;
   // Whether sweeps may act as an operator, who sends any Administration about any member.
   bool takes_commands = false;
+  // Whether `quorums` holds for a group that takes commands, until a node states other voters.
+  // Otherwise the quorum is a guess, unless the nodes state Reconfigured at their start.
+  bool states_voters = false;
   // The job model that the workload must have (job_model.h); empty for plain requests.
   std::string_view job_model = {};
 
@@ -121,6 +127,10 @@ class AlgorithmConfig {
   // For `ballast route`: where an idle group sends each key while these members are down.
   virtual KeyMap route(const Peers& peers, std::span<const std::string> keys,
                        std::span<const NodeId> down) const;
+
+  // For a group that divides the keys: the number of a key's shard. The check `liveness` demands
+  // answers from each shard. Follows connect().
+  virtual std::optional<std::size_t> shard_of(std::uint64_t /*key*/) const { return {}; }
 
   // Draws other, even extreme, options for one run of a sweep. The algorithm must work with them if
   // a round trip, disks included, usually takes `round_trip`.

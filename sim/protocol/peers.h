@@ -34,6 +34,9 @@ struct Support {
   bool served = true;
   // If false, a scenario gets the check `linearizable` only by naming it.
   bool linearizable = true;
+  // The weaker model that the group promises instead, as `ballast check --consistency` takes it:
+  // "sequential", "bounded-staleness=500ms". Empty for none.
+  std::string consistency = {};
   // For an operation that is not served: which option would serve it.
   std::string advice = {};
 };

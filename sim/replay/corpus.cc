@@ -6,23 +6,33 @@
 #include "sim/base/assert.h"
 #include "sim/base/errors.h"
 #include "sim/base/escape.h"
+#include "sim/base/text.h"
 #include "sim/output/files/invocation.h"
 #include "sim/output/text/names.h"
+#include "sim/replay/fix.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/programs.h"
 
 namespace ballast {
 namespace {
 
+bool is_canary(const Repro& repro) {
+  return repro.scenario.expect && repro.scenario.expect->verdict == Verdict::violated;
+}
+
 CorpusCase replay(const Corpus::Entry& entry, const volatile int* interrupted) {
   const std::string again = own_command("replay") + shell_quoted(entry.file);
   set_replay_command(again.c_str());
-  const RunOutcome outcome = run(entry.repro.scenario, {nullptr, true, interrupted});
+  const RunOutcome outcome = is_canary(entry.repro)
+                                 ? run(entry.repro.scenario, {.interrupted = interrupted})
+                                 : try_fix({entry.repro}, interrupted).outcome;
   set_replay_command(nullptr);
   std::string sentence;
   if (!outcome.violations.empty()) {
     const Violation& first = outcome.violations.front();
     sentence = first.property + ": " + Names(entry.repro.scenario).of(first.sentence);
+  } else if (sentence = why_stale(outcome); !sentence.empty()) {
+    return {entry.file, entry.repro.property, CorpusResult::stale, sentence};
   } else if (!outcome.reasons.empty()) {
     sentence = outcome.reasons.front();
   }
@@ -75,9 +85,22 @@ Corpus load_corpus(const std::string& directory, const std::vector<Scenario>& sw
   return corpus;
 }
 
+std::string CorpusCase::command() const {
+  return own_command("replay") + shell_quoted(file) +
+         (result == CorpusResult::missed ? "" : " --fixed");
+}
+
+std::string why_stale(const RunOutcome& outcome) {
+  for (const FiredFault& each : outcome.faults) {
+    if (each.fired) continue;
+    return "the fault " + in_quotes(name_of(each.fault.action)) + " at " +
+           to_brief_text(each.fault.at) + " no longer fires";
+  }
+  return {};
+}
+
 CorpusResult judge_entry(const Repro& repro, const RunOutcome& outcome) {
-  const bool canary = repro.scenario.expect && repro.scenario.expect->verdict == Verdict::violated;
-  if (canary) {
+  if (is_canary(repro)) {
     const Comparison compared = compare(repro, outcome);
     if (!compared.same_violation) return CorpusResult::missed;
     return compared.same_fingerprint ? CorpusResult::reproduced : CorpusResult::same_violation;

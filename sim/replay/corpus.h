@@ -17,18 +17,25 @@ enum class CorpusResult : std::uint8_t {
   reproduced,      // a canary that fails as recorded, bit for bit
   same_violation,  // a canary that violates the same property with another trace
   missed,          // a canary that no longer violates its property
-  skipped          // an entry for a program that the sweep does not have
+  skipped,         // an entry for a program that the sweep does not have
+  stale            // an entry that no longer reaches its situation, because a fault does not fire
 };
 constexpr auto enumerators(CorpusResult) {
-  return std::array<std::string_view, 7>{
-      "held", "regression", "inconclusive", "reproduced", "same_violation", "missed", "skipped"};
+  return std::array<std::string_view, 8>{"held",       "regression",     "inconclusive",
+                                         "reproduced", "same_violation", "missed",
+                                         "skipped",    "stale"};
 }
 
 struct CorpusCase {
   std::string file;
   std::string property;  // the property that the entry records
   CorpusResult result = CorpusResult::held;
-  std::string sentence;  // the violation, or why the run is inconclusive or was skipped
+  std::string sentence;  // the violation, or why the run is inconclusive or tests nothing
+  bool tests_nothing() const {
+    return result == CorpusResult::skipped || result == CorpusResult::stale;
+  }
+  // The command that repeats the entry as the sweep has judged it.
+  std::string command() const;
   static constexpr auto fields = Fields{field("file", &CorpusCase::file).needed(),
                                         field("property", &CorpusCase::property).needed(),
                                         field("result", &CorpusCase::result).needed(),
@@ -51,6 +58,8 @@ Corpus load_corpus(const std::string& directory, const std::vector<Scenario>& sw
 // An entry that expects a violation is a canary: it must violate the recorded
 // property, which shows that the check still works. Any other entry is a fixed bug and must hold.
 CorpusResult judge_entry(const Repro& repro, const RunOutcome& outcome);
+// Names a fault of the run that did not fire; empty if all did.
+std::string why_stale(const RunOutcome& outcome);
 // Replays and judges each entry.
 std::vector<CorpusCase> replay_corpus(const Corpus& corpus, const volatile int* interrupted);
 

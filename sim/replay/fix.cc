@@ -30,26 +30,14 @@ Scenario continued(Scenario scenario) {
   return scenario;
 }
 
-FixTrial try_record(Repro record) {
-  record.scenario.expect.reset();
-  FixTrial trial;
-  for (const bool longer : {false, true}) {
-    trial.continued = longer;
-    trial.scenario = longer ? continued(record.scenario) : record.scenario;
-    trial.outcome = run(trial.scenario);
-    trial.result = judge_entry(record, trial.outcome);
-    if (trial.result != CorpusResult::inconclusive) break;
-  }
-  return trial;
-}
-
-FixTrial with_other_seeds(FixTrial trial, const std::string& property) {
+FixTrial with_other_seeds(FixTrial trial, const std::string& property,
+                          const volatile int* interrupted) {
   Scenario scenario = trial.scenario;
   for (std::uint64_t events = 0;
        trial.other_seeds < max_other_seeds && events < max_other_events;) {
     ++scenario.seed;
     ++trial.other_seeds;
-    RunOutcome outcome = run(scenario);
+    RunOutcome outcome = run(scenario, {.interrupted = interrupted});
     events += outcome.counters.events;
     if (outcome.violations.empty() || outcome.violations.front().property != property) continue;
     trial.result = CorpusResult::regression;
@@ -60,15 +48,37 @@ FixTrial with_other_seeds(FixTrial trial, const std::string& property) {
   return trial;
 }
 
+// The exact schedule shows the bug in the code that failed. Other code has other events, so the
+// faults are also tried at their times.
+FixTrial try_record(const Repro& record, const volatile int* interrupted) {
+  FixTrial trial;
+  const auto attempt = [&](Scenario scenario) {
+    trial.scenario = std::move(scenario);
+    trial.outcome = run(trial.scenario, {.interrupted = interrupted});
+    return trial.result = judge_entry(record, trial.outcome);
+  };
+  trial.is_exact = attempt(record.scenario) == CorpusResult::regression;
+  if (trial.is_exact) return trial;
+  trial.continued = attempt(without_event_numbers(record.scenario)) == CorpusResult::inconclusive;
+  if (trial.continued) attempt(continued(trial.scenario));
+  return trial;
+}
+
 }  // namespace
 
-FixTrial try_fix(const std::vector<Repro>& records) {
+Repro failing_schedule(Repro record) {
+  record.scenario.expect.reset();
+  std::erase_if(record.scenario.faults, [](const Fault& fault) { return !fault.after_event; });
+  return record;
+}
+
+FixTrial try_fix(const std::vector<Repro>& records, const volatile int* interrupted) {
   FixTrial best;
   for (std::size_t i = 0; i < records.size(); ++i) {
-    FixTrial trial = try_record(records[i]);
+    FixTrial trial = try_record(records[i], interrupted);
     trial.record = i;
     if (trial.result == CorpusResult::held)
-      trial = with_other_seeds(std::move(trial), records[i].property);
+      trial = with_other_seeds(std::move(trial), records[i].property, interrupted);
     if (trial.result == CorpusResult::regression) return trial;
     if (best.result != CorpusResult::held) best = std::move(trial);
   }

@@ -11,17 +11,21 @@ namespace ballast {
 
 struct FixTrial {
   CorpusResult result = CorpusResult::inconclusive;  // or held, or regression
-  // The run that decided. If it held, its scenario is fit for the corpus.
+  // The run that decided.
   Scenario scenario;
   RunOutcome outcome;
   std::size_t record = 0;         // the index of the record that it stems from
+  bool is_exact = false;          // its faults follow the recorded events, and not only the times
   bool continued = false;         // it goes on after the recorded end, without the faults
   std::uint64_t other_seeds = 0;  // with which it was repeated
 };
 
+// The record without its expectation, and without the faults that had not fired when it failed.
+Repro failing_schedule(Repro record);
+
 // Runs the records of one failure with the present code. The failure is fixed if no record is
 // violated, if one holds, and if none violates the property with other seeds: a change that only
 // shifts the timing also makes the recorded seed pass. REQUIRES at least one record.
-FixTrial try_fix(const std::vector<Repro>& records);
+FixTrial try_fix(const std::vector<Repro>& records, const volatile int* interrupted = nullptr);
 
 }  // namespace ballast

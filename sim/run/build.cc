@@ -213,6 +213,7 @@ World build_world(const Scenario& s) {
   set_members(s, groups, world);
   world.set_network(network_of(s, groups, world.node_count()));
   if (s.workload) world.set_value_size(s.workload->value_size);
+  if (s.workload && s.workload->has_retries_off()) world.deliver_requests_once();
   world.set_message_fates(fates_of(s.network));
   return world;
 }

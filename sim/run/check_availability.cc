@@ -3,6 +3,7 @@
 
 #include "sim/base/text.h"
 #include "sim/run/connected_quorum.h"
+#include "sim/run/excuses.h"
 #include "sim/run/run_check.h"
 
 namespace ballast {
@@ -35,7 +36,7 @@ class AvailabilityCheck final : public RunCheck {
     const Time now = run_.world.now();
     if (now - since <= limit_) return;
     // A gap between answers proves nothing if the clients were idle for most of it.
-    if (waiting_since_ > now || now - waiting_since_ < limit_ / 2) return;
+    if (waiting_since_ > now || now - waiting_since_ < limit_ / 2 || is_excused({run_})) return;
     raise(Sentence("a quorum of the voters has been up and connected since {}, but no operation "
                    "was answered after {}, for {}",
                    quorum_.since(), since, limit_),

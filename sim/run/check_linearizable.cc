@@ -1,13 +1,16 @@
-// Linearizability of the client history, checked when the run has ended. A long history is also
-// checked in parts, so that the run can forget what is settled.
+// Judges the client history when the run has ended: as one linearizable store, or each store by its
+// own promise. A long history of the first kind is also checked in parts, so that the run can
+// forget what is settled.
 #include <algorithm>
 #include <deque>
 #include <map>
+#include <span>
 #include <utility>
 
 #include "sim/check/linearizable.h"
 #include "sim/check/open_operations.h"
 #include "sim/run/run_check.h"
+#include "sim/scenario/programs.h"
 
 namespace ballast {
 namespace {
@@ -51,25 +54,75 @@ class KeyRecorder final : public Recorder {
   EventId last_;
 };
 
+// An update that its store may have executed several times.
+struct RepeatedUpdate {
+  const ClientOperation* operation;
+  std::vector<RequestDeliveries::Arrival> arrivals;
+};
+
+// Adds a copy of an operation that may take effect at any time after its invocation, or never.
+void add_unknown(ClientOperation op, std::deque<ClientOperation>& operations) {
+  if (op.operation == Operation::read) return;
+  op.outcome = Completion::info;
+  op.slot = 0;
+  op.process = (std::uint64_t{1} << 40) + operations.size();  // a process of its own
+  operations.push_back(op);
+}
+
+std::deque<ClientOperation> with_repeats(std::deque<ClientOperation> operations,
+                                         std::span<const RepeatedUpdate> repeated) {
+  for (const RepeatedUpdate& each : repeated) {
+    for (std::size_t i = 1; i < each.arrivals.size(); ++i) add_unknown(*each.operation, operations);
+  }
+  return operations;
+}
+
+// The history of one key, as the clients knew it at a time.
+std::deque<ClientOperation> prefix_of(const std::deque<ClientOperation>& all, std::uint64_t key,
+                                      Time end) {
+  std::deque<ClientOperation> known;
+  for (const ClientOperation& op : all) {
+    if (op.key != key || op.invoked > end) continue;
+    op.returned <= end ? known.push_back(op) : add_unknown(op, known);
+  }
+  return known;
+}
+
+bool is_same_violation(const LinearizabilityResult& a, const LinearizabilityResult& b) {
+  return a.answer == b.answer && a.key == b.key && a.at == b.at;
+}
+
 class LinearizableCheck final : public RunCheck {
  public:
   explicit LinearizableCheck(const RunContext& run)
       : RunCheck(Linearizable::name, run),
         options_(*run.scenario.check.linearizable),
         model_(model_of(options_.model)),
-        next_part_(can_settle(model_) ? shortest_part : never) {}
+        next_part_(can_settle(model_) && !options_.as_promised && !run.options.deduplicated
+                       ? shortest_part
+                       : never) {
+    if (options_.as_promised) stores_ = stores_of(run.scenario);
+    if (!stores_.empty()) return;
+    stores_ = {{{}, std::string(Linearizable::name)}};
+    for (const NodeGroup& group : run.scenario.groups) {
+      if (run.scenario.workload && group.name == run.scenario.workload->target)
+        stores_[0].groups = run.scenario.serving_groups(group);
+    }
+  }
 
   void poll() override {
     HistoryRecorder& history = run_.observer.history();
     if (history.kept().size() < next_part_) return;
-    const LinearizabilityResult result = judge(history.kept());
+    Operations operations = history.kept();
+    const LinearizabilityResult result = judge(stores_.front(), operations);
     next_part_ = never;
-    if (result.answer == Linearizability::no) return report_violation(result);
+    if (result.answer == Linearizability::no)
+      return conclude(stores_.front(), std::move(operations), result);
     if (result.answer == Linearizability::unknown) return;
-    std::deque<ClientOperation> operations = history.kept();
-    is_test_ = is_test_ || tests_the_store(operations, model_);
+    was_tested_ = was_tested_ || tests_the_store(operations, model_);
     run_.observer.log().assign_slots(operations);
     run_.observer.log().forget();
+    run_.observer.deliveries().forget();
     history.keep_only(open_operations(operations, model_, run_.world.now()));
     forgotten_ += result.succeeded - succeeded_among(history.kept());
     has_forgotten_ = true;
@@ -77,62 +130,101 @@ class LinearizableCheck final : public RunCheck {
   }
 
   void finish() override {
-    std::deque<ClientOperation> operations = run_.observer.history().take();
-    is_test_ = is_test_ || tests_the_store(operations, model_);
-    const LinearizabilityResult result = judge(std::move(operations));
-    if (result.answer == Linearizability::no) return report_violation(result);
-    if (is_test_) {
-      succeeded_ = forgotten_ + result.succeeded;
-    } else if (result.succeeded > 0) {
-      undecided("no read succeeded after a write of its key; ask for both, with few keys", true);
-    }
-    if (result.answer == Linearizability::unknown) {
-      run_.outcome.reasons.push_back(result.sentence.text());
-    }
+    Operations all = run_.observer.history().take();
+    if (stores_.size() > 1) return judge_each_store(all);
+    if (stores_.front().promise.empty()) return;
+    const LinearizabilityResult result = judge(stores_.front(), all);
+    conclude(stores_.front(), std::move(all), result);
   }
 
-  void report() override { tally(succeeded_); }
+  void report() override {
+    if (!why_left_to_others_.empty()) undecided(why_left_to_others_, /*optional=*/true);
+    if (weakly_judged_ > 0)
+      run_.outcome.checks.push_back({std::string(Linearizable::weaker), weakly_judged_});
+    if (judged_ > 0 || weakly_judged_ == 0) tally(judged_);
+  }
 
  private:
+  using Operations = std::deque<ClientOperation>;
   static constexpr std::size_t shortest_part = std::size_t{1} << 16;  // operations
   static constexpr std::size_t never = ~std::size_t{0};
 
-  static std::uint64_t succeeded_among(const std::deque<ClientOperation>& operations) {
+  static std::uint64_t succeeded_among(const Operations& operations) {
     return static_cast<std::uint64_t>(
         std::ranges::count_if(operations, &ClientOperation::succeeded));
   }
+  static bool is_weak(const Store& store) { return store.promise != Linearizable::name; }
+  static std::string property_of(const Store& store) {
+    return std::string(is_weak(store) ? Linearizable::weaker : Linearizable::name);
+  }
 
-  LinearizabilityResult judge(std::deque<ClientOperation> operations) {
+  // Of an operation that has reached several stores, nobody knows which one has answered.
+  void judge_each_store(const Operations& all) {
+    std::vector<RequestDeliveries::ByRequest> reached;
+    for (const Store& store : stores_)
+      reached.push_back(run_.observer.deliveries().executions(run_.scenario, store));
+    for (std::size_t i = 0; i < stores_.size() && run_.observer.violations().empty(); ++i) {
+      if (stores_[i].promise.empty()) continue;
+      Operations own;
+      bool shares = false;
+      for (const ClientOperation& op : all) {
+        const auto has_it = [&](const auto& requests) { return requests.contains(op.request); };
+        if (!has_it(reached[i])) continue;
+        const bool is_shared = std::ranges::count_if(reached, has_it) > 1;
+        is_shared ? add_unknown(op, own) : own.push_back(op);
+        shares = shares || (is_shared && op.succeeded());
+      }
+      if (shares && !tests_the_store(own, model_)) {
+        leave_untested(stores_[i], "too few requests reached only one store; hedge and retry less");
+      }
+      LinearizabilityResult result = judge(stores_[i], own);
+      if (result.answer == Linearizability::no) {
+        // The groups may keep their data in a third one, and so see each other's updates.
+        for (const ClientOperation& op : all) {
+          if (!reached[i].contains(op.request)) add_unknown(op, own);
+        }
+        result = search(stores_[i], own);
+      }
+      conclude(stores_[i], std::move(own), result);
+    }
+  }
+
+  LinearizabilityResult judge(const Store& store, Operations& operations) {
     const DecidedLog& log = run_.observer.log();
     if (const auto result = check_in_log_order(operations, log.values(), model_)) return *result;
     log.assign_slots(operations);
-    return search(std::move(operations));
+    return search(store, operations);
   }
 
-  LinearizabilityResult search(std::deque<ClientOperation> operations) const {
-    return check_linearizable(std::move(operations), options_.budget, model_,
-                              run_.scenario.server_count(), run_.observer.downtimes(),
-                              run_.options.interrupted);
+  LinearizabilityResult search(const Store& store, Operations operations) const {
+    return search(store, std::move(operations), options_.budget);
+  }
+  LinearizabilityResult search(const Store& store, Operations operations,
+                               std::uint64_t budget) const {
+    const std::uint32_t servers = run_.scenario.server_count();
+    if (is_weak(store))
+      return check_consistency(std::move(operations), store.promise, budget, model_, servers);
+    return check_linearizable(std::move(operations), budget, model_, servers,
+                              run_.observer.downtimes(), run_.options.interrupted);
   }
 
-  // The violation may concern a forgotten write, so a replay collects the whole history of the key.
-  LinearizabilityResult judge_again(std::uint64_t key) const {
-    Scenario scenario = run_.scenario;
-    scenario.check.linearizable.reset();
-    scenario.until = run_.world.now() - Time{};
-    KeyRecorder recorder(key, run_.world.last_event());
-    ballast::run(scenario, {&recorder, true, run_.options.interrupted, run_.options.reseed});
-    return search(std::move(recorder.operations));
-  }
-
-  void report_violation(LinearizabilityResult result) {
-    succeeded_ = forgotten_ + result.succeeded;
-    if (has_forgotten_) {
-      LinearizabilityResult whole = judge_again(result.key);
-      if (whole.answer == Linearizability::no) result = std::move(whole);
+  void conclude(const Store& store, Operations operations, LinearizabilityResult result) {
+    const std::uint64_t succeeded = forgotten_ + result.succeeded;
+    if (result.answer == Linearizability::no && has_forgotten_)
+      recall_key(store, operations, result);
+    if (result.answer == Linearizability::no) consider_repeats(store, operations, result);
+    if (result.answer == Linearizability::no || was_tested_ ||
+        tests_the_store(operations, model_)) {
+      (is_weak(store) ? weakly_judged_ : judged_) += succeeded;
+    } else if (succeeded > 0) {
+      leave_untested(store,
+                     "no read succeeded after a write of its key; ask for both, with few keys");
     }
+    if (result.answer == Linearizability::unknown)
+      run_.outcome.reasons.push_back(result.sentence.text());
+    if (result.answer != Linearizability::no) return;
     run_.outcome.explanation = result.explanation;
-    run_.observer.violations().raise({std::string(Linearizable::name),
+    run_.observer.violations().raise({property_of(store),
                                       result.sentence,
                                       run_.world.last_event(),
                                       result.at,
@@ -140,17 +232,112 @@ class LinearizableCheck final : public RunCheck {
                                       {}});
   }
 
+  // The checks of a balancer or a monitor say nothing about a program that states no decisions.
+  void leave_untested(const Store& store, const std::string& why) {
+    const NodeGroup& group = *store.groups.front();
+    const auto index = static_cast<std::size_t>(&group - run_.scenario.groups.data());
+    if (group.program && run_.observer.decisions(index) == 0) return undecided(why);
+    why_left_to_others_ = why;
+  }
+
+  // Repeats the run so far. The programs get a log of their own, which is dropped.
+  RunOutcome repeat(Scenario scenario, RunOptions options) const {
+    scenario.until = run_.world.now() - Time{};
+    scenario.expect.reset();
+    options.interrupted = run_.options.interrupted;
+    options.reseed = run_.options.reseed;
+    const std::unique_ptr<ProgramLog> log = programs().listen(scenario);
+    return ballast::run(scenario, options);
+  }
+
+  // The violation may concern a forgotten write, so a replay collects the whole history of the key.
+  void recall_key(const Store& store, Operations& operations, LinearizabilityResult& result) const {
+    Scenario scenario = run_.scenario;
+    scenario.check.linearizable.reset();
+    KeyRecorder recorder(result.key, run_.world.last_event());
+    repeat(std::move(scenario), {&recorder});
+    LinearizabilityResult whole = search(store, recorder.operations);
+    if (whole.answer != Linearizability::no) return;
+    result = std::move(whole);
+    operations = std::move(recorder.operations);
+  }
+
+  // Judges a violated history again, with an execution for each delivery of an update.
+  void consider_repeats(const Store& store, const Operations& operations,
+                        LinearizabilityResult& result) {
+    const auto executions = run_.observer.deliveries().executions(run_.scenario, store);
+    std::vector<RepeatedUpdate> repeated;
+    for (const ClientOperation& op : operations) {
+      const auto found = executions.find(op.request);
+      if (op.operation != Operation::read && found != executions.end() && found->second.size() > 1)
+        repeated.push_back({&op, found->second});
+    }
+    if (repeated.empty()) return;
+    // Unless the store may repeat updates, only the name of the violation is at stake.
+    const std::uint64_t budget =
+        store.repeater != nullptr ? options_.budget : options_.budget / 5 + 4 * operations.size();
+    const LinearizabilityResult lenient = search(store, with_repeats(operations, repeated), budget);
+    if (is_same_violation(lenient, result)) return;
+    if (store.repeater != nullptr || run_.options.deduplicated ||
+        lenient.answer == Linearizability::no) {
+      result = lenient;
+      if (result.answer == Linearizability::unknown && is_weak(store))
+        result.sentence =
+            Sentence("{} cannot be judged if a write takes effect twice", store.promise);
+    } else if (lenient.answer == Linearizability::unknown) {
+      // Repeated values need the slow search, which may still manage the history until the
+      // violation.
+      const Operations prefix = prefix_of(operations, result.key, result.at);
+      const LinearizabilityResult early = search(store, prefix, budget);
+      if (prefix.size() < operations.size() && early.answer == Linearizability::no)
+        consider_repeats(store, prefix, result = early);
+    } else {
+      // The shortest list of repeats that explains the violation needs its last one.
+      const auto falls_short = [&](const RepeatedUpdate& last) {
+        const std::span<const RepeatedUpdate> some(std::as_const(repeated).data(), &last + 1);
+        return is_same_violation(search(store, with_repeats(operations, some), budget), result);
+      };
+      blame(*std::partition_point(repeated.begin(), repeated.end() - 1, falls_short), store,
+            result);
+    }
+  }
+
+  // A retried write would also explain a true stale read of its value. So the headline changes only
+  // if a run without the second delivery shows no violation that duplicates leave unexplained.
+  void blame(const RepeatedUpdate& update, const Store& store, LinearizabilityResult& result) {
+    const ClientOperation& op = *update.operation;
+    const auto &first = update.arrivals[0], &second = update.arrivals[1];
+    const RunOutcome without =
+        repeat(run_.scenario, {.deduplicated = std::pair(op.request, second.event)});
+    if (!without.violations.empty() && without.violations.front().property == property_of(store))
+      return;
+    Sentence headline("Duplicate execution");
+    headline += Sentence(": {}'s {}{} on key {} reached {} at {} and {} at {}; {}", op.client,
+                         op.operation, op.value == 0 ? "" : " " + std::to_string(op.value),
+                         KeyId{op.key}, first.to, first.at, second.to, second.at, result.symptom);
+    for (const Subject subject : result.sentence.subjects()) headline.about(subject);
+    result.sentence = headline.about(op.request);
+    run_.outcome.deliveries = {first.event, second.event};
+    run_.outcome.why_repeated = run_.observer.deliveries().why_repeated(run_.scenario, op.request);
+  }
+
   const Linearizable& options_;
   history::Model model_;
-  std::size_t next_part_;  // the number of kept operations at which they are judged
+  std::vector<Store> stores_;
+  std::size_t next_part_;           // the number of kept operations at which they are judged
+  std::string why_left_to_others_;  // of an untested store that other checks judge
   bool has_forgotten_ = false;
-  bool is_test_ = false;
-  std::uint64_t forgotten_ = 0;  // of the operations that succeeded
-  std::uint64_t succeeded_ = 0;
+  bool was_tested_ = false;  // by the operations that are forgotten
+  // These count the operations that succeeded.
+  std::uint64_t forgotten_ = 0;
+  std::uint64_t judged_ = 0;
+  std::uint64_t weakly_judged_ = 0;
 };
 
 const RegisterRunCheck linearizable_check({Linearizable::name, Linearizable::doc, 10,
                                            &make_if<LinearizableCheck, &CheckSpec::linearizable>});
+const RegisterRunCheck consistency_property(
+    {Linearizable::weaker, "Each store keeps the consistency model that it promises.", 11});
 
 }  // namespace
 

@@ -3,6 +3,7 @@
 
 #include "sim/base/text.h"
 #include "sim/run/connected_quorum.h"
+#include "sim/run/excuses.h"
 #include "sim/run/run_check.h"
 
 namespace ballast {
@@ -24,7 +25,7 @@ class StableLeaderCheck final : public RunCheck {
     const Time elected = run_.observer.leadership().since();
     if (elected < now && now - elected >= tenure_) last_stable_ = now;
     const Time since = std::max(quorum_.since(), last_stable_);
-    if (now - since <= limit_ || is_leaderless()) return;
+    if (now - since <= limit_ || is_leaderless() || is_excused({run_})) return;
     raise(Sentence("a quorum of the voters has been up and connected since {}, but no leader was "
                    "in office for {} after {}; there were {} elections in the run",
                    quorum_.since(), tenure_, since, run_.observer.elections()),

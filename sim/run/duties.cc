@@ -5,6 +5,7 @@
 
 #include "sim/run/liveness.h"
 #include "sim/run/round_trip.h"
+#include "sim/run/usage.h"
 
 namespace ballast {
 namespace {
@@ -12,6 +13,7 @@ namespace {
 // A transfer of a snapshot or a shard may take many round trips without any fact, so a debt gets
 // this many times the usual limit of `liveness` to fall.
 constexpr std::int64_t patience = 10;
+constexpr int commands = 10;  // see Debt::command
 
 class DutyWait {
  public:
@@ -36,7 +38,12 @@ class DutyWait {
     poll();
     if (open_.empty()) return;
     if (const char* why = excuse()) return give_up(why);
-    if (!wait(usual)) return;
+    for (int i = 0; i < commands; ++i) {
+      for (const Open& each : open_) {
+        if (each.debt.command) run_.world.administer(each.debt.node, *each.debt.command);
+      }
+      if (!wait(usual / commands)) return;
+    }
     // Under load, even a correct follower may stay behind for ever.
     for (NodeId client{run_.scenario.server_count() + 1}; client.value <= run_.world.node_count();
          client = client.next()) {
@@ -46,7 +53,11 @@ class DutyWait {
     poll();
     for (;;) {
       for (Open& each : open_) each.before = each.debt.amount;
+      const UsageMark before = mark_usage(run_.scenario, run_.world);
       if (!wait(limit)) return;
+      if (const std::string busy = overloaded_resource(run_.scenario, run_.world, before);
+          !busy.empty())
+        return give_up(busy);
       if (recall(core_, stores_) || !has_quorums(core_, run_.world, run_.observer.voters()))
         return give_up("the healed nodes have lost their quorum through a change of membership");
       for (const Open& each : open_) {
@@ -110,11 +121,14 @@ class DutyWait {
         return true;
       }
       poll();
+      if (cost_.in_events() < WaitCost::most) continue;
+      give_up("the wait has cost a hundred times as much as the run");
+      break;
     }
     return false;
   }
 
-  void give_up(const char* why) const {
+  void give_up(const std::string& why) const {
     for (const Open& each : open_) each.duty->undecided(why);
   }
 
@@ -130,6 +144,7 @@ class DutyWait {
   RunExtension& extension_;
   Core core_;
   const std::vector<FaultTolerance*>& stores_;
+  const WaitCost cost_{run_.world};
   Healing healing_;
   std::vector<Open> open_;
 };

@@ -2,7 +2,9 @@
 // finds metastable failures, such as retry storms.
 #include "sim/base/text.h"
 #include "sim/run/core.h"
+#include "sim/run/excuses.h"
 #include "sim/run/liveness.h"
+#include "sim/run/request_classes.h"
 
 namespace ballast {
 namespace {
@@ -74,6 +76,8 @@ class AllLiveness final : public RunCheck {
  public:
   explicit AllLiveness(const RunContext& run) : RunCheck(Liveness::name, run) {}
 
+  void on_operation(const HistoryLine& line) override { classes_.note(line, Time{}); }
+
   // Heals everything, waits for one period, and counts the answers in a second period.
   void extend(RunExtension& extension) override {
     const Scenario& scenario = run_.scenario;
@@ -81,6 +85,7 @@ class AllLiveness final : public RunCheck {
     const Core core = choose_core(scenario, run_.world, run_.observer.voters());
     if (!core.why_none.empty()) return undecided(core.why_none);
     heal(with_reserves(core), scenario.server_count(), true, run_.world);
+    run_.observer.listen(*this);
     run_.observer.metrics().stop_statistics();
     const Duration period = liveness_limit(scenario);
     const Time healed = run_.world.now();
@@ -99,9 +104,19 @@ class AllLiveness final : public RunCheck {
     // The arrivals of the two runs differ, so allow four standard deviations of the difference of
     // two Poisson counts.
     const std::uint64_t wanted = scenario.check.liveness->share.of(baseline);
-    if (answered >= wanted || (wanted - answered) * (wanted - answered) <= 32 * baseline) return;
+    const bool is_back =
+        answered >= wanted || (wanted - answered) * (wanted - answered) <= 32 * baseline;
+    const std::optional<RequestClass> stuck = classes_.stuck(to, period);
+    if (const std::string doubt = classes_.doubt(to, period); is_back && !stuck && !doubt.empty())
+      undecided(doubt);
+    if ((is_back && !stuck) || is_excused({run_, /*is_all_healed=*/true})) return;
     StallEvidence evidence = observe_stall(run_.world, from);
     evidence.diagnosis = diagnose_lasting_harm(run_, healed);
+    if (is_back) {
+      return raise(
+          Sentence("everything was healed at {}, but {}", healed, classes_.accusation(*stuck)), to,
+          std::move(evidence));
+    }
     raise(Sentence("everything was healed at {}, but {} operations were answered from {} to {}, "
                    "where a run without the faults answers {}",
                    healed, with_commas(answered), from, to, with_commas(baseline)),
@@ -124,6 +139,7 @@ class AllLiveness final : public RunCheck {
     return true;
   }
 
+  RequestClasses classes_{run_.scenario};
   bool decided_ = false;
 };
 

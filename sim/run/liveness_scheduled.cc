@@ -1,9 +1,12 @@
 // Liveness that heals nothing: after the last fault has ended, a new operation succeeds within a
 // time limit.
 #include <algorithm>
+#include <utility>
 
 #include "sim/base/text.h"
+#include "sim/run/excuses.h"
 #include "sim/run/liveness.h"
+#include "sim/run/request_classes.h"
 
 namespace ballast {
 namespace {
@@ -77,7 +80,9 @@ class ScheduledLiveness final : public RunCheck {
   }
 
   void on_operation(const HistoryLine& line) override {
-    if (const std::optional<Time> healed = run_.injector.healed_at()) first_.note(line, *healed);
+    const Time healed = run_.injector.healed_at().value_or(Time::max());
+    first_.note(line, healed);
+    classes_.note(line, healed);
   }
 
   void finish() override {
@@ -85,7 +90,13 @@ class ScheduledLiveness final : public RunCheck {
     const Duration within = liveness_limit(run_.scenario);
     const Time deadline = saturating_add(first_.attempt, within);
     decided_ = healed && first_.answer != Time::max() && first_.answer <= deadline;
-    if (decided_) return;
+    const std::optional<RequestClass> stuck = classes_.stuck(run_.world.now(), within);
+    if (decided_ && !stuck) {
+      const std::string doubt = classes_.doubt(run_.world.now(), within);
+      decided_ = doubt.empty();
+      if (!decided_) undecided(doubt);
+      return;
+    }
     if (run_.outcome.cut_short) return undecided(cut_short_at());
     if (!healed) return undecided("a fault had not ended when the run did");
     if (first_.attempt == Time::max()) {
@@ -95,7 +106,12 @@ class ScheduledLiveness final : public RunCheck {
       return undecided("the run ended at " + to_text(run_.world.now()) +
                        ", before the deadline at " + to_text(deadline));
     }
-    decided_ = true;
+    if (is_excused({run_, /*is_all_healed=*/true})) return;
+    if (std::exchange(decided_, true)) {
+      return raise(
+          Sentence("the last fault ended at {}, but {}", *healed, classes_.accusation(*stuck)),
+          run_.world.now(), observe_stall(run_.world, *healed));
+    }
     raise(Sentence("the last fault ended at {}, but of the operations begun from {} on none was "
                    "answered within {}",
                    *healed, first_.attempt, within),
@@ -106,6 +122,7 @@ class ScheduledLiveness final : public RunCheck {
 
  private:
   FirstOperations first_;
+  RequestClasses classes_{run_.scenario};
   bool decided_ = false;
 };
 

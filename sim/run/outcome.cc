@@ -89,6 +89,14 @@ Scenario as_it_happened(const Scenario& scenario, const RunOutcome& outcome) {
   return happened;
 }
 
+Scenario without_event_numbers(Scenario scenario, Duration delay) {
+  for (Fault& fault : scenario.faults) {
+    if (fault.after_event && fault.at < Time{} + scenario.duration) fault.at += delay;
+    fault.after_event.reset();
+  }
+  return scenario;
+}
+
 RunOutcome::RunOutcome() = default;
 RunOutcome::RunOutcome(const RunOutcome&) = default;
 RunOutcome::RunOutcome(RunOutcome&&) noexcept = default;

@@ -5,10 +5,12 @@
 
 #include "sim/base/assert.h"
 #include "sim/base/text.h"
+#include "sim/run/measures.h"
 #include "sim/run/outcome.h"
 #include "sim/run/prefix.h"
 #include "sim/run/run_check.h"
 #include "sim/run/sampler.h"
+#include "sim/run/usage.h"
 
 namespace ballast {
 namespace {
@@ -31,6 +33,8 @@ class Runner final : public RunExtension {
   }
 
   RunOutcome run() {
+    if (options_.deduplicated)
+      world_.deduplicate(options_.deduplicated->first, options_.deduplicated->second);
     world_.observe(&observer_);
     if (options_.recorder != nullptr) options_.recorder->begin(scenario_, world_);
     world_.boot();
@@ -38,11 +42,15 @@ class Runner final : public RunExtension {
     stopped_ = observer_.has_violation(world_);
     run_duration();
     outcome_.throughput = observer_.metrics().throughput(world_.now());
+    // The bounds are about the scenario, and not about what `liveness` heals afterwards.
+    has_awaited_ = !stopped_ && scenario_.expect && !scenario_.expect->bounds.empty() &&
+                   !scenario_.has_random_faults;
+    if (has_awaited_) await_open_operations(world_, injector_, observer_.history(), outcome_);
     if (!stopped_ && !converged_ && scenario_.length() < scenario_.duration) stop_at_until();
-    if (within_fault_model()) {
-      for (const auto& check : checks_) {
-        if (!stopped_ && observer_.violations().empty()) check->extend(*this);
-      }
+    const bool owes_progress = within_fault_model();
+    for (const auto& check : checks_) {
+      if (!owes_progress && check->property() == Liveness::name) continue;
+      if (!stopped_ && observer_.violations().empty()) check->extend(*this);
     }
     finish();
     return std::move(outcome_);
@@ -61,6 +69,7 @@ class Runner final : public RunExtension {
 
  private:
   static constexpr std::uint64_t never = ~std::uint64_t{0};
+  static constexpr std::uint64_t storm_events = 1 << 20;
 
   RunContext context() { return {scenario_, world_, injector_, observer_, outcome_, options_}; }
 
@@ -132,8 +141,15 @@ class Runner final : public RunExtension {
   bool over_budget(std::uint64_t events) {
     // Sent messages count too, because each is a future event.
     if (std::max(events, world_.counters().sent) >= scenario_.budget.events) {
+      const std::string busy = overloaded_resource(scenario_, world_);
       outcome_.reasons.push_back("the budget of " + with_commas(scenario_.budget.events) +
-                                 " events was spent at " + to_text(world_.now()));
+                                 " events was spent at " + to_text(world_.now()) +
+                                 (busy.empty() ? "" : ", while " + busy));
+      return true;
+    }
+    if (events >= next_storm_ && is_storm()) {
+      outcome_.reasons.push_back("a storm of messages that no timer or client drives went on at " +
+                                 to_text(world_.now()) + "; set budget.events to let it run");
       return true;
     }
     if (options_.interrupted != nullptr && *options_.interrupted != 0) {
@@ -148,11 +164,22 @@ class Runner final : public RunExtension {
     return false;
   }
 
+  // Nodes that answer each other for ever would spend the whole default budget in one run of a
+  // sweep. Each request begins at a timer, and no timer causes a thousand events at every node.
+  bool is_storm() {
+    next_storm_ += storm_events;
+    const std::uint64_t timers =
+        world_.counters().timers - std::exchange(timers_before_, world_.counters().timers);
+    const std::uint64_t fan_out = scenario_.workload ? scenario_.workload->fan_out : 1;
+    return scenario_.has_random_faults && scenario_.budget.events == BudgetSpec{}.events &&
+           (timers + 1) * fan_out * world_.node_count() * 1000 < storm_events;
+  }
+
   // Asking every node and check is slow, so their share is counted only now and then.
   std::uint64_t bytes_held(std::uint64_t events) {
     if (events >= next_count_) {
       constexpr std::uint64_t of_fault = 2000;
-      constexpr std::uint64_t to_judge_operation = 192;
+      constexpr std::uint64_t to_judge_operation = 288;
       counted_ = world_.bytes_of_nodes() + observer_.bytes_held() +
                  observer_.history().kept().size() * to_judge_operation +
                  injector_.fired().size() * of_fault;
@@ -215,6 +242,10 @@ class Runner final : public RunExtension {
     // A request that a violation or a budget cut short does not count as failed.
     const bool is_on_time = !stopped_ || world_.now() == until_;
     outcome_.failures = observer_.history().failures(is_on_time ? world_.now() : Time{});
+    if (!has_awaited_) {
+      outcome_.final_latencies = outcome_.latencies;
+      outcome_.final_failures = outcome_.failures;
+    }
     outcome_.faults = injector_.fired();
     note_missed_until();
     if (outcome_.stall) log_waits();
@@ -234,12 +265,15 @@ class Runner final : public RunExtension {
   std::vector<std::unique_ptr<RunCheck>> checks_;
   std::vector<RunCheck*> event_checks_;
   const Time until_;
-  std::uint64_t next_poll_ = 0;   // a number of events
-  std::uint64_t next_count_ = 0;  // a number of events
-  std::uint64_t counted_ = 0;     // bytes
-  std::uint64_t reseed_at_;       // a number of events
-  bool stopped_ = false;          // by a violation, or because the run is cut short
-  bool converged_ = false;        // the statistics have reached the requested precision
+  std::uint64_t next_poll_ = 0;              // a number of events
+  std::uint64_t next_count_ = 0;             // a number of events
+  std::uint64_t counted_ = 0;                // bytes
+  std::uint64_t next_storm_ = storm_events;  // a number of events
+  std::uint64_t timers_before_ = 0;          // at the last look for a storm
+  std::uint64_t reseed_at_;                  // a number of events
+  bool stopped_ = false;                     // by a violation, or because the run is cut short
+  bool has_awaited_ = false;                 // the open operations, for the bounds
+  bool converged_ = false;                   // the statistics have reached the requested precision
 };
 
 }  // namespace

@@ -100,6 +100,9 @@ struct RunOutcome {
   std::vector<Violation> violations;   // all raised by one event
   std::optional<StallEvidence> stall;  // set if the first violation is a lack of progress
   std::string explanation;             // the exact argument, if the history is not linearizable
+  // If the violation needs a request that arrived twice: both events, and the setting behind it.
+  std::vector<EventId> deliveries;
+  std::string why_repeated;
   Time ended;
   std::uint64_t fingerprint = 0;
   PrefixHashes prefixes;
@@ -113,6 +116,9 @@ struct RunOutcome {
   Throughput throughput;
   Histogram latencies;  // of operations that returned ok
   Histogram failures;   // of the other operations; see sim/measure/latency.h
+  // For the bounds of `expect`: the same two for the operations of the duration, as they end.
+  Histogram final_latencies;
+  Histogram final_failures;
   // The time without a leader before each election; see Leadership::without().
   Histogram leaderless;
   std::uint64_t elections = 0;
@@ -181,11 +187,19 @@ struct RunOptions {
   const volatile int* interrupted = nullptr;
   std::optional<Reseed> reseed = {};
   RunProgress* progress = nullptr;
+  // For the experiment that asks whether a violation needs a duplicate: see World::deduplicate().
+  // All other requests may then take effect once for each delivery.
+  std::optional<std::pair<RequestId, EventId>> deduplicated = {};
 };
 RunOutcome run(const Scenario& scenario, const RunOptions& options = {});
 
 // Replaces the scenario's faults with the faults as they fired, with explicit times and nodes.
 Scenario as_it_happened(const Scenario& scenario, const RunOutcome& outcome);
+
+// The numbers of events (Fault::after_event) hold for one seed, schedule and program. This drops
+// them, and delays those faults: after a nanosecond, a fault still follows the events of its
+// instant.
+Scenario without_event_numbers(Scenario scenario, Duration delay = {1});
 
 // The world of a scenario, ready to boot: for tests and tools that drive it themselves.
 World build_world(const Scenario& scenario);

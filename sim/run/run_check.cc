@@ -3,10 +3,24 @@
 #include <utility>
 
 #include "sim/base/text.h"
+#include "sim/run/excuses.h"
 
 namespace ballast {
 
-void RunCheck::raise(const Sentence& sentence, Time at, StallEvidence stall) {
+bool RunCheck::is_excused(const Silence& silence, bool optional) {
+  const std::optional<Excuse> excuse = find_excuse(silence);
+  if (!excuse) return false;
+  if (excuse->weight == Excuse::Weight::doubt) {
+    cannot_judge(excuse->why);
+  } else {
+    undecided(excuse->why, optional && excuse->weight == Excuse::Weight::optional);
+  }
+  return true;
+}
+
+void RunCheck::raise(Sentence sentence, Time at, StallEvidence stall) {
+  if (const std::string busy = overloaded_resource(run_.scenario, run_.world); !busy.empty())
+    sentence += "; " + busy;
   Violations& violations = run_.observer.violations();
   if (violations.empty()) run_.outcome.stall = std::move(stall);
   violations.raise({std::string(property_), sentence, run_.world.last_event(), at, {}, {}});
@@ -55,6 +69,7 @@ const RunCheckInfo* find_run_check(std::string_view name) {
 std::vector<std::unique_ptr<RunCheck>> make_run_checks(const RunContext& run) {
   std::vector<std::unique_ptr<RunCheck>> all;
   for (const RunCheckInfo& info : all_run_checks()) {
+    if (info.make == nullptr) continue;
     if (auto check = info.make(run)) all.push_back(std::move(check));
   }
   return all;

@@ -13,6 +13,8 @@
 
 namespace ballast {
 
+struct Silence;
+
 // The parts of a run that a check works with.
 struct RunContext {
   const Scenario& scenario;
@@ -44,6 +46,8 @@ class RunCheck : public OperationListener {
   RunCheck(std::string_view property, const RunContext& run) : run_(run), property_(property) {}
   virtual ~RunCheck() = default;
 
+  std::string_view property() const { return property_; }
+
   // Needs a call of RunObserver::listen().
   void on_operation(const HistoryLine& /*line*/) override {}
 
@@ -55,8 +59,8 @@ class RunCheck : public OperationListener {
   // is settled.
   virtual void poll() {}
 
-  // Runs a further phase after the duration. The runner skips this after a violation, a fault
-  // outside the fault model, or if the run was cut short.
+  // Runs a further phase after the duration. The runner skips this after a violation, or if the run
+  // was cut short. A fault outside the fault model waives only the phase of `liveness`.
   virtual void extend(RunExtension& /*extension*/) {}
 
   // Judges a run that has ended without a violation, even if it was cut short.
@@ -66,8 +70,10 @@ class RunCheck : public OperationListener {
   virtual void report() {}
 
  protected:
-  // Reports a lack of progress that became a violation at `at`.
-  void raise(const Sentence& sentence, Time at, StallEvidence stall);
+  // Whether an exception of excuses.h applies to a stall; the check then has no verdict.
+  bool is_excused(const Silence& silence, bool optional = false);
+  // Reports a lack of progress that became a violation at `at`, and names an overloaded resource.
+  void raise(Sentence sentence, Time at, StallEvidence stall);
   // Makes the run inconclusive, and a sweep with it.
   void cannot_judge(const std::string& reason);
   // The run has given the check nothing to judge. The run is starved (see RunOutcome), unless the
@@ -92,7 +98,7 @@ struct RunCheckInfo {
   std::string_view name;
   std::string_view summary;
   int rank = 0;  // checks with a lower rank come first
-  // Returns null if the scenario does not ask for the check.
+  // Returns null if the scenario does not ask for the check. Is null if another check raises it.
   std::unique_ptr<RunCheck> (*make)(const RunContext& run) = nullptr;
 };
 

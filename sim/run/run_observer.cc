@@ -142,6 +142,7 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
   if ((changing & mask_of(seen.what)) != 0 || is_rerouting(seen)) ++changes_;
   if (seen.what == OccurrenceKind::received) {
     leadership_.received(seen.node, seen.peer, seen.cause, seen.at);
+    if (history_.keeps()) deliveries_.see(seen, world);
   } else if (seen.what == OccurrenceKind::crashed) {
     crashed(seen);
   } else if (seen.what == OccurrenceKind::booted) {

@@ -9,6 +9,7 @@
 #include "sim/check/voters.h"
 #include "sim/run/client_metrics.h"
 #include "sim/run/decided_log.h"
+#include "sim/run/deliveries.h"
 #include "sim/run/leadership.h"
 #include "sim/run/run.h"
 #include "sim/run/settled_slots.h"
@@ -30,9 +31,12 @@ class RunObserver final : public Observer {
   RunObserver(const RunObserver&) = delete;
 
   OccurrenceMask wants() const override;
+  bool wants_requests() const override { return history_.keeps(); }
   bool wants_states() const override { return recorder_ != nullptr && recorder_->wants_states(); }
   bool wants_next_state() const override { return recorder_->wants_next_state(); }
-  JsonWriter::Style state_style() const override { return recorder_->state_style(); }
+  void write_state(const Process& process, std::string& state) const override {
+    recorder_->write_state(process, state);
+  }
   void see(const Occurrence& seen, const World& world) override;
   // Whether the world must query wants() again. The observer needs messages only while followers
   // have yet to hear from a new leader, and while faults infer the leader from the traffic.
@@ -61,17 +65,20 @@ class RunObserver final : public Observer {
   const HistoryRecorder& history() const { return history_; }
   HistoryRecorder& history() { return history_; }
   const std::vector<Downtime>& downtimes() const { return downtimes_; }  // if the history is kept
+  RequestDeliveries& deliveries() { return deliveries_; }                // likewise
   DecidedLog& log() { return log_; }
   const Leadership& leadership() const { return leadership_; }
   const std::vector<Voters>& voters() const { return voters_; }  // by group
   std::uint64_t elections() const { return elections_; }
   std::uint64_t decisions() const;
+  std::uint64_t decisions(std::size_t group) const { return decided_[group]; }
   std::uint64_t stated(const FactSet& kinds) const { return checks_.stated(kinds); }
   // Counts the changes to links, to the set of running nodes, and to the voters.
   std::uint64_t changes() const { return changes_; }
   // Of the checks, the history and the log; see World::bytes_held().
   std::uint64_t bytes_held() const {
-    return checks_.bytes_held() + history_.bytes_held() + log_.bytes_held();
+    return checks_.bytes_held() + history_.bytes_held() + deliveries_.bytes_held() +
+           log_.bytes_held();
   }
 
  private:
@@ -102,6 +109,7 @@ class RunObserver final : public Observer {
 
   HistoryRecorder history_;
   std::vector<Downtime> downtimes_;
+  RequestDeliveries deliveries_;
   ClientMetrics metrics_;
   std::vector<OperationListener*> listeners_;
 

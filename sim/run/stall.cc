@@ -6,20 +6,28 @@
 
 #include "sim/base/random.h"
 #include "sim/run/leadership.h"
+#include "sim/run/request_classes.h"
 
 namespace ballast {
 namespace {
 
 class FirstAnswer final : public Observer {
  public:
+  explicit FirstAnswer(Awaited awaited) : awaited_(std::move(awaited)) {}
   OccurrenceMask wants() const override { return mask_of(OccurrenceKind::stated); }
   void see(const Occurrence& seen, const World& /*world*/) override {
     const auto* returned = seen.fact->get_if<Returned>();
-    came_ = came_ || (returned != nullptr && returned->outcome == Completion::ok);
+    if (returned != nullptr && returned->outcome == Completion::ok)
+      came_ = came_ || awaited_.stuck == nullptr || awaited_.open.contains(returned->request);
+    const auto* invoked = awaited_.stuck == nullptr ? nullptr : seen.fact->get_if<Invoked>();
+    if (invoked != nullptr &&
+        awaited_.classes->class_of(invoked->operation, invoked->key) == *awaited_.stuck)
+      awaited_.open.insert(invoked->request);
   }
   bool came() const { return came_; }
 
  private:
+  Awaited awaited_;
   bool came_ = false;
 };
 
@@ -47,12 +55,12 @@ class LeaderWatch final : public Observer {
 constexpr std::uint64_t events_per_experiment = 40'000;
 
 // Runs the world until a client gets an answer, and returns the time of the answer.
-std::optional<Time> next_answer(World world, Time end,
+std::optional<Time> next_answer(World world, Time end, const Awaited& awaited,
                                 std::uint64_t events = events_per_experiment) {
-  FirstAnswer answer;
+  FirstAnswer answer(awaited);
   world.observe(&answer);
   const std::uint64_t last = world.counters().events + events;
-  while (world.counters().events < last && world.step(end)) {
+  while (world.counters().events < last && !awaited.is_interrupted() && world.step(end)) {
     if (answer.came()) return world.now();
   }
   return std::nullopt;
@@ -159,11 +167,12 @@ StallEvidence observe_stall(const World& world, Time since) {
   return stall;
 }
 
-StallEvidence diagnose_stall(const World& world, Time since, Duration limit) {
+StallEvidence diagnose_stall(const World& world, Time since, Duration limit,
+                             const Awaited& awaited) {
   StallEvidence stall = observe_stall(world, since);
   const Time end = saturating_add(world.now(), limit);
-  stall.diagnosis =
-      diagnose(world, [&](const World& each) { return next_answer(each, end).has_value(); });
+  stall.diagnosis = diagnose(
+      world, [&](const World& each) { return next_answer(each, end, awaited).has_value(); });
   return stall;
 }
 
@@ -179,14 +188,22 @@ StallEvidence diagnose_leadership(const World& world, Time since, Duration limit
 
 // A single long continuation draws as many timeouts as several short ones, and needs only one copy.
 // Copying a program costs a replay of its life.
-std::optional<Duration> answer_with_another_seed(const World& world, std::uint64_t times_the_run) {
+std::optional<Duration> answer_with_another_seed(const World& world, std::uint64_t times_the_run,
+                                                 const Awaited& awaited) {
   constexpr std::uint64_t max_events = 320'000;  // some thousands of elections among five nodes
   World copy = world;
   copy.reseed(mix(world.seed()) + 1);
   const std::uint64_t events = std::min(times_the_run * world.counters().events, max_events);
-  const std::optional<Time> at = next_answer(std::move(copy), Time::max(), events);
+  const std::optional<Time> at = next_answer(std::move(copy), Time::max(), awaited, events);
   if (!at) return std::nullopt;
   return *at - world.now();
+}
+
+bool answers_after_restart(World world, const std::vector<NodeId>& nodes, const Awaited& awaited) {
+  for (const NodeId node : nodes) world.crash(node);
+  for (std::size_t i = enumerators(Obstacle{}).size(); i-- > 0;)
+    repair(static_cast<Obstacle>(i), world);
+  return next_answer(std::move(world), Time::max(), awaited).has_value();
 }
 
 }  // namespace ballast

@@ -8,12 +8,16 @@
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <vector>
 
 #include "sim/kernel/world.h"
 
 namespace ballast {
+
+class RequestClasses;
+struct RequestClass;
 
 // The kinds of faults that can be in force. If several would each cause a stall alone, the
 // diagnosis names the first.
@@ -54,9 +58,20 @@ struct StallEvidence {
 // Collects the evidence from the world at the time of the violation.
 StallEvidence observe_stall(const World& world, Time since);
 
+// The answers that end a stall: those of one class of requests, or by default any.
+struct Awaited {
+  const RequestClasses* classes = nullptr;
+  const RequestClass* stuck = nullptr;
+  std::set<RequestId> open = {};              // the requests of that class that are under way
+  const volatile int* interrupted = nullptr;  // ends each experiment without an answer
+
+  bool is_interrupted() const { return interrupted != nullptr && *interrupted != 0; }
+};
+
 // Adds a diagnosis. Each experiment lasts for `limit` of simulated time, or for a fixed number of
 // events.
-StallEvidence diagnose_stall(const World& world, Time since, Duration limit);
+StallEvidence diagnose_stall(const World& world, Time since, Duration limit,
+                             const Awaited& awaited = {});
 
 class Leadership;
 
@@ -68,6 +83,11 @@ StallEvidence diagnose_leadership(const World& world, Time since, Duration limit
 // Continues a copy of the world with another seed, for a multiple of the events of the run so far,
 // and returns the time until a client gets an answer. A stall is a livelock only if chance does not
 // end it.
-std::optional<Duration> answer_with_another_seed(const World& world, std::uint64_t times_the_run);
+std::optional<Duration> answer_with_another_seed(const World& world, std::uint64_t times_the_run,
+                                                 const Awaited& awaited = {});
+
+// Whether a client gets an answer in a copy of the world without faults, in which these nodes
+// restart.
+bool answers_after_restart(World world, const std::vector<NodeId>& nodes, const Awaited& awaited);
 
 }  // namespace ballast

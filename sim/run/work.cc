@@ -4,6 +4,7 @@
 
 #include "sim/base/text.h"
 #include "sim/run/elections.h"
+#include "sim/scenario/stores.h"
 
 namespace ballast {
 namespace {
@@ -103,19 +104,45 @@ void judge_named_checks(const std::vector<std::string>& names, RunOutcome& outco
   }
 }
 
+bool has_decided_safety(const RunOutcome& outcome) {
+  return std::ranges::any_of(outcome.checks, [](const CheckTally& tally) {
+    return tally.decided > 0 && find_check(tally.property) != nullptr;
+  });
+}
+
 // Returns why `linearizable` is undecided, if no safety check has decided anything either. A store
 // that merely answers satisfies the checks of progress.
 std::string why_store_is_untested(const RunOutcome& outcome) {
   std::string why;
   for (const CheckTally& tally : outcome.checks) {
     if (tally.property == Linearizable::name && tally.decided == 0) why = tally.why_undecided;
-    const auto is_it = [&](const CheckInfo& check) { return check.name == tally.property; };
-    if (tally.decided > 0 && std::any_of(checks().begin(), checks().end(), is_it)) return {};
   }
-  return why;
+  return why.empty() || has_decided_safety(outcome) ? "" : why;
+}
+
+// A built-in store that promises no model has checks of its own, which read its facts.
+std::string why_store_is_unjudged(const Scenario& scenario, const RunOutcome& outcome) {
+  const CheckSpec& check = scenario.check;
+  if (check.linearizable ? !check.linearizable->as_promised
+                         : check.excepts(Linearizable::name) || check.selects_safety_checks() ||
+                               scenario.dialect() != nullptr)
+    return {};
+  for (const Store& store : stores_of(scenario)) {
+    const NodeGroup& group = *store.groups.front();
+    if (!store.promise.empty() && (check.linearizable || usual_linearizable(scenario))) continue;
+    if (!group.program && has_decided_safety(outcome)) continue;
+    return "no check judged the answers of " + in_quotes(group.name) +
+           (store.promise.empty()
+                ? "; let it promise a model, as in \"consistency\": \"sequential\""
+                : "; ask only for the operations of one model") +
+           ", or say \"check\": [{\"except\": \"linearizable\"}]";
+  }
+  return {};
 }
 
 void judge_checks(const Scenario& scenario, RunOutcome& outcome) {
+  if (const std::string why = why_store_is_unjudged(scenario, outcome); !why.empty())
+    return outcome.lack(why);
   if (const std::string why = why_store_is_untested(outcome); !why.empty()) {
     return outcome.lack("linearizable: " + why);
   }

@@ -7,6 +7,7 @@
 #include "sim/scenario/cross_validation.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/programs.h"
+#include "sim/scenario/stores.h"
 
 namespace ballast {
 namespace {
@@ -289,8 +290,7 @@ void add_checks(Page& page, const Scenario& s) {
   if (!check.selects_safety_checks()) check.safety.reset();
   const auto usual = usual_linearizable(s);
   if (!check.safety && usual) {
-    const bool is_usual = check.linearizable && check.linearizable->model == usual->model &&
-                          check.linearizable->budget == usual->budget;
+    const bool is_usual = check.linearizable && to_json(*check.linearizable) == to_json(*usual);
     if (!check.linearizable) check.except.emplace_back(Linearizable::name);
     if (is_usual) check.linearizable.reset();
   }

@@ -11,6 +11,7 @@
 #include "sim/scenario/programs.h"
 #include "sim/scenario/resource_notes.h"
 #include "sim/scenario/router_problems.h"
+#include "sim/scenario/stores.h"
 
 namespace ballast {
 namespace {
@@ -86,24 +87,19 @@ void note_options(const NodeGroup& group, const Peers& peers, const Notes& notes
   for (const SettingNote& note : common) notes.add("config." + note.setting, note.predicate);
 }
 
-// Says why a balancer withdraws the promise of its members, so that `linearizable` does not run.
-void note_withdrawn_promise(const Scenario& s, const NodeGroup& target, const Notes& notes) {
-  const std::vector<Operation> asked = operations_of(*s.workload);
-  if (s.check.linearizable || s.check.excepts(Linearizable::name) || !model_that_knows(asked))
-    return;
+// Says how a balancer weakens the promise of its members.
+void note_weakened_promise(const Scenario& s, const NodeGroup& target, const Notes& notes) {
+  if (!s.check.linearizable || !s.check.linearizable->as_promised) return;
   if (!s.is_one_store(target)) {
-    return notes.add(
-        "nodes." + target.name,
-        "spreads requests over groups that share no data, so linearizable is not checked");
+    notes.add("nodes." + target.name,
+              "spreads requests over groups that share no data, so each is checked on its own");
   }
-  for (const Operation operation : asked) {
-    const auto repetition = s.unsafe_repetition(target, operation);
-    if (!repetition || !repetition->server->support(operation).linearizable) continue;
-    return notes.add("nodes." + repetition->sender->name,
-                     "retries or hedges, and " + in_quotes(repetition->server->name) +
-                         " does not declare removes_duplicates: a " +
-                         std::string(name_of(operation)) +
-                         " may take effect twice, so linearizable is not checked");
+  for (const Store& store : stores_of(s)) {
+    if (store.repeater == nullptr || store.promise.empty()) continue;
+    return notes.add(
+        "nodes." + store.repeater->name,
+        "retries or hedges, and " + in_quotes(store.groups.front()->name) +
+            " does not declare removes_duplicates: the check lets a write take effect twice");
   }
 }
 
@@ -116,7 +112,7 @@ void note_groups(const Scenario& s, const Notes& notes) {
     const Notes own = notes.within("nodes." + group.name, {});
     const bool is_named = mentions.is_named_by_another(group);
     note_options(group, peers_for_notes(s, group, is_named, views.of(group)), own);
-    if (s.workload && s.workload->target == group.name) note_withdrawn_promise(s, group, notes);
+    if (s.workload && s.workload->target == group.name) note_weakened_promise(s, group, notes);
     uses_common_disk = uses_common_disk || (algorithm.writes && !group.disk);
     if (group.disk && !algorithm.writes) {
       own.within("disk", *group.disk, s.disk)
@@ -429,6 +425,18 @@ class IdleFault {
     if (closed != nullptr && closed->think == Distribution{})
       return "in a closed loop it scales the think time, which is 0";
     return {};
+  }
+
+  std::string of(const LinkDuplicate& fault) const { return of_copies(fault); }
+  std::string of(const LinkReplay& fault) const { return of_copies(fault); }
+  std::string of_copies(const OnLinks& links) const {
+    const auto has_servers = [&](const std::optional<Selector>& end) {
+      return !end || may_hit(*end, [](const NodeGroup&) { return true; });
+    };
+    const bool joins_servers = s_.server_count() > 1 && has_servers(links.nodes) &&
+                               has_servers(links.from) && has_servers(links.to);
+    if (joins_servers || !s_.workload || !s_.workload->has_retries_off()) return {};
+    return "the clients' retries are off, so no link repeats their requests";
   }
 
   std::string of(const DoubleSubmit& twice) const {

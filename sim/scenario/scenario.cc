@@ -109,9 +109,8 @@ std::vector<const NodeGroup*> Scenario::serving_groups(const NodeGroup& asked) c
   return reached;
 }
 
-std::optional<Scenario::Repetition> Scenario::unsafe_repetition(const NodeGroup& asked,
-                                                                Operation operation) const {
-  if (operation == Operation::read) return std::nullopt;
+const NodeGroup* Scenario::repeater(const NodeGroup& asked, const NodeGroup& server) const {
+  if (server.traits().removes_duplicates) return nullptr;
   for (const NodeGroup* sender : reached_from(asked)) {
     const auto repeats = [&](const NodeVariant& each) {
       return sender->traits(each.config).repeats_requests;
@@ -119,20 +118,19 @@ std::optional<Scenario::Repetition> Scenario::unsafe_repetition(const NodeGroup&
     if (!sender->traits().repeats_requests &&
         std::none_of(sender->variants.begin(), sender->variants.end(), repeats))
       continue;
-    for (const NodeGroup* server : serving_groups(*sender)) {
-      if (!server->traits().removes_duplicates) return Repetition{sender, server};
-    }
+    if (std::ranges::count(serving_groups(*sender), &server) > 0) return sender;
   }
-  return std::nullopt;
+  return nullptr;
 }
 
 Support Scenario::support_behind(const NodeGroup& asked, Operation operation) const {
   const std::vector<const NodeGroup*> servers = serving_groups(asked);
-  Support all{.linearizable = is_one_store(asked) && !unsafe_repetition(asked, operation)};
+  Support all{.linearizable = is_one_store(asked)};
   for (const NodeGroup* group : servers) {
     const Support own = group->support(operation);
     if (!own.served) return own;
-    all.linearizable = all.linearizable && own.linearizable;
+    all.linearizable = all.linearizable && own.linearizable &&
+                       (operation == Operation::read || repeater(asked, *group) == nullptr);
   }
   return all;
 }
@@ -256,7 +254,7 @@ std::vector<NodeId> named_nodes(const Selector& selector, const std::vector<Grou
 }
 
 bool asks_until_answered(const Workload& workload) {
-  return workload.retry_after && !workload.retry_budget && workload.operations.work == 0;
+  return !workload.has_retries_off() && !workload.retry_budget && workload.operations.work == 0;
 }
 
 Duration inactivity_timeout_of(const Scenario& scenario) {

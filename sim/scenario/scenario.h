@@ -191,6 +191,9 @@ void write_json(JsonWriter& w, const ExpectSpec& expect);
 struct Linearizable {
   ModelOption model = ModelOption::register_;
   std::uint64_t budget = 2'000'000;
+  bool as_promised = false;
+  // The property of a store that promises a weaker model.
+  static constexpr std::string_view weaker = "promised_consistency";
   static constexpr std::string_view name = "linearizable";
   static constexpr std::string_view doc =
       "Each client operation appears to take effect at one instant between its invocation and its "
@@ -199,7 +202,11 @@ struct Linearizable {
       field("model", &Linearizable::model, "The type of the object under each key."),
       field("budget", &Linearizable::budget,
             "The maximum number of search steps for each key; beyond it the result is unknown.")
-          .at_least(1)};
+          .at_least(1),
+      field("as_promised", &Linearizable::as_promised,
+            "Judges each store on its own operations, by the model that it promises. Behind a "
+            "balancer that retries, a write may then take effect once for each delivery. This is "
+            "what a scenario gets that does not name the check.")};
 };
 
 // The part of the world that `liveness` heals before it demands answers.
@@ -299,13 +306,6 @@ struct StableLeader {
                  .at_least(1)
                  .at_most(1'000'000)};
 };
-
-struct Scenario;
-
-// The default linearizability check, for a scenario that names no safety checks. Nothing if no
-// model covers the workload's operations.
-// Also returns nothing if the clients' target does not promise linearizability.
-std::optional<Linearizable> usual_linearizable(const Scenario& scenario);
 
 // The properties to check. The default is every safety check, plus linearizability.
 struct CheckSpec {
@@ -438,12 +438,9 @@ struct Scenario {
   std::vector<const NodeGroup*> reached_from(const NodeGroup& asked) const;
   // The support of a group that forwards: that of all groups behind it.
   Support support_behind(const NodeGroup& asked, Operation operation) const;
-  // Finds a group that may send a request twice, and a group behind it that would execute it twice.
-  struct Repetition {
-    const NodeGroup* sender;
-    const NodeGroup* server;
-  };
-  std::optional<Repetition> unsafe_repetition(const NodeGroup& asked, Operation operation) const;
+  // The group on the way from `asked` that may send a request twice, if `server` would execute it
+  // twice; else null.
+  const NodeGroup* repeater(const NodeGroup& asked, const NodeGroup& server) const;
   // The dialect that the servers and clients speak; null for Ballast's own protocol.
   const ClientDialect* dialect() const;
   // The groups of servers as seen from `own`, which is one of `groups`.

@@ -10,9 +10,9 @@
 #include "sim/scenario/minimal.h"
 #include "sim/scenario/notes.h"
 #include "sim/scenario/offered_load.h"
-#include "sim/scenario/peer_views.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/scenario.h"
+#include "sim/scenario/stores.h"
 
 namespace ballast {
 
@@ -237,6 +237,7 @@ bool read_checks(const Value& v, CheckSpec& check, Reader& r) {
 bool is_property(const Value& expect, std::string_view name, Reader& r) {
   std::vector<std::string_view> names = check_names();
   names.push_back("ensure");
+  names.push_back(Linearizable::weaker);
   for (const std::string_view property : programs().properties()) names.push_back(property);
   if (std::find(names.begin(), names.end(), name) != names.end()) return true;
   const Reader::Level member = r.enter("property");
@@ -460,31 +461,6 @@ void write_checks(JsonWriter& w, const CheckSpec& check) {
 }
 
 }  // namespace
-
-std::optional<Linearizable> usual_linearizable(const Scenario& scenario) {
-  if (!scenario.workload || scenario.check.excepts(Linearizable::name)) return std::nullopt;
-  const Workload& workload = *scenario.workload;
-  const std::vector<Operation> asked = operations_of(workload);
-  for (const NodeGroup& target : scenario.groups) {
-    if (target.name != workload.target) continue;
-    if (!scenario.is_one_store(target)) return std::nullopt;
-    for (const Operation operation : asked) {
-      if (scenario.unsafe_repetition(target, operation)) return std::nullopt;
-    }
-    PeerViews views(scenario);
-    for (const NodeGroup* group : scenario.serving_groups(target)) {
-      const std::any config = group->algorithm->connected(group->config, views.of(*group));
-      for (const Operation operation : asked) {
-        if (!group->algorithm->support(config, operation).linearizable) return std::nullopt;
-      }
-    }
-  }
-  const std::optional<ModelOption> model = model_that_knows(asked);
-  if (!model) return std::nullopt;
-  Linearizable usual;
-  usual.model = *model;
-  return usual;
-}
 
 std::string resolved_json(const Scenario& scenario) {
   const Scenario s = with_client_names(scenario);

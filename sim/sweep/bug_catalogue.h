@@ -32,6 +32,7 @@ struct MutantInfo {
   bool survives = false;
   std::string option = "bug";
   std::string scenario;
+  std::string profile;
   std::string why;
 
   // Returns the name of the mutant's scenario, which defaults to the name of its algorithm.
@@ -60,6 +61,8 @@ struct MutantInfo {
             "The option that enables the mutant: bug, or the name of a boolean option."),
       field("scenario", &MutantInfo::scenario,
             "The scenario to run; defaults to the one named after the algorithm."),
+      field("profile", &MutantInfo::profile,
+            "Replaces the default profile, if the correct algorithm does not tolerate its faults."),
       field("why", &MutantInfo::why, "Further notes.")};
 };
 

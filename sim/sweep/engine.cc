@@ -79,6 +79,7 @@ class SweepEngine {
     if (next_ >= runs_.size()) return false;
     run = next_++;
     place = taken_++;
+    begun_[run] = wall_milliseconds();
     return true;
   }
 
@@ -125,6 +126,7 @@ class SweepEngine {
   // Buffers the row, then stores all rows that are next in order.
   void deliver(std::uint64_t place, SweepRow row) {
     const std::scoped_lock lock(mutex_);
+    begun_.erase(row.run);
     pending_.emplace(place, std::move(row));
     for (auto first = pending_.begin(); first != pending_.end() && first->first == part_.rows;
          first = pending_.erase(first)) {
@@ -174,7 +176,13 @@ class SweepEngine {
   SweepProgress progress(std::uint64_t milliseconds) const {
     std::uint64_t violated = 0;
     for (const FailureKind& kind : part_.totals.kinds) violated += kind.runs;
-    return {part_.rows, total_, violated, part_.rows - resumed_rows_, events_, milliseconds};
+    SweepProgress progress{part_.rows, total_,      violated, part_.rows - resumed_rows_,
+                           events_,    milliseconds};
+    if (!begun_.empty()) {
+      progress.oldest_seed = runs_.seed(begun_.begin()->first);
+      progress.oldest_milliseconds = wall_milliseconds() - begun_.begin()->second;
+    }
+    return progress;
   }
 
   void finish() {
@@ -205,7 +213,8 @@ class SweepEngine {
   std::uint64_t events_ = 0;
   unsigned working_ = 0;
   bool stop_ = false;
-  std::map<std::uint64_t, SweepRow> pending_;  // by row number
+  std::map<std::uint64_t, SweepRow> pending_;     // by row number
+  std::map<std::uint64_t, std::uint64_t> begun_;  // the wall_milliseconds() of the runs under way
   std::exception_ptr failed_;
 };
 

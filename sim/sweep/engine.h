@@ -24,6 +24,9 @@ struct SweepProgress {
   std::uint64_t new_runs = 0;
   std::uint64_t events = 0;
   std::uint64_t milliseconds = 0;
+  // The run under way that began first, and its age.
+  std::uint64_t oldest_seed = 0;
+  std::uint64_t oldest_milliseconds = 0;
 };
 
 class ProgressDisplay {

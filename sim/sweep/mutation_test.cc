@@ -90,9 +90,9 @@ MutantResult test_mutant(const MutantInfo& mutant, Scenario base,
   const MutationTrial& first = result.trials.front();
   if (first.found && options.shrink_milliseconds > 0) {
     const Scenario failing = with_random_faults(base, profile, first.seed);
-    const Shrunk shrunk = shrink(
-        failing, run(failing),
-        {trials.jobs(), options.shrink_milliseconds, trials.interrupted(), /*explain=*/false});
+    const Shrunk shrunk = shrink(failing, run(failing),
+                                 {trials.jobs(), options.shrink_milliseconds, trials.interrupted(),
+                                  /*explain=*/false, &base});
     result.shrunk = {shrunk.before, shrunk.after};
   }
   return result;

@@ -21,7 +21,7 @@ SweepResult::FileVerdict SweepResult::verdict_of(const SweepCell& cell) const {
 
 Verdict SweepResult::verdict() const {
   Verdict verdict = Verdict::held;
-  if (doubt() || sum_.judged() == 0 || too_few() || missed_goals() > 0) {
+  if (doubt() || sum_.judged() == 0 || too_few() || lacks_goals()) {
     verdict = Verdict::inconclusive;
   }
   for (const CorpusCase& each : part_.corpus) {
@@ -88,7 +88,8 @@ std::size_t SweepResult::missed_goals() const {
 
 bool is_good(CorpusResult result) {
   return result == CorpusResult::held || result == CorpusResult::reproduced ||
-         result == CorpusResult::same_violation || result == CorpusResult::skipped;
+         result == CorpusResult::same_violation || result == CorpusResult::skipped ||
+         result == CorpusResult::stale;
 }
 
 }  // namespace ballast

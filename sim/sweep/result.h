@@ -20,13 +20,15 @@ class SweepResult {
   const CellTotals& sum() const { return sum_; }
 
   // The sweep is violated if any run is. Otherwise it is inconclusive if it has a doubt, if it has
-  // too few runs, or if it missed a goal.
+  // too few runs, or if it lacks goals.
   Verdict verdict() const;
   // The first of the cells' doubts; see CellTotals::doubt().
   std::optional<Example> doubt() const;
   // Counts the demanded coverage goals that no run with random faults reached. Cells with only
   // hand-written faults are not expected to reach every goal.
   std::size_t missed_goals() const;
+  // Missed goals are advice, unless the user has asked for them with --until-covered.
+  bool lacks_goals() const { return plan().until_covered && missed_goals() > 0; }
   bool too_few() const { return sum_.runs() < plan().min_runs; }
 
   // Compares all cells of a file with the expectation: --expect violation, else the scenario's
@@ -54,7 +56,7 @@ class SweepResult {
   std::vector<File> files_;
 };
 
-// Whether a corpus entry behaved as expected.
+// Whether a corpus entry leaves the verdict of the sweep as it is.
 bool is_good(CorpusResult result);
 
 }  // namespace ballast

@@ -260,6 +260,7 @@ Scenario with_random_faults(const Scenario& scenario, const Profile& profile, st
   const bool has_operator =
       std::ranges::any_of(drawn, [](const Fault& fault) { return fault.action.is<Administer>(); });
   for (Fault& fault : drawn) {
+    if (fault.action.is<DoubleSubmit>() && s.workload->has_retries_off()) continue;
     if (!destroys_quorum(fault, s, has_operator)) s.faults.push_back(std::move(fault));
   }
   if (!s.workload && profile.liveness > 0 && s.groups.front().algorithm->operations.empty()) {

@@ -82,7 +82,7 @@ class Shards(Case):
                  "router": group("shard_router", members=["a", "b"]),
                  "front": group("balancer", members=["router", "a"])}
         self.play({"duration": "2s", "nodes": nodes, "workload": self.LOAD | {"target": "front"}},
-                  0, "linearizable is not checked")
+                  0, "each is checked on its own")
 
     def test_what_is_no_shard_is_refused(self):
         self.refused({"web": group("endpoint", 2), "router": group("shard_router", 1, ["web"])},

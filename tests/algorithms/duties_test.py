@@ -62,7 +62,7 @@ class Bounds(simulator.Case):
                    options="--profile default", expect=expect)
 
     def test_a_run_that_is_cut_short_says_so(self):
-        self.play(REPLICAS, 0, "bounds of expect are not judged", options="--until 2s",
+        self.play(REPLICAS, 2, "bounds of expect are not judged", budget={"events": 1000},
                   expect={"p50": "<1ns"})
 
 

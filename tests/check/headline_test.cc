@@ -131,7 +131,7 @@ TEST_CASE("the anomalies of locks and queues") {
 TEST_CASE("shrinking may sharpen the name of an anomaly, but not blunt or change it") {
   CHECK(is_sharper_anomaly("Stale read", "Non-monotonic read"));
   CHECK_FALSE(is_sharper_anomaly("Lost write", "Stale read"));
-  CHECK(is_sharper_anomaly("Duplicate execution", "Not linearizable"));
+  CHECK_FALSE(is_sharper_anomaly("Duplicate execution", "Not linearizable"));
   CHECK_FALSE(is_sharper_anomaly("Stale read", "Lost write"));
   CHECK_FALSE(is_sharper_anomaly("Duplicate execution", "Stale read"));
 }

@@ -247,6 +247,26 @@ TEST_CASE("each key is a separate register") {
   CHECK(linearizable({write(1, 0, 10), other}));
 }
 
+TEST_CASE("the search in a counter's history counts all its work, and can be interrupted") {
+  // No subset of even numbers has an odd sum.
+  const auto search = [](std::uint64_t keys, std::uint64_t steps, int interrupted) {
+    Operations all;
+    for (std::uint64_t key = 0; key < keys; ++key) {
+      for (std::int64_t i = 1; i <= 15; ++i) {
+        all.push_back(i < 15 ? op(Operation::add, i, 0, false) : read(209, 20, 30));
+        all.back().value = 2 * i;
+        all.back().key = key;
+      }
+    }
+    return check_linearizable(all, steps, history::Model::counter, 1, {}, &interrupted);
+  };
+  CHECK(search(1, budget, 0).answer == Linearizability::no);
+  CHECK(search(1, budget, 1).sentence.text().ends_with("interrupted"));
+  // The search visits fewer configurations than this, but compares each with many others.
+  CHECK(search(1, 130'000, 0).sentence.text().ends_with("for key 0 was spent"));
+  CHECK(search(20, 50'000, 0).sentence.text().ends_with("all keys together was spent"));
+}
+
 TEST_CASE("a violation names the reason, the time and the client") {
   ClientOperation stale = read(1, 40, 50);
   stale.request.client = {7};

@@ -3,6 +3,7 @@
 
 #include "sim/scenario/json.h"
 #include "sim/scenario/minimal.h"
+#include "sim/scenario/stores.h"
 #include "sim/trials/random_faults.h"
 #include "tests/support/needs.h"
 #include "tests/support/print.h"

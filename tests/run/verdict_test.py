@@ -103,8 +103,8 @@ class NoFalsePass(Case):
         sink = {**RAFT, "nodes": {"server": self.stand_in(serves="write")}}
         sink["workload"] = {**RAFT["workload"], "operations": {"read": 1, "write": 1}}
         self.play(sink, 2, "no read succeeded")
-        self.sweep(sink, 5, 2, "no run came to a verdict", "no read succeeded")
-        self.sweep(sink, 5, 2, options="--profile none")
+        self.sweep(sink, 5, 1, "liveness", "no read was answered")
+        self.sweep(sink, 5, 2, "no read succeeded", options="--profile none")
         self.play(RAFT, 0, workload={"script": [{"at": "1s", "cas": {"expected": 5, "value": 6}}]})
 
     def test_a_history_is_a_test_only_if_a_read_could_see_a_write(self):

@@ -133,7 +133,9 @@ TEST_CASE("shrinking resets an option although another option is required") {
   const Scenario scenario =
       scenario_of(three_nodes,
                   {R"(nodes.server={"algorithm": "sized", "config": {"size": 7, "spare": true}})"});
-  const Shrunk shrunk = shrink(scenario, run(scenario), {1, 0, nullptr, false});
+  const Scenario written =
+      scenario_of(three_nodes, {R"(nodes.server={"algorithm": "sized", "config": {"size": 7}})"});
+  const Shrunk shrunk = shrink(scenario, run(scenario), {1, 0, nullptr, false, &written});
   CHECK(minimal_json(shrunk.scenario).find(R"("config": { "size": 7 })") != std::string::npos);
 }
 

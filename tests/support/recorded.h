@@ -72,7 +72,11 @@ inline Written write_down(const Scenario& scenario, const RecordingOptions& opti
   written.outcome = run(scenario, {&recording, true, nullptr});
   recording.finish();
   if (recording.trace().left_out() > 0) {
-    record_end(scenario, options, true, recording.trace()).recording.trace().write(trace);
+    RecordingOptions of_end = options;
+    of_end.trace_skipped = recording.trace().left_out();
+    Recording end(of_end);
+    run(scenario, {&end});
+    end.trace().write(trace);
   } else {
     recording.trace().write(trace);
   }

@@ -31,6 +31,22 @@ TEST_CASE("the scenario of every mutant is valid, with and without the mutant") 
   }
 }
 
+TEST_CASE("every mutant of every algorithm is in the catalogue") {
+  const BugCatalogue catalogue = built_in_bugs();
+  std::size_t count = 0;
+  for (const AlgorithmInfo& algorithm : algorithms()) {
+    for (const FieldInfo& option : algorithm.config.info().fields) {
+      if (option.name != "bug") continue;
+      for (const auto& word : option.type.allowed_words()) {
+        const std::string id = std::string(algorithm.name) + "." + std::string(word);
+        CHECK_MESSAGE((word == "none" || catalogue.find(id) != nullptr), id);
+        ++count;
+      }
+    }
+  }
+  CHECK(count >= 60);
+}
+
 TEST_CASE("the properties that mutants break are checks") {
   const BugCatalogue catalogue = built_in_bugs();
   for (const MutantInfo& mutant : catalogue.mutants()) {

@@ -51,10 +51,12 @@ TEST_CASE("every mutant's scenario shrinks to a few lines that read back to the 
     const Scenario read = scenario_of(minimal_json(shrunk.scenario, remarks(shrunk)));
     CHECK(run(read).fingerprint == shrunk.outcome.fingerprint);
     // Figure 8 needs three crashes and a partly replicated log. The EPaxos bug needs three
-    // recoveries of one instance.
+    // recoveries of one instance. With its constant latency, the state transfer needs a log that
+    // exceeds one message of 64 entries.
+    const bool is_transfer = file == "viewstamped_state_transfer_truncates.json";
     const bool is_figure_8 = file == "raft_commit_prior_term.json";
     const bool is_sutra = file == "epaxos_one_ballot_variable.json";
-    CHECK(shrunk.after.items() <= (is_figure_8 ? 12 : is_sutra ? 22 : 10));
+    CHECK(shrunk.after.items() <= (is_figure_8 ? 12 : is_sutra ? 22 : is_transfer ? 70 : 10));
     CHECK(shrunk.ablation.size() == shrunk.after.items());
     for (const Ablation& need : shrunk.ablation) {
       CHECK_MESSAGE(need.answer != Ablation::Answer::violated, need.item);

@@ -39,7 +39,8 @@ struct Config : AlgorithmConfig, FlowControl {
             .election_timeout = election_timeout,
             .quorums = quorums,
             .removes_duplicates = true,
-            .takes_commands = quorums == QuorumSystem{}};
+            .takes_commands = quorums == QuorumSystem{},
+            .states_voters = true};
   }
   std::string validate(const Peers& peers) const override {
     return quorum_problem(quorums, peers.members().size(), unsafe_quorums);

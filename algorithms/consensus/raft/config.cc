@@ -37,7 +37,8 @@ Traits Config::traits() const {
           .tolerates_disruptive_servers = pre_vote && check_quorum && !heartbeats_are_independent(),
           .quorums = quorums,
           .removes_duplicates = true,
-          .takes_commands = quorums == QuorumSystem{}};
+          .takes_commands = quorums == QuorumSystem{},
+          .states_voters = true};
 }
 
 // Unlike a Paxos ballot, a term has no owner, so any two election quorums must also intersect.

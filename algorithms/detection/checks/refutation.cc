@@ -1,5 +1,6 @@
 // Each packet of SWIM carries its sender's incarnation, so any packet that a member sends after a
-// refutation ends the older accusations at its receiver.
+// refutation ends the older accusations at its receiver. And a receiver that holds the sender
+// failed tells it so, and the sender must refute that.
 #include <algorithm>
 
 #include "algorithms/detection/checks/truth.h"
@@ -18,13 +19,17 @@ class RefutationHeeded final : public Checker {
 
   void subscribe(Subscriptions& to) override {
     truth_ = to.tracker<GroundTruth>();
-    to.subscribe<Believes>(this);
+    to.subscribe<Believes, Watching>(this);
     if (applies_) to.messages(this);
   }
   void crashed(NodeId node, Time) override { members_[node] = {}; }
 
   void sent(NodeId from, NodeId to, Time at, std::optional<Time> arrives) override {
     Member& member = members_[from];
+    if (arrives && is_held_failed(from, to) && !is_unrefuted(from)) {
+      member.accuser = to;
+      member.to_accuser = {member.incarnation, at, *arrives};
+    }
     if (member.incarnation <= Belief{}.incarnation) return;
     // A packet from before the refutation may still have waited for the processor.
     const GroundTruth::Node& sender = truth_->node(from);
@@ -33,6 +38,21 @@ class RefutationHeeded final : public Checker {
     if (!arrives || (first.incarnation == member.incarnation && is_delivered(first, from, to)))
       return;
     first = {member.incarnation, at, *arrives};
+  }
+
+  // The way there and back, and each of the three steps, may take the longest delay.
+  void on(const Watching&, const StatedFact& heard) {
+    if (!applies_ || !is_unrefuted(heard.node)) return;
+    const Member& member = members_[heard.node];
+    const Duration delay = std::max(truth_->node(heard.node).guarantees.max_delay,
+                                    truth_->node(member.accuser).guarantees.max_delay);
+    if (heard.at - member.to_accuser.arrives <= delay * 5) return;
+    raise(
+        heard,
+        Sentence("{} has not refuted its failure, although its packet reached its accuser {} at {}",
+                 heard.node, member.accuser, member.to_accuser.arrives)
+            .about(beliefs_about(heard.node)),
+        {truth_->view(member.accuser, heard.node).stated});
   }
 
   void on(const Believes& fact, const StatedFact& heard) {
@@ -71,7 +91,25 @@ class RefutationHeeded final : public Checker {
     Time since;
     EventId refuted;
     PerNode<Packet> packets;  // by receiver: the first with the latest incarnation
+    NodeId accuser;
+    Packet to_accuser;  // sent while the accuser held this member failed
   };
+
+  // Two cases are left to detector_recovery: the member has restarted with a lower incarnation, or
+  // it holds its accuser failed too.
+  bool is_held_failed(NodeId member, NodeId by) {
+    const std::optional<Belief> held = truth_->view(by, member).belief;
+    const std::optional<Belief> back = truth_->view(member, by).belief;
+    return held && held->status == Status::failed && (!back || back->status != Status::failed) &&
+           held->incarnation == members_[member].incarnation;
+  }
+  bool is_unrefuted(NodeId id) {
+    const Member& member = members_[id];
+    return member.accuser && member.since <= member.to_accuser.sent &&
+           is_held_failed(id, member.accuser) &&
+           is_delivered(member.to_accuser, id, member.accuser) &&
+           is_delivered(member.to_accuser, member.accuser, id);
+  }
 
   // Whether no fault can have kept the packet from its receiver.
   bool is_delivered(const Packet& packet, NodeId from, NodeId to) const {
@@ -86,7 +124,8 @@ class RefutationHeeded final : public Checker {
 
 const RegisterCheck<RefutationHeeded> refutation_check({
     .name = "detector_refutation",
-    .summary = "A node of SWIM that has received a refutation upholds no older accusation.",
+    .summary = "A member of SWIM refutes its failure, and a node that has received a refutation "
+               "upholds no older accusation.",
     .source = "Das, Gupta and Motivala 2002, section 4.2",
     .scope = CheckScope::all_groups,
     .counts_decisions = true,

@@ -19,7 +19,8 @@ std::string Config::validate(const Peers& peers) const {
 Traits Config::traits() const {
   return {.inactivity_timeout = std::max(
               {suspicion_timeout(10, 0), reconnect_interval, probe_interval * max_slowdown()}),
-          .takes_commands = true};
+          .takes_commands = true,
+          .states_voters = true};
 }
 
 void Config::vary(Stream& random, Duration /*round_trip*/) {

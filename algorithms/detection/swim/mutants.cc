@@ -99,6 +99,13 @@ struct RefutationIgnored final : Mutant<RefutationIgnored, Swim> {
 };
 const RegisterMutant<RefutationIgnored> refutation_ignored("refutation_ignored");
 
+// A member ignores what is said about itself, so one false suspicion ends its membership for good.
+struct NeverRefutes final : Mutant<NeverRefutes, Swim> {
+  using Mutant::Mutant;
+  void refute(Belief, Step<Swim>&) override {}
+};
+const RegisterMutant<NeverRefutes> never_refutes("never_refutes");
+
 // The full state knows only the living and the suspected, so a member that has left is accused.
 struct DepartureSuspected final : Mutant<DepartureSuspected, Swim> {
   using Mutant::Mutant;

@@ -85,6 +85,7 @@ class Swim : public WithMutants<Swim> {
   virtual void ask_helpers(Step<Swim>& step);
   virtual void suspect_target(Step<Swim>& step);
   virtual void receive(NodeId from, const Packet& packet, Step<Swim>& step);
+  virtual void refute(Belief claim, Step<Swim>& step);
   virtual void adopt(const Update& update, Step<Swim>& step);
   virtual void cancel_suspicion(NodeId member, Step<Swim>& step);
   virtual void declare_failed(NodeId member, Step<Swim>& step);
@@ -135,7 +136,6 @@ class Swim : public WithMutants<Swim> {
 
   // gossip.cc
   void merge(const Update& update, Step<Swim>& step);
-  void refute(Belief claim, Step<Swim>& step);
   void confirm(const Update& update, Step<Swim>& step);
   void add_accuser(NodeId member, NodeId accuser, Step<Swim>& step);
   void suspicion_timed_out(NodeId member, Step<Swim>& step);

@@ -55,7 +55,10 @@ struct StoreConfig : AlgorithmConfig {
   Support support(Operation) const override { return {.linearizable = false}; }
   // checks/duties.cc says which nodes the liveness check may leave dead.
   Traits traits() const override {
-    return {.inactivity_timeout = timeout * 2, .quorums = quorum::Grid{1}, .takes_commands = true};
+    return {.inactivity_timeout = timeout * 2,
+            .quorums = quorum::Grid{1},
+            .takes_commands = true,
+            .states_voters = true};
   }
   std::string validate(const Peers& peers) const override;
   std::string connect(const Peers& peers) override;

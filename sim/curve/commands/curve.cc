@@ -156,16 +156,23 @@ ExitCode warn(CurveReport& report, const std::vector<Scenario>& variants,
                                 "; a scenario with faults keeps its duration, so make that longer");
     }
     if (!line.trouble) continue;
-    const auto& [load, seed, sentence, violated] = *line.trouble;
+    const auto& [load, seed, sentence, violated, ended] = *line.trouble;
     std::string text = report.labels[i] + " at " + to_text(load) + ", seed " +
                        std::to_string(seed) + ": " + sentence;
     if (violated && code != ExitCode::violated) {
-      directory.write("scenario.resolved.json", resolved_json(under_load(variants[i], load, seed)));
+      Scenario failing = under_load(variants[i], load, seed);
+      failing.end_at(ended - Time{} + Duration{1});
+      directory.write("scenario.resolved.json", resolved_json(failing));
       text += "; repeat it with " + own_command("run") +
               shell_quoted(directory.shown("scenario.resolved.json"));
     }
     code = worse(code, violated ? ExitCode::violated : ExitCode::inconclusive);
     report.warnings.push_back(text);
+  }
+  for (std::size_t i = 0; i < variants.size(); ++i) {
+    if (report.lines[i].own_violation.empty()) continue;
+    report.warnings.push_back(report.labels[i] + ": " + report.lines[i].own_violation);
+    code = ExitCode::violated;
   }
   return code;
 }

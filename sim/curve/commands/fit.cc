@@ -149,6 +149,11 @@ class Fit {
       }
     }
     scenario_ = require_scenario(with_values(values));
+    if (std::string violation = violation_as_written(scenario_, interrupted());
+        !violation.empty()) {
+      trouble_.push_back(std::move(violation));
+      code_ = ExitCode::violated;
+    }
     return true;
   }
 
@@ -254,7 +259,7 @@ class Fit {
       const Task& task = tasks[i / seeds];
       if (!task.scenario) return;
       runs[i] = measure_load(*task.scenario, task.point->load, seeds_[i % seeds], requests_,
-                             interrupted());
+                             interrupted(), /*checked=*/with_predicted);
       counter_.count();
     });
     if (*interrupted() != 0) return {};
@@ -275,8 +280,9 @@ class Fit {
   }
 
   void note_trouble(const MeasuredPoint& point, std::span<const LoadRun> runs) {
+    const bool any_violated = std::ranges::any_of(runs, &LoadRun::violated);
     for (const LoadRun& run : runs) {
-      if (run.keep_up()) continue;
+      if (run.keep_up() || run.violated != any_violated) continue;
       if (run.ok > 0) {
         trouble_.push_back(visible(point.label) +
                            ": the simulated system does not keep up, so its latency is not steady");

@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "sim/extensions/programs/line.h"
+#include "sim/history/history.h"
 #include "sim/protocol/field_source.h"
 
 namespace ballast::external {
@@ -416,6 +417,15 @@ Hello read_hello(std::string_view line) {
   object.may_have("handles_connection_errors", hello.handles_connection_errors);
   object.may_have("reuse", hello.reuse);
   object.may_have("linearizable", hello.linearizable);
+  object.may_have("consistency", hello.consistency);
+  if (!hello.consistency.empty()) {
+    hello.linearizable = hello.consistency == "linearizable";
+    if (!history::parse_consistency(hello.consistency)) {
+      r.error({},
+              "consistency is no model such as \"sequential\" or \"bounded-staleness=500ms\"; "
+              "ballast list consistency has all");
+    }
+  }
   object.may_have("removes_duplicates", hello.removes_duplicates);
   object.may_have("tolerates_disruptive_servers", hello.tolerates_disruptive_servers);
   object.may_have("non_voters_stand", hello.non_voters_stand);

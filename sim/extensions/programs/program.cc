@@ -123,6 +123,7 @@ void Settings::vary(Stream& random, Duration /*round_trip*/) {
 
 Support Settings::support(Operation) const {
   return {.linearizable = program->hello().linearizable,
+          .consistency = program->hello().consistency,
           .advice = "a program lists its \"operations\" in its answer to hello"};
 }
 

@@ -36,6 +36,7 @@ struct Hello {
   bool handles_connection_errors = false;
   bool reuse = true;
   bool linearizable = true;
+  std::string consistency;  // see Support
   bool removes_duplicates = false;
   bool tolerates_disruptive_servers = false;
   bool non_voters_stand = false;

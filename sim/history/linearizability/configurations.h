@@ -26,6 +26,7 @@ class Configurations {
       at = (at + 1) & (heads_.size() - 1);
     }
     for (std::uint32_t entry = heads_[at]; entry != none; entry = next_of(entry)) {
+      ++comparisons_;
       if (sets.within(used_of(entry), used)) return false;
     }
     if (heads_[at] == none) ++count_;
@@ -37,6 +38,7 @@ class Configurations {
     return true;
   }
 
+  std::uint64_t comparisons() const { return comparisons_; }
   std::uint64_t bytes() const { return entries_.capacity() * 8 + heads_.capacity() * 4; }
   // The extra bytes that the next add() may need while it reallocates.
   std::uint64_t growth() const {
@@ -82,6 +84,7 @@ class Configurations {
   std::vector<std::uint64_t> entries_;  // place; used and next of the same place; done
   std::vector<std::uint32_t> heads_;    // by hash: the last entry of a place
   std::size_t count_ = 0;               // places
+  std::uint64_t comparisons_ = 0;
 };
 
 }  // namespace ballast::history

@@ -28,7 +28,9 @@ class SearchState : public AnySearch {
  public:
   ~SearchState() override;
   std::vector<std::uint32_t> witness() const override { return in_operations(path_); }
-  std::uint64_t nodes() const override { return nodes_; }
+  // Among many unknown operations, one configuration takes thousands of comparisons and candidates.
+  // These count too, so that a limit on this number is a limit on the time.
+  std::uint64_t nodes() const final { return nodes_ + (seen_.comparisons() + considered_) / 32; }
 
  protected:
   // A configuration at which the search branches, and what is left to try there.
@@ -127,6 +129,7 @@ class SearchState : public AnySearch {
   Configurations seen_{0};
   UsedSets sets_;
   std::uint64_t nodes_ = 0;
+  std::uint64_t considered_ = 0;
   std::uint64_t limit_ = 0;
   std::uint64_t max_bytes_ = 0;
 
@@ -158,16 +161,16 @@ class Search final : public SearchState {
     state_ = rules_.initial();
   }
 
-  SearchStatus run(std::uint64_t nodes, std::uint64_t bytes) override {
+  SearchStatus run(std::uint64_t more, std::uint64_t bytes) override {
     if (answer_ != SearchStatus::running) return answer_;
-    limit_ = nodes_ + nodes;
+    limit_ = nodes() + more;
     max_bytes_ = bytes;
     if (!begun_) {
       begun_ = true;
       apply_pure();
       if (arrive()) return answer_;
     }
-    while (nodes_ < limit_) {
+    while (nodes() < limit_) {
       if (frames_.empty()) return answer_ = SearchStatus::no;
       if (!try_next()) continue;
       if (arrive()) return answer_;
@@ -269,6 +272,7 @@ class Search final : public SearchState {
   }
 
   void consider_kind(std::uint32_t kind, std::uint32_t returning) {
+    ++considered_;
     const std::uint32_t used = sets_.count(used_, kind);
     if (used < kinds_[kind].called) consider(kinds_[kind].members[used], returning);
   }

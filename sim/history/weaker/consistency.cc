@@ -1,7 +1,11 @@
 #include "sim/history/weaker/consistency.h"
 
+#include <algorithm>
+#include <charconv>
+
 #include "sim/base/assert.h"
 #include "sim/base/describe.h"
+#include "sim/base/parse.h"
 
 namespace ballast::history {
 namespace {
@@ -119,6 +123,22 @@ std::string to_text(const WantedConsistency& wanted) {
   std::string text(name_of(wanted.model));
   if (wanted.model != Consistency::bounded_staleness) return text;
   return text + "=" + (wanted.versions > 0 ? std::to_string(wanted.versions) : to_text(wanted.age));
+}
+
+std::optional<WantedConsistency> parse_consistency(std::string_view text) {
+  constexpr auto names = enumerators(Consistency{});
+  const auto name = std::ranges::find(names, text.substr(0, text.find('=')));
+  if (name == names.end()) return std::nullopt;
+  WantedConsistency wanted{static_cast<Consistency>(name - names.begin())};
+  const bool has_bound = text != *name;
+  if (has_bound != (wanted.model == Consistency::bounded_staleness)) return std::nullopt;
+  if (!has_bound) return wanted;
+  const std::string_view bound = text.substr(name->size() + 1);
+  std::from_chars(bound.data(), bound.data() + bound.size(), wanted.versions);
+  if (wanted.versions >= 1 && wanted.versions <= 64 && to_text(wanted) == text) return wanted;
+  const std::optional<Duration> age = parse_duration(bound).value;
+  if (!age || age->ns < 0) return std::nullopt;
+  return WantedConsistency{wanted.model, 0, *age};
 }
 
 ConsistencyVerdict judge_consistency(const History& history, Model model,

@@ -3,6 +3,7 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -60,6 +61,8 @@ struct WantedConsistency {
 };
 // "bounded-staleness=3", as people write it.
 std::string to_text(const WantedConsistency& wanted);
+// The reverse. Nothing for an unknown model, or for a bound that is wrong, missing or out of place.
+std::optional<WantedConsistency> parse_consistency(std::string_view text);
 
 // Operations that contradict the model together.
 struct Violation {

@@ -105,7 +105,7 @@ std::string record_json(const Scenario& scenario, const RunOutcome& outcome,
     w.member("program_digest", programs);
   w.key("prefixes");
   write_prefixes(w, outcome.prefixes, 512);
-  std::string resolved = resolved_json(as_it_happened(scenario, outcome));
+  std::string resolved = resolved_json(scenario);
   resolved.pop_back();
   std::string indented;
   for (const char c : resolved) {
@@ -120,7 +120,7 @@ std::string record_json(const Scenario& scenario, const RunOutcome& outcome,
 }  // namespace
 
 std::string repro_json(const Scenario& scenario, const RunOutcome& outcome) {
-  return record_json(scenario, outcome, [&](JsonWriter& w) {
+  return record_json(as_it_happened(scenario, outcome), outcome, [&](JsonWriter& w) {
     const Violation& first = outcome.violations.front();
     w.member("property", std::string_view(first.property));
     w.member("sentence", std::string_view(Names(scenario).of(first.sentence)));
@@ -130,9 +130,8 @@ std::string repro_json(const Scenario& scenario, const RunOutcome& outcome) {
   });
 }
 
-std::string fixed_repro_json(const Repro& failure, const Scenario& scenario,
-                             const RunOutcome& outcome) {
-  return record_json(scenario, outcome, [&](JsonWriter& w) {
+std::string fixed_repro_json(const Repro& failure) {
+  return record_json(failure.scenario, run(failure.scenario), [&](JsonWriter& w) {
     w.member("property", failure.property).member("sentence", failure.sentence);
   });
 }

@@ -25,9 +25,8 @@ struct Repro {
 
 // repro.json of a run that was violated.
 std::string repro_json(const Scenario& scenario, const RunOutcome& outcome);
-// The same form for the corpus, of a run that no longer shows the failure.
-std::string fixed_repro_json(const Repro& failure, const Scenario& scenario,
-                             const RunOutcome& outcome);
+// The same form for the corpus: the failing schedule as it was, with the outcome that it has now.
+std::string fixed_repro_json(const Repro& failure);
 // Identifies a file that these functions wrote.
 constexpr std::string_view repro_begins = "{\n  \"format\": 1,\n  \"tool\": \"ballast ";
 

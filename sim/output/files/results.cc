@@ -382,16 +382,27 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
   RecordedRun result;
   Scenario heard = scenario;
   const std::unique_ptr<ProgramLog> exchanges = programs().listen(heard);
-  result.outcome = run(with_history ? heard : scenario,
-                       {&recording, options.check, options.interrupted, {}, wanted.progress});
+  std::optional<StoryBuilder> teller;
+  const auto record = [&](const Scenario& which, Recording& into, bool tells,
+                          const volatile int* interrupted) {
+    std::optional<RecorderPair> both;
+    Recorder* recorder = &into;
+    if (tells) recorder = &both.emplace(into, teller.emplace(scenario));
+    return run(which, {recorder, options.check, interrupted, {}, wanted.progress});
+  };
+  result.outcome =
+      record(with_history ? heard : scenario, recording, options.is_violated, options.interrupted);
   recording.finish();
-  std::optional<RecordedEnd> end;
   const bool interrupted = options.interrupted != nullptr && *options.interrupted != 0;
-  if (with_history && recording.trace().left_out() > 0 && !interrupted) {
-    end = record_end(scenario, wanted, options.check, recording.trace());
-    result.diverged = end->outcome.fingerprint != result.outcome.fingerprint;
-  }
-  const Recording& last = end ? end->recording : recording;
+  const bool lacks_end = with_history && recording.trace().left_out() > 0 && !interrupted;
+  const bool lacks_story = result.outcome.verdict == Verdict::violated && !teller;
+  RecordingOptions of_end = wanted;
+  of_end.trace_skipped = recording.trace().left_out();
+  Recording end(lacks_end ? of_end : RecordingOptions{TraceLevel::none});
+  if (lacks_end || lacks_story)
+    result.diverged =
+        record(scenario, end, lacks_story, nullptr).fingerprint != result.outcome.fingerprint;
+  const Recording& last = lacks_end ? end : recording;
   const TraceSink& kept = last.trace();
   if (with_history) {
     close_or_throw(history, directory.shown(prefix + "history.jsonl"));
@@ -407,10 +418,7 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
   result.summary = summary_json(scenario, result.outcome, with_history ? &kept : nullptr);
   directory.write(prefix + "summary.json", result.summary);
   if (result.outcome.verdict == Verdict::violated) {
-    StoryBuilder teller(scenario);
-    const RunOutcome again = run(scenario, {&teller, options.check, nullptr, {}, wanted.progress});
-    result.diverged |= again.fingerprint != result.outcome.fingerprint;
-    if (!result.diverged) result.story = teller.tell(result.outcome);
+    if (!result.diverged) result.story = teller->tell(result.outcome);
     if (result.story)
       directory.write(prefix + "violation.md", violation_md(scenario, *result.story));
     directory.write(prefix + "repro.json", repro_json(scenario, result.outcome));
@@ -421,7 +429,7 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
   // early among them to show its causes.
   const Story* story = result.story ? &*result.story : nullptr;
   const bool too_early =
-      end && story != nullptr &&
+      lacks_end && story != nullptr &&
       story->at - last.packed().window_start() < result.outcome.ended - story->at;
   result.page = too_early ? page_run_around(scenario, story, {}, wanted)
                           : page_run(scenario, result.outcome, story, last);

@@ -77,10 +77,12 @@ struct RecordOptions {
   RecordingOptions recording;
   bool check = true;
   const volatile int* interrupted = nullptr;
+  bool is_violated = false;  // as an earlier run has shown
 };
 
-// A recorded run. The story of a violation comes from a second run. If that run differs, the
-// simulation is not deterministic, which is worse than any violation.
+// A recorded run. A second run is needed for the story of an unexpected violation, or for the end
+// of a trace that exceeds its cap. If that run differs, the simulation is not deterministic, which
+// is worse than any violation.
 struct RecordedRun {
   RunOutcome outcome;
   std::optional<Story> story;

@@ -74,12 +74,19 @@ void Recording::sample(const Sample& s) {
   request_times_ += spread_.request_times_json(s.to);
 }
 
-RecordedEnd record_end(const Scenario& scenario, RecordingOptions options, bool check,
-                       const TraceSink& begun) {
-  options.trace_skipped = begun.left_out();
-  RecordedEnd end{Recording(options), {}};
-  end.outcome = run(scenario, {&end.recording, check, nullptr, {}, options.progress});
-  return end;
+// Each of the two gets the state in its own style. A zero byte, which no JSON has, parts the texts.
+void RecorderPair::write_state(const Process& process, std::string& state) const {
+  if (first_.wants_states() && !first_.trace().is_full()) first_.write_state(process, state);
+  second_.write_state(process, state += '\0');
+}
+
+void RecorderPair::see(const Occurrence& seen, const World& world) {
+  const std::size_t border = seen.state.find('\0');
+  Occurrence own = seen;
+  own.state = seen.state.substr(0, border);
+  if ((first_.wants() & mask_of(seen.what)) != 0) first_.see(own, world);
+  own.state = seen.state.substr(border + 1);
+  if ((second_.wants() & mask_of(seen.what)) != 0) second_.see(own, world);
 }
 
 }  // namespace ballast

@@ -66,13 +66,24 @@ class Recording final : public Recorder {
   EndpointLoad spread_;
 };
 
-// Keeps the last records of a trace that exceeds its cap. Their start is known only after the run,
-// so the run is repeated. `begun` is the trace of the first run.
-struct RecordedEnd {
-  Recording recording;
-  RunOutcome outcome;
+// Lets a second observer, such as the builder of a story, see the run that `first` records.
+class RecorderPair final : public Recorder {
+ public:
+  RecorderPair(Recording& first, Observer& second) : first_(first), second_(second) {}
+
+  OccurrenceMask wants() const override { return first_.wants() | second_.wants(); }
+  bool wants_states() const override { return true; }
+  void write_state(const Process& process, std::string& state) const override;
+  void see(const Occurrence& seen, const World& world) override;
+  void begin(const Scenario& scenario, const World& world) override {
+    first_.begin(scenario, world);
+  }
+  void line(const HistoryLine& line) override { first_.line(line); }
+  void sample(const Sample& sample) override { first_.sample(sample); }
+
+ private:
+  Recording& first_;
+  Observer& second_;
 };
-RecordedEnd record_end(const Scenario& scenario, RecordingOptions options, bool check,
-                       const TraceSink& begun);
 
 }  // namespace ballast

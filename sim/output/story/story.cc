@@ -82,6 +82,7 @@ class StoryDraft {
     if (outcome_.stall) {
       add_stall(story);
     } else {
+      tell_deliveries(story);
       tell_answers(story);
       weigh_facts();
     }
@@ -184,6 +185,20 @@ class StoryDraft {
 
   // A wrong answer points at no cause: any earlier fault of any node may have led to it.
   bool is_about_history() const { return !outcome_.explanation.empty(); }
+
+  void tell_deliveries(Story& story) {
+    for (const EventId event : outcome_.deliveries) {
+      const TraceRecord* arrival = log_.start_of(event);
+      if (arrival == nullptr) continue;
+      keep(arrival, clash);
+      const bool is_first = event == outcome_.deliveries.front();
+      story.causes.push_back(line_at(
+          *arrival,
+          names_.brief({"{} received {} from {} at {}{}.", arrival->node, *arrival->request,
+                        arrival->peer, arrival->at,
+                        is_first ? "" : ", its second delivery. " + outcome_.why_repeated})));
+    }
+  }
 
   // For a verdict on the history, tells which nodes answered the operations that clash.
   void tell_answers(Story& story) {

@@ -44,6 +44,8 @@ struct Debt {
   NodeId node;
   Sentence sentence;         // "n3 lacks entry 17"
   std::uint64_t amount = 1;  // the wait goes on for as long as this falls
+  // The operator sends this to the node, several times before the clients pause.
+  std::optional<Command> command = {};
 };
 
 // A check of something that must happen after the healing. It needs CheckInfo::counts_decisions.

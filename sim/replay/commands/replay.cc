@@ -65,15 +65,13 @@ std::string as_json(const Repro& expected, const RunOutcome& outcome, const Comp
 }
 
 // Returns the name of the new file.
-std::string keep_fixed(const Repro& failure, const FixTrial& trial, const std::string& corpus,
+std::string keep_fixed(const Repro& failure, const std::string& corpus,
                        const std::vector<std::string>& inputs) {
   // Different bugs can have one failure id, but their runs have different fingerprints.
   const std::string name = folder_name(failure.property) + "-" +
                            to_hex(failure.fingerprint).substr(0, 12) + ".repro.json";
   const std::string file = (std::filesystem::path(corpus) / name).string();
-  write_files({{file, fixed_repro_json(failure, trial.scenario, trial.outcome),
-                std::string(repro_begins), false}},
-              inputs);
+  write_files({{file, fixed_repro_json(failure), std::string(repro_begins), false}}, inputs);
   return file;
 }
 
@@ -86,6 +84,8 @@ std::string fix_text(const FixTrial& trial, const Repro& failure, const std::str
            " holds in the recorded run, and is not violated with " +
            counted(trial.other_seeds, "other seed") + "\n";
     if (!failure.sentence.empty()) text += wrap("  was          ", visible(failure.sentence), 15);
+    if (const std::string why = why_stale(trial.outcome); !why.empty())
+      text += labelled("stale", why);
     text += labelled("next", "sweep again: other timeouts alone can hide a bug from these faults");
   } else if (trial.result == CorpusResult::inconclusive) {
     text = paint(Color::yellow, "INCONCLUSIVE") + "  the run does not show that " + property +
@@ -99,7 +99,8 @@ std::string fix_text(const FixTrial& trial, const Repro& failure, const std::str
            (trial.other_seeds == 0 ? "" : " with seed " + seed + "; the recorded seed passes") +
            "\n" + wrapped(Names(trial.scenario).brief(first.sentence) + ".");
     if (!trial.continued) {
-      text += labelled("explain", own_command("shrink") + shell_quoted(file + "@" + seed) +
+      text += labelled("explain", own_command("shrink") +
+                                      shell_quoted(trial.is_exact ? file : file + "@" + seed) +
                                       consent_arguments(arguments));
     }
   }
@@ -113,13 +114,13 @@ std::string fix_text(const FixTrial& trial, const Repro& failure, const std::str
 // `replay --fixed`. The directory of a failure may also hold its shrunk form, which comes first.
 ExitCode confirm_fix(const Repro& given, const std::string& path, const Arguments& arguments) {
   if (given.property.empty()) throw UsageError{"--fixed needs a run that was violated"};
-  std::vector<Repro> records{given};
+  std::vector<Repro> records{failing_schedule(given)};
   std::vector<std::string> files{path};
   const std::string shrunk = (std::filesystem::path(path) / "shrunk.repro.json").string();
   if (std::error_code ignored; std::filesystem::exists(shrunk, ignored)) {
     const NamedRun smaller = find_run(shrunk, arguments);
     if (smaller.repro) {
-      records.insert(records.begin(), *smaller.repro);
+      records.insert(records.begin(), failing_schedule(*smaller.repro));
       files.insert(files.begin(), shrunk);
     }
   }
@@ -129,8 +130,7 @@ ExitCode confirm_fix(const Repro& given, const std::string& path, const Argument
   const Repro& failure = records[trial.record];
   const bool fixed = trial.result == CorpusResult::held;
   const std::string corpus = arguments.text("--keep");
-  const std::string kept =
-      fixed && !corpus.empty() ? keep_fixed(failure, trial, corpus, files) : "";
+  const std::string kept = fixed && !corpus.empty() ? keep_fixed(failure, corpus, files) : "";
   std::string text;
   if (format_of(arguments) == Format::json) {
     JsonWriter w(text, JsonWriter::Style::indented);

@@ -151,7 +151,7 @@ class BugsSession {
     for (const MutantInfo* mutant : chosen) {
       const std::optional<Scenario> scenario = planted(catalogue_, *mutant, true);
       if (!scenario) return ExitCode::invalid_scenario;
-      const MutantResult result = test_mutant(*mutant, *scenario, command_.hunt, trials_);
+      const MutantResult result = test_mutant(*mutant, *scenario, options_for(*mutant), trials_);
       if (*interrupted() != 0) break;
       good_ = good_ && result.as_expected;
       killed_ += !mutant->equivalent && result.found_in_most_trials();
@@ -179,6 +179,13 @@ class BugsSession {
     w_.key("bugs").begin_array();
   }
 
+  MutationTestOptions options_for(const MutantInfo& mutant) const {
+    MutationTestOptions options = command_.hunt;
+    if (!mutant.profile.empty() && options.profile.title == "default")
+      options.profile = require_profile(mutant.profile);
+    return options;
+  }
+
   // Runs each scenario once, however many mutants share it.
   bool run_correct(const std::vector<const MutantInfo*>& chosen) {
     if (is_json()) w_.key("correct").begin_array();
@@ -190,7 +197,8 @@ class BugsSession {
       done.push_back(name);
       const std::optional<Scenario> scenario = planted(catalogue_, *mutant, false);
       if (!scenario) return false;
-      const ControlResult all = run_control(*scenario, command_.correct, command_.hunt, trials_);
+      const ControlResult all =
+          run_control(*scenario, command_.correct, options_for(*mutant), trials_);
       good_ = good_ && all.false_alarms.empty();
       std::string text = (all.false_alarms.empty() ? "passed " : "FAILED ") +
                          filled(name, id_width) + " correct: " + with_commas(all.events) +

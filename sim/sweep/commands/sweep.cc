@@ -20,7 +20,10 @@ class SweepProgressLine final : public ProgressDisplay {
                        with_commas(p.new_runs * 1000 / p.milliseconds) + "/s, " +
                        with_commas(p.events * 1000 / p.milliseconds) + " events/s, " +
                        with_commas(p.violated) + " violated";
-    if (p.new_runs > 0) {
+    if (p.oldest_milliseconds >= 3'000) {
+      text += "; seed " + std::to_string(p.oldest_seed) + " has run for " +
+              with_commas(p.oldest_milliseconds / 1000) + " s";
+    } else if (p.new_runs > 0) {
       text +=
           ", " + with_commas((p.total - p.runs) * p.milliseconds / p.new_runs / 1000) + " s left";
     }

@@ -169,7 +169,7 @@ CommandSpec sweep_spec() {
        {"--shrink", "TIME", "Time to shrink each distinct failure, 0s for none; default 10s"},
        {"--corpus", "DIR|none", "First replay DIR/*.repro.json; default tests/corpus if it exists"},
        {"--fail-fast", "", "Stop at the first violation"},
-       {"--until-covered", "", "Stop once every coverage goal has been reached"},
+       {"--until-covered", "", "Stop once all coverage goals are reached; exit with 2 if not"},
        {"--resume", "", "Continue an unfinished sweep"},
        {"--shard", "I/N|auto/N", "Run one of N shards; ballast merge joins them"},
        choice_option<JobScheduler>("--emit", "Only print a job script for this scheduler"),

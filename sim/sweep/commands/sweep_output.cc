@@ -84,7 +84,7 @@ std::string corpus(const SweepPart& part, const Painter& paint, const std::strin
   std::uint64_t good = 0;
   std::string text;
   for (const CorpusCase& each : part.corpus) {
-    if (each.result == CorpusResult::skipped) {
+    if (each.tests_nothing()) {
       text += wrapped(visible(each.file) + ": " + to_text(each));
       continue;
     }
@@ -92,7 +92,7 @@ std::string corpus(const SweepPart& part, const Painter& paint, const std::strin
     good += is_good(each.result);
     if (is_good(each.result)) continue;
     text += wrapped(paint(Color::red, visible(each.file)) + ": " + to_text(each));
-    text += "    " + own_command("replay") + shell_quoted(each.file) + consent + "\n";
+    text += "    " + each.command() + consent + "\n";
   }
   if (part.corpus.empty()) return {};
   return labelled("corpus", counted(repeated, "earlier failure") +
@@ -161,7 +161,7 @@ std::string headline(const SweepResult& result, const Painter& paint) {
     text += ", " + paint(Color::yellow,
                          "TOO FEW: --min-runs asks for " + with_commas(result.plan().min_runs));
   }
-  if (result.missed_goals() > 0) {
+  if (result.lacks_goals()) {
     text += ", " + paint(Color::yellow, counted(result.missed_goals(), "goal") + " never reached");
   }
   text += "\n";
@@ -260,7 +260,7 @@ std::string sweep_text(const SweepResult& result, const std::string& results, bo
 ExitCode exit_code(const SweepResult& result) {
   if (result.part().ended == SweepEnd::interrupted) return ExitCode::interrupted;
   ExitCode code = result.part().totals.diverged > 0 ? ExitCode::diverged : ExitCode::held;
-  if (result.too_few() || result.sum().runs() == 0 || result.missed_goals() > 0)
+  if (result.too_few() || result.sum().runs() == 0 || result.lacks_goals())
     code = worse(code, ExitCode::inconclusive);
   for (const CorpusCase& each : result.part().corpus) {
     if (is_good(each.result)) continue;

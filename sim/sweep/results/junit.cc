@@ -97,8 +97,8 @@ void add_cell(const SweepResult& result, std::size_t i, Suite& suite) {
 std::string junit_xml(const SweepResult& result) {
   Suite suite;
   for (const CorpusCase& each : result.part().corpus) {
-    const std::string again = own_command("replay") + shell_quoted(each.file);
-    if (each.result == CorpusResult::skipped) {
+    const std::string again = each.command();
+    if (each.tests_nothing()) {
       suite.skipped("corpus", each.file, each.sentence);
     } else if (is_good(each.result)) {
       suite.good("corpus", each.file);

@@ -116,6 +116,8 @@ std::string to_text(const CorpusCase& each) {
       return "a canary of " + each.property + ", violated again in a different run";
     case CorpusResult::skipped:
       return "skipped: " + each.sentence;
+    case CorpusResult::stale:
+      return "stale: " + each.sentence;
     case CorpusResult::missed:
       return "a canary of " + each.property + " no longer violates it" +
              (each.sentence.empty() ? std::string(": it holds") : ": " + each.sentence);

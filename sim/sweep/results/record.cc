@@ -11,11 +11,12 @@ namespace ballast {
 namespace {
 
 // Shrinks a failure and writes the result into its folder.
-void shrink_failure(FailureKind& kind, const Scenario& failing, const RecordedRun& recorded,
-                    const SweepRecordOptions& options, const ResultDirectory& directory) {
-  const Shrunk shrunk =
-      shrink(failing, recorded.outcome,
-             {options.engine.jobs, options.shrink_milliseconds, options.engine.interrupted});
+void shrink_failure(FailureKind& kind, const Scenario& written, const Scenario& failing,
+                    const RecordedRun& recorded, const SweepRecordOptions& options,
+                    const ResultDirectory& directory) {
+  const Shrunk shrunk = shrink(failing, recorded.outcome,
+                               {options.engine.jobs, options.shrink_milliseconds,
+                                options.engine.interrupted, /*explain=*/true, &written});
   if (!shrunk.reproduced) return;
   const std::string folder = failure_folder(kind) + "/";
   // A relative path keeps the files identical across directories and shards.
@@ -32,14 +33,15 @@ void write_failures(const LoadedPlan& loaded, SweepPart& part, const SweepRecord
     const Scenario failing = loaded.scenario(kind.cell, kind.first.seed);
     const std::string folder = failure_folder(kind) + "/";
     const RecordedRun recorded = record_run(
-        failing, {{part.plan.trace, part.plan.trace_cap}, true, nullptr}, directory, folder);
+        failing, {.recording = {part.plan.trace, part.plan.trace_cap}, .is_violated = true},
+        directory, folder);
     directory.write(folder + "manifest.json", manifest);
     // The recorded run must reproduce the failure that the sweep counted.
     const bool same = recorded.outcome.verdict == Verdict::violated && !recorded.diverged &&
                       failure_id(cause_of(failing, recorded.outcome)) == kind.id;
     if (!same) totals.note_divergence(kind.first);
     if (same && options.shrink_milliseconds > 0 && *options.engine.interrupted == 0) {
-      shrink_failure(kind, failing, recorded, options, directory);
+      shrink_failure(kind, loaded.scenarios[kind.cell], failing, recorded, options, directory);
     }
   }
 }

@@ -93,9 +93,17 @@ ShrunkFiles shrunk_files(const Shrunk& shrunk, const std::string& place) {
   files.scenario = minimal_json(shrunk.scenario, remarks(shrunk));
   files.repro = repro_json(shrunk.scenario, shrunk.outcome);
   files.id = failure_id(cause_of(shrunk.scenario, shrunk.outcome));
-  const std::optional<Story> story = story_of(shrunk.scenario);
+  Recording recording(RecordingOptions{});
+  StoryBuilder teller(shrunk.scenario);
+  RecorderPair both(recording, teller);
+  const RunOutcome outcome = run(shrunk.scenario, {&both});
+  const std::optional<Story> story =
+      outcome.violations.empty() ? std::nullopt : std::optional(teller.tell(outcome));
   if (story) files.story = violation_md(shrunk.scenario, *story, smallest(shrunk, place));
-  files.page = page_run_around(shrunk.scenario, story ? &*story : nullptr);
+  const Story* told = story ? &*story : nullptr;
+  files.page = recording.trace().left_out() > 0
+                   ? page_run_around(shrunk.scenario, told)
+                   : page_run(shrunk.scenario, outcome, told, recording);
   files.page.path = place.substr(place.rfind('/') + 1) + ".repro.json";
   return files;
 }

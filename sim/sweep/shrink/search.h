@@ -82,12 +82,15 @@ class ShrinkSearch {
   void simplify_network();
   void pin_messages();
   bool pin(const std::function<void(NetworkSpec&)>& simplify);
+  bool relies_on_order() const;
+  bool allows_latency(Duration latency) const;
   void reset_parts();
   void reset_configs();
   void simplify_values();
   void round_times();
 
   ShrinkOptions options_;
+  const Scenario& written_;
   Trials trials_;
   Cause cause_;
   std::uint64_t seeds_ = 1;  // seeds to try for each removal

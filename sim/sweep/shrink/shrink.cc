@@ -95,11 +95,12 @@ bool drop_staggering(Scenario& scenario) {
   return dropped;
 }
 
-// Makes every crash silent. Returns whether one refused connections.
+// Makes every random crash silent. Returns whether one refused connections.
 bool drop_refusals(Scenario& scenario) {
   bool dropped = false;
   for (Fault& fault : scenario.faults) {
-    if (auto* crash = fault.action.get_if<Crash>()) dropped |= std::exchange(crash->refuse, false);
+    auto* crash = fault.action.get_if<Crash>();
+    if (crash != nullptr && fault.optional) dropped |= std::exchange(crash->refuse, false);
   }
   return dropped;
 }
@@ -115,6 +116,7 @@ bool is_valid(Scenario& scenario) {
 ShrinkSearch::ShrinkSearch(const Scenario& failing, const RunOutcome& outcome,
                            const ShrinkOptions& options)
     : options_(options),
+      written_(options.written != nullptr ? *options.written : failing),
       trials_(options.jobs, options.milliseconds, options.interrupted),
       cause_(cause_of(failing, outcome)) {
   result_.scenario = failing;
@@ -220,18 +222,10 @@ bool ShrinkSearch::make_explicit() {
   if (is_meant_to_fail(result_.scenario)) {
     happened.expect = ExpectSpec{Verdict::violated, cause_.property};
   }
-  const auto at_times = [&](Duration later) {
-    Scenario s = happened;
-    for (Fault& fault : s.faults) {
-      if (fault.after_event) fault.at += later;
-      fault.after_event.reset();
-    }
-    return s;
-  };
   return attempt(3,
                  [&](std::size_t i) -> std::optional<Scenario> {
                    if (i == 2) return happened;
-                   return at_times({static_cast<std::int64_t>(i)});
+                   return without_event_numbers(happened, {static_cast<std::int64_t>(i)});
                  })
       .has_value();
 }

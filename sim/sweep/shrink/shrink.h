@@ -6,6 +6,10 @@
 // operations and scripted messages; reset options; round times and values. Every accepted candidate
 // is a complete scenario that ran and failed with the same cause (cause.h).
 //
+// A candidate never allows more misbehaviour than the user's scenario, or it could show another
+// bug, and a right fix would fail. So a setting goes back only to the user's value, or to an ideal
+// one.
+//
 // The seed still decides the remaining random choices, such as timeouts. If the result stays large,
 // the search retries each removal with other seeds. It also tries to remove triggered faults before
 // it fixes their times and targets, and keeps the shorter result.
@@ -26,6 +30,8 @@ struct ShrinkOptions {
   std::uint64_t milliseconds = 10'000;  // wall-clock limit; 0 for none
   const volatile int* interrupted = nullptr;
   bool explain = true;  // whether to say why each item is needed
+  // The scenario before a profile varied it; null if every setting may be the user's.
+  const Scenario* written = nullptr;
 };
 
 // The size of a scenario, as shrinking measures it.

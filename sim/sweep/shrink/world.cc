@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "sim/load/dialect.h"
+#include "sim/run/round_trip.h"
 #include "sim/scenario/json.h"
 #include "sim/sweep/shrink/search.h"
 
@@ -124,16 +125,40 @@ void ShrinkSearch::drop_servers() {
   });
 }
 
+// Whether the user has asked for links that keep the order of their messages.
+bool ShrinkSearch::relies_on_order() const {
+  const NetworkSpec& network = written_.network;
+  return network.fifo || std::ranges::any_of(network.links, [](const LinkSpec& link) {
+           return link.fifo.value_or(false);
+         });
+}
+
+// The timeouts of correct code may rely on the delays that the user has given.
+bool ShrinkSearch::allows_latency(Duration latency) const {
+  return latency <=
+         std::max(written_.network.latency.max(), result_.scenario.network.latency.max());
+}
+
 // Tries an ideal network, one setting at a time.
 void ShrinkSearch::simplify_network() {
   const NetworkSpec& now = result_.scenario.network;
-  if (!now.links.empty()) attempt_change([](Scenario& s) { s.network.links.clear(); });
+  const auto is_no_better = [&](const LinkSpec& link) {
+    return !(link.loss.value_or(now.loss) < now.loss) &&
+           !(link.duplicate.value_or(now.duplicate) < now.duplicate) &&
+           link.latency.value_or(now.latency).max() >= now.latency.max() &&
+           (now.fifo || !link.fifo.value_or(false));
+  };
+  if (std::ranges::any_of(now.links, is_no_better))
+    attempt_change([&](Scenario& s) { std::erase_if(s.network.links, is_no_better); });
+  const auto is_faster = [&](const ZoneLatency& each) {
+    return each.latency.max() < now.latency.min();
+  };
   if (std::holds_alternative<RouterGraph>(now.topology)) {
     const auto uses_routers = [](const Fault& fault) {
       return properties_of(fault.action).needs == FaultNeeds::routers;
     };
     if (std::ranges::any_of(result_.scenario.faults, uses_routers)) return;
-  } else if (!now.zone_latency.empty() || !now.zones.empty()) {
+  } else if (!now.zones.empty() && std::ranges::none_of(now.zone_latency, is_faster)) {
     attempt_change([](Scenario& s) {
       s.network.zone_latency.clear();
       s.network.zones.clear();
@@ -145,7 +170,7 @@ void ShrinkSearch::simplify_network() {
       s.network.convergence = NetworkSpec{}.convergence;
     });
   }
-  if (now.fifo) attempt_change([](Scenario& s) { s.network.fifo = false; });
+  if (now.fifo && !relies_on_order()) attempt_change([](Scenario& s) { s.network.fifo = false; });
   if (!now.loss.is_zero()) attempt_change([](Scenario& s) { s.network.loss = {}; });
   if (!now.duplicate.is_zero()) attempt_change([](Scenario& s) { s.network.duplicate = {}; });
   if (now.latency.kind() == Distribution::Kind::constant) return;
@@ -155,6 +180,7 @@ void ShrinkSearch::simplify_network() {
       now.latency.at(3 * quarter), {1'000'000},       {10'000'000}};
   const Scenario base = result_.scenario;
   attempt(delays.size(), [&](std::size_t i) -> std::optional<Scenario> {
+    if (!allows_latency(delays[i])) return std::nullopt;
     Scenario s = base;
     s.network.latency = Distribution::constant(delays[i]);
     return s;
@@ -185,7 +211,7 @@ void ShrinkSearch::pin_messages() {
       network.duplicate = {};
     });
   }
-  if (constant) return;
+  if (constant || relies_on_order()) return;  // a message with a delay of its own may overtake
   const Duration median = now.latency.at(std::uint64_t{1} << 63);
   std::vector<MessageSpec> fates = fates_in(result_.scenario, true);
   if (fates.size() > max_delays) return;
@@ -212,18 +238,25 @@ void ShrinkSearch::reset_parts() {
   try_unless_usual(to_json(now.clock) == to_json(usual.clock),
                    [&](Scenario& s) { s.clock = usual.clock; });
   try_unless_usual(now.ties == usual.ties, [&](Scenario& s) { s.ties = usual.ties; });
-  try_unless_usual(to_json(now.network) == to_json(usual.network), [&](Scenario& s) {
-    std::vector<MessageSpec> messages = std::move(s.network.messages);
-    s.network = {};
-    s.network.messages = std::move(messages);
-  });
+  const bool has_own_network = to_json(written_.network) != to_json(usual.network);
+  try_unless_usual(has_own_network || to_json(now.network) == to_json(usual.network),
+                   [&](Scenario& s) {
+                     std::vector<MessageSpec> messages = std::move(s.network.messages);
+                     s.network = {};
+                     s.network.messages = std::move(messages);
+                   });
   try_unless_usual(to_json(now.budget) == to_json(usual.budget),
                    [&](Scenario& s) { s.budget = usual.budget; });
+  // A group without hardware of its own gets the scenario's, which must be ideal by now.
   for (std::size_t g = 0; g < now.groups.size(); ++g) {
-    try_unless_usual(!now.groups[g].cpu, [&](Scenario& s) { s.groups[g].cpu.reset(); });
-    try_unless_usual(!now.groups[g].nic, [&](Scenario& s) { s.groups[g].nic.reset(); });
-    try_unless_usual(!now.groups[g].disk, [&](Scenario& s) { s.groups[g].disk.reset(); });
-    try_unless_usual(!now.groups[g].clock, [&](Scenario& s) { s.groups[g].clock.reset(); });
+    const auto inherit = [&](auto own, auto common) {
+      if (now.groups[g].*own && to_json(now.*common) == to_json(usual.*common))
+        attempt_change([&](Scenario& s) { (s.groups[g].*own).reset(); });
+    };
+    inherit(&NodeGroup::cpu, &Scenario::cpu);
+    inherit(&NodeGroup::nic, &Scenario::nic);
+    inherit(&NodeGroup::disk, &Scenario::disk);
+    inherit(&NodeGroup::clock, &Scenario::clock);
   }
   if (!now.workload) return;
   try_unless_usual(!now.statistics, [](Scenario& s) { s.statistics.reset(); });
@@ -231,13 +264,16 @@ void ShrinkSearch::reset_parts() {
   try_unless_usual(
       now.workload->keys == plain.keys || !now.workload->script || !now.workload->key_names.empty(),
       [&](Scenario& s) { s.workload->keys = plain.keys; });
-  try_unless_usual(now.workload->timeout == plain.timeout,
-                   [&](Scenario& s) { s.workload->timeout = plain.timeout; });
-  try_unless_usual(now.workload->retry_after == plain.retry_after,
-                   [&](Scenario& s) { s.workload->retry_after = plain.retry_after; });
+  const Workload& own = *written_.workload;
+  // Only a profile makes clients wait for ever.
+  const Duration timeout = own.timeout == longest_wait ? plain.timeout : own.timeout;
+  try_unless_usual(now.workload->timeout == timeout,
+                   [&](Scenario& s) { s.workload->timeout = timeout; });
+  try_unless_usual(now.workload->retry_after == own.retry_after,
+                   [&](Scenario& s) { s.workload->retry_after = own.retry_after; });
 }
 
-// Tries to reset each option to its default, except `bug`.
+// Tries to give each option that a profile has varied the user's value again.
 void ShrinkSearch::reset_configs() {
   for (std::size_t g = 0; g < result_.scenario.groups.size(); ++g) {
     const ConfigSpec& spec = result_.scenario.groups[g].algorithm->config;
@@ -248,7 +284,9 @@ void ShrinkSearch::reset_configs() {
       Problems none;
       return parse_json(json, "", none).value_or(Value{});
     };
-    const Value usual = tree_of(spec.defaults);
+    const Value usual = tree_of(
+        std::ranges::find(written_.groups, result_.scenario.groups[g].name, &NodeGroup::name)
+            ->config);
     for (const Value& member : usual.children) {
       // The reader gets all options, because some may be required.
       Value options = tree_of(result_.scenario.groups[g].config);
@@ -259,9 +297,7 @@ void ShrinkSearch::reset_configs() {
       Scenario candidate = result_.scenario;
       Problems problems;
       Reader reader(problems, "config");
-      if (!spec.read(options, candidate.groups[g].config, reader)) continue;
-      if (candidate.groups[g].mutant() == result_.scenario.groups[g].mutant())
-        attempt(std::move(candidate));
+      if (spec.read(options, candidate.groups[g].config, reader)) attempt(std::move(candidate));
     }
   }
 }
@@ -369,7 +405,7 @@ void ShrinkSearch::round_times() {
   if (latency.kind() != Distribution::Kind::constant) return;
   attempt(units.size(), [&](std::size_t u) -> std::optional<Scenario> {
     const Duration round{rounded(latency.min().ns, units[u])};
-    if (round == latency.min() || round.ns == 0) return std::nullopt;
+    if (round == latency.min() || round.ns == 0 || !allows_latency(round)) return std::nullopt;
     Scenario s = result_.scenario;
     s.network.latency = Distribution::constant(round);
     return s;

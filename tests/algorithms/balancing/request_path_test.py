@@ -99,7 +99,7 @@ class AnyGroup(Case):
         self.play(before("raft", EAGER, faults=[{"at": "1s", "crash": 1, "for": "500ms"}]), 0)
         self.assertEqual(self.senders_to_clients(), {"n1", "n2"})
 
-    def test_a_program_behind_retries_keeps_its_promise_only_if_it_removes_duplicates(self):
+    def test_a_program_behind_retries_may_write_twice_unless_it_removes_duplicates(self):
         starter = (ROOT / "sim/extensions/programs/starters/raft/python/node.py").read_text()
         scenario = before("raft", {"retries": 1})
         scenario["nodes"]["store"] = {"count": 3, "program": "python3 node.py"}
@@ -107,8 +107,8 @@ class AnyGroup(Case):
         self.assertNotIn("removes_duplicates", self.play(scenario, 0))
         self.assertTrue(self.checked())
         (self.folder / "node.py").write_text(starter.replace("removes_duplicates", "reuse"))
-        self.play(scenario, 0, "a write may take effect twice, so linearizable is not checked")
-        self.assertFalse(self.checked())
+        self.play(scenario, 0, "the check lets a write take effect twice")
+        self.assertTrue(self.checked())
         scenario["nodes"]["front"]["config"] = {}
         self.play(scenario, 0)
         self.assertTrue(self.checked())

@@ -3,6 +3,8 @@
 import json
 import pathlib
 import re
+import subprocess
+import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
 import simulator
@@ -49,6 +51,10 @@ class Witnesses(simulator.Case):
                 if bug["id"].startswith(name + "."):
                     with self.subTest(bug["id"]):
                         self.prove(bug, program)
+
+    def test_kept_tests_catch_their_bugs(self):
+        subprocess.run([sys.executable, HERE / "kept_tests.py", simulator.BALLAST,
+                        "--only=abd_register", "--seeds=1..500", "--shrink=5m"], check=True)
 
     def test_plain_scenarios_of_the_programs_hold(self):
         for name in PROGRAMS:

@@ -92,6 +92,11 @@ class Import(Case):
     def lines(self, fate):
         return [each["line"] for each in self.answer["directives"] if each["fate"] == fate]
 
+    def test_a_sweep_holds_although_the_settings_cannot_reach_a_goal(self):
+        self.imported("backend web\n timeout server 1s\n server a a:80\n server b b:80\n",
+                      "--rate", "10/s")
+        self.ballast("sweep scenario.json --seeds 1..10 --set duration=10s", 0, "never reached")
+
     def test_only_a_variable_that_the_user_names_is_expanded(self):
         text = 'backend web\n option httpchk GET /?t=${TOKEN}\n server "s$TOKEN" a:80 check\n'
         for options, value in [([], None), (["--env", "TOKEN"], "secret"),

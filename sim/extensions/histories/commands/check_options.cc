@@ -1,7 +1,6 @@
 // Declares and reads the options of `ballast check`.
 #include <algorithm>
 
-#include "sim/base/parse.h"
 #include "sim/cli/commands.h"
 #include "sim/extensions/histories/commands/check.h"
 #include "sim/extensions/histories/histories.h"
@@ -22,28 +21,20 @@ std::uint64_t bytes_of(const std::string& text) {
 
 // Parses "sequential", "bounded-staleness=3" or "bounded-staleness=500ms".
 history::WantedConsistency consistency_of(const std::string& text, history::Model model) {
-  history::WantedConsistency wanted;
-  const std::size_t equals = std::min(text.find('='), text.size());
-  wanted.model = static_cast<history::Consistency>(
-      parse_choice("--consistency", text.substr(0, equals), choices_of<history::Consistency>));
-  const bool bounded = wanted.model == history::Consistency::bounded_staleness;
-  const std::string bound = equals < text.size() ? text.substr(equals + 1) : "";
-  const auto versions = parse_seed(bound);
-  const Parsed<Duration> age = parse_duration(bound);
-  if (bounded && versions && *versions >= 1 && *versions <= 64) {
-    wanted.versions = *versions;
-  } else if (bounded && age.value && age.value->ns >= 0) {
-    wanted.age = *age.value;
-  } else if (bounded || equals < text.size()) {
+  const auto named = static_cast<history::Consistency>(parse_choice(
+      "--consistency", text.substr(0, text.find('=')), choices_of<history::Consistency>));
+  const std::optional<history::WantedConsistency> wanted = history::parse_consistency(text);
+  if (!wanted) {
+    const bool bounded = named == history::Consistency::bounded_staleness;
     reject_value("--consistency", text,
                  bounded ? "a bound, such as \"bounded-staleness=3\" (versions, up to 64) or "
                            "\"bounded-staleness=500ms\""
                          : "no bound, which only bounded-staleness has");
   }
-  if (history::judges(wanted.model, model)) return wanted;
+  if (history::judges(named, model)) return *wanted;
   std::string models;
   for (std::size_t i = 0; i < enumerators(model).size(); ++i) {
-    if (!history::judges(wanted.model, static_cast<history::Model>(i))) continue;
+    if (!history::judges(named, static_cast<history::Model>(i))) continue;
     models += (models.empty() ? "" : ", ") + std::string(enumerators(model)[i]);
   }
   throw UsageError{"--consistency " + text + " does not apply to a " + std::string(name_of(model)) +

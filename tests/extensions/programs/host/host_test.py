@@ -170,9 +170,12 @@ for reading, writing in os.pipe(), [each.detach() for each in socket.socketpair(
         script.chmod(0o755)
         self.play(maelstrom("./start"), 0)
         self.assertEqual(results_in(self.folder / "out"), ["hi"])
-        for text in ("while :; do :; done; exec true", "touch real  # no exec"):
+        self.play(maelstrom("sh -c '. ./start' ./start"), 0)
+        for text in ("while :; do :; done; exec true", ": >real; touch real  # no exec here",
+                     "exec 2> /dev/null; echo executing >&2; touch real"):
             script.write_text(f"#!/bin/sh\n{text}\n")
             self.play(maelstrom("./start", timeout="200ms"), 65, "exec python3 node.py")
+        self.play(maelstrom("sh -c 'cd . && touch real'"), 65, "exec python3 node.py")
         self.play(maelstrom("env -i touch real"), 65, "options of env")
         self.assertFalse((self.folder / "real").exists())
 
@@ -208,6 +211,11 @@ class Files(Case):
             with self.subTest(style):
                 self.store(style, [self.CRASH], code)
         self.store("append_without_sync", [], 0)
+
+    def test_the_final_reads_show_what_a_disk_has_lost(self):
+        node = {"nodes": 1, "bounded": False}
+        self.store("append", [{"at": "0s", "lying_disk": node, "for": "1.2s"}, self.CRASH], 1)
+        self.store("append", [{"at": "1s", "wipe": node, "for": "100ms"}], 1)
 
     def test_a_crash_tears_a_file_that_is_rewritten(self):
         torn = {"at": "350ms", "crash_at_write": {"nodes": 1, "keep": 2}, "for": "500ms"}

@@ -1,0 +1,72 @@
+#include "sim/run/request_classes.h"
+
+namespace ballast {
+
+std::string to_text(const RequestClass& requests) {
+  return std::string(name_of(requests.operation)) +
+         (requests.shard ? " to shard " + std::to_string(*requests.shard) : "");
+}
+
+RequestClasses::RequestClasses(const Scenario& s)
+    : clients_persist_(s.workload && asks_until_answered(*s.workload)),
+      is_failure_rare_(s.network.loss.is_zero() ||
+                       (clients_persist_ && s.workload->timeout / 8 >= *s.workload->retry_after)) {
+  if (!s.workload) return;
+  for (const NodeGroup& group : s.groups) {
+    if (sharded_ != nullptr || !group.algorithm->connects || !s.gets_workload(group)) continue;
+    options_ = group.algorithm->connected(group.config, s.peers_of(group));
+    if (group.algorithm->options(options_).shard_of(0)) sharded_ = group.algorithm;
+  }
+}
+
+RequestClass RequestClasses::class_of(Operation operation, std::uint64_t key) const {
+  return {operation,
+          sharded_ == nullptr ? std::nullopt : sharded_->options(options_).shard_of(key)};
+}
+
+void RequestClasses::note(const HistoryLine& line, Time healed) {
+  const ClientOperation& op = *line.operation;
+  if (op.operation == Operation::administer) return;
+  Attempts& attempts = all_[class_of(op.operation, op.key)];
+  if (op.invoked >= attempts.answered && !line.invocation && !op.succeeded())
+    is_failure_rare_ = false;
+  if (op.invoked < healed || attempts.answered != Time::max()) return;
+  if (line.invocation) {
+    attempts.open.insert(op.invoked);
+    if (attempts.begun++ > 0) return;
+    attempts.first = op.invoked;
+    ++asked_;
+  } else if (attempts.open.extract(op.invoked) && op.succeeded()) {
+    attempts.answered = op.returned;
+    ++recovered_;
+  }
+}
+
+std::optional<RequestClass> RequestClasses::stuck(Time now, Duration limit) const {
+  const std::uint64_t enough = is_failure_rare_ ? 5 : requests_beyond_chance;
+  for (const auto& [requests, attempts] : all_) {
+    if (!attempts.is_overdue(now, limit)) continue;
+    const auto young = std::distance(attempts.open.upper_bound(now - limit), attempts.open.end());
+    const bool has_old = young < std::ssize(attempts.open);
+    if (attempts.begun - static_cast<std::uint64_t>(young) >= enough ||
+        (clients_persist_ && has_old))
+      return requests;
+  }
+  return std::nullopt;
+}
+
+std::string RequestClasses::doubt(Time now, Duration limit) const {
+  for (const auto& [requests, attempts] : all_) {
+    if (attempts.is_overdue(now, limit))
+      return accusation(requests).text() + "; so few may fail by chance";
+  }
+  return {};
+}
+
+Sentence RequestClasses::accusation(const RequestClass& requests) const {
+  const Attempts& attempts = all_.at(requests);
+  return Sentence("no {} was answered, of {} begun from {} on, although other requests were",
+                  to_text(requests), attempts.begun, attempts.first);
+}
+
+}  // namespace ballast

@@ -1,0 +1,72 @@
+// Follows each class of requests after the healing, so that working reads hide no stuck writes, and
+// a working shard hides no dead one.
+#pragma once
+
+#include <any>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "sim/load/history.h"
+#include "sim/scenario/scenario.h"
+
+namespace ballast {
+
+// The requests of one kind to one shard.
+struct RequestClass {
+  Operation operation = Operation::read;
+  std::optional<std::size_t> shard;
+  friend auto operator<=>(const RequestClass&, const RequestClass&) = default;
+};
+// "write", "write to shard 2"
+std::string to_text(const RequestClass& requests);
+
+class RequestClasses {
+ public:
+  explicit RequestClasses(const Scenario& scenario);
+
+  // Takes every line of the history. `healed` is Time::max() until the healing.
+  void note(const HistoryLine& line, Time healed);
+
+  // The classes that have had an answer since the healing, and whether those are all of the run.
+  std::size_t recovered() const { return recovered_; }
+  bool have_all_recovered() const { return recovered_ == all_.size(); }
+  // The classes that were asked for since the healing, and have had no answer.
+  std::size_t unanswered() const { return asked_ - recovered_; }
+  // Such a class that has waited for `limit`, and has failed more often than chance explains.
+  std::optional<RequestClass> stuck(Time now, Duration limit) const;
+  // Names a class that has waited as long, but may have failed by chance. Empty if there is none.
+  std::string doubt(Time now, Duration limit) const;
+  // The violation of a class that is stuck.
+  Sentence accusation(const RequestClass& requests) const;
+
+  RequestClass class_of(Operation operation, std::uint64_t key) const;
+
+ private:
+  // Since the healing, until the first answer.
+  struct Attempts {
+    Time first;
+    std::uint64_t begun = 0;
+    std::multiset<Time> open;  // their invocations
+    Time answered = Time::max();
+
+    bool is_overdue(Time now, Duration limit) const {
+      return begun > 0 && answered == Time::max() && now - first >= limit;
+    }
+  };
+
+  bool clients_persist_;
+  bool is_failure_rare_;                    // for a request of a class that works
+  const AlgorithmInfo* sharded_ = nullptr;  // the algorithm that divides the keys
+  std::any options_;                        // of that algorithm
+  std::map<RequestClass, Attempts> all_;
+  std::size_t asked_ = 0;
+  std::size_t recovered_ = 0;
+};
+
+// With 50 % loss and no retries, this many requests all fail in one case out of 5,600.
+constexpr std::uint64_t requests_beyond_chance = 30;
+
+}  // namespace ballast

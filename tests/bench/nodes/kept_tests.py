@@ -1,0 +1,84 @@
+#!/usr/bin/env python3
+"""Measures whether a kept test catches its bug.
+
+For each mistake of bugs.json: a sweep finds it, `replay --fixed --keep` judges the mended code, and
+a sweep with that corpus runs the mistake again. The option `bug` in the recorded files stands for
+the edit. Exit code 1 if a right fix is refused, or if a kept test misses its bug or fails
+without it.
+"""
+import argparse
+import collections
+import concurrent.futures
+import json
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+
+CATALOGUE = json.loads(pathlib.Path(__file__).with_name("bugs.json").read_text())
+
+
+def set_bug(scenario, algorithm, mistake):
+    for group in scenario["nodes"].values():
+        if group["algorithm"] == algorithm:
+            group.setdefault("config", {})["bug"] = mistake
+
+
+def edit(files, algorithm, mistake):
+    for file in files:
+        repro = json.loads(file.read_text())
+        set_bug(repro["scenario"], algorithm, mistake)
+        file.write_text(json.dumps(repro))
+
+
+def trial(bug, options, folder):
+    def ballast(*words):
+        return subprocess.run([options.ballast.resolve(), *map(str, words)], cwd=folder,
+                              capture_output=True, check=False).returncode
+
+    def corpus():
+        ballast("sweep", "s.json", "--seeds=1", "--profile=none", "--shrink=0s", "--corpus=corpus",
+                "--out=again")
+        return json.loads((folder / "again/summary.json").read_text())["corpus"][0]["result"]
+
+    algorithm, mistake = bug["id"].split(".")
+    scenario = json.loads(json.dumps(CATALOGUE["scenarios"][bug.get("scenario", algorithm)]))
+    set_bug(scenario, algorithm, mistake)
+    (folder / "s.json").write_text(json.dumps(scenario))
+    if ballast("sweep", "s.json", "--seeds", options.seeds, "--fail-fast", "--jobs=1",
+               "--shrink", options.shrink, "--out=found") != 1:
+        return "not found"
+    failure, = folder.glob("found/failures/*")
+    edit(failure.glob("*repro.json"), algorithm, "none")
+    if ballast("replay", failure, "--fixed", "--keep=corpus") != 0:
+        return "fix refused"
+    if corpus() not in ("held", "stale"):
+        return "fails when mended"
+    edit(folder.glob("corpus/*"), algorithm, mistake)
+    return "caught again" if corpus() == "regression" else "missed"
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("ballast", type=pathlib.Path, help="the program ballast_nodes")
+    parser.add_argument("--seeds", default="1..10000")
+    parser.add_argument("--shrink", default="10s")
+    parser.add_argument("--only", default="", help="the beginning of the mistakes' ids")
+    options = parser.parse_args()
+
+    def measure(bug):
+        with tempfile.TemporaryDirectory() as folder:
+            result = trial(bug, options, pathlib.Path(folder))
+        print(f"{bug['id']}: {result}", flush=True)
+        return result
+
+    bugs = [bug for bug in CATALOGUE["bugs"] if bug["id"].startswith(options.only)]
+    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+        counts = collections.Counter(pool.map(measure, bugs))
+    print(", ".join(f"{count} {result}" for result, count in sorted(counts.items())))
+    return counts.keys() - {"not found"} != {"caught again"}
+
+
+if __name__ == "__main__":
+    sys.exit(main())

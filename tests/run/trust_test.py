@@ -1,0 +1,341 @@
+#!/usr/bin/env python3
+"""A pass, an accusation and a kept test can each be trusted. Takes the simulator."""
+# Test: repetitive
+import json
+import pathlib
+import re
+import shlex
+import shutil
+import sys
+
+import simulator
+
+RAFT = {"count": 3, "algorithm": "raft"}
+LOAD = {"arrivals": {"poisson": "50/s"}, "keys": 4, "operations": {"read": 1, "write": 1}}
+# Write 1 is retried after write 2, because its answer is lost.
+RETRIED = {"duration": "1s", "network": {"latency": "1ms", "messages": [
+    {"from": 1, "to": "c1", "message": "Response", "lost": True}]},
+    "workload": {"script": [{"at": "10ms", "write": 1}, {"at": "50ms", "read": 0},
+                            {"at": "100ms", "write": 2}, {"at": "500ms", "read": 0}]}}
+
+
+def register(count=1, **hello):
+    return {"count": count, "program": shlex.join([sys.executable, "-S", "register.py"]),
+            "config": hello}
+
+
+def behind(algorithm, groups, **config):
+    front = {"algorithm": algorithm, "members": list(groups), "config": config}
+    return {"duration": "2s", "nodes": {**groups, "front": front},
+            "workload": {**LOAD, "target": "front"}}
+
+
+class Case(simulator.Case):
+    def setUp(self):
+        super().setUp()
+        shutil.copy(pathlib.Path(__file__).with_name("register.py"), self.folder)
+        self.flaws("")
+
+    def flaws(self, words):
+        (self.folder / "flaws").write_text(words)
+
+
+@simulator.needs("programs")
+class KeptTests(Case):
+    CRASH = {"duration": "1s", "nodes": {"s": register()},
+             "faults": [{"at": "200ms", "crash": 1, "for": "10ms"}],
+             "workload": {"script": [{"at": "100ms", "write": 7}, {"at": "300ms", "read": 0}]}}
+
+    def keep(self, broken, mended):
+        self.flaws(broken)
+        self.play(self.CRASH, 1)
+        self.flaws(mended)
+        self.ballast("replay out --fixed --keep corpus --allow-programs", 0, "FIXED")
+
+    def corpus(self, flaws, code, *parts):
+        self.flaws(flaws)
+        self.sweep(self.CRASH, 1, code, *parts, options="--profile none --corpus corpus", faults=[])
+        return self.summary()["corpus"][0]["result"]
+
+    def test_a_kept_test_catches_its_bug_in_code_with_more_or_fewer_events(self):
+        for broken, mended in [("volatile", "chatty"), ("volatile chatty", "")]:
+            self.keep(broken, mended)
+            self.assertEqual(self.corpus(mended, 0, "1 as expected"), "held")
+            for flaws in ("volatile", "volatile chatty"):
+                self.assertEqual(self.corpus(flaws, 1), "regression")
+            shutil.rmtree(self.folder / "corpus")
+
+    def test_fewer_events_alone_are_no_fix(self):
+        self.flaws("volatile chatty")
+        self.play(self.CRASH, 1)
+        self.flaws("volatile")
+        self.ballast("replay out --fixed --allow-programs", 1, "NOT FIXED")
+
+    def test_an_entry_whose_fault_does_not_fire_is_stale(self):
+        self.keep("volatile", "")
+        file, = self.folder.glob("corpus/*")
+        entry = json.loads(file.read_text())
+        for optional in (False, True):
+            entry["scenario"]["faults"] = [
+                {"when": {"what": "sent", "of": "Chat"}, "crash": 1, "optional": optional}]
+            file.write_text(json.dumps(entry))
+            self.assertEqual(self.corpus("", 0, "0 as expected", "no longer fires"), "stale")
+
+    @simulator.needs("balancing")
+    def test_shrinking_keeps_the_settings_that_restrain_the_world(self):
+        self.flaws("forgets")
+        scenario = behind("balancer", {"s": register()}, timeout="7s")
+        scenario["workload"].update(retry_after=None, timeout="9s")
+        self.play(scenario, 1, verb="sweep", options="--seeds 1..5 --fail-fast --shrink 1m",
+                  network={"fifo": True, "latency": "200us"})
+        file, = self.folder.glob("out/failures/*/shrunk.repro.json")
+        shrunk = json.loads(file.read_text())["scenario"]
+        self.assertLessEqual(len(shrunk["workload"]["script"]), 3)
+        self.assertEqual([shrunk["workload"]["retry_after"], shrunk["workload"]["timeout"],
+                          shrunk["network"]["fifo"], shrunk["network"]["latency"],
+                          shrunk["nodes"]["front"]["config"]["timeout"]],
+                         [None, "9s", True, "200us", "7s"])
+
+
+@simulator.needs("programs")
+class Duplicates(Case):
+    @simulator.needs("balancing")
+    def test_without_retries_no_profile_repeats_a_request(self):
+        (self.folder / "p.json").write_text(json.dumps(
+            {"name": "p", "families": ["duplicate", "client"], "family_probability": 1,
+             "vary_options": 0}))
+        self.flaws("redirects")
+        for scenario in ({"duration": "2s", "nodes": {"s": register(2)},
+                          "workload": {**LOAD, "clients": 2}},
+                         behind("balancer", {"s": register()})):
+            said = self.sweep(scenario, 20, 1, "Duplicate execution", options="--profile p.json",
+                              check=[{"except": "liveness"}])
+            self.assertNotRegex(said, "Stale read|Lost write|Non-monotonic|Not linearizable")
+            scenario["workload"]["retry_after"] = None
+            self.sweep(scenario, 20, 0, options="--profile p.json", check=[{"except": "liveness"}])
+
+    def test_the_story_shows_both_deliveries_and_the_setting(self):
+        self.play(RETRIED, 1, "Duplicate execution: c1's write 1", "from c1 at 0.011 s.",
+                  "from c1 at 0.261 s, its second delivery", "after workload.retry_after",
+                  nodes={"s": register()})
+        copy = {"from": "c1", "to": 1, "message": "Request", "copy": "300ms"}
+        self.play(RETRIED, 1, "Duplicate execution", "The network delivered it twice",
+                  nodes={"s": register()}, network={"messages": [copy]})
+
+    def test_a_stale_read_of_a_retried_write_is_no_duplicate_execution(self):
+        self.flaws("dedupes lags")
+        script = [{"at": "10ms", "write": 1}, {"at": "300ms", "write": 2},
+                  {"at": "500ms", "read": 0}]
+        self.play(RETRIED, 1, "Stale read", nodes={"s": register()}, workload={"script": script})
+
+
+@simulator.needs("programs", "balancing", "placement", "replication")
+class Promises(Case):
+    def test_behind_retries_a_write_may_act_twice_and_the_rest_is_checked(self):
+        scenario = behind("balancer", {"s": register()}, retries=2, per_try_timeout="200ms")
+        scenario["network"] = {"links": [{"from": 1, "to": 2, "loss": "20%"}]}
+        scenario["workload"]["retry_after"] = None
+        self.play(scenario, 0, "checked linearizable")
+        self.play(scenario, 0, check=[{"linearizable": {"as_promised": True}}])
+        self.play(scenario, 1, "Duplicate execution", "nodes.front.config", check=["linearizable"])
+        self.flaws("forgets")
+        self.play(scenario, 1, "VIOLATED linearizable")
+        self.ballast("replay out --allow-programs", 0, "bit for bit")
+
+    def test_each_store_is_checked_on_its_own_operations(self):
+        quorum = {"count": 3, "algorithm": "quorum_store"}
+        for scenario in (behind("shard_router", {"q": quorum, "s": register()}),
+                         behind("balancer", {"a": register(), "b": register()})):
+            self.flaws("")
+            self.play(scenario, 0, "checked linearizable")
+            self.flaws("forgets")
+            self.play(scenario, 1, "VIOLATED linearizable")
+
+    def test_stores_that_share_every_request_do_not_pass(self):
+        self.flaws("forgets")
+        self.play(behind("balancer", {"a": register(), "b": register()}, hedge={"delay": "10us"},
+                         retry_budget=None), 2, "reached only one store")
+
+    def test_a_store_may_promise_a_weaker_model(self):
+        def store(model):
+            return behind("balancer", {"s": register(consistency=model)})
+        self.flaws("lags")
+        self.play(store("bounded-staleness=2"), 0, "checked promised_consistency")
+        self.assertNotIn("linearizable", self.summary()["checks"])
+        for model in ("bounded-staleness=1ms", "sequential", "causal", "read-your-writes"):
+            self.play(store(model), 1, "VIOLATED promised_consistency",
+                      f"The promise {model} is broken")
+        self.play(store("eventual"), 65, "consistency is no model")
+
+    def test_the_checks_of_a_balancer_do_not_pass_its_store(self):
+        self.flaws("forgets")
+        scenario = behind("balancer", {"s": register(linearizable=False)})
+        self.play(scenario, 2, 'no check judged the answers of "s"')
+        self.sweep(scenario, 3, 2)
+        self.play(scenario, 0, check=[{"except": "linearizable"}])
+        self.play(behind("balancer", {"s": register()}), 2, "no read succeeded after a write",
+                  options="--set workload.operations.read=0")
+
+
+@simulator.needs("programs")
+class Bounds(Case):
+    DEAD = {"duration": "6s", "nodes": {"s": RAFT}, "workload": {**LOAD, "timeout": "20s"},
+            "faults": [{"at": "1s", "pause": [1, 2], "for": "3s"}, {"at": "5s", "crash": [1, 2]}]}
+
+    def test_open_requests_count_as_they_end(self):
+        for bound in ({"failed": 0}, {"p99": "<10s"}):
+            self.play(self.DEAD, 3, "open at the end, but", expect=bound)
+            self.play(self.DEAD, 0, expect=bound, options="--set faults.1.for=2s")
+
+    def test_neither_a_paused_client_nor_a_healing_hides_open_requests(self):
+        self.play(self.DEAD, 3, expect={"failed": 0}, check=["liveness"])
+        self.play(self.DEAD, 3, expect={"failed": 0},
+                  faults=[*self.DEAD["faults"], {"at": "5.9s", "pause": "c1"}])
+
+    def test_until_excuses_no_bound(self):
+        self.play(self.DEAD, 3, expect={"p99": "<1s"}, options="--until 4.5s")
+        self.play(self.DEAD, 2, "not judged", expect={"p99": "<1s"},
+                  check=["liveness"], options="--until 4.5s")
+
+    def test_a_curve_or_a_fit_of_a_violated_scenario_fails(self):
+        (self.folder / "m.csv").write_text("load,p50\n100/s,5ms\n")
+        for flaws, code in [("forgets", 1), ("", 0)]:
+            self.flaws(flaws)
+            self.play({"duration": "1s", "nodes": {"s": register()}, "workload": LOAD}, code,
+                      verb="curve", options="--load 100 --requests 100 --no-plot")
+            if code:
+                self.ballast("run out/scenario.resolved.json --allow-programs", 1)
+            self.ballast("fit s.json m.csv --requests 100 --allow-programs", code)
+
+
+@simulator.needs("programs", "balancing", "detection", "placement")
+class Progress(Case):
+    STUCK = {"duration": "10s", "nodes": {"s": register()}, "workload": LOAD,
+             "faults": [{"at": "500ms", "crash": 1, "for": "10ms"}]}
+
+    def test_working_reads_hide_no_stuck_writes(self):
+        for heal in ("core", "scheduled", "all"):
+            options = {"heal": heal, "within": "1s", **({"share": "1/10"} if heal == "all" else {})}
+            for flaws, code, word in [("stuck_writes", 1, "no write was answered"), ("", 0, "")]:
+                self.flaws(flaws + " dedupes")
+                self.play(self.STUCK, code, word, duration="2s", check=[{"liveness": options}])
+
+    def test_few_stuck_writes_do_not_pass(self):
+        self.flaws("stuck_writes dedupes")
+        thin = {**LOAD, "arrivals": {"poisson": "10/s"}, "retry_after": None}
+        for heal in ("core", "scheduled"):
+            self.play(self.STUCK, 1, "no write was answered", workload=thin,
+                      check=[{"liveness": {"heal": heal}}])
+        self.sweep(self.STUCK, 4, 2, "0 held", check=["liveness"], options="--trace none",
+                   faults=[{"at": "9s", "crash": 1, "for": "10ms"}],
+                   workload={**LOAD, "operations": {"read": 99, "write": 1}})
+
+    def test_few_writes_that_are_lost_by_chance_accuse_nobody(self):
+        load = {**LOAD, "arrivals": {"poisson": "20/s"}, "operations": {"read": 60, "write": 1},
+                "timeout": "300ms"}
+        self.play({"duration": "20s", "nodes": {"s": RAFT}, "network": {"loss": "30%"}, "seed": 7},
+                  2, "may fail by chance", workload=load,
+                  check=[{"liveness": {"heal": "scheduled", "within": "5s"}}])
+
+    def test_a_limit_on_connections_excuses_no_stuck_store(self):
+        self.flaws("stuck_writes dedupes")
+        self.play(behind("balancer", {"s": register()}, like="haproxy", max_in_flight=10000), 1,
+                  "VIOLATED liveness", faults=self.STUCK["faults"],
+                  check=[{"liveness": {"within": "12s"}}])
+
+    def test_a_working_shard_hides_no_stuck_one(self):
+        self.flaws("stuck_writes")
+        self.play(behind("shard_router", {"s": register(), "r": RAFT}), 1,
+                  "no write to shard 0 was answered", faults=self.STUCK["faults"],
+                  check=[{"liveness": {"within": "6s"}}])
+
+    def test_a_guessed_quorum_accuses_nobody_and_the_advice_settles_it(self):
+        scenario = {"duration": "1s", "workload": LOAD, "check": ["liveness"],
+                    "nodes": {"s": register(3, operations=["read", "write", "administer"])}}
+        self.flaws("only_n1 dedupes")
+        said = self.sweep(scenario, 12, 0, "states no voters", options="--profile none")
+        line = re.search(r'{"do".*}}}', said)[0].replace(" ", "")
+        self.flaws("only_n1 dedupes " + line)
+        self.sweep(scenario, 12, 1, "liveness", options="--profile none")
+        self.flaws("only_n1 dedupes " + line.replace("7", "1"))
+        self.sweep(scenario, 12, 0, "12 held", options="--profile none")
+
+    def test_a_lost_request_that_holds_a_connection_is_no_violation(self):
+        scenario = behind("balancer", {"s": RAFT}, like="haproxy", max_in_flight=2)
+        scenario["faults"] = [{"at": "1s", "loss": {"rate": "100%", "to": 4, "from": "s"}}]
+        self.play(scenario, 2, "no TCP", check=[{"liveness": {"within": "10s"}}])
+        self.play(scenario, 0, check=["liveness"], options="--set per_try_timeout=1s")
+
+    def test_a_collapse_names_its_resource_and_breaks_no_invariant(self):
+        scenario = behind("balancer", {"s": RAFT}, timeout="100ms")
+        scenario["nodes"]["front"]["cpu"] = {"request": "200ms", "overtake_after": None}
+        self.play(scenario, 2, "n4 is overloaded (cpu", check=[{"liveness": {"within": "2s"}}])
+        self.assertIn("cpu_overloaded", (self.folder / "out/trace.jsonl").read_text())
+
+    def test_a_transfer_must_succeed_once_the_group_is_healed(self):
+        scenario = {"duration": "2s", "workload": LOAD, "check": ["liveness"],
+                    "nodes": {"s": {**RAFT, "config": {"check_quorum": True}}},
+                    "faults": [{"at": "1s", "loss": "100%", "for": "10ms"},
+                               {"at": "1s", "administer": "leader"}]}
+        self.play(scenario, 0)
+        self.assertEqual(self.summary()["checks"]["transfer_succeeds"], 1)
+        self.play(scenario, 1, "VIOLATED transfer_succeeds",
+                  options="--set bug=transfer_vote_refused")
+
+    def test_a_member_must_refute_its_failure(self):
+        scenario = {"duration": "80s", "nodes": {"s": {"count": 4, "algorithm": "swim"}},
+                    "faults": [{"at": "1s", "pause": 2, "for": "40s"}]}
+        self.play(scenario, 0)
+        self.play(scenario, 1, "has not refuted", options="--set bug=never_refutes")
+
+    def test_a_directory_must_fail_over(self):
+        self.sweep({"duration": "1s", "workload": LOAD, "nodes": {
+            "s": {"count": 3, "algorithm": "shard_server"},
+            "d": {"algorithm": "shard_directory", "config": {"bug": "never_fails_over"}}}},
+            30, 1, "to shard", options="--profile none --fail-fast --trace none",
+            check=["liveness"])
+
+    def test_missed_goals_change_the_exit_code_only_on_request(self):
+        scenario = {"duration": "1s", "nodes": {"s": RAFT}, "workload": LOAD}
+        self.sweep(scenario, 2, 0, "never reached", options="--profile mild")
+        self.sweep(scenario, 2, 2, "never reached", options="--profile mild --until-covered")
+
+
+@simulator.needs("programs", "detection")
+class Costs(Case):
+    def test_a_failure_is_replayed_once_for_all_its_files(self):
+        boots = []
+        for flaws, code in [("", 0), ("forgets", 1)]:
+            self.flaws(flaws)
+            self.sweep({"duration": "1s", "nodes": {"s": register()}, "workload": LOAD}, 1, code,
+                       options="--profile none")
+            boots.append(len((self.folder / "boots").read_text()) - sum(boots))
+        self.assertEqual(boots[1], boots[0] + 1)
+        failure, = self.folder.glob("out/failures/*")
+        self.ballast(f"replay {failure} --allow-programs", 0)
+
+    @simulator.long
+    def test_a_stuck_run_that_stays_busy_ends(self):
+        self.play({"disk": {"flush": {"uniform": ["200us", "2ms"]}},
+                   "nodes": {"server": {**RAFT, "count": 5,
+                                        "config": {"bug": "conflict_hint_is_match"}}},
+                   "workload": {"clients": 2, "arrivals": {"poisson": "20/s"}, "keys": 2}}, 1,
+                  "liveness", verb="sweep", options="--seeds 1090..1090 --shrink 0s --trace none")
+        self.assertLess(self.summary()["events"], 1_000_000)
+
+    @simulator.long
+    def test_a_storm_of_messages_ends(self):
+        swim = {"count": 4, "algorithm": "swim", "config": {"bug": "never_refutes"}}
+        self.play({"duration": "120s", "nodes": {"member": swim}}, 2, "a storm of messages",
+                  verb="sweep", options="--seeds 7..7")
+        self.assertLess(self.summary()["events"], 4_000_000)
+
+    @simulator.long
+    def test_the_progress_line_names_a_slow_seed(self):
+        self.play({"duration": "1000h", "nodes": {"s": RAFT}, "budget": {"events": 10**12}}, 2,
+                  "seed 42 has run for", verb="sweep",
+                  options="--seeds 42..42 --profile none --for 12s")
+
+
+if __name__ == "__main__":
+    simulator.main()
