@@ -8,7 +8,7 @@
 namespace ballast {
 namespace {
 
-// One transfer promises nothing, because its target may lose the election. If all transfers of a
+// A single transfer may fail, because its target may lose the election. If all transfers of a
 // run have failed, the operator repeats the command in the healed core, for each voter in turn. A
 // target that wins only a later election has won by chance.
 class TransferSucceeds final : public Duty {
