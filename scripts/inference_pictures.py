@@ -18,7 +18,7 @@ sys.dont_write_bytecode = True
 sys.path[:0] = [str(ROOT / "scripts/plots"), str(ROOT / "tests/algorithms/balancing/inference")]
 import data  # noqa: E402
 import inference  # noqa: E402
-import measures  # noqa: E402
+import metrics  # noqa: E402
 import models  # noqa: E402
 import style  # noqa: E402
 
@@ -51,18 +51,18 @@ class Pictures:
                             heading=heading)
 
     def routers(self):
-        return measures.compare(self.ballast(
+        return metrics.compare(self.ballast(
             "compare", "eight_gpus", LONG, "--vary=policy=" + ROUTERS,
-            "--measures=within_objective,first_token_p99,between_tokens_p99,cache_hit_rate"))
+            "--metrics=within_objective,first_token_p99,between_tokens_p99,cache_hit_rate"))
 
     def headroom(self):
-        return measures.figures(self.sweep(
+        return metrics.of_sweep(self.sweep(
             "eight_gpus", LONG, "--vary=nodes.router.config.policy=" + ROUTERS,
             "--vary=workload.arrivals.poisson=20/s:120/s:20/s", seeds=4,
             heading="How much load each router carries"), ["within_objective", "goodput"])
 
     def capacity(self):
-        return measures.figures(self.sweep(
+        return metrics.of_sweep(self.sweep(
             "capacity", scenario("capacity_one_dies"), "--vary=nodes.gpu.count=2:7:1",
             heading="How many GPUs for 40 requests/s"), ["within_objective", "first_token_p99"])
 
@@ -89,7 +89,7 @@ class Pictures:
                                 f"--set=duration={60 + 2400 // gpus}s",
                                 "--set=workload.inference.warmup=60s",
                                 "--vary=workload.arrivals.poisson=" + rates).series
-            means = [s.measures["request_mean"] for s in series]
+            means = [s.metrics["request_mean"] for s in series]
             look |= {"color": style.COLOURS[gpus > 1], "capsize": 2}
             times.errorbar(loads, [m.value for m in means], [m.half for m in means], label=label,
                            **look)
@@ -114,7 +114,7 @@ class Pictures:
         dense = range(2, 800, 8)
         ax.plot(dense, [models.che_hit_rate(keys, exponent, size) * 16 / 17 for size in dense],
                 color="#555555", label="Che's approximation")
-        rates = [s.measures["cache_hit_rate"] for s in series]
+        rates = [s.metrics["cache_hit_rate"] for s in series]
         ax.errorbar(sizes, [m.value for m in rates], [m.half for m in rates], fmt="o",
                     color=style.COLOURS[0], label="1 GPU")
         ax.set(title="cache hit rate", xlabel=f"system prompts that fit, of {keys:,}", ylim=(0, 1))
@@ -125,7 +125,7 @@ class Pictures:
         cells = self.batching(times, errors) + self.caching(hits)
         results = data.Results("", "formula.json", "seeds 1..6", cells, [])
         style.title(fig, "Theory (lines) and simulation (marks)", results)
-        measures.footnote(fig, results)
+        metrics.footnote(fig, results)
         for ax in (errors, hits):
             ax.yaxis.set_major_formatter(lambda v, _: style.amount(round(v, 6) + 0, "share"))
         for ax in (times, hits):

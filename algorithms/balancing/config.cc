@@ -177,6 +177,7 @@ Traits BalancerConfig::traits() const {
         std::max(timeout, autoscale->interval / 10 + autoscale->startup_time / 10);
   }
   if (per_try_timeout > Duration{}) traits.longest_round_trip = std::min(timeout, per_try_timeout);
+  traits.ignores_health = probe_interval == Duration{};
   // HAProxy and nginx have no timeout for a whole request.
   if (retry_to != RetryTo::any && !autoscale) {
     traits.inactivity_timeout = std::min(traits.longest_round_trip, Duration{10 * second_ns});

@@ -163,7 +163,8 @@ struct BalancerConfig : AlgorithmConfig {
             "0: never.")
           .at_most(1'000),
       field("max_in_flight", &BalancerConfig::max_in_flight,
-            "The most concurrent requests; more are rejected (Envoy's max_requests). 0: no limit."),
+            "The most concurrent requests; more are rejected (Envoy's max_requests). 0: no limit.")
+          .limits_capacity(),
       field("rate_limit", &BalancerConfig::rate_limit,
             "A token bucket; requests beyond it are rejected."),
       field("breaker", &BalancerConfig::breaker,
@@ -257,7 +258,8 @@ struct BalancerConfig : AlgorithmConfig {
           .at_least(0),
       field("max_connections", &BalancerConfig::max_connections,
             "The most requests at an endpoint (maxconn, max_conns): one number for all, or one for "
-            "each; 0: no limit. Further requests wait in the balancer."),
+            "each; 0: no limit. Further requests wait in the balancer.")
+          .limits_capacity(),
       field("queue_timeout", &BalancerConfig::queue_timeout,
             "How long a request may wait in the balancer (timeout queue); 0: not at all; null: "
             "until its timeout.")

@@ -112,6 +112,7 @@ struct SharedResourceOptions {
                  .needed(),
              field("concurrency", &SharedResourceOptions::concurrency,
                    "How many requests can use the resource at once: 1 for a lock.")
+                 .limits_capacity()
                  .at_least(1)
                  .at_most(1'000'000)};
 };
@@ -145,13 +146,16 @@ struct EndpointConfig : AlgorithmConfig {
             "The service time of a request at speed 1, without queueing."),
       field("speed", &EndpointConfig::speed,
             "How fast this endpoint works: at 2 every request takes half as long.")
+          .limits_capacity()
           .at_most(1'000'000),
       field("concurrency", &EndpointConfig::concurrency,
             "How many requests are served at once, each at full speed.")
+          .limits_capacity()
           .at_least(1)
           .at_most(1'000'000),
       field("queue_limit", &EndpointConfig::queue_limit,
-            "How many more may wait; a request that finds the queue full is refused."),
+            "How many more may wait; a request that finds the queue full is refused.")
+          .limits_capacity(),
       field("discipline", &EndpointConfig::discipline,
             "The order of service: fifo, lifo, priority (see priority_levels), or "
             "processor_sharing, where all requests share the servers."),

@@ -138,6 +138,7 @@ struct RateLimitOptions {
   static constexpr std::string_view name = "rate_limit";
   static constexpr auto fields =
       Fields{field("rate", &RateLimitOptions::rate, "The refill rate; a request costs one token.")
+                 .limits_capacity()
                  .needed(),
              field("burst", &RateLimitOptions::burst, "The size of the bucket, in tokens.")
                  .at_least(1)
@@ -198,7 +199,10 @@ struct Aimd {
   static constexpr auto fields =
       Fields{field("initial", &Aimd::initial, "The initial limit.").at_least(1).at_most(1'000'000),
              field("min", &Aimd::min, "The smallest limit.").at_least(1).at_most(1'000'000),
-             field("max", &Aimd::max, "The largest limit.").at_least(1).at_most(1'000'000),
+             field("max", &Aimd::max, "The largest limit.")
+                 .limits_capacity()
+                 .at_least(1)
+                 .at_most(1'000'000),
              field("backoff", &Aimd::backoff, "The factor on the limit after a failure."),
              field("timeout", &Aimd::timeout, "A request that takes longer counts as a failure.")};
 };
@@ -210,7 +214,10 @@ struct Vegas {
       "Estimates the queue from how far latency exceeds its minimum, and keeps it short.";
   static constexpr auto fields =
       Fields{field("initial", &Vegas::initial, "The initial limit.").at_least(1).at_most(1'000'000),
-             field("max", &Vegas::max, "The largest limit.").at_least(1).at_most(1'000'000)};
+             field("max", &Vegas::max, "The largest limit.")
+                 .limits_capacity()
+                 .at_least(1)
+                 .at_most(1'000'000)};
 };
 struct Gradient {
   std::uint32_t initial = 20;
@@ -226,7 +233,10 @@ struct Gradient {
   static constexpr auto fields = Fields{
       field("initial", &Gradient::initial, "The initial limit.").at_least(1).at_most(1'000'000),
       field("min", &Gradient::min, "The smallest limit.").at_least(1).at_most(1'000'000),
-      field("max", &Gradient::max, "The largest limit.").at_least(1).at_most(1'000'000),
+      field("max", &Gradient::max, "The largest limit.")
+          .limits_capacity()
+          .at_least(1)
+          .at_most(1'000'000),
       field("queue_size", &Gradient::queue_size, "Headroom added to the limit.").at_most(1'000'000),
       field("tolerance", &Gradient::tolerance, "By how much latency may exceed its average.")
           .at_least(1)

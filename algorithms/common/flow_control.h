@@ -6,23 +6,49 @@
 // accumulate, and leave together when there is room. Batches thus cost no latency at a low load.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <vector>
 
 #include "sim/base/describe.h"
 #include "sim/base/random.h"
+#include "sim/protocol/config.h"
 
 namespace ballast {
 
-// A base of an algorithm's options.
-struct FlowControl {
-  std::uint64_t max_batch = 64;
-  std::uint64_t max_in_flight = 16;
+// A base of the options of a store.
+struct AdmissionControl {
   std::optional<std::uint64_t> max_pending = 1024;
 
   // Whether a node with this many unfinished requests refuses another.
   bool is_full(std::uint64_t pending) const { return max_pending && pending >= *max_pending; }
+  // Admits the work of half the clients' default retry_after. With a longer queue every request is
+  // retried before its answer, and the node spends its time on the copies.
+  void limit_pending(Duration per_request) {
+    constexpr Duration longest_wait{125'000'000};
+    const std::int64_t served = longest_wait.ns / std::max<std::int64_t>(per_request.ns, 1);
+    max_pending = std::clamp<std::uint64_t>(static_cast<std::uint64_t>(served), 16, 1024);
+  }
+
+  static constexpr auto admission_fields = Fields{
+      field("max_pending", &AdmissionControl::max_pending,
+            "Admission control: a node refuses new requests while this many are unfinished or "
+            "wait for its processor; null for no limit. On a slow CPU the default is lower: about "
+            "125 ms of work, and at least 16.")
+          .limits_capacity()
+          .at_least(1)};
+};
+
+// A base of the options of a replicated log.
+struct FlowControl : AdmissionControl {
+  std::uint64_t max_batch = 64;
+  std::uint64_t max_in_flight = 16;
+
+  // Under load, at least about four commands share each message to a peer.
+  void adapt_flow(const CpuCosts& cpu) {
+    limit_pending(cpu.request + cpu.exchange * cpu.peers / 4);
+  }
   // For sweeps. Few requests are open there, so only small limits ever act.
   void vary_flow(Stream& random) {
     const std::uint64_t batch = log_uniform(random, 1, 16);
@@ -36,21 +62,20 @@ struct FlowControl {
     if (random.below(16) == 0) max_pending = pending;
   }
 
-  static constexpr auto flow_fields = Fields{
-      field("max_batch", &FlowControl::max_batch,
-            "The most commands in one message. Commands accumulate only while max_in_flight "
-            "batches are unacknowledged.")
-          .at_least(1)
-          .at_most(1'000'000),
-      field("max_in_flight", &FlowControl::max_in_flight,
-            "How many batches may be unacknowledged. 1 waits for "
-            "each reply, which makes batches large; more shortens the wait on slow links.")
-          .at_least(1)
-          .at_most(1'000'000),
-      field("max_pending", &FlowControl::max_pending,
-            "Admission control: a node refuses new requests while this many are unfinished or "
-            "wait for its processor; null for no limit.")
-          .at_least(1)};
+  static constexpr auto flow_fields =
+      Fields{field("max_batch", &FlowControl::max_batch,
+                   "The most commands in one message. Commands accumulate only while max_in_flight "
+                   "batches are unacknowledged.")
+                 .limits_capacity()
+                 .at_least(1)
+                 .at_most(1'000'000),
+             field("max_in_flight", &FlowControl::max_in_flight,
+                   "How many batches may be unacknowledged. 1 waits for "
+                   "each reply, which makes batches large; more shortens the wait on slow links.")
+                 .limits_capacity()
+                 .at_least(1)
+                 .at_most(1'000'000)} +
+      admission_fields;
 };
 
 // The batches that are in flight, each known by the position of its last command.

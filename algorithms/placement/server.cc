@@ -10,7 +10,7 @@
 namespace ballast::placement {
 namespace {
 
-// The size of a key with its value, for the figure moved_bytes.
+// The size of a key with its value, for the metric moved_bytes.
 constexpr std::uint64_t row_bytes = 1'000;
 
 bool same_session(const RequestId& a, const RequestId& b) {

@@ -71,7 +71,7 @@ ALLOWED = {
     ("closure", "sim/curve/fit.h"): "the model to fit, which no world holds",
     ("closure", "sim/curve/curve.h"): "reports progress",
     ("thread", "sim/command/terminal.h"): "parallel runs report their progress",
-    ("environment", "sim/curve/commands/plot.cc"):
+    ("environment", "sim/command/pictures.cc"):
         "which Python draws, and which script may install for it",
     ("libm", "sim/trials/interval.cc"): "confidence intervals, as above",
     ("mutable static", "sim/protocol/host/registry.cc"):

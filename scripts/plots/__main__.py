@@ -9,19 +9,31 @@ import data
 import detection
 import grids
 import inference
-import measures
+import metrics
 import style
 import tails
 import timeline
 
 KINDS = {
-    "curve": curve.picture, "compare": measures.compare, "metrics": measures.figures,
+    "curve": curve.picture, "compare": metrics.compare, "metrics": metrics.of_sweep,
     "throughput": grids.hockey_stick, "against": grids.against, "cdf": tails.cdf,
     "ccdf": tails.ccdf, "time": timeline.over_time, "inference": inference.over_time,
     "heat": grids.heat, "queue": tails.queue, "balance": tails.balance, "moves": timeline.moves,
     "elections": tails.elections, "messages": grids.messages, "spread": grids.spread,
-    "detection": detection.tradeoff,
+    "detection": detection.tradeoff, "outages": grids.outages,
 }
+USUAL_COUNT = 2  # of pictures, if the user names no kind
+
+
+def usual_kinds(results):
+    """The kinds that may answer the question behind these results, the likeliest first."""
+    if results.curve or results.varied:
+        return ["curve" if results.curve else "compare"]
+    if not results.is_sweep:
+        return ["inference", "moves", "time", "ccdf"]
+    if len(results.series) == 1:
+        return ["outages", "spread", "ccdf", "elections", "metrics"]
+    return ["detection", "throughput", "metrics", "heat", "outages"]
 
 
 def arguments():
@@ -29,14 +41,16 @@ def arguments():
     parser.add_argument("words", nargs="+")
     parser.add_argument("--out")
     parser.add_argument("--title", default="")
-    parser.add_argument("--measures", type=lambda text: text.split(","))
-    parser.add_argument("--value", choices=list(grids.VALUES))
+    parser.add_argument("--metrics", type=lambda text: text.split(","))
+    parser.add_argument("--value")
+    parser.add_argument("--kind", action="append", default=[])
     parser.add_argument("--json", action="store_true")
     parser.add_argument("--directory", default=".")
     options = parser.parse_intermixed_args()
     os.chdir(options.directory)
-    options.kinds = [w for w in options.words if w in KINDS and not os.path.isdir(w)]
+    options.kinds = [w for w in options.words if w in (*KINDS, "all") and not os.path.isdir(w)]
     options.places = [w for w in options.words if w not in options.kinds]
+    options.kinds += options.kind
     if not options.places:
         parser.error("no results directory was given")
     return options
@@ -52,8 +66,8 @@ def draw(kind, results, options):
     function = KINDS[kind]
     if results.curve and kind != "curve":
         raise data.NoData(f"{kind}: the results of `ballast curve` have only the kind curve")
-    if kind in ("compare", "metrics"):
-        return function(results, options.measures)
+    if kind in ("curve", "compare", "metrics"):
+        return function(results, options.metrics)
     return function(results, options.value) if kind == "heat" else function(results)
 
 
@@ -67,17 +81,25 @@ def main():
     missing = []
     try:
         results = data.together([data.read(place) for place in options.places])
-        if options.measures:
-            measures.chosen(results, options.measures)
+        named = [name for name in [*(options.metrics or []), options.value]
+                 if name not in (None, "violated")]
+        if named:
+            metrics.chosen(results, named)
     except data.NoData as why:
         print(f"ballast: {why}", file=sys.stderr)
         return 66
+    except KeyError as key:
+        print(f"ballast: the results lack {key}; make them with this version", file=sys.stderr)
+        return 65
     folder = options.out or os.path.join(options.places[0], "plots")
     results.heading = data.as_label(options.title)
-    kinds = options.kinds or (["curve"] if results.curve else
-                              ["compare"] if results.varied else list(KINDS)[1:])
-    for count, kind in enumerate(kinds, 1):
-        progress(f"drawing {kind}, {count} of {len(kinds)}")
+    if not options.kinds and not (results.curve or results.varied):
+        options.kinds = ["metrics"] * bool(options.metrics) + ["heat"] * bool(options.value)
+    wants_all = "all" in options.kinds
+    for count, kind in enumerate(KINDS if wants_all else options.kinds or usual_kinds(results)):
+        if not options.kinds and count - len(missing) == USUAL_COUNT:
+            break
+        progress(f"drawing {kind}")
         try:
             paths = style.save(draw(kind, results, options), folder, kind)
         except data.NoData as why:
@@ -95,7 +117,7 @@ def main():
         written += paths
     if options.json:
         print(json.dumps({"pictures": written}, indent=2))
-    if options.kinds or not written:
+    if (options.kinds and not wants_all) or not written:
         for why in missing:
             print(f"ballast: {why}", file=sys.stderr)
         return 66 if missing else 0

@@ -1,86 +1,100 @@
-"""The picture of `ballast curve`: p50 and p99 against throughput."""
+"""The picture of `ballast curve`: latencies against throughput, and goodput against load."""
 import textwrap
 
+from matplotlib.collections import LineCollection
+
 import style
-from data import NoData, as_label
+from data import NoData, as_label, metrics_of
 
-PANELS = (("p50_ns", "median latency"), ("p99_ns", "99th percentile"))
+GREY = "#555555"
+# These panels go on into overload, where no latency is steady.
+AGAINST_LOAD = ("throughput", "failed")
+# If the capacities differ by more than this factor, a linear axis squeezes the slower lines.
+WIDE = 3
 
 
-def values(points, key, scale=1):
-    return [point[key]["value"] / scale for point in points]
-
-
-def draw_line(ax, line, key, look):
-    steady = [point for point in line["points"] if not point["overloaded"]]
-    x, y = values(steady, "throughput"), values(steady, key, 1e9)
-    half = [(point[key]["half_width"] or 0) / 1e9 for point in steady]
-    ax.plot(x, y, label=as_label(line["label"]), **look)
-    # Few seeds can give an interval that reaches 0, which a logarithmic axis cannot show.
-    ax.vlines(x, [max(v - h, v / 2) for v, h in zip(y, half)], [v + h for v, h in zip(y, half)],
-              color=look["color"], linewidth=0.9, alpha=0.55)
-    failing = [(a, b) for a, b, point in zip(x, y, steady) if point["failed"]]
-    if failing:
+def draw_line(ax, line, name, look):
+    """Returns the values that it has drawn."""
+    points = [(point, metrics_of(point)) for point in line["points"]
+              if name in AGAINST_LOAD or not point["overloaded"]]
+    points = [(point, own) for point, own in points if name in own]
+    x = [point["offered"] or point["clients"] if name in AGAINST_LOAD else own["throughput"].value
+         for point, own in points]
+    values = [own[name] for _, own in points]
+    ax.plot(x, [m.value for m in values], label=as_label(line["label"]), **look)
+    # Few seeds can give a huge interval. The values set the scale, and the frame cuts it off.
+    bars = [[(at, m.value - m.half), (at, m.value + m.half)] for at, m in zip(x, values)]
+    ax.add_collection(LineCollection(bars, color=look["color"], linewidth=0.9, alpha=0.55),
+                      autolim=False)
+    failing = [(at, own[name].value) for at, (_, own) in zip(x, points) if own["failed"].value]
+    if failing and name != "failed":
         ax.plot(*zip(*failing), linestyle="none", marker="o", markersize=9, fillstyle="none",
                 color=look["color"])
-    if line["saturated"]:
+    if line["saturated"] and name not in AGAINST_LOAD:
         ax.axvline(line["capacity"], color=look["color"], linestyle=":", linewidth=1)
-    # An overloaded point has a goodput but no steady latency, so it stands above the plot.
-    goodputs = values([point for point in line["points"] if point["overloaded"] and point["ok"]],
-                      "throughput")
-    if goodputs:
-        ax.plot(goodputs, [1.02] * len(goodputs), linestyle="none", marker="x", color=look["color"],
-                transform=ax.get_xaxis_transform(), clip_on=False)
-    return bool(failing), bool(goodputs)
+    return values
 
 
-def legend(fig, ax, lines, failing, overloaded):
-    grey = {"color": "#555555"}
+def draw_panel(ax, summary, lines, name):
+    values = [m for line, colour, marker in zip(lines, style.COLOURS, style.MARKERS)
+              for m in draw_line(ax, line, name, {"color": colour, "marker": marker})]
+    unit = values[0].unit if values else "number"
+    objective = summary.get("objective")
+    if objective and objective["metric"] == name:
+        ax.axhline(objective["bound"] / (1e9 if unit == "duration" else 1), color=GREY,
+                   linestyle="--", linewidth=0.9, label="objective")
+    if unit == "duration" and all(m.value > 0 for m in values):
+        ax.set_yscale("log")
+        style.log_time(ax.yaxis)
+    else:
+        ax.set_ylim(0, 1.06 * ax.get_ylim()[1])
+        ax.yaxis.set_major_formatter(lambda v, _: style.amount(v, unit) if v else "0")
+    capacities = [line["capacity"] for line in lines]
+    if max(capacities) > WIDE * min(capacities):
+        ax.set_xscale("log")
+        ax.tick_params(axis="x", which="minor", labelbottom=False)
+    else:
+        ax.set_xlim(left=0)
+        ax.locator_params(axis="x", nbins=4)
+    ax.xaxis.set_major_formatter(lambda v, _: style.amount(v, "number"))
+    ax.set_title("goodput, also in overload" if name == "throughput" else style.heading(name))
+    ax.set_xlabel("requests answered per second" if name not in AGAINST_LOAD else
+                  "clients" if lines[0]["points"][0]["clients"] else "requests offered per second")
+
+
+def legend(fig, axes, lines):
+    points = [point for line in lines for point in line["points"]]
     if any(line["saturated"] for line in lines):
-        ax.plot([], [], linestyle=":", linewidth=1, label="capacity", **grey)
-    if overloaded:
-        ax.plot([], [], linestyle="none", marker="x", label="goodput in overload", **grey)
-    if failing:
-        ax.plot([], [], linestyle="none", marker="o", markersize=9, fillstyle="none",
-                label="some requests failed", **grey)
-    handles, labels = ax.get_legend_handles_labels()
-    columns = max(1, min(len(labels), 130 // (max(map(len, labels)) + 8)))
-    rows = -(-len(labels) // columns)
-    fig.legend(handles, labels, loc="lower center", ncol=columns)
-    bottom = 0.02 + 0.045 * rows
+        axes[-1].plot([], [], linestyle=":", linewidth=1, label="capacity", color=GREY)
+    if any(point["failed"]["value"] for point in points):
+        axes[-1].plot([], [], linestyle="none", marker="o", markersize=9, fillstyle="none",
+                      label="some requests failed", color=GREY)
+    if any(point["throughput"]["runs"] > 1 for point in points):
+        axes[-1].plot([], [], linestyle="none", marker="|", markersize=10, color=GREY,
+                      label="95 % interval over the seeds")
+    entries = {label: handle for ax in axes
+               for handle, label in zip(*ax.get_legend_handles_labels())}
+    fitting = int(fig.get_figwidth() * 15) // (max(map(len, entries)) + 8)
+    columns = max(1, min(len(entries), fitting))
+    fig.legend(entries.values(), entries.keys(), loc="lower center", ncol=columns)
+    bottom = (0.1 + 0.21 * -(-len(entries) // columns)) / fig.get_figheight()
     fig.get_layout_engine().set(rect=(0, bottom, 1, 1 - bottom))
 
 
-def picture(results):
+def picture(results, wanted=None):
     summary = results.curve
-    lines = [line for line in summary.get("lines", [])
-             if any(not point["overloaded"] for point in line["points"])]
+    lines = [line for line in summary.get("lines", []) if line["capacity"]]
     if not lines:
         raise NoData("curve: takes the results of `ballast curve`, with a load that was sustained")
-    fig, axes = style.figure(1, 2, sharex=True, sharey=True, figsize=(9.6, 4.6))
-    marks = []
-    for ax, (key, name) in zip(axes, PANELS):
-        for i, line in enumerate(lines):
-            marks.append(draw_line(ax, line, key,
-                                   {"color": style.COLOURS[i], "marker": style.MARKERS[i]}))
-        objective = summary.get("objective")
-        if objective and objective["measure"] + "_ns" == key:
-            ax.axhline(objective["bound"] / 1e9, color="#555555", linestyle="--", linewidth=0.9,
-                       label="objective")
-        ax.set_title(name, pad=12)
-        ax.set_xlabel("requests answered per second")
-        ax.xaxis.set_major_formatter(lambda v, _: style.amount(v, "number"))
-    capacities = [line["capacity"] for line in lines]
-    if max(capacities) > 20 * min(capacities):
-        axes[0].set_xscale("log")
-        axes[0].xaxis.set_major_formatter(lambda v, _: style.amount(v, "number"))
-    else:
-        axes[0].set_xlim(left=0)
-        axes[0].locator_params(axis="x", nbins=5)
-    axes[0].set_yscale("log")
-    style.log_time(axes[0].yaxis)
-    axes[0].set_ylabel("latency, with 95 % intervals over the seeds")
-    legend(fig, axes[1], lines, *map(any, zip(*marks)))
+    names = list(dict.fromkeys([*(wanted or results.asked), "throughput"]))
+    rows = -(-len(names) // 3)
+    fig, grid = style.figure(rows, -(-len(names) // rows), squeeze=False,
+                             figsize=(11, 1.2 + 3.2 * rows))
+    for ax, name in zip(grid.flat, names):
+        draw_panel(ax, summary, lines, name)
+    for ax in grid.flat[len(names):]:
+        ax.remove()
+    legend(fig, grid.flat[:len(names)], lines)
     title = results.heading or f"{results.title} ({as_label(summary['method'])})"
-    fig.suptitle(textwrap.shorten(title, 115, placeholder=" ..."), x=0.01, ha="left", fontsize=10)
+    fig.suptitle(textwrap.shorten(title, 130, placeholder=" ..."), x=0.01, ha="left", fontsize=10)
     return fig

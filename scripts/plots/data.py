@@ -63,12 +63,23 @@ def histogram(rows):
 
 
 @dataclass
-class Measure:
+class Metric:
     """A value over several seeds, with the half-width of its interval. Durations are seconds."""
     value: float
     half: float
     unit: str              # count, duration, number or share
-    unclear: bool = False  # a comparison found no real difference from its first value
+    unclear: bool = False  # a comparison found no significant difference from its first value
+
+
+def metrics_of(row):
+    """{name: Metric} for the members of a row of summary.json that are metrics with a value."""
+    found = {}
+    for key, each in row.items():
+        if isinstance(each, dict) and each.get("value") is not None:
+            scale, name = (1e9, key.removesuffix("_ns")) if each["unit"] == "duration" else (1, key)
+            found[as_label(name)] = Metric(each["value"] / scale, (each["half_width"] or 0) / scale,
+                                           each["unit"])
+    return found
 
 
 @dataclass
@@ -82,7 +93,7 @@ class Series:
     ok: int = 0
     queue: list = field(default_factory=list)      # (requests under way, share of time)
     endpoints: list = field(default_factory=list)  # how often each endpoint was chosen
-    metrics: list = field(default_factory=list)    # rows of metrics.csv
+    samples: list = field(default_factory=list)    # rows of metrics.csv
     runs: list = field(default_factory=list)       # rows of runs.csv, one for each seed
     cell: dict = field(default_factory=dict)       # row of grid.csv: all seeds together
     faults: list = field(default_factory=list)
@@ -91,17 +102,29 @@ class Series:
     scenario: str = ""                             # the name of a cell's scenario
     folder: str = ""                               # of a run
     unfinished: float = 0                          # share of requests that were open at the end
-    measures: dict = field(default_factory=dict)   # Measure by name
+    metrics: dict = field(default_factory=dict)   # Metric by name
 
-    def measure(self, key, unit, value, half=None, unclear=False):
-        """Adds a measure as the files give it, unless it has no value."""
-        if value not in (None, ""):
-            scale, name = (1e9, key.removesuffix("_ns")) if unit == "duration" else (1, key)
-            self.measures[as_label(name)] = Measure(float(value) / scale, float(half or 0) / scale,
-                                                    unit, unclear)
+    def add_metrics(self, row):
+        """Takes the metrics of a row of summary.json, and the share of open requests."""
+        self.metrics = metrics_of(row)
+        if "failed" in self.metrics:
+            self.metrics["open"] = Metric(self.unfinished, 0, "share")
 
-    def figure(self, name):
-        """A column of grid.csv such as p99_ns: the only place from which a cell's figures come."""
+    def add_percentile(self, name):
+        """Reads a percentile such as p99.5 or p9999 from the histogram, without an interval."""
+        digits = re.fullmatch(r"p(\d\d?)(?:\.(\d+))?|p(99)(\d+)", name)
+        if not digits or name in self.metrics:
+            return
+        wanted = float(".".join(filter(None, digits.groups()))) / 100
+        left = wanted * sum(count for _, count in self.latency)
+        for up_to, count in self.latency:
+            left -= count
+            if left <= 0:
+                self.metrics[name] = Metric(up_to, 0, "duration")
+                return
+
+    def column(self, name):
+        """A column of grid.csv such as p99_ns, or NaN."""
         row = self.cell or self.runs[0]
         return float(row[name]) if row.get(name) else float("nan")
 
@@ -126,6 +149,7 @@ class Results:
     varied: str = ""    # the setting of a comparison
     confidence: str = "95 %"
     warning: str = ""     # why some runs cannot be trusted
+    asked: list = field(default_factory=list)  # the metrics that the command has shown
     heading: str = ""   # the user's title
     curve: dict = field(default_factory=dict)  # the summary of `ballast curve`
 
@@ -169,47 +193,35 @@ def read_run(path):
         ok=summary["operations"]["ok"],
         queue=[(int(row["under_way"]), int(row["time_ns"]) / total) for row in table["queue"]],
         endpoints=[int(row["routed"]) for row in table["endpoints"]],
-        metrics=table["metrics"], faults=[f["fault"] for f in summary["faults"] if f["fired"]],
+        samples=table["metrics"], faults=[f["fault"] for f in summary["faults"] if f["fired"]],
         failed=summary["operations"]["failed_share"], folder=path,
         unfinished=summary["operations"]["open"] / max(1, summary["operations"]["invoked"]))
+    series.add_metrics({
+        key: {"value": value, "half_width": 0, "unit": "duration" if key.endswith("_ns") else
+              "share" if key in ("failed", "availability") else "number"}
+        for key, value in summary.get("metrics", {}).items()})
     return Results(path, as_label(summary["scenario"]), f"seed {summary['seed']}", [series], [])
 
 
 def read_comparison(path, summary):
     varied = as_label(summary["path"])
-    tables = [(m["name"], "duration" if m["unit"] == "ns" else "number", m)
-              for m in summary["measures"]]
-    tables[:0] = [(key, table["unit"], table) for key, table in summary.get("metrics", {}).items()]
-    rows = summary["failed"]["values"]
+    first = summary["values"][0]["of"]
+    significant = {(d["metric"], d["minus"]) for d in summary["differences"]
+                   if d["significant"] and d["of"] == first}
     series = []
-    for i, row in enumerate(rows):
-        each = Series(label_of({varied: as_label(row["of"])}), [], [], failed=row["share"],
+    for row in summary["values"]:
+        each = Series(label_of({varied: as_label(row["of"])}), [], [],
+                      failed=row["failed"]["value"],
                       unfinished=row["open"] / max(1, row["invoked"]))
-        for key, unit, table in [("failed", "share", summary["failed"]), *tables]:
-            real = any(d["real"] for d in table["differences"]
-                       if {d["of"], d["minus"]} == {rows[0]["of"], row["of"]})
-            own = table["values"][i]
-            each.measure(key, unit, own.get("value", own.get("share")), own.get("half_width"),
-                         unclear=i > 0 and not real)
-        each.measure("open", "share", each.unfinished if row["invoked"] else None)
+        each.add_metrics(row)
+        for name, metric in each.metrics.items():
+            metric.unclear = (bool(series) and name != "open"
+                              and (name, row["of"]) not in significant)
         series.append(each)
     return Results(path, as_label(summary["scenario"]), "seeds " + summary["seeds"], series, [],
                    varied=varied, confidence=f"{number(str(summary['confidence'])) * 100:g} %",
-                   warning=as_label(summary["warning"] or ""))
-
-
-def measure_cell(series, figures):
-    row = series.cell
-    invoked = sum(int(run[name]) for run in series.runs for name in ("ok", "fail", "info", "open"))
-    series.unfinished = sum(int(run["open"]) for run in series.runs) / max(1, invoked)
-    series.measure("failed", "share", series.failed)
-    series.measure("open", "share", series.unfinished if invoked else None)
-    for key, figure in figures.items():
-        series.measure(key, figure.get("unit", "number"), figure["value"], figure["half_width"])
-    for name in ("mean", "p50", "p99"):
-        series.measure(name, "duration", row[name + "_ns"], row.get(name + "_half_ns"))
-    if series.failed is not None:
-        series.measure("throughput", "number", row["ok_per_second"], row["ok_per_second_half"])
+                   warning=as_label("".join(summary["warnings"][:1])),
+                   asked=summary["asked_metrics"])
 
 
 def read_sweep(path):
@@ -238,12 +250,13 @@ def read_sweep(path):
             ok=sum(int(r["ok"]) for r in own), runs=own, cell=row, values=values,
             scenario=as_label(summary["cells"][int(row["cell"]) - 1]["scenario"]),
             failed=share(row["failed_share"]), unfinished=share(row["open_share"]) or 0.0))
-        measure_cell(series[-1], summary["cells"][int(row["cell"]) - 1].get("metrics", {}))
+        series[-1].add_metrics(summary["cells"][int(row["cell"]) - 1]["metrics"])
     odd = sum(run["verdict"] != "held" for run in runs)
     names = list(dict.fromkeys(as_label(cell["scenario"]) for cell in summary["cells"]))
     title = names[0] if len(names) == 1 else f"{len(names)} scenarios"
     return Results(path, title, "seeds " + summary["seeds"], series, axes, True,
-                   warning=f"{odd} of {len(runs)} runs did not hold." if odd else "")
+                   warning=f"{odd} of {len(runs)} runs did not hold." if odd else "",
+                   asked=summary["asked_metrics"])
 
 
 def short(axis):
@@ -296,7 +309,10 @@ def read(path):
     if os.path.exists(os.path.join(path, "summary.json")):
         summary = read_json(os.path.join(path, "summary.json"))
         if "lines" in summary:
-            return Results(path, as_label(summary["scenario"]), "", [], [], curve=summary)
+            points = [Series("", [], [], metrics=metrics_of(point))
+                      for line in summary["lines"] for point in line["points"]]
+            return Results(path, as_label(summary["scenario"]), "", points, [], curve=summary,
+                           asked=summary["asked_metrics"])
         if "same_jobs" in summary:
             return read_comparison(path, summary)
     raise NoData(f"{path}: neither a run nor a sweep wrote this: no metrics.csv and no runs.csv")

@@ -19,8 +19,8 @@ def tradeoff(results):
     fig, axes = style.figure(1, 2, figsize=(9.6, 4.6), sharey=True)
     for ax, (time, rate, across, upwards) in zip(axes, PANELS):
         for i, (name, cells) in enumerate(curves.items()):
-            ax.errorbar([c.figure(f"{time}_ns") / 1e9 for c in cells],
-                        [c.figure(rate) for c in cells],
+            ax.errorbar([c.column(f"{time}_ns") / 1e9 for c in cells],
+                        [c.column(rate) for c in cells],
                         yerr=[float(c.cell[f"{rate}_half"] or 0) for c in cells], elinewidth=0.8,
                         label=name, color=style.COLOURS[i], marker=style.MARKERS[i])
         style.log_time(ax.xaxis)

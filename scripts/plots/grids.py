@@ -2,19 +2,8 @@
 import numpy as np
 
 import style
-from data import NoData, label_of, natural, number, plain, short
+from data import Metric, NoData, label_of, natural, number, plain, short
 
-VALUES = {  # the values that a heat map can show: label, and function of a cell
-    "failed": ("requests that failed", lambda cell: none_is_nan(cell.failed)),
-    "p50": ("p50 latency", lambda cell: cell.figure("p50_ns") / 1e9),
-    "p99": ("p99 latency", lambda cell: cell.figure("p99_ns") / 1e9),
-    "p999": ("p99.9 latency", lambda cell: cell.figure("p999_ns") / 1e9),
-    "violated": ("runs that violate a property",
-                 lambda cell: sum(r["verdict"] == "violated" for r in cell.runs) / len(cell.runs)),
-    "throughput": ("operations answered ok per second", lambda cell: throughput(cell.runs)),
-}
-SHARES = {"failed", "violated"}
-TIMES = {"p50", "p99", "p999"}
 
 
 MAX_ROWS = 24  # of bars or boxes
@@ -58,7 +47,7 @@ def lines_along(results, axis, kind):
     lines = {}
     for series in results.series:
         others = {a: v for a, v in series.values.items() if a != axis}
-        if not np.isnan(series.figure("p99_ns")):
+        if not np.isnan(series.column("p99_ns")):
             lines.setdefault(label_of(others) or results.title, []).append(series)
     if not lines or len(lines) > style.MAX_LINES:
         raise NoData(f"{kind}: {len(lines)} lines; a picture has 1 to {style.MAX_LINES}")
@@ -73,7 +62,7 @@ def draw_latency(ax, lines, place):
         x = [place(s) for s in cells]
         look = {"color": style.COLOURS[i], "marker": style.MARKERS[i]}
         for name, line in (("p50_ns", "-"), ("p99_ns", "--")):
-            y = [s.figure(name) / 1e9 for s in cells]
+            y = [s.column(name) / 1e9 for s in cells]
             ax.plot(x, y, linestyle=line, label=label if line == "-" else None, **look)
             low = [min(of_runs(s, name)) / 1e9 for s in cells]
             high = [max(of_runs(s, name)) / 1e9 for s in cells]
@@ -150,6 +139,13 @@ def heat_value(results, wanted):
     return "violated" if any(row["verdict"] == "violated" for row in runs) else "p99"
 
 
+def heat_metric(cell, name):
+    if name == "violated":
+        violated = sum(run["verdict"] == "violated" for run in cell.runs)
+        return Metric(violated / len(cell.runs), 0, "share")
+    return cell.metrics.get(name)
+
+
 def heat(results, wanted=None):
     axes = [a for a in results.axes if len({s.values[a] for s in results.series}) > 1]
     if len(axes) < 2:
@@ -158,7 +154,7 @@ def heat(results, wanted=None):
     rest = list(dict.fromkeys(label_of({a: s.values[a] for a in axes[2:]})
                               for s in results.series))[:6]
     name = heat_value(results, wanted)
-    words, value = VALUES[name]
+    words, unit = style.heading(name), None
     columns = natural([s.values[across] for s in results.series])
     lines = natural([s.values[down] for s in results.series])
     wide = min(3, len(rest))
@@ -171,19 +167,20 @@ def heat(results, wanted=None):
     for part in rest:
         table = np.full((len(lines), len(columns)), np.nan)
         for s in results.series:
-            if label_of({a: s.values[a] for a in axes[2:]}) == part and s.runs:
+            if label_of({a: s.values[a] for a in axes[2:]}) == part and s.runs and (
+                    metric := heat_metric(s, name)):
                 place = lines.index(s.values[down]), columns.index(s.values[across])
-                table[place] = value(s)
+                table[place], unit = metric.value, metric.unit
                 lost[len(tables), place] = s.failures()
         tables.append(table)
     everything = np.concatenate([t[~np.isnan(t)] for t in tables])
     if everything.size == 0:
-        raise NoData("heat: there were no requests")
-    log = name in TIMES and everything.min() > 0 and everything.max() > 10 * everything.min()
-    bounds = (0.0, 1.0) if name in SHARES else (everything.min(), everything.max())
+        raise NoData(f"heat: no cell has a value for {name}")
+    log = unit == "duration" and everything.min() > 0 and everything.max() > 10 * everything.min()
+    bounds = (0.0, 1.0) if unit == "share" else (everything.min(), everything.max())
     norm = (style.matplotlib.colors.LogNorm if log else style.matplotlib.colors.Normalize)(*bounds)
-    form = style.in_time if name in TIMES else (
-        lambda v, _=None: f"{v * 100:.3g} %" if name in SHARES else f"{v:.4g}")
+    form = style.in_time if unit == "duration" else (
+        lambda v, _=None: f"{v * 100:.3g} %" if unit == "share" else f"{v:.4g}")
     for which, (ax, part, table) in enumerate(zip(plots.flat, rest, tables)):
         image = ax.imshow(table, cmap="viridis", norm=norm, aspect="auto", origin="lower")
         ax.grid(False)
@@ -274,4 +271,24 @@ def spread(results):
     plots[0].set_yticks(range(len(series)), [style.named(s) for s in series])
     plots[0].invert_yaxis()
     plots[1].legend(loc="best")
+    return fig
+
+
+def outages(results):
+    series = [s for s in results.series if of_runs(s, "longest_outage_ns")]
+    which = f" (the first {style.MAX_LINES} cells)" * (len(series) > style.MAX_LINES)
+    lengths = [sorted(ns / 1e9 for ns in of_runs(s, "longest_outage_ns")) for s in series]
+    if not any(map(any, lengths)):
+        raise NoData("outages: takes a sweep in which a run had an outage")
+    fig, ax = style.figure()
+    style.title(fig, "The longest outage of each run" + which, results)
+    for each, values, colour, marker in zip(series, lengths, style.COLOURS, style.MARKERS):
+        ax.step([0, *values], np.linspace(0, 1, len(values) + 1), where="post", color=colour,
+                marker=marker, markevery=(1, max(1, len(values) // 40)), clip_on=False,
+                label=f"{each.label}: an outage in {sum(map(bool, values))} of {len(values)} runs")
+    ax.set(xlabel="longest time in which no request succeeded", xlim=(0, None), ylim=(0, 1.02),
+           ylabel="runs with no longer outage")
+    ax.xaxis.set_major_formatter(lambda v, _: style.in_time(v) if v else "none")
+    ax.yaxis.set_major_formatter(lambda v, _: style.amount(v, "share"))
+    ax.legend(loc="best")
     return fig

@@ -67,7 +67,7 @@ def over_time(results):
                              gridspec_kw={"height_ratios": heights})
     style.title(fig, "Inference over time", results)
     for axes, (run, workload), (requests, changes) in zip(grid.T, runs, traces):
-        end = int(run.metrics[-1]["to_ns"]) / 1e9
+        end = int(run.samples[-1]["to_ns"]) / 1e9
         first_tokens(axes[0], requests, workload, end)
         loads(axes[1], changes, end)
         if cached:

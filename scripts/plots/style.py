@@ -1,6 +1,7 @@
 """The style of plots, and the settings that make them reproducible to the byte."""
 import errno
 import os
+import re
 import textwrap
 
 # The import reads the working directory's matplotlibrc, which can run code.
@@ -72,8 +73,17 @@ def in_time(value, _=None):
     return ""
 
 
+def heading(metric):
+    """The name of a metric in words."""
+    if re.fullmatch(r"mean|max|p[\d.]+", metric):
+        return f"{metric} latency"
+    return {"failed": "requests that failed", "open": "requests still open at the end",
+            "violated": "runs that violate a property",
+            "throughput": "answers per second"}.get(metric, metric.replace("_", " "))
+
+
 def amount(value, unit):
-    """A measure with three digits, and its unit."""
+    """A metric with three digits, and its unit."""
     if unit == "duration":
         return in_time(value)
     if unit == "share":

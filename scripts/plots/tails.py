@@ -76,7 +76,7 @@ def ccdf(results):
 def elections(results):
     series, which = chosen(results, lambda s: s.elections)
     if not series:
-        raise NoData("elections: no leader was elected, or elections.csv is missing")
+        raise NoData("elections: no leader was replaced, or elections.csv is missing")
     fig, ax = style.figure()
     style.title(fig, "Time until a new leader was elected" + which, results)
     for i, each in enumerate(series):
@@ -86,7 +86,7 @@ def elections(results):
                 label=f"{each.label} ({total} elections)", marker=style.MARKERS[i],
                 markevery=max(1, len(values) // 8))
     style.log_time(ax.xaxis)
-    ax.set(xlabel="time from the loss of the leader, or the start, to the election",
+    ax.set(xlabel="time from the loss of the leader to the election",
            ylabel="cumulative share of elections")
     ax.set_ylim(0, 1.02)
     ax.yaxis.set_major_formatter(lambda v, _: f"{v * 100:.0f} %")
@@ -124,7 +124,7 @@ def balance(results):
         mean = sum(each.endpoints) / len(each.endpoints)
         load = [n / mean for n in sorted(each.endpoints, reverse=True)]
         shares.plot(range(1, len(load) + 1), load, markevery=max(1, len(load) // 20), **look)
-        rows = [row for row in each.metrics if int(row["routed"]) > 0]
+        rows = [row for row in each.samples if int(row["routed"]) > 0]
         middle = [(int(row["from_ns"]) + int(row["to_ns"])) / 2e9 for row in rows]
         peak = [int(row["max_routed"]) * len(load) / int(row["routed"]) for row in rows]
         peaks.plot(middle, peak, markevery=max(1, len(middle) // 8), **look)

@@ -100,7 +100,7 @@ def overlaid(results, series, which):
     dashed = {"linestyle": "--", "linewidth": 0.9}
     quantiles = (("max", MAXIMUM), ("p99", {}), ("p50", dashed))
     for each, colour, marker in zip(series, style.COLOURS, style.MARKERS):
-        rows = each.metrics
+        rows = each.samples
         marked = {"marker": marker, "markevery": max(1, len(rows) // 10)}
         for name, look in quantiles:
             latency_line(latency, rows, name + "_ns", color=colour, **(look or marked))
@@ -116,7 +116,7 @@ def overlaid(results, series, which):
     for ax, kinds in ((latency, quantiles), (rate, (("ok", {}), ("failed", dashed)))):
         for name, look in kinds:
             ax.plot([], [], color="#555555", label=name, **look)
-    end = max(int(s.metrics[-1]["to_ns"]) for s in series) / 1e9
+    end = max(int(s.samples[-1]["to_ns"]) for s in series) / 1e9
     rate.set(ylabel="operations per second", ylim=(0, None))
     backlog.set(xlabel="simulated time in s", ylabel="open requests", xlim=(0, end), ylim=(0, None))
     # The faults of all runs are shaded, and those that they share only once.
@@ -129,12 +129,12 @@ def overlaid(results, series, which):
 
 
 def over_time(results):
-    series, which = chosen(results, lambda s: s.metrics)
+    series, which = chosen(results, lambda s: s.samples)
     if not series:
         raise NoData("time: metrics.csv is missing; only single runs write it")
     if len(series) > 1:
         return overlaid(results, series, which)
-    rows = series[0].metrics
+    rows = series[0].samples
     end = int(rows[-1]["to_ns"]) / 1e9
     fig, (upper, lower) = style.figure(2, 1, sharex=True, figsize=(7.6, 5.4))
     style.title(fig, "Latency and rate over time", results)
@@ -166,7 +166,7 @@ def over_time(results):
 
 
 def moves(results):
-    series, which = chosen(results, lambda s: any(int(row.get("moved") or 0) for row in s.metrics))
+    series, which = chosen(results, lambda s: any(int(row.get("moved") or 0) for row in s.samples))
     if not series:
         raise NoData("moves: no key moved from one endpoint to another; runs with several keys")
     fig, ax = style.figure()
@@ -174,7 +174,7 @@ def moves(results):
     for i, each in enumerate(series):
         seen = 0
         end, sums = [0.0], [0]
-        for row in each.metrics:
+        for row in each.samples:
             seen += int(row["moved"])
             end.append(int(row["to_ns"]) / 1e9)
             sums.append(seen)

@@ -23,6 +23,7 @@ struct FieldSpec {
   Limits limits = {};
   bool required = false;
   bool is_group_wide = false;
+  bool is_capacity_limit = false;
 };
 
 // Describes a member of type T in struct S.
@@ -53,6 +54,13 @@ struct Field : FieldSpec {
   constexpr Field group_wide() const {
     Field f = *this;
     f.is_group_wide = true;
+    return f;
+  }
+  // This number may limit the throughput, as a window or a pool of workers does. `ballast curve`
+  // doubles it, to find the bottleneck.
+  constexpr Field limits_capacity() const {
+    Field f = *this;
+    f.is_capacity_limit = true;
     return f;
   }
 };

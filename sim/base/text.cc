@@ -98,6 +98,30 @@ std::string lower(std::string_view word) {
   return out;
 }
 
+std::string upper(std::string_view word) {
+  std::string out(word);
+  for (char& c : out) {
+    if (c >= 'a' && c <= 'z') c = static_cast<char>(c - 'a' + 'A');
+  }
+  return out;
+}
+
+std::string joined(const std::vector<std::string>& items, std::string_view separator) {
+  std::string text;
+  for (const std::string& item : items) {
+    if (!text.empty() && !item.empty()) text += separator;
+    text += item;
+  }
+  return text;
+}
+
+std::string enumerated(std::vector<std::string> items) {
+  if (items.empty()) return {};
+  const std::string last = std::move(items.back());
+  items.pop_back();
+  return joined({joined(items), last}, " and ");
+}
+
 std::string fixed_point(std::int64_t value, int decimals) {
   return (value < 0 ? "-" : "") + decimal(magnitude(value), decimals, decimals);
 }

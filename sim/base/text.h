@@ -39,6 +39,12 @@ std::string counted(std::uint64_t n, std::string_view one);
 
 // Changes ASCII letters only.
 std::string lower(std::string_view word);
+std::string upper(std::string_view word);
+
+// Puts the separator between the items that are not empty.
+std::string joined(const std::vector<std::string>& items, std::string_view separator = ", ");
+// "a, b and c"
+std::string enumerated(std::vector<std::string> items);
 
 // "a, b, c and 4 more"
 std::string first_few(const std::vector<std::string>& items, std::size_t most = 6);

@@ -159,6 +159,7 @@ TypeInfo object_info(std::string_view name, std::string_view doc,
     f.doc = each.spec->doc;
     if (each.spec->is_group_wide) f.doc += " The same for the whole group.";
     f.is_required = each.spec->required;
+    f.is_capacity_limit = each.spec->is_capacity_limit;
     f.type = each.describe(each.default_value, each.spec->limits);
     JsonWriter w(f.default_json);
     if (!f.is_required) each.write(w, each.default_value);
@@ -209,7 +210,7 @@ std::string with_bounds(std::string_view what, const TypeInfo& info) {
   return says_nothing(info.min) ? text : text + " of at least " + info.min;
 }
 
-std::string joined(const std::vector<std::string>& words) {
+std::string alternatives_text(const std::vector<std::string>& words) {
   std::string text;
   for (std::size_t i = 0; i < words.size(); ++i) {
     if (i > 0) text += i + 1 == words.size() ? " or " : ", ";
@@ -260,7 +261,7 @@ std::string kind_text(const TypeInfo& info) {
       for (const TypeInfo& part : info.parts) {
         if (!only_shortens(part, info.parts)) parts.push_back(to_text(part));
       }
-      return joined(parts);
+      return alternatives_text(parts);
     }
     case Kind::list:
       return "list of: " + to_text(info.parts[0]);

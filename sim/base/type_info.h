@@ -91,6 +91,7 @@ struct FieldInfo {
   // The sibling field whose value selects the part of a one_of by name, if any: {"algorithm":
   // "raft", "config": {...}}.
   std::string chosen_by = {};
+  bool is_capacity_limit = false;  // see Field::limits_capacity()
 
   static FieldInfo required(std::string_view name, TypeInfo type, std::string_view doc);
   static FieldInfo optional(std::string_view name, TypeInfo type, std::string_view doc,

@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "sim/base/text.h"
+
 namespace ballast {
 namespace {
 
@@ -268,23 +270,28 @@ void Checks::report_exception(const StatedFact& heard, const FactListener* culpr
   report_exception(heard, name.c_str());
 }
 
-Figures Checks::measure(Time ended, EventId last) {
-  Figures figures;
+MetricValues Checks::measure(Time ended, EventId last) {
+  MetricValues metrics;
   guarded({nullptr, last, {}, ended, {}, {}}, [&] {
-    for (const Member& each : meters_) static_cast<Meter&>(*each.listener).report(figures, ended);
+    for (const Member& each : meters_) static_cast<Meter&>(*each.listener).report(metrics, ended);
   });
-  return figures;
+  return metrics;
 }
 
 // Only recorded runs come here, so an exception must not change the verdict.
 std::vector<Sentence> Checks::findings(Time ended) const {
   std::vector<Sentence> all;
   for (const Member& each : meters_) {
+    const std::size_t most = all.size() + 12;  // a meter may speak of each of thousands of groups
     try {
       static_cast<const Meter&>(*each.listener).tell(all, ended);
     } catch (const std::exception& error) {
       all.emplace_back("A meter or narrator threw an exception: {}", error.what());
     }
+    if (all.size() <= most + 1) continue;
+    all[most] =
+        Sentence("{} more findings of this kind are left out", with_commas(all.size() - most));
+    all.resize(most + 1);
   }
   return all;
 }

@@ -86,7 +86,7 @@ class Checks {
     return found;
   }
   // Collects the reports of the meters. Call this once, before release().
-  Figures measure(Time ended, EventId last);
+  MetricValues measure(Time ended, EventId last);
   // REQUIRES measure().
   std::vector<Sentence> findings(Time ended) const;
 

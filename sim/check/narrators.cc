@@ -1,10 +1,9 @@
-// Says what happened in a run of any algorithm that states the shared facts: who was elected, which
-// value was chosen, and whether the faults interrupted the service.
+// Says what happened in a run of any algorithm that states the shared facts: who was elected, and
+// which value was chosen.
 #include <algorithm>
 #include <map>
 #include <optional>
 
-#include "sim/base/rounded.h"
 #include "sim/base/text.h"
 #include "sim/check/ballot_quorums.h"
 #include "sim/protocol/checking/meter.h"
@@ -124,93 +123,6 @@ class ChoiceNarrator final : public Narrator {
   bool has_proposals_ = false;
 };
 const RegisterNarrator<ChoiceNarrator> choice_narrator("choice", {});
-
-// A wait lasts from the moment at which a request is open until any request succeeds. Failures do
-// not end it, but a long time without requests does. The longest wait under a fault, or the one
-// that lasts to the end, is an outage if it is more than twice as long as every wait without a
-// fault.
-class OutageNarrator final : public Narrator {
- public:
-  void subscribe(Subscriptions& to) override {
-    to.subscribe<Invoked, Returned>(this);
-    to.faults(this);
-  }
-
-  void on_fault(const FaultPeriod& fault, Time at) override {
-    fault.is_open() ? ++faults_ : --faults_;
-    faults_changed_ = at;
-  }
-  void on(const Invoked&, const StatedFact& heard) {
-    failures_.try_emplace(heard.node, 0);
-    if (open_++ > 0) return;
-    if (since_ && heard.at - idle_since_ > std::max(idle_since_ - *since_, shortest_outage)) {
-      end_wait(idle_since_);
-    }
-    if (!since_) since_ = heard.at;
-  }
-  void on(const Returned& returned, const StatedFact& heard) {
-    if (--open_ == 0) idle_since_ = heard.at;
-    failures_[heard.node] += returned.outcome != Completion::ok;
-    if (returned.outcome != Completion::ok || !since_) return;
-    end_wait(heard.at);
-    has_succeeded_ = true;
-    if (open_ > 0) since_ = heard.at;
-  }
-
-  void tell(std::vector<Sentence>& findings, Time ended) const override {
-    const Time end = open_ > 0 ? ended : idle_since_;
-    const bool lasts = since_ && end - *since_ > faulty_.length;
-    const Wait longest = lasts ? Wait{*since_, end - *since_} : faulty_;
-    if (longest.length >= shortest_outage && longest.length / 2 > calm_) {
-      findings.emplace_back("No request succeeded for {}, from {} to {}", rounded(longest.length),
-                            longest.from,
-                            lasts && open_ > 0 ? Sentence("the end of the run")
-                                               : Sentence("{}", longest.from + longest.length));
-    }
-    tell_victims(findings);
-  }
-
- private:
-  struct Wait {
-    Time from;
-    Duration length;
-  };
-  static constexpr Duration shortest_outage{100'000'000};
-
-  // The first wait includes the start of the system, so it is no yardstick.
-  void end_wait(Time at) {
-    const Wait wait{*since_, at - *since_};
-    if (faults_ > 0 || faults_changed_ >= since_) {
-      if (wait.length > faulty_.length) faulty_ = wait;
-    } else if (has_succeeded_) {
-      calm_ = std::max(calm_, wait.length);
-    }
-    since_.reset();
-  }
-
-  // Names the clients with failures, if they are few of all.
-  void tell_victims(std::vector<Sentence>& findings) const {
-    std::vector<NodeId> victims;
-    std::uint64_t failed = 0;
-    for (const auto& [client, count] : failures_) {
-      if (count > 0) victims.push_back(client);
-      failed += count;
-    }
-    if (failed < 5 || victims.size() > std::min<std::size_t>(failures_.size() / 2, 4)) return;
-    findings.emplace_back("All {} failed requests were those of {}", with_commas(failed), victims);
-  }
-
-  std::int64_t faults_ = 0;  // that hold now
-  std::optional<Time> faults_changed_;
-  std::int64_t open_ = 0;
-  Time idle_since_;            // when the last open request ended
-  std::optional<Time> since_;  // the start of the present wait
-  bool has_succeeded_ = false;
-  Wait faulty_;
-  Duration calm_;
-  std::map<NodeId, std::uint64_t> failures_;  // by client
-};
-const RegisterNarrator<OutageNarrator> outage_narrator("outage", {});
 
 }  // namespace
 }  // namespace ballast

@@ -27,8 +27,8 @@ const Kind* find_kind(std::string_view word) {
 [[noreturn]] void reject_kind(std::string_view word, bool many) {
   std::vector<std::string_view> words;
   for (const Kind& kind : kinds()) words.push_back(many ? kind.many : kind.one);
-  throw UsageError{"there is no category " + in_quotes(word) + did_you_mean(word, words) +
-                   "\nExpected " + one_of(words) + "."};
+  throw UsageError{formatted("there is no category {}{}\nExpected {}.", in_quotes(word),
+                             did_you_mean(word, words), one_of(words))};
 }
 
 // Whether a type has members that deserve a table of their own.
@@ -142,8 +142,8 @@ std::string overview() {
     text += "  " + std::string(kind.many) + std::string(18 - kind.many.size() - count.size(), ' ') +
             count + "  " + names + "\n";
   }
-  return text + "\n" + own_command("list") + "KIND lists one kind, and " + own_command("describe") +
-         "NAME explains an item.\n";
+  return formatted("{}\n{}KIND lists one kind, and {}NAME explains an item.\n", text,
+                   own_command("list"), own_command("describe"));
 }
 
 std::string list_as_json(std::span<const Kind> chosen) {
@@ -207,8 +207,8 @@ Description describe_setting(const std::string& path) {
     const bool is_element = field->type.kind == TypeInfo::Kind::map ||
                             (field->type.kind == TypeInfo::Kind::list && parse_seed(word));
     if (!field->chosen_by.empty()) {
-      throw UsageError{"the members of " + field->name + " depend on the " + field->chosen_by +
-                       "; see " + own_command("describe") + field->chosen_by};
+      throw UsageError{formatted("the members of {} depend on the {}; see {}{}", field->name,
+                                 field->chosen_by, own_command("describe"), field->chosen_by)};
     }
     const std::string meant = did_you_mean(word, names);
     const bool is_typo = !meant.empty() && path.ends_with(word);
@@ -269,8 +269,8 @@ Descriptions describe_items(const Kind& kind, const std::string& name) {
     if (name.empty() || entry.name == name) found.push_back(describe_entry(kind.one, entry));
   }
   if (!found.empty()) return found;
-  throw UsageError{"there is no " + std::string(kind.one) + " " + in_quotes(name) +
-                   did_you_mean(name, names)};
+  throw UsageError{
+      formatted("there is no {} {}{}", kind.one, in_quotes(name), did_you_mean(name, names))};
 }
 
 // Whether the word is a name of the entry, in any case, in the singular or the plural.
@@ -335,7 +335,7 @@ Descriptions describe_any_item(const std::string& name) {
     } else if (found.empty() || std::ranges::count(each.text, '\n') <= 24) {
       found.push_back(std::move(each));
     } else {
-      see_also += "See also: " + own_command("describe") + words + "\n";
+      see_also += formatted("See also: {}{}\n", own_command("describe"), words);
     }
   };
   for (const Kind& kind : kinds()) {
@@ -379,8 +379,8 @@ Descriptions describe_kind(const Kind& kind, const std::string& word) {
   }
   found.push_back({kind.one,
                    {},
-                   list_of(kind) + "\n" + own_command("describe") + std::string(kind.one) +
-                       " NAME explains one of them.\n"});
+                   formatted("{}\n{}{} NAME explains one of them.\n", list_of(kind),
+                             own_command("describe"), kind.one)});
   return found;
 }
 

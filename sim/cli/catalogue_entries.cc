@@ -14,7 +14,7 @@
 #include "sim/protocol/register.h"
 #include "sim/scenario/hardware.h"
 #include "sim/scenario/json.h"
-#include "sim/scenario/measures.h"
+#include "sim/scenario/metrics.h"
 #include "sim/scenario/programs.h"
 #include "sim/trials/random_faults.h"
 
@@ -36,12 +36,12 @@ std::string goals(std::span<const GoalInfo> all) {
   return text.empty() ? text : "\nCoverage goals:\n" + text;
 }
 
-// Lists the figures that are measured for an algorithm, one per line.
-std::string figure_list(std::string_view algorithm) {
+// Lists the metrics that are measured for an algorithm, one per line.
+std::string metric_list(std::string_view algorithm) {
   const Group group{.name = {}, .nodes = {}, .algorithm = algorithm};
   std::string text;
-  for (const MetricInfo& figure : figures_for({&group, 1})) {
-    text += wrap("  " + std::string(figure.name) + ": ", figure.summary, 4);
+  for (const MetricInfo& metric : meter_metrics({&group, 1})) {
+    text += wrap("  " + std::string(metric.name) + ": ", metric.summary, 4);
   }
   return text.empty() ? text : "\nMetrics:\n" + text;
 }
@@ -56,7 +56,7 @@ std::vector<Entry> algorithm_entries() {
     details += details.empty() ? "Serves no requests.\n\n" : ".\n\n";
     entries.push_back(
         {std::string(info.name), std::string(info.summary),
-         details + options(info.config.info()) + figure_list(info.name) + goals(info.goals),
+         details + options(info.config.info()) + metric_list(info.name) + goals(info.goals),
          info.config.info()});
   }
   return entries;
@@ -126,13 +126,14 @@ Entry metric_entry(const MetricInfo& metric, const std::string& where) {
 
 std::vector<Entry> metric_entries() {
   std::vector<Entry> entries;
-  for (const MetricInfo& metric : request_measures) {
+  for (const MetricInfo& metric : request_metrics)
     entries.push_back(metric_entry(metric, "every workload"));
-  }
+  for (const MetricInfo& metric : service_metrics)
+    entries.push_back(metric_entry(metric, "every algorithm"));
   for (const MeterInfo& meter : meters()) {
     std::string where;
     for (const std::string_view algorithm : meter.algorithms) add_listed(where, algorithm);
-    for (const MetricInfo& metric : meter.figures) entries.push_back(metric_entry(metric, where));
+    for (const MetricInfo& metric : meter.metrics) entries.push_back(metric_entry(metric, where));
   }
   return entries;
 }
@@ -154,7 +155,7 @@ std::vector<Entry> command_entries() {
   for (const CommandSpec& spec : all_commands()) {
     const std::string name(spec.name);
     entries.push_back({name, std::string(spec.summary) + ".",
-                       "Its options: " + own_command("help") + name + "\n"});
+                       formatted("Its options: {}{}\n", own_command("help"), name)});
   }
   return entries;
 }
@@ -192,12 +193,12 @@ std::vector<Entry> hardware_entries() {
   std::vector<Entry> entries;
   for (const std::string_view name : hardware_names()) {
     const Hardware hardware = hardware_named(name);
-    entries.push_back({std::string(name), hardware.description,
-                       wrap("Source: ", hardware.source, 2) + "\n" +
-                           wrap("cpu      ", replaced(to_json(hardware.cpu), ",", ", "), 9) +
-                           "nic      " + to_json(hardware.nic) + "\ndisk     " +
-                           to_json(hardware.disk) + "\nlatency  " + to_json(hardware.latency) +
-                           "\n"});
+    entries.push_back(
+        {std::string(name), hardware.description,
+         formatted("{}\n{}nic      {}\ndisk     {}\nlatency  {}\n",
+                   wrap("Source: ", hardware.source, 2),
+                   wrap("cpu      ", replaced(to_json(hardware.cpu), ",", ", "), 9),
+                   to_json(hardware.nic), to_json(hardware.disk), to_json(hardware.latency))});
   }
   return entries;
 }

@@ -7,7 +7,7 @@
 #include "sim/cli/markdown.h"
 #include "sim/command/arguments.h"
 #include "sim/protocol/host/registry.h"
-#include "sim/scenario/measures.h"
+#include "sim/scenario/metrics.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast::reference {
@@ -48,20 +48,22 @@ std::string keys_page() {
 
 std::string metrics_table(std::span<const MetricInfo> metrics) {
   std::string text = markdown_head({"metric", "unit", "meaning"});
-  for (const auto& [name, unit, summary, per] : metrics) {
-    text += markdown_row({markdown_code(name), std::string(name_of(unit)), markdown(summary)});
+  for (const MetricInfo& each : metrics) {
+    text += markdown_row(
+        {markdown_code(each.name), std::string(name_of(each.unit)), markdown(each.summary)});
   }
   return text;
 }
 
 std::string metrics_page() {
-  std::string text = reference_opening("Metrics", "describe metrics") + "## Every workload\n\n" +
-                     metrics_table(request_measures);
+  std::string text = formatted("{}## Every workload\n\n{}\n## Every algorithm\n\n{}",
+                               reference_opening("Metrics", "describe metrics"),
+                               metrics_table(request_metrics), metrics_table(service_metrics));
   for (const MeterInfo& meter : meters()) {
-    if (meter.figures.empty()) continue;
+    if (meter.metrics.empty()) continue;
     std::string where;
     for (const std::string_view algorithm : meter.algorithms) add_listed(where, algorithm);
-    text += "\n## With " + where + "\n\n" + metrics_table(meter.figures);
+    text += "\n## With " + where + "\n\n" + metrics_table(meter.metrics);
   }
   return text;
 }

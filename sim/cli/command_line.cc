@@ -97,10 +97,15 @@ class CommandLine {
     app_.require_subcommand(0, 1);  // in "describe check", "check" is an argument
   }
 
-  ExitCode execute(const std::vector<std::string>& words) {
+  ExitCode execute(std::vector<std::string> words) {
     if (words.empty()) {
       complain(short_help());
       return ExitCode::usage;
+    }
+    for (std::string& word : words) {
+      // Scripts of users still have this earlier name.
+      if (word.substr(0, word.find('=')) == "--measures")
+        word = replaced(word, "--measures", "--metrics");
     }
     find_command(words);
     if (command_ != nullptr) declare_command();
@@ -149,8 +154,8 @@ class CommandLine {
       throw UsageError{word + " is now " + own_command(verb) + std::string(arguments)};
     }
     const std::string part = needs_absent_part(word);
-    throw UsageError{"unknown command \"" + word + "\"" +
-                     (part.empty() ? did_you_mean(word, known) : part)};
+    throw UsageError{formatted("unknown command \"{}\"{}", word,
+                               part.empty() ? did_you_mean(word, known) : part)};
   }
 
  private:
@@ -182,7 +187,7 @@ class CommandLine {
       for (const OptionSpec& each : command_->options) known.push_back(each.long_name());
     }
     if (std::find(known.begin(), known.end(), word) != known.end()) return;
-    throw UsageError{"unknown option \"" + word + "\"" + did_you_mean(word, known)};
+    throw UsageError{formatted("unknown option \"{}\"{}", word, did_you_mean(word, known))};
   }
 
   CLI::App app_{"", "ballast"};

@@ -59,9 +59,9 @@ std::string short_help() {
 
 std::string full_help() {
   const CommandSpec program = program_spec();
-  std::string text = std::string(program.summary) + "\nUsage: ballast COMMAND [OPTIONS]\n\n" +
-                     groups_up_to(CommandGroup::reference) + "Options\n" +
-                     help_line(help_option.names, help_option.help);
+  std::string text = formatted("{}\nUsage: ballast COMMAND [OPTIONS]\n\n{}Options\n{}",
+                               program.summary, groups_up_to(CommandGroup::reference),
+                               help_line(help_option.names, help_option.help));
   for (const OptionSpec& option : program.options) text += help_line(option.names, option.help);
   return text + "\n" + std::string(program.examples) + "\n";
 }

@@ -62,7 +62,7 @@ ExitCode execute_man(const Arguments& arguments) {
   text += ".SH OPTIONS\n" + roff_details(program) + ".SH COMMANDS\n";
   for (const CommandSpec& spec : all_commands()) {
     text +=
-        ".SS " + roff(spec.name) + "\n\\fBballast " + roff(spec.name) + "\\fR [\\fIOPTIONS\\fR]";
+        formatted(".SS {}\n\\fBballast {}\\fR [\\fIOPTIONS\\fR]", roff(spec.name), roff(spec.name));
     for (const OptionSpec& option : spec.options) {
       if (option.is_required()) {
         text += " " + roff_option(option);

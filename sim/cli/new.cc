@@ -46,11 +46,11 @@ void complete_cpp_node(Starter& starter, const std::string& folder) {
   const std::string prefix = shell_quoted(
       home.is_build ? std::filesystem::absolute(folder + "/build/ballast", ignored).string()
                     : home.folder);
-  const std::string install = home.is_build ? "cmake --install " + shell_quoted(home.folder) +
-                                                  " --prefix " + prefix + " && "
+  const std::string install = home.is_build ? formatted("cmake --install {} --prefix {} && ",
+                                                        shell_quoted(home.folder), prefix)
                                             : "";
-  const std::string simulator = shell_quoted(folder + "/build/" + name + "_sim");
-  const std::string scenario = shell_quoted(folder + "/" + name + ".json");
+  const std::string simulator = shell_quoted(formatted("{}/build/{}_sim", folder, name));
+  const std::string scenario = shell_quoted(formatted("{}/{}.json", folder, name));
   starter.steps = {{"build", install + "cmake -S " + shell_quoted(folder) + " -B " + build +
                                  " -DCMAKE_BUILD_TYPE=Release -DCMAKE_PREFIX_PATH=" + prefix +
                                  " && cmake --build " + build},

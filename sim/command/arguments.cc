@@ -11,8 +11,7 @@
 namespace ballast {
 
 void reject_value(std::string_view option, std::string_view value, std::string_view expected) {
-  throw UsageError{std::string(option) + " is \"" + std::string(value) + "\"; expected " +
-                   std::string(expected)};
+  throw UsageError{formatted("{} is \"{}\"; expected {}", option, value, expected)};
 }
 
 std::string did_you_mean(std::string_view word, std::span<const std::string_view> candidates) {
@@ -49,8 +48,7 @@ std::optional<std::uint64_t> Arguments::number(std::string_view name, std::uint6
   if (!has(name)) return std::nullopt;
   const std::optional<std::uint64_t> value = parse_seed(text(name));
   if (value && *value >= least && *value <= most) return value;
-  reject_value(name, text(name),
-               "a whole number from " + std::to_string(least) + " to " + std::to_string(most));
+  reject_value(name, text(name), formatted("a whole number from {} to {}", least, most));
 }
 
 std::optional<Duration> Arguments::duration(std::string_view name, Duration least) const {

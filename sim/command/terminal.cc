@@ -144,8 +144,7 @@ void RunCounter::count() {
   ++runs_;
   const std::uint64_t milliseconds = wall_milliseconds() - begun_;
   if (!line_.is_due(milliseconds)) return;
-  line_.show(activity_ + ": " + std::to_string(runs_) + " runs in " +
-             std::to_string(milliseconds / 1000) + " s");
+  line_.show(formatted("{}: {} runs in {} s", activity_, runs_, milliseconds / 1000));
 }
 
 std::size_t stdout_width() { return width_of(STDOUT_FILENO); }

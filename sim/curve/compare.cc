@@ -4,7 +4,7 @@
 
 #include "sim/base/fingerprint.h"
 #include "sim/measure/latency.h"
-#include "sim/run/run.h"
+#include "sim/run/metrics.h"
 #include "sim/trials/interval.h"
 
 namespace ballast {
@@ -39,186 +39,169 @@ bool same_jobs(const std::vector<std::uint64_t>& a, const std::vector<std::uint6
   return both == 0 || a[both - 1] == b[both - 1];
 }
 
-// Latencies in 1024ths of a nanosecond, throughput in thousandths.
-using MeasureValues = std::array<std::int64_t, measure_count>;
-
-struct Measured {
+struct ComparedRun {
   RunVerdict end;
-  Histogram answered;
-  Histogram failed;  // see measure/latency.h
+  RunMetrics metrics;
+  std::optional<StatisticsReport> statistics;
   std::uint64_t invoked = 0;
   std::uint64_t open = 0;
-  MeasureValues figures{};
-  std::optional<MeasureValues> settled;  // without the warm-up, if the scenario asks for statistics
+  bool has_idle_faults = false;
   std::vector<std::uint64_t> jobs;
-  Figures metered;
 };
 
-// Interpolates the quantiles, because a difference is often smaller than a bucket.
-MeasureValues figures_of(const Histogram& requests, std::int64_t throughput) {
-  if (requests.count() == 0) return {};
-  return {static_cast<std::int64_t>((requests.sum() << fine_bits) / requests.count()),
-          requests.interpolated({1, 2}), requests.interpolated({99, 100}), throughput};
-}
-
-Measured measure_run(const Scenario& scenario, const volatile int* interrupted) {
+ComparedRun compared_run(const Scenario& scenario, const volatile int* interrupted) {
   JobDigests jobs;
   const RunOutcome outcome = run(scenario, {&jobs, true, interrupted});
-  Measured m;
-  m.end = {outcome.verdict, outcome.as_expected, ""};
+  RunVerdict end{outcome.verdict, outcome.as_expected, ""};
+  if (!outcome.reasons.empty()) end.why = outcome.reasons.front();
   if (!outcome.violations.empty())
-    m.end.why = outcome.violations.front().sentence.text(scenario.server_count());
-  if (!outcome.reasons.empty()) m.end.why = outcome.reasons.front();
-  m.answered = outcome.latencies;
-  m.failed = outcome.failures;
-  m.invoked = outcome.invoked;
-  m.open = outcome.open;
-  m.figures = figures_of(all_requests(m.answered, m.failed),
-                         static_cast<std::int64_t>(outcome.throughput.milli()));
-  if (outcome.statistics) {
-    m.settled = m.figures;
-    constexpr std::array<Metric, 3> metrics{Metric::mean, Metric::p50, Metric::p99};
-    for (std::size_t i = 0; i < metrics.size(); ++i) {
-      if (const auto& e = outcome.statistics->of(metrics[i])) (*m.settled)[i] = e->mean;
-    }
-  }
-  m.jobs = jobs.digests();
-  m.metered = outcome.figures;
-  return m;
+    end.why = outcome.violations.front().sentence.text(scenario.server_count());
+  return {end,          metrics_of(outcome),     outcome.statistics, outcome.invoked,
+          outcome.open, outcome.idle_faults > 0, jobs.digests()};
 }
 
-// One number for each run: by variant, then by seed.
-using SampleTable = std::vector<std::vector<std::int64_t>>;
+// Interpolates a percentile, because a difference is often smaller than a bucket of the histogram.
+std::optional<std::int64_t> fine_value(const RunMetrics& run, const Metric& metric) {
+  const std::optional<std::uint64_t> value = run.value(metric);
+  if (!value) return std::nullopt;
+  if (const auto share = percentile_of(metric.name); share && metric.is_pooled)
+    return all_requests(run.requests.answered, run.requests.failed).interpolated(*share);
+  return static_cast<std::int64_t>(*value << fine_bits);
+}
 
-// A latency is computed over all requests of a variant, as in a sweep. Its interval comes from the
-// variation between the runs.
-MeasureComparison compare_measure(Measure measure, const SampleTable& runs,
-                                  const PairedComparison& all) {
-  const auto k = static_cast<std::size_t>(measure);
-  MeasureComparison result;
-  result.differences = differences(runs, all.confidence);
-  const bool pooled = !all.without_warmup && measure != Measure::throughput;
-  std::vector<std::int64_t> fine;
-  for (std::size_t i = 0; i < runs.size(); ++i) {
-    const LatencyFigures latency =
-        latency_figures(all.variants[i].answered, all.variants[i].failed);
-    fine.push_back(
-        figures_of(all_requests(all.variants[i].answered, all.variants[i].failed), 0)[k]);
-    if (latency.requests == 0) {
-      result.values.emplace_back();
-      continue;
-    }
-    Estimate& value = *result.values.emplace_back(estimate(runs[i], all.confidence));
-    if (pooled && measure == Measure::mean) value.mean = fine[i];
-    if (pooled && measure == Measure::p50) value.mean = latency.p50.ns << fine_bits;
-    if (pooled && measure == Measure::p99) value.mean = latency.p99.ns << fine_bits;
-  }
-  for (Difference& pair : result.differences) {
-    if (pooled) pair.estimate.mean = fine[pair.a] - fine[pair.b];
-  }
-  return result;
+// The latency without the warm-up, if the run has measured that.
+std::optional<std::int64_t> steady_value(const ComparedRun& run, const Metric& metric) {
+  constexpr auto names = enumerators(LatencyStatistic{});
+  const auto name = std::ranges::find(names, metric.name);
+  if (name == names.end() || !run.statistics) return std::nullopt;
+  const auto& steady = run.statistics->of(static_cast<LatencyStatistic>(name - names.begin()));
+  return steady ? std::optional(steady->mean) : std::nullopt;
 }
 
 // `runs` holds all variants for the first seed, then all for the second, and so on.
-void compare_runs(const std::vector<Measured>& runs, PairedComparison& result) {
-  const std::size_t count = result.variants.size();
-  std::array<SampleTable, measure_count> figures;
-  figures.fill(SampleTable(count));
-  SampleTable shares(count);
-  const auto requests = [](const Measured& m) { return m.answered.count() + m.failed.count(); };
-  for (std::size_t first = 0; first < runs.size(); first += count) {
-    // A seed counts only if every variant had requests with it.
-    const std::span<const Measured> of_seed(&runs[first], count);
-    if (!std::all_of(of_seed.begin(), of_seed.end(), requests)) continue;
-    for (std::size_t i = 0; i < count; ++i) {
-      const Measured& m = of_seed[i];
-      shares[i].push_back(static_cast<std::int64_t>(m.failed.count() * 1'000'000 / requests(m)));
-      for (std::size_t k = 0; k < measure_count; ++k) {
-        figures[k][i].push_back(result.without_warmup ? (*m.settled)[k] : m.figures[k]);
-      }
-    }
+MetricComparison compare_metric(std::span<const Metric> metrics, std::size_t index,
+                                const std::vector<ComparedRun>& runs, const PairedComparison& all) {
+  const Metric& metric = metrics[index];
+  MetricComparison result{metric, {}, 0, {}};
+  std::vector<std::size_t> valued;  // the variants that have a value
+  for (const VariantTotals& variant : all.variants) {
+    result.values.push_back(variant.estimate(metrics, index, all.confidence));
+    if (result.values.back().values > 0) valued.push_back(result.values.size() - 1);
   }
-  result.failed_shares = differences(shares, result.confidence);
-  for (std::size_t k = 0; k < measure_count; ++k) {
-    result.measures[k] = compare_measure(static_cast<Measure>(k), figures[k], result);
+  if (valued.empty()) return result;
+  const bool is_steady =
+      all.without_warmup && std::ranges::all_of(runs, [&](const ComparedRun& run) {
+        return steady_value(run, metric).has_value();
+      });
+  std::vector<std::vector<std::int64_t>> paired(valued.size());
+  for (std::size_t first = 0; first < runs.size(); first += all.variants.size()) {
+    const auto value = [&](std::size_t v) {
+      return is_steady ? steady_value(runs[first + v], metric)
+                       : fine_value(runs[first + v].metrics, metric);
+    };
+    if (!std::ranges::all_of(valued, [&](std::size_t v) { return value(v).has_value(); })) continue;
+    for (std::size_t i = 0; i < valued.size(); ++i) paired[i].push_back(*value(valued[i]));
   }
-}
-
-FigureComparison compare_figure(const MetricInfo& info, const std::vector<Measured>& runs,
-                                const PairedComparison& all) {
-  const std::size_t count = all.variants.size();
-  FigureComparison result{info, std::vector<OverRuns>(count), {}};
-  const auto of_run = [&](std::size_t run) { return runs[run].metered.find(info.name); };
-  for (std::size_t run = 0; run < runs.size(); ++run) {
-    if (of_run(run) != nullptr) result.values[run % count].add(of_run(run)->value);
+  std::vector<std::int64_t> fine(all.variants.size());
+  for (std::size_t i = 0; i < valued.size(); ++i) {
+    const std::size_t v = valued[i];
+    if (is_steady) result.values[v] = estimate(paired[i], all.confidence);
+    fine[v] = metric.is_pooled && !is_steady ? *fine_value({all.variants[v].requests, {}}, metric)
+                                             : result.values[v].mean;
   }
-  std::vector<std::size_t> variants;
-  for (std::size_t i = 0; i < count; ++i) {
-    if (result.values[i].runs() > 0) variants.push_back(i);
-  }
-  SampleTable paired(variants.size());
-  for (std::size_t first = 0; first < runs.size(); first += count) {
-    const auto has_value = [&](std::size_t i) { return of_run(first + i) != nullptr; };
-    if (!std::all_of(variants.begin(), variants.end(), has_value)) continue;
-    for (std::size_t i = 0; i < variants.size(); ++i) {
-      const std::uint64_t value = of_run(first + variants[i])->value;
-      paired[i].push_back(static_cast<std::int64_t>(value << fine_bits));
-    }
-  }
-  if (paired.front().size() > 1) result.differences = differences(paired, all.confidence);
+  const auto best = std::ranges::min_element(valued, {}, [&](std::size_t v) {
+    return std::pair(all.variants[v].is_violated(), metric.higher_is_better ? -fine[v] : fine[v]);
+  });
+  result.best = *best;
+  if (paired.front().size() > 1)
+    result.differences =
+        differences(paired, all.confidence, static_cast<std::size_t>(best - valued.begin()));
   for (Difference& pair : result.differences) {
-    pair.a = variants[pair.a];
-    pair.b = variants[pair.b];
+    pair.a = valued[pair.a];
+    pair.b = valued[pair.b];
+    // The longest latency of all seeds is one run's luck, so it keeps the mean of the differences.
+    if (metric.is_pooled && metric.name != "max") pair.estimate.mean = fine[pair.a] - fine[pair.b];
   }
   return result;
-}
-
-void compare_figures(const std::vector<Measured>& runs, PairedComparison& result) {
-  for (const Measured& m : runs) {
-    for (const Figure& figure : m.metered.all()) {
-      bool known = false;
-      for (const FigureComparison& each : result.figures)
-        known |= each.info.name == figure.info.name;
-      if (!known) result.figures.push_back(compare_figure(figure.info, runs, result));
-    }
-  }
 }
 
 }  // namespace
 
-bool PairedComparison::failures_differ(const Difference& shares) const {
-  const VariantTotals& a = variants[shares.a];
-  const VariantTotals& b = variants[shares.b];
-  return shares.is_real() ||
-         shares_differ(a.failed.count(), a.requests(), b.failed.count(), b.requests());
+bool VariantTotals::is_violated() const {
+  return std::ranges::count(verdicts, Verdict::violated, &RunVerdict::verdict) > 0;
 }
 
-PairedComparison compare_variants(const std::vector<Scenario>& variants, const SeedList& seeds,
+Difference MetricComparison::between(std::size_t a, std::size_t b) const {
+  for (Difference pair : differences) {
+    if (std::minmax(a, b) != std::minmax(pair.a, pair.b)) continue;
+    if (pair.a != a) pair.estimate.mean = -pair.estimate.mean;
+    return {a, b, pair.estimate, pair.gain_milli};
+  }
+  return {a, b, {}, 0};
+}
+
+bool MetricComparison::is_better(std::size_t a, std::size_t b) const {
+  const Difference pair = between(a, b);
+  return pair.is_significant() && (pair.estimate.mean > 0) == metric.higher_is_better;
+}
+
+bool MetricComparison::is_tie() const {
+  return std::ranges::all_of(values,
+                             [&](const Estimate& e) {
+                               return e.values == values[0].values && e.mean == values[0].mean;
+                             }) &&
+         std::ranges::all_of(differences, [](const Difference& pair) {
+           return pair.estimate.mean == 0 && pair.estimate.half_width == 0;
+         });
+}
+
+const MetricComparison& PairedComparison::of(std::string_view metric) const {
+  return *std::ranges::find_if(metrics,
+                               [&](const auto& each) { return each.metric.name == metric; });
+}
+
+// Failures come in bursts, so only whole runs are independent. But a few seeds cannot show a
+// difference that varies much, so one of over 1 % of all requests counts too.
+bool PairedComparison::fails_more(std::size_t a, std::size_t b) const {
+  const Requests& of_a = variants[a].requests;
+  const Requests& of_b = variants[b].requests;
+  const Difference pair =
+      differences(std::vector{failed_shares[a], failed_shares[b]}, confidence)[0];
+  return (pair.is_significant() && pair.estimate.mean > 0) ||
+         (pair.estimate.mean > 10'000 &&
+          shares_differ(of_a.failed.count(), of_a.count(), of_b.failed.count(), of_b.count()));
+}
+
+PairedComparison compare_variants(const std::vector<Scenario>& variants,
+                                  std::span<const Metric> metrics, const SeedList& seeds,
                                   Ratio confidence, Trials& trials) {
   const std::size_t count = variants.size();
-  std::vector<Measured> runs(seeds.size() * count);
+  std::vector<ComparedRun> runs(seeds.size() * count);
   trials.all(runs.size(), [&](std::size_t i) {
     Scenario scenario = variants[i % count];
     scenario.seed = seeds[i / count];
-    runs[i] = measure_run(scenario, trials.interrupted());
+    runs[i] = compared_run(scenario, trials.interrupted());
   });
   PairedComparison result;
   result.confidence = confidence;
   result.variants.resize(count);
+  result.failed_shares.resize(count);
   for (std::size_t i = 0; i < runs.size(); ++i) {
-    const Measured& m = runs[i];
+    const ComparedRun& each = runs[i];
     VariantTotals& totals = result.variants[i % count];
-    totals.answered.add(m.answered);
-    totals.failed.add(m.failed);
-    totals.invoked += m.invoked;
-    totals.open += m.open;
-    totals.verdicts.push_back(m.end);
-    if (!same_jobs(m.jobs, runs[i - i % count].jobs)) result.same_jobs = false;
+    totals.add(metrics, each.metrics);
+    totals.invoked += each.invoked;
+    totals.open += each.open;
+    totals.with_idle_faults += each.has_idle_faults;
+    totals.verdicts.push_back(each.end);
+    const std::uint64_t failed = each.metrics.requests.value("failed").value_or(0);
+    result.failed_shares[i % count].push_back(static_cast<std::int64_t>(failed));
+    if (!same_jobs(each.jobs, runs[i - i % count].jobs)) result.same_jobs = false;
     // The steady state is detected from answered requests only.
-    if (!m.settled || m.failed.count() > 0) result.without_warmup = false;
+    if (!each.statistics || failed > 0) result.without_warmup = false;
   }
-  compare_runs(runs, result);
-  compare_figures(runs, result);
+  for (std::size_t k = 0; k < metrics.size(); ++k)
+    result.metrics.push_back(compare_metric(metrics, k, runs, result));
   return result;
 }
 

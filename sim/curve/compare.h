@@ -7,18 +7,13 @@
 #include <string>
 #include <vector>
 
-#include "sim/measure/histogram.h"
-#include "sim/measure/over_runs.h"
+#include "sim/measure/metric.h"
 #include "sim/measure/paired.h"
-#include "sim/protocol/checking/meter.h"
 #include "sim/scenario/scenario.h"
 #include "sim/trials/seeds.h"
 #include "sim/trials/trials.h"
 
 namespace ballast {
-
-BALLAST_ENUM(Measure, mean, p50, p99, throughput);
-constexpr std::size_t measure_count = 4;
 
 struct RunVerdict {
   Verdict verdict = Verdict::inconclusive;
@@ -26,47 +21,49 @@ struct RunVerdict {
   std::string why;  // the violation, or the reason why the run is inconclusive
 };
 
-struct VariantTotals {
-  Histogram answered;
-  Histogram failed;  // see sim/measure/latency.h
+struct VariantTotals : MetricTotals {
   std::uint64_t invoked = 0;
-  std::uint64_t open = 0;            // when the runs ended
-  std::vector<RunVerdict> verdicts;  // by seed
+  std::uint64_t open = 0;              // when the runs ended
+  std::uint64_t with_idle_faults = 0;  // runs; see RunOutcome::idle_faults
+  std::vector<RunVerdict> verdicts;    // by seed
 
-  std::uint64_t requests() const { return answered.count() + failed.count(); }
+  bool is_violated() const;
 };
 
-// Latencies are in 1024ths of a nanosecond, throughput in thousandths of an operation per second.
-struct MeasureComparison {
-  std::vector<std::optional<Estimate>> values;  // by variant; absent if it had no requests
+// All values are in 1024ths of MetricValue::value.
+struct MetricComparison {
+  Metric metric;
+  std::vector<Estimate> values;  // by variant; see MetricTotals::estimate()
+  // The variant with the best value, among those without a violation if there are any.
+  std::size_t best = 0;
+  // Among the variants that have a value, over the seeds with which all of them do.
   std::vector<Difference> differences;
-};
 
-// A figure of a meter.
-struct FigureComparison {
-  MetricInfo info;
-  std::vector<OverRuns> values;  // by variant
-  // In 1024ths, among the variants that have the figure, over the seeds with which all of them do.
-  std::vector<Difference> differences;
+  // Variant a minus variant b; without any values if the pair was not compared.
+  Difference between(std::size_t a, std::size_t b) const;
+  // Whether a is significantly better than b.
+  bool is_better(std::size_t a, std::size_t b) const;
+  // Whether all variants gave the same value with every seed, or none had a value.
+  bool is_tie() const;
 };
 
 struct PairedComparison {
   Ratio confidence;
   std::vector<VariantTotals> variants;
-  std::array<MeasureComparison, measure_count> measures;
-  std::vector<FigureComparison> figures;
-  // Differences in the share of failed requests, in millionths, for the same pairs as in
-  // `measures`.
-  std::vector<Difference> failed_shares;
-  bool without_warmup = true;
-  bool same_jobs = true;  // all variants got the same requests at the same times
+  std::vector<MetricComparison> metrics;
+  bool without_warmup = true;  // in the latencies that `statistics` measures
+  bool same_jobs = true;       // all variants got the same requests at the same times
+  std::vector<std::vector<std::int64_t>> failed_shares;  // in millionths: by variant, then by seed
 
-  // Whether the variants of a pair differ significantly in their failed requests, seed by seed or
-  // in total. Their latencies are then not comparable.
-  bool failures_differ(const Difference& shares) const;
+  // REQUIRES that the metric was compared.
+  const MetricComparison& of(std::string_view metric) const;
+  // Whether significantly more requests failed under a than under b. A failed request takes load
+  // away, so a's other requests may then be faster for that reason alone.
+  bool fails_more(std::size_t a, std::size_t b) const;
 };
 
-PairedComparison compare_variants(const std::vector<Scenario>& variants, const SeedList& seeds,
+PairedComparison compare_variants(const std::vector<Scenario>& variants,
+                                  std::span<const Metric> metrics, const SeedList& seeds,
                                   Ratio confidence, Trials& trials);
 
 }  // namespace ballast

@@ -3,13 +3,15 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/curve/upgrades.h"
+
 namespace ballast {
 namespace {
 
 // The loads of a line, in percent of its capacity: dense near the knee, and two in overload.
-constexpr std::uint64_t curve_percents[] = {5, 20, 40, 55, 70, 80, 87, 92, 96, 99, 130, 300};
+constexpr std::uint64_t curve_percents[] = {5, 25, 50, 70, 82, 90, 95, 99, 130, 300};
 constexpr std::uint64_t least_milli = 1;
-constexpr int objective_bisections = 3;
+constexpr int objective_bisections = 4;
 // A resource counts as full from here on, in millionths.
 constexpr std::uint64_t full_share = 900'000;
 
@@ -18,11 +20,6 @@ std::uint64_t three_digits(std::uint64_t milli) {
   std::uint64_t unit = 1;
   while (milli / unit >= 1000) unit *= 10;
   return std::clamp((milli + unit / 2) / unit * unit, least_milli, OfferedLoad::max_milli);
-}
-
-bool meets(const CurvePoint& point, const Requirement& objective) {
-  const std::optional<std::uint64_t> value = point.mean(objective.measure.name);
-  return value && !point.is_overloaded() && objective.is_met_by(*value);
 }
 
 class CurveMeasurer {
@@ -44,6 +41,7 @@ class CurveMeasurer {
     const bool finds_loads = options_.loads.empty();
     trials_.all(lines_.size(), [&](std::size_t line) {
       lines_[line].own_violation = violation_as_written(variants_[line], trials_.interrupted());
+      if (!variants_[line].faults.empty()) find_cost_of_faults(line);
       if (finds_loads) find_capacity(line);
     });
     std::vector<Wanted> wanted;
@@ -58,6 +56,7 @@ class CurveMeasurer {
       add_points(next_to_objective());
     }
     for (CurveLine& line : lines_) settle_capacity(line);
+    if (options_.finds_bottleneck) find_gains();
     return std::move(lines_);
   }
 
@@ -73,17 +72,15 @@ class CurveMeasurer {
     std::uint64_t high = 0;
   };
 
-  LoadRun run_once(std::size_t line, OfferedLoad load, std::uint64_t seed, std::uint64_t requests,
-                   bool checked = false) const {
-    LoadRun run =
-        measure_load(variants_[line], load, seed, requests, trials_.interrupted(), checked);
+  LoadRun run_once(const Scenario& scenario, OfferedLoad load, std::uint64_t seed,
+                   std::uint64_t requests, bool checked = false) const {
+    LoadRun run = measure_load(scenario, load, seed, requests, trials_.interrupted(), checked);
     options_.progress();
     return run;
   }
 
   static std::uint64_t goodput_of(const LoadRun& run) {
-    const Figure* throughput = run.measures.find("throughput");
-    return throughput == nullptr ? 0 : throughput->value / 1000;
+    return run.metrics.requests.throughput.milli();
   }
 
   void note_trouble(std::size_t line, OfferedLoad load, std::uint64_t seed, const LoadRun& run) {
@@ -93,18 +90,20 @@ class CurveMeasurer {
   }
 
   // Steps by `factor` percent until the answer changes, and then bisects to `precision` percent.
+  // With an `upgraded` scenario, the line stays as it is, and `known` is where the search starts.
   Bracket search(std::size_t line, std::uint64_t load, std::uint64_t factor,
-                 std::uint64_t precision, std::uint64_t requests) {
+                 std::uint64_t precision, std::uint64_t requests,
+                 const Scenario* upgraded = nullptr, Bracket known = {0, 0, 0}) {
     const std::uint64_t lowest = std::max(load / 16, least_milli);
-    Bracket known;
     while (!trials_.out_of_time()) {
-      const LoadRun run = run_once(line, {load}, seeds_[0], requests);
-      note_trouble(line, {load}, seeds_[0], run);
-      if (run.keep_up()) {
+      const LoadRun run =
+          run_once(upgraded ? *upgraded : variants_[line], {load}, seeds_[0], requests);
+      if (!upgraded) note_trouble(line, {load}, seeds_[0], run);
+      if (run.keep_up(lines_[line].cost_of_faults)) {
         known = {load, Ratio{run.invoked - run.unserved(), run.invoked}.of(load), known.high};
       } else {
         known.high = load;
-        lines_[line].lightest_failure = run;
+        if (!upgraded) lines_[line].lightest_failure = run;
       }
       if (known.high == 0) {
         if (load == OfferedLoad::max_milli) break;
@@ -120,11 +119,30 @@ class CurveMeasurer {
     return known;
   }
 
+  // A single client finds a light load. A fault might block that client, so the run has none.
+  LoadRun run_alone(std::size_t line) {
+    Scenario calm = variants_[line];
+    calm.faults.clear();
+    const OfferedLoad alone{.clients = 1};
+    const LoadRun run = run_once(calm, alone, seeds_[0], 100);
+    note_trouble(line, alone, seeds_[0], run);
+    return run;
+  }
+
+  // A light load has few requests, so this takes as many seeds as it needs.
+  void find_cost_of_faults(std::size_t line) {
+    const OfferedLoad light{three_digits(goodput_of(run_alone(line)) / 2)};
+    RequestCounts sum;
+    for (std::uint64_t i = 0; i < 30 && (i < 3 || sum.invoked < 5'000) && !trials_.out_of_time();
+         ++i)
+      sum.add(run_once(variants_[line], light, seeds_[0] + i, requests_));
+    if (sum.unserved() * 200 > sum.invoked)
+      lines_[line].cost_of_faults = sum.unserved() * 1'000'000 / sum.invoked;
+  }
+
   // Narrows the capacity down: with a single client, then with short runs, then with full runs.
   void find_capacity(std::size_t line) {
-    const OfferedLoad alone{.clients = 1};
-    const LoadRun first = run_once(line, alone, seeds_[0], 100);
-    note_trouble(line, alone, seeds_[0], first);
+    const LoadRun first = run_alone(line);
     lines_[line].lightest_failure = first;
     if (first.ok == 0) return;
     const Bracket rough = search(line, three_digits(goodput_of(first)), 400, 25, requests_ / 4);
@@ -133,9 +151,15 @@ class CurveMeasurer {
                               2, requests_));
   }
 
+  // The load without the part that only added to the backlog. Faults cost their share at any load.
+  std::uint64_t highest_load(std::size_t line, const Bracket& found) const {
+    return std::min(found.low, found.goodput + found.low * lines_[line].cost_of_faults / 1'000'000);
+  }
+
   void set_capacity(std::size_t line, const Bracket& found) {
     if (found.low == 0) return;
-    lines_[line].capacity = std::max(lines_[line].capacity, three_digits(found.goodput));
+    lines_[line].capacity =
+        std::max(lines_[line].capacity, three_digits(highest_load(line, found)));
     lines_[line].is_saturated = found.high > 0;
   }
 
@@ -159,7 +183,7 @@ class CurveMeasurer {
       if (sustained <= line.capacity) continue;
       line.capacity = sustained;
       set_capacity(i, search(i, sustained, 115, 2, 2 * requests_));
-      std::erase_if(line.points, [](const CurvePoint& point) { return point.is_overloaded(); });
+      std::erase_if(line.points, [](const CurvePoint& point) { return point.is_overloaded; });
       for (const OfferedLoad load : loads_of(line)) {
         if (load.milli > sustained) wanted.push_back({i, load});
       }
@@ -171,8 +195,8 @@ class CurveMeasurer {
     std::vector<Wanted> wanted;
     for (std::size_t i = 0; i < lines_.size(); ++i) {
       const CurveLine& line = lines_[i];
-      const CurvePoint* last = line.within(*options_.objective);
-      if (last == nullptr || last == &line.points.back() || last[1].is_overloaded()) continue;
+      const CurvePoint* last = line.within(options_);
+      if (last == nullptr || last == &line.points.back() || last[1].is_overloaded) continue;
       const std::uint64_t middle = three_digits((last->load.milli + last[1].load.milli) / 2);
       if (last->load.milli < middle && middle < last[1].load.milli) wanted.push_back({i, {middle}});
     }
@@ -187,8 +211,8 @@ class CurveMeasurer {
       // An overloaded run lasts as long as one at the capacity, so that its queues fill.
       const std::uint64_t capacity = lines_[line].capacity;
       const std::uint64_t more = capacity == 0 ? 0 : requests_ * load.milli / capacity;
-      runs[i] =
-          run_once(line, load, seeds_[i % seeds], std::max(requests_, more), /*checked=*/true);
+      runs[i] = run_once(variants_[line], load, seeds_[i % seeds], std::max(requests_, more),
+                         /*checked=*/true);
     });
     for (std::size_t i = 0; i < wanted.size(); ++i) {
       const auto& [line, load] = wanted[i];
@@ -201,6 +225,7 @@ class CurveMeasurer {
         complete += runs[i * seeds + s].trouble.empty();
       }
       if (complete == 0) continue;
+      point.is_overloaded = !point.keep_up(lines_[line].cost_of_faults);
       for (Busiest& most : point.busiest) most.share /= complete;
       std::vector<CurvePoint>& points = lines_[line].points;
       const auto is_later = [&](const CurvePoint& other) { return point.load < other.load; };
@@ -208,10 +233,9 @@ class CurveMeasurer {
     }
   }
 
-  static void add_run(CurvePoint& point, const LoadRun& run) {
+  void add_run(CurvePoint& point, const LoadRun& run) const {
     point.add(run);
-    for (const Figure& figure : run.measures.all())
-      point.measures[figure.info.name].add(figure.value);
+    point.totals.add(options_.metrics, run.metrics);
     for (std::size_t r = 0; r < resource_count; ++r) {
       const std::uint64_t sum = point.busiest[r].share + run.busiest[r].share;
       if (!point.busiest[r].node) point.busiest[r] = run.busiest[r];
@@ -225,9 +249,52 @@ class CurveMeasurer {
     const CurvePoint* most = line.heaviest();
     line.capacity = most == nullptr ? 0 : three_digits(most->throughput());
     if (most == nullptr || options_.loads.empty()) return;
-    const std::optional<Resource> limit = line.bottleneck();
-    line.is_saturated = limit && most->load.clients > 0 &&
-                        most->busiest[static_cast<std::size_t>(*limit)].share >= full_share;
+    line.is_saturated = most->load.clients > 0 &&
+                        std::ranges::max(most->busiest, {}, &Busiest::share).share >= full_share;
+  }
+
+  // The capacity of a line, or of one of its upgrades, with the first seed. An upgrade starts just
+  // above the line's `own` capacity, so one run shows that it adds nothing. A closed loop keeps its
+  // clients.
+  Bracket capacity_of(std::size_t line, const Scenario& scenario, const Bracket* own) {
+    const OfferedLoad load = lines_[line].heaviest()->load;
+    if (load.clients > 0) return {0, goodput_of(run_once(scenario, load, seeds_[0], requests_)), 0};
+    if (own == nullptr)
+      return search(line, load.milli, options_.loads.empty() ? 104 : 200, 2, requests_, &scenario);
+    constexpr std::uint64_t step = CapacityGain::least_percent;
+    const std::uint64_t first = std::min(own->low * (100 + step) / 100 + 1, OfferedLoad::max_milli);
+    return search(line, first, 200, step, requests_, &scenario, {own->low, own->goodput, 0});
+  }
+
+  void find_gains() {
+    std::vector<std::size_t> limited;
+    std::vector<std::pair<std::size_t, Upgrade>> upgrades;  // with their lines
+    for (std::size_t i = 0; i < lines_.size(); ++i) {
+      const CurveLine& line = lines_[i];
+      if (line.heaviest() == nullptr || !(line.is_saturated || line.at_limit()->is_overloaded))
+        continue;
+      limited.push_back(i);
+      for (Upgrade& each : upgrades_of(variants_[i])) upgrades.emplace_back(i, std::move(each));
+    }
+    std::vector<Bracket> before(lines_.size());
+    trials_.all(limited.size(), [&](std::size_t i) {
+      before[limited[i]] = capacity_of(limited[i], variants_[limited[i]], nullptr);
+    });
+    std::erase_if(upgrades, [&](const auto& each) { return before[each.first].goodput == 0; });
+    std::vector<std::uint64_t> percents(upgrades.size());
+    trials_.all(upgrades.size(), [&](std::size_t i) {
+      const auto& [line, upgrade] = upgrades[i];
+      percents[i] =
+          capacity_of(line, upgrade.scenario, &before[line]).goodput * 100 / before[line].goodput;
+    });
+    for (std::size_t i = 0; i < upgrades.size(); ++i) {
+      const auto& [line, upgrade] = upgrades[i];
+      lines_[line].gains.push_back(
+          {upgrade.what, upgrade.groups,
+           percents[i] < 100 + CapacityGain::least_percent ? 0 : percents[i] - 100});
+    }
+    for (CurveLine& line : lines_)
+      std::ranges::stable_sort(line.gains, std::greater{}, &CapacityGain::percent);
   }
 
   const std::vector<Scenario>& variants_;
@@ -240,15 +307,16 @@ class CurveMeasurer {
 
 }  // namespace
 
-std::optional<std::uint64_t> CurvePoint::mean(std::string_view measure) const {
-  const auto found = measures.find(measure);
-  if (found == measures.end() || found->second.runs() == 0) return std::nullopt;
-  return found->second.sum() / found->second.runs();
+std::optional<std::uint64_t> CurvePoint::value(std::span<const Metric> metrics,
+                                               std::string_view name) const {
+  const Estimate e = totals.estimate(metrics, index_of(metrics, name));
+  return e.values == 0 ? std::nullopt
+                       : std::optional(static_cast<std::uint64_t>(e.mean) >> fine_bits);
 }
 
 const CurvePoint* CurveLine::lightest() const {
   for (const CurvePoint& point : points) {
-    if (!point.is_overloaded()) return &point;
+    if (!point.is_overloaded) return &point;
   }
   return nullptr;
 }
@@ -256,17 +324,19 @@ const CurvePoint* CurveLine::lightest() const {
 const CurvePoint* CurveLine::heaviest() const {
   const CurvePoint* most = nullptr;
   for (const CurvePoint& point : points) {
-    if (point.is_overloaded()) continue;
+    if (point.is_overloaded) continue;
     if (most == nullptr || point.throughput() >= most->throughput()) most = &point;
   }
   return most;
 }
 
-const CurvePoint* CurveLine::within(const Requirement& objective) const {
+const CurvePoint* CurveLine::within(const CurveOptions& options) const {
   const CurvePoint* last = nullptr;
   for (const CurvePoint& point : points) {
-    if (!meets(point, objective)) break;
-    last = &point;
+    const auto value = point.value(options.metrics, options.objective->metric.name);
+    const bool is_met = value && !point.is_overloaded && options.objective->is_met_by(*value);
+    if (!is_met && last != nullptr) break;
+    if (is_met) last = &point;
   }
   return last;
 }
@@ -275,24 +345,17 @@ const CurvePoint* CurveLine::at_limit() const {
   const CurvePoint* most = heaviest();
   if (is_saturated) return most;
   const auto is_beyond = [&](const CurvePoint& point) {
-    return point.is_overloaded() && (most == nullptr || &point > most);
+    return point.is_overloaded && (most == nullptr || &point > most);
   };
   const auto beyond = std::find_if(points.begin(), points.end(), is_beyond);
   return beyond == points.end() ? most : &*beyond;
 }
 
-// A processor is busy long before it is the limit, because batches grow with the load. So another
-// resource that is full comes first.
-std::optional<Resource> CurveLine::bottleneck() const {
-  const CurvePoint* point = at_limit();
-  if (point == nullptr) return std::nullopt;
-  const auto less_busy = [](const Busiest& a, const Busiest& b) { return a.share < b.share; };
-  const auto& all = point->busiest;
-  static_assert(Resource::cpu == Resource{});
-  auto most = std::max_element(all.begin() + 1, all.end(), less_busy);
-  if (most->share < full_share && most->share < all.front().share) most = all.begin();
-  if (!most->node) return std::nullopt;
-  return static_cast<Resource>(most - all.begin());
+const CapacityGain* CurveLine::bottleneck() const {
+  if (gains.empty() || gains.front().percent < 10) return nullptr;
+  return &*std::ranges::min_element(gains, {}, [&](const CapacityGain& gain) {
+    return std::pair(gain.percent * 10 < gains.front().percent * 8, gain.groups.size());
+  });
 }
 
 std::vector<CurveLine> measure_curves(const std::vector<Scenario>& variants, const SeedList& seeds,

@@ -10,23 +10,25 @@
 #include <string_view>
 #include <vector>
 
-#include "sim/curve/frontier.h"
 #include "sim/curve/load_point.h"
+#include "sim/trials/seeds.h"
+#include "sim/trials/trials.h"
 
 namespace ballast {
 
 // The runs of all seeds under one load.
 struct CurvePoint : RequestCounts {
   OfferedLoad load;
-  std::map<std::string_view, OverRuns> measures;  // by name; see measures.h
-  std::array<Busiest, resource_count> busiest;    // the mean share, and the node of the first seed
+  MetricTotals totals;                          // of CurveOptions::metrics
+  std::array<Busiest, resource_count> busiest;  // the mean share, and the node of the first seed
 
   // Such a point has a goodput, but no steady latency.
-  bool is_overloaded() const { return !keep_up(); }
-  // The mean over the seeds, on the scale of Figure::value; nothing if no run has the measure.
-  std::optional<std::uint64_t> mean(std::string_view measure) const;
+  bool is_overloaded = false;
+
+  // Over all seeds, on the scale of MetricValue::value; nothing if no run has the metric.
+  std::optional<std::uint64_t> value(std::span<const Metric> metrics, std::string_view name) const;
   // In thousandths per second.
-  std::uint64_t throughput() const { return mean("throughput").value_or(0) / 1000; }
+  std::uint64_t throughput() const { return totals.requests.throughput.milli(); }
 };
 
 // A run that broke a property, or that ended before its window did.
@@ -38,12 +40,28 @@ struct CurveTrouble {
   Time ended = {};  // if it is violated
 };
 
+// The capacity that an Upgrade adds.
+struct CapacityGain {
+  // The search cannot tell a smaller gain from none, and reports 0.
+  static constexpr std::uint64_t least_percent = 5;
+
+  std::string what;
+  std::vector<std::string> groups;
+  std::uint64_t percent = 0;
+};
+
+struct CurveOptions;
+
 struct CurveLine {
   std::vector<CurvePoint> points;  // by ascending load
   // The highest throughput at which the variant keeps up, in thousandths per second; 0 if it keeps
   // up with no load. It is a lower bound unless `is_saturated`.
   std::uint64_t capacity = 0;
   bool is_saturated = false;
+  // The share of the requests that the faults cost at a light load, in millionths. These failures
+  // are no sign of overload.
+  std::uint64_t cost_of_faults = 0;
+  std::vector<CapacityGain> gains;      // the largest first; empty if the limit was not reached
   RequestCounts lightest_failure;       // of the search; it explains a line without points
   std::optional<CurveTrouble> trouble;  // the first violation, or else the first of the others
   std::string own_violation;            // see violation_as_written()
@@ -51,17 +69,21 @@ struct CurveLine {
   // The lightest and the heaviest point that is not overloaded; null if there is none.
   const CurvePoint* lightest() const;
   const CurvePoint* heaviest() const;
-  // The heaviest point up to which all points meet the objective; null if the first misses it.
-  const CurvePoint* within(const Requirement& objective) const;
+  // The end of the first stretch of points that meet the objective; null if none does. The lightest
+  // loads may miss it, because one failure is a large share of their few requests.
+  const CurvePoint* within(const CurveOptions& options) const;
   // Where the limit shows: heaviest(), or the overloaded point after it if the loads were given.
   const CurvePoint* at_limit() const;
-  // The resource that limits the variant, at_limit(); nothing if no resource is used.
-  std::optional<Resource> bottleneck() const;
+  // The upgrade that helps most, or one of fewer groups that helps nearly as much. Null if none
+  // adds a tenth.
+  const CapacityGain* bottleneck() const;
 };
 
 struct CurveOptions {
   std::vector<OfferedLoad> loads;  // ascending; empty to place the points by the capacity
-  std::optional<Requirement> objective;
+  std::vector<Metric> metrics;
+  std::optional<Requirement> objective;  // on one of them
+  bool finds_bottleneck = true;
   std::uint64_t requests = 0;  // in the window of each run; 0 for usual_requests()
   // Hears of each finished run, on its thread.
   std::function<void()> progress = [] {};

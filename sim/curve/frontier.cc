@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "sim/run/measures.h"
+#include "sim/run/metrics.h"
 #include "sim/run/run.h"
 
 namespace ballast {
@@ -15,9 +15,7 @@ constexpr std::int64_t samples_beyond = 4;
 struct ProbedRun {
   std::string broken;  // the first property or requirement that the run broke
   bool inconclusive = false;
-  std::uint64_t answered = 0;
-  std::uint64_t failed = 0;
-  Figures measures;
+  RunMetrics metrics;
   std::uint64_t invoked = 0;
   std::uint64_t open = 0;
 };
@@ -25,17 +23,11 @@ struct ProbedRun {
 ProbedRun probe_run(const Scenario& scenario, const std::vector<Requirement>& required) {
   const RunOutcome outcome = run(scenario);
   ProbedRun probed{outcome.violations.empty() ? "" : outcome.violations.front().property,
-                   outcome.verdict == Verdict::inconclusive,
-                   outcome.latencies.count(),
-                   outcome.failures.count(),
-                   final_measures_of(outcome),
-                   outcome.invoked,
-                   outcome.open};
+                   outcome.verdict == Verdict::inconclusive, final_metrics_of(outcome),
+                   outcome.invoked, outcome.open};
   for (const Requirement& each : required) {
-    const MetricInfo& measure = each.measure;
-    const Figure* got = probed.measures.find(measure.name);
-    const bool met = !probed.inconclusive && got != nullptr && each.is_met_by(got->value);
-    if (!met && probed.broken.empty()) probed.broken = measure.name;
+    const bool met = !probed.inconclusive && meets(outcome, each);
+    if (!met && probed.broken.empty()) probed.broken = each.metric.name;
   }
   return probed;
 }
@@ -50,18 +42,11 @@ FrontierProbe probe_seeds(const Scenario& base, const std::vector<Requirement>& 
     runs[i] = probe_run(scenario, required);
   });
   FrontierProbe probe;
-  probe.measured.resize(required.size());
   for (std::size_t i = 0; i < finished; ++i) {
     const ProbedRun& each = runs[i];
-    probe.requests += each.answered + each.failed;
-    probe.failed += each.failed;
+    probe.metrics.add(required_metrics(required), each.metrics);
     probe.invoked += each.invoked;
     probe.open += each.open;
-    for (std::size_t k = 0; k < required.size(); ++k) {
-      if (const Figure* got = each.measures.find(required[k].measure.name)) {
-        probe.measured[k].add(got->value);
-      }
-    }
     if (each.inconclusive) ++probe.inconclusive;
     if (!each.inconclusive || !each.broken.empty()) ++probe.runs;
     if (each.broken.empty()) continue;
@@ -72,6 +57,12 @@ FrontierProbe probe_seeds(const Scenario& base, const std::vector<Requirement>& 
 }
 
 }  // namespace
+
+std::vector<Metric> required_metrics(const std::vector<Requirement>& required) {
+  std::vector<Metric> metrics;
+  for (const Requirement& each : required) add_metrics(metrics, {&each.metric, 1});
+  return metrics;
+}
 
 Frontier find_frontier(const FrontierAxis& axis, std::int64_t lowest, std::int64_t highest,
                        const std::vector<Requirement>& required, const SeedList& seeds,

@@ -8,8 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "sim/measure/over_runs.h"
-#include "sim/protocol/checking/meter.h"
+#include "sim/measure/metric.h"
 #include "sim/scenario/scenario.h"
 #include "sim/trials/seeds.h"
 #include "sim/trials/trials.h"
@@ -28,10 +27,8 @@ struct FrontierProbe {
   std::uint64_t runs = 0;  // held or violated
   std::uint64_t inconclusive = 0;
   std::uint64_t violated = 0;  // runs that broke a property or missed a requirement
-  std::map<std::string, std::uint64_t> properties;  // a requirement has the name of its measure
-  std::vector<OverRuns> measured;                   // by requirement
-  std::uint64_t requests = 0;                       // see sim/measure/latency.h
-  std::uint64_t failed = 0;
+  std::map<std::string, std::uint64_t> properties;  // a requirement has the name of its metric
+  MetricTotals metrics;                             // those of the requirements
   std::uint64_t invoked = 0;
   std::uint64_t open = 0;        // at the end of the runs
   std::uint64_t first_seed = 0;  // the first seed with a violation
@@ -43,6 +40,8 @@ struct Frontier {
   // both ends of the range hold, or both break.
   std::optional<std::pair<std::int64_t, std::int64_t>> bracket;
 };
+
+std::vector<Metric> required_metrics(const std::vector<Requirement>& required);
 
 // Runs all seeds at each probed value. An inconclusive run misses every requirement. REQUIRES
 // lowest < highest.

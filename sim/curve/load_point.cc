@@ -3,8 +3,11 @@
 #include <algorithm>
 #include <vector>
 
+#include "sim/base/fixed_math.h"
+#include "sim/base/parse.h"
 #include "sim/base/text.h"
-#include "sim/run/measures.h"
+#include "sim/measure/latency.h"
+#include "sim/run/metrics.h"
 #include "sim/run/run.h"
 
 namespace ballast {
@@ -145,6 +148,32 @@ std::string to_text(OfferedLoad load) {
   return fixed_point(static_cast<std::int64_t>(load.milli), 3) + "/s";
 }
 
+std::optional<OfferedLoad> parse_load(std::string_view text, bool is_closed) {
+  if (is_closed) {
+    const std::optional<std::uint64_t> count = parse_bound(text, MetricUnit::count);
+    if (!count || *count == 0 || *count > OfferedLoad::max_clients) return std::nullopt;
+    return OfferedLoad{.clients = static_cast<std::uint32_t>(*count)};
+  }
+  const bool has_unit = text.find('/') != std::string_view::npos;
+  const std::optional<Rate> rate = parse_rate(std::string(text) + (has_unit ? "" : "/s")).value;
+  if (!rate) return std::nullopt;
+  const Wide milli = Wide{rate->count} * 1'000'000'000'000 / static_cast<Wide>(rate->per.ns);
+  if (milli == 0 || milli > OfferedLoad::max_milli) return std::nullopt;
+  return OfferedLoad{static_cast<std::uint64_t>(milli)};
+}
+
+std::string_view load_form(bool is_closed) {
+  return is_closed ? "a number of clients from 1 to 10000"
+                   : "a rate from 0.001/s to 4000000/s, such as 500/s";
+}
+
+bool RequestCounts::keep_up(std::uint64_t excused) const {
+  // The faults hit a varying number of requests, so three standard deviations more are excused.
+  const std::uint64_t usual = invoked * excused / 1'000'000;
+  const std::uint64_t most = usual + 3 * fixed::square_root(usual);
+  return ok > 0 && failed <= most + invoked / 100 && unserved() <= most + invoked / 50;
+}
+
 void RequestCounts::add(const RequestCounts& other) {
   invoked += other.invoked;
   ok += other.ok;
@@ -249,10 +278,10 @@ LoadRun measure_load(const Scenario& scenario, OfferedLoad load, std::uint64_t s
   measured.ok = window.answered.count();
   measured.failed = window.failed.count();
   for (const Usage& used : window.usage) measured.refused += used.refused;
-  outcome.latencies = window.answered;
-  outcome.failures = window.failed;
-  outcome.throughput = {measured.ok, static_cast<std::uint64_t>(length.ns)};
-  measured.measures = measures_of(outcome);
+  measured.metrics.requests = {window.answered,
+                               capped(window.failed, outcome.ended - Time{}),
+                               {measured.ok, static_cast<std::uint64_t>(length.ns)}};
+  measured.metrics.others = outcome.metrics;
   measured.busiest = busiest_of(s, window.usage, length);
   return measured;
 }

@@ -22,12 +22,15 @@ struct OfferedLoad {
   std::uint32_t clients = 0;  // a closed loop: its sessions
   friend auto operator<=>(const OfferedLoad&, const OfferedLoad&) = default;
 
-  // Throughput saturates here; see Figure::most.
+  // Throughput saturates here; see MetricValue::most.
   static constexpr std::uint64_t max_milli = 4'000'000'000;
   static constexpr std::uint32_t max_clients = 10'000;
 };
 // "800/s", "100 clients".
 std::string to_text(OfferedLoad load);
+// Parses a rate such as "500/s", or the number of clients of a closed loop.
+std::optional<OfferedLoad> parse_load(std::string_view text, bool is_closed);
+std::string_view load_form(bool is_closed);
 
 // The requests of a window.
 struct RequestCounts {
@@ -43,12 +46,13 @@ struct RequestCounts {
   // The requests that failed or only added to the backlog; at most `invoked`.
   std::uint64_t unserved() const;
   // Whether the system keeps up with the load: at most 1 % fail, and at most 2 % are unserved.
-  bool keep_up() const { return ok > 0 && failed * 100 <= invoked && unserved() * 50 <= invoked; }
+  // `excused` is a further share, in millionths, that faults cost at any load.
+  bool keep_up(std::uint64_t excused = 0) const;
 };
 
 // The window of one run.
 struct LoadRun : RequestCounts {
-  Figures measures;  // see measures.h; those of meters cover the whole run
+  RunMetrics metrics;  // all but those of the requests cover the whole run
   std::array<Busiest, resource_count> busiest;
   std::string trouble;  // why the window is incomplete: a violation, or a budget
   bool violated = false;

@@ -6,7 +6,8 @@ bool CpuSpec::has_costs() const {
   for (const Distribution* cost : {&receive, &send, &per_byte, &apply, &request}) {
     if (cost->max() > Duration{}) return true;
   }
-  return false;
+  return (read_request && read_request->max() > Duration{}) ||
+         (batched_reply && batched_reply->max() > Duration{});
 }
 
 void BusyTime::add(Activity activity, std::string_view message, Duration time) {

@@ -20,6 +20,8 @@ struct CpuSpec {
   Distribution per_byte;
   Distribution apply;
   Distribution request;
+  std::optional<Distribution> read_request;
+  std::optional<Distribution> batched_reply;
   std::optional<Distribution> refuse;
   std::uint32_t cores = 1;
   std::uint32_t queue = 10'000;
@@ -39,6 +41,12 @@ struct CpuSpec {
             "`decided` if the algorithm states no other."),
       field("request", &CpuSpec::request,
             "The further cost of a client's request, such as parsing it and checking rights."),
+      field("read_request", &CpuSpec::read_request,
+            "Replaces `request` for a read; null for the same cost. A read that goes through the "
+            "log also pays `apply`."),
+      field("batched_reply", &CpuSpec::batched_reply,
+            "Replaces `send` for each reply of a step after its first, because the replies to a "
+            "batch share system calls; null for the same cost."),
       field("refuse", &CpuSpec::refuse,
             "The whole cost of a request that is refused before the queue; null for a tenth of "
             "`receive`. A busy processor pays for at most ten refusals between two steps."),

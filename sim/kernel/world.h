@@ -312,6 +312,7 @@ class World {
     std::uint32_t refusals = 0;  // since the last step began
     Time last_end;               // of these steps
     Duration due;                // the costs of the current step so far
+    bool has_replied = false;    // the current step has paid for a reply
     bool executes = false;       // the node has stated a fact that executes a command
     bool is_overloaded = false;  // see cpu_overloaded
     Time busy_since;             // a step that has waited longer has waited for a fault

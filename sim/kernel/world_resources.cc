@@ -208,9 +208,13 @@ void World::charge_message(Node& node, Activity activity, PayloadRef payload, bo
     return multiplied(cost.at(cpu.draws.next()), {times, 1});
   };
   const bool receives = activity == Activity::receiving;
-  Duration cost = drawn(receives ? costs.receive : costs.send);
+  const bool is_batched = !receives && costs.batched_reply && payload.type == Pools::answer_type &&
+                          std::exchange(cpu.has_replied, true);
+  const bool is_read = costs.read_request && payload.type == Pools::request_type &&
+                       pools_.requests()[payload.slot].command.operation == Operation::read;
+  Duration cost = drawn(receives ? costs.receive : is_batched ? *costs.batched_reply : costs.send);
   cost += drawn(costs.per_byte, size_of(payload));
-  if (is_request) cost += drawn(costs.request);
+  if (is_request) cost += drawn(is_read ? *costs.read_request : costs.request);
   charge(node, activity, pools_[payload].message_name(payload.slot), cost);
 }
 
@@ -273,6 +277,7 @@ bool World::occupy(Node& node, NodeId id, EventId step) {
   charge_commands(node, effects_.facts);
   cpu.last_end = std::max(cpu.last_end, pay(cpu));
   cpu.refusals = 0;
+  cpu.has_replied = false;
   if (cpu.last_end == now_ && cpu.working.empty()) return false;
   if (watcher_.states) {
     state_.clear();

@@ -111,6 +111,13 @@ std::int64_t Histogram::interpolated(Ratio share) const {
   return max_.ns << fine_bits;
 }
 
+std::uint64_t Histogram::count_up_to(Duration value) const {
+  const std::size_t last = bucket(static_cast<std::uint64_t>(value.ns));
+  std::uint64_t count = 0;
+  for (std::size_t i = 0; i <= last && i < buckets_.size(); ++i) count += buckets_[i];
+  return count;
+}
+
 std::uint64_t Histogram::share_up_to(std::int64_t fine) const {
   constexpr unsigned bits = 40;
   const auto value = static_cast<std::uint64_t>(std::max<std::int64_t>(fine, 0));

@@ -54,6 +54,8 @@ class Histogram {
   // worst-case error of quantile() but not its bias: for a smooth distribution the relative error
   // is a few 100,000ths.
   std::int64_t interpolated(Ratio share) const;
+  // The number of values up to the end of the bucket of `value`.
+  std::uint64_t count_up_to(Duration value) const;
   // The inverse of interpolated(): the share of values up to `fine`, in Q40.
   std::uint64_t share_up_to(std::int64_t fine) const;
   // Hill's estimate, in thousandths, of the exponent of the tail from the values above this share:

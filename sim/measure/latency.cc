@@ -6,13 +6,20 @@
 
 namespace ballast {
 
+Histogram capped(const Histogram& failed, Duration length) {
+  if (failed.min() <= length) return failed;
+  Histogram all;
+  while (all.count() < failed.count()) all.record(length);
+  return all;
+}
+
 Histogram all_requests(const Histogram& answered, const Histogram& failed) {
   Histogram all = answered;
   all.add(failed);
   return all;
 }
 
-LatencyFigures latency_figures(const Histogram& answered, const Histogram& failed) {
+LatencySummary latency_summary(const Histogram& answered, const Histogram& failed) {
   const Histogram all = all_requests(answered, failed);
   return {all.count(),
           failed.count(),

@@ -2,7 +2,8 @@
 // latencies and failure rates from here.
 //
 // Omitting unanswered requests would make a service that drops its slow requests look fast. Such a
-// request therefore counts as its timeout, or as its actual wait if that is longer.
+// request therefore counts as its timeout, or as its actual wait if that is longer. In a run
+// that is shorter than the timeout, it counts as the length of the run.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +14,7 @@
 
 namespace ballast {
 
-struct LatencyFigures {
+struct LatencySummary {
   std::uint64_t requests = 0;  // that were answered or failed
   std::uint64_t failed = 0;
   Duration mean;
@@ -26,11 +27,15 @@ struct LatencyFigures {
 
 // The note that accompanies any output with failed requests.
 inline constexpr std::string_view failures_count =
-    "a request that failed counts as at least its timeout in every latency";
+    "a request that failed counts as at least its timeout in every latency, up to the length of "
+    "the run";
+
+// The failed requests of a run of this length. If the timeout is longer, each counts as the length.
+Histogram capped(const Histogram& failed, Duration length);
 
 // Merges the latencies of successful and failed requests.
 Histogram all_requests(const Histogram& answered, const Histogram& failed);
-LatencyFigures latency_figures(const Histogram& answered, const Histogram& failed);
+LatencySummary latency_summary(const Histogram& answered, const Histogram& failed);
 
 // Whether more than 1 % of the requests were open at the end. Every run ends with some open
 // requests, but with so many, the failed share and the latencies of the others may hide an

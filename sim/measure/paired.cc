@@ -13,11 +13,11 @@ Ratio for_all(Ratio confidence, std::uint64_t intervals) {
 }
 
 std::vector<Difference> differences(std::span<const std::vector<std::int64_t>> values,
-                                    Ratio confidence) {
+                                    Ratio confidence, std::size_t best) {
   std::vector<Difference> all;
   for (std::size_t a = 0; a < values.size(); ++a) {
     for (std::size_t b = a + 1; b < values.size(); ++b) {
-      if (values.size() > max_paired_ways && a > 0) continue;
+      if (values.size() > max_paired_ways && a > 0 && a != best && b != best) continue;
       Difference& pair = all.emplace_back();
       pair.a = a;
       pair.b = b;

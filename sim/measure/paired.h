@@ -18,12 +18,13 @@ struct Difference {
   // How many times larger the variance of the difference would be with independent runs, in
   // thousandths; 0 where the difference does not vary at all.
   std::uint64_t gain_milli = 0;
-  bool is_real() const { return estimate.values > 1 && estimate.excludes_zero(); }
+  bool is_significant() const { return estimate.values > 1 && estimate.excludes_zero(); }
 };
 
-// Compares all pairs of a few alternatives. With more, compares each with the first.
+// Compares all pairs of a few alternatives. With more, compares each with the first and with
+// the `best`.
 std::vector<Difference> differences(std::span<const std::vector<std::int64_t>> values,
-                                    Ratio confidence);
+                                    Ratio confidence, std::size_t best = 0);
 
 // The largest number of alternatives for which all pairs are compared.
 inline constexpr std::size_t max_paired_ways = 5;

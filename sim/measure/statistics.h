@@ -27,9 +27,9 @@ void write_json(JsonWriter& w, const Warmup& v);
 TypeInfo make_type_info(Type<Warmup>, const Limits&);
 
 // The metric that `precision` applies to: the mean latency, or a quantile.
-BALLAST_ENUM(Metric, mean, p50, p90, p99, p999);
+BALLAST_ENUM(LatencyStatistic, mean, p50, p90, p99, p999);
 // REQUIRES metric != mean.
-constexpr Ratio share_of(Metric metric) {
+constexpr Ratio share_of(LatencyStatistic metric) {
   constexpr std::array<Ratio, 5> shares{{{0, 1}, {1, 2}, {9, 10}, {99, 100}, {999, 1000}}};
   return shares[static_cast<std::size_t>(metric)];
 }
@@ -38,7 +38,7 @@ struct StatisticsSpec {
   Warmup warmup;
   std::optional<Ratio> precision;
   Ratio confidence{95, 100};
-  Metric metric = Metric::mean;
+  LatencyStatistic metric = LatencyStatistic::mean;
   std::optional<std::uint64_t> max_requests;
 
   std::string problem() const {

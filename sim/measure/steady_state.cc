@@ -242,11 +242,11 @@ void SteadyState::add_mean(const Batches& batches, StatisticsReport& report) con
     greatest = std::max(greatest, batch);
   }
   if (report.measured == 0) return;
-  Estimate& mean = report.estimates[static_cast<std::size_t>(Metric::mean)].emplace(
+  Estimate& mean = report.estimates[static_cast<std::size_t>(LatencyStatistic::mean)].emplace(
       estimate(batches.means, spec_.confidence));
   mean.mean = static_cast<std::int64_t>((sum << fine_bits) / report.measured);
   widen_for_skewness(mean, skewness_milli(batches.means));
-  if (spec_.metric == Metric::mean) report.lag_1_milli = lag_1_milli(batches.means);
+  if (spec_.metric == LatencyStatistic::mean) report.lag_1_milli = lag_1_milli(batches.means);
   if (sum > 0) report.greatest_batch_milli = static_cast<std::uint64_t>(greatest * 1000 / sum);
 }
 
@@ -258,12 +258,13 @@ void SteadyState::add_quantiles(std::size_t first, std::size_t full,
   for (std::size_t i = begin; i < end; ++i) all.add(segments_[i]);
   if (all.count() == 0) return;
   report.hill_index_milli = all.hill_index_milli({99, 100});
-  for (const Metric metric : {Metric::p50, Metric::p90, Metric::p99, Metric::p999}) {
+  for (const LatencyStatistic metric : {LatencyStatistic::p50, LatencyStatistic::p90,
+                                        LatencyStatistic::p99, LatencyStatistic::p999}) {
     add_quantile(metric, begin, end, all, report);
   }
 }
 
-void SteadyState::add_quantile(Metric metric, std::size_t begin, std::size_t end,
+void SteadyState::add_quantile(LatencyStatistic metric, std::size_t begin, std::size_t end,
                                const Histogram& all, StatisticsReport& report) const {
   const Ratio share = share_of(metric);
   const std::int64_t value = all.interpolated(share);
@@ -306,7 +307,7 @@ void SteadyState::add_quantile(Metric metric, std::size_t begin, std::size_t end
 
 void SteadyState::add_needed(const Batches& batches, std::size_t full,
                              StatisticsReport& report) const {
-  if (spec_.metric == Metric::mean && batches.first < full) {
+  if (spec_.metric == LatencyStatistic::mean && batches.first < full) {
     const std::size_t cells = std::max<std::size_t>(1, (full - batches.first) / short_batches);
     report.skewness_milli = skewness_milli(batches_of_size(batches.first, full, cells).means);
   }
@@ -337,7 +338,7 @@ void SteadyState::add_problems(bool settled, std::size_t batches, StatisticsRepo
     add("successive batches are correlated (lag-1 correlation " +
         fixed_point(report.lag_1_milli, 3) + "): the true interval is wider than the one shown");
   }
-  if (spec_.metric != Metric::mean) return;
+  if (spec_.metric != LatencyStatistic::mean) return;
   if (report.greatest_batch_milli > 200) {
     add("heavy tail: one batch holds " + percent_of_milli(report.greatest_batch_milli) +
         " of the sum, so that the mean has no interval");

@@ -47,13 +47,13 @@ struct StatisticsReport {
   std::uint64_t needed = 0;                // operations needed for a reliable interval
   std::uint64_t greatest_batch_milli = 0;  // the largest batch's share of the total latency
   std::uint64_t hill_index_milli = 0;      // of the top 1 %; 0: unknown
-  // By Metric, in 1024ths of a nanosecond. Nothing where there were too few values.
+  // By LatencyStatistic, in 1024ths of a nanosecond. Nothing where there were too few values.
   std::array<std::optional<Estimate>, 5> estimates{};
   std::vector<std::string> problems;  // why the interval of the metric cannot be trusted
   // Whether the requested precision was reached; true if none was requested.
   bool converged = false;
 
-  const std::optional<Estimate>& of(Metric metric) const {
+  const std::optional<Estimate>& of(LatencyStatistic metric) const {
     return estimates[static_cast<std::size_t>(metric)];
   }
   // Explains why the estimate has not converged; empty if it has.
@@ -108,8 +108,8 @@ class SteadyState {
   Batches batches_of_size(std::size_t first, std::size_t full, std::size_t cells) const;
   void add_mean(const Batches& batches, StatisticsReport& report) const;
   void add_quantiles(std::size_t first, std::size_t full, StatisticsReport& report) const;
-  void add_quantile(Metric metric, std::size_t begin, std::size_t end, const Histogram& all,
-                    StatisticsReport& report) const;
+  void add_quantile(LatencyStatistic metric, std::size_t begin, std::size_t end,
+                    const Histogram& all, StatisticsReport& report) const;
   void add_needed(const Batches& batches, std::size_t full, StatisticsReport& report) const;
   void add_problems(bool settled, std::size_t batches, StatisticsReport& report) const;
 

@@ -63,6 +63,8 @@ struct Traits {
   Forwarding forwarding = Forwarding::none;
   // Whether a group that forwards may send one request several times.
   bool repeats_requests = false;
+  // Whether a group that forwards has no health checks, and so may go on asking a dead member.
+  bool ignores_health = false;
   // Whether a group that forwards gives each request one of a few places, and counts on TCP to end
   // the request. Links carry datagrams, so a stall after a lost message is then inconclusive.
   bool relies_on_tcp = false;
@@ -92,6 +94,13 @@ struct KeyMap {
   std::vector<Server> servers;
   std::vector<std::uint32_t> places;  // by key: an index in `servers`
   std::string problem = {};           // why there is no map, if `servers` is empty
+};
+
+// The mean CPU time that a node of a group needs.
+struct CpuCosts {
+  Duration request;         // to receive, apply and answer one request
+  Duration exchange;        // to send one message and receive one
+  std::uint32_t peers = 0;  // the number of other nodes in the group
 };
 
 // A function that returns a problem returns a sentence that begins with the name of an option, or
@@ -132,6 +141,8 @@ class AlgorithmConfig {
   // answers from each shard. Follows connect().
   virtual std::optional<std::size_t> shard_of(std::uint64_t /*key*/) const { return {}; }
 
+  // Adapts the defaults to a CPU with costs, before the scenario's own options are read.
+  virtual void adapt_defaults(const CpuCosts&) {}
   // Draws other, even extreme, options for one run of a sweep. The algorithm must work with them if
   // a round trip, disks included, usually takes `round_trip`.
   virtual void vary(Stream& random, Duration round_trip);

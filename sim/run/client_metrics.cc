@@ -4,25 +4,48 @@
 
 namespace ballast {
 
-ClientMetrics::ClientMetrics(const Scenario& scenario, const HistoryRecorder& history, bool sampled)
-    : history_(history), workload_(scenario.workload), sampled_(sampled) {
+ClientMetrics::ClientMetrics(const Scenario& scenario, const HistoryRecorder& history,
+                             const FaultInjector& injector, bool sampled)
+    : history_(history),
+      injector_(injector),
+      workload_(scenario.workload),
+      length_(scenario.length()),
+      sampled_(sampled) {
   if (scenario.statistics) steady_.emplace(*scenario.statistics);
 }
 
 void ClientMetrics::record(const HistoryLine& line) {
   const ClientOperation& op = *line.operation;
   if (steady_ && measuring_) measure(line);
+  if (injector_.fired().size() != faults_seen_) follow_faults(line);
   OperationTally& tally = operations_[static_cast<std::size_t>(op.operation)];
   if (line.invocation) {
     ++tally.invoked;
+    outages_.began(op.invoked);
     first_invocation_ = std::min(first_invocation_, op.invoked);
     return occupancy_.enter(op.invoked);
   }
   tally.ok += op.succeeded();
+  outages_.ended(op.returned, op.succeeded());
+  if (!op.succeeded()) failing_clients_.insert(op.client);
   last_return_ = op.returned;
   const Duration waited = op.returned - op.invoked;
   occupancy_.leave(op.returned, waited);
-  if (sampled_) interval_latencies_.record(history_.counted(op.outcome, waited));
+  if (sampled_)
+    interval_latencies_.record(
+        std::min(history_.counted(op.outcome, waited), std::max(waited, length_)));
+}
+
+void ClientMetrics::follow_faults(const HistoryLine& line) {
+  if (faults_seen_ == 0) outages_.first_fault(injector_.fired().front().fault.at);
+  faults_seen_ = injector_.fired().size();
+  if (occupancy_.there() == 0) idle_.push_back({last_return_, line.operation->invoked});
+}
+
+bool ClientMetrics::was_idle(Period period) const {
+  if (history_.open() == 0 && last_return_ <= period.from) return true;
+  const auto idle = std::ranges::lower_bound(idle_, period.to, {}, &Period::to);
+  return idle != idle_.end() && idle->from <= period.from;
 }
 
 void ClientMetrics::measure(const HistoryLine& line) {

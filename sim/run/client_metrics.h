@@ -1,8 +1,9 @@
-// Measures the client operations of a run: occupancy, steady-state statistics, and the latencies of
-// the current sample.
+// Measures the client operations of a run: occupancy, outages, steady-state statistics, and the
+// latencies of the current sample.
 #pragma once
 
 #include <optional>
+#include <set>
 
 #include "sim/load/history.h"
 #include "sim/measure/occupancy.h"
@@ -15,7 +16,8 @@ namespace ballast {
 class ClientMetrics {
  public:
   // `sampled` says whether the run takes samples over time.
-  ClientMetrics(const Scenario& scenario, const HistoryRecorder& history, bool sampled);
+  ClientMetrics(const Scenario& scenario, const HistoryRecorder& history,
+                const FaultInjector& injector, bool sampled);
 
   void record(const HistoryLine& line);
   // Excludes later operations from the statistics, because a check is about to change the load.
@@ -25,6 +27,11 @@ class ClientMetrics {
   // The throughput from the start of the workload to `now`, or to the end of a finite workload.
   Throughput throughput(Time now) const;
 
+  const OutageFinder& waits() const { return outages_; }
+  // Whether no request was open at any time of the period. REQUIRES that a fault began it.
+  bool was_idle(Period period) const;
+  // The clients of which a request has failed.
+  const std::set<NodeId>& failing_clients() const { return failing_clients_; }
   // Null unless the scenario asks for statistics.
   SteadyState* steady() { return steady_ ? &*steady_ : nullptr; }
   Histogram& interval_latencies() { return interval_latencies_; }
@@ -33,9 +40,16 @@ class ClientMetrics {
 
  private:
   void measure(const HistoryLine& line);
+  void follow_faults(const HistoryLine& line);
 
   const HistoryRecorder& history_;
+  const FaultInjector& injector_;
   const std::optional<Workload>& workload_;
+  Duration length_;  // of the run
+  OutageFinder outages_;
+  std::size_t faults_seen_ = 0;
+  std::vector<Period> idle_;  // the times without an open request in which a fault began
+  std::set<NodeId> failing_clients_;
   decltype(RunOutcome::operations) operations_{};
   Time first_invocation_ = Time::max();
   Time last_return_;

@@ -39,10 +39,12 @@ std::string why_no_core(const NodeGroup& group, const std::vector<NodeId>& able,
 // Whether requests are forwarded to the group by nodes that cannot tell which members work.
 // A health check shows that a node runs, and not that it reaches the nodes on which it depends.
 bool is_asked_blindly(const Scenario& scenario, const NodeGroup& group) {
-  return scenario.detector.algorithm == nullptr && !group.traits().independent_nodes &&
-         std::any_of(scenario.groups.begin(), scenario.groups.end(), [&](const NodeGroup& other) {
-           return other.forwards() && !other.traits().splits_keys && other.has_member(group);
-         });
+  const bool hides_failures =
+      scenario.detector.algorithm == nullptr && !group.traits().independent_nodes;
+  return std::ranges::any_of(scenario.groups, [&](const NodeGroup& other) {
+    return other.forwards() && other.has_member(group) && !other.traits().splits_keys &&
+           (hides_failures || other.traits().ignores_health);
+  });
 }
 
 // Adds the reserves through which nodes of the core reach each other, and then their routers.

@@ -49,11 +49,6 @@ class Leadership {
     if (from == node_ && sent_in >= event_) heard(node, at);
   }
 
-  // Returns the time without a leader before an election at `at`. If the previous leader is still
-  // in office, the time counts from `stood`, the start of the candidacy.
-  Duration without(Time at, Time stood) const {
-    return at - (since_ == Time::max() ? lost_ : stood);
-  }
   // Whether a follower has yet to hear from the leader.
   bool awaits() const { return !unaware_.empty(); }
   // The election time of the leader of the highest term; Time::max() if it has left office.
@@ -66,7 +61,6 @@ class Leadership {
 
  private:
   void lose(Time at) {
-    if (since_ != Time::max()) lost_ = at;
     since_ = Time::max();
     unaware_.clear();
     if (!vacant_since_) vacant_since_ = at;
@@ -83,7 +77,6 @@ class Leadership {
   Term term_;
   NodeId node_;
   Time since_ = Time::max();
-  Time lost_;                                  // when the last leader left office
   EventId event_;                              // of the election
   std::optional<Time> vacant_since_ = Time{};  // nothing while all follow a leader
   std::vector<NodeId> unaware_;

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "sim/run/measures.h"
+#include "sim/run/metrics.h"
 #include "sim/run/work.h"
 #include "sim/scenario/notes.h"
 
@@ -107,10 +107,6 @@ RunOutcome::~RunOutcome() = default;
 void RunOutcome::lack(std::string reason) {
   reasons.push_back(std::move(reason));
   ++lacks;
-}
-
-std::uint64_t Throughput::milli() const {
-  return ns == 0 ? 0 : static_cast<std::uint64_t>(static_cast<Wide>(ok) * 1'000'000'000'000 / ns);
 }
 
 }  // namespace ballast

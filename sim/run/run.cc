@@ -5,7 +5,9 @@
 
 #include "sim/base/assert.h"
 #include "sim/base/text.h"
-#include "sim/run/measures.h"
+#include "sim/measure/latency.h"
+#include "sim/run/metrics.h"
+#include "sim/run/outage_causes.h"
 #include "sim/run/outcome.h"
 #include "sim/run/prefix.h"
 #include "sim/run/run_check.h"
@@ -41,7 +43,7 @@ class Runner final : public RunExtension {
     reseed();
     stopped_ = observer_.has_violation(world_);
     run_duration();
-    outcome_.throughput = observer_.metrics().throughput(world_.now());
+    service_metrics_ = measure_service(context());
     // The bounds are about the scenario, and not about what `liveness` heals afterwards.
     has_awaited_ = !stopped_ && scenario_.expect && !scenario_.expect->bounds.empty() &&
                    !scenario_.has_random_faults;
@@ -224,7 +226,7 @@ class Runner final : public RunExtension {
 
   void finish() {
     sampler_.finish();
-    outcome_.figures = observer_.measure(world_.now(), world_.last_event());
+    report_metrics(context(), service_metrics_);
     if (options_.recorder != nullptr) {
       for (const Sentence& each : observer_.findings(world_.now())) {
         outcome_.findings.push_back(each.brief(scenario_.server_count()));
@@ -246,6 +248,8 @@ class Runner final : public RunExtension {
       outcome_.final_latencies = outcome_.latencies;
       outcome_.final_failures = outcome_.failures;
     }
+    outcome_.failures = capped(outcome_.failures, world_.now() - Time{});
+    if (options_.recorder != nullptr) tell_failing_clients(context());
     outcome_.faults = injector_.fired();
     note_missed_until();
     if (outcome_.stall) log_waits();
@@ -260,6 +264,7 @@ class Runner final : public RunExtension {
   FaultInjector injector_;
   RunObserver observer_;
   RunOutcome outcome_;
+  MetricValues service_metrics_;
   Sampler sampler_;
   PrefixTaker prefixes_;
   std::vector<std::unique_ptr<RunCheck>> checks_;

@@ -11,6 +11,8 @@
 #include "sim/kernel/world.h"
 #include "sim/load/history.h"
 #include "sim/measure/histogram.h"
+#include "sim/measure/metric.h"
+#include "sim/measure/outages.h"
 #include "sim/measure/steady_state.h"
 #include "sim/protocol/checking/checker.h"
 #include "sim/protocol/checking/meter.h"
@@ -75,22 +77,6 @@ struct OperationTally {
   std::uint64_t ok = 0;
 };
 
-// The successful operations of the workload, and the time in which it ran. Neither includes a
-// phase that a check adds after the duration.
-struct Throughput {
-  std::uint64_t ok = 0;
-  std::uint64_t ns = 0;
-
-  // In thousandths per second.
-  std::uint64_t milli() const;
-  void add(const Throughput& other) {
-    ok += other.ok;
-    ns += other.ns;
-  }
-  static constexpr auto fields =
-      Fields{field("ok", &Throughput::ok).needed(), field("ns", &Throughput::ns).needed()};
-};
-
 struct RunOutcome {
   Verdict verdict = Verdict::inconclusive;
   std::vector<std::string> reasons;    // why inconclusive
@@ -119,8 +105,12 @@ struct RunOutcome {
   // For the bounds of `expect`: the same two for the operations of the duration, as they end.
   Histogram final_latencies;
   Histogram final_failures;
-  // The time without a leader before each election; see Leadership::without().
-  Histogram leaderless;
+  Histogram failovers;  // the complete ones; see failovers.h
+  bool ends_in_failover = false;
+  std::optional<Outage> outage;  // the longest
+  // "unavailable from 10.0 s on: no quorum, ...", if an outage lasts to the end of a recorded run.
+  std::string final_outage;
+  std::uint64_t idle_faults = 0;  // the scenario's own faults that fired, but met no request
   std::uint64_t elections = 0;
   std::uint64_t candidacies = 0;  // how often a node stood for election
   std::uint32_t servers_up = 0;   // when the run ended, clients not counted
@@ -129,7 +119,7 @@ struct RunOutcome {
   std::vector<FiredFault> faults;
   std::vector<CheckTally> checks;  // the safety checks, then the RunChecks
   std::vector<GoalTally> goals;    // of all algorithms of the scenario, in their order
-  Figures figures;                 // of the meters of these algorithms
+  MetricValues metrics;            // all but those of Requests; see metrics_of()
 
   // The sentences of meters and narrators, without full stops; none unless the run is recorded.
   std::vector<std::string> findings;

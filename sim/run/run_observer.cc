@@ -54,12 +54,14 @@ RunObserver::RunObserver(const Scenario& scenario, const RunOptions& options,
       checks_(scenario.node_groups(), scenario.groups.size(), wanted_checks(scenario, options),
               wanted_meters(options)),
       history_(options.check && scenario.check.linearizable.has_value(), least_wait(scenario)),
-      metrics_(scenario, history_, recorder_ != nullptr),
+      metrics_(scenario, history_, injector, recorder_ != nullptr),
       clients_(scenario.groups.size()),
       voters_(electorates(scenario)),
       watches_links_(scenario.check.while_faults_stand()),
+      failovers_(voters_.size(), checks_.faults(), metrics_.waits()),
       settled_(voters_.size()),
       decided_(voters_.size()) {
+  checks_.follow_faults();
   group_of_.push_back(0);  // nodes are numbered from 1
   for (std::size_t g = 0; g < scenario.groups.size(); ++g) {
     group_of_.insert(group_of_.end(), scenario.groups[g].count, g);
@@ -103,6 +105,7 @@ OccurrenceMask RunObserver::wants() const {
     candidacy_ = {campaigned->term, seen.node, seen.at};
   } else if (const auto* decided = seen.fact->get_if<Decided>()) {
     decided_[group] = std::max(decided_[group], decided->slot.value);
+    failovers_.decided(group, seen.node, seen.at);
     settled_[group].decided(seen.node, decided->slot);
     if (group == target_) log_.decide(*decided);
   } else if (kind.executes_command) {
@@ -188,13 +191,14 @@ void RunObserver::compare_accounts(const World& world) {
 }
 
 [[gnu::noinline]] void RunObserver::follow_leader(const StatedFact& heard, const World& world) {
+  const std::size_t group = group_of_[heard.node.value];
   if (const auto* elected = heard.fact->get_if<Elected>()) {
     ++elections_;
     const bool stood = candidacy_.node == heard.node && candidacy_.term == elected->term;
-    leaderless_.record(leadership_.without(heard.at, stood ? candidacy_.since : heard.at));
+    failovers_.elected(group, heard.node, elected->term, stood ? candidacy_.since : heard.at,
+                       heard.at);
     std::vector<NodeId> others;
     // The nodes of a group are consecutive.
-    const auto group = group_of_[heard.node.value];
     std::uint32_t node = heard.node.value;
     while (node > 1 && group_of_[node - 1] == group) --node;
     for (; node < group_of_.size() && group_of_[node] == group; ++node) {
@@ -203,6 +207,7 @@ void RunObserver::compare_accounts(const World& world) {
     leadership_.elected(elected->term, heard.node, heard.at, heard.event, std::move(others));
   } else {
     const Term term = heard.fact->get<SteppedDown>().term;
+    failovers_.left_office(group, heard.node, heard.at);
     leadership_.stepped_down(term, heard.node, heard.at);
   }
 }
@@ -214,6 +219,7 @@ void RunObserver::record(const HistoryLine& line) {
 }
 
 void RunObserver::crashed(const Occurrence& seen) {
+  failovers_.left_office(group_of_[seen.node.value], seen.node, seen.at);
   leadership_.crashed(seen.node, seen.at);
   injector_.crashed(seen.node);
   executed_[seen.node.value] = 0;
@@ -258,7 +264,6 @@ void RunObserver::report(RunOutcome& outcome) const {
   outcome.latencies = history_.latencies();
   outcome.elections = elections_;
   outcome.candidacies = stated(facts<Campaigned>());
-  outcome.leaderless = leaderless_;
   outcome.leader_change = leadership_.longest();
   outcome.leader_since = leadership_.in_office_since();
   outcome.decisions = decisions();

@@ -10,6 +10,7 @@
 #include "sim/run/client_metrics.h"
 #include "sim/run/decided_log.h"
 #include "sim/run/deliveries.h"
+#include "sim/run/failovers.h"
 #include "sim/run/leadership.h"
 #include "sim/run/run.h"
 #include "sim/run/settled_slots.h"
@@ -52,7 +53,7 @@ class RunObserver final : public Observer {
     if (last_speaker_) compare_accounts(world);
     return !checks_.violations().empty();
   }
-  Figures measure(Time ended, EventId last) { return checks_.measure(ended, last); }
+  MetricValues measure(Time ended, EventId last) { return checks_.measure(ended, last); }
   std::vector<Sentence> findings(Time ended) const { return checks_.findings(ended); }
   // Finishes the safety checks and frees them: judging a long history needs as much memory again.
   void finish(Time at, EventId last, bool cut_short);
@@ -67,6 +68,7 @@ class RunObserver final : public Observer {
   const std::vector<Downtime>& downtimes() const { return downtimes_; }  // if the history is kept
   RequestDeliveries& deliveries() { return deliveries_; }                // likewise
   DecidedLog& log() { return log_; }
+  const Failovers& failovers() const { return failovers_; }
   const Leadership& leadership() const { return leadership_; }
   const std::vector<Voters>& voters() const { return voters_; }  // by group
   std::uint64_t elections() const { return elections_; }
@@ -125,7 +127,7 @@ class RunObserver final : public Observer {
 
   Leadership leadership_;
   Candidacy candidacy_;  // the latest
-  Histogram leaderless_;
+  Failovers failovers_;
   mutable bool sees_messages_ = false;       // as of the last wants()
   mutable OccurrenceMask for_injector_ = 0;  // likewise
 

@@ -1,7 +1,10 @@
 #include "sim/scenario/hardware.h"
 
+#include <algorithm>
+
 #include "sim/base/assert.h"
 #include "sim/base/embedded.h"
+#include "sim/base/text.h"
 #include "sim/scenario/json.h"
 
 namespace ballast {
@@ -9,6 +12,17 @@ namespace {
 
 constexpr std::string_view hardware_folder = "sim/scenario/hardware/";
 constexpr std::string_view hardware_ending = ".json";
+
+// The value of one of the group's options; empty if its algorithm has no such option.
+std::string option_text(const NodeGroup& group, std::string_view name) {
+  std::string json;
+  JsonWriter w(json);
+  group.algorithm->config.write(w, group.config);
+  Problems none;
+  const Value options = parse_json(json, "", none).value_or(Value{});
+  const Value* option = options.find(name);
+  return option == nullptr ? "" : option->text;
+}
 
 }  // namespace
 
@@ -37,12 +51,55 @@ bool read_hardware(const Value& name, Scenario& scenario, Reader& r) {
   std::size_t index = 0;
   if (!read_word(name, index, r, names)) return false;
   const Hardware hardware = hardware_named(names[index]);
+  scenario.hardware = names[index];
   scenario.cpu = hardware.cpu;
   scenario.nic = hardware.nic;
   scenario.disk = hardware.disk;
   scenario.network.latency = hardware.latency;
   scenario.network.fifo = true;
   return true;
+}
+
+std::string preset_scope(const Scenario& scenario) {
+  if (scenario.hardware.empty()) return {};
+  const FittedTo fitted = hardware_named(scenario.hardware).fitted_to;
+  const std::string from =
+      fitted.min_servers < fitted.max_servers ? with_commas(fitted.min_servers) + " to " : "";
+  return "the costs of the preset " + scenario.hardware + " were fitted to " + fitted.algorithm +
+         " on " + from + counted(fitted.max_servers, "server") + ", with " +
+         (fitted.reads.empty() ? "" : "reads by " + fitted.reads + " and ") + "writes of " +
+         counted(fitted.value_size, "byte");
+}
+
+std::vector<std::string> beyond_preset(const Scenario& scenario) {
+  if (scenario.hardware.empty() || !scenario.workload) return {};
+  const Hardware preset = hardware_named(scenario.hardware);
+  const FittedTo& fitted = preset.fitted_to;
+  std::vector<std::string> phrases;
+  const auto add_if = [&](bool leaves, const std::string& phrase) {
+    if (leaves && std::ranges::count(phrases, phrase) == 0) phrases.push_back(phrase);
+  };
+  const bool has_reads = std::ranges::count(operations_of(*scenario.workload), Operation::read) > 0;
+  for (const NodeGroup& group : scenario.groups) {
+    if (!scenario.gets_workload(group)) continue;
+    add_if(group.algorithm->name != fitted.algorithm, std::string(group.algorithm->name));
+    if (group.forwards()) continue;
+    add_if(group.count < fitted.min_servers || group.count > fitted.max_servers,
+           counted(group.count, "server"));
+    const std::string reads = option_text(group, "reads");
+    add_if(has_reads && (reads.empty() || reads != fitted.reads),
+           reads.empty() || fitted.reads.empty() ? "reads" : "reads by " + reads);
+    add_if(!fitted.unbatched && option_text(group, "max_batch") == "1", "batches of 1");
+    add_if(to_json(scenario.cpu_of(group)) != to_json(preset.cpu), "another CPU");
+    add_if(to_json(scenario.nic_of(group)) != to_json(preset.nic), "another NIC");
+    add_if(to_json(scenario.disk_of(group)) != to_json(preset.disk), "another disk");
+  }
+  // Sizes within a factor of two count as equal, and so do all that a message's header outweighs.
+  constexpr std::uint64_t small = 128;
+  const std::uint64_t size = scenario.workload->value_size;
+  const std::uint64_t smaller = std::max(std::min(size, fitted.value_size), small);
+  add_if(std::max(size, fitted.value_size) > 2 * smaller, "values of " + counted(size, "byte"));
+  return phrases;
 }
 
 }  // namespace ballast

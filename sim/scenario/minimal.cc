@@ -223,8 +223,7 @@ Value group_tree(const Scenario& s, const NodeGroup& group) {
     part.key = key;
     v.children.push_back(std::move(part));
   };
-  Value changed =
-      changed_options(group.algorithm->config, group.config, group.algorithm->config.defaults);
+  Value changed = changed_options(group.algorithm->config, group.config, s.default_config(group));
   if (!changed.children.empty()) add("config", std::move(changed));
   Value variants{Value::Kind::array};
   for (const NodeVariant& variant : group.variants) {

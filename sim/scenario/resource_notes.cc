@@ -16,7 +16,8 @@ void note_resources(const Scenario& s, const Notes& notes) {
   bool counts_bytes = false;
   for (const NodeGroup& group : s.groups) {
     const CpuSpec& cpu = s.cpu_of(group);
-    if (group.cpu) note_cpu(cpu, notes.within("nodes." + group.name + ".cpu", cpu, s.cpu));
+    const CpuSpec inherited = !s.hardware.empty() && group.forwards() ? CpuSpec{} : s.cpu;
+    if (group.cpu) note_cpu(cpu, notes.within("nodes." + group.name + ".cpu", cpu, inherited));
     const NicSpec& nic = s.nic_of(group);
     if (group.nic) note_nic(nic, notes.within("nodes." + group.name + ".nic", nic, s.nic));
     has_card = has_card || nic.bandwidth;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/base/mean.h"
 #include "sim/base/sort.h"
 
 namespace ballast {
@@ -17,6 +18,21 @@ std::uint32_t Scenario::server_count() const {
   std::uint32_t count = 0;
   for (const NodeGroup& group : groups) count += group.count;
   return count;
+}
+
+std::any Scenario::default_config(const NodeGroup& group) const {
+  std::any config = group.algorithm->config.defaults;
+  const CpuSpec& costs = cpu_of(group);
+  if (!costs.has_costs()) return config;
+  // The limit of a minute keeps sums and products from overflowing.
+  const auto mean = [&](const Distribution& cost) {
+    return std::min(mean_of(cost), Duration{60'000'000'000}) / std::max(costs.cores, 1U);
+  };
+  const Duration exchange = mean(costs.receive) + mean(costs.send);
+  group.algorithm->options(config).adapt_defaults(
+      {exchange + mean(costs.request) + mean(costs.apply), exchange,
+       std::max(group.count, 1U) - 1});
+  return config;
 }
 
 const ClientDialect* Scenario::dialect() const {
@@ -43,6 +59,7 @@ std::vector<Group> Scenario::node_groups() const {
     add(group.name, group.count);
     if (group.algorithm == nullptr) continue;
     const Traits traits = group.traits();
+    all.back().members = group.members;
     all.back().quorums = traits.quorums;
     all.back().non_voters_stand = traits.non_voters_stand;
     for (const NodeId node : all.back().nodes) all.back().configs.push_back(&group.config_of(node));

@@ -19,7 +19,7 @@
 #include "sim/measure/statistics.h"
 #include "sim/protocol/checking/checker.h"
 #include "sim/protocol/register.h"
-#include "sim/scenario/measures.h"
+#include "sim/scenario/metrics.h"
 #include "sim/scenario/model_option.h"
 
 namespace ballast {
@@ -178,7 +178,7 @@ struct ExpectSpec {
   std::vector<Requirement> bounds = {};  // the further keys, which depend on the algorithms
   static constexpr std::string_view name = "expect";
   static constexpr std::string_view doc =
-      "The expected result of the scenario. Any further key names a measure and bounds it, as in "
+      "The expected result of the scenario. Any further key names a metric and bounds it, as in "
       "\"lost_writes\": 0 or \"p99\": \"<50ms\". A run that misses a bound ends with exit code 3. "
       "Bounds are not judged under random faults.";
   static constexpr auto fields =
@@ -388,7 +388,10 @@ struct Scenario {
   std::optional<Duration> until;
   Ties ties = Ties::fifo;
   std::vector<NodeGroup> groups;
+  // The metrics of --metrics and of `expect`. They are not part of the file.
+  std::vector<Metric> asked_metrics;
   DetectorSpec detector;
+  std::string hardware;  // the name of the preset, if any; resolved_json() writes only its costs
   NetworkSpec network;
   CpuSpec cpu;
   NicSpec nic;
@@ -418,6 +421,8 @@ struct Scenario {
   const CpuSpec& cpu_of(const NodeGroup& group) const { return group.cpu ? *group.cpu : cpu; }
   const NicSpec& nic_of(const NodeGroup& group) const { return group.nic ? *group.nic : nic; }
   const DiskSpec& disk_of(const NodeGroup& group) const { return group.disk ? *group.disk : disk; }
+  // The options that the group has if it sets none. REQUIRES an algorithm.
+  std::any default_config(const NodeGroup& group) const;
   // The duration, or `until` if that comes first.
   Duration length() const { return until && *until < duration ? *until : duration; }
   // Shortens the run to `end`, and drops the faults and scripted operations that begin later.

@@ -138,7 +138,8 @@ TypeInfo scenario_info() {
            "Algorithms that watch other nodes then follow its verdicts."),
        FieldInfo::optional("hardware", TypeInfo::word(hardware_names()),
                            "A measured set-up that gives cpu, nic, disk and the network's latency. "
-                           "Those keys then say what differs. See `ballast list hardware`."),
+                           "Those keys then say what differs. A balancer then has only the `cpu` "
+                           "of its own group. See `ballast list hardware`."),
        FieldInfo::optional("network", type_info<NetworkSpec>(), NetworkSpec::doc),
        FieldInfo::optional("cpu", type_info<CpuSpec>(), CpuSpec::doc),
        FieldInfo::optional("nic", type_info<NicSpec>(), NicSpec::doc),

@@ -86,6 +86,15 @@ void read_override(ObjectReader& object, const Spec& general, std::optional<Spec
   if (!read(*given, own.emplace(general), r)) object.fail();
 }
 
+// A preset has the CPU costs of a store. A balancer in front of the store has only its own.
+void read_cpu(ObjectReader& object, const Scenario& s, NodeGroup& group, Reader& r) {
+  if (!s.hardware.empty() && group.algorithm != nullptr &&
+      group.traits(group.algorithm->config.defaults).forwarding != Forwarding::none) {
+    group.cpu.emplace();
+  }
+  read_override(object, CpuSpec(s.cpu_of(group)), group.cpu, r);
+}
+
 bool read_group(std::string_view name, const Value& v, Scenario& s, Reader& r) {
   NodeGroup& group = s.groups.emplace_back();
   group.name = name;
@@ -106,8 +115,9 @@ bool read_group(std::string_view name, const Value& v, Scenario& s, Reader& r) {
       r.unknown(algorithm->at, algorithm->text, names);
     }
   }
+  read_cpu(object, s, group, r);
   if (const Value* config = object.take("config"); group.algorithm != nullptr) {
-    if (!group.config.has_value()) group.config = group.algorithm->config.defaults;
+    if (!group.config.has_value()) group.config = s.default_config(group);
     if (config != nullptr) {
       const Reader::Level level = r.enter("config");
       if (!group.algorithm->config.read(*config, group.config, r)) object.fail();
@@ -118,7 +128,6 @@ bool read_group(std::string_view name, const Value& v, Scenario& s, Reader& r) {
     if (group.algorithm != nullptr && !read_variants(*variants, group, r)) object.fail();
   }
   object.may_have("members", group.members);
-  read_override(object, s.cpu, group.cpu, r);
   read_override(object, s.nic, group.nic, r);
   read_override(object, s.disk, group.disk, r);
   object.may_have("clock", group.clock);
@@ -245,22 +254,22 @@ bool is_property(const Value& expect, std::string_view name, Reader& r) {
   return r.unknown(property != nullptr ? property->at : expect.at, name, names);
 }
 
-bool read_bound(const Value& v, const MetricInfo& measure, ExpectSpec& expect, Reader& r) {
-  const Reader::Level level = r.enter(measure.name);
-  const std::optional<Requirement> bound = parse_requirement(measure, v.text);
+bool read_bound(const Value& v, const Metric& metric, ExpectSpec& expect, Reader& r) {
+  const Reader::Level level = r.enter(metric.name);
+  const std::optional<Requirement> bound = parse_requirement(metric, v.text);
   // Only a count is likely to equal its bound. Anything else would be missed in every run.
   if (!bound || (bound->relation == Relation::exactly && bound->bound != 0 &&
-                 measure.unit != MetricUnit::count && measure.unit != MetricUnit::share)) {
-    return r.wrong(
-        v, (measure.unit == MetricUnit::count ? "a whole number, alone or"
-                                              : std::string(bound_form(measure.unit)) + ",") +
-               " after <, <=, > or >=");
+                 metric.unit != MetricUnit::count && metric.unit != MetricUnit::share)) {
+    return r.wrong(v,
+                   (metric.unit == MetricUnit::count ? "a whole number, alone or"
+                                                     : std::string(bound_form(metric.unit)) + ",") +
+                       " after <, <=, > or >=");
   }
   expect.bounds.push_back(*bound);
   return true;
 }
 
-// The groups say which measures there are, so without them the further keys stay unread.
+// The groups say which metrics there are, so without them the further keys stay unread.
 bool read_expect(const Value& v, bool nodes_known, Scenario& s, Reader& r) {
   const Reader::Level level = r.enter("expect");
   ExpectSpec& expect = s.expect.emplace();
@@ -269,14 +278,15 @@ bool read_expect(const Value& v, bool nodes_known, Scenario& s, Reader& r) {
   object.may_have("property", expect.property);
   if (expect.property && !is_property(v, *expect.property, r)) object.fail();
   if (!nodes_known) return false;
-  const std::vector<MetricInfo> measures = measures_for(s);
-  for (auto each = measures.begin(); each != measures.end(); ++each) {
-    // A meter may use the name of a measure of the requests, and then keeps it.
-    const auto same = [&](const MetricInfo& other) { return other.name == each->name; };
-    if (std::any_of(each + 1, measures.end(), same)) continue;
-    const Value* bound = object.take(each->name);
+  std::vector<Metric> metrics = metrics_for(s);
+  for (const Value& member : v.children) {
+    if (const auto metric = find_metric(member.key, metrics)) add_metrics(metrics, {&*metric, 1});
+  }
+  for (const Metric& each : metrics) {
+    const Value* bound = object.take(each.name);
     if (bound == nullptr || bound->is(Value::Kind::null)) continue;
-    if (!read_bound(*bound, *each, expect, r)) object.fail();
+    if (!read_bound(*bound, each, expect, r)) object.fail();
+    s.asked_metrics.push_back(each);
   }
   return object.finish();
 }
@@ -371,7 +381,7 @@ std::optional<Scenario> read_scenario(const Value& value, Problems& problems,
   if (s.statistics && !s.workload && value.find("workload") == nullptr) {
     object.fail();
     r.error(value.find("statistics")->key_at,
-            "statistics measure client operations, but there is no workload");
+            "statistics metric client operations, but there is no workload");
   }
   const bool readable = object.finish();
   // Cross-validation needs the node groups.
@@ -395,7 +405,7 @@ void write_json(JsonWriter& w, const ExpectSpec& expect) {
   w.begin_object().member("verdict", name_of(expect.verdict)).key("property");
   write_json(w, expect.property);
   for (const Requirement& each : expect.bounds)
-    w.member(each.measure.name, std::string_view(bound_text(each)));
+    w.member(each.metric.name, std::string_view(bound_text(each)));
   w.end_object();
 }
 

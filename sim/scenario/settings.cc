@@ -202,6 +202,15 @@ std::optional<std::string> ScenarioEditor::set(std::string_view assignment, std:
     path = full_path(name, at, problems);
     if (!path) return std::nullopt;
   }
+  // One parameter of a preset's distribution changes, and the others stay.
+  if (path->starts_with("disk.flush.") && tree_.find("hardware") != nullptr &&
+      value_at(tree_, {"disk", "flush"}) == nullptr) {
+    const Value resolved = with_defaults(tree_).value_or(Value{});
+    const Value* flush = value_at(resolved, {"disk", "flush"});
+    const std::string_view kind = first_step(std::string_view(*path).substr(sizeof "disk.flush"));
+    if (child_at(flush, kind) != nullptr)
+      set_value(tree_, "disk.flush=" + to_json(*flush), problems, option);
+  }
   lengthen_bodies(*path);
   if (!set_value(tree_, *path + std::string(rest), problems, option)) return std::nullopt;
   return path;

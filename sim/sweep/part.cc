@@ -6,7 +6,7 @@
 #include "sim/base/escape.h"
 #include "sim/base/read.h"
 #include "sim/base/wide.h"
-#include "sim/run/figures.h"
+#include "sim/measure/metric.h"
 #include "sim/scenario/json.h"
 
 namespace ballast {
@@ -96,9 +96,7 @@ std::string csv_header(const SweepPlan& plan) {
     text = "file,";
     for (const std::string& path : plan.paths) text += csv_field(path) + ",";
   }
-  text += row_columns;
-  for (const auto& [name, unit] : plan.figures) text += "," + figure_key(name, unit);
-  return text + "\n";
+  return text + row_heading(plan);
 }
 
 std::string csv_prefix(const SweepPlan& plan, std::uint64_t cell) {

@@ -5,7 +5,7 @@
 #include "sim/base/escape.h"
 #include "sim/base/text.h"
 #include "sim/output/files/invocation.h"
-#include "sim/run/measures.h"
+#include "sim/run/metrics.h"
 #include "sim/scenario/notes.h"
 #include "sim/scenario/programs.h"
 #include "sim/trials/random_faults.h"
@@ -26,10 +26,10 @@ void LoadedPlan::add_cell(SweepCell cell, Scenario scenario, std::optional<Profi
   if (profile) cell.profile = to_json(*profile);
   cell.digest = to_hex(digest(identity_of(scenario) + cell.profile));
   if (scenario.expect) cell.expect = scenario.expect->verdict;
-  for (const MetricInfo& figure : figures_for(scenario.node_groups())) {
-    bool known = false;
-    for (const SweepFigure& other : plan.figures) known |= other.name == figure.name;
-    if (!known) plan.figures.push_back({std::string(figure.name), figure.unit});
+  add_metrics(plan.metrics, metrics_for(scenario));
+  for (const Metric& each : scenario.asked_metrics) {
+    if (std::ranges::count(plan.asked_metrics, each.name) == 0)
+      plan.asked_metrics.push_back(each.name);
   }
   plan.cells.push_back(std::move(cell));
   scenarios.push_back(std::move(scenario));

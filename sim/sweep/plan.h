@@ -37,14 +37,6 @@ struct SweepCell {
   friend bool operator==(const SweepCell&, const SweepCell&) = default;
 };
 
-// A figure that a meter may report in some cell.
-struct SweepFigure {
-  std::string name;
-  MetricUnit unit = MetricUnit::count;
-  static constexpr auto fields = Fields{field("name", &SweepFigure::name).needed(),
-                                        field("unit", &SweepFigure::unit).needed()};
-};
-
 // All settings that affect the output of a sweep. Parts can be merged only if their plans are
 // equal.
 struct SweepPlan {
@@ -53,9 +45,10 @@ struct SweepPlan {
   std::string seeds;
   std::vector<std::string> paths;  // of the grid
   std::vector<SweepCell> cells;
-  std::vector<SweepFigure> figures;
-  std::string corpus;  // a directory; empty for none
-  std::string place;   // the directory of the result below results/
+  std::vector<Metric> metrics;
+  std::vector<std::string> asked_metrics;  // those of --metrics and of `expect`
+  std::string corpus;                      // a directory; empty for none
+  std::string place;                       // the directory of the result below results/
   bool fail_fast = false;
   bool until_covered = false;
   bool expect_violation = false;
@@ -69,7 +62,8 @@ struct SweepPlan {
              field("seeds", &SweepPlan::seeds).needed(),
              field("paths", &SweepPlan::paths).needed(),
              field("cells", &SweepPlan::cells).needed(),
-             field("metrics", &SweepPlan::figures).needed(),
+             field("metrics", &SweepPlan::metrics).needed(),
+             field("asked_metrics", &SweepPlan::asked_metrics).needed(),
              field("corpus", &SweepPlan::corpus).needed(),
              field("place", &SweepPlan::place).needed(),
              field("fail_fast", &SweepPlan::fail_fast).needed(),

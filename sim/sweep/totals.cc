@@ -5,8 +5,9 @@
 
 #include "sim/base/read.h"
 #include "sim/base/text.h"
+#include "sim/output/result.h"
 #include "sim/run/cause.h"
-#include "sim/run/figures.h"
+#include "sim/run/metrics.h"
 
 namespace ballast {
 namespace {
@@ -14,16 +15,6 @@ namespace {
 // Keeps the example with the lower run number.
 void keep_first(std::optional<Example>& kept, const std::optional<Example>& other) {
   if (other && (!kept || other->run < kept->run)) kept = other;
-}
-
-// Formats the failed share and the latencies as CSV columns, which are empty without requests.
-std::string latency_cells(const LatencyFigures& latency) {
-  if (latency.requests == 0) return ",,,,,,";
-  std::string text = "," + share_decimal(latency.failed, latency.requests);
-  for (const Duration each : {latency.mean, latency.p50, latency.p99, latency.p999, latency.max}) {
-    text += "," + std::to_string(each.ns);
-  }
-  return text;
 }
 
 // Lists the kinds of faults that fired, in order. Random faults are too many to list.
@@ -36,31 +27,57 @@ std::string fired_faults(const RunOutcome& outcome, bool random_faults) {
   return how.empty() ? "no fault" : how;
 }
 
-void enter_figures(const SweepPlan& plan, const Figures& measured, SweepRow& row) {
-  for (const auto& [name, unit] : plan.figures) {
-    OverRuns& column = row.figures.emplace_back();
-    row.csv += ",";
-    if (const Figure* figure = measured.find(name)) {
-      column.add(figure->value);
-      row.csv += figure_decimal(unit, figure->value);
-    }
+ResultRow run_columns(const SweepPlan& plan, const SweepRow& row, const RunOutcome& outcome) {
+  ResultRow all;
+  const auto add = [&](std::string key, ResultCell cell) {
+    all.push_back({std::move(key), "", std::move(cell)});
+  };
+  const Requests& requests = row.metrics.requests;
+  const Counters& counters = outcome.counters;
+  add("seed", row.seed);
+  add("verdict", name_of(row.verdict));
+  add("property", row.property);
+  add("failure", row.failure);
+  for (const auto& [key, count] : std::initializer_list<std::pair<const char*, std::uint64_t>>{
+           {"events", row.events},
+           {"sim_ns", row.sim_ns},
+           {"ok", outcome.ok},
+           {"fail", outcome.fail},
+           {"info", outcome.info},
+           {"open", outcome.open},
+           {"sent", counters.sent},
+           {"dropped", row.dropped},
+           {"duplicated", counters.duplicated},
+           {"crashes", row.crashes},
+           {"records_lost", counters.records_lost},
+           {"elections", outcome.elections},
+           {"decisions", outcome.decisions},
+           {"routed", outcome.routed},
+           {"faults", row.faults},
+           {"workload_ok", requests.throughput.ok},
+           {"workload_ns", requests.throughput.ns}})
+    add(key, count);
+  add("failed_share", share_cell(requests.failed.count(), requests.count()));
+  add("recovery_ns", row.recovery);
+  const std::optional<LeaderChange>& change = outcome.leader_change;
+  add("elected_ns", change ? change->elected : ResultCell());
+  add("followed_ns", change ? change->followed : ResultCell());
+  add("term", change ? std::uint64_t{change->term.value} : ResultCell());
+  add("leader_since_ns", outcome.leader_since ? *outcome.leader_since - Time{} : ResultCell());
+  add("fingerprint", to_hex(outcome.fingerprint));
+  for (std::size_t i = 0; i < plan.metrics.size(); ++i) {
+    const bool has_value = i < row.metrics.runs.size() && row.metrics.runs[i].runs() > 0;
+    add(plan.metrics[i].key(),
+        has_value ? metric_cell(plan.metrics[i].unit, row.metrics.runs[i].sum()) : ResultCell());
   }
-}
-
-void add_figures(std::vector<OverRuns>& sum, const std::vector<OverRuns>& more) {
-  if (sum.size() < more.size()) sum.resize(more.size());
-  for (std::size_t i = 0; i < more.size(); ++i) sum[i].add(more[i]);
+  return all;
 }
 
 Example example_of(const SweepRow& row) { return {row.run, row.seed, row.sentence, row.failure}; }
 
 }  // namespace
 
-const std::string_view row_columns =
-    "seed,verdict,property,failure,events,sim_ns,ok,fail,info,open,failed_share,mean_ns,p50_ns,"
-    "p99_ns,p999_ns,max_ns,sent,dropped,duplicated,crashes,records_lost,elections,decisions,routed,"
-    "faults,recovery_ns,"
-    "elected_ns,followed_ns,term,leader_since_ns,workload_ok,workload_ns,fingerprint";
+std::string row_heading(const SweepPlan& plan) { return csv_heading(run_columns(plan, {}, {})); }
 
 SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
                    const Scenario& scenario, const RunOutcome& outcome, bool random_faults) {
@@ -87,44 +104,20 @@ SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
   row.invoked = outcome.invoked;
   row.ok = outcome.ok;
   row.open = outcome.open;
-  row.workload = outcome.throughput;
   row.elections = outcome.elections;
   row.crashes = outcome.counters.crashes;
   row.dropped = outcome.counters.all_dropped();
   for (const FiredFault& fault : outcome.faults) row.faults += fault.fired;
   row.as_expected = outcome.as_expected;
   if (!outcome.missed.empty()) row.missed = outcome.missed.front();
-  row.latencies = outcome.latencies;
-  row.failures = outcome.failures;
-  row.leaderless = outcome.leaderless;
+  row.has_idle_faults = outcome.idle_faults > 0;
+  row.metrics.add(plan.metrics, metrics_of(outcome));
+  row.failovers = outcome.failovers;
+  row.ends_in_failover = outcome.ends_in_failover;
+  row.outage = outcome.outage;
   row.recovery = outcome.recovery;
   row.goals = outcome.goals;
-  const LatencyFigures latency = latency_figures(row.latencies, row.failures);
-  row.csv = std::to_string(row.seed) + "," + std::string(name_of(outcome.verdict)) + "," +
-            row.property + "," + row.failure;
-  for (const std::uint64_t number :
-       {row.events, row.sim_ns, outcome.ok, outcome.fail, outcome.info, outcome.open}) {
-    row.csv += "," + std::to_string(number);
-  }
-  row.csv += latency_cells(latency);
-  for (const std::uint64_t number :
-       {outcome.counters.sent, row.dropped, outcome.counters.duplicated, row.crashes,
-        outcome.counters.records_lost, outcome.elections, outcome.decisions, outcome.routed,
-        row.faults}) {
-    row.csv += "," + std::to_string(number);
-  }
-  row.csv += "," + (row.recovery ? std::to_string(row.recovery->ns) : "");
-  if (const auto& change = outcome.leader_change) {
-    row.csv += "," + std::to_string(change->elected.ns) + "," +
-               std::to_string(change->followed.ns) + "," + std::to_string(change->term.value);
-  } else {
-    row.csv += ",,,";
-  }
-  row.csv += "," + (outcome.leader_since ? std::to_string(outcome.leader_since->ns) : "");
-  row.csv += "," + std::to_string(row.workload.ok) + "," + std::to_string(row.workload.ns);
-  row.csv += "," + to_hex(outcome.fingerprint);
-  enter_figures(plan, outcome.figures, row);
-  row.csv += "\n";
+  row.csv = csv_line(run_columns(plan, row, outcome));
   return row;
 }
 
@@ -169,20 +162,24 @@ void CellTotals::add(const SweepRow& row) {
   invoked += row.invoked;
   ok += row.ok;
   open += row.open;
-  workload.add(row.workload);
   elections += row.elections;
   crashes += row.crashes;
   dropped += row.dropped;
   faults += row.faults;
-  latencies.add(row.latencies);
-  failures.add(row.failures);
-  leaderless.add(row.leaderless);
+  with_idle_faults += row.has_idle_faults;
+  metrics.add(row.metrics);
+  failovers.add(row.failovers);
+  open_failovers += row.ends_in_failover;
+  if (row.outage) {
+    Histogram one;
+    one.record(row.outage->length());
+    add_outages(one, Example{row.run, row.seed, {}, {}});
+    final_outages += row.outage->is_final;
+  }
   if (row.recovery) recoveries.record(*row.recovery);
-  add_latencies(row);
   for (const CheckTally& each : row.undecided) {
     add_undecided({each.property, 1, {row.run, row.seed, each.why_undecided, {}}});
   }
-  add_figures(figures, row.figures);
   if (goals.empty()) {
     for (const GoalTally& each : row.goals) {
       goals.push_back(
@@ -196,14 +193,10 @@ void CellTotals::add(const SweepRow& row) {
   }
 }
 
-void CellTotals::add_latencies(const SweepRow& row) {
-  const LatencyFigures latency = latency_figures(row.latencies, row.failures);
-  if (latency.requests == 0 || row.workload.ns == 0) return;
-  const auto ns = [](Duration d) { return static_cast<std::uint64_t>(d.ns); };
-  mean.add(ns(latency.mean));
-  p50.add(ns(latency.p50));
-  p99.add(ns(latency.p99));
-  throughput.add(row.workload.milli());
+void CellTotals::add_outages(const Histogram& more, const std::optional<Example>& worst) {
+  if (more.max() > outages.max()) worst_outage.reset();
+  if (more.max() >= outages.max()) keep_first(worst_outage, worst);
+  outages.add(more);
 }
 
 void CellTotals::add_undecided(const UndecidedTotal& more) {
@@ -231,7 +224,6 @@ void CellTotals::add(const CellTotals& other) {
   invoked += other.invoked;
   ok += other.ok;
   open += other.open;
-  workload.add(other.workload);
   elections += other.elections;
   crashes += other.crashes;
   dropped += other.dropped;
@@ -240,16 +232,14 @@ void CellTotals::add(const CellTotals& other) {
   keep_first(first_inconclusive, other.first_inconclusive);
   keep_first(first_starved, other.first_starved);
   for (const UndecidedTotal& each : other.undecided) add_undecided(each);
-  latencies.add(other.latencies);
-  failures.add(other.failures);
-  leaderless.add(other.leaderless);
+  with_idle_faults += other.with_idle_faults;
+  metrics.add(other.metrics);
+  failovers.add(other.failovers);
+  add_outages(other.outages, other.worst_outage);
+  final_outages += other.final_outages;
+  open_failovers += other.open_failovers;
   recoveries.add(other.recoveries);
   add_goals(goals, other.goals);
-  mean.add(other.mean);
-  p50.add(other.p50);
-  p99.add(other.p99);
-  throughput.add(other.throughput);
-  add_figures(figures, other.figures);
 }
 
 void SweepTotals::add(const SweepRow& row) {

@@ -35,25 +35,25 @@ struct SweepRow {
   std::uint64_t invoked = 0;
   std::uint64_t ok = 0;
   std::uint64_t open = 0;  // at the end of a run
-  Throughput workload;
   std::uint64_t elections = 0;
   std::uint64_t crashes = 0;
   std::uint64_t dropped = 0;
   std::uint64_t faults = 0;
-  Histogram latencies;
-  Histogram failures;
-  Histogram leaderless;
+  bool has_idle_faults = false;  // see RunOutcome::idle_faults
+  MetricTotals metrics;          // those of SweepPlan::metrics
+  Histogram failovers;
+  bool ends_in_failover = false;
+  std::optional<Outage> outage;  // the longest
   std::optional<Duration> recovery;
   std::vector<GoalTally> goals;
   std::vector<CheckTally> undecided;  // the checks that decided nothing, and say why
-  std::vector<OverRuns> figures;      // as in SweepPlan::figures; each holds one value or none
 };
 // `random_faults` says whether the nemesis generated the faults.
 SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
                    const Scenario& scenario, const RunOutcome& outcome, bool random_faults);
 
-// The columns of runs.csv from `seed` on, without those of SweepPlan::figures.
-extern const std::string_view row_columns;
+// The first line of runs.csv, from `seed` on.
+std::string row_heading(const SweepPlan& plan);
 
 // The first run with some outcome, kept as an example.
 struct Example {
@@ -107,7 +107,6 @@ struct CellTotals {
   std::uint64_t invoked = 0;
   std::uint64_t ok = 0;
   std::uint64_t open = 0;  // at the end of a run
-  Throughput workload;
   std::uint64_t elections = 0;
   std::uint64_t crashes = 0;
   std::uint64_t dropped = 0;
@@ -117,18 +116,15 @@ struct CellTotals {
   std::optional<Example> first_inconclusive;  // of those that were not starved
   std::optional<Example> first_starved;
   std::vector<UndecidedTotal> undecided;  // sorted by check
-  Histogram latencies;                    // of all operations that returned ok
-  Histogram failures;                     // of the other operations; see sim/measure/latency.h
-  Histogram leaderless;                   // periods without a leader
-  Histogram recoveries;                   // from healing to the first answer in the liveness check
+  std::uint64_t with_idle_faults = 0;     // runs
+  MetricTotals metrics;                   // those of SweepPlan::metrics
+  Histogram failovers;
+  Histogram outages;                 // the longest of each run that had one
+  std::uint64_t final_outages = 0;   // those of them that lasted to the end
+  std::uint64_t open_failovers = 0;  // runs that ended during a failover
+  std::optional<Example> worst_outage;
+  Histogram recoveries;  // from healing to the first answer in the liveness check
   std::vector<GoalTotal> goals;
-  // The variation between the runs that had requests. Latencies are in nanoseconds; throughput is
-  // in successful operations per 1,000 s of the workload.
-  OverRuns mean;
-  OverRuns p50;
-  OverRuns p99;
-  OverRuns throughput;
-  std::vector<OverRuns> figures;  // as in SweepPlan::figures; empty before the first run
 
   std::uint64_t runs() const { return held + violated + inconclusive; }
   std::uint64_t judged() const { return held + violated; }
@@ -137,9 +133,6 @@ struct CellTotals {
   const std::optional<Example>& doubt() const {
     return first_inconclusive || judged() > 0 ? first_inconclusive : first_starved;
   }
-  OverRuns figure(std::size_t i) const { return i < figures.size() ? figures[i] : OverRuns{}; }
-  // Pools the operations of all runs.
-  LatencyFigures latency() const { return latency_figures(latencies, failures); }
   void add(const SweepRow& row);
   void add(const CellTotals& other);
 
@@ -156,7 +149,6 @@ struct CellTotals {
              field("invoked", &CellTotals::invoked).needed(),
              field("ok", &CellTotals::ok).needed(),
              field("open", &CellTotals::open).needed(),
-             field("workload", &CellTotals::workload).needed(),
              field("elections", &CellTotals::elections).needed(),
              field("crashes", &CellTotals::crashes).needed(),
              field("dropped", &CellTotals::dropped).needed(),
@@ -165,19 +157,19 @@ struct CellTotals {
              field("first_inconclusive", &CellTotals::first_inconclusive).needed(),
              field("first_starved", &CellTotals::first_starved).needed(),
              field("undecided", &CellTotals::undecided).needed(),
-             field("latencies", &CellTotals::latencies).needed(),
-             field("failures", &CellTotals::failures).needed(),
-             field("leaderless", &CellTotals::leaderless).needed(),
+             field("with_idle_faults", &CellTotals::with_idle_faults).needed(),
+             field("failovers", &CellTotals::failovers).needed(),
+             field("outages", &CellTotals::outages).needed(),
+             field("final_outages", &CellTotals::final_outages).needed(),
+             field("open_failovers", &CellTotals::open_failovers).needed(),
+             field("worst_outage", &CellTotals::worst_outage).needed(),
              field("recoveries", &CellTotals::recoveries).needed(),
              field("goals", &CellTotals::goals).needed(),
-             field("mean", &CellTotals::mean).needed(),
-             field("p50", &CellTotals::p50).needed(),
-             field("p99", &CellTotals::p99).needed(),
-             field("throughput", &CellTotals::throughput).needed(),
-             field("metrics", &CellTotals::figures).needed()};
+
+             field("metrics", &CellTotals::metrics).needed()};
 
  private:
-  void add_latencies(const SweepRow& row);
+  void add_outages(const Histogram& more, const std::optional<Example>& worst);
   void add_undecided(const UndecidedTotal& more);
 };
 

@@ -117,7 +117,7 @@ class Files(Case):
         self.ballast("run", self.small)
         place = self.folder / "results/small/seed-7"
         self.assertEqual(sorted(path.name for path in place.iterdir()),
-                         ["elections.csv", "history.jsonl", "latency.csv", "manifest.json",
+                         ["history.jsonl", "latency.csv", "manifest.json",
                           "metrics.csv", "report.html", "scenario.resolved.json", "summary.json",
                           "trace.jsonl"])
         self.assertEqual((self.folder / "results/latest").resolve(), place.resolve())
@@ -134,7 +134,7 @@ class Files(Case):
         self.ballast("run", "bug.json", "--out", "out")
         self.ballast("run", self.small, "--trace", "none", "--out", "out")
         self.assertEqual(sorted(os.listdir(self.folder / "out")),
-                         ["elections.csv", "latency.csv", "manifest.json", "metrics.csv",
+                         ["latency.csv", "manifest.json", "metrics.csv",
                           "report.html", "scenario.resolved.json", "summary.json"])
 
     def test_names_tell_changed_scenarios_apart(self):

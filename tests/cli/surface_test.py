@@ -79,7 +79,7 @@ class FromNothing(Case):
         self.assertTrue(self.ballast("run 'my cluster.json' --out out", 0).startswith(
             "my cluster my cluster.json"))
         self.ballast("replay out", 0, "bit for bit")
-        self.ballast("diagnose 'my cluster.json' --observed", (0, 2), "my cluster, seed 1")
+        self.ballast("diagnose 'my cluster.json' --observed", (0, 2), "my cluster seed 1")
         self.ballast("sweep 'my cluster.json' --profile none", (0, 2), "seeds 1..100")
         self.ballast("sweep 'my cluster.json' --emit make --for 1m", 0, "--seeds 1..1000000 ")
         self.ballast("sweep 'my cluster.json' --emit slurm", 0, "--array=1-8")

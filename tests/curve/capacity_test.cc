@@ -33,11 +33,10 @@ std::string config(const std::string& members) { return "nodes.server.config={" 
 const std::string unbatched = R"("max_batch": 1, "max_in_flight": 1000)";
 
 // In seconds, or for each second.
-double value_of(const LoadRun& run, const char* measure) {
+double value_of(const LoadRun& run, std::string_view metric) {
   REQUIRE_MESSAGE(run.trouble.empty(), run.trouble);
-  const Figure* figure = run.measures.find(measure);
-  return static_cast<double>(figure->value) /
-         (figure->info.unit == MetricUnit::duration ? 1e9 : 1e6);
+  const auto value = static_cast<double>(run.metrics.requests.value(metric).value());
+  return value / (metric == "throughput" || metric == "failed" ? 1e6 : 1e9);
 }
 
 double capacity_of(const Scenario& scenario, std::uint32_t clients = 200) {
@@ -53,7 +52,7 @@ void check_mean(const Scenario& scenario, std::uint64_t per_second, double exact
   OverRuns means;
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     const LoadRun run = measure_load(scenario, {per_second * 1000}, seed, 10'000, nullptr);
-    means.add(run.measures.find("mean")->value);
+    means.add(run.metrics.requests.value("mean").value());
   }
   const Estimate mean = means.estimate({999, 1000});
   const double half = static_cast<double>(mean.half_width) / 1024e9;
@@ -125,6 +124,20 @@ TEST_CASE("a card limits a leader to W / ((n - 1) s), and a chain of any length 
   }
 }
 
+TEST_CASE("no algorithm repeats the messages that wait for its card" *
+          needs({"multi_paxos", "viewstamped_replication", "epaxos", "replication"})) {
+  const Settings card{"cpu={}", "nic.bandwidth=1Gbit/s", "nic.backlog=null",
+                      "workload.value_size=10000"};
+  const double leader = 125e6 / (4 * 1e4);
+  for (const std::string algorithm :
+       {"raft", "multi_paxos", "viewstamped_replication", "replica"}) {
+    CAPTURE(algorithm);
+    CHECK(capacity_of(group_of(algorithm, 5, card), 400) == within(6, leader));
+  }
+  // Five cards share the commands, and both PreAccept and Commit carry the value.
+  CHECK(capacity_of(group_of("epaxos", 5, card), 400) >= 0.85 * leader * 5 / 2);
+}
+
 TEST_CASE("the answer to a read carries the value") {
   const Scenario reads = group_of("raft", 1,
                                   {"cpu={}", "nic.bandwidth=1GB/s", "workload.value_size=100000",
@@ -166,6 +179,23 @@ TEST_CASE("each cost counts once, and cores share the steps" * needs({"multi_pax
         within(1, 1 / 50e-6));
 }
 
+TEST_CASE("a read has its own cost") {
+  const std::string cpu = R"(cpu={"request": "50us", "read_request": "10us"})";
+  CHECK(capacity_of(group_of("raft", 1, {cpu})) == within(1, 1 / 50e-6));
+  CHECK(capacity_of(group_of("raft", 1, {cpu, R"(workload.operations={"read": 1})"})) ==
+        within(1, 1 / 10e-6));
+}
+
+TEST_CASE("the replies to a batch of b share one send: 1 / (c + (2 n - 1) c / b)") {
+  for (const int b : {1, 8}) {
+    const Scenario shared =
+        group_of("raft", 3,
+                 {"cpu.batched_reply=0s",
+                  config(R"("max_in_flight": 4, "max_batch": )" + std::to_string(b))});
+    CHECK(capacity_of(shared) == within(2, 1 / (cost_c + 5 * cost_c / b)));
+  }
+}
+
 TEST_CASE("a closed loop keeps Little's law, and each resource the utilisation law") {
   const Scenario raft = group_of("raft", 3, {config(unbatched), "network.latency=1ms"});
   const double alone = value_of(measure_load(raft, {.clients = 1}, 1, 500, nullptr), "mean");
@@ -199,6 +229,22 @@ TEST_CASE("at three times its capacity each algorithm keeps 80 % of its goodput"
     CAPTURE(scheme);
     check_overload(
         group_of("replica", 3, {"disk.flush=200us", config(R"("scheme": ")" + scheme + "\"")}));
+  }
+}
+
+TEST_CASE("slow servers keep 80 % of their goodput although the clients retry" *
+          needs({"multi_paxos", "viewstamped_replication", "replication"})) {
+  for (const std::string algorithm :
+       {"raft", "multi_paxos", "viewstamped_replication", "quorum_store", "replica"}) {
+    CAPTURE(algorithm);
+    Settings slow{R"(cpu={"receive": "50us", "send": "50us", "request": "500us"})",
+                  "workload.keys=1000"};
+    if (algorithm == "replica") slow.push_back(config(R"("scheme": "in_sync_replicas")"));
+    const Scenario scenario = group_of(algorithm, 3, slow);
+    const double capacity = capacity_of(scenario, 150);
+    const LoadRun run =
+        measure_load(scenario, {static_cast<std::uint64_t>(3'000 * capacity)}, 1, 30'000, nullptr);
+    CHECK(value_of(run, "throughput") >= 0.8 * capacity);
   }
 }
 

@@ -35,49 +35,40 @@ class Compare(Case):
         told = json.loads(self.ballast(*words, "--json").stdout)
         self.assertEqual(told["path"], "nodes.balancer.config.policy")
         self.assertTrue(told["same_jobs"])
-        self.assertIsNone(told["warning"])
-        measures = {each["name"]: each for each in told["measures"]}
-        self.assertEqual(list(measures), ["mean", "p50", "p99", "throughput"])
-        mean = {each["of"]: each["value"] for each in measures["mean"]["values"]}
+        self.assertEqual((told["warnings"], told["winner"]), ([], "least_loaded"))
+        mean = {each["of"]: each["mean_ns"]["value"] for each in told["values"]}
         self.assertGreater(mean["random"], mean["round_robin"])
         self.assertGreater(mean["round_robin"], mean["least_loaded"])
-        for each in measures["mean"]["differences"]:
-            self.assertAlmostEqual(each["value"], mean[each["of"]] - mean[each["minus"]], delta=1)
-            self.assertEqual(each["real"], abs(each["value"]) > each["half_width"])
-        real = {(d["of"], d["minus"]): d["real"] for d in measures["mean"]["differences"]}
-        self.assertTrue(real["random", "least_loaded"])
+        pairs = [each for each in told["differences"] if each["metric"] == "mean"]
+        self.assertEqual(len(pairs), 3)
+        for each in pairs:
+            value, half = each["difference"]["value"], each["difference"]["half_width"]
+            self.assertAlmostEqual(value / (mean[each["of"]] - mean[each["minus"]]), 1, delta=0.05)
+            self.assertEqual(each["significant"], abs(value) > half)
 
-    def test_chosen_measures_do_not_hide_a_backlog(self):
+    def test_chosen_metrics_do_not_hide_a_backlog(self):
         words = ("compare", "equal.json", "--until", "500ms", "--seeds", "1..2", "--vary",
-                 "nodes.endpoint.count=2,10", "--measures")
+                 "nodes.endpoint.count=2,10", "--metrics")
         shown = self.ballast(*words, "p50", "--out", "saved").stdout
-        self.assertRegex(shown, r"still open at the end\n  2 +[678]\d\.\d %")
+        self.assertRegex(shown, r"2: [678]\d\.\d % of the requests were still open")
         self.assertNotIn("p99", shown)
         self.assertEqual((self.folder / "saved/summary.json").read_text(),
                          self.ballast(*words, "p50", "--json").stdout)
         told = self.ballast(*words, "maen,thruput", code=64).stderr
         self.assertRegex(told, '"maen"; did you mean.*mean.*\n.*"thruput"')
 
-    def test_an_irrelevant_setting_makes_no_real_difference(self):
+    def test_an_irrelevant_setting_makes_no_significant_difference(self):
         told = json.loads(self.ballast(
             "compare", "equal.json", "--until", "2s", "--seeds", "1..4", "--json",
             "--vary", "queue_limit=1000000,2000000").stdout)
-        self.assertFalse(any(d["real"] for m in told["measures"] for d in m["differences"]))
+        self.assertFalse(any(each["significant"] for each in told["differences"]))
+        self.assertIsNone(told["winner"])
 
     def test_the_same_is_shown_for_any_number_of_jobs(self):
         words = ("compare", "equal.json", "--until", "2s", "--seeds", "1..4", "--vary",
                  "policy=random,least_loaded", "--jobs")
         one = self.ballast(*words, 1).stdout
         self.assertEqual(one, self.ballast(*words, 3).stdout)
-        self.assertIn("random", one)
-        self.assertIn("real", one)
-        self.assertIn("the same requests", one)
-
-    def test_pairs_without_any_difference_get_no_rows(self):
-        shown = self.ballast("compare", "equal.json", "--until", "1s", "--seeds", "1..2", "--vary",
-                             "queue_limit=1000000,2000000,3000000").stdout
-        self.assertIn("no difference with any seed", shown)
-        self.assertNotIn(" - ", shown)
 
     def test_usage_errors(self):
         says = {
@@ -117,22 +108,15 @@ class Failures(Case):
             "workload": {"arrivals": {"poisson": "600/s"}, "timeout": "2s", "retry_after": None},
             "faults": [{"at": "0s", "crash": {"nodes": [2]}}]}), encoding="utf-8")
 
-    def test_latencies_are_not_compared_if_failures_differ(self):
+    def test_failures_count_as_timeouts_and_decide(self):
         words = ("compare", "dead.json", "--vary", "policy=round_robin,least_loaded", "--seeds",
                  "1..4")
         told = json.loads(self.ballast(*words, "--json").stdout)
-        robin, least = told["failed"]["values"]
-        self.assertAlmostEqual(robin["share"], 1 / 6, delta=0.01)
-        self.assertLess(least["share"], 0.05)
-        measures = {each["name"]: each for each in told["measures"]}
-        for name in ("mean", "p50", "p99"):
-            difference, = measures[name]["differences"]
-            self.assertEqual((difference["real"], difference["failures_differ"]), (False, True))
-        # A request without an answer counts as its timeout at least.
-        self.assertGreaterEqual(measures["p99"]["values"][0]["value"], 2e9)
-        shown = self.ballast(*words).stdout
-        self.assertLess(shown.index("requests that failed"), shown.index("mean"))
-        self.assertIn("more failed", shown)
+        robin, least = told["values"]
+        self.assertAlmostEqual(robin["failed"]["value"], 1 / 6, delta=0.01)
+        self.assertLess(least["failed"]["value"], 0.05)
+        self.assertGreaterEqual(robin["p99_ns"]["value"], 2e9)
+        self.assertEqual(told["winner"], "least_loaded")
 
     def test_a_run_says_first_what_failed(self):
         shown = self.ballast("run", "dead.json", "--out", "run").stdout
@@ -151,13 +135,11 @@ class Failures(Case):
         markdown = (self.folder / "out/summary.md").read_text()
         compared = json.loads(self.ballast("compare", "dead.json", "--vary", "policy=" + policies,
                                            "--seeds", "1..4", "--json").stdout)
-        p99 = next(each for each in compared["measures"] if each["name"] == "p99")
-        for cell, value in zip(cells, p99["values"]):
-            self.assertEqual(int(cell["p99_ns"]), value["value"])
+        for cell, value in zip(cells, compared["values"], strict=True):
+            self.assertEqual(int(cell["p99_ns"]), value["p99_ns"]["value"])
         self.assertEqual(int(cells[0]["p99_ns"]), 2_000_000_000)
-        self.assertIn("| 2.00 s |", markdown)
-        row = next(line for line in shown.splitlines() if "policy=round_robin" in line)
-        self.assertRegex(row, r"16\.\d %.* 2\.0+ s \+- ")
+        self.assertIn("| 2 s |", markdown)
+        self.assertRegex(shown, r"round_robin.* 16\.\d %.* 2 s")
 
 
 class NothingToCompare(Case):

@@ -26,10 +26,9 @@ class Curve(simulator.Case):
         return self.play(scenario, code, *parts, verb="curve", options=QUICK + options, **more)
 
     def test_capacity_and_bottleneck_of_uneven_servers(self):
-        self.curve(ENDPOINTS, "--vary policy=round_robin,least_loaded --objective p99=300ms",
-                   "no faults", "n3's workers", "least_loaded has the lowest p99",
-                   "the highest capacity")
+        self.curve(ENDPOINTS, "--vary policy=round_robin,least_loaded --objective p99=300ms")
         turns, least = self.summary()["lines"]
+        self.assertRegex(turns["bottleneck"], "of slow$")
         self.assertAlmostEqual(turns["capacity"] / (2 * 50), 1, delta=0.07)
         self.assertAlmostEqual(least["capacity"] / (200 + 50), 1, delta=0.07)
         for line in turns, least:
@@ -42,14 +41,14 @@ class Curve(simulator.Case):
     def test_each_resource_is_named_when_it_is_the_limit(self):
         large = {"workload": {**RAFT["workload"], "value_size": 10000}}
         for more, named in (
-                ({"cpu": COSTS}, "'s processor, "),
-                ({"cpu": COSTS, "nic": {"bandwidth": "100Mbit/s"}, **large},
-                 "% busy, mostly sending AppendEntries"),
-                ({"cpu": COSTS, "disk": {"bandwidth": "20MB/s"}, **large}, "'s disk, "),
+                ({"cpu": COSTS}, "CPU"),
+                ({"cpu": COSTS, "nic": {"bandwidth": "100Mbit/s"}, **large}, "NIC"),
+                ({"cpu": COSTS, "disk": {"bandwidth": "20MB/s"}, **large}, "disk"),
                 ({"cpu": COSTS, "network": {"latency": "50ms"},
                   "nodes": {"server": {**RAFT["nodes"]["server"], "config": {"max_pending": 20}}}},
-                 "admission control")):
-            self.curve(RAFT, "", named, **more)
+                 "max_pending")):
+            self.curve(RAFT, **more)
+            self.assertEqual(self.summary()["lines"][0]["bottleneck"], named + " of server")
 
     def test_the_result_does_not_depend_on_the_number_of_jobs(self):
         summaries = []
@@ -74,14 +73,14 @@ class Curve(simulator.Case):
                     "arrivals": {"poisson": "30000/s"}}
         self.play(RAFT, 0, "refused for overload", "linearizable", nodes=nodes, workload=workload,
                   duration="1100ms", network={"latency": "100us", "duplicate": "5%"})
-        self.curve(RAFT, "", "'s processor", nodes=nodes, workload=workload)
+        self.curve(RAFT, "", "CPU of server", nodes=nodes, workload=workload)
 
     def test_limits_of_a_resource_without_costs_get_a_note(self):
         self.play(RAFT, 0, "cpu.overtake_after has no effect", "nic.backlog has no effect",
                   cpu={"overtake_after": "1ms"}, nic={"backlog": "5ms"}, duration="1s")
 
     def test_given_loads_bracket_the_capacity(self):
-        self.curve(RAFT, "--load 1000/s,90000/s", "/s to 90,000/s", "'s processor", cpu=COSTS)
+        self.curve(RAFT, "--load 1000/s,90000/s", "/s to 90,000/s", "CPU of server", cpu=COSTS)
 
     def test_the_faults_of_the_scenario_stay(self):
         crash = [{"at": "3s", "crash": "leader", "for": "1s"}]
@@ -96,7 +95,7 @@ class Curve(simulator.Case):
                    workload={"script": [{"at": "1s", "write": 1}]})
         self.curve(ENDPOINTS, "--vary load=10%,20%", "--load or --clients", code=64)
         self.curve(ENDPOINTS, "--load fast", "such as 500/s", code=64)
-        self.curve(ENDPOINTS, "--objective p98=1ms", "p99", code=64)
+        self.curve(ENDPOINTS, "--objective q99=1ms", "p99", code=64)
         self.curve(ENDPOINTS, "--until 1s", "the run ended at 1.000 s", code=2)
 
     def test_without_matplotlib_the_table_still_comes(self):
@@ -117,8 +116,15 @@ class Curve(simulator.Case):
         own = resolved["nodes"]["server"]["cpu"]
         self.assertEqual((own["receive"], own["send"], own["cores"]), ("10us", "1us", 2))
         self.assertEqual(resolved["nic"]["bandwidth"], "1Gbit/s")
+        self.play({"hardware": "logcabin", "nodes": nodes}, (0, 2),
+                  options="--set disk.flush.lognormal.median=1ms")
         self.play(RAFT, 65, "logcabin", hardware="logcabbin")
         self.play(RAFT, 0, "value_size has no effect", workload={"value_size": 9})
+
+    def test_a_preset_says_where_the_scenario_leaves_it(self):
+        self.curve(RAFT, "--load 100 --vary count=3,7 --set value_size=256", hardware="etcd")
+        note, = self.summary()["notes"]
+        self.assertRegex(note, "raft on 3 servers.* to 7 servers$")
 
     def test_a_sweep_names_its_profile_and_draws_costs(self):
         profile = {"name": "costly", "families": [], "cpu_share": 1}
@@ -152,7 +158,8 @@ class Fit(simulator.Case):
         self.assertEqual([abs(p["error"]) < 0.03 for p in told["points"] if p["predicted"]],
                          [True, True])
         self.assertIn(send["value"], (self.folder / "fitted.json").read_text())
-        self.ballast("fit fitted.json m.csv --requests 1000", 0, "predicted median error 0.")
+        again = json.loads(self.ballast("fit fitted.json m.csv --requests 1000 --json", 0))
+        self.assertEqual(again["points"], told["points"])
 
     def test_settings_that_the_data_cannot_determine_are_named(self):
         rows = [row for row in self.ROWS if not row.startswith("1,1,")]
@@ -167,6 +174,7 @@ class Fit(simulator.Case):
                                    "--json --free cpu.receive"))
         self.assertEqual(told["settings"][0]["path"], "cpu.receive.exponential.mean")
         self.assertLess(abs(told["points"][0]["error"]), 0.05)
+        self.assertIsNone(told["settings"][0]["uncertainty"])  # one point supports no interval
 
     def test_the_step_of_an_inference_server_comes_back(self):
         scenario = simulator.shipped("inference/formula") | {"duration": "10s"}

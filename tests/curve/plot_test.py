@@ -86,11 +86,13 @@ class Plots(unittest.TestCase):
         self.assertLessEqual({"detection", "metrics"}, self.drawn("detector"))
 
     def test_each_result_gives_every_kind_that_it_has_data_for(self):
-        self.assertEqual(self.drawn("raft"), {"cdf", "ccdf", "time", "elections", "messages"})
-        self.assertEqual(self.drawn("run"),
+        self.assertEqual(self.drawn("raft"), {"time", "ccdf"})
+        self.assertEqual(self.drawn("raft", "all"),
+                         {"cdf", "ccdf", "time", "elections", "messages"})
+        self.assertEqual(self.drawn("run", "all"),
                          {"cdf", "ccdf", "time", "queue", "balance", "messages"})
-        self.assertEqual(self.drawn("grid"),
-                         {"throughput", "cdf", "ccdf", "heat", "messages", "spread"})
+        self.assertEqual(self.drawn("grid", "all"),
+                         {"throughput", "cdf", "ccdf", "heat", "messages", "spread", "metrics"})
         for name in ("raft", "run", "grid"):
             for picture in (self.folder / name / "plots").iterdir():
                 start = picture.read_bytes()[:8]
@@ -104,9 +106,9 @@ class Plots(unittest.TestCase):
                                                    "SOURCE_DATE_EPOCH": "1", "MPLBACKEND": "svg",
                                                    "PYTHONHASHSEED": "7"})):
             for name in ("raft", "grid"):
-                self.plot(name, "--out", f"{out}/{name}", environment=environment)
+                self.plot(name, "all", "--out", f"{out}/{name}", environment=environment)
             files = sorted((self.folder / out).rglob("*.*"))
-            self.assertEqual(len(files), 22)
+            self.assertEqual(len(files), 24)
             digests.append([(file.name, hashlib.sha256(file.read_bytes()).hexdigest())
                             for file in files])
         self.assertEqual(*digests)
@@ -137,30 +139,31 @@ class Plots(unittest.TestCase):
         subprocess.run([BALLAST, "plot", "run", "--title", "Ours", "cdf", "--out", "ours"],
                        cwd=self.folder, stdout=terminal, stderr=terminal, check=True,
                        env={**os.environ, "TERM": "xterm"})
-        self.assertIn(b"drawing cdf, 1 of 1", os.read(screen, 4096))
+        self.assertIn(b"drawing cdf", os.read(screen, 4096))
         text = (self.folder / "ours/cdf.svg").read_text(encoding="utf-8")
         self.assertRegex(text, "(?s)<!-- Ours -->.*of the requests failed")
 
     def test_a_comparison_is_one_picture_with_its_intervals(self):
         told = json.loads(self.ballast(
-            "compare", "balance.json", "--plot", "--measures", "mean", "--json", "--vary",
+            "compare", "balance.json", "--plot", "--metrics", "mean", "--json", "--vary",
             'policy=random,{"power_of_d_choices":{"choices":2}},{"random":{}}'))
         saved = self.folder / "results/balance/compare-policy"
         self.assertEqual(sorted(os.listdir(saved / "plots")), ["compare.png", "compare.svg"])
-        (ax,) = measures.compare(data.read(saved)).axes
+        (ax,) = metrics.compare(data.read(saved)).axes
         self.assertEqual([label.get_text() for label in ax.get_yticklabels()],
                          ["random", "power_of_d_choices (choices 2)", "random"])
-        for (_, _, bars), each in zip(ax.containers, told["measures"][0]["values"], strict=True):
+        for (_, _, bars), row in zip(ax.containers, told["values"], strict=True):
+            each = row["mean_ns"]
             low, high = bars[0].get_segments()[0][:, 0] * 1e9
             self.assertAlmostEqual(low, each["value"] - each["half_width"], delta=1)
             self.assertAlmostEqual(high, each["value"] + each["half_width"], delta=1)
         self.assertEqual([dot.get_markerfacecolor() == "white" for dot, _, _ in ax.containers],
                          [False, False, True])
 
-    def test_no_choice_of_measures_hides_failed_requests(self):
-        self.ballast("compare", "balance.json", "--measures", "p50", "--vary", "queue_limit=1,99",
+    def test_no_choice_of_metrics_hides_failed_requests(self):
+        self.ballast("compare", "balance.json", "--metrics", "p50", "--vary", "queue_limit=1,99",
                      "--set=workload.arrivals.poisson=450/s", "--out", "refusing")
-        fig = measures.compare(data.read(self.folder / "refusing"), ["p50"])
+        fig = metrics.compare(data.read(self.folder / "refusing"), ["p50"])
         self.assertEqual([ax.get_title("left") for ax in fig.axes],
                          ["requests that failed", "requests still open at the end", "p50 latency"])
 
@@ -177,14 +180,14 @@ class Plots(unittest.TestCase):
         with self.assertRaisesRegex(data.NoData, "--trace-cap"):
             inference.over_time(data.read(self.folder / "gpus"))
 
-    def test_measures_of_a_sweep_are_lines_along_its_number(self):
+    def test_metrics_of_a_sweep_are_lines_along_its_number(self):
         results = data.read(self.folder / "grid")
-        line = measures.figures(results, ["throughput"]).axes[-1].containers[0][0]
+        line = metrics.of_sweep(results, ["throughput"]).axes[-1].containers[0][0]
         self.assertEqual(list(line.get_xdata()), [50, 150, 250])
         for offered, answered in line.get_xydata():
             self.assertAlmostEqual(answered / offered, 1, delta=0.2)
         with self.assertRaisesRegex(data.NoData, "did you mean throughput"):
-            measures.figures(results, ["thruput"])
+            metrics.of_sweep(results, ["thruput"])
 
     def test_a_first_plot_announces_the_installation(self):
         scripts = self.folder / "first"
@@ -198,15 +201,29 @@ class Plots(unittest.TestCase):
         self.assertRegex(told.stderr, "installs matplotlib.* minutes\ninstalling\n.* need matplot")
         self.assertEqual(told.returncode, 69)
 
-    def test_a_curve_has_two_panels_and_marks_its_overload(self):
+    def test_a_curve_shows_overload_and_only_the_intervals_that_it_has(self):
         told = self.ballast("curve", "balance.json", "--vary", "policy=random,least_loaded",
                             "--requests", "1000", "--out", "curve")
         self.assertIn("curve/plots/curve.png", told)
         drawn = (self.folder / "curve/plots/curve.svg").read_text(encoding="utf-8")
-        for words in "median latency", "99th percentile", "least_loaded", "goodput in overload":
+        for words in "p50", "p99", "least_loaded", "in overload", "95 % interval":
             self.assertIn(words, drawn)
         again = json.loads(self.plot("curve", "--json").stdout)["pictures"][1]
         self.assertEqual((self.folder / again).read_text(encoding="utf-8"), drawn)
+
+    def test_one_seed_promises_no_interval(self):
+        self.ballast("curve", "balance.json", "--seeds=1", "--requests=500", "--out", "one")
+        self.assertNotIn("interval", (self.folder / "one/plots/curve.svg").read_text("utf-8"))
+
+    def test_a_sweep_of_a_failover_draws_its_outages_and_any_metric(self):
+        self.ballast("sweep", ROOT / "scenarios/guide/regions.json", "--seeds=1..3", "--plot",
+                     "--out", "down")
+        self.assertTrue((self.folder / "down/plots/outages.png").exists())
+        for name in "down", "raft":
+            self.assertEqual(self.drawn(name, "--metrics", "p95,availability"), {"metrics"})
+        run, = data.read(self.folder / "raft").series
+        run.add_percentile("p50.0")
+        self.assertEqual(run.metrics["p50.0"], run.metrics["p50"])
 
     def test_a_sweep_over_the_load_is_one_over_throughput(self):
         self.ballast("sweep", "balance.json", "--profile", "none", "--seeds", "1..2",
@@ -314,7 +331,8 @@ class Numbers(unittest.TestCase):
                      "p99_ns": str(p99 // k)}
                     for k in (1, 2)]
             return data.Series("", [], [], runs=runs, cell=row, failed=failed, values={
-                "workload.arrivals.poisson": load, "policy": "a"})
+                "workload.arrivals.poisson": load, "policy": "a"},
+                metrics={"p99": data.Metric(p99 / 1e9, 0, "duration")})
 
         cells = [cell("90/s", 0.0, 4 * 10**6), cell("100/s", 0.162, 5 * 10**9)]
         results = data.Results("", "", "", cells, ["workload.arrivals.poisson", "policy"], True)
@@ -361,12 +379,12 @@ class Numbers(unittest.TestCase):
     def test_keys_that_moved_add_up_over_time(self):
         rows = [{"to_ns": str(second * 10**9), "moved": moved}
                 for second, moved in ((1, "0"), (2, "3"), (3, "2"))]
-        one = data.Series("x", [], [], metrics=rows)
+        one = data.Series("x", [], [], samples=rows)
         results = data.Results("", "", "", [one], [])
         line = timeline.moves(results).axes[0].lines[0]
         self.assertEqual(list(line.get_xdata()), [0.0, 1.0, 2.0, 3.0])
         self.assertEqual(list(line.get_ydata()), [0, 0, 3, 5])
-        one.metrics = rows[:1]
+        one.samples = rows[:1]
         with self.assertRaises(data.NoData):
             timeline.moves(results)
 
@@ -418,7 +436,7 @@ if __name__ == "__main__":
     import data
     import grids
     import inference
-    import measures
+    import metrics
     import style
     import tails
     import timeline

@@ -14,15 +14,15 @@ TEST_CASE("requests that failed count in every quantile") {
   Histogram failed;
   for (int i = 0; i < 84; ++i) answered.record(10_ms);
   for (int i = 0; i < 16; ++i) failed.record(5_s);
-  const LatencyFigures all = latency_figures(answered, failed);
+  const LatencySummary all = latency_summary(answered, failed);
   CHECK(all.requests == 100);
   CHECK(all.failed == 16);
   CHECK(all.p50 < 11_ms);
   CHECK(all.p90 == 5_s);
   CHECK(all.p99 == 5_s);
   CHECK(all.mean == Duration{808'400'000});
-  CHECK(latency_figures(answered, {}).p99 == 10_ms);
-  CHECK(latency_figures({}, {}).requests == 0);
+  CHECK(latency_summary(answered, {}).p99 == 10_ms);
+  CHECK(latency_summary({}, {}).requests == 0);
 }
 
 TEST_CASE("a share is never rounded to 0 % or 100 %") {

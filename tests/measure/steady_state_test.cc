@@ -37,10 +37,10 @@ std::string all_of(const std::vector<std::string>& sentences) {
 TEST_CASE("an M/M/1 queue at half load shows the mean and the quantiles of theory") {
   const StatisticsReport report = after(mm1(1, 50), 400'000);
   CHECK(report.problems.empty());
-  CHECK(in_ms(report.of(Metric::mean)) == doctest::Approx(2.0).epsilon(0.02));
-  CHECK(in_ms(report.of(Metric::p50)) == doctest::Approx(1.3863).epsilon(0.02));
-  CHECK(in_ms(report.of(Metric::p90)) == doctest::Approx(4.6052).epsilon(0.02));
-  CHECK(in_ms(report.of(Metric::p99)) == doctest::Approx(9.2103).epsilon(0.04));
+  CHECK(in_ms(report.of(LatencyStatistic::mean)) == doctest::Approx(2.0).epsilon(0.02));
+  CHECK(in_ms(report.of(LatencyStatistic::p50)) == doctest::Approx(1.3863).epsilon(0.02));
+  CHECK(in_ms(report.of(LatencyStatistic::p90)) == doctest::Approx(4.6052).epsilon(0.02));
+  CHECK(in_ms(report.of(LatencyStatistic::p99)) == doctest::Approx(9.2103).epsilon(0.04));
   CHECK(report.measured > 300'000);
   CHECK(report.measured + report.cut <= 400'000);
 }
@@ -61,7 +61,7 @@ TEST_CASE("an initial transient is discarded and reported") {
   CHECK(report.cut >= 950);
   CHECK(report.cut <= 4'000);
   CHECK(report.cut_until.ns == static_cast<std::int64_t>(report.cut) * 1'000'000);
-  CHECK(in_ms(report.of(Metric::mean)) == doctest::Approx(119.5).epsilon(0.01));
+  CHECK(in_ms(report.of(LatencyStatistic::mean)) == doctest::Approx(119.5).epsilon(0.01));
   CHECK(report.problems.empty());
 }
 
@@ -114,7 +114,7 @@ TEST_CASE("a run ends when it is as precise as asked, and not before") {
   const StatisticsReport report = seen.report();
   CHECK(report.converged);
   CHECK(report.shortfall().empty());
-  CHECK(in_ms(report.of(Metric::mean)) == doctest::Approx(2.0).epsilon(0.04));
+  CHECK(in_ms(report.of(LatencyStatistic::mean)) == doctest::Approx(2.0).epsilon(0.04));
   // Theory needs about 100,000 for 2 % (4 * 10^5 / 2^2), and it is looked at again after that.
   CHECK(queue.arrived() > 60'000);
   CHECK(queue.arrived() < 400'000);
@@ -141,9 +141,9 @@ TEST_CASE("operations that fail are in the quantiles, not in the mean, and are c
   }
   const StatisticsReport report = seen.report();
   CHECK(report.not_ok * 9 == report.measured);
-  REQUIRE(report.of(Metric::p99));
-  CHECK((report.of(Metric::p99)->mean >> fine_bits) > 4'900'000);
-  CHECK((report.of(Metric::mean)->mean >> fine_bits) < 1'100);
+  REQUIRE(report.of(LatencyStatistic::p99));
+  CHECK((report.of(LatencyStatistic::p99)->mean >> fine_bits) > 4'900'000);
+  CHECK((report.of(LatencyStatistic::mean)->mean >> fine_bits) < 1'100);
 }
 
 // Of 1,000 replications 93 to 97 % must cover the truth; a few dozen here, for it takes long.
@@ -161,8 +161,8 @@ TEST_CASE("intervals with 95 % confidence cover the truth that often") {
       return std::abs(static_cast<double>(e->mean) - truth * 1024e6) <=
              static_cast<double>(e->half_width);
     };
-    of_mean += covers(report.of(Metric::mean), 2.0);
-    of_p90 += covers(report.of(Metric::p90), 4.605170);
+    of_mean += covers(report.of(LatencyStatistic::mean), 2.0);
+    of_p90 += covers(report.of(LatencyStatistic::p90), 4.605170);
   }
   MESSAGE("of " << replications << " intervals " << of_mean << " cover the mean, and " << of_p90
                 << " p90");
@@ -188,7 +188,7 @@ TEST_CASE("intervals of runs that end when they are precise enough cover the tru
     SteadyState seen(spec);
     Lindley queue = mm1(5'000 + static_cast<std::uint64_t>(i), 50);
     while (!seen.enough()) queue.arrive(seen);
-    const Estimate mean = *seen.report().of(Metric::mean);
+    const Estimate mean = *seen.report().of(LatencyStatistic::mean);
     covers += std::abs(static_cast<double>(mean.mean) - 2 * 1024e6) <=
               static_cast<double>(mean.half_width);
   }
@@ -212,7 +212,7 @@ TEST_CASE("a mean does not converge before the rare long queues have been sample
     while (!seen.enough()) stations.arrive(seen);
     CHECK(stations.arrived() > 30'000);
     CHECK(stations.arrived() < 1'500'000);
-    const Estimate mean = *seen.report().of(Metric::mean);
+    const Estimate mean = *seen.report().of(LatencyStatistic::mean);
     covers += std::abs(static_cast<double>(mean.mean) - truth * 1024e6) <=
               static_cast<double>(mean.half_width);
     too_low += static_cast<double>(mean.mean) < truth * 1024e6;

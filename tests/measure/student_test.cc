@@ -108,11 +108,11 @@ TEST_CASE("paired differences detect an effect that unpaired ones miss") {
   const std::vector<Difference> pairs = differences(values, {95, 100});
   REQUIRE(pairs.size() == 1);
   CHECK(pairs[0].estimate.mean == doctest::Approx(-99'050).epsilon(1e-3));
-  CHECK(pairs[0].is_real());
+  CHECK(pairs[0].is_significant());
   CHECK(pairs[0].gain_milli > 1'000'000);
   values[1] = values[0];
   values[1][3] += 10;
-  CHECK_FALSE(differences(values, {95, 100})[0].is_real());
+  CHECK_FALSE(differences(values, {95, 100})[0].is_significant());
 }
 
 TEST_CASE("with many alternatives, each is compared with the first") {

@@ -52,7 +52,7 @@ class Findings(Case):
                   faults=[{"at": "3s", "crash": "follower", "for": "1s"}])
         self.assertNotIn("No request succeeded", self.shown)
         self.tell("viewstamped_replication/too_many_crashes")
-        self.find("to the end of the run$")
+        self.find("to the end of the run: no leader")
 
     def test_a_time_without_requests_is_no_outage(self):
         script = [{"at": at, "write": 1} for at in ("1s", "2.1s", "50s")]
@@ -63,7 +63,7 @@ class Findings(Case):
 
     def test_the_clients_behind_a_partition_are_named(self):
         self.tell("guide/regions")
-        self.find("^All 10 failed requests were those of c1$")
+        self.find("^All failed requests were those of c1$")
 
     def test_a_second_chosen_value_is_told(self):
         self.tell("bugs/paxos_no_ballots")

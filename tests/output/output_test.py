@@ -129,9 +129,9 @@ class FilesOfOthers(OutputCase):
         (self.folder / "link.html").symlink_to("empty.html")
         self.ballast(*self.check, "--html", "link.html")
         self.assertTrue((self.folder / "link.html").is_symlink())
-        self.assertIn("<svg", (self.folder / "empty.html").read_text())
+        self.assertIn('"operations"', (self.folder / "empty.html").read_text())
         shown = self.ballast(*self.check, "--html", "/dev/stdout").stdout
-        self.assertIn("<svg", shown)
+        self.assertIn('"operations"', shown)
         os.mkfifo(self.folder / "pipe")
         self.ballast(*self.check, "--html", "pipe", code=73, timeout=20)
         self.assertEqual(list(self.folder.glob("*.tmp-*")), [])

@@ -141,9 +141,9 @@ TEST_CASE("the time without a leader is measured") {
     "faults": [ { "at": "2s", "crash": "leader" } ] })");
   const RunOutcome outcome = run(scenario);
   REQUIRE(outcome.elections == 2);
-  REQUIRE(outcome.leaderless.count() == 2);
-  // From the start and from the crash: a timeout and a round trip. Followers have heard of the
+  REQUIRE(outcome.failovers.count() == 1);
+  // A timeout and a round trip. Followers have heard of the
   // leader a heartbeat ago at most.
-  CHECK(outcome.leaderless.min() > 80_ms);
-  CHECK(outcome.leaderless.max() < 210_ms);
+  CHECK(outcome.failovers.min() > 80_ms);
+  CHECK(outcome.failovers.max() < 210_ms);
 }

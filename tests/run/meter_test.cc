@@ -1,10 +1,11 @@
-// Meters: what they see of a run, and how their figures reach sweeps and comparisons.
+// Meters: what they see of a run, and how their metrics reach sweeps and comparisons.
 #include "sim/protocol/checking/meter.h"
 
 #include <doctest/doctest.h>
 
 #include "sim/curve/compare.h"
-#include "sim/run/figures.h"
+#include "sim/measure/metric.h"
+#include "sim/output/result.h"
 #include "sim/sweep/part.h"
 #include "tests/support/needs.h"
 #include "tests/support/scenario_text.h"
@@ -32,7 +33,7 @@ struct TestMeter final : Meter {
     ++count;
     if (arrives) longest = std::max(longest, *arrives - at);
   }
-  void report(Figures& out, Time) override {
+  void report(MetricValues& out, Time) override {
     out.set(messages, count);
     out.set(delay, longest);
     out.set(paused_for, std::max(pause, Duration{}));
@@ -56,15 +57,16 @@ TEST_CASE("meters: a meter sees the truth, and runs only for its algorithms" * n
   const RunOutcome outcome = run(metered("echo", "3ms", R"(
       {"at": "10ms", "for": "7ms", "pause": "n1"},
       {"at": "50ms", "for": "5ms", "crash": ["n1", "n2"]})"));
-  REQUIRE(outcome.figures.all().size() == 4);
-  CHECK(outcome.figures.find(messages.name)->value == outcome.counters.sent);
-  CHECK(outcome.figures.find(delay.name)->value == 3'000'000);
-  CHECK(outcome.figures.find(paused_for.name)->value == 7'000'000);
-  CHECK(outcome.figures.find(boots_per_crash.name)->value == 1'000'000);
-  CHECK(run(metered("paxos", "3ms")).figures.all().empty());
+  for (const MetricInfo& each : {messages, delay, paused_for, boots_per_crash})
+    REQUIRE(outcome.metrics.find(each.name) != nullptr);
+  CHECK(outcome.metrics.find(messages.name)->value == outcome.counters.sent);
+  CHECK(outcome.metrics.find(delay.name)->value == 3'000'000);
+  CHECK(outcome.metrics.find(paused_for.name)->value == 7'000'000);
+  CHECK(outcome.metrics.find(boots_per_crash.name)->value == 1'000'000);
+  CHECK(run(metered("paxos", "3ms")).metrics.find(delay.name) == nullptr);
 }
 
-TEST_CASE("meters: a sweep has a column for each figure, and skips runs without a value") {
+TEST_CASE("meters: a sweep has a column for each metric, and skips runs without a value") {
   LoadedPlan loaded;
   loaded.seeds = SeedList::parse("1..2");
   CellTotals totals;
@@ -76,33 +78,37 @@ TEST_CASE("meters: a sweep has a column for each figure, and skips runs without 
     totals.add(row);
   }
   CHECK(csv_header(loaded.plan)
-            .ends_with("fingerprint,test_messages,test_delay_ns,test_paused_ns,test_boots\n"));
+            .ends_with(",test_messages,test_delay_ns,test_paused_ns,test_boots\n"));
   CellTotals merged;
   merged.add(totals);
-  CHECK(figure_words(delay.unit, merged.figure(1)) == "3.5 ms +- 19.1 ms");
-  CHECK(figure_words(boots_per_crash.unit, merged.figure(3)) == "-");
+  const auto text = [&](const MetricInfo& info) {
+    const std::vector<Metric>& metrics = loaded.plan.metrics;
+    return estimate_cell(info.unit, merged.metrics.estimate(metrics, index_of(metrics, info.name)))
+        .text;
+  };
+  CHECK(text(delay) == "3.5 ms +- 19.1 ms");
+  CHECK(text(boots_per_crash) == "-");
 }
 
-TEST_CASE("meters: a comparison pairs the variants that have a figure" * needs({"paxos"})) {
+TEST_CASE("meters: a comparison pairs the variants that have a metric" * needs({"paxos"})) {
   SeedList seeds = SeedList::parse("1..3");
   Trials trials(1, 0, nullptr);
   const PairedComparison result =
       compare_variants({metered("paxos", "1ms"), metered("echo", "2ms"), metered("echo", "5ms")},
-                       seeds, {95, 100}, trials);
-  REQUIRE(result.figures.size() == 3);
-  REQUIRE(result.figures[1].differences.size() == 1);
-  const Difference& pair = result.figures[1].differences.front();
-  CHECK((pair.a == 1 && pair.b == 2 && pair.is_real()));
-  CHECK(figure_words(delay.unit, pair.estimate.mean, 1 << fine_bits) == "-3 ms");
+                       metrics_for(metered("echo", "2ms")), seeds, {95, 100}, trials);
+  REQUIRE(result.of(delay.name).differences.size() == 1);
+  const Difference& pair = result.of(delay.name).differences.front();
+  CHECK((pair.a == 1 && pair.b == 2 && pair.is_significant()));
+  CHECK(metric_words(delay.unit, pair.estimate.mean, 1 << fine_bits) == "-3 ms");
 }
 
 TEST_CASE("meters: small values keep their digits") {
-  CHECK(figure_words(MetricUnit::count, 1, 5000) == "0.0002");
-  CHECK(figure_words(MetricUnit::count, 123'456) == "123456");
-  CHECK(figure_words(MetricUnit::share, 7'812) == "0.781 %");
-  CHECK(figure_words(MetricUnit::share, 999'999) == "99.999 %");
-  CHECK(figure_decimal(MetricUnit::share, 7'812) == "0.007812");
-  CHECK(figure_decimal(MetricUnit::duration, 5, 3) == "2");
+  CHECK(metric_words(MetricUnit::count, 1, 5000) == "0.0002");
+  CHECK(metric_words(MetricUnit::count, 123'456) == "123456");
+  CHECK(metric_words(MetricUnit::share, 7'812) == "0.781 %");
+  CHECK(metric_words(MetricUnit::share, 999'999) == "99.999 %");
+  CHECK(metric_decimal(MetricUnit::share, 7'812) == "0.007812");
+  CHECK(metric_decimal(MetricUnit::duration, 5, 3) == "2");
 }
 
 }  // namespace

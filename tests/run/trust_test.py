@@ -260,6 +260,13 @@ class Progress(Case):
         self.flaws("only_n1 dedupes " + line.replace("7", "1"))
         self.sweep(scenario, 12, 0, "12 held", options="--profile none")
 
+    def test_a_balancer_without_health_checks_need_not_avoid_a_dead_server(self):
+        config = {"like": "haproxy", "policy": "maglev"}
+        scenario = {"duration": "1s", "workload": {}, "check": ["liveness"], "nodes": {
+            "lb": {"algorithm": "balancer", "members": ["app"], "config": config},
+            "app": {"count": 5, "algorithm": "endpoint"}}}
+        self.play(scenario, 0, verb="sweep", options="--seeds 1..10 --profile none")
+
     def test_a_lost_request_that_holds_a_connection_is_no_violation(self):
         scenario = behind("balancer", {"s": RAFT}, like="haproxy", max_in_flight=2)
         scenario["faults"] = [{"at": "1s", "loss": {"rate": "100%", "to": 4, "from": "s"}}]

@@ -323,7 +323,7 @@ class Figures(Case):
                          r"failed open .* 80\.\d % .* sign of overload")
         self.assertRegex((self.folder / "out/summary.md").read_text(), r"\| 80\.\d % \|")
         self.assertRegex(self.ballast("compare s.json --vary rate=50/s,500/s --seeds 1..2", 0),
-                         r"still open at the end .* 500/s 80\.\d %")
+                         r"500/s: .*80\.\d % of the requests were still open")
 
     def test_a_claim_names_its_cause_and_has_one_probability(self):
         self.sweep(RAFT, 3, (0, 2), "(95 %) of a run under this profile")

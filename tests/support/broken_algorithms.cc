@@ -70,7 +70,7 @@ class ThrowingMeter final : public Meter {
  public:
   explicit ThrowingMeter(const Group& group) : throws_(group.name == "report") {}
   void subscribe(Subscriptions&) override {}
-  void report(Figures&, Time) override {
+  void report(MetricValues&, Time) override {
     if (throws_) throw std::out_of_range("in report");
   }
 

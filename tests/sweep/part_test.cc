@@ -42,7 +42,7 @@ SweepRow row_of(std::uint64_t run) {
   row.sim_ns = 1'000'000'000;
   row.diverged = run == 77;
   for (std::uint64_t i = 0; i < run; ++i) {
-    row.latencies.record({static_cast<std::int64_t>(i * i * 1'000 + run)});
+    row.metrics.requests.answered.record({static_cast<std::int64_t>(i * i * 1'000 + run)});
   }
   return row;
 }
@@ -122,8 +122,8 @@ TEST_CASE("an invalid part.json is refused") {
   refused("\"index\":1", "\"index\":2");
   refused("\"1..40\"", "\"40..1\"");
   refused("[\"network.loss\"]", "[]");
-  refused("\"latencies\":\"0", "\"latencies\":\"x");
-  refused("\"latencies\":\"0 0", "\"latencies\":\"0");
+  refused("\"answered\":\"0", "\"answered\":\"x");
+  refused("\"answered\":\"0 0", "\"answered\":\"0");
   refused("}\n", "");
   refused("\"count\":1", "\"count\":4294967296");
   refused("\"held\":0", "\"held\":1");

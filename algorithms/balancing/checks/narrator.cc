@@ -48,6 +48,7 @@ using Tallies = std::map<NodeId, Tally>;
 // A group of balancers.
 struct Tier {
   std::string name;
+  std::vector<NodeId> members = {};
   HashMap<NodeId, Tally> endpoints = {};
   std::uint64_t requests = 0;
   std::uint64_t repeats = 0;
@@ -75,6 +76,7 @@ struct Trouble {
 class BalancerNarrator final : public Narrator {
  public:
   explicit BalancerNarrator(std::span<const Group> groups) {
+    std::map<std::string_view, const Group*> by_name;
     for (const Group& group : groups) {
       for (const NodeId node : group.nodes) {
         tier_of_[node] = tiers_.size();
@@ -82,6 +84,14 @@ class BalancerNarrator final : public Narrator {
           can_drown_.insert(node);
       }
       tiers_.push_back({group.name});
+      by_name[group.name] = &group;
+    }
+    for (std::size_t g = 0; g < groups.size(); ++g) {
+      if (groups[g].algorithm != "balancer") continue;
+      for (const std::string& name : groups[g].members) {
+        if (name != groups[g].name)
+          std::ranges::copy(by_name.at(name)->nodes, std::back_inserter(tiers_[g].members));
+      }
     }
   }
 
@@ -91,6 +101,7 @@ class BalancerNarrator final : public Narrator {
   }
 
   void on_fault(const FaultPeriod& fault, Time) override {
+    if (!fault.peer && can_drown_.contains(fault.node)) struck_.insert(fault.node);
     can_drown_.erase(fault.node);
     can_drown_.erase(fault.peer);
   }
@@ -138,7 +149,7 @@ class BalancerNarrator final : public Narrator {
       const Tallies tallies(tier.endpoints.begin(), tier.endpoints.end());
       tell_troubles(findings, tallies);
       tell_ejections(findings, who, tier);
-      tell_shares(findings, who, tallies);
+      tell_shares(findings, who, tallies, tell_idle(findings, who, tier));
       tell_speeds(findings, tallies);
       if (tier.repeats == 0) continue;
       findings.emplace_back("{} added {} to {}, as retries or hedges", who,
@@ -185,8 +196,24 @@ class BalancerNarrator final : public Narrator {
     }
   }
 
+  // Returns whether any member got no request.
+  bool tell_idle(std::vector<Sentence>& findings, const Sentence& who, const Tier& tier) const {
+    Trouble idle, untested;
+    for (const NodeId node : tier.members) {
+      if (tier.endpoints.find(node) != nullptr) continue;
+      idle.nodes.push_back(node);
+      if (struck_.contains(node)) untested.nodes.push_back(node);
+    }
+    if (idle.nodes.empty()) return false;
+    findings.emplace_back("{} sent no request to {} of its {} servers: {}", who, idle.nodes.size(),
+                          tier.members.size(), idle.names());
+    if (!untested.nodes.empty())
+      findings.emplace_back("The faults of {} therefore met no request", untested.names());
+    return true;
+  }
+
   static void tell_shares(std::vector<Sentence>& findings, const Sentence& who,
-                          const Tallies& tallies) {
+                          const Tallies& tallies, bool some_are_idle) {
     if (tallies.size() < 2) return;
     std::uint64_t total = 0;
     for (const auto& [node, tally] : tallies) total += tally.sent;
@@ -194,7 +221,8 @@ class BalancerNarrator final : public Narrator {
         std::ranges::minmax_element(tallies, {}, [](const auto& each) { return each.second.sent; });
     const std::string low = share_text(fewest->second.sent, total);
     const std::string high = share_text(most->second.sent, total);
-    findings.emplace_back("{} sent each of {} servers {} of the requests", who, tallies.size(),
+    findings.emplace_back("{} sent each of {}{} servers {} of the requests", who,
+                          some_are_idle ? "the other " : "", tallies.size(),
                           low == high ? Sentence(low)
                                       : Sentence("between {} ({}) and {} ({})", low, fewest->first,
                                                  high, most->first));
@@ -217,6 +245,7 @@ class BalancerNarrator final : public Narrator {
   PerNode<std::size_t> tier_of_;
   // The servers with a queue of jobs that no fault has touched, so that only load can delay them.
   std::set<NodeId> can_drown_;
+  std::set<NodeId> struck_;                 // such servers after a fault of their own
   PerNode<HashMap<Ticket, Attempt>> open_;  // the last attempt, by balancer and ticket
 };
 const RegisterNarrator<BalancerNarrator> balancer_narrator("spread", {"balancer"});

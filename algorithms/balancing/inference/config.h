@@ -80,6 +80,7 @@ struct InferenceConfig : AlgorithmConfig {
       field(
           "blocks", &InferenceConfig::blocks,
           "The size of the KV cache (vLLM's num_gpu_blocks). A request that cannot fit is refused.")
+          .limits_capacity()
           .at_least(1)
           .at_most(4'000'000),
       field("block_size", &InferenceConfig::block_size, "The tokens in a block.")
@@ -87,11 +88,13 @@ struct InferenceConfig : AlgorithmConfig {
           .at_most(512),
       field("max_batch", &InferenceConfig::max_batch,
             "The most running requests (vLLM's max_num_seqs).")
+          .limits_capacity()
           .at_least(1)
           .at_most(8'192),
       field("token_budget", &InferenceConfig::token_budget,
             "The most tokens in a step (vLLM's max_num_batched_tokens). Longer prompts are "
             "computed in chunks.")
+          .limits_capacity()
           .at_least(1)
           .at_most(1'000'000),
       field("queue_limit", &InferenceConfig::queue_limit,
@@ -109,7 +112,7 @@ struct InferenceConfig : AlgorithmConfig {
             "Sends the load reports of a plain endpoint, for the policies that need them; null: "
             "only when asked."),
       field("jump", &InferenceConfig::jump,
-            "Whether to jump over steps in which nothing changes. False gives the same figures "
+            "Whether to jump over steps in which nothing changes. False gives the same metrics "
             "with an event for each step."),
       field("bug", &InferenceConfig::bug, "The mutant to run; none for the correct server.")};
 };

@@ -124,7 +124,7 @@ struct InferenceWorkload : JobModel {
       field("objective", &InferenceWorkload::objective,
             "The limits that a request must meet to count as goodput."),
       field("warmup", &InferenceWorkload::warmup,
-            "The figures of inference leave out this much time after the start of the workload.")};
+            "The metrics of inference leave out this much time after the start of the workload.")};
 };
 
 }  // namespace ballast::balancing

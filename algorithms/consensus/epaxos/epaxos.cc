@@ -18,8 +18,8 @@ ValueDigest command_of(const std::optional<Request>& request) {
 
 void raise(epaxos::Attributes& latest, std::size_t member, std::uint64_t number,
            std::uint64_t seq) {
-  if (latest.deps.size() <= member) latest.deps.resize(member + 1);
-  latest.deps[member] = std::max(latest.deps[member], number);
+  latest.deps.grow_to(member + 1);
+  latest.deps.raise(member, number);
   latest.seq = std::max(latest.seq, seq);
 }
 
@@ -64,16 +64,18 @@ void Epaxos::on_start(Step_& step) {
   committed_.assign(members_.size(), 0);
   executed_.assign(members_.size(), 0);
   heard_.assign(members_.size(), false);
-  rows_.assign(members_.size(), {{}, std::vector<std::uint64_t>(members_.size())});
+  rows_.assign(members_.size(), {std::vector<std::uint64_t>(members_.size())});
   std::vector<Instance> committed;
-  for (auto& [instance, known] : cells_) {
-    cell(instance);
-    known.stated = known.entry.ballot;
-    index_command(instance);
-    if (known.entry.status == Status::committed) committed.push_back(instance);
+  for (const NodeId owner : members_) {
+    for (const Instance& instance : cells_.after({owner, 0})) {
+      Cell& known = cell(instance);
+      known.stated = known.entry.ballot;
+      index_command(instance);
+      if (known.entry.status == Status::committed) committed.push_back(instance);
+    }
   }
   committed_count_ = committed.size();
-  for (const Instance& instance : committed) execute_ready(instance, step);
+  execute_ready(std::move(committed), step);
   step.set_timer(Timer::resend, config_.resend_interval);
   step.set_timer(Timer::recovery, config_.recovery_timeout);
 }
@@ -105,7 +107,7 @@ Epaxos::State Epaxos::state() const {
   shown.executed = executed_count_;
   shown.leading = leading_.size();
   shown.preparing = recovering_;
-  shown.blocked = waits_.size();
+  for (const Row& row : rows_) shown.blocked += row.waiting.size();
   return shown;
 }
 
@@ -163,7 +165,7 @@ void Epaxos::write(const Instance& instance, Step_& step) {
 
 // States BallotJoined if the ballot has changed. The fact must follow the record that backs it.
 void Epaxos::state_ballot(const Instance& instance, Step_& step) {
-  Cell& known = cells_.at(instance);
+  Cell& known = cells_[instance];
   if (known.stated == known.entry.ballot) return;
   known.stated = known.entry.ballot;
   step.observe(BallotJoined{instance, known.stated});
@@ -221,13 +223,13 @@ void Epaxos::index_command(const Instance& instance) {
 epaxos::Attributes Epaxos::with_dependencies(const Instance& instance, const Request& request,
                                              const Attributes* initial) const {
   Attributes found = initial == nullptr ? Attributes{{}, 1} : *initial;
-  found.deps.resize(members_.size());
+  found.deps.grow_to(members_.size());
   const std::size_t own = member(instance.replica);
   const auto add = [&](const Latest& latest) {
     const Attributes& interfering = reads(request) ? latest.changes : latest.all;
     for (std::size_t i = 0; i < members_.size(); ++i) {
       if (initial != nullptr && i == own) continue;
-      found.deps[i] = std::max(found.deps[i], interfering.on(i));
+      found.deps.raise(i, interfering.on(i));
     }
     found.seq = std::max(found.seq, interfering.seq + 1);
   };
@@ -268,9 +270,9 @@ bool Epaxos::is_under_way(const Request& request) const {
   const Latest* latest = by_session_.find(session_of(request.id));
   if (latest == nullptr) return false;
   for (std::size_t i = 0; i < members_.size(); ++i) {
-    const auto known = cells_.find({members_[i], latest->all.on(i)});
-    if (known == cells_.end() || known->second.entry.no_op) continue;
-    if (known->second.entry.request && known->second.entry.request->id == request.id) return true;
+    const auto* known = cells_.find({members_[i], latest->all.on(i)});
+    if (known == nullptr || known->entry.no_op) continue;
+    if (known->entry.request && known->entry.request->id == request.id) return true;
   }
   return false;
 }
@@ -470,12 +472,12 @@ void Epaxos::act_on_commit(const Instance& instance, Step_& step) {
   const Entry& entry = cells_.at(instance).entry;
   const ValueDigest command = entry.no_op ? ValueDigest{} : command_of(entry.request);
   step.observe(InstanceCommitted{instance, entry.voted, command, digest(entry.attributes)});
-  execute_ready(instance, step);
+  execute_ready({instance}, step);
   // If recovery has replaced a command with a no-op and its client waits here, propose it again.
   if (!entry.no_op || !entry.request) return;
   const Request lost = *entry.request;
-  const auto asked = asked_.find(session_of(lost.id));
-  if (asked == asked_.end() || asked->second != lost.id.sequence || is_under_way(lost)) return;
+  const auto* asked = asked_.find(session_of(lost.id));
+  if (asked == nullptr || *asked != lost.id.sequence || is_under_way(lost)) return;
   step.reach(Goal::proposed_again);
   propose(lost, step);
 }

@@ -50,6 +50,7 @@
 #include <variant>
 #include <vector>
 
+#include "algorithms/consensus/epaxos/by_instance.h"
 #include "algorithms/consensus/epaxos/types.h"
 #include "algorithms/consensus/replica.h"
 #include "sim/base/hash_map.h"
@@ -137,6 +138,7 @@ struct Config : AlgorithmConfig, FlowControl {
     return static_cast<Goal>(goal) != Goal::batch_received || (max_batch > 1 && max_in_flight == 1);
   }
 
+  void adapt_defaults(const CpuCosts& cpu) override { adapt_flow(cpu); }
   void vary(Stream& random, Duration round_trip) override;
 
   static constexpr std::string_view name = "epaxos";
@@ -220,17 +222,15 @@ class Epaxos : public WithMutants<Epaxos> {
   };
 
   static Ballot highest_ballot(const Cell& of) { return std::max(of.entry.ballot, of.refused_by); }
-  // The transitive dependencies of an instance, as far as they have been followed.
-  struct Closure {
-    Attributes reached;
-    std::vector<std::uint64_t> seen;  // by member: instances up to here have been followed
-  };
-  // The instances of one member, as execution sees them. The vectors are indexed by instance
-  // number, because find_blocker() scans a whole backlog after each commit.
+  // The instances of one member, as execution sees them.
   struct Row {
-    std::vector<Instance> blockers;  // number 0 if the instance does not wait
-    // For each committed prefix, the union of its dependencies: one number for each member.
-    std::vector<std::uint64_t> prefix_deps;
+    // For each committed prefix, one number for each member: the prefixes that it is known to
+    // reach through dependencies, itself included.
+    std::vector<std::uint64_t> reached;
+    std::uint64_t settled = 0;  // up to this prefix, `reached` is complete and all committed
+    std::uint64_t needed = 0;   // the last instance on which a committed one depends
+    std::map<std::uint64_t, std::vector<Instance>> waiting =
+        {};  // by the prefix that has to settle
   };
 
   // The commit protocol (epaxos.cc).
@@ -348,17 +348,13 @@ class Epaxos : public WithMutants<Epaxos> {
                                              const Attributes& attributes) const;
 
   // Execution (execution.cc).
-  struct Search;
-  void execute_ready(const Instance& instance, Step_& step);
-  void release(const Instance& instance, std::vector<Instance>& ready);
-  Instance blocker_of(const Instance& instance) const;
-  void set_blocker(const Instance& instance, const Instance& blocker);
-  std::optional<Instance> blocked_by(const Instance& instance) const;
-  std::optional<Instance> follow_row(std::size_t i, Closure& closure) const;
-  void try_to_execute(const Instance& root, std::vector<Instance>& ready, Step_& step);
-  virtual std::optional<Instance> find_blocker(Closure& closure) const;
+  void execute_ready(std::vector<Instance> committed, Step_& step);
+  void extend_committed(const Instance& instance);
+  bool settle_next(std::size_t owner);
+  virtual std::optional<std::size_t> find_blocker(const Attributes& attributes) const;
+  epaxos::Deps closure_of(const Attributes& attributes) const;
+  void execute_in_order(const std::vector<Instance>& ready, Step_& step);
   virtual void order_cycle(std::vector<Instance>& cycle) const;
-  void execute_together(std::vector<Instance> cycle, std::vector<Instance>& ready, Step_& step);
   virtual void execute(const Instance& instance, Step_& step);
 
   Config config_;
@@ -366,7 +362,7 @@ class Epaxos : public WithMutants<Epaxos> {
   NodeId self_;
 
   // The entry of each cell is durable.
-  std::map<Instance, Cell> cells_;
+  ByInstance<Cell> cells_;
 
   // Volatile.
   std::vector<std::uint64_t> highest_;    // by member: the last instance known to exist
@@ -376,20 +372,19 @@ class Epaxos : public WithMutants<Epaxos> {
   HashMap<std::uint64_t, Latest> by_key_;
   HashMap<SessionKey, Latest> by_session_;
   std::map<Instance, Leading> leading_;
-  std::uint64_t recovering_ = 0;                     // how many of leading_ are recoveries
-  std::map<Instance, std::uint64_t> stuck_;          // scans that found an instance uncommitted
-  std::vector<Row> rows_;                            // by member
-  std::map<Instance, Closure> closures_;             // of the blocked instances
-  std::map<Instance, std::vector<Instance>> waits_;  // the inverse of Row::blockers
-  std::map<Instance, std::uint64_t> waited_for_;     // resend ticks spent on each blocker
-  std::map<SessionKey, std::uint64_t> asked_;        // the request that each client awaits here
-  Ring<Request> waiting_;                            // for room in the pipeline
-  InFlight<std::uint64_t> in_flight_;                // by the numbers of own instances
-  epaxos::Answers quorum_;                           // thrifty: the replicas to ask; empty for all
+  std::uint64_t recovering_ = 0;                   // how many of leading_ are recoveries
+  std::map<Instance, std::uint64_t> stuck_;        // scans that found an instance uncommitted
+  std::vector<Row> rows_;                          // by member
+  std::map<Instance, std::uint64_t> waited_for_;   // resend ticks spent on each blocker
+  HashMap<SessionKey, std::uint64_t> asked_;       // the request that each client awaits here
+  Ring<Request> waiting_;                          // for room in the pipeline
+  InFlight<std::uint64_t> in_flight_;              // by the numbers of own instances
+  epaxos::Answers quorum_;                         // thrifty: the replicas to ask; empty for all
   std::vector<std::vector<epaxos::Part>> outbox_;  // by member; empty unless a batch is being made
   StateMachine machine_;
   std::uint64_t committed_count_ = 0;
   std::uint64_t executed_count_ = 0;
+  std::uint64_t committed_at_resend_ = 0;  // the own committed prefix at the last resend tick
 };
 
 }  // namespace ballast

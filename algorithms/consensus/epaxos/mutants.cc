@@ -13,7 +13,10 @@ namespace {
 struct VoteBallotAfterRestart final : Mutant<VoteBallotAfterRestart, Epaxos> {
   using Mutant::Mutant;
   void on_start(Step_& step) override {
-    for (auto& [instance, known] : cells_) known.entry.ballot = known.entry.voted;
+    for (const NodeId owner : step.members()) {
+      for (const Instance& each : cells_.after({owner, 0}))
+        cells_[each].entry.ballot = cells_[each].entry.voted;
+    }
     Epaxos::on_start(step);
   }
 };
@@ -187,11 +190,11 @@ const RegisterMutant<ExecuteBeforeCommit> execute_before_commit("execute_before_
 // Execution skips uncommitted dependencies, which other replicas execute first.
 struct ExecuteWithoutWaiting final : Mutant<ExecuteWithoutWaiting, Epaxos> {
   using Mutant::Mutant;
-  std::optional<Instance> find_blocker(Closure&) const override { return std::nullopt; }
+  std::optional<std::size_t> find_blocker(const Attributes&) const override { return std::nullopt; }
 };
 const RegisterMutant<ExecuteWithoutWaiting> execute_without_waiting("execute_without_waiting");
 
-// A cycle is executed in the order of the search, which differs between replicas.
+// A cycle is executed in the order in which it became ready, which differs between replicas.
 struct CycleInFoundOrder final : Mutant<CycleInFoundOrder, Epaxos> {
   using Mutant::Mutant;
   void order_cycle(std::vector<Instance>&) const override {}
@@ -219,7 +222,7 @@ const RegisterMutant<RetryExecutedAgain> retry_executed_again("retry_executed_ag
 struct UnseenNotRecovered final : Mutant<UnseenNotRecovered, Epaxos> {
   using Mutant::Mutant;
   bool may_need_recovery(const Instance& instance) const override {
-    return cells_.contains(instance) && Epaxos::may_need_recovery(instance);
+    return cells_.find(instance) != nullptr && Epaxos::may_need_recovery(instance);
   }
 };
 const RegisterMutant<UnseenNotRecovered> unseen_not_recovered("unseen_not_recovered");
@@ -248,7 +251,7 @@ struct DepsLostInRecovery final : Mutant<DepsLostInRecovery, Epaxos> {
   using Mutant::Mutant;
   void accept_again(const Instance& instance, const Entry& accepted, Step_& step) override {
     Entry stripped = accepted;
-    stripped.attributes.deps.assign(members_.size(), 0);
+    stripped.attributes.deps = epaxos::Deps(members_.size());
     Epaxos::accept_again(instance, stripped, step);
   }
 };

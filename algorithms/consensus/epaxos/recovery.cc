@@ -41,8 +41,8 @@ std::vector<Conflict> remaining(const std::vector<Conflict>& before,
 
 // An instance that this replica has never seen needs recovery too: commands may depend on it.
 bool Epaxos::may_need_recovery(const Instance& instance) const {
-  const auto known = cells_.find(instance);
-  return known == cells_.end() || known->second.entry.status != Status::committed;
+  const auto* known = cells_.find(instance);
+  return known == nullptr || known->entry.status != Status::committed;
 }
 
 // Runs at each recovery timeout, and recovers instances that stayed uncommitted for enough scans.
@@ -77,8 +77,8 @@ void Epaxos::scan_for_stuck(Step_& step) {
 // ballot, and grows with this replica's distance from the owner in the list of members.
 std::uint64_t Epaxos::scans_before_recovery(const Instance& instance) const {
   const std::size_t owner = member(instance.replica);
-  const auto known = cells_.find(instance);
-  const std::uint64_t round = known == cells_.end() ? 0 : highest_ballot(known->second).round;
+  const auto* known = cells_.find(instance);
+  const std::uint64_t round = known == nullptr ? 0 : highest_ballot(*known).round;
   if (round == 0) return heard_[owner] ? scans_left_to_owner : 0;
   const std::size_t distance = (member(self_) + members_.size() - owner) % members_.size();
   return (std::uint64_t{1} << std::min<std::uint64_t>(round, 10)) + distance;
@@ -186,7 +186,7 @@ void Epaxos::choose_unaccepted(const Instance& instance, const std::map<NodeId, 
 void Epaxos::accept_no_op(const Instance& instance, Step_& step) {
   step.reach(Goal::no_op_accepted);
   Attributes nothing;
-  nothing.deps.assign(members_.size(), 0);
+  nothing.deps = epaxos::Deps(members_.size());
   accept(instance, leading_.at(instance).ballot, std::nullopt, nothing, nothing, step);
 }
 
@@ -278,14 +278,13 @@ std::vector<Conflict> Epaxos::conflicts_of(const Instance& instance, const Reque
                                            const Attributes& attributes) const {
   std::vector<Conflict> found;
   for (std::size_t i = 0; i < members_.size(); ++i) {
-    auto at = cells_.upper_bound({members_[i], attributes.on(i)});
-    for (; at != cells_.end() && at->first.replica == members_[i]; ++at) {
-      const Entry& other = at->second.entry;
-      if (at->first == instance || !other.request || !interfere(request, *other.request)) continue;
+    for (const Instance& later : cells_.after({members_[i], attributes.on(i)})) {
+      const Entry& other = cells_.at(later).entry;
+      if (later == instance || !other.request || !interfere(request, *other.request)) continue;
       const bool is_committed = other.status == Status::committed;
       if (is_committed && other.no_op) continue;
       if (is_dependency(instance, is_committed ? other.attributes : other.initial)) continue;
-      found.push_back({at->first, is_committed, other.support});
+      found.push_back({later, is_committed, other.support});
     }
   }
   return found;

@@ -1,6 +1,7 @@
 // Retransmission of lost messages.
 #include <algorithm>
 #include <bit>
+#include <utility>
 
 #include "algorithms/consensus/epaxos/epaxos.h"
 
@@ -22,9 +23,13 @@ bool is_due(std::uint64_t ticks) {
 }  // namespace
 
 // A busy replica repeats only its oldest messages, in a batch. A whole backlog would add to the
-// load.
+// load. While its oldest instances commit, the later ones are queued and not lost.
 void Epaxos::resend(Step_& step) {
-  if (leading_.size() > config_.max_in_flight && config_.max_batch > 1) begin_batch();
+  const bool is_busy = leading_.size() > config_.max_in_flight;
+  const std::uint64_t committed = committed_[member(self_)];
+  const bool advances = std::exchange(committed_at_resend_, committed) < committed;
+  if (is_busy && advances && recovering_ == 0) return;
+  if (is_busy && config_.max_batch > 1) begin_batch();
   std::vector<Instance> late;
   std::uint64_t repeated = 0;
   for (auto& [instance, led] : leading_) {
@@ -47,8 +52,9 @@ void Epaxos::resend(Step_& step) {
 void Epaxos::ask_again(Step_& step) {
   std::map<Instance, std::uint64_t> before;
   before.swap(waited_for_);
-  for (const auto& [instance, waiting] : waits_) {
-    if (cell(instance).entry.status == Status::committed) continue;  // blocked in turn
+  for (std::size_t i = 0; i < members_.size(); ++i) {
+    if (rows_[i].needed <= committed_[i]) continue;
+    const Instance instance{members_[i], committed_[i] + 1};
     const auto known = before.find(instance);
     const std::uint64_t ticks = known == before.end() ? 0 : known->second + 1;
     if (is_due(ticks)) step.broadcast(epaxos::Ask{instance});

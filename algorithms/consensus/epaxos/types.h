@@ -10,14 +10,10 @@
 #include <vector>
 
 #include "algorithms/common/machine.h"
+#include "algorithms/consensus/epaxos/deps.h"
 #include "algorithms/consensus/epaxos/facts.h"
 
 namespace ballast::epaxos {
-
-// The dependencies of a command: for each member, all its instances up to this number. As in the
-// authors' program, this includes commands that do not interfere, but its size is constant. An
-// instance may appear to depend on itself.
-using Deps = std::vector<std::uint64_t>;
 
 // "Ordering attributes" (4.3.1): two replicas that agree on them execute in the same order.
 struct Attributes {
@@ -28,8 +24,8 @@ struct Attributes {
 
   std::uint64_t on(std::size_t member) const { return member < deps.size() ? deps[member] : 0; }
   void merge(const Attributes& other) {
-    deps.resize(std::max(deps.size(), other.deps.size()));
-    for (std::size_t i = 0; i < other.deps.size(); ++i) deps[i] = std::max(deps[i], other.deps[i]);
+    deps.grow_to(other.deps.size());
+    for (std::size_t i = 0; i < other.deps.size(); ++i) deps.raise(i, other.deps[i]);
     seq = std::max(seq, other.seq);
   }
 };
@@ -186,6 +182,7 @@ struct Answers {
   // Returns false if the node had answered before.
   bool add(NodeId node) {
     if (has(node)) return false;
+    from.reserve(5);  // one allocation for a usual group
     from.push_back(node);
     return true;
   }

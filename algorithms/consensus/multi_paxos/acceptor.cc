@@ -113,6 +113,10 @@ void MultiPaxos::receive(NodeId from, const Heartbeat& heartbeat, Step<MultiPaxo
   if (executed_ < heartbeat.executed) step.send(from, CatchUp{executed_});
 }
 
+void MultiPaxos::receive(NodeId from, const Probe& asked, Step<MultiPaxos>& step) {
+  step.send(from, ProbeReply{asked.ballot, asked.next});
+}
+
 // Recognises the sender of an accept request or a heartbeat as the leader.
 void MultiPaxos::follow(NodeId leader, Ballot ballot, Step<MultiPaxos>& step) {
   const auto* own = std::get_if<Leader>(&role_);

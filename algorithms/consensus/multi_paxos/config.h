@@ -45,6 +45,7 @@ struct Config : AlgorithmConfig, FlowControl {
   std::string validate(const Peers& peers) const override {
     return quorum_problem(quorums, peers.members().size(), unsafe_quorums);
   }
+  void adapt_defaults(const CpuCosts& cpu) override { adapt_flow(cpu); }
   void vary(Stream& random, Duration round_trip) override;
   void notes(const Peers&, Notes notes) const override {
     if (quorums == QuorumSystem{}) notes.unused({"unsafe_quorums"}, "majorities always intersect");
@@ -59,10 +60,11 @@ struct Config : AlgorithmConfig, FlowControl {
                 "Each wait is drawn from this range.")
               .at_least(1'000'000),
           field("heartbeat", &Config::heartbeat,
-                "How often a leader sends heartbeats and retransmits undecided proposals.")
+                "How often a leader sends heartbeats and probes for lost proposals.")
               .at_least(1'000'000),
           field("window", &Config::window,
                 "How many slots a leader may propose beyond its last executed slot (PMMC, WINDOW).")
+              .limits_capacity()
               .group_wide()
               .at_least(1)
               .at_most(1'000'000),

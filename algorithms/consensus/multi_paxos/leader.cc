@@ -238,20 +238,24 @@ void MultiPaxos::receive(NodeId /*from*/, const Refused& refused, Step<MultiPaxo
   if (is_current) become_follower(step);
 }
 
-// Messages can be lost, so the leader repeats its oldest undecided proposals. Repeating a whole
-// backlog would add to an overload.
-void MultiPaxos::retransmit(Step<MultiPaxos>& step) const {
+// An undecided proposal may be lost, or may still wait for a NIC or a disk. A probe passes through
+// the same queues, so only a vote that is missing after its reply calls for a retransmission.
+void MultiPaxos::probe(Step<MultiPaxos>& step) const {
   const Leader& leader = std::get<Leader>(role_);
-  for (const NodeId member : step.members()) {
-    if (member == step.self()) continue;
-    std::vector<Vote> missing;
-    for (const auto& [slot, asked] : leader.asked) {
-      if (missing.size() == max_repeated(config_)) break;
-      if (std::count(asked.accepted_by.begin(), asked.accepted_by.end(), member) > 0) continue;
-      missing.push_back({slot, leader.ballot, asked.value});
-    }
-    if (!missing.empty()) ask(member, missing, step);
+  if (!leader.asked.empty()) step.broadcast(Probe{leader.ballot, leader.next});
+}
+
+// The leader repeats only its oldest proposals. A whole backlog would add to an overload.
+void MultiPaxos::receive(NodeId from, const ProbeReply& reply, Step<MultiPaxos>& step) const {
+  const auto* leader = std::get_if<Leader>(&role_);
+  if (leader == nullptr || leader->ballot != reply.ballot) return;
+  std::vector<Vote> missing;
+  for (const auto& [slot, asked] : leader->asked) {
+    if (slot >= reply.next || missing.size() == max_repeated(config_)) break;
+    if (std::count(asked.accepted_by.begin(), asked.accepted_by.end(), from) > 0) continue;
+    missing.push_back({slot, leader->ballot, asked.value});
   }
+  if (!missing.empty()) ask(from, missing, step);
 }
 
 // --- Heartbeats and leases (PML 5.3, PMMC 4.5) --------------------------------------------------

@@ -95,7 +95,7 @@ void MultiPaxos::on_timer(Timer timer, Step<MultiPaxos>& step) {
       if (lease_excludes(step.self(), step.now())) return reset_election_timer(step);
       return become_candidate(step);
     case Timer::heartbeat:
-      retransmit(step);
+      probe(step);
       return send_heartbeats(step);
   }
 }

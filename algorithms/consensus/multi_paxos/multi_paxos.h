@@ -16,6 +16,7 @@
 //     |--- Decision(b, s) ---------->|      unless the leader is busy
 //
 // Accept and Heartbeat say how far the leader has executed. Under load, slots share an AcceptBatch.
+// The leader repeats an Accept if an acceptor answers a later Probe without having voted.
 //
 // Every member is an acceptor, a replica and, if elected, the leader. A replica executes decisions
 // in slot order. A lagging replica sends CatchUp and receives Decisions, or a Checkpoint if the
@@ -107,7 +108,8 @@ class MultiPaxos : public WithMutants<MultiPaxos> {
   virtual void count_vote(Slot slot, Leader::Asked& asked, NodeId from, Step<MultiPaxos>& step);
   void decide(Slot slot, SlotValue value, Step<MultiPaxos>& step);
   void receive(NodeId from, const Refused& refused, Step<MultiPaxos>& step);
-  void retransmit(Step<MultiPaxos>& step) const;
+  void probe(Step<MultiPaxos>& step) const;
+  void receive(NodeId from, const ProbeReply& reply, Step<MultiPaxos>& step) const;
 
   // Heartbeats and leases (leader.cc)
   void send_heartbeats(Step<MultiPaxos>& step);
@@ -127,6 +129,7 @@ class MultiPaxos : public WithMutants<MultiPaxos> {
   void vote(const Vote& proposal, Step<MultiPaxos>& step);
   const Vote* vote_in(Slot slot) const;
   void receive(NodeId from, const Heartbeat& heartbeat, Step<MultiPaxos>& step);
+  static void receive(NodeId from, const Probe& asked, Step<MultiPaxos>& step);
   void follow(NodeId leader, Ballot ballot, Step<MultiPaxos>& step);
 
   // Replica (replica.cc)

@@ -134,6 +134,21 @@ struct HeartbeatReply {
   BALLAST_DESCRIBE(HeartbeatReply, ballot, sent);
 };
 
+// From a leader that misses votes. The reply follows the votes for the slots before `next`.
+struct Probe {
+  Ballot ballot;
+  Slot next;
+  friend constexpr auto operator<=>(const Probe&, const Probe&) = default;
+  BALLAST_DESCRIBE(Probe, ballot, next);
+};
+
+struct ProbeReply {
+  Ballot ballot;
+  Slot next;
+  friend constexpr auto operator<=>(const ProbeReply&, const ProbeReply&) = default;
+  BALLAST_DESCRIBE(ProbeReply, ballot, next);
+};
+
 // From a lagging replica: asks for the decisions after slot `executed`.
 struct CatchUp {
   Slot executed;
@@ -160,7 +175,7 @@ struct Checkpoint {
 
 using Message =
     std::variant<Prepare, Promise, Accept, Accepted, Refused, Decision, Heartbeat, HeartbeatReply,
-                 CatchUp, Decisions, Checkpoint, AcceptBatch, AcceptedBatch>;
+                 CatchUp, Decisions, Checkpoint, AcceptBatch, AcceptedBatch, Probe, ProbeReply>;
 
 // --- Records ------------------------------------------------------------------------------------
 

@@ -216,6 +216,7 @@ struct Config : AlgorithmConfig, FlowControl {
   bool overtakes_disk() const { return parallel_writes || heartbeats_are_independent(); }
 
   Traits traits() const override;
+  void adapt_defaults(const CpuCosts& cpu) override { adapt_flow(cpu); }
   void vary(Stream& random, Duration round_trip) override;
   void notes(const Peers& peers, Notes notes) const override;
 

@@ -34,12 +34,6 @@ struct Log {
   }
   // Everything after `op`. REQUIRES base <= op <= last().
   std::vector<Request> after(OpNumber op) const { return {place(op), entries.end()}; }
-  // At most `most` requests after `op`.
-  std::vector<Request> after(OpNumber op, std::size_t most) const {
-    const auto from = place(op);
-    const auto left = static_cast<std::size_t>(entries.end() - from);
-    return {from, from + static_cast<std::ptrdiff_t>(std::min(most, left))};
-  }
   void cut(OpNumber last_kept) { entries.erase(place(last_kept), entries.end()); }
   void forget_up_to(OpNumber op) {
     entries.erase(entries.begin(), place(op));

@@ -222,19 +222,17 @@ void ViewstampedReplication::advance_commit(Step_& step) {
   prepare_waiting(step);
 }
 
-// Sends the periodic Commit and repeats unacknowledged Prepares. A backup that is behind the
-// checkpoint sees a gap and asks for a state transfer.
+// Sends the periodic Commit. Unacknowledged requests may still wait for the NIC, so the primary
+// follows them with an empty Prepare and not with a copy. A backup then acknowledges its log again,
+// or sees a gap and asks for a state transfer.
 void ViewstampedReplication::prepare_again(Step_& step) {
   const auto* primary = std::get_if<Primary>(&role_);
   if (primary == nullptr) return;
   step.broadcast(viewstamped_replication::Commit{view_, commit_, step.now()});
   for (std::size_t i = 0; i < step.members().size(); ++i) {
     if (step.members()[i] == step.self() || primary->prepared[i] >= log_.last()) continue;
-    const OpNumber known = std::max(primary->prepared[i], log_.base);
-    std::vector<Request> missing = log_.after(known, max_repeated(config_));
-    if (missing.empty()) continue;
     step.send(step.members()[i],
-              viewstamped_replication::Prepare{view_, known.next(), std::move(missing), commit_});
+              viewstamped_replication::Prepare{view_, log_.last().next(), {}, commit_});
   }
   step.set_timer(Timer::commit, config_.commit_interval);
 }

@@ -120,6 +120,7 @@ struct Config : AlgorithmConfig, FlowControl {
     return static_cast<Goal>(goal) != Goal::batch_filled || (max_batch > 1 && max_in_flight == 1);
   }
 
+  void adapt_defaults(const CpuCosts& cpu) override { adapt_flow(cpu); }
   void vary(Stream& random, Duration round_trip) override;
   void notes(const Peers&, Notes notes) const override {
     if (!lease) notes.unused({"drift_ppm"}, "lease is null, and only a lease relies on clocks");

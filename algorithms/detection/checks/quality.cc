@@ -119,7 +119,7 @@ class Quality final : public Meter {
     set_up(id, false, at);
   }
 
-  void report(Figures& out, Time ended) override {
+  void report(MetricValues& out, Time ended) override {
     for (NodeId id{1}; is_measured(id); ++id.value) {
       nodes_[id.value].up ? end_life(id, ended) : end_outage(id);
     }

@@ -104,7 +104,7 @@ class CoverageMeter final : public Meter {
     evaluated_ = heard.at;
   }
 
-  void report(Figures& out, Time) override {
+  void report(MetricValues& out, Time) override {
     incidents_ = incidents_of(truth_->faults());
     for (const Episode& episode : episodes_) {
       const Blob alert = episode.alert.alertname;

@@ -130,7 +130,7 @@ class AlertMeter final : public Meter {
     truth_ = to.tracker<GroundTruth>();
     told_ = to.tracker<Announcements>();
   }
-  void report(Figures& out, Time) override {
+  void report(MetricValues& out, Time) override {
     report_crashes(out);
     std::uint64_t unfounded = 0, indirect = 0, duplicates = 0;
     for (const Announcements::Entry& told : told_->all) {
@@ -202,7 +202,7 @@ class AlertMeter final : public Meter {
     return class_of(fault) && fault.from <= told.at && told.at - aftermath <= fault.until;
   }
 
-  void report_crashes(Figures& out) const {
+  void report_crashes(MetricValues& out) const {
     Duration total;
     std::uint64_t crashes = 0, alerted = 0;
     for (const FaultPeriod& fault : truth_->faults()) {

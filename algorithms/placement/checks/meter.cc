@@ -13,7 +13,7 @@
 namespace ballast::placement {
 namespace {
 
-namespace figure {
+namespace metric {
 constexpr MetricInfo shards{"shards", MetricUnit::count, "Shards at the end of the run."};
 constexpr MetricInfo copysets{"copysets", MetricUnit::count,
                               "Distinct replica sets in the first map."};
@@ -37,7 +37,7 @@ constexpr MetricInfo lost_shards{"lost_shards", MetricUnit::share,
 constexpr MetricInfo data_loss{
     "data_loss", MetricUnit::share,
     "Whether any shard is lost. The mean of many runs is the probability of loss."};
-}  // namespace figure
+}  // namespace metric
 
 class PlacementMeter final : public Meter {
  public:
@@ -94,7 +94,7 @@ class PlacementMeter final : public Meter {
     if (!rebalancing_since_) rebalancing_since_ = heard.at;
   }
 
-  void report(Figures& out, Time ended) override {
+  void report(MetricValues& out, Time ended) override {
     end_rebalancing(ended);
     for (const Shard& shard : layout_->shards()) {
       replicas_ += shard.replicas.size();
@@ -102,16 +102,16 @@ class PlacementMeter final : public Meter {
       for (const NodeId server : shard.replicas) survives |= !crashed_.contains(server.value);
       lost_ += survives ? 0 : 1;
     }
-    out.set(figure::shards, layout_->shards().size());
-    out.set(figure::copysets, first_sets_.size());
-    out.set(figure::moved_replicas, copies_, replicas_);
-    out.set(figure::moved_bytes, bytes_);
-    out.set(figure::rebalance_time, longest_);
-    out.set(figure::refused_routes, refused_);
-    out.set(figure::busiest_primary, answers_of_busiest_, answers_);
-    out.set(figure::hot_keys, hot_keys_.size());
-    out.set(figure::lost_shards, lost_, layout_->shards().size());
-    out.set(figure::data_loss, lost_ > 0 ? 1u : 0u);
+    out.set(metric::shards, layout_->shards().size());
+    out.set(metric::copysets, first_sets_.size());
+    out.set(metric::moved_replicas, copies_, replicas_);
+    out.set(metric::moved_bytes, bytes_);
+    out.set(metric::rebalance_time, longest_);
+    out.set(metric::refused_routes, refused_);
+    out.set(metric::busiest_primary, answers_of_busiest_, answers_);
+    out.set(metric::hot_keys, hot_keys_.size());
+    out.set(metric::lost_shards, lost_, layout_->shards().size());
+    out.set(metric::data_loss, lost_ > 0 ? 1u : 0u);
   }
 
   void tell(std::vector<Sentence>& findings, Time) const override {
@@ -185,11 +185,11 @@ class PlacementMeter final : public Meter {
 };
 
 const RegisterMeter<PlacementMeter> placement_meter({"shard_directory"},
-                                                    {figure::shards, figure::copysets,
-                                                     figure::moved_replicas, figure::moved_bytes,
-                                                     figure::rebalance_time, figure::refused_routes,
-                                                     figure::busiest_primary, figure::hot_keys,
-                                                     figure::lost_shards, figure::data_loss});
+                                                    {metric::shards, metric::copysets,
+                                                     metric::moved_replicas, metric::moved_bytes,
+                                                     metric::rebalance_time, metric::refused_routes,
+                                                     metric::busiest_primary, metric::hot_keys,
+                                                     metric::lost_shards, metric::data_loss});
 
 }  // namespace
 }  // namespace ballast::placement

@@ -13,7 +13,7 @@
 namespace ballast::recovery {
 namespace {
 
-namespace figure {
+namespace metric {
 constexpr MetricInfo time_to_unknown{
     "time_to_unknown", MetricUnit::duration,
     "The mean time from a machine's crash until it is marked as unknown."};
@@ -40,7 +40,7 @@ constexpr MetricInfo replacement_time{
 constexpr MetricInfo rolling_restart_time{
     "rolling_restart_time", MetricUnit::duration,
     "The mean time from the order for a rolling restart until every machine serves again."};
-}  // namespace figure
+}  // namespace metric
 
 class RecoveryMeter final : public Meter {
  public:
@@ -85,22 +85,22 @@ class RecoveryMeter final : public Meter {
     replacements_.end(spare.machine.value, heard.at);
   }
 
-  void report(Figures& out, Time ended) override {
+  void report(MetricValues& out, Time ended) override {
     copying_.end(0, ended);
     for (const Task& task : ledger_->cluster.tasks) {
       missing_ += task.wanted.identity != 0 && !task.complete && !ledger_->is_running(task);
     }
-    out.set(figure::time_to_unknown, detection_.total, detection_.count);
-    out.set(figure::task_outage, outage_.total, outage_.count);
-    if (copying_.count > 0) out.set(figure::rereplication_time, copying_.total);
-    out.set(figure::evictions, evictions_);
-    out.set(figure::reassignments, reassignments_);
-    out.set(figure::task_crashes, crashes_);
-    out.set(figure::fenced_effects, fenced_);
-    out.set(figure::cluster_writes, ledger_->cluster.revision);
-    out.set(figure::missing_tasks, missing_);
-    out.set(figure::replacement_time, replacements_.total, replacements_.count);
-    out.set(figure::rolling_restart_time, rollouts_.total, rollouts_.count);
+    out.set(metric::time_to_unknown, detection_.total, detection_.count);
+    out.set(metric::task_outage, outage_.total, outage_.count);
+    if (copying_.count > 0) out.set(metric::rereplication_time, copying_.total);
+    out.set(metric::evictions, evictions_);
+    out.set(metric::reassignments, reassignments_);
+    out.set(metric::task_crashes, crashes_);
+    out.set(metric::fenced_effects, fenced_);
+    out.set(metric::cluster_writes, ledger_->cluster.revision);
+    out.set(metric::missing_tasks, missing_);
+    out.set(metric::replacement_time, replacements_.total, replacements_.count);
+    out.set(metric::rolling_restart_time, rollouts_.total, rollouts_.count);
   }
 
   void tell(std::vector<Sentence>& findings, Time) const override {
@@ -199,9 +199,9 @@ class RecoveryMeter final : public Meter {
 
 const RegisterMeter<RecoveryMeter> recovery_meter(
     {"controller"},
-    {figure::time_to_unknown, figure::task_outage, figure::rereplication_time, figure::evictions,
-     figure::reassignments, figure::task_crashes, figure::fenced_effects, figure::cluster_writes,
-     figure::missing_tasks, figure::replacement_time, figure::rolling_restart_time});
+    {metric::time_to_unknown, metric::task_outage, metric::rereplication_time, metric::evictions,
+     metric::reassignments, metric::task_crashes, metric::fenced_effects, metric::cluster_writes,
+     metric::missing_tasks, metric::replacement_time, metric::rolling_restart_time});
 
 }  // namespace
 }  // namespace ballast::recovery

@@ -216,7 +216,7 @@ class DivergenceMeter final : public Meter {
     rings_ = to.tracker<Rings>();
   }
 
-  void report(Figures& out, Time) override {
+  void report(MetricValues& out, Time) override {
     std::uint64_t divergent = 0;
     for (const Group& store : stores_) {
       Membership latest;

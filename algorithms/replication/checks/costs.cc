@@ -15,12 +15,12 @@
 namespace ballast::replication {
 namespace {
 
-namespace figure {
+namespace metric {
 constexpr MetricInfo write_latency{"write_latency", MetricUnit::duration,
                                    "The median latency of writes."};
 constexpr MetricInfo read_latency{"read_latency", MetricUnit::duration,
                                   "The median latency of reads."};
-constexpr MetricInfo messages{"messages_per_operation", MetricUnit::number,
+constexpr MetricInfo messages{"data_messages", MetricUnit::number,
                               "Messages among clients and replicas per answered operation."};
 constexpr MetricInfo write_outage{
     "write_outage", MetricUnit::duration,
@@ -34,9 +34,9 @@ constexpr MetricInfo lost_writes{"lost_writes", MetricUnit::count,
 constexpr MetricInfo unclean_elections{
     "unclean_elections", MetricUnit::count,
     "Promotions of a replica from outside the in-sync set, which may lose writes."};
-}  // namespace figure
+}  // namespace metric
 
-// Takes the clients' point of view, so the figures mean the same for all schemes.
+// Takes the clients' point of view, so the metrics mean the same for all schemes.
 class CostMeter final : public Meter {
  public:
   explicit CostMeter(std::span<const Group> groups) {
@@ -79,13 +79,13 @@ class CostMeter final : public Meter {
     last = std::max(last, open.event);
   }
 
-  void report(Figures& out, Time ended) override {
+  void report(MetricValues& out, Time ended) override {
     end_outage(ended);
-    if (!writes_.empty()) out.set(figure::write_latency, median(writes_));
-    if (!reads_.empty()) out.set(figure::read_latency, median(reads_));
-    out.set(figure::messages, messages_, reads_.size() + writes_.size());
-    out.set(figure::write_outage, outage_);
-    out.set(figure::stale_reads, stale_, reads_.size());
+    if (!writes_.empty()) out.set(metric::write_latency, median(writes_));
+    if (!reads_.empty()) out.set(metric::read_latency, median(reads_));
+    out.set(metric::messages, messages_, reads_.size() + writes_.size());
+    out.set(metric::write_outage, outage_);
+    out.set(metric::stale_reads, stale_, reads_.size());
   }
 
   void tell(std::vector<Sentence>& findings, Time) const override {
@@ -133,9 +133,9 @@ class CostMeter final : public Meter {
 };
 
 const RegisterMeter<CostMeter> cost_meter({"replica", "quorum_store"},
-                                          {figure::write_latency, figure::read_latency,
-                                           figure::messages, figure::write_outage,
-                                           figure::stale_reads});
+                                          {metric::write_latency, metric::read_latency,
+                                           metric::messages, metric::write_outage,
+                                           metric::stale_reads});
 
 class LossMeter final : public Meter {
  public:
@@ -168,7 +168,7 @@ class LossMeter final : public Meter {
   void on(const VersionDropped& old, const StatedFact&) { keeps_siblings_ = old.by_vector_clock; }
 
   // A retried write may be in the log several times, and is lost only if no copy is left.
-  void report(Figures& out, Time) override {
+  void report(MetricValues& out, Time) override {
     std::set<RequestId> lost;
     if (!keeps_siblings_) lost = outdated_;
     for (const Store& store : stores_) {
@@ -183,8 +183,8 @@ class LossMeter final : public Meter {
       }
     }
     lost_ = lost.size();
-    out.set(figure::lost_writes, lost_);
-    if (stores_.has_replicas()) out.set(figure::unclean_elections, unclean_);
+    out.set(metric::lost_writes, lost_);
+    if (stores_.has_replicas()) out.set(metric::unclean_elections, unclean_);
   }
 
   void tell(std::vector<Sentence>& findings, Time) const override {
@@ -210,7 +210,7 @@ class LossMeter final : public Meter {
 };
 
 const RegisterMeter<LossMeter> loss_meter({"replica", "quorum_store"},
-                                          {figure::lost_writes, figure::unclean_elections});
+                                          {metric::lost_writes, metric::unclean_elections});
 
 }  // namespace
 }  // namespace ballast::replication

@@ -86,6 +86,7 @@ struct ReplicaConfig : AlgorithmConfig, FlowControl {
   std::size_t fewest_members() const { return is_chain() ? 1 : min_insync_replicas; }
 
   Traits traits() const override;
+  void adapt_defaults(const CpuCosts& cpu) override { adapt_flow(cpu); }
   void vary(Stream& random, Duration round_trip) override;
   bool can_reach(std::size_t goal) const override;
   std::string connect(const Peers& peers) override;

@@ -92,6 +92,7 @@ class Replica : public WithMutants<Replica> {
     Duration lag = {};     // the time since then
     InFlight<LogIndex> in_flight = {};
     LogIndex repeated = {};  // the end of the last batch that filled a gap
+    LogIndex watched = {};   // `stored` at the last heartbeat
   };
 
   // views.cc: roles and their changes.

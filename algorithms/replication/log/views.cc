@@ -93,9 +93,13 @@ void Replica::watch_followers(Step<Replica>& step) {
       follower.lag = {};
     } else {
       follower.lag += config_.detector.interval;
-      follower.sent = follower.stored;  // makes ship() retransmit
-      follower.in_flight.clear();
+      // While acknowledgements arrive, the remaining batches are queued and not lost.
+      if (follower.stored == follower.watched) {
+        follower.sent = follower.stored;  // makes ship() retransmit
+        follower.in_flight.clear();
+      }
     }
+    follower.watched = follower.stored;
   }
   if (config_.scheme != Scheme::semi_synchronous || !config_.semi_sync_timeout ||
       followers_.empty())

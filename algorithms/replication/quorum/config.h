@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "algorithms/common/flow_control.h"
 #include "sim/base/describe.h"
 #include "sim/protocol/config.h"
 #include "sim/protocol/goal.h"
@@ -35,7 +36,7 @@ inline constexpr std::array<GoalInfo, 5> store_goals{{
 
 using StoreBug = MutantOption<struct StoreBugTag>;  // names a class of mutants.cc
 
-struct StoreConfig : AlgorithmConfig {
+struct StoreConfig : AlgorithmConfig, AdmissionControl {
   std::uint32_t n = 3;
   std::uint32_t r = 2;
   std::uint32_t w = 2;
@@ -60,59 +61,71 @@ struct StoreConfig : AlgorithmConfig {
             .takes_commands = true,
             .states_voters = true};
   }
+  // A write has two rounds with two other replicas, and a node answers as many as it begins.
+  void adapt_defaults(const CpuCosts& cpu) override {
+    limit_pending(cpu.request + cpu.exchange * 8);
+  }
   std::string validate(const Peers& peers) const override;
   std::string connect(const Peers& peers) override;
   bool can_reach(std::size_t goal) const override;
   void notes(const Peers& peers, Notes notes) const override;
 
   static constexpr std::string_view name = "quorum_store";
-  static constexpr auto fields = Fields{
-      field("n", &StoreConfig::n, "The number of replicas of each key.").group_wide().at_least(1),
-      field("r", &StoreConfig::r, "The number of replicas that must answer a read.")
-          .group_wide()
-          .at_least(1),
-      field("w", &StoreConfig::w, "The number of replicas that must store a write.")
-          .group_wide()
-          .at_least(1),
-      field("conflicts", &StoreConfig::conflicts,
-            "With vector_clocks, a write reads first and replaces only what it saw. With "
-            "last_write_wins, the highest timestamp replaces all others.")
-          .group_wide(),
-      field("ask_all", &StoreConfig::ask_all,
-            "Sends each request to all n replicas; otherwise to r or w random ones."),
-      field("read_repair", &StoreConfig::read_repair,
-            "A read updates the replicas that returned old versions."),
-      field("hinted_handoff", &StoreConfig::hinted_handoff,
-            "The coordinator keeps a write for a silent replica, and delivers it later. As in "
-            "Cassandra, hints do not count towards w."),
-      field("anti_entropy", &StoreConfig::anti_entropy,
-            "The interval at which a node compares hashes with the other replicas of its keys, "
-            "and copies the ranges that differ; null for never.")
-          .at_least(1'000)
-          .at_most(3'600'000'000'000),
-      field("timeout", &StoreConfig::timeout,
-            "A coordinator waits for replicas for one to two times this long. Also the interval "
-            "between deliveries of hints.")
-          .at_least(1'000)
-          .at_most(3'600'000'000'000),
-      field("bug", &StoreConfig::bug, "Runs a mutant with this bug; none runs the correct store."),
-      field("zones", &StoreConfig::zones,
-            "The zone of each node, in order. A short list repeats: [1, 2, 3] deals the nodes to "
-            "three zones. Empty for the zones of the network.")
-          .group_wide(),
-      field("zone_aware", &StoreConfig::zone_aware,
-            "Whether the replicas of a key spread over zones.")
-          .group_wide(),
-      field("virtual_nodes", &StoreConfig::virtual_nodes,
-            "The number of points that each member has on the ring.")
-          .group_wide()
-          .at_least(1)
-          .at_most(1'000),
-      field("spares", &StoreConfig::spares,
-            "The last so many nodes start outside the ring. The command add_voter lets a node "
-            "join, and remove lets it leave; any node takes these commands. Until the keys have "
-            "moved, reads may be stale even if r + w > n.")
-          .group_wide()};
+  static constexpr auto fields =
+      Fields{
+          field("n", &StoreConfig::n, "The number of replicas of each key.")
+              .group_wide()
+              .at_least(1),
+          field("r", &StoreConfig::r, "The number of replicas that must answer a read.")
+              .group_wide()
+              .at_least(1),
+          field("w", &StoreConfig::w, "The number of replicas that must store a write.")
+              .group_wide()
+              .at_least(1),
+          field("conflicts", &StoreConfig::conflicts,
+                "With vector_clocks, a write reads first and replaces only what it saw. With "
+                "last_write_wins, the highest timestamp replaces all others.")
+              .group_wide(),
+          field("ask_all", &StoreConfig::ask_all,
+                "Sends each request to all n replicas; otherwise to r or w random ones."),
+          field("read_repair", &StoreConfig::read_repair,
+                "A read updates the replicas that returned old versions."),
+          field("hinted_handoff", &StoreConfig::hinted_handoff,
+                "The coordinator keeps a write for a silent replica, and delivers it later. As in "
+                "Cassandra, hints do not count towards w."),
+          field("anti_entropy", &StoreConfig::anti_entropy,
+                "The interval at which a node compares hashes with the other replicas of its keys, "
+                "and copies the ranges that differ; null for never.")
+              .at_least(1'000)
+              .at_most(3'600'000'000'000),
+          field(
+              "timeout", &StoreConfig::timeout,
+              "A coordinator waits for replicas for one to two times this long. Also the interval "
+              "between deliveries of hints.")
+              .at_least(1'000)
+              .at_most(3'600'000'000'000),
+          field("bug", &StoreConfig::bug,
+                "Runs a mutant with this bug; none runs the correct store."),
+          field(
+              "zones", &StoreConfig::zones,
+              "The zone of each node, in order. A short list repeats: [1, 2, 3] deals the nodes to "
+              "three zones. Empty for the zones of the network.")
+              .group_wide(),
+          field("zone_aware", &StoreConfig::zone_aware,
+                "Whether the replicas of a key spread over zones.")
+              .group_wide(),
+          field("virtual_nodes", &StoreConfig::virtual_nodes,
+                "The number of points that each member has on the ring.")
+              .group_wide()
+              .at_least(1)
+              .at_most(1'000),
+          field(
+              "spares", &StoreConfig::spares,
+              "The last so many nodes start outside the ring. The command add_voter lets a node "
+              "join, and remove lets it leave; any node takes these commands. Until the keys have "
+              "moved, reads may be stale even if r + w > n.")
+              .group_wide()} +
+      admission_fields;
 };
 
 }  // namespace ballast::replication

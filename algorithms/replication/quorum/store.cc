@@ -114,6 +114,7 @@ void QuorumStore::begin(Round round, Step<QuorumStore>& step) {
       step.send(replica, Get{tag, round.object.key});
     }
   }
+  ++unfinished_;
   rounds_.emplace(tag, std::move(round));
 }
 
@@ -168,6 +169,7 @@ void QuorumStore::collect(Round& round, NodeId from, const Object& held,
 }
 
 void QuorumStore::finish(const Round& round, Step<QuorumStore>& step) {
+  --unfinished_;
   const Request& request = round.request;
   if (round.written) {
     step.observe(QuorumWritten{{round.object.key}, request.id, *round.written});
@@ -190,7 +192,11 @@ void QuorumStore::on_timer(Timer timer, Step<QuorumStore>& step) {
     for (const NodeId replica : round.silent) add_hint(replica, round.object, step);
   }
   std::erase_if(rounds_, [](const auto& entry) { return entry.second.aged; });
-  for (auto& [tag, round] : rounds_) round.aged = true;
+  unfinished_ = 0;
+  for (auto& [tag, round] : rounds_) {
+    round.aged = true;
+    unfinished_ += round.answered.size() < quorum_of(round);
+  }
   for (const auto& [place, hint] : hints_) step.send(hint.replica, Put{hint.tag, hint.object});
   gossip(step);
 }

@@ -106,6 +106,7 @@ class QuorumStore : public WithMutants<QuorumStore> {
   void on_message(NodeId from, const Message& message, Step<QuorumStore>& step);
   virtual void on_timer(Timer timer, Step<QuorumStore>& step);
   void on_request(const Request& request, Step<QuorumStore>& step);
+  bool is_overloaded(std::uint64_t queued) const { return config_.is_full(queued + unfinished_); }
   State state() const { return {objects_.size(), rounds_.size(), hints_.size()}; }
 
  protected:
@@ -163,6 +164,7 @@ class QuorumStore : public WithMutants<QuorumStore> {
   FlatMap<std::uint64_t, Object> objects_;                  // durable
   std::map<std::pair<NodeId, std::uint64_t>, Hint> hints_;  // durable; by replica and key
   std::map<Tag, Round> rounds_;
+  std::uint64_t unfinished_ = 0;  // the rounds that lack their quorum
 };
 
 }  // namespace ballast::replication

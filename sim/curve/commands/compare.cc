@@ -6,37 +6,21 @@
 #include "sim/base/escape.h"
 #include "sim/command/interrupt.h"
 #include "sim/command/load.h"
+#include "sim/command/metric_options.h"
+#include "sim/command/pictures.h"
 #include "sim/command/present.h"
 #include "sim/curve/commands/commands.h"
-#include "sim/curve/commands/measure_names.h"
-#include "sim/curve/commands/plot.h"
-#include "sim/curve/results/compare_output.h"
+#include "sim/curve/results/compare.h"
 #include "sim/output/files/invocation.h"
 #include "sim/output/files/manifest.h"
 #include "sim/output/files/results.h"
-#include "sim/run/measures.h"
+#include "sim/output/files/statistics.h"
+#include "sim/output/page/page.h"
 #include "sim/scenario/notes.h"
 #include "sim/trials/grid.h"
 
 namespace ballast {
 namespace {
-
-std::vector<std::string> chosen_measures(const Arguments& arguments,
-                                         const std::vector<Scenario>& variants) {
-  std::vector<MetricInfo> known;
-  for (const Scenario& variant : variants) {
-    for (const MetricInfo& each : measures_for(variant)) known.push_back(each);
-  }
-  const std::string list = arguments.text("--measures");
-  std::vector<std::string> names;
-  std::string mistakes;
-  for (std::size_t at = 0; at < list.size(); at += names.back().size() + 1) {
-    names.push_back(list.substr(at, list.find(',', at) - at));
-    find_measure(names.back(), known, mistakes);
-  }
-  reject_measures("--measures", mistakes, known);
-  return names;
-}
 
 bool have_same_faults(const std::vector<Scenario>& variants) {
   return std::ranges::all_of(variants, [&](const Scenario& each) {
@@ -50,17 +34,37 @@ bool ends_in_warmup(const Scenario& scenario) {
          scenario.length() - scenario.workload->start <= scenario.workload->jobs->warmup_time();
 }
 
-// Draws the saved comparison if `plot` is set, and says where the files are.
-ExitCode show_saved(const std::string& results, bool plot, Format format) {
-  const ExitCode code = plot ? draw_results(results) : ExitCode::held;
-  if (format == Format::json) return code;
-  std::string text = labelled("results", visible(results));
-  if (plot && code == ExitCode::held) {
-    text += labelled("picture", visible(results) + "/plots/compare.png, and .svg");
-  } else {
-    text += labelled("plot", plot_command(results));
+// Warns, among other things, of the first run of each variant that did not end as expected.
+ExitCode warn_of_runs(const std::vector<Scenario>& variants, const GridAxis& axis,
+                      const SeedList& seeds, const PairedComparison& compared, Result& result) {
+  std::vector<LabelledNotes> notes;
+  for (std::size_t v = 0; v < variants.size(); ++v) {
+    std::vector<std::string> own = notes_of(variants[v]);
+    if (compared.variants[v].with_idle_faults > 0)
+      own.emplace_back("a fault met no request, and so tested nothing that clients see");
+    if (ends_in_warmup(variants[v])) {
+      const ChosenJobModel& jobs = variants[v].workload->jobs;
+      own.push_back(formatted(
+          "the run ends within {}.warmup, so it has no metrics of {}; lengthen the duration",
+          jobs.path(), jobs.name()));
+    }
+    notes.push_back({axis.values[v], own});
   }
-  return print(text) ? code : ExitCode::io_error;
+  result.warnings = distinct_notes(notes);
+  if (axis.path == "file" && !have_same_faults(variants))
+    result.warnings.emplace_back("the files differ in their faults or their duration");
+  ExitCode code = ExitCode::held;
+  for (std::size_t v = 0; v < variants.size(); ++v) {
+    bool warned = false;
+    for (std::size_t s = 0; s < seeds.size(); ++s) {
+      const RunVerdict& end = compared.variants[v].verdicts[s];
+      const ExitCode of_run = exit_code(variants[v].expect, end.verdict, end.as_expected);
+      code = worse(code, of_run);
+      if (of_run == ExitCode::held || std::exchange(warned, true)) continue;
+      result.warnings.push_back(formatted("{}, seed {}: {}", axis.values[v], seeds[s], end.why));
+    }
+  }
+  return code;
 }
 
 // Loads the values of --vary, or the files. `axis` receives their names.
@@ -90,7 +94,6 @@ std::vector<Scenario> load_values(const Arguments& arguments, GridAxis& axis) {
 }
 
 ExitCode execute_compare(const Arguments& arguments) {
-  const Format format = format_of(arguments);
   const std::vector<std::string>& files = arguments.all("FILES");
   const SeedList seeds = seeds_of(arguments, "1..10");
   Trials trials(jobs_of(arguments), 0, interrupted());
@@ -100,7 +103,9 @@ ExitCode execute_compare(const Arguments& arguments) {
   GridAxis axis;
   const std::vector<Scenario> variants = load_values(arguments, axis);
   const Scenario& base = variants.front();
-  const std::vector<std::string> measures = chosen_measures(arguments, variants);
+  std::vector<Metric> metrics = metrics_for_all(variants);
+  const std::vector<Metric> asked = parse_metrics(arguments.text("--metrics"), metrics);
+  add_metrics(metrics, asked);
   const bool plot = arguments.has("--plot");
   std::string out = arguments.text("--out");
   if (plot && out.empty()) {
@@ -113,42 +118,25 @@ ExitCode execute_compare(const Arguments& arguments) {
   const std::uint64_t begun = wall_milliseconds();
   catch_interrupts();
   const Ratio confidence = base.statistics ? base.statistics->confidence : Ratio{95, 100};
-  const PairedComparison result = compare_variants(variants, seeds, confidence, trials);
+  const PairedComparison compared = compare_variants(variants, metrics, seeds, confidence, trials);
   if (*interrupted() != 0) return ExitCode::interrupted;
 
-  std::vector<LabelledNotes> notes;
-  for (std::size_t v = 0; v < variants.size(); ++v)
-    notes.push_back({axis.values[v], notes_of(variants[v])});
-  std::vector<std::string> warnings = distinct_notes(notes);
-  if (files.size() > 1 && !have_same_faults(variants))
-    warnings.emplace_back("the files differ in their faults or their duration");
-  // Warn about the first run of each variant that did not end as expected.
-  ExitCode code = ExitCode::held;
-  for (std::size_t v = 0; v < variants.size(); ++v) {
-    if (ends_in_warmup(variants[v])) {
-      const ChosenJobModel& jobs = variants[v].workload->jobs;
-      warnings.push_back(axis.values[v] + ": the run ends within " + jobs.path() +
-                         ".warmup, so it has no figures of " + std::string(jobs.name()) +
-                         "; lengthen the duration");
-    }
-    bool warned = false;
-    for (std::size_t s = 0; s < seeds.size(); ++s) {
-      const RunVerdict& end = result.variants[v].verdicts[s];
-      const ExitCode of_run = exit_code(variants[v].expect, end.verdict, end.as_expected);
-      code = worse(code, of_run);
-      if (of_run == ExitCode::held || warned) continue;
-      warnings.push_back(axis.values[v] + ", seed " + std::to_string(seeds[s]) + ": " + end.why);
-      warned = true;
-    }
-  }
-  const ComparisonPrinter printer(axis, seeds, result, warnings, measures);
-  const std::string json = printer.as_json(base.name);
+  Result result = comparison_result(axis, compared, asked);
+  result.title = base.name;
+  result.method = formatted("seeds {}, {} intervals{}", seeds.text(), percent_text(confidence),
+                            compared.without_warmup ? ", without the warm-up" : "");
+  result.data.push_back({"seeds", seeds.text()});
+  ExitCode code = warn_of_runs(variants, axis, seeds, compared, result);
   if (directory) {
-    directory->write("summary.json", json);
+    directory->write("summary.json", result_json(result));
+    directory->write("compare.csv", table_csv(result.tables.front()));
+    directory->write("report.html", result_page(result, "plots/compare.svg"));
     directory->commit(manifest_json(arguments.command_line(), wall_milliseconds() - begun));
+    const std::string results = visible(directory->path());
+    result.next = {{"results", results}, {"page", results + "/report.html"}};
+    code = worse(code, add_picture(result, directory->path(), "compare", plot));
   }
-  if (!print(format == Format::json ? json : printer.as_text())) return ExitCode::io_error;
-  return directory ? worse(code, show_saved(directory->path(), plot, format)) : code;
+  return show_result(result, arguments, code);
 }
 
 }  // namespace
@@ -160,19 +148,20 @@ CommandSpec compare_spec() {
       "Examples:\n"
       "  ballast compare scenarios/quick/balancing_equal.json --vary "
       "policy=random,round_robin,least_loaded\n"
-      "  ballast compare FILE --vary policy=random,least_loaded --measures p99,throughput --plot\n"
+      "  ballast compare FILE --vary policy=random,least_loaded --metrics p99,throughput --plot\n"
       "  ballast compare FILE --vary nodes.endpoint.count=8:12:1 --seeds 1..50 --json\n"
       "  ballast compare haproxy.cfg new.cfg --log access.log --fault kill\n\n"
       "Every value runs with every seed. A seed produces the same requests under each value\n"
       "(common random numbers), so differences are taken seed by seed. Values are written as for\n"
-      "sweep --vary. The last part of a path is enough if it is unambiguous. More than five\n"
-      "values are each compared with the first, so put your present choice there.\n"
+      "sweep --vary. The last part of a path is enough if it is unambiguous. The winner is\n"
+      "significantly better than each other value, and does not fail significantly more.\n"
       "The configuration of a proxy is read as by the command import.",
       {files_option,
        {"--vary", "PATH=A,B,C", "The setting to vary in a single file, and its values"},
        {"--seeds", "A..B", "Two or more seeds; default 1..10"},
-       {"--measures", "A,B,C", "Show only these measures, and the failed requests; default all"},
-       {"--plot", "", "Draw one picture of the measures with their intervals"},
+       {"--metrics", "A,B,C",
+        "Show only these metrics, and decide by the first; default all, and p99"},
+       {"--plot", "", "Draw one picture of the metrics with their intervals"},
        {"--out", "DIR", "Save the comparison here; with --plot, default a folder in results/"},
        set_option,
        until_option,
@@ -180,6 +169,7 @@ CommandSpec compare_spec() {
        program_option,
        allow_programs_option,
        jobs_option,
+       color_option,
        json_option},
       execute_compare};
 }

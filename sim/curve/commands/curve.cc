@@ -6,13 +6,14 @@
 #include "sim/base/text.h"
 #include "sim/command/interrupt.h"
 #include "sim/command/load.h"
+#include "sim/command/metric_options.h"
+#include "sim/command/pictures.h"
 #include "sim/command/present.h"
 #include "sim/curve/commands/commands.h"
-#include "sim/curve/commands/measure_names.h"
-#include "sim/curve/commands/plot.h"
 #include "sim/output/files/invocation.h"
 #include "sim/output/files/manifest.h"
 #include "sim/output/files/results.h"
+#include "sim/output/page/page.h"
 #include "sim/scenario/hardware.h"
 #include "sim/scenario/notes.h"
 #include "sim/trials/grid.h"
@@ -72,8 +73,8 @@ std::vector<GridAxis> axes_of(const Arguments& arguments, std::size_t files) {
     if (count > max_curve_lines) break;
   }
   if (count <= max_curve_lines) return axes;
-  throw UsageError{std::string(files == 1 ? "--vary makes" : "the files make") + " more than " +
-                   std::to_string(max_curve_lines) + " lines, which one picture cannot show"};
+  throw UsageError{formatted("{} more than {} lines, which one picture cannot show",
+                             files == 1 ? "--vary makes" : "the files make", max_curve_lines)};
 }
 
 // Loads one point of --vary, and appends its values to the label.
@@ -103,62 +104,83 @@ Scenario load_variant(const Arguments& arguments, ScenarioLoader& loader, const 
 }
 
 // Loads a variant for each file and each combination of --vary, and labels it.
-std::vector<Scenario> load_variants(const Arguments& arguments, bool finds_loads,
-                                    CurveReport& report) {
+void load_variants(const Arguments& arguments, Curves& curves) {
   const std::vector<std::string>& files = arguments.all("FILES");
   const std::vector<GridAxis> axes = axes_of(arguments, files.size());
   const std::unique_ptr<ScenarioLoader> loader = loader_for(arguments, files);
-  if (files.size() > 1) report.varied = "file";
+  if (files.size() > 1) curves.varied = "file";
   for (const GridAxis& axis : axes)
-    report.varied += (report.varied.empty() ? "" : ", ") + axis_name(axis, axes);
-  std::vector<Scenario> variants;
+    curves.varied += (curves.varied.empty() ? "" : ", ") + axis_name(axis, axes);
   for (const std::string& file : files) {
     for (const std::vector<std::string>& values : grid_points(axes)) {
       std::string label = files.size() > 1 ? utf8(file) : "";
       const Scenario& variant =
-          variants.emplace_back(load_variant(arguments, *loader, file, axes, values, label));
-      require_curve(variant, file, finds_loads);
-      report.labels.push_back(
+          curves.variants.emplace_back(load_variant(arguments, *loader, file, axes, values, label));
+      require_curve(variant, file, curves.options.loads.empty());
+      curves.labels.push_back(
           visible(label.empty() ? variant.groups.front().algorithm->name : label));
     }
   }
-  return variants;
 }
 
 std::string method_of(const Scenario& scenario, const SeedList& seeds, bool is_closed) {
   const bool is_periodic = std::holds_alternative<Periodic>(scenario.workload->arrivals);
-  return "seeds " + seeds.text() + ", " +
-         (is_closed     ? "closed loop"
-          : is_periodic ? "periodic arrivals"
-                        : "Poisson arrivals") +
-         ", " +
-         (scenario.faults.empty() ? "no faults"
-                                  : counted(scenario.faults.size(), "fault") + " of the scenario");
+  return formatted("seeds {}, {}, {}", seeds.text(),
+                   is_closed     ? "closed loop"
+                   : is_periodic ? "periodic arrivals"
+                                 : "Poisson arrivals",
+                   scenario.faults.empty()
+                       ? "no faults"
+                       : counted(scenario.faults.size(), "fault") + " of the scenario");
+}
+
+// Says how far the model of the hardware can be trusted.
+void note_hardware(const std::vector<Scenario>& variants, Result& result) {
+  const auto add_new = [](std::vector<std::string>& all, const std::string& text) {
+    if (!text.empty() && std::ranges::count(all, text) == 0) all.push_back(text);
+  };
+  for (const Scenario& variant : variants) {
+    std::vector<std::string> beyond;
+    for (const Scenario& each : variants) {
+      if (each.hardware != variant.hardware) continue;
+      for (const std::string& phrase : beyond_preset(each)) add_new(beyond, phrase);
+    }
+    add_new(result.notes,
+            joined({preset_scope(variant), joined(beyond, ", ")}, "; this curve extrapolates to "));
+    for (const NodeGroup& group : variant.groups) {
+      const Distribution& flush = variant.disk_of(group).flush;
+      if (group.algorithm->writes && flush.min() == flush.max() && flush.min() > Duration{} &&
+          variant.cpu_of(group).has_costs())
+        add_new(result.notes,
+                "every flush takes the same time, so batches can lock onto it and a line may "
+                "zigzag; give disk.flush a distribution");
+    }
+  }
 }
 
 // Adds the warnings, and keeps the first run that broke a property.
-ExitCode warn(CurveReport& report, const std::vector<Scenario>& variants,
-              const ResultDirectory& directory) {
+ExitCode warn(const Curves& curves, const ResultDirectory& directory, Result& result) {
+  const std::vector<Scenario>& variants = curves.variants;
   std::vector<LabelledNotes> notes;
   for (std::size_t i = 0; i < variants.size(); ++i)
-    notes.push_back({report.labels[i], variants[i].notes});
-  report.warnings = distinct_notes(notes);
+    notes.push_back({curves.labels[i], variants[i].notes});
+  result.warnings = distinct_notes(notes);
   if (const std::string lost = lost_by_load(variants.front()); !lost.empty())
-    report.warnings.push_back(lost);
+    result.warnings.push_back(lost);
   ExitCode code = ExitCode::held;
   for (std::size_t i = 0; i < variants.size(); ++i) {
-    const CurveLine& line = report.lines[i];
+    const CurveLine& line = curves.lines[i];
     if (line.heaviest() == nullptr) code = worse(code, ExitCode::inconclusive);
     if (const CurvePoint* first = line.lightest();
         first && !variants[i].faults.empty() && first->invoked < few_requests) {
-      report.warnings.push_back(report.labels[i] + " has only " +
-                                counted(first->invoked, "request") + " at " + to_text(first->load) +
-                                "; a scenario with faults keeps its duration, so make that longer");
+      result.warnings.push_back(formatted(
+          "{} has only {} at {}; a scenario with faults keeps its duration, so make that longer",
+          curves.labels[i], counted(first->invoked, "request"), to_text(first->load)));
     }
     if (!line.trouble) continue;
     const auto& [load, seed, sentence, violated, ended] = *line.trouble;
-    std::string text = report.labels[i] + " at " + to_text(load) + ", seed " +
-                       std::to_string(seed) + ": " + sentence;
+    std::string text =
+        formatted("{} at {}, seed {}: {}", curves.labels[i], to_text(load), seed, sentence);
     if (violated && code != ExitCode::violated) {
       Scenario failing = under_load(variants[i], load, seed);
       failing.end_at(ended - Time{} + Duration{1});
@@ -167,52 +189,50 @@ ExitCode warn(CurveReport& report, const std::vector<Scenario>& variants,
               shell_quoted(directory.shown("scenario.resolved.json"));
     }
     code = worse(code, violated ? ExitCode::violated : ExitCode::inconclusive);
-    report.warnings.push_back(text);
+    result.warnings.push_back(text);
   }
   for (std::size_t i = 0; i < variants.size(); ++i) {
-    if (report.lines[i].own_violation.empty()) continue;
-    report.warnings.push_back(report.labels[i] + ": " + report.lines[i].own_violation);
+    if (curves.lines[i].own_violation.empty()) continue;
+    result.warnings.push_back(curves.labels[i] + ": " + curves.lines[i].own_violation);
     code = ExitCode::violated;
   }
   return code;
 }
 
-std::string curve_text(const CurveReport& report, const Painter& paint) {
-  std::string text =
-      paint(Color::bold, visible(report.scenario)) + "  " + paint(Color::dim, report.method) +
-      "\n" + aligned(report.table(), /*last_is_text=*/true) +
-      paint(Color::dim,
-            "  p50 and p99 are those of the lowest load; lines within 5 % count as level") +
-      "\n" + (report.conclusion().empty() ? "" : wrap("", report.conclusion(), 0));
-  for (const std::string& warning : report.warnings) text += wrap("WARNING  ", warning, 9);
-  return text;
+// Reads --metrics and --objective. By default, a metric of the objective takes the place of p99.
+void choose_metrics(const Arguments& arguments, Curves& curves) {
+  CurveOptions& plan = curves.options;
+  plan.metrics = metrics_for_all(curves.variants);
+  const std::string usual = arguments.has("--objective") ? "p50" : "p50,p99";
+  curves.shown =
+      parse_metrics(arguments.has("--metrics") ? arguments.text("--metrics") : usual, plan.metrics);
+  for (const Requirement& each :
+       parse_requirements("--objective", arguments.all("--objective"), plan.metrics)) {
+    plan.objective = each;
+    add_metrics(curves.shown, {&each.metric, 1});
+  }
+  if (!std::ranges::all_of(curves.variants,
+                           [](const Scenario& each) { return each.faults.empty(); }))
+    add_metrics(curves.shown, parse_metrics("failed", plan.metrics));
+  add_metrics(plan.metrics, curves.shown);
 }
 
 ExitCode execute_curve(const Arguments& arguments) {
-  const Format format = format_of(arguments);
   const std::vector<std::string>& files = arguments.all("FILES");
   const SeedList seeds = seeds_of(arguments, "1..3");
   if (seeds.size() > max_curve_seeds) reject_value("--seeds", seeds.text(), "at most 1,000 seeds");
-  CurveOptions plan;
+  Curves curves;
+  CurveOptions& plan = curves.options;
+  const std::vector<Scenario>& variants = curves.variants;
   plan.loads = given_loads(arguments);
   plan.requests = arguments.number("--requests", 100, 10'000'000).value_or(0);
-  CurveReport report;
-  const std::vector<Scenario> variants = load_variants(arguments, plan.loads.empty(), report);
-  if (arguments.has("--objective")) {
-    std::string bound = arguments.text("--objective");
-    if (bound.find_first_of("<>") == std::string::npos) bound = replaced(bound, "=", "<=");
-    report.objective = plan.objective =
-        parse_requirements("--objective", {bound}, variants.front()).front();
-  }
-  if (plan.objective && plan.objective->measure.name == "throughput")
-    throw UsageError{
-        "--objective: the curve finds the throughput; bound a latency, as in p99=20ms"};
+  plan.finds_bottleneck = !arguments.has("--no-bottleneck");
+  load_variants(arguments, curves);
+  choose_metrics(arguments, curves);
   if (plan.requests > 0 && !variants.front().faults.empty())
     throw UsageError{"--requests: a scenario with faults keeps its duration; change that instead"};
-  report.scenario = variants.front().name;
-  report.method = method_of(variants.front(), seeds, arguments.has("--clients"));
   const std::string name =
-      report.varied.empty() ? "curve" : "curve-" + replaced(report.varied, ", ", "-");
+      curves.varied.empty() ? "curve" : "curve-" + replaced(curves.varied, ", ", "-");
   const std::string out = arguments.text("--out");
   ResultDirectory directory(
       out.empty() ? in_results(stem_of(files.front()) + "/" + folder_name(name)) : out, files);
@@ -223,28 +243,25 @@ ExitCode execute_curve(const Arguments& arguments) {
   {
     RunCounter counter("measuring " + counted(variants.size(), "curve"));
     plan.progress = [&] { counter.count(); };
-    report.lines = measure_curves(variants, seeds, plan, trials);
+    curves.lines = measure_curves(variants, seeds, plan, trials);
   }
   if (*interrupted() != 0) return ExitCode::interrupted;
-  const ExitCode code = warn(report, variants, directory);
-  directory.write("curve.csv", report.csv());
-  directory.write("summary.json", report.json());
-  directory.write("report.html", report.html());
+  Result result = curve_result(curves);
+  result.title = variants.front().name;
+  result.method = method_of(variants.front(), seeds, arguments.has("--clients"));
+  note_hardware(variants, result);
+  const ExitCode code = warn(curves, directory, result);
+  directory.write("curve.csv", table_csv(point_table(curves)));
+  directory.write("summary.json", result_json(result));
+  directory.write("report.html", result_page(result, "plots/curve.svg"));
   directory.commit(manifest_json(arguments.command_line(), wall_milliseconds() - begun));
-  if (!print(format == Format::json ? report.json() : curve_text(report, painter_of(arguments))))
-    return ExitCode::io_error;
 
-  const auto has_points = [](const CurveLine& line) { return line.heaviest() != nullptr; };
-  const bool wants_picture = !arguments.has("--no-plot") &&
-                             std::any_of(report.lines.begin(), report.lines.end(), has_points);
-  const ExitCode drawn = wants_picture ? draw_results(directory.path()) : ExitCode::unavailable;
   const std::string results = visible(directory.path());
-  std::string text =
-      labelled("results", results + "/curve.csv") + labelled("page", results + "/report.html");
-  text += drawn == ExitCode::held ? labelled("picture", results + "/plots/curve.png, and .svg")
-                                  : labelled("plot", plot_command(directory.path()));
-  if (format != Format::json && !print(text)) return ExitCode::io_error;
-  return drawn == ExitCode::unavailable ? code : worse(code, drawn);
+  result.next = {{"results", results + "/curve.csv"}, {"page", results + "/report.html"}};
+  const bool wants_picture =
+      !arguments.has("--no-plot") && std::ranges::any_of(curves.lines, &CurveLine::heaviest);
+  const ExitCode drawn = add_picture(result, directory.path(), "curve", wants_picture);
+  return show_result(result, arguments, drawn == ExitCode::unavailable ? code : worse(code, drawn));
 }
 
 }  // namespace
@@ -260,8 +277,9 @@ CommandSpec curve_spec() {
       "  ballast curve FILE --clients 1,10,100,1000\n"
       "  ballast curve haproxy.cfg new.cfg --service 20ms --concurrency 4\n\n"
       "The command finds the capacity of each line: the highest throughput at which at most 1 %\n"
-      "of the requests fail and no backlog grows. It measures ten loads up to there and two\n"
-      "beyond, in the steady state, with the same seeds for each line. It adds no faults.",
+      "of the requests fail and no backlog grows. It measures eight loads up to there and two\n"
+      "beyond, in the steady state, with the same seeds for each line. It adds no faults.\n"
+      "To find the bottleneck, it doubles each resource and each limit, and measures again.",
       {files_option,
        {"--vary", "PATH=A,B,C", "Draw a line for each value; may be repeated", Occurs::any_number},
        {"--objective", "BOUND", "Find the highest load within this bound, as in p99=20ms"},
@@ -269,6 +287,8 @@ CommandSpec curve_spec() {
        {"--clients", "COUNTS", "Measure closed loops of this many clients, as in 1,10,100"},
        {"--seeds", "A..B", "Seeds to run at each load; default 1..3"},
        {"--requests", "N", "Requests to measure in each run; default 10000, more for endpoints"},
+       metrics_option,
+       {"--no-bottleneck", "", "Leave out the runs that find the bottleneck"},
        {"--no-plot", "", "Draw no picture"},
        out_option,
        set_option,

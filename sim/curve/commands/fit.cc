@@ -9,8 +9,8 @@
 #include "sim/command/present.h"
 #include "sim/curve/commands/commands.h"
 #include "sim/curve/commands/measurements.h"
+#include "sim/measure/metric.h"
 #include "sim/output/files/output.h"
-#include "sim/run/figures.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/minimal.h"
 #include "sim/trials/trials.h"
@@ -65,8 +65,9 @@ FreeSetting free_setting(const std::string& name, const ScenarioOptions& options
     const double usual = setting.path.ends_with("per_byte") ? 2 : 10'000;
     setting.start = time->ns > 0 ? static_cast<double>(time->ns) : usual;
   } else {
-    throw UsageError{"--free " + name + ": the fit needs one value to start from, as with --set " +
-                     setting.path + (is_bandwidth ? "=1Gbit/s" : "=100us")};
+    throw UsageError{
+        formatted("--free {}: the fit needs one value to start from, as with --set {}{}", name,
+                  setting.path, is_bandwidth ? "=1Gbit/s" : "=100us")};
   }
   return setting;
 }
@@ -102,7 +103,8 @@ class Fit {
     if (seeds_.size() > 1'000) reject_value("--seeds", seeds_.text(), "at most 1,000 seeds");
     const Scenario scenario = require_scenario(options_);
     if (const std::string why = why_load_is_fixed(scenario); !why.empty()) {
-      throw InputError{"ballast: " + visible(options_.file) + " cannot be fitted: " + why + "\n"};
+      throw InputError{
+          formatted("ballast: {} cannot be fitted: {}\n", visible(options_.file), why)};
     }
     points_ = read_measurements(arguments.text("MEASURED"), options_);
     if (!arguments.has("--free")) return;
@@ -163,58 +165,51 @@ class Fit {
   }
   ExitCode code() const { return code_; }
 
-  std::string as_text() const {
-    std::vector<std::vector<std::string>> rows{
-        {"", "measure", "measured", "simulated", "error", ""}};
+  Result result() const {
+    ResultTable points{"points"};
     for (const FitError& each : errors_) {
-      const auto& [measure, value] = *each.measurement;
-      rows.push_back({visible(each.point->label), std::string(measure.name),
-                      figure_words(measure.unit, value), figure_words(measure.unit, each.simulated),
-                      (each.permille() > 0 ? "+" : "") + fixed_point(each.permille(), 1) + " %",
-                      is_predicted(each) ? "predicted" : "fitted"});
+      const auto& [metric, value] = *each.measurement;
+      const std::string percent =
+          formatted("{}{} %", each.permille() > 0 ? "+" : "", fixed_point(each.permille(), 1));
+      points.rows.push_back(
+          {{"row", "row", each.point->label},
+           {"metric", "metric", metric.name},
+           {"measured", "measured", metric_cell(metric.unit, value)},
+           {"simulated", "simulated", metric_cell(metric.unit, each.simulated)},
+           {"error", "error", number_cell(fixed_point(each.permille(), 3), percent)},
+           {"predicted", "predicted", each.point->is_predicted}});
     }
-    std::string text = aligned(rows, /*last_is_text=*/true);
-    for (const bool predicted : {false, true}) {
+    ResultTable settings{"settings"};
+    for (std::size_t k = 0; k < fitted_.size(); ++k) {
+      const std::int64_t percent = percent_of(fitted_[k]);
+      const bool has_interval = fitted_[k].is_determined() && has_spare_rows();
+      settings.rows.push_back(
+          {{"path", "setting", free_[k].path},
+           {"value", "value", free_[k].text(fitted_[k].value)},
+           {"determined", "determined", fitted_[k].is_determined()},
+           {"uncertainty", "uncertainty",
+            has_interval ? number_cell(fixed_point(percent, 2), formatted("+- {} %", percent))
+                         : ResultCell()}});
+    }
+    if (!has_spare_rows())
+      settings.footnotes = {"an uncertainty needs more fitted rows than free settings"};
+    std::vector<std::string> sentences;
+    for (const bool predicted : {true, false}) {
       const std::vector<std::int64_t> sizes = error_sizes(predicted);
       if (sizes.empty()) continue;
-      text += labelled(predicted ? "predicted" : "fitted",
-                       "median error " + fixed_point(median_of(sizes), 1) + " %, largest " +
-                           fixed_point(sizes.back(), 1) + " %");
+      sentences.push_back(formatted("The {}rows have a median error of {} %, and at most {} %.",
+                                    predicted                       ? "predicted "
+                                    : !free_.empty()                ? "fitted "
+                                    : sizes.size() < errors_.size() ? "other "
+                                                                    : "",
+                                    fixed_point(median_of(sizes), 1),
+                                    fixed_point(sizes.back(), 1)));
     }
-    for (std::size_t k = 0; k < fitted_.size(); ++k) {
-      const std::string spread = fitted_[k].is_determined()
-                                     ? " +- " + std::to_string(percent_of(fitted_[k])) + " %"
-                                     : ", not determined";
-      text += labelled(k == 0 ? "settings" : "",
-                       free_[k].path + " " + free_[k].text(fitted_[k].value) + spread);
-    }
-    for (const std::string& warning : warnings()) text += wrap("WARNING  ", warning, 9);
-    return text;
-  }
-
-  std::string as_json() const {
-    std::string text;
-    JsonWriter w(text, JsonWriter::Style::indented);
-    w.begin_object().key("settings").begin_array();
-    for (std::size_t k = 0; k < fitted_.size(); ++k) {
-      w.begin_object().member("path", std::string_view(free_[k].path));
-      w.member("value", std::string_view(free_[k].text(fitted_[k].value)));
-      w.member("determined", fitted_[k].is_determined());
-      w.key("uncertainty").raw(fixed_point(percent_of(fitted_[k]), 2)).end_object();
-    }
-    w.end_array().key("points").begin_array();
-    for (const FitError& each : errors_) {
-      const auto& [measure, value] = *each.measurement;
-      w.begin_object().member("row", std::string_view(each.point->label));
-      w.member("measure", std::string_view(figure_key(measure.name, measure.unit)));
-      w.key("measured").raw(figure_decimal(measure.unit, value));
-      w.key("simulated").raw(figure_decimal(measure.unit, each.simulated));
-      w.key("error").raw(fixed_point(each.permille(), 3));
-      w.member("predicted", is_predicted(each)).end_object();
-    }
-    write_json(w.end_array().key("warnings"), warnings());
-    w.end_object();
-    return text + "\n";
+    return {.title = scenario_.name,
+            .method = "seeds " + seeds_.text(),
+            .tables = {points, settings},
+            .headline = joined(sentences, " "),
+            .warnings = warnings()};
   }
 
  private:
@@ -269,11 +264,17 @@ class Fit {
       if (with_predicted) note_trouble(*tasks[t].point, own);
       for (const Measurement& each : tasks[t].point->measurements) {
         double sum = 0;
+        double count = 0;
         for (const LoadRun& run : own) {
-          if (const Figure* got = run.measures.find(each.measure.name))
-            sum += static_cast<double>(got->value);
+          const std::optional<std::uint64_t> value = run.metrics.value(each.metric);
+          sum += static_cast<double>(value.value_or(0));
+          count += value.has_value();
         }
-        values[tasks[t].set].push_back(sum / static_cast<double>(seeds));
+        values[tasks[t].set].push_back(sum / std::max(count, 1.0));
+        if (count > 0 || !with_predicted || own.front().ok == 0) continue;
+        trouble_.push_back(formatted("{}: {} has no value in the simulation, and counts as 0",
+                                     visible(tasks[t].point->label), each.metric.name));
+        code_ = worse(code_, ExitCode::inconclusive);
       }
     }
     return values;
@@ -295,8 +296,10 @@ class Fit {
     }
   }
 
-  bool is_predicted(const FitError& each) const {
-    return each.point->is_predicted || free_.empty();
+  // The values of one row depend on each other: by Little's law, a throughput gives the mean
+  // latency.
+  bool has_spare_rows() const {
+    return std::ranges::count(points_, false, &MeasuredPoint::is_predicted) > std::ssize(free_);
   }
   static std::int64_t percent_of(const FittedParameter& each) {
     return static_cast<std::int64_t>(std::min(each.uncertainty, 1e6) * 100) + 1;
@@ -305,7 +308,7 @@ class Fit {
   std::vector<std::int64_t> error_sizes(bool predicted) const {
     std::vector<std::int64_t> sizes;
     for (const FitError& each : errors_) {
-      if (is_predicted(each) != predicted) continue;
+      if (each.point->is_predicted != predicted) continue;
       const std::int64_t size = std::max(each.permille(), -each.permille());
       sizes.insert(std::upper_bound(sizes.begin(), sizes.end(), size), size);
     }
@@ -318,18 +321,19 @@ class Fit {
   std::vector<std::string> warnings() const {
     std::vector<std::string> all = trouble_;
     if (const std::string lost = lost_by_load(scenario_); !lost.empty()) all.push_back(lost);
-    if (const auto sizes = error_sizes(false); !sizes.empty() && median_of(sizes) > 250) {
+    if (const auto sizes = error_sizes(false); !free_.empty() && median_of(sizes) > 250) {
       all.emplace_back(
           "the scenario fits poorly; free other settings, or start from other values with --set");
     }
     for (std::size_t k = 0; k < fitted_.size(); ++k) {
       const FittedParameter& each = fitted_[k];
       if (each.is_determined()) continue;
-      all.push_back("the data cannot determine " + free_[k].path + ": " +
-                    (!each.has_effect ? "it hardly changes any measured value"
-                     : each.partner   ? free_[*each.partner].path + " can make up for it"
-                                      : "its effect is smaller than the errors of the fit") +
-                    "; set it yourself, or measure more points");
+      all.push_back(
+          formatted("the data cannot determine {}: {}; set it yourself, or measure more points",
+                    free_[k].path,
+                    !each.has_effect ? "it hardly changes any measured value"
+                    : each.partner   ? free_[*each.partner].path + " can make up for it"
+                                     : "its effect is smaller than the errors of the fit"));
     }
     return all;
   }
@@ -349,7 +353,6 @@ class Fit {
 };
 
 ExitCode execute_fit(const Arguments& arguments) {
-  const Format format = format_of(arguments);
   Fit fit(arguments);
   const std::vector<std::string> inputs{arguments.text("FILE"), arguments.text("MEASURED")};
   const bool is_named = arguments.has("--out");
@@ -361,13 +364,13 @@ ExitCode execute_fit(const Arguments& arguments) {
   if (fit.has_free_settings()) check_output(file, inputs);
   catch_interrupts();
   if (!fit.run()) return ExitCode::interrupted;
-  std::string text = format == Format::json ? fit.as_json() : fit.as_text();
+  Result result = fit.result();
   if (fit.has_free_settings()) {
     file.text = fit.scenario_json(inputs.back());
     write_files({file}, inputs);
-    if (format != Format::json) text += labelled("scenario", visible(file.path));
+    result.next = {{"scenario", visible(file.path)}};
   }
-  return print(text) ? fit.code() : ExitCode::io_error;
+  return show_result(result, arguments, fit.code());
 }
 
 }  // namespace
@@ -383,7 +386,7 @@ CommandSpec fit_spec() {
       "  count,clients,throughput,mean,predict\n"
       "  3,100,19600,5.1ms,no\n"
       "A row gives `clients` for a closed loop, or a `load` such as 500/s. Measured columns are\n"
-      "throughput, mean, p50, p99, or a figure that `run` shows. Other columns are settings, as\n"
+      "metrics, such as throughput, mean or p95. Other columns are settings, as\n"
       "for --set. A row whose `predict` is yes is compared but not fitted. Without --free, the\n"
       "command only compares.",
       {file_option,
@@ -398,6 +401,7 @@ CommandSpec fit_spec() {
        program_option,
        allow_programs_option,
        jobs_option,
+       color_option,
        json_option},
       execute_fit};
 }

@@ -5,11 +5,11 @@
 #include "sim/base/rounded.h"
 #include "sim/command/interrupt.h"
 #include "sim/command/load.h"
+#include "sim/command/metric_options.h"
+#include "sim/command/show_result.h"
 #include "sim/curve/commands/commands.h"
-#include "sim/curve/commands/measure_names.h"
-#include "sim/measure/latency.h"
+#include "sim/measure/metric.h"
 #include "sim/output/files/invocation.h"
-#include "sim/run/figures.h"
 #include "sim/trials/interval.h"
 
 namespace ballast {
@@ -106,93 +106,75 @@ std::string probability_text(const FrontierProbe& probe) {
   return percent(interval.low, Bound::lower) + " to " + percent(interval.high, Bound::upper);
 }
 
-std::string measured_text(const FrontierProbe& probe, const std::vector<Requirement>& required) {
-  if (required.empty()) return {};
-  std::string text = probe.requests == 0
-                         ? "no requests"
-                         : share_text(probe.failed, probe.requests) + " of the requests failed";
-  if (probe.open > 0)
-    text += ", " + share_text(probe.open, probe.invoked) + " were open at the end";
-  for (std::size_t i = 0; i < required.size(); ++i) {
-    const MetricInfo& measure = required[i].measure;
-    text += "; " + std::string(measure.name) + " " +
-            (probe.measured[i].runs() == 0
-                 ? "has no value in any run (check the duration and the warmup)"
-                 : figure_words(measure.unit, probe.measured[i]));
+ResultTable probe_table(const Frontier& frontier, const Range& range,
+                        const std::vector<Metric>& metrics) {
+  ResultTable table{"probes"};
+  for (const auto& [value, each] : frontier.probes) {
+    ResultRow properties;
+    std::vector<std::string> broken;
+    for (const auto& [property, count] : each.properties) {
+      properties.push_back({property, "", count});
+      broken.push_back(formatted("{} {}", property, with_commas(count)));
+    }
+    if (each.inconclusive > 0) broken.push_back(with_commas(each.inconclusive) + " inconclusive");
+    const Interval interval = failure_probability(each.violated, each.runs);
+    const Requests& requests = each.metrics.requests;
+    ResultRow row{
+        {"value", "value", range.text(value)},
+        {"runs", "runs", each.runs},
+        {"violated", "broken", each.violated},
+        {"inconclusive", each.inconclusive},
+        {"properties", object_cell(properties)},
+        {"", "probability", probability_text(each)},
+        {"probability_low", number_cell(decimal(interval.low, Bound::lower))},
+        {"probability_high", number_cell(decimal(interval.high, Bound::upper))},
+        {"failed_share",
+         metrics.empty() || index_of(metrics, "failed") < metrics.size() ? "" : "failed",
+         share_cell(requests.failed.count(), requests.count())},
+        {"open_share", metrics.empty() ? "" : "open", share_cell(each.open, each.invoked)}};
+    for (std::size_t k = 0; k < metrics.size(); ++k) {
+      const Estimate measured = each.metrics.estimate(metrics, k);
+      row.push_back({metrics[k].key(), metrics[k].name, estimate_cell(metrics[k].unit, measured)});
+      if (measured.values == 0)
+        table.footnotes = {"a metric has no value in any run; check the duration and the warmup"};
+    }
+    row.push_back({"", "what broke", joined(broken)});
+    table.rows.push_back(std::move(row));
   }
-  return wrap("      ", text, 6);
+  return table;
 }
 
-std::string as_text(const Frontier& frontier, const Range& range, const SeedList& seeds,
-                    const std::vector<Requirement>& required, const ScenarioOptions& base) {
-  std::string text = range.path + " from " + range.text(range.low) + " to " +
-                     range.text(range.high) + ", seeds " + seeds.text() + ": how many runs " +
-                     (required.empty() ? "violate a property" : "miss a requirement") +
-                     " (95 % interval)\n";
-  for (const auto& [value, each] : frontier.probes) {
-    text += "  " + range.text(value) + "  " + with_commas(each.violated) + " of " +
-            with_commas(each.runs) + " (" + probability_text(each) + ")";
-    for (const auto& [property, count] : each.properties) {
-      text += ", " + property + " " + with_commas(count);
-    }
-    if (each.inconclusive > 0) text += ", " + with_commas(each.inconclusive) + " inconclusive";
-    text += "\n" + measured_text(each, required);
-  }
+Result frontier_result(const Frontier& frontier, const Range& range, const ScenarioOptions& base) {
+  Result result{.data = {{"path", range.path}}};
   if (!frontier.bracket) {
-    return text + (frontier.probes.at(range.low).violated > 0
-                       ? "no frontier: both " + range.text(range.low) + " and " +
-                             range.text(range.high) + " break it\n"
-                       : "no frontier: " + range.text(range.high) + " does not break it either\n");
+    result.headline =
+        frontier.probes.at(range.low).violated > 0
+            ? formatted("no frontier: both {} and {} break it", range.text(range.low),
+                        range.text(range.high))
+            : formatted("no frontier: {} does not break it either", range.text(range.high));
+    return result;
   }
   const auto& [holds, breaks] = *frontier.bracket;
-  text += "frontier: holds at " + range.text(holds) + " (failure probability " +
-          probability_text(frontier.probes.at(holds)) + "), breaks at " + range.text(breaks) + "\n";
+  result.headline =
+      formatted("frontier: holds at {} (failure probability {}), breaks at {}", range.text(holds),
+                probability_text(frontier.probes.at(holds)), range.text(breaks));
+  result.data.push_back({"holds_at", range.text(holds)});
+  result.data.push_back({"breaks_at", range.text(breaks)});
   for (const auto& [value, each] : frontier.probes) {
     if ((value < breaks) == (holds < breaks) || each.violated > 0) continue;
-    text += "not monotone: holds again at " + range.text(value) + ", so " +
-            (holds < breaks ? "smaller" : "larger") + " values may break it too\n";
+    result.warnings.push_back(
+        formatted("not monotone: holds again at {}, so {} values may break it too",
+                  range.text(value), holds < breaks ? "smaller" : "larger"));
   }
   const ScenarioOptions options = with_varied(base, range.path, range.text(breaks));
-  return text + "  replay  " + own_command("run") + shell_quoted(options.file) + " --seed " +
-         std::to_string(frontier.probes.at(breaks).first_seed) + scenario_arguments(options) +
-         (options.allow_programs ? " --allow-programs" : "") + "\n";
-}
-
-std::string as_json(const Frontier& frontier, const Range& range,
-                    const std::vector<Requirement>& required) {
-  std::string text;
-  JsonWriter w(text, JsonWriter::Style::indented);
-  w.begin_object().member("path", std::string_view(range.path)).key("probes").begin_array();
-  for (const auto& [value, each] : frontier.probes) {
-    w.begin_object().member("value", std::string_view(range.text(value)));
-    w.member("runs", each.runs).member("inconclusive", each.inconclusive);
-    w.member("violated", each.violated).key("properties").begin_object();
-    for (const auto& [property, count] : each.properties) w.member(property, count);
-    const Interval interval = failure_probability(each.violated, each.runs);
-    w.end_object().key("probability_low").raw(decimal(interval.low, Bound::lower));
-    w.key("probability_high").raw(decimal(interval.high, Bound::upper));
-    w.member("requests", each.requests).member("failed", each.failed);
-    w.member("invoked", each.invoked).member("open", each.open);
-    w.key("required").begin_array();
-    for (std::size_t i = 0; i < required.size(); ++i) {
-      const MetricInfo& measure = required[i].measure;
-      w.begin_object().member("measure", std::string_view(figure_key(measure.name, measure.unit)));
-      write_figure(w, measure.unit, each.measured[i]);
-      w.end_object();
-    }
-    w.end_array().end_object();
-  }
-  w.end_array();
-  if (frontier.bracket) {
-    w.member("holds_at", std::string_view(range.text(frontier.bracket->first)));
-    w.member("breaks_at", std::string_view(range.text(frontier.bracket->second)));
-  }
-  w.end_object();
-  return text + "\n";
+  result.next = {
+      {"replay", formatted("{}{} --seed {}{}{}", own_command("run"), shell_quoted(options.file),
+                           frontier.probes.at(breaks).first_seed, scenario_arguments(options),
+                           options.allow_programs ? " --allow-programs" : "")}};
+  return result;
 }
 
 ExitCode execute_frontier(const Arguments& arguments) {
-  const Format format = format_of(arguments);
   const ScenarioOptions options = scenario_options(arguments, arguments.text("FILE"));
   const SeedList seeds = seeds_of(arguments, "1..20");
   std::optional<Range> range = parse_range(arguments.text("--vary"));
@@ -208,15 +190,16 @@ ExitCode execute_frontier(const Arguments& arguments) {
   range->path = paths.front();
   const VariedFile axis(options, *range);
   const std::vector<Requirement> required =
-      parse_requirements("--require", arguments.all("--require"), highest);
+      parse_requirements("--require", arguments.all("--require"), metrics_for(highest));
   catch_interrupts();
   Trials trials(jobs_of(arguments), 0, interrupted());
   const Frontier frontier = find_frontier(axis, range->low, range->high, required, seeds, trials);
   if (*interrupted() != 0) return ExitCode::interrupted;
-  const std::string text = format == Format::json
-                               ? as_json(frontier, *range, required)
-                               : as_text(frontier, *range, seeds, required, options);
-  return print(text) ? ExitCode::held : ExitCode::io_error;
+  Result result = frontier_result(frontier, *range, options);
+  result.title = highest.name;
+  result.method = formatted("{}, seeds {}, 95 % intervals", range->path, seeds.text());
+  result.tables = {probe_table(frontier, *range, required_metrics(required))};
+  return show_result(result, arguments);
 }
 
 }  // namespace
@@ -231,7 +214,7 @@ CommandSpec frontier_spec() {
       "  ballast frontier scenario.json --vary nodes.endpoint.count=4:32 --require 'p99<=200ms'\n\n"
       "PATH is written as for --set. LOW and HIGH are durations, percentages, rates such as\n"
       "40/s, or whole numbers. Either end may be the one that breaks. A value holds if every\n"
-      "seed does. A measure is failed, mean, p50, p99, throughput, or a figure that `run` shows.",
+      "seed does. `ballast describe metrics` lists the metrics.",
       {file_option,
        {"--vary", "PATH=LOW:HIGH", "The setting to vary, and its range", Occurs::once},
        {"--require", "BOUND",
@@ -244,6 +227,7 @@ CommandSpec frontier_spec() {
        program_option,
        allow_programs_option,
        jobs_option,
+       color_option,
        json_option},
       execute_frontier};
 }

@@ -4,8 +4,7 @@
 
 #include "sim/base/csv.h"
 #include "sim/command/load.h"
-#include "sim/curve/commands/measure_names.h"
-#include "sim/run/measures.h"
+#include "sim/run/metrics.h"
 
 namespace ballast {
 namespace {
@@ -16,7 +15,7 @@ class MeasurementReader {
  public:
   MeasurementReader(const ScenarioOptions& options, const CsvRow& header, Problems& problems)
       : options_(options),
-        measures_(measures_for(require_scenario(options))),
+        metrics_(metrics_for(require_scenario(options))),
         header_(header),
         problems_(problems) {}
 
@@ -32,9 +31,10 @@ class MeasurementReader {
     if (std::none_of(names.begin(), names.end(), is_load)) {
       problems_.add(header_.cell(0, "").at, "no column is called \"clients\" or \"load\"");
     }
-    if (std::none_of(names.begin(), names.end(), [&](auto name) { return measure_named(name); })) {
+    if (std::none_of(names.begin(), names.end(),
+                     [&](auto name) { return find_metric(name, metrics_); })) {
       problems_.add(header_.cell(0, "").at,
-                    "no column holds a measure; expected " + one_of(measure_names()));
+                    "no column holds a metric; expected " + one_of(metric_names()));
     }
     return problems_.empty();
   }
@@ -59,18 +59,14 @@ class MeasurementReader {
   }
 
  private:
-  const MetricInfo* measure_named(std::string_view name) const {
-    std::string ignored;
-    return find_measure(name, measures_, ignored);
-  }
-  std::vector<std::string_view> measure_names() const {
+  std::vector<std::string_view> metric_names() const {
     std::vector<std::string_view> names;
-    for (const MetricInfo& measure : measures_) names.push_back(measure.name);
+    for (const Metric& metric : metrics_) names.push_back(metric.name);
     return names;
   }
   void wrong(const Value& cell, std::string_view expected) {
     problems_.add(cell.at,
-                  cell.key + " is " + in_quotes(cell.text) + "; expected " + std::string(expected));
+                  formatted("{} is {}; expected {}", cell.key, in_quotes(cell.text), expected));
   }
 
   void read_cell(const Value& cell, MeasuredPoint& point) {
@@ -81,11 +77,11 @@ class MeasurementReader {
     } else if (cell.key == "predict") {
       if (cell.text != "yes" && cell.text != "no") return wrong(cell, "yes or no");
       point.is_predicted = cell.text == "yes";
-    } else if (const MetricInfo* measure = measure_named(cell.key)) {
-      const std::optional<std::uint64_t> value = parse_bound(cell.text, measure->unit);
+    } else if (const auto metric = find_metric(cell.key, metrics_)) {
+      const std::optional<std::uint64_t> value = parse_bound(cell.text, metric->unit);
       if (!value || *value == 0)
-        return wrong(cell, std::string(bound_form(measure->unit)) + ", above 0");
-      point.measurements.push_back({*measure, *value});
+        return wrong(cell, std::string(bound_form(metric->unit)) + ", above 0");
+      point.measurements.push_back({*metric, *value});
     } else {
       read_setting(cell, point);
     }
@@ -101,16 +97,16 @@ class MeasurementReader {
     if (!why.empty()) {
       point.settings.pop_back();
       problems_.add(cell.at,
-                    "the column " + in_quotes(cell.key) + " is no measure (" +
-                        one_of(measure_names()) + "), and as a setting it fails: " + why,
-                    std::string(closest(cell.key, measure_names())));
+                    formatted("the column {} is no metric ({}), and as a setting it fails: {}",
+                              in_quotes(cell.key), one_of(metric_names()), why),
+                    std::string(closest(cell.key, metric_names())));
     }
     const bool is_number = cell.text.find_first_of("0123456789") == 0;
     point.label += (is_number ? cell.key + " " : "") + cell.text + ", ";
   }
 
   const ScenarioOptions& options_;
-  std::vector<MetricInfo> measures_;
+  std::vector<Metric> metrics_;
   const CsvRow& header_;
   Problems& problems_;
 };

@@ -10,8 +10,8 @@
 namespace ballast {
 
 struct Measurement {
-  MetricInfo measure;
-  std::uint64_t value = 0;  // positive, on the scale of Figure::value
+  Metric metric;
+  std::uint64_t value = 0;  // positive, on the scale of MetricValue::value
 };
 
 // A row of the file.
@@ -23,7 +23,7 @@ struct MeasuredPoint {
   std::vector<Measurement> measurements;
 };
 
-// `options` names the scenario whose settings and measures the columns may name. Throws InputError
+// `options` names the scenario whose settings and metrics the columns may name. Throws InputError
 // with every mistake and its place.
 std::vector<MeasuredPoint> read_measurements(const std::string& file,
                                              const ScenarioOptions& options);

@@ -1,148 +1,21 @@
-// `ballast plot`: finds a Python that has matplotlib, and runs the built-in plotting code with it.
-#include "sim/curve/commands/plot.h"
+// `ballast plot`: passes its options on to the plotting code.
 
-#include <fcntl.h>
-#include <spawn.h>
-#include <sys/wait.h>
-#include <unistd.h>
-
-#include <cerrno>
-#include <cstdlib>
-#include <filesystem>
-#include <fstream>
-#include <optional>
-#include <vector>
-
-#include "sim/base/embedded.h"
-#include "sim/command/interrupt.h"
+#include "sim/command/pictures.h"
 #include "sim/curve/commands/commands.h"
-#include "sim/output/files/output.h"
 
 namespace ballast {
 namespace {
 
-enum class ChildOutput : std::uint8_t { shown, only_errors, hidden };
-
-// Returns the exit status; nothing if the program cannot start or a signal ends it.
-std::optional<int> run_to_end(std::vector<std::string> words, const std::string& folder,
-                              ChildOutput output) {
-  if (words[0].find('/') != std::string::npos)
-    words[0] = std::filesystem::absolute(words[0]).string();
-  std::vector<char*> pointers;
-  for (std::string& word : words) pointers.push_back(word.data());
-  pointers.push_back(nullptr);
-  posix_spawn_file_actions_t actions;
-  posix_spawn_file_actions_init(&actions);
-  posix_spawn_file_actions_addchdir_np(&actions, folder.c_str());
-  if (output != ChildOutput::shown)
-    posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, "/dev/null", O_WRONLY, 0);
-  if (output == ChildOutput::hidden)
-    posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
-  pid_t process = 0;
-  const int error =
-      posix_spawnp(&process, pointers[0], &actions, nullptr, pointers.data(), environ);
-  posix_spawn_file_actions_destroy(&actions);
-  if (error != 0) return std::nullopt;
-  int status = 0;
-  while (waitpid(process, &status, 0) < 0 && errno == EINTR) continue;
-  return WIFEXITED(status) ? std::optional(WEXITSTATUS(status)) : std::nullopt;
-}
-
-// Debian installs matplotlib for its own Python, which may not be the first in PATH.
-std::optional<std::string> python_with_matplotlib(const std::string& folder) {
-  constexpr const char* probe =
-      "import sys, importlib.util as u; sys.exit(not u.find_spec('matplotlib'))";
-  for (const char* python :
-       std::initializer_list<const char*>{std::getenv("PYTHON"), "python3", "/usr/bin/python3"}) {
-    if (python != nullptr && run_to_end({python, "-c", probe}, folder, ChildOutput::hidden) == 0)
-      return python;
-  }
-  return std::nullopt;
-}
-
-// scripts/ballast names the script that installs packages. No other start installs anything.
-std::optional<std::string> find_python(const std::string& folder) {
-  if (std::optional<std::string> python = python_with_matplotlib(folder)) return python;
-  if (const char* setup = std::getenv("BALLAST_SETUP")) {
-    complain("ballast: the first picture installs matplotlib, which can take three minutes\n");
-    run_to_end({setup, "--plot"}, folder, ChildOutput::only_errors);
-    if (std::optional<std::string> python = python_with_matplotlib(folder)) return python;
-  }
-  complain(
-      "ballast: pictures need matplotlib; install it with\n  sudo apt-get install "
-      "python3-matplotlib    # or: python3 -m pip install matplotlib\n");
-  return std::nullopt;
-}
-
-// The plotting code, as a temporary folder that Python can run.
-class PlotCode {
- public:
-  PlotCode() {
-    std::error_code error;
-    folder_ = (std::filesystem::temp_directory_path(error) / "ballast-plot-XXXXXX").string();
-    if (error || mkdtemp(folder_.data()) == nullptr) {
-      throw OutputError{true,
-                        "cannot create a temporary folder for the plotting code; check TMPDIR"};
-    }
-  }
-  PlotCode(const PlotCode&) = delete;
-  PlotCode& operator=(const PlotCode&) = delete;
-  ~PlotCode() {
-    std::error_code ignored;
-    std::filesystem::remove_all(folder_, ignored);
-  }
-
-  const std::string& write() const {
-    for (const EmbeddedFile& file : embedded_files("scripts/plots/")) {
-      const std::string path = folder_ + std::string(file.path.substr(file.path.rfind('/')));
-      std::ofstream out(path, std::ios::binary);
-      out << file.text;
-      close_or_throw(out, path);
-    }
-    return folder_;
-  }
-
- private:
-  std::string folder_;
-};
-
-// Python, matplotlib and version managers all read files of the working directory, which may be a
-// stranger's. So Python starts in the folder of the plotting code. The option -I would hide a
-// matplotlib that pip has installed for the user, or that PYTHONPATH names.
-ExitCode run_plots(const std::vector<std::string>& arguments, ChildOutput output) {
-  catch_interrupts();  // so that the folder is removed
-  const PlotCode code;
-  const std::string& folder = code.write();
-  const std::optional<std::string> python = find_python(folder);
-  if (!python) return *interrupted() != 0 ? ExitCode::interrupted : ExitCode::unavailable;
-  std::vector<std::string> words{*python, "-B", folder,
-                                 "--directory=" + std::filesystem::current_path().string()};
-  words.insert(words.end(), arguments.begin(), arguments.end());
-  const std::optional<int> status = run_to_end(words, folder, output);
-  if (!status || *interrupted() != 0) return ExitCode::interrupted;
-  // Python ends with 1 after an exception, which must not read as a violation.
-  return *status == 1 ? ExitCode::io_error : static_cast<ExitCode>(*status);
-}
-
-std::string not_an_option(const std::string& path) {
-  return path.starts_with('-') ? "./" + path : path;
-}
-
 ExitCode execute_plot(const Arguments& arguments) {
-  std::vector<std::string> words;
-  for (const std::string& word : arguments.all("RESULTS")) words.push_back(not_an_option(word));
-  for (const std::string option : {"--out", "--title", "--measures", "--value"}) {
-    if (arguments.has(option)) words.push_back(option + "=" + arguments.text(option));
+  std::vector<std::string> options;
+  for (const std::string option : {"--out", "--title", "--metrics", "--value"}) {
+    if (arguments.has(option)) options.push_back(option + "=" + arguments.text(option));
   }
-  if (format_of(arguments) == Format::json) words.emplace_back("--json");
-  return run_plots(words, ChildOutput::shown);
+  if (format_of(arguments) == Format::json) options.emplace_back("--json");
+  return draw_pictures(arguments.all("RESULTS"), options);
 }
 
 }  // namespace
-
-ExitCode draw_results(const std::string& results) {
-  return run_plots({not_an_option(results)}, ChildOutput::only_errors);
-}
 
 CommandSpec plot_spec() {
   return {
@@ -153,18 +26,19 @@ CommandSpec plot_spec() {
       "  ballast plot RESULTS throughput heat\n"
       "  ballast plot RUN OTHER_RUN --title 'Before and after'\n\n"
       "Needs matplotlib. Several runs or sweeps are drawn into one picture. Words that are not\n"
-      "folders choose the kinds of pictures; by default all that there is data for:\n"
+      "folders choose the kinds of pictures; by default the one or two that fit best,\n"
+      "and with the word all every kind that there is data for:\n"
       "  of a curve       curve\n"
       "  of a comparison  compare\n"
       "  of a sweep       metrics, throughput (over the load), against (any other number),\n"
-      "                   heat (two axes), spread (over seeds), detection\n"
+      "                   heat (two axes), spread (over seeds), outages, detection\n"
       "  of runs          time, queue, balance, moves, inference (with --trace facts)\n"
       "  of either        cdf, ccdf, elections, messages",
       {{"RESULTS", "", "Folders of results, and kinds of pictures", Occurs::at_least_once},
        {"--out", "DIR", "Where the pictures go; default plots/ of the first result"},
        {"--title", "TEXT", "Replace the first line of each title"},
-       {"--measures", "A,B,C", "The panels of the kinds compare and metrics; default all"},
-       {"--value", "NAME", "The value of a heat map; default violations if any, else p99"},
+       {"--metrics", "A,B,C", "The panels of the kinds curve, compare and metrics"},
+       {"--value", "NAME", "The metric of a heat map; default violations if any, else p99"},
        json_option},
       execute_plot,
       ProgramUse::typed};

@@ -2,44 +2,36 @@
 
 #include <algorithm>
 
-#include "sim/base/escape.h"
 #include "sim/base/rounded.h"
+#include "sim/base/text.h"
 #include "sim/measure/latency.h"
-#include "sim/run/figures.h"
+#include "sim/measure/metric.h"
 
 namespace ballast {
 namespace {
 
-using Rows = std::vector<std::vector<std::string>>;
-
-constexpr std::array<std::string_view, resource_count> resource_words{"processor", "network card",
-                                                                      "disk", "workers"};
-constexpr std::string_view curve_latencies[] = {"mean", "p50", "p99"};
-// Lines that differ by less are level, in percent. The search itself is good to about 2 %.
+// Lines that differ by less are level, in percent. Queues settle slowly near the capacity, so that
+// is known less well.
 constexpr std::uint64_t level_percent = 5;
-// A resource below this share, in millionths, is not what limits a line.
-constexpr std::uint64_t limiting_share = 750'000;
+constexpr std::uint64_t level_capacity_percent = 10;
 
 std::string rate_text(std::uint64_t milli) { return to_text(OfferedLoad{milli}); }
-std::string busy_text(const Busiest& most) {
-  return std::to_string((most.share + 5'000) / 10'000) + " %";
-}
-
-std::string latency_text(const CurvePoint* point, std::string_view measure) {
-  const auto ns = point == nullptr ? std::nullopt : point->mean(measure);
-  return ns ? rounded({static_cast<std::int64_t>(*ns)}) : "-";
-}
-
 std::string objective_text(const Requirement& objective) {
-  return std::string(objective.measure.name) + " " + std::string(objective.sign()) + " " +
-         figure_words(objective.measure.unit, objective.bound);
+  return formatted("{} {} {}", objective.metric.name, objective.sign(),
+                   metric_words(objective.metric.unit, objective.bound));
+}
+
+ResultCell rate_cell(std::uint64_t milli, const std::string& text) {
+  ResultCell cell = number_cell(milli == 0 ? "" : fixed_point(static_cast<std::int64_t>(milli), 3));
+  cell.text = text;
+  return cell;
 }
 
 std::string capacity_text(const CurveLine& line) {
   if (line.capacity == 0) return "-";
   if (line.is_saturated) return rate_text(line.capacity);
   const CurvePoint& limit = *line.at_limit();
-  if (!limit.is_overloaded() || limit.load.clients > 0) return ">= " + rate_text(line.capacity);
+  if (!limit.is_overloaded || limit.load.clients > 0) return ">= " + rate_text(line.capacity);
   return rate_text(line.capacity) + " to " + to_text(limit.load);
 }
 
@@ -48,43 +40,63 @@ std::string why_not_sustained(const CurveLine& line) {
   const std::string text = "no load was sustained";
   if (counts.ok == 0) return text + ": no request succeeded";
   if (counts.failed * 100 <= counts.invoked) return text + ": the backlog grew";
-  return text + ": " + share_text(counts.failed, counts.ok + counts.failed) + " failed";
+  return formatted("{}: {} failed", text, share_text(counts.failed, counts.ok + counts.failed));
 }
 
-// "n1's processor, 99 % busy, mostly sending AppendEntries"
+// "CPU of store"
+std::string upgrade_text(const CapacityGain& gain) {
+  return formatted("{} of {}", gain.what,
+                   gain.groups.size() > 3 ? first_few(gain.groups, 2) : enumerated(gain.groups));
+}
+
 std::string bottleneck_text(const CurveLine& line) {
   if (line.heaviest() == nullptr) return why_not_sustained(line);
-  const CurvePoint& limit = *line.at_limit();
-  const std::optional<Resource> resource = line.bottleneck();
-  std::string text;
-  if (resource) {
-    const auto index = static_cast<std::size_t>(*resource);
-    const Busiest& most = limit.busiest[index];
-    text = to_text(most.node) + "'s " + std::string(resource_words[index]) + ", " +
-           busy_text(most) + " busy";
-    if (most.share >= limiting_share)
-      return most.mostly.empty() ? text : text + ", mostly " + most.mostly;
-    text = " (" + text + ")";
-  }
-  if (!line.is_saturated && !limit.is_overloaded()) return "not reached" + text;
-  const auto refuses = [](const CurvePoint& point) { return point.refused > 0; };
-  if (std::none_of(line.points.begin(), line.points.end(), refuses))
-    return "no measured resource" + text;
-  return "admission control, while requests wait for flushes or the network";
+  if (!line.is_saturated && !line.at_limit()->is_overloaded) return "not reached";
+  if (line.gains.empty()) return "not measured";
+  return line.bottleneck() == nullptr ? "no single resource or limit"
+                                      : upgrade_text(*line.bottleneck());
 }
 
-// The p99 at a throughput, between the neighbouring points; nothing beyond the heaviest.
-std::optional<std::uint64_t> p99_at(const CurveLine& line, std::uint64_t milli) {
+// "CPU x2: +96 %; disk, max_batch x2: under 5 %"
+std::string gains_text(const CurveLine& line, bool names_groups) {
+  std::vector<std::string> parts, useless;
+  for (const CapacityGain& gain : line.gains) {
+    const auto does_as_well = [&](const CapacityGain& other) {
+      return other.what == gain.what && other.groups.size() < gain.groups.size() &&
+             other.percent + CapacityGain::least_percent >= gain.percent;
+    };
+    if (gain.percent == 0) {
+      useless.push_back(gain.what);
+    } else if (std::ranges::none_of(line.gains, does_as_well)) {
+      parts.push_back(
+          formatted("{} x2: +{} %", names_groups ? upgrade_text(gain) : gain.what, gain.percent));
+    }
+  }
+  if (!useless.empty()) {
+    parts.push_back(formatted("{} x2: under {} %",
+                              !names_groups   ? joined(useless, ", ")
+                              : parts.empty() ? "anything"
+                                              : "anything else",
+                              CapacityGain::least_percent));
+  }
+  return joined(parts, "; ");
+}
+
+// A metric at a throughput, between the neighbouring points; nothing beyond the heaviest.
+std::optional<std::uint64_t> value_at(const Curves& curves, std::size_t line,
+                                      std::string_view metric, std::uint64_t milli) {
   const CurvePoint* below = nullptr;
-  for (const CurvePoint& point : line.points) {
-    if (point.is_overloaded()) continue;
-    const std::uint64_t high = point.mean("p99").value_or(0);
+  for (const CurvePoint& point : curves.lines[line].points) {
+    if (point.is_overloaded) continue;
     if (point.throughput() >= milli) {
-      if (below == nullptr) return high;
+      const auto high = point.value(curves.options.metrics, metric);
+      const auto low =
+          below == nullptr ? std::nullopt : below->value(curves.options.metrics, metric);
+      if (!low || !high) return high;
       const Wide to_below = milli - below->throughput();
       const Wide to_above = point.throughput() - milli;
-      const Wide sum = high * to_below + below->mean("p99").value_or(0) * to_above;
-      return static_cast<std::uint64_t>(sum / (to_below + to_above));
+      return static_cast<std::uint64_t>((*high * to_below + *low * to_above) /
+                                        (to_below + to_above));
     }
     below = &point;
   }
@@ -92,273 +104,254 @@ std::optional<std::uint64_t> p99_at(const CurveLine& line, std::uint64_t milli) 
 }
 
 // The lines whose p99 at this throughput is the lowest, or level with it.
-std::vector<std::size_t> fastest_at(const std::vector<CurveLine>& lines, std::uint64_t milli) {
-  std::uint64_t least = Figure::most;
-  for (const CurveLine& line : lines) least = std::min(least, p99_at(line, milli).value_or(least));
+std::vector<std::size_t> fastest_at(const Curves& curves, std::uint64_t milli) {
+  std::vector<std::uint64_t> p99s;
+  for (std::size_t i = 0; i < curves.lines.size(); ++i)
+    p99s.push_back(value_at(curves, i, "p99", milli).value_or(MetricValue::most));
   std::vector<std::size_t> fastest;
-  for (std::size_t i = 0; i < lines.size(); ++i) {
-    const auto p99 = p99_at(lines[i], milli);
-    if (p99 && *p99 * 100 <= least * (100 + level_percent)) fastest.push_back(i);
+  for (std::size_t i = 0; i < p99s.size(); ++i) {
+    if (p99s[i] * 100 <= std::ranges::min(p99s) * (100 + level_percent)) fastest.push_back(i);
   }
   return fastest;
 }
 
-// "a has", "a and b have"
-std::string subject_of(const std::vector<std::size_t>& chosen,
-                       const std::vector<std::string>& labels) {
-  if (chosen.size() == labels.size()) return "all have";
-  std::string text;
-  for (std::size_t i = 0; i < chosen.size(); ++i) {
-    text += (i == 0 ? "" : i + 1 == chosen.size() ? " and " : ", ") + labels[chosen[i]];
-  }
-  return text + (chosen.size() == 1 ? " has" : " have");
-}
-
-// The lines that are among the fastest from the lowest load on for longest, and where that ends.
-struct Lead {
-  std::vector<std::size_t> lines;
-  std::uint64_t until = 0;  // a throughput; 0 if they lead to the end
-};
-Lead lead_of(const std::vector<CurveLine>& lines) {
-  std::uint64_t most = 0;
-  for (const CurveLine& line : lines) most = std::max(most, line.capacity);
-  std::vector<std::uint64_t> loads;
-  for (const CurveLine& line : lines) {
-    for (const CurvePoint& point : line.points) {
-      // Points at the last knee have no steady order.
-      if (!point.is_overloaded() && point.throughput() * 100 <= most * 94)
-        loads.push_back(point.throughput());
-    }
-    if (line.lightest() != nullptr) loads.push_back(line.lightest()->throughput());
-  }
-  std::stable_sort(loads.begin(), loads.end());
-  Lead lead;
+// The lines whose load is the highest, or level with it.
+std::vector<std::size_t> highest_of(const std::vector<std::uint64_t>& loads,
+                                    std::uint64_t percent) {
+  std::vector<std::size_t> highest;
   for (std::size_t i = 0; i < loads.size(); ++i) {
-    std::vector<std::size_t> fastest = fastest_at(lines, loads[i]);
-    if (i > 0) {
-      std::erase_if(fastest, [&](std::size_t line) {
-        return std::count(lead.lines.begin(), lead.lines.end(), line) == 0;
-      });
-    }
-    if (fastest.empty()) return {lead.lines, (loads[i - 1] + loads[i]) / 2};
-    lead.lines = fastest;
+    if (loads[i] * (100 + percent) >= std::ranges::max(loads) * 100) highest.push_back(i);
   }
-  return lead;
+  return highest;
 }
 
+// "a has the lowest", "a and b have the lowest", "all have about the same"
+std::string leaders_text(const Curves& curves, const std::vector<std::size_t>& chosen,
+                         std::string_view superlative) {
+  if (chosen.size() == curves.labels.size()) return "all have about the same";
+  std::vector<std::string> names;
+  for (const std::size_t line : chosen) names.push_back(curves.labels[line]);
+  return formatted("{} {} the {}", enumerated(names), names.size() == 1 ? "has" : "have",
+                   superlative);
+}
+
+// At a light load all lines look alike, so they are compared where the weakest begins to queue.
+// Returns 0 if no load was sustained.
+std::uint64_t compared_load(const Curves& curves) {
+  std::vector<std::uint64_t> loads;
+  for (const CurveLine& line : curves.lines) {
+    const CurvePoint* chosen = line.lightest();
+    for (const CurvePoint& point : line.points) {
+      if (!point.is_overloaded && point.throughput() <= line.capacity * 4 / 5) chosen = &point;
+    }
+    if (chosen != nullptr) loads.push_back(chosen->throughput());
+  }
+  return loads.empty() ? 0 : std::ranges::min(loads);
+}
+
+std::uint64_t lightest_common_load(const Curves& curves) {
+  std::uint64_t load = 0;
+  for (const CurveLine& line : curves.lines) {
+    if (line.lightest() != nullptr) load = std::max(load, line.lightest()->throughput());
+  }
+  return load;
+}
+
+// Two digits. It hardly rounds up, because it must not promise more than the capacity.
 std::string about_rate(std::uint64_t milli) {
   std::uint64_t unit = 1;
   while (milli / unit >= 100) unit *= 10;
-  return rate_text((milli + unit / 2) / unit * unit);
+  return rate_text((milli + milli / 200) / unit * unit);
 }
 
-std::string html_table(const Rows& rows) {
-  std::string text = "<div class=\"wide\"><table>\n";
-  for (const std::vector<std::string>& row : rows) {
-    const std::string tag = &row == &rows.front() ? "th>" : "td>";
-    text += "<tr>";
-    for (const std::string& cell : row) text += "<" + tag + xml(cell) + "</" + tag;
-    text += "</tr>\n";
-  }
-  return text + "</table></div>\n";
+// The throughput up to which a line meets the objective; 0 if it never does.
+std::uint64_t load_within(const Curves& curves, const CurveLine& line) {
+  const CurvePoint* last = curves.options.objective ? line.within(curves.options) : nullptr;
+  return last == nullptr ? 0 : last->throughput();
 }
 
-Rows points_table(const CurveLine& line) {
-  Rows rows{{"offered", "throughput", "failed", "p50", "p99"}};
-  for (const CurvePoint& point : line.points) {
-    const CurvePoint* steady = point.is_overloaded() ? nullptr : &point;
-    rows.push_back({to_text(point.load) + (steady == nullptr ? ", overload" : ""),
-                    rate_text(point.throughput()),
-                    share_text(point.failed, std::max<std::uint64_t>(point.ok + point.failed, 1)),
-                    latency_text(steady, "p50"), latency_text(steady, "p99")});
+std::string objective_headline(const Curves& curves) {
+  const std::string objective = objective_text(*curves.options.objective);
+  std::vector<std::uint64_t> loads;
+  for (const CurveLine& line : curves.lines) loads.push_back(load_within(curves, line));
+  const auto best = static_cast<std::size_t>(std::ranges::max_element(loads) - loads.begin());
+  const std::string& metric = curves.options.objective->metric.name;
+  if (loads[best] == 0 && curves.lines[best].capacity > 0 && !value_at(curves, best, metric, 0))
+    return formatted("{} has no value in these runs, so the objective cannot be judged.", metric);
+  if (loads[best] == 0) return formatted("No measured load meets {}.", objective);
+  std::vector<std::string> level;
+  for (const std::size_t line : highest_of(loads, level_percent)) {
+    if (line != best)
+      level.push_back(formatted("{} ({})", curves.labels[line], about_rate(loads[line])));
   }
-  for (std::size_t r = 0; r < resource_count; ++r) {
-    const auto is_used = [&](const CurvePoint& point) { return bool(point.busiest[r].node); };
-    if (std::none_of(line.points.begin(), line.points.end(), is_used)) continue;
-    rows.front().emplace_back(resource_words[r]);
-    for (std::size_t i = 0; i < line.points.size(); ++i) {
-      const Busiest& most = line.points[i].busiest[r];
-      rows[i + 1].push_back(most.node ? busy_text(most) + " on " + to_text(most.node) : "-");
+  const bool is_last =
+      curves.lines[best].within(curves.options) == &curves.lines[best].points.back();
+  return formatted("{} carries {}{} {} within {}{}.", curves.labels[best],
+                   loads.size() > 1 ? "the most load, " : "", is_last ? "at least" : "about",
+                   about_rate(loads[best]) + (loads.size() > 1 ? "," : ""), objective,
+                   level.empty() ? "" : formatted(", level with {}", enumerated(level)));
+}
+
+std::string curve_headline(const Curves& curves) {
+  const std::vector<CurveLine>& lines = curves.lines;
+  for (std::size_t i = 0; i < lines.size(); ++i) {
+    if (lines[i].own_violation.empty() && !(lines[i].trouble && lines[i].trouble->violated))
+      continue;
+    return formatted("{} violates a property, so its speed means little.", curves.labels[i]);
+  }
+  const std::uint64_t load = compared_load(curves);
+  if (load == 0) return "No load was sustained.";
+  if (curves.options.objective) return objective_headline(curves);
+  if (lines.size() == 1) {
+    const CapacityGain* limit = lines[0].bottleneck();
+    return formatted("The capacity is {}{}.", capacity_text(lines[0]),
+                     limit == nullptr ? "" : ", and the bottleneck is the " + upgrade_text(*limit));
+  }
+  std::vector<std::uint64_t> capacities;
+  for (const CurveLine& line : lines) capacities.push_back(line.capacity);
+  const bool are_known = std::ranges::all_of(
+      lines, [](const CurveLine& line) { return line.is_saturated || line.capacity == 0; });
+  const std::vector<std::size_t> highest = highest_of(capacities, level_capacity_percent);
+  const std::string most = formatted("{} capacity, {}", leaders_text(curves, highest, "highest"),
+                                     rate_text(std::ranges::max(capacities)));
+  const std::uint64_t light = lightest_common_load(curves);
+  if (are_known && light > 2 * load) return most + ".";
+  const std::vector<std::size_t> fastest = fastest_at(curves, load);
+  const std::vector<std::size_t> when_idle = fastest_at(curves, std::min(light, load));
+  const bool changes = std::ranges::find_first_of(fastest, when_idle) == fastest.end();
+  const bool leads_twice = are_known && highest == fastest && highest.size() < lines.size();
+  return formatted(
+      "{} p99 at {}{}.",
+      leads_twice ? most + ", and the lowest"
+                  : joined({are_known ? most : "", leaders_text(curves, fastest, "lowest")}, "; "),
+      about_rate(load),
+      changes
+          ? formatted("; {} at {}", leaders_text(curves, when_idle, "lowest"), about_rate(light))
+          : "");
+}
+
+std::vector<ResultRow> point_rows(const Curves& curves, std::size_t line) {
+  const std::vector<Metric>& metrics = curves.options.metrics;
+  const std::vector<CurvePoint>& points = curves.lines[line].points;
+  std::vector<ResultRow> rows;
+  for (const CurvePoint& point : points) {
+    ResultRow row{
+        {"line", curves.labels[line]},
+        {"offered", "offered", rate_cell(point.load.milli, to_text(point.load))},
+        {"clients", point.load.clients == 0 ? ResultCell() : std::uint64_t{point.load.clients}},
+        {"overloaded", "overloaded", point.is_overloaded},
+        {"invoked", point.invoked},
+        {"ok", point.ok},
+        {"refused", point.refused}};
+    for (std::size_t k = 0; k < metrics.size(); ++k) {
+      const Metric& metric = metrics[k];
+      const bool is_shown = metric.name == "failed" || metric.name == "throughput" ||
+                            index_of(curves.shown, metric.name) < curves.shown.size();
+      const bool is_steady = !point.is_overloaded || !metric.is_latency();
+      row.push_back(
+          {metric.key(), is_shown ? metric.name : "",
+           estimate_cell(metric.unit, is_steady ? point.totals.estimate(metrics, k) : Estimate{})});
     }
+    for (std::size_t r = 0; r < resource_count; ++r) {
+      const Busiest& most = point.busiest[r];
+      ResultCell busy = most.node ? metric_cell(MetricUnit::share, most.share) : ResultCell();
+      if (most.node)
+        busy.text = joined({formatted("{} on {}", busy.text, most.node), most.mostly}, ", mostly ");
+      const auto resource = static_cast<Resource>(r);
+      row.push_back({formatted("{}_busy", resource),
+                     points.back().busiest[r].node ? formatted("busiest {}", resource) : "", busy});
+    }
+    rows.push_back(std::move(row));
   }
   return rows;
 }
 
-// The mean and the half width of a measure, as two cells; empty where they are unknown.
-std::string csv_cells(const CurvePoint& point, std::string_view measure, MetricUnit unit) {
-  const auto found = point.measures.find(measure);
-  if (found == point.measures.end()) return ",,";
-  const Estimate estimate = found->second.estimate({95, 100});
-  return "," + figure_decimal(unit, estimate.mean, 1 << fine_bits) + "," +
-         (estimate.values < 2 ? "" : figure_decimal(unit, estimate.half_width, 1 << fine_bits));
+ResultTable line_table(const Curves& curves) {
+  const std::uint64_t load = compared_load(curves);
+  ResultTable table{"lines"};
+  const std::optional<Requirement>& objective = curves.options.objective;
+  for (std::size_t i = 0; i < curves.lines.size(); ++i) {
+    const CurveLine& line = curves.lines[i];
+    ResultRow row{{"label", curves.varied.empty() ? "line" : curves.varied, curves.labels[i]}};
+    for (const Metric& metric : curves.shown)
+      row.push_back(
+          {"", metric.name, metric_cell(metric.unit, value_at(curves, i, metric.name, load))});
+    const std::uint64_t within = load_within(curves, line);
+    std::vector<ResultRow> gains;
+    for (const CapacityGain& gain : line.gains)
+      gains.push_back({{"doubled", gain.what},
+                       {"groups", json_cell(to_json(gain.groups))},
+                       {"percent", gain.percent}});
+    row.insert(row.end(), {{"capacity", "capacity", rate_cell(line.capacity, capacity_text(line))},
+                           {"saturated", line.is_saturated},
+                           {"within_objective", objective ? objective_text(*objective) : "",
+                            rate_cell(within, within == 0 ? "at no load" : about_rate(within))},
+                           {"bottleneck", "bottleneck", bottleneck_text(line)},
+                           {"gains", list_cell(gains)},
+                           {"cost_of_faults", metric_cell(MetricUnit::share, line.cost_of_faults)},
+                           {"points", list_cell(point_rows(curves, i))}});
+    table.rows.push_back(std::move(row));
+  }
+  if (load > 0)
+    table.footnotes.push_back(formatted(
+        "the metrics are those at about {}{}", about_rate(load),
+        lightest_common_load(curves) > load * 5 / 4 ? ", or at a line's lightest load" : ""));
+  return table;
 }
 
-void write_point(JsonWriter& w, const CurvePoint& point) {
-  w.begin_object();
-  if (point.load.clients > 0) {
-    w.member("clients", point.load.clients);
-  } else {
-    w.key("offered").raw(fixed_point(static_cast<std::int64_t>(point.load.milli), 3));
-  }
-  w.member("overloaded", point.is_overloaded()).member("invoked", point.invoked);
-  w.member("ok", point.ok).member("failed", point.failed).member("refused", point.refused);
-  const auto write_measure = [&](std::string_view name, MetricUnit unit) {
-    const auto found = point.measures.find(name);
-    w.key(figure_key(name, unit)).begin_object();
-    write_figure(w, unit, found == point.measures.end() ? OverRuns{} : found->second);
-    w.end_object();
-  };
-  write_measure("throughput", MetricUnit::number);
-  for (const std::string_view name : curve_latencies) write_measure(name, MetricUnit::duration);
-  w.key("busy").begin_object();
-  for (std::size_t r = 0; r < resource_count; ++r) {
-    const Busiest& most = point.busiest[r];
-    if (!most.node) continue;
-    w.key(name_of(static_cast<Resource>(r))).begin_object().member("node", most.node.value);
-    w.key("share").raw(figure_decimal(MetricUnit::share, most.share)).end_object();
-  }
-  w.end_object().end_object();
+// Whether the goodput at the heaviest load is not known to a fifth.
+bool seeds_disagree(const CurveLine& line, std::span<const Metric> metrics) {
+  if (!line.is_saturated || line.points.empty()) return false;
+  const Estimate goodput =
+      line.points.back().totals.estimate(metrics, index_of(metrics, "throughput"));
+  return goodput.values > 2 && line.points.back().throughput() >= line.capacity &&
+         !goodput.within({1, 5});
 }
-
-constexpr std::string_view curve_style =
-    "body{font:15px/1.5 system-ui,sans-serif;max-width:62rem;margin:2rem auto;padding:0 1rem;"
-    "color:#1c1c1c;background:#fff}img{width:100%}.wide{overflow-x:auto}"
-    "table{border-collapse:collapse;font-variant-numeric:tabular-nums}"
-    "th,td{padding:.2rem .7rem;border-bottom:1px solid #ddd;text-align:left;white-space:nowrap}"
-    "h1{font-size:1.4rem}h2{font-size:1.1rem;margin-top:2rem}.note{color:#555}";
 
 }  // namespace
 
-Rows CurveReport::table() const {
-  Rows rows{{varied, "p50", "p99", "capacity"}};
-  if (objective) rows.front().push_back(objective_text(*objective));
-  rows.front().emplace_back("bottleneck");
-  for (std::size_t i = 0; i < lines.size(); ++i) {
-    const CurveLine& line = lines[i];
-    rows.push_back({labels[i], latency_text(line.lightest(), "p50"),
-                    latency_text(line.lightest(), "p99"), capacity_text(line)});
-    if (objective) {
-      const CurvePoint* last = line.within(*objective);
-      rows.back().push_back(last == nullptr ? "at no load" : about_rate(last->throughput()));
+ResultTable point_table(const Curves& curves) {
+  ResultTable table;
+  for (std::size_t i = 0; i < curves.lines.size(); ++i)
+    std::ranges::move(point_rows(curves, i), std::back_inserter(table.rows));
+  return table;
+}
+
+Result curve_result(const Curves& curves) {
+  Result result{.tables = {line_table(curves)}, .headline = curve_headline(curves)};
+  for (std::size_t i = 0; i < curves.lines.size(); ++i) {
+    const CurveLine& line = curves.lines[i];
+    const std::string label = curves.lines.size() == 1 ? "" : curves.labels[i];
+    result.tables.push_back(
+        {.key = "", .rows = point_rows(curves, i), .page_title = curves.labels[i]});
+    if (!line.gains.empty())
+      result.explanation.push_back(
+          {"", joined({label, gains_text(line, curves.variants[i].groups.size() > 1)}, ": ")});
+    if (seeds_disagree(line, curves.options.metrics)) {
+      result.notes.push_back(joined({label,
+                                     "the capacity depends much on the seed, for example on where "
+                                     "the leader is; the table has that of the worse seeds"},
+                                    ": "));
     }
-    rows.back().push_back(bottleneck_text(line));
+    if (line.cost_of_faults == 0) continue;
+    result.notes.push_back(joined({label, formatted("the faults cost {} of the requests even at a "
+                                                    "light load; the capacity ends where more fail",
+                                                    share_text(line.cost_of_faults, 1'000'000))},
+                                  ": "));
   }
-  return rows;
-}
-
-std::string CurveReport::conclusion() const {
-  const Lead lead = lead_of(lines);
-  if (lines.size() < 2 || lead.lines.empty()) return {};
-  std::uint64_t most = 0;
-  bool are_known = true;
-  for (const CurveLine& line : lines) {
-    most = std::max(most, line.capacity);
-    are_known = are_known && (line.is_saturated || line.capacity == 0);
+  result.tables.back().footnotes = {
+      std::string(failures_count),
+      "in overload no latency is steady: the backlog grows, or requests are refused"};
+  std::vector<std::string> shown;
+  for (const Metric& metric : curves.shown) shown.push_back(metric.name);
+  result.data = {{"varied", curves.varied}, {"asked_metrics", json_cell(to_json(shown))}};
+  if (const std::optional<Requirement>& objective = curves.options.objective) {
+    result.data.push_back(
+        {"objective",
+         object_cell({{"metric", objective->metric.name},
+                      {"bound", metric_cell(objective->metric.unit, objective->bound)}})});
   }
-  std::vector<std::size_t> largest;
-  for (std::size_t i = 0; i < lines.size(); ++i) {
-    if (lines[i].capacity * (100 + level_percent) >= most * 100) largest.push_back(i);
-  }
-  const auto superlative = [&](const std::vector<std::size_t>& chosen, const char* word) {
-    return std::string(chosen.size() == lines.size() ? " about the same" : word);
-  };
-  const auto leads = [&](std::size_t i) { return lines[i].capacity > lead.until; };
-  const bool is_overtaken =
-      lead.until > 0 && (are_known || std::any_of(lead.lines.begin(), lead.lines.end(), leads));
-  std::string text = subject_of(lead.lines, labels) + superlative(lead.lines, " the lowest") +
-                     " p99 " +
-                     (is_overtaken ? "up to about " + about_rate(lead.until) : "below the knee");
-  if (are_known) {
-    text += (largest == lead.lines ? ", and" : "; " + subject_of(largest, labels)) +
-            superlative(largest, " the highest") + " capacity";
-  }
-  return text + ".";
-}
-
-std::string CurveReport::csv() const {
-  std::string text =
-      "line,offered_per_second,clients,overloaded,failed_share,throughput,throughput_half";
-  for (const std::string_view name : curve_latencies) {
-    text += "," + figure_key(name, MetricUnit::duration) + "," +
-            figure_key(name, MetricUnit::duration, "_half");
-  }
-  for (const std::string_view name : enumerators(Resource{}))
-    text += "," + std::string(name) + "_busy";
-  text += "\n";
-  for (std::size_t i = 0; i < lines.size(); ++i) {
-    for (const CurvePoint& point : lines[i].points) {
-      const auto& [milli, clients] = point.load;
-      text += csv_field(labels[i]) + "," +
-              (clients > 0 ? "," + std::to_string(clients)
-                           : fixed_point(static_cast<std::int64_t>(milli), 3) + ",") +
-              (point.is_overloaded() ? ",true," : ",false,") +
-              share_decimal(point.failed, point.ok + point.failed) +
-              csv_cells(point, "throughput", MetricUnit::number);
-      for (const std::string_view name : curve_latencies) {
-        text += point.is_overloaded() ? ",," : csv_cells(point, name, MetricUnit::duration);
-      }
-      for (const Busiest& most : point.busiest)
-        text += "," + (most.node ? figure_decimal(MetricUnit::share, most.share) : "");
-      text += "\n";
-    }
-  }
-  return text;
-}
-
-std::string CurveReport::json() const {
-  std::string text;
-  JsonWriter w(text, JsonWriter::Style::indented);
-  const auto rate = [&](std::string_view key, std::uint64_t milli) {
-    w.key(key);
-    milli == 0 ? w.null() : w.raw(fixed_point(static_cast<std::int64_t>(milli), 3));
-  };
-  w.begin_object().member("scenario", std::string_view(scenario));
-  w.member("method", std::string_view(method)).member("varied", std::string_view(varied));
-  w.member("conclusion", std::string_view(conclusion()));
-  if (objective) {
-    w.key("objective").begin_object().member("measure", objective->measure.name);
-    w.key("bound").raw(figure_decimal(objective->measure.unit, objective->bound)).end_object();
-  }
-  write_json(w.key("warnings"), warnings);
-  w.key("lines").begin_array();
-  for (std::size_t i = 0; i < lines.size(); ++i) {
-    const CurveLine& line = lines[i];
-    w.begin_object().member("label", std::string_view(labels[i]));
-    rate("capacity", line.capacity);
-    w.member("saturated", line.is_saturated);
-    if (objective) {
-      const CurvePoint* last = line.within(*objective);
-      rate("within_objective", last == nullptr ? 0 : last->throughput());
-    }
-    w.member("bottleneck", std::string_view(bottleneck_text(line))).key("points").begin_array();
-    for (const CurvePoint& point : line.points) write_point(w, point);
-    w.end_array().end_object();
-  }
-  w.end_array().end_object();
-  return text + "\n";
-}
-
-std::string CurveReport::html() const {
-  std::string text =
-      "<!doctype html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n"
-      "<meta name=\"viewport\" content=\"width=device-width\">\n<title>" +
-      xml(scenario) + "</title>\n<style>" + std::string(curve_style) + "</style>\n<h1>" +
-      xml(scenario) + "</h1>\n<p class=\"note\">" + xml(method) + "</p>\n<p>" + xml(conclusion()) +
-      "</p>\n";
-  for (const std::string& warning : warnings)
-    text += "<p><b>Warning:</b> " + xml(warning) + "</p>\n";
-  text +=
-      "<img src=\"plots/curve.svg\" alt=\"Latency against throughput. If the picture is missing, "
-      "draw it with: ballast plot FOLDER\">\n" +
-      html_table(table()) +
-      "<p class=\"note\">p50 and p99 are those of the lowest load. The tables below give the "
-      "busiest node of each resource. A disk with group commit counts only the time for its "
-      "bytes. A failed request counts as at least its timeout. In overload no latency is "
-      "steady: the backlog grows, or requests are refused.</p>\n";
-  for (std::size_t i = 0; i < lines.size(); ++i) {
-    text += "<h2>" + xml(labels[i]) + "</h2>\n" + html_table(points_table(lines[i]));
-  }
-  return text + "</html>\n";
+  return result;
 }
 
 }  // namespace ballast

@@ -21,16 +21,33 @@ namespace {
 namespace fs = std::filesystem;
 
 // The names that a run or a sweep writes. A directory with any other name belongs to the user.
-constexpr std::array<std::string_view, 26> known_files{
-    "curve.csv",         "elections.csv", "endpoints.csv",
-    "failures",          "grid.csv",      "history.jsonl",
-    "junit.xml",         "latency.csv",   "manifest.json",
-    "metrics.csv",       "part.json",     "plots",
-    "program.log",       "queue.csv",     "report.html",
-    "repro.json",        "runs.csv",      "scenario.resolved.json",
-    "shrunk.html",       "shrunk.json",   "shrunk.md",
-    "shrunk.repro.json", "summary.json",  "summary.md",
-    "trace.jsonl",       "violation.md"};
+constexpr std::array<std::string_view, 27> known_files{"compare.csv",
+                                                       "curve.csv",
+                                                       "elections.csv",
+                                                       "endpoints.csv",
+                                                       "failures",
+                                                       "grid.csv",
+                                                       "history.jsonl",
+                                                       "junit.xml",
+                                                       "latency.csv",
+                                                       "manifest.json",
+                                                       "metrics.csv",
+                                                       "part.json",
+                                                       "plots",
+                                                       "program.log",
+                                                       "queue.csv",
+                                                       "report.html",
+                                                       "repro.json",
+                                                       "runs.csv",
+                                                       "scenario.resolved.json",
+                                                       "shrunk.html",
+                                                       "shrunk.json",
+                                                       "shrunk.md",
+                                                       "shrunk.repro.json",
+                                                       "summary.json",
+                                                       "summary.md",
+                                                       "trace.jsonl",
+                                                       "violation.md"};
 
 OutputError cannot_create(const std::string& path, std::string_view why) {
   return {true, path + ": cannot create the results: " + std::string(why)};
@@ -139,7 +156,7 @@ void ResultDirectory::check_place() const {
   for (const std::string& input : inputs_) {
     if (!is_within(target_, fs::weakly_canonical(input, error).string())) continue;
     throw cannot_create(
-        path_, "it holds " + input + ", which the command reads; " + "choose another --out");
+        path_, formatted("it holds {}, which the command reads; choose another --out", input));
   }
   const std::vector<std::string> names = content();
   if (names.empty()) return;
@@ -234,7 +251,8 @@ void ResultDirectory::copy(const std::string& from, std::string_view name) const
   std::error_code error;
   fs::copy(from, where, fs::copy_options::recursive, error);
   if (error) {
-    throw OutputError{false, shown(name) + ": cannot copy " + from + ": " + error.message()};
+    throw OutputError{false,
+                      formatted("{}: cannot copy {}: {}", shown(name), from, error.message())};
   }
 }
 
@@ -364,7 +382,7 @@ void write_series(const EndpointLoad& spread, const RunOutcome& outcome,
     if (!rows.empty()) directory.write(prefix + std::string(name), std::string(columns) + rows);
   };
   table("latency.csv", latency_columns, latency_rows(outcome.latencies, outcome.failures));
-  table("elections.csv", histogram_columns, histogram_rows(outcome.leaderless));
+  table("elections.csv", histogram_columns, histogram_rows(outcome.failovers));
   if (!spread.heard_any()) return;
   directory.write(prefix + "endpoints.csv", spread.endpoints_csv(outcome.ended));
   directory.write(prefix + "queue.csv", spread.queue_csv(outcome.ended));

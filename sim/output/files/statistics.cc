@@ -102,7 +102,7 @@ void write_json(JsonWriter& w, const StatisticsReport& report) {
   w.key("warmup").begin_object().member("operations", report.cut);
   w.member("until_ns", report.cut_until.ns).member("rule", rule_of(report)).end_object();
   w.key("latency").begin_object();
-  constexpr auto names = enumerators(Metric{});
+  constexpr auto names = enumerators(LatencyStatistic{});
   for (std::size_t i = 0; i < names.size(); ++i) {
     w.key(names[i]);
     if (report.estimates[i]) {
@@ -129,7 +129,7 @@ void write_json(JsonWriter& w, const StatisticsReport& report) {
 std::vector<std::string> to_text(const StatisticsReport& report) {
   std::vector<std::string> lines;
   std::string text;
-  constexpr auto names = enumerators(Metric{});
+  constexpr auto names = enumerators(LatencyStatistic{});
   for (std::size_t i = 0; i < names.size(); ++i) {
     if (!report.estimates[i]) continue;
     text +=
@@ -139,19 +139,19 @@ std::vector<std::string> to_text(const StatisticsReport& report) {
   if (!text.empty()) lines.push_back(text + " (" + percent_text(report.spec.confidence) + ")");
   text = "measured " + with_commas(report.measured) + " operations";
   if (wanted) {
-    text += " in " + std::to_string(wanted->values) + " batches, lag-1 correlation " +
-            fixed_point(report.lag_1_milli, 2 + 1);
+    text += formatted(" in {} batches, lag-1 correlation {}", wanted->values,
+                      fixed_point(report.lag_1_milli, 2 + 1));
   }
-  text +=
-      "; left out the first " + with_commas(report.cut) + " (" + std::string(rule_of(report)) + ")";
+  text += formatted("; left out the first {} ({})", with_commas(report.cut), rule_of(report));
   if (report.not_ok > 0) {
     text += "; " + with_commas(report.not_ok) +
             " more failed, which count in the quantiles, not in the mean";
   }
   lines.push_back(text);
   if (report.spec.precision && report.converged) {
-    lines.push_back("the " + std::string(names[static_cast<std::size_t>(report.spec.metric)]) +
-                    " is known to " + percent_text(*report.spec.precision) + ", as asked");
+    lines.push_back(formatted("the {} is known to {}, as asked",
+                              names[static_cast<std::size_t>(report.spec.metric)],
+                              percent_text(*report.spec.precision)));
   } else if (!report.spec.precision) {
     for (const std::string& problem : report.problems) lines.push_back("BEWARE: " + problem);
   }

@@ -2,12 +2,14 @@
 
 #include <charconv>
 
+#include "sim/base/escape.h"
+#include "sim/base/text.h"
 #include "sim/base/wide.h"
 #include "sim/measure/latency.h"
 #include "sim/output/files/statistics.h"
 #include "sim/output/files/version.h"
 #include "sim/output/text/names.h"
-#include "sim/run/figures.h"
+#include "sim/run/metrics.h"
 #include "sim/scenario/programs.h"
 
 namespace ballast {
@@ -61,7 +63,7 @@ void write_counts(JsonWriter& w, const RunOutcome& outcome) {
 }
 
 void write_operations(JsonWriter& w, const RunOutcome& outcome) {
-  const LatencyFigures latency = latency_figures(outcome.latencies, outcome.failures);
+  const LatencySummary latency = latency_summary(outcome.latencies, outcome.failures);
   w.key("operations").begin_object().key("failed_share");
   const std::string failed = share_decimal(latency.failed, latency.requests);
   failed.empty() ? w.null() : w.raw(failed);
@@ -77,13 +79,25 @@ void write_operations(JsonWriter& w, const RunOutcome& outcome) {
   w.end_object();
 }
 
-void write_figures(JsonWriter& w, const Figures& figures) {
-  if (figures.all().empty()) return;
+void write_metrics(JsonWriter& w, const Scenario& scenario, const RunOutcome& outcome) {
+  const RunMetrics values = metrics_of(outcome);
   w.key("metrics").begin_object();
-  for (const auto& [info, value] : figures.all()) {
-    w.key(figure_key(info.name, info.unit)).raw(figure_decimal(info.unit, value));
+  for (const Metric& metric : metrics_for(scenario)) {
+    if (const auto value = values.value(metric))
+      w.key(metric.key()).raw(metric_decimal(metric.unit, *value));
   }
   w.end_object();
+}
+
+std::string expectation(const Scenario& scenario, const RunOutcome& outcome) {
+  if (!scenario.expect) return {};
+  if (outcome.as_expected && outcome.missed.empty()) return ", as expected";
+  if (outcome.as_expected)
+    return formatted(", NOT AS EXPECTED: {} missed", counted(outcome.missed.size(), "bound"));
+  const std::optional<std::string>& property = scenario.expect->property;
+  return formatted(", NOT AS EXPECTED: the scenario expects it to be {}{}",
+                   scenario.expect->verdict,
+                   property ? formatted(" ({})", visible(*property)) : "");
 }
 
 void write_leader_change(JsonWriter& w, const RunOutcome& outcome) {
@@ -110,6 +124,23 @@ void write_faults(JsonWriter& w, const RunOutcome& outcome) {
 }
 
 }  // namespace
+
+std::string run_headline(const Scenario& scenario, const RunOutcome& outcome) {
+  const std::string word = upper(name_of(outcome.verdict));
+  if (!outcome.violations.empty()) {
+    const Violation& first = outcome.violations.front();
+    return formatted("{}  {} at {}{}{}", word, first.property, to_brief_text(first.at),
+                     first.witnesses.empty() ? "" : ", event " + with_commas(first.event.value),
+                     expectation(scenario, outcome));
+  }
+  const bool are_all_idle = outcome.idle_faults > 0 && outcome.idle_faults == outcome.faults.size();
+  const std::string reservation = outcome.verdict == Verdict::inconclusive ? outcome.reasons.front()
+                                  : !outcome.final_outage.empty()
+                                      ? "safe, but " + outcome.final_outage
+                                  : are_all_idle ? "safe, but no fault met a request"
+                                                 : "";
+  return joined({word + expectation(scenario, outcome), reservation}, ": ");
+}
 
 void write_prefixes(JsonWriter& w, PrefixHashes prefixes, std::size_t most) {
   while (prefixes.hashes.size() > most) {
@@ -155,6 +186,8 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
   w.begin_object().member("format", 2).member("tool", tool_version());
   w.member("scenario", std::string_view(scenario.name)).member("seed", scenario.seed);
   w.member("verdict", name_of(outcome.verdict));
+  w.member("headline", run_headline(scenario, outcome));
+  if (!outcome.final_outage.empty()) w.member("final_outage", outcome.final_outage);
   w.key("expected");
   scenario.expect ? w.value(name_of(scenario.expect->verdict)) : w.null();
   w.member("as_expected", outcome.as_expected && outcome.missed.empty());
@@ -181,7 +214,7 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
     w.key("statistics");
     write_json(w, *outcome.statistics);
   }
-  write_figures(w, outcome.figures);
+  write_metrics(w, scenario, outcome);
   write_faults(w, outcome);
   w.key("goals").begin_object();
   for (const GoalTally& goal : outcome.goals) {

@@ -11,6 +11,9 @@
 
 namespace ballast {
 
+// The verdict in one line, such as "HELD: safe, but unavailable from 10.0 s on: no quorum".
+std::string run_headline(const Scenario& scenario, const RunOutcome& outcome);
+
 // summary.json; the order of the keys is fixed. `trace` is null if no trace was kept.
 std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
                          const TraceSink* trace = nullptr);

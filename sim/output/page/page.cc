@@ -66,11 +66,13 @@ class RecordCounter final : public Recorder {
   std::uint64_t before_ = 0;
 };
 
-// Joins the modules into one. A module's imports stand together, and end with an empty line.
-std::string page_script() {
+// Joins the modules or the styles of a folder into one. A module's imports stand together, and end
+// with an empty line.
+std::string page_source(std::string_view folder, std::string_view ending) {
   std::string script;
-  for (const EmbeddedFile& file : embedded_files("sim/output/page/")) {
-    if (!file.path.ends_with(".js")) continue;
+  if (folder.empty()) return script;
+  for (const EmbeddedFile& file : embedded_files(folder)) {
+    if (!file.path.ends_with(ending)) continue;
     const std::size_t imports = file.text.find("\nimport ");
     script += file.text.substr(0, imports);
     if (imports != std::string::npos) script += file.text.substr(file.text.find("\n\n", imports));
@@ -78,10 +80,14 @@ std::string page_script() {
   return script;
 }
 
-std::string whole_page(std::string_view json, std::initializer_list<const PageRun*> runs) {
+std::string whole_page(std::string_view json, std::initializer_list<const PageRun*> runs,
+                       std::string_view folder = {}) {
+  const auto source = [&](std::string_view ending) {
+    return page_source("sim/output/page/", ending) + page_source(folder, ending);
+  };
   std::string page(embedded_files("sim/output/page/page.html").front().text);
-  page.insert(page.find("</style>"), embedded_files("sim/output/page/page.css").front().text);
-  page += "<script type=\"module\">\n" + page_script() + "showPage();\n</script>\n";
+  page.insert(page.find("</style>"), source(".css"));
+  page += "<script type=\"module\">\n" + source(".js") + "showPage();\n</script>\n";
   page += R"(<script type="application/json" id="data">)";
   // Without "<", no text can end the element.
   for (std::size_t at = json.find('<'); at != std::string::npos; at = json.find('<')) {
@@ -145,6 +151,24 @@ std::string run_page(std::initializer_list<const PageRun*> runs, const std::stri
   }
   w.end_array().end_object();
   return whole_page(json, runs);
+}
+
+std::string result_page(const Result& result, std::string_view picture, std::string_view folder) {
+  std::vector<ResultRow> tables;
+  for (const ResultTable& table : result.tables) {
+    tables.push_back({{"title", table.page_title},
+                      {"rows", json_cell(to_json(table.texts()))},
+                      {"footnotes", json_cell(to_json(table.footnotes))}});
+  }
+  std::vector<std::string> explanation;
+  for (const ResultLine& line : result.explanation) explanation.push_back(line.text);
+  std::string page = whole_page(row_json({{"result", json_cell(result_json(result))},
+                                          {"tables", list_cell(tables)},
+                                          {"explanation", json_cell(to_json(explanation))},
+                                          {"picture", picture}}),
+                                {}, folder);
+  if (!picture.empty()) page.insert(page.find("style-src"), "img-src 'self' file:; ");
+  return page;
 }
 
 std::string sweep_page(std::string_view summary, std::string_view grid,

@@ -1,4 +1,4 @@
-// Writes the self-contained HTML pages of runs and sweeps. This code hands over data; the
+// Writes the self-contained HTML pages of all commands. This code hands over data; the
 // JavaScript modules beside it draw the page. See sim/output/README.md.
 #pragma once
 
@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "sim/output/record/recording.h"
+#include "sim/output/result.h"
 #include "sim/output/story/story.h"
 
 namespace ballast {
@@ -36,6 +37,11 @@ PageRun page_run_around(const Scenario& scenario, const Story* story, EventId ev
 // both runs, which diverge at that event. `program` starts the commands to copy.
 std::string run_page(std::initializer_list<const PageRun*> runs, const std::string& program,
                      std::uint64_t divergence = 0);
+
+// The page of any other command. `picture` is the path of an image beside the page, or empty.
+// `folder` may hold further built-in styles and modules, which add to `drawings` in result.js.
+std::string result_page(const Result& result, std::string_view picture = {},
+                        std::string_view folder = {});
 
 // The page of a sweep, from the texts of summary.json and grid.csv, and a histogram.
 std::string sweep_page(std::string_view summary, std::string_view grid,

@@ -2,6 +2,7 @@
 import { closeMenus, pressKey } from "./controls.js";
 import { button, element } from "./dom.js";
 import { readMoment, writeMoments } from "./moment.js";
+import { resultPanel } from "./result.js";
 import { Run } from "./run.js";
 import { sweepPanel } from "./sweep.js";
 import { parseJson } from "./text.js";
@@ -61,7 +62,7 @@ function showRuns({ runs: packed, program, divergence }) {
 
 export function showPage() {
   const data = parseJson(document.getElementById("data").textContent);
-  if (!data.sweep) return showRuns(data);
-  document.title = `${data.sweep.verdict}: ${data.sweep.claim}`;
-  document.body.append(element("main", sweepPanel(data)));
+  if (data.runs) return showRuns(data);
+  document.title = data.result?.scenario ?? `${data.sweep.verdict}: ${data.sweep.claim}`;
+  document.body.append(element("main", data.result ? resultPanel(data) : sweepPanel(data)));
 }

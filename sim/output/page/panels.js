@@ -43,11 +43,12 @@ export function headPanel(view) {
       }), notes];
   }
   const { operations, latency_ns: latency } = summary;
-  const figures = `${commas(operations.ok)} of ${counted(operations.invoked, "operation")} ok` +
+  const counts = `${commas(operations.ok)} of ${counted(operations.invoked, "operation")} ok` +
     (operations.open > 0 ? `, ${commas(operations.open)} open at the end` : "") +
     (latency?.count > 0 ? `; p50 ${duration(latency.p50)}, p99 ${duration(latency.p99)}` : "");
   const sentence = story?.sentence ?? summary.violations[0]?.sentence ??
-    (operations.invoked > 0 ? figures : `${counted(summary.messages.sent, "message")} sent`);
+    (summary.verdict === "held" && summary.final_outage ? `Safe, but ${summary.final_outage}`
+      : operations.invoked > 0 ? counts : `${counted(summary.messages.sent, "message")} sent`);
   return [about(view.run), element("h1", shortened(`${sentence}.`, 400)),
     story?.explanation && element("details.muted", element("summary", "In detail"),
       `${story.explanation}.`),

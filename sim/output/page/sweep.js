@@ -24,18 +24,18 @@ function gridTable(cells) {
   if (varied.length === 0 || cells.some(({ file }) => file !== cells[0].file)) {
     varied.unshift("file");
   }
-  const measures = [["runs", "runs", commas], ["violated", "violated", commas, "bad"],
+  const metrics = [["runs", "runs", commas], ["violated", "violated", commas, "bad"],
     ["inconclusive", "inconclusive", commas], ["failed_share", "requests failed", percent, "bad"],
     ["open_share", "open at the end", percent, "bad"],
     ["ok_per_second", "ok/s", String, ""], ["p50_ns", "p50", duration, ""],
     ["p99_ns", "p99", duration, ""], ["recovery_p50_ns", "recovery p50", duration, ""],
     ["recovery_p99_ns", "recovery p99", duration, ""],
   ].filter(([key]) => cells.some((cell) => cell[key]));
-  const most = measures.map(([key]) => cells.reduce((max, cell) => Math.max(max, cell[key]), 0));
+  const most = metrics.map(([key]) => cells.reduce((max, cell) => Math.max(max, cell[key]), 0));
   return [element("h2", "The grid"),
-    table("rows.grid", [...varied, ...measures.map(([, title]) => title)], cells.map((cell) => [
+    table("rows.grid", [...varied, ...metrics.map(([, title]) => title)], cells.map((cell) => [
       ...varied.map((key) => cell[key]),
-      ...measures.map(([key, , format, colour], i) => cell[key] &&
+      ...metrics.map(([key, , format, colour], i) => cell[key] &&
         [colour !== undefined && bar(cell[key] / most[i], colour, 50), format(cell[key])])]))];
 }
 
@@ -58,6 +58,13 @@ function recoveryChart({ runs, p50, p99, max }, rows) {
     [duration(upTo), [bar(count / runs, "", 600), commas(count)]]))];
 }
 
+function outageChart({ outage, outages }) {
+  const most = Math.max(...outages.map(({ runs }) => runs));
+  return outage && [element("h2", "Outages"), element("p", outage),
+    table("grid", ["longest outage", "runs"], outages.map(({ range, runs }) =>
+      [range, [bar(runs / most, "", 200), commas(runs)]]))];
+}
+
 export function sweepPanel({ sweep, grid, recoveries }) {
   const names = [...new Set(sweep.cells.map((cell) => cell.scenario))];
   const missed = sweep.goals.filter((goal) => goal.open > 0 && goal.runs === 0);
@@ -73,7 +80,7 @@ export function sweepPanel({ sweep, grid, recoveries }) {
       element("span.muted", ` · seeds ${sweep.seeds} · ${counted(sweep.events, "event")} · ` +
         counted(sweep.faults, "fault"))),
     element("h1", sweep.claim), notes.map((note) => note && element("p.note", note)),
-    failureList(sweep), gridTable(parseCsv(grid)),
+    failureList(sweep), outageChart(sweep), gridTable(parseCsv(grid)),
     element("h2", "Recovery times"), recoveryChart(sweep.recovery_ns, parseCsv(recoveries)),
     sweep.corpus.length > 0 && [element("h2", "Earlier failures, repeated"),
       table("rows", [], sweep.corpus.map((each) => [each.file, each.property, each.result]))]];

@@ -64,7 +64,8 @@ void EndpointLoad::begin(const Scenario& scenario) {
   endpoints_.resize(names_.size());
   open_.resize(names_.size());
   const std::uint64_t keys = scenario.workload ? scenario.workload->keys : 1;
-  if (keys > 1) place_of_.resize(keys);
+  if (keys > 1 && std::ranges::any_of(scenario.groups, &NodeGroup::forwards))
+    place_of_.resize(keys);
 }
 
 void EndpointLoad::change(NodeId node, bool up, Time at) {

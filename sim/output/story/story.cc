@@ -148,9 +148,8 @@ class StoryDraft {
   // "n4 was elected leader of term 7 at 1.203 s, on receiving VoteReply (...) from n3, which n3 had
   // sent at 1.199 s on receiving RequestVote (...) from n4, which ..."
   std::string cause_of(const TraceRecord& witness) {
-    std::string text = names_.of(witness.node) + " " + deed(witness) + " at " +
-                       to_brief_text(witness.at) + " (event " + with_commas(witness.event.value) +
-                       ")";
+    std::string text = formatted("{} {} at {} (event {})", names_.of(witness.node), deed(witness),
+                                 to_brief_text(witness.at), with_commas(witness.event.value));
     EventId step = witness.cause;
     for (int hop = 0; hop < max_hops; ++hop) {
       const TraceRecord* start = log_.start_of(step);
@@ -160,13 +159,14 @@ class StoryDraft {
       if (start->what == OccurrenceKind::fired && start->name == sleep_timer)
         return text + " when it woke from a sleep.";
       if (start->what == OccurrenceKind::fired)
-        return text + " when its timer \"" + start->name + "\" fired.";
+        return formatted("{} when its timer \"{}\" fired.", text, start->name);
       if (start->what == OccurrenceKind::booted) return text + " when it started.";
-      text += std::string(hop == 0 ? "," : "") + " on receiving " +
-              message_text(start->name, start->json, names_) + " from " + names_.of(start->peer);
+      text += formatted("{} on receiving {} from {}", hop == 0 ? "," : "",
+                        message_text(start->name, start->json, names_), names_.of(start->peer));
       const TraceRecord* sending = log_.sending(start->message);
       if (sending == nullptr || hop + 1 == max_hops || is_answer_of_service(*start)) break;
-      text += ", which " + names_.of(start->peer) + " had sent at " + to_brief_text(sending->at);
+      text += formatted(", which {} had sent at {}", names_.of(start->peer),
+                        to_brief_text(sending->at));
       step = sending->cause;
     }
     return text + ".";
@@ -223,9 +223,10 @@ class StoryDraft {
     const TraceRecord* answer = log_.sending(arrival->message);
     if (answer == nullptr) return nullptr;
     const RequestId request = end.fact->get<Returned>().request;
-    story.causes.push_back(line_at(
-        *answer, names_.of(answer->node) + " answered " + names_.of(Sentence("{}", request)) +
-                     " at " + to_brief_text(answer->at) + shown(answer->state) + "."));
+    story.causes.push_back(
+        line_at(*answer, formatted("{} answered {} at {}{}.", names_.of(answer->node),
+                                   names_.of(Sentence("{}", request)), to_brief_text(answer->at),
+                                   shown(answer->state))));
     return answer;
   }
 
@@ -235,18 +236,18 @@ class StoryDraft {
     if (elected == nullptr) return;
     const std::string term = std::to_string(elected->fact->get<Elected>().term.value);
     if (elected->node == answer.node) {
-      story.causes.push_back(line_at(*elected, names_.of(answer.node) +
-                                                   " was the leader then, elected in term " + term +
-                                                   " at " + to_brief_text(elected->at) + "."));
+      story.causes.push_back(
+          line_at(*elected, formatted("{} was the leader then, elected in term {} at {}.",
+                                      names_.of(answer.node), term, to_brief_text(elected->at))));
       return;
     }
     keep(elected, 90);
     subjects_.nodes.insert(elected->node);
     const TraceRecord* known = log_.shown_before(answer, elected->node);
     story.causes.push_back(
-        line_at(*elected, "The leader then was " + names_.of(elected->node) + ", elected in term " +
-                              term + " at " + to_brief_text(elected->at) +
-                              (known == nullptr ? std::string() : shown(known->state)) + "."));
+        line_at(*elected, formatted("The leader then was {}, elected in term {} at {}{}.",
+                                    names_.of(elected->node), term, to_brief_text(elected->at),
+                                    known == nullptr ? std::string() : shown(known->state))));
   }
   std::string shown(const std::string& state) const {
     const std::string words = state_text(state, names_, longest_state);
@@ -350,22 +351,22 @@ class StoryDraft {
         story.losses.push_back(line_at(logged, loss(logged)));
       if (reboot) {
         const std::string state = state_text(logged.json, names_, longest_state);
-        story.losses.push_back(line_at(logged, names_.of(logged.node) + " started again at " +
-                                                   to_brief_text(logged.at) +
-                                                   (state.empty() ? "" : " with ") + state + "."));
+        story.losses.push_back(line_at(
+            logged, formatted("{} started again at {}{}{}.", names_.of(logged.node),
+                              to_brief_text(logged.at), state.empty() ? "" : " with ", state)));
       }
     }
   }
 
   std::string loss(const TraceRecord& crash) const {
-    return names_.of(crash.node) + " crashed at " + to_brief_text(crash.at) + " and " +
-           lost(crash) + ".";
+    return formatted("{} crashed at {} and {}.", names_.of(crash.node), to_brief_text(crash.at),
+                     lost(crash));
   }
   std::string lost(const TraceRecord& crash) const {
     if (crash.records == 0) return "lost no record";
-    return "lost " + with_commas(crash.records) +
-           (crash.records == 1 ? " record that was" : " records that were") +
-           " not durable yet: " + records_text(crash.json, names_);
+    return formatted("lost {}{} not durable yet: {}", with_commas(crash.records),
+                     crash.records == 1 ? " record that was" : " records that were",
+                     records_text(crash.json, names_));
   }
   std::string what(const TraceRecord& logged) const {
     switch (logged.what) {
@@ -422,8 +423,9 @@ class StoryDraft {
 
   std::string received(const TraceRecord& logged) const {
     const TraceRecord* sending = log_.sending(logged.message);
-    std::string text = "received " + message_text(logged.name, logged.json, names_) + " from " +
-                       names_.of(logged.peer);
+    std::string text =
+        formatted("received {} from {}", message_text(logged.name, logged.json, names_),
+                  names_.of(logged.peer));
     if (sending != nullptr) text += ", sent at " + to_brief_text(sending->at);
     return text;
   }

@@ -38,16 +38,15 @@ std::string table(const Story& story) {
 }  // namespace
 
 std::string violation_md(const Scenario& scenario, const Story& story, std::string_view more) {
-  std::string text =
-      "# " + markdown(story.property) + " is violated\n\n**" + markdown(story.sentence) + ".**\n\n";
+  std::string text = formatted("# {} is violated\n\n**{}.**\n\n", markdown(story.property),
+                               markdown(story.sentence));
   if (!story.explanation.empty()) text += "In detail: " + markdown(story.explanation) + ".\n\n";
   text += "The property: " + markdown(story.summary);
   if (!story.source.empty()) text += " (" + markdown(story.source) + ")";
-  text += "\n\nScenario \"" + markdown(scenario.name) + "\", seed " +
-          std::to_string(scenario.seed) + ", at " + to_brief_text(story.at) + ", " +
-          (story.event ? "event " + with_commas(story.event.value)
-                       : std::string("found when the run was over")) +
-          ".\n";
+  text += formatted("\n\nScenario \"{}\", seed {}, at {}, {}.\n", markdown(scenario.name),
+                    scenario.seed, to_brief_text(story.at),
+                    story.event ? "event " + with_commas(story.event.value)
+                                : std::string("found when the run was over"));
   text += more;
   std::vector<std::string> causes;
   append_texts(causes, story.causes);

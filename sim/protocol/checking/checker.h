@@ -50,6 +50,7 @@ struct Group {
   std::vector<const std::any*> configs = {};  // by node, as `nodes`; refers to the scenario
   // By node: its place in network.zones, from 1, or 0 for none. Empty if the network has no zones.
   std::vector<std::uint32_t> zones = {};
+  std::vector<std::string> members = {};  // the names of the groups that its nodes talk to
 
   // The options of one of the nodes as the scenario gives them, without the effects of connect().
   // Null if they have another type.

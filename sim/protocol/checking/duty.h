@@ -71,7 +71,7 @@ class FaultTolerance : public Meter {
   // that is not the store's.
   virtual bool survives(NodeId lost, const Healing& rest) const = 0;
 
-  void report(Figures& /*out*/, Time /*ended*/) final {}
+  void report(MetricValues& /*out*/, Time /*ended*/) final {}
 };
 
 // Define one at namespace scope. T runs only in scenarios that use the algorithm.

@@ -14,21 +14,21 @@ std::vector<MeterInfo>& all_meters() {
 
 }  // namespace
 
-void Figures::set(const MetricInfo& figure, Wide total, Wide divisor) {
+void MetricValues::set(const MetricInfo& metric, Wide total, Wide divisor) {
   if (divisor == 0) return;
-  SIM_ASSERT(find(figure.name) == nullptr, "a figure is set once in a run");
-  const Wide value = (total * scale_of(figure.unit) + divisor / 2) / divisor;
-  all_.push_back({figure, static_cast<std::uint64_t>(std::min<Wide>(value, Figure::most))});
+  SIM_ASSERT(find(metric.name) == nullptr, "a metric is set once in a run");
+  const Wide value = (total * scale_of(metric.unit) + divisor / 2) / divisor;
+  all_.push_back({metric, static_cast<std::uint64_t>(std::min<Wide>(value, MetricValue::most))});
 }
 
-void Figures::set(const MetricInfo& figure, Duration total, Wide divisor) {
-  SIM_ASSERT(total.ns >= 0, "a figure is not negative");
-  set(figure, static_cast<Wide>(total.ns), divisor);
+void MetricValues::set(const MetricInfo& metric, Duration total, Wide divisor) {
+  SIM_ASSERT(total.ns >= 0, "a metric is not negative");
+  set(metric, static_cast<Wide>(total.ns), divisor);
 }
 
-const Figure* Figures::find(std::string_view name) const {
-  for (const Figure& figure : all_) {
-    if (figure.info.name == name) return &figure;
+const MetricValue* MetricValues::find(std::string_view name) const {
+  for (const MetricValue& metric : all_) {
+    if (metric.info.name == name) return &metric;
   }
   return nullptr;
 }
@@ -44,22 +44,22 @@ bool MeterInfo::measures(std::span<const Group> groups) const {
 
 std::span<const MeterInfo> meters() { return all_meters(); }
 
-std::vector<MetricInfo> figures_for(std::span<const Group> groups) {
+std::vector<MetricInfo> meter_metrics(std::span<const Group> groups) {
   std::vector<MetricInfo> all;
   for (const MeterInfo& meter : meters()) {
     if (!meter.measures(groups)) continue;
-    for (const MetricInfo& figure : meter.figures) all.push_back(figure);
+    for (const MetricInfo& metric : meter.metrics) all.push_back(metric);
   }
   return all;
 }
 
 void register_meter(std::initializer_list<std::string_view> algorithms,
-                    std::initializer_list<MetricInfo> figures, const ListenerFactory& factory,
+                    std::initializer_list<MetricInfo> metrics, const ListenerFactory& factory,
                     std::string_view narrator) {
-  const MeterInfo meter{algorithms, figures, &factory, narrator};
+  const MeterInfo meter{algorithms, metrics, &factory, narrator};
   const auto key = [](const MeterInfo& each) {
     if (!each.narrator.empty()) return std::pair(0, each.narrator);
-    return std::pair(1, each.figures.empty() ? each.algorithms.front() : each.figures.front().name);
+    return std::pair(1, each.metrics.empty() ? each.algorithms.front() : each.metrics.front().name);
   };
   std::vector<MeterInfo>& all = all_meters();
   auto place = all.begin();

@@ -1,5 +1,5 @@
-// A meter measures figures that are specific to an algorithm. Like a checker, it hears facts, uses
-// trackers and may watch the world. `run`, `sweep` and `compare` show its figures.
+// A meter measures metrics that are specific to an algorithm. Like a checker, it hears facts, uses
+// trackers and may watch the world. Its metrics work in every command, and in `expect`.
 //
 //   constexpr MetricInfo aborted{"aborted", MetricUnit::share, "Transactions that were aborted."};
 //
@@ -7,7 +7,8 @@
 //    public:
 //     void subscribe(Subscriptions& to) override { to.subscribe<Ended>(this); }
 //     void on(const Ended& ended, const StatedFact&) { ++(ended.committed ? commits_ : aborts_); }
-//     void report(Figures& out, Time) override { out.set(aborted, aborts_, aborts_ + commits_); }
+//     void report(MetricValues& out, Time) override { out.set(aborted, aborts_, aborts_ +
+//     commits_); }
 //     ...
 //   };
 //   const RegisterMeter<AbortMeter> abort_meter({"my_store"}, {aborted});
@@ -35,7 +36,7 @@ namespace ballast {
 //   number    a quotient with six decimals, such as messages per second
 //   share     a number that people see as a percentage
 BALLAST_ENUM(MetricUnit, count, duration, number, share);
-// The value of a Figure that stands for 1.
+// The value of a MetricValue that stands for 1.
 constexpr std::uint64_t scale_of(MetricUnit unit) {
   return unit == MetricUnit::number || unit == MetricUnit::share ? 1'000'000 : 1;
 }
@@ -44,10 +45,11 @@ struct MetricInfo {
   std::string_view name;  // unique among the meters of a run
   MetricUnit unit = MetricUnit::count;
   std::string_view summary;
-  std::string_view per = {};  // of a rate, as in "per second"
+  std::string_view per = {};      // of a rate, as in "per second"
+  bool higher_is_better = false;  // `compare` names the winner by this
 };
 
-struct Figure {
+struct MetricValue {
   // Values saturate here: 73 minutes, a count of 4 * 10^12, or a number of 4 * 10^6.
   static constexpr std::uint64_t most = std::uint64_t{1} << 42;
 
@@ -55,61 +57,61 @@ struct Figure {
   std::uint64_t value = 0;  // multiplied by scale_of(info.unit)
 };
 
-// The figures of one run. Several runs are summarised by the mean of the runs that have a value.
-class Figures {
+// The metrics of one run. Several runs are summarised by the mean of the runs that have a value.
+class MetricValues {
  public:
-  // Sets the figure to `total / divisor`. If the divisor is 0, the figure has no value in this run.
-  void set(const MetricInfo& figure, Wide total, Wide divisor = 1);
-  void set(const MetricInfo& figure, Duration total, Wide divisor = 1);
+  // Sets the metric to `total / divisor`. If the divisor is 0, the metric has no value in this run.
+  void set(const MetricInfo& metric, Wide total, Wide divisor = 1);
+  void set(const MetricInfo& metric, Duration total, Wide divisor = 1);
 
-  // Null if the figure has no value.
-  const Figure* find(std::string_view name) const;
-  const std::vector<Figure>& all() const { return all_; }
+  // Null if the metric has no value.
+  const MetricValue* find(std::string_view name) const;
+  const std::vector<MetricValue>& all() const { return all_; }
 
  private:
-  std::vector<Figure> all_;
+  std::vector<MetricValue> all_;
 };
 
 class Meter : public FactListener {
  public:
   // Is called once, when the run has ended, whatever its verdict.
-  virtual void report(Figures& out, Time ended) = 0;
+  virtual void report(MetricValues& out, Time ended) = 0;
   // Adds the few sentences that a reader of this run wants first, without full stops. Is called
   // after report(), and only in a run that is recorded.
   virtual void tell(std::vector<Sentence>& /*findings*/, Time /*ended*/) const {}
 };
 
-// A meter without figures. Only recorded runs have narrators, so they cost a sweep nothing.
+// A meter without metrics. Only recorded runs have narrators, so they cost a sweep nothing.
 class Narrator : public Meter {
  public:
-  void report(Figures& /*out*/, Time /*ended*/) final {}
+  void report(MetricValues& /*out*/, Time /*ended*/) final {}
 };
 
 struct MeterInfo {
   std::vector<std::string_view> algorithms;  // none for a narrator of every scenario
-  std::vector<MetricInfo> figures;
+  std::vector<MetricInfo> metrics;
   const ListenerFactory* factory = nullptr;
   std::string_view narrator = {};  // its name; empty for another meter
 
   bool measures(std::span<const Group> groups) const;
 };
 
-// The narrators come first, by name. The other meters are sorted by the name of the first figure
+// The narrators come first, by name. The other meters are sorted by the name of the first metric
 // or, without any, of the first algorithm.
 std::span<const MeterInfo> meters();
-// The figures that a run with these groups can report.
-std::vector<MetricInfo> figures_for(std::span<const Group> groups);
+// The metrics that a run with these groups can report.
+std::vector<MetricInfo> meter_metrics(std::span<const Group> groups);
 
 void register_meter(std::initializer_list<std::string_view> algorithms,
-                    std::initializer_list<MetricInfo> figures, const ListenerFactory& factory,
+                    std::initializer_list<MetricInfo> metrics, const ListenerFactory& factory,
                     std::string_view narrator = {});
 
 // Define one at namespace scope. The meter runs only in scenarios that use one of the algorithms.
 template <std::derived_from<Meter> M>
 struct RegisterMeter {
   RegisterMeter(std::initializer_list<std::string_view> algorithms,
-                std::initializer_list<MetricInfo> figures) {
-    register_meter(algorithms, figures, factory_of<M>);
+                std::initializer_list<MetricInfo> metrics) {
+    register_meter(algorithms, metrics, factory_of<M>);
   }
 };
 

@@ -152,6 +152,13 @@ class Sentence {
   std::vector<Subject> subjects_;
 };
 
+// Formats plain text by the rules of a Sentence: formatted("{} of {}", part, whole).
+template <class... Arguments>
+[[gnu::always_inline]] inline std::string formatted(const char* pattern,
+                                                    const Arguments&... arguments) {
+  return Sentence(pattern, arguments...).text();
+}
+
 template <class T>
 void SentenceArgument::append(Sentence& sentence, const void* value) {
   const T& typed = *static_cast<const T*>(value);

@@ -20,14 +20,14 @@ namespace {
 std::string sentence(const Repro& expected, const RunOutcome& outcome, const Comparison& compared) {
   const std::string other = "another program than the one that was recorded";
   if (compared.same_fingerprint) {
-    return "reproduced, bit for bit (fingerprint " + to_hex(outcome.fingerprint) + ")" +
-           (compared.same_program ? "" : ", by " + other);
+    return formatted("reproduced, bit for bit (fingerprint {}){}", to_hex(outcome.fingerprint),
+                     compared.same_program ? "" : ", by " + other);
   }
-  std::string why = "; first divergence between event " + with_commas(compared.diverged_after) +
-                    " and " + with_commas(compared.diverged_before);
+  std::string why =
+      formatted("; first divergence between event {} and {}", with_commas(compared.diverged_after),
+                with_commas(compared.diverged_before));
   if (expected.schema != Fingerprint::schema || expected.tool != tool_version()) {
-    why +=
-        " (it was written by " + expected.tool + ", this is " + std::string(tool_version()) + ")";
+    why += formatted(" (it was written by {}, this is {})", expected.tool, tool_version());
   }
   if (compared.same_violation && expected.verdict == Verdict::violated) {
     return "same violation, different trace" + (compared.same_program ? "" : ", by " + other) + why;
@@ -36,79 +36,75 @@ std::string sentence(const Repro& expected, const RunOutcome& outcome, const Com
 }
 
 std::string sentence(const Altered& altered) {
-  return altered.file + " is not what this run writes: line " + with_commas(altered.line) +
-         " differs";
+  return formatted("{} is not what this run writes: line {} differs", altered.file,
+                   with_commas(altered.line));
 }
 
-std::string as_json(const Repro& expected, const RunOutcome& outcome, const Comparison& compared,
-                    const std::vector<Altered>& altered) {
-  std::string text;
-  JsonWriter w(text, JsonWriter::Style::indented);
-  w.begin_object().member("reproduced", compared.same_fingerprint);
-  w.member("same_violation", compared.same_violation);
-  if (!compared.same_program) w.member("same_program", false);
-  w.member("expected", std::string_view(to_hex(expected.fingerprint)));
-  w.member("fingerprint", std::string_view(to_hex(outcome.fingerprint)));
-  w.member("verdict", name_of(outcome.verdict));
-  if (!compared.same_fingerprint) {
-    w.member("diverged_after", compared.diverged_after);
-    w.member("diverged_before", compared.diverged_before);
-  }
-  w.key("altered").begin_array();
-  for (const Altered& each : altered) {
-    w.begin_object().member("file", std::string_view(each.file)).member("line", each.line);
-    w.end_object();
-  }
-  w.end_array();
-  w.end_object();
-  return text + "\n";
+ResultRow comparison_row(const Repro& expected, const RunOutcome& outcome,
+                         const Comparison& compared, const std::vector<Altered>& altered) {
+  std::vector<ResultRow> files;
+  for (const Altered& each : altered) files.push_back({{"file", each.file}, {"line", each.line}});
+  ResultRow row{
+      {"reproduced", compared.same_fingerprint},  {"same_violation", compared.same_violation},
+      {"expected", to_hex(expected.fingerprint)}, {"fingerprint", to_hex(outcome.fingerprint)},
+      {"verdict", name_of(outcome.verdict)},      {"altered", list_cell(files)}};
+  if (!compared.same_program) row.emplace_back("same_program", false);
+  if (!compared.same_fingerprint)
+    row.insert(row.end(), {{"diverged_after", compared.diverged_after},
+                           {"diverged_before", compared.diverged_before}});
+  return row;
 }
 
 // Returns the name of the new file.
 std::string keep_fixed(const Repro& failure, const std::string& corpus,
                        const std::vector<std::string>& inputs) {
   // Different bugs can have one failure id, but their runs have different fingerprints.
-  const std::string name = folder_name(failure.property) + "-" +
-                           to_hex(failure.fingerprint).substr(0, 12) + ".repro.json";
+  const std::string name = formatted("{}-{}.repro.json", folder_name(failure.property),
+                                     to_hex(failure.fingerprint).substr(0, 12));
   const std::string file = (std::filesystem::path(corpus) / name).string();
   write_files({{file, fixed_repro_json(failure), std::string(repro_begins), false}}, inputs);
   return file;
 }
 
-std::string fix_text(const FixTrial& trial, const Repro& failure, const std::string& file,
-                     const Arguments& arguments, const Painter& paint) {
+Result fix_result(const FixTrial& trial, const Repro& failure, const std::string& file,
+                  const Arguments& arguments) {
   const std::string property = visible(failure.property);
-  std::string text;
-  if (trial.result == CorpusResult::held) {
-    text = paint(Color::green, "FIXED") + "  " + property +
-           " holds in the recorded run, and is not violated with " +
-           counted(trial.other_seeds, "other seed") + "\n";
-    if (!failure.sentence.empty()) text += wrap("  was          ", visible(failure.sentence), 15);
-    if (const std::string why = why_stale(trial.outcome); !why.empty())
-      text += labelled("stale", why);
-    text += labelled("next", "sweep again: other timeouts alone can hide a bug from these faults");
+  const bool fixed = trial.result == CorpusResult::held;
+  const Verdict verdict = fixed ? Verdict::held : trial.outcome.verdict;
+  const std::uint64_t seed = trial.scenario.seed;
+  Result result{.title = trial.scenario.name,
+                .verdict = verdict,
+                .data = {{"fixed", fixed},
+                         {"property", failure.property},
+                         {"verdict", name_of(verdict)},
+                         {"seed", seed},
+                         {"other_seeds", trial.other_seeds},
+                         {"continued", trial.continued}}};
+  if (fixed) {
+    result.headline = formatted("FIXED  {} holds in the recorded run, and is not violated with {}",
+                                property, counted(trial.other_seeds, "other seed"));
+    if (!failure.sentence.empty())
+      result.explanation = {{"", "The failure was: " + visible(failure.sentence)}};
+    result.next = {{"stale", why_stale(trial.outcome)},
+                   {"next", "sweep again: other timeouts alone can hide a bug from these faults"}};
   } else if (trial.result == CorpusResult::inconclusive) {
-    text = paint(Color::yellow, "INCONCLUSIVE") + "  the run does not show that " + property +
-           " holds\n";
-    for (const std::string& reason : trial.outcome.reasons) text += wrapped(reason);
+    result.headline = formatted("INCONCLUSIVE  the run does not show that {} holds", property);
+    for (const std::string& reason : trial.outcome.reasons)
+      result.explanation.push_back({"", reason});
   } else {
     const Violation& first = trial.outcome.violations.front();
-    const std::string seed = std::to_string(trial.scenario.seed);
-    text = paint(Color::red, "NOT FIXED") + "  " + first.property + " is violated" +
-           (first.property == failure.property ? "" : " instead of " + property) +
-           (trial.other_seeds == 0 ? "" : " with seed " + seed + "; the recorded seed passes") +
-           "\n" + wrapped(Names(trial.scenario).brief(first.sentence) + ".");
-    if (!trial.continued) {
-      text += labelled("explain", own_command("shrink") +
-                                      shell_quoted(trial.is_exact ? file : file + "@" + seed) +
-                                      consent_arguments(arguments));
-    }
+    result.headline = formatted(
+        "NOT FIXED  {} is violated{}{}", first.property,
+        first.property == failure.property ? "" : " instead of " + property,
+        trial.other_seeds == 0 ? "" : formatted(" with seed {}; the recorded seed passes", seed));
+    result.explanation = {{"", Names(trial.scenario).brief(first.sentence) + "."}};
+    const std::string again = shell_quoted(trial.is_exact ? file : formatted("{}@{}", file, seed));
+    if (!trial.continued)
+      result.next = {{"explain", own_command("shrink") + again + consent_arguments(arguments)}};
   }
-  if (trial.continued) {
-    text += wrap("  note         ",
-                 "the recorded run ended too soon to decide, so it went on without its faults", 15);
-  }
-  return text;
+  if (trial.continued)
+    result.notes = {"the recorded run ended too soon to decide, so it went on without its faults"};
+  return result;
 }
 
 // `replay --fixed`. The directory of a failure may also hold its shrunk form, which comes first.
@@ -128,30 +124,18 @@ ExitCode confirm_fix(const Repro& given, const std::string& path, const Argument
   const FixTrial trial = try_fix(records);
   set_replay_command(nullptr);
   const Repro& failure = records[trial.record];
-  const bool fixed = trial.result == CorpusResult::held;
+  Result result = fix_result(trial, failure, files[trial.record], arguments);
   const std::string corpus = arguments.text("--keep");
-  const std::string kept = fixed && !corpus.empty() ? keep_fixed(failure, corpus, files) : "";
-  std::string text;
-  if (format_of(arguments) == Format::json) {
-    JsonWriter w(text, JsonWriter::Style::indented);
-    w.begin_object().member("fixed", fixed).member("property", failure.property);
-    w.member("verdict", name_of(fixed ? Verdict::held : trial.outcome.verdict));
-    w.member("seed", trial.scenario.seed).member("other_seeds", trial.other_seeds);
-    w.member("continued", trial.continued);
-    if (!kept.empty()) w.member("kept", utf8(kept));
-    w.end_object();
-    text += "\n";
-  } else {
-    text = fix_text(trial, failure, files[trial.record], arguments, painter_of(arguments));
-    if (!kept.empty()) {
-      text += labelled("kept", visible(kept));
-      text += labelled("", corpus == usual_corpus
-                               ? "every sweep from this directory now replays it first"
-                               : "a sweep with --corpus " + shell_quoted(corpus) + " replays it");
-    }
+  if (trial.result == CorpusResult::held && !corpus.empty()) {
+    const std::string kept = keep_fixed(failure, corpus, files);
+    result.data.emplace_back("kept", kept);
+    result.next.push_back({"kept", visible(kept)});
+    result.next.push_back(
+        {"", corpus == usual_corpus
+                 ? "every sweep from this directory now replays it first"
+                 : formatted("a sweep with --corpus {} replays it", shell_quoted(corpus))});
   }
-  if (!print(text)) return ExitCode::io_error;
-  return fixed ? ExitCode::held : exit_code(trial.outcome.verdict);
+  return show_result(result, arguments, exit_code(*result.verdict));
 }
 
 ExitCode execute_replay(const Arguments& arguments) {
@@ -188,14 +172,13 @@ ExitCode execute_replay(const Arguments& arguments) {
   }
   std::string text;
   if (format == Format::json) {
-    text = as_json(*repro, outcome, compared, altered);
+    text = row_json(comparison_row(*repro, outcome, compared, altered));
   } else {
-    text = sentence(*repro, outcome, compared) + "\n";
     text = paint(compared.same_fingerprint ? Color::green : Color::red,
-                 text.substr(0, text.size() - 1)) +
+                 sentence(*repro, outcome, compared)) +
            "\n";
     for (const Altered& each : altered) text += paint(Color::red, sentence(each)) + "\n";
-    text += verdict_line(repro->scenario, outcome, paint) + "\n";
+    text += verdict_line(repro->scenario, outcome, paint);
     if (violated && outcome.verdict == Verdict::violated) {
       for (const std::string& each : in_short(teller.tell(outcome))) text += wrapped(each);
     } else if (violated) {

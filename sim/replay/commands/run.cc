@@ -3,12 +3,14 @@
 #include "sim/base/wide.h"
 #include "sim/command/interrupt.h"
 #include "sim/command/load.h"
+#include "sim/command/metric_options.h"
 #include "sim/command/present.h"
 #include "sim/output/files/invocation.h"
 #include "sim/output/files/manifest.h"
 #include "sim/output/files/repro.h"
 #include "sim/output/files/results.h"
 #include "sim/replay/commands/commands.h"
+#include "sim/run/cause.h"
 #include "sim/scenario/programs.h"
 #include "sim/trials/random_faults.h"
 #include "sim/trials/trials.h"
@@ -35,9 +37,9 @@ class RunProgressLine final : public RunProgress {
     const std::uint64_t spent = wall - pass_begun_;
     std::string text = pass_ == 1 ? "" : "pass " + std::to_string(pass_) + ": ";
     // The check of liveness may run beyond the scenario's duration.
-    text += fixed_point(now.ns / 1'000'000, 3) + " of " +
-            fixed_point(std::max(now, end_).ns / 1'000'000, 3) + " s simulated, " +
-            with_commas(events * 1000 / spent) + " events/s";
+    text += formatted("{} of {} s simulated, {} events/s", fixed_point(now.ns / 1'000'000, 3),
+                      fixed_point(std::max(now, end_).ns / 1'000'000, 3),
+                      with_commas(events * 1000 / spent));
     if (now > Time{} && now < end_) {
       const Wide left = Wide{spent} * static_cast<std::uint64_t>(end_.ns - now.ns) /
                         static_cast<std::uint64_t>(now.ns);
@@ -68,6 +70,28 @@ ExitCode verdict_code(bool expect_violation, const Scenario& scenario,
                recorded.outcome.missed.empty() ? ExitCode::held : ExitCode::too_slow);
 }
 
+Result run_result(const Arguments& arguments, const Scenario& scenario, const RecordedRun& recorded,
+                  const std::string& results) {
+  const Story* story = recorded.story ? &*recorded.story : nullptr;
+  Result result = run_verdict(scenario, recorded.outcome, story);
+  if (!arguments.has("--quiet")) {
+    result.title = scenario.name;
+    result.method = formatted("{}, seed {}", arguments.text("FILE"), scenario.seed);
+    result.details = run_details(scenario, recorded.outcome, scenario.asked_metrics);
+  }
+  const std::string consent = consent_arguments(arguments);
+  result.next = {
+      {"story", story == nullptr ? "" : visible(results) + "/violation.md"},
+      {"fingerprint", to_hex(recorded.outcome.fingerprint)},
+      {"results", visible(results)},
+      {"page", visible(results) + "/report.html"},
+      {"replay", own_command("replay") + shell_quoted(results) + consent},
+      {"when fixed",
+       story == nullptr || is_meant_to_fail(scenario) ? "" : fixed_command(results) + consent},
+      {"plot", recorded.outcome.ok == 0 ? "" : plot_command(results)}};
+  return result;
+}
+
 ExitCode execute_run(const Arguments& arguments) {
   const Format format = format_of(arguments);
   const Painter paint = painter_of(arguments);
@@ -88,6 +112,8 @@ ExitCode execute_run(const Arguments& arguments) {
   if (!loaded.scenario) throw loaded.error;
   Scenario& scenario = *loaded.scenario;
   if (seed) scenario.seed = *seed;
+  add_metrics(scenario.asked_metrics,
+              parse_metrics(arguments.text("--metrics"), metrics_for(scenario)));
 
   if (!options.profile.empty() && options.profile != "none") {
     const Profile profile = require_profile(options.profile);
@@ -113,17 +139,10 @@ ExitCode execute_run(const Arguments& arguments) {
   directory.commit(manifest_json(arguments.command_line(), wall_milliseconds() - begun));
   if (out.empty()) point_at("results/latest", stem + "/" + name);
 
-  const std::string text =
-      format == Format::json
-          ? recorded.summary
-          : present(scenario, recorded.outcome, recorded.story ? &*recorded.story : nullptr,
-                    {options.file, directory.path(),
-                     own_command("replay") + shell_quoted(directory.path()) +
-                         consent_arguments(arguments),
-                     arguments.has("--quiet"),
-                     fixed_command(directory.path()) + consent_arguments(arguments)},
-                    paint);
-  if (!print(text)) return ExitCode::io_error;
+  if (!print(format == Format::json
+                 ? recorded.summary
+                 : result_text(run_result(arguments, scenario, recorded, directory.path()), paint)))
+    return ExitCode::io_error;
   if (recorded.diverged) {
     complain("ballast: not deterministic: a second run with the same seed gave another result\n");
     complain(programs().why_not_deterministic(scenario));
@@ -149,6 +168,7 @@ CommandSpec run_spec() {
            program_option,
            allow_programs_option,
            {"--seed", "N", "Use this seed instead of the scenario's"},
+           metrics_option,
            trace_option,
            trace_cap_option,
            out_option,

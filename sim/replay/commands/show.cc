@@ -214,7 +214,7 @@ ExitCode execute_show(const Arguments& arguments) {
     text = excerpt.records.empty() ? "The selected part of the run is empty; the run ends at " +
                                          to_text(excerpt.outcome.ended) + ".\n"
                                    : TextDiagram(excerpt, nodes).text(paint);
-    text += verdict_line(rerun.scenario(), excerpt.outcome, paint) + "\n";
+    text += verdict_line(rerun.scenario(), excerpt.outcome, paint);
     for (const Violation& violation : excerpt.outcome.violations)
       text += wrapped(excerpt.names.brief(violation.sentence));
     if (!earlier.empty()) text += labelled("earlier", earlier);

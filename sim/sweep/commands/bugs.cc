@@ -6,6 +6,7 @@
 #include "sim/command/load.h"
 #include "sim/output/files/invocation.h"
 #include "sim/output/files/version.h"
+#include "sim/output/result.h"
 #include "sim/scenario/minimal.h"
 #include "sim/sweep/commands/commands.h"
 #include "sim/sweep/mutation_test.h"
@@ -34,12 +35,6 @@ std::string filled(std::string text, std::size_t width) {
   return text;
 }
 
-std::string comma_joined(const std::vector<std::string>& words) {
-  std::string text;
-  for (const std::string& word : words) text += (text.empty() ? "" : ", ") + word;
-  return text;
-}
-
 std::string as_seconds(std::uint64_t milliseconds) {
   return std::to_string(milliseconds / 1000) + "." + std::to_string(milliseconds / 100 % 10) + " s";
 }
@@ -49,9 +44,10 @@ std::string line(const MutantResult& result) {
   std::string text = result.as_expected ? "passed " : "FAILED ";
   text += filled(mutant.id, id_width) +
           filled(std::to_string(result.killed) + "/" + std::to_string(result.trials.size()), 6);
-  text += filled("events " + with_commas(result.median) + " (p95 " + with_commas(result.p95) + ")",
-                 36) +
-          filled(as_seconds(result.milliseconds), 9);
+  text +=
+      filled(formatted("events {} (p95 {})", with_commas(result.median), with_commas(result.p95)),
+             36) +
+      filled(as_seconds(result.milliseconds), 9);
   std::string properties;
   for (const auto& [property, count] : result.properties) {
     properties += (properties.empty() ? "" : " ") + property;
@@ -60,63 +56,57 @@ std::string line(const MutantResult& result) {
   if (mutant.equivalent) text += "equivalent";
   if (result.killed > 0 && !result.replayed) text += "; NOT REPLAYED";
   if (result.shrunk) {
-    text += "; shrunk to " + std::to_string(result.shrunk->second.items()) + " of " +
-            std::to_string(result.shrunk->first.items()) + " items";
+    text += formatted("; shrunk to {} of {} items", result.shrunk->second.items(),
+                      result.shrunk->first.items());
   }
   return text + "\n";
 }
 
-void write(JsonWriter& w, const MutantResult& result) {
-  const MutantInfo& mutant = *result.mutant;
-  w.begin_object().member("id", std::string_view(mutant.id));
-  w.member("class", name_of(mutant.rarity)).member("equivalent", mutant.equivalent);
-  w.member("source", std::string_view(mutant.source));
-  w.member("trials", result.trials.size()).member("killed", result.killed);
-  w.member("as_expected", result.as_expected);
-  w.member("median_events", result.median).member("p95_events", result.p95);
-  w.member("milliseconds", result.milliseconds);
-  w.key("first_properties").begin_object();
-  for (const auto& [property, count] : result.properties) w.member(property, count);
-  w.end_object().key("seeds").begin_array();
-  for (const MutationTrial& trial : result.trials) {
-    if (trial.found) w.value(trial.seed);
-  }
-  w.end_array().member("replayed", result.replayed);
-  if (result.shrunk) {
-    w.member("items", result.shrunk->first.items());
-    w.member("shrunk_items", result.shrunk->second.items());
-  }
-  w.end_object();
+ResultRow mutant_row(const MutantInfo& mutant) {
+  return {{"id", mutant.id},
+          {"class", name_of(mutant.rarity)},
+          {"equivalent", mutant.equivalent},
+          {"survives", mutant.survives},
+          {"property", mutant.property},
+          {"needs", json_cell(to_json(mutant.needs))},
+          {"smallest", mutant.smallest},
+          {"source", mutant.source}};
 }
 
-void write(JsonWriter& w, const MutantInfo& mutant) {
-  w.begin_object().member("id", std::string_view(mutant.id));
-  w.member("class", name_of(mutant.rarity)).member("equivalent", mutant.equivalent);
-  w.member("survives", mutant.survives);
-  w.member("property", std::string_view(mutant.property));
-  w.key("needs").begin_array();
-  for (const std::string& need : mutant.needs) w.value(std::string_view(need));
-  w.end_array().member("smallest", mutant.smallest);
-  w.member("source", std::string_view(mutant.source)).end_object();
+ResultRow mutant_row(const MutantResult& result) {
+  ResultRow properties;
+  for (const auto& [property, count] : result.properties) properties.push_back({property, count});
+  std::vector<std::uint64_t> seeds;
+  for (const MutationTrial& trial : result.trials) {
+    if (trial.found) seeds.push_back(trial.seed);
+  }
+  ResultRow row = mutant_row(*result.mutant);
+  row.insert(row.end(), {{"trials", std::uint64_t{result.trials.size()}},
+                         {"killed", result.killed},
+                         {"as_expected", result.as_expected},
+                         {"median_events", result.median},
+                         {"p95_events", result.p95},
+                         {"milliseconds", result.milliseconds},
+                         {"first_properties", object_cell(properties)},
+                         {"seeds", json_cell(to_json(seeds))},
+                         {"replayed", result.replayed}});
+  if (result.shrunk)
+    row.insert(row.end(), {{"items", result.shrunk->first.items()},
+                           {"shrunk_items", result.shrunk->second.items()}});
+  return row;
 }
 
 ExitCode list_mutants(const std::vector<const MutantInfo*>& chosen, Format format) {
   std::string text;
-  JsonWriter w(text, JsonWriter::Style::indented);
-  if (format == Format::json) {
-    w.begin_array();
-    for (const MutantInfo* mutant : chosen) write(w, *mutant);
-    w.end_array();
-    text += "\n";
-  } else {
-    for (const MutantInfo* mutant : chosen) {
-      const std::string breaks = mutant->equivalent ? "breaks nothing" : mutant->property;
-      text += filled(mutant->id, id_width) + std::string(name_of(mutant->rarity)) + "  " + breaks;
-      if (!mutant->needs.empty()) text += "; needs " + comma_joined(mutant->needs);
-      text += "\n" + wrap("    ", mutant->source, 4);
-    }
+  std::vector<ResultRow> rows;
+  for (const MutantInfo* mutant : chosen) {
+    rows.push_back(mutant_row(*mutant));
+    text += formatted("{}{}  {}{}\n{}", filled(mutant->id, id_width), mutant->rarity,
+                      mutant->equivalent ? "breaks nothing" : mutant->property,
+                      mutant->needs.empty() ? "" : "; needs " + joined(mutant->needs),
+                      wrap("    ", mutant->source, 4));
   }
-  return print(text) ? ExitCode::held : ExitCode::io_error;
+  return print_text(format == Format::json ? list_cell(rows).json + "\n" : text);
 }
 
 // Loads the scenario with or without the mutant, and prints any errors.
@@ -143,9 +133,7 @@ ExitCode show_planted(const BugCatalogue& catalogue, const std::vector<const Mut
 class BugsSession {
  public:
   BugsSession(const BugsCommand& command, const BugCatalogue& catalogue)
-      : command_(command), catalogue_(catalogue), trials_(command.jobs, 0, interrupted()) {
-    if (is_json()) begin_json();
-  }
+      : command_(command), catalogue_(catalogue), trials_(command.jobs, 0, interrupted()) {}
 
   ExitCode go(const std::vector<const MutantInfo*>& chosen) {
     for (const MutantInfo* mutant : chosen) {
@@ -156,14 +144,9 @@ class BugsSession {
       good_ = good_ && result.as_expected;
       killed_ += !mutant->equivalent && result.found_in_most_trials();
       real_ += !mutant->equivalent;
-      if (is_json()) {
-        write(w_, result);
-        complain(line(result));
-      } else if (!print(line(result))) {
-        return ExitCode::io_error;
-      }
+      bugs_.push_back(mutant_row(result));
+      if (!tell(line(result))) return ExitCode::io_error;
     }
-    if (is_json()) w_.end_array();
     if (command_.correct > 0 && !run_correct(chosen)) return ExitCode::invalid_scenario;
     return finish();
   }
@@ -171,12 +154,10 @@ class BugsSession {
  private:
   bool is_json() const { return command_.format == Format::json; }
 
-  void begin_json() {
-    w_.begin_object().member("version", tool_version());
-    w_.member("profile", std::string_view(command_.profile));
-    w_.member("checks", name_of(command_.hunt.checks));
-    w_.member("trials", command_.hunt.trials).member("budget", command_.hunt.budget);
-    w_.key("bugs").begin_array();
+  // A line comes as soon as it is known. Beside JSON, it is progress.
+  bool tell(const std::string& text) const {
+    if (is_json()) complain(text);
+    return is_json() || print(text);
   }
 
   MutationTestOptions options_for(const MutantInfo& mutant) const {
@@ -188,7 +169,6 @@ class BugsSession {
 
   // Runs each scenario once, however many mutants share it.
   bool run_correct(const std::vector<const MutantInfo*>& chosen) {
-    if (is_json()) w_.key("correct").begin_array();
     std::vector<std::string> done;
     for (const MutantInfo* mutant : chosen) {
       const std::string name = mutant->planted_in();
@@ -206,27 +186,28 @@ class BugsSession {
                          with_commas(all.inconclusive) + " inconclusive, " +
                          with_commas(all.false_alarms.size()) + " false alarms\n";
       for (const std::string& each : all.false_alarms) text += wrap("    ", each, 4);
-      if (is_json()) {
-        w_.begin_object().member("scenario", std::string_view(name)).member("events", all.events);
-        w_.member("runs", all.runs).member("false_alarms", all.false_alarms.size()).end_object();
-        complain(text);
-      } else {
-        print(text);
-      }
+      correct_.push_back({{"scenario", name},
+                          {"events", all.events},
+                          {"runs", all.runs},
+                          {"false_alarms", std::uint64_t{all.false_alarms.size()}}});
+      tell(text);
     }
-    if (is_json()) w_.end_array();
     return true;
   }
 
   ExitCode finish() {
-    if (is_json()) {
-      w_.member("killed", killed_).member("real", real_).end_object();
-      text_ += "\n";
-    } else {
-      text_ = std::to_string(killed_) + " of " + std::to_string(real_) +
-              " mutants found in most trials\n";
-    }
-    if (!print(text_)) return ExitCode::io_error;
+    const ResultRow all{{"version", tool_version()},
+                        {"profile", command_.profile},
+                        {"checks", name_of(command_.hunt.checks)},
+                        {"trials", command_.hunt.trials},
+                        {"budget", command_.hunt.budget},
+                        {"bugs", list_cell(bugs_)},
+                        {"correct", list_cell(correct_)},
+                        {"killed", killed_},
+                        {"real", real_}};
+    if (!print(is_json() ? row_json(all)
+                         : formatted("{} of {} mutants found in most trials\n", killed_, real_)))
+      return ExitCode::io_error;
     if (*interrupted() != 0) return ExitCode::interrupted;
     return good_ ? ExitCode::held : ExitCode::violated;
   }
@@ -234,8 +215,8 @@ class BugsSession {
   const BugsCommand& command_;
   const BugCatalogue& catalogue_;
   Trials trials_;
-  std::string text_;
-  JsonWriter w_{text_, JsonWriter::Style::indented};
+  std::vector<ResultRow> bugs_;
+  std::vector<ResultRow> correct_;
   bool good_ = true;
   std::uint64_t killed_ = 0;
   std::uint64_t real_ = 0;

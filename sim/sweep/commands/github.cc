@@ -13,8 +13,8 @@ constexpr std::size_t max_annotations = 10;
 
 std::string annotation(const std::string& file, const std::string& title,
                        const std::string& message) {
-  return "::error file=" + github_property(file) + ",title=" + github_property(title) +
-         "::" + github_message(message) + "\n";
+  return formatted("::error file={},title={}::{}\n", github_property(file), github_property(title),
+                   github_message(message));
 }
 
 }  // namespace

@@ -23,6 +23,7 @@ std::string sweep_arguments(const SweepCommand& command, const std::string& seed
   }
   if (command.time) text += " --for " + to_text(*command.time);
   if (command.min_runs != 1) text += " --min-runs " + std::to_string(command.min_runs);
+  if (!command.metrics.empty()) text += " --metrics " + shell_quoted(command.metrics);
   if (command.corpus) {
     text += " --corpus " + (command.corpus->empty() ? "none" : shell_quoted(*command.corpus));
   }
@@ -120,7 +121,7 @@ std::string job_script(const SweepCommand& command, const LoadedPlan& loaded) {
       {"@seed_span@", std::to_string(nightly.span)},
       {"@out@", escaped(shell_quoted(out))},
       {"@parts@", escaped(shell_quoted(parts))},
-      {"@merge@", "merge " + shell_quoted(parts) + " --out " + shell_quoted(out)},
+      {"@merge@", formatted("merge {} --out {}", shell_quoted(parts), shell_quoted(out))},
       {"@logs@", shell_quoted(replaced(parts, "%", "%%"))}};  // Slurm expands % in a log's name
   const std::string form = "sim/sweep/jobs/" + std::string(name_of(scheduler)) +
                            (command.shards == 0 ? "_pull_request." : ".");

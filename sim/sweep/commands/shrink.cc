@@ -3,6 +3,7 @@
 
 #include "sim/command/interrupt.h"
 #include "sim/command/load.h"
+#include "sim/command/show_result.h"
 #include "sim/command/sources.h"
 #include "sim/output/files/invocation.h"
 #include "sim/output/files/output.h"
@@ -46,58 +47,51 @@ std::vector<OutputFile> output_files(const std::string& place, const std::string
           {place + ".html", page, std::string(report_begins), false}};
 }
 
-std::string as_text(const Shrunk& shrunk, const ShrunkFiles& files, const std::string& place,
-                    const Arguments& arguments, const Painter& paint) {
-  const Violation& first = shrunk.outcome.violations.front();
-  std::string text = files.scenario + "\n";
-  text += paint(Color::green, "SHRUNK") + "  " + first.property + ": " +
-          to_text(shrunk.after, shrunk.before) + "\n";
-  for (const Ablation& need : shrunk.ablation) {
-    text += "  " + need.item + "\n    without it: " + to_text(need) + "\n";
-  }
-  text += "  searched     " + with_commas(shrunk.runs) + " runs, " + with_commas(shrunk.diverged) +
-          " failed with another cause; " +
-          (shrunk.complete ? "nothing more can be removed" : "time ran out") + "\n";
-  text += "  failure id   " + files.id + "\n  scenario     " + place + ".json\n  story        " +
-          place + ".md\n  page         " + place + ".html\n  replay       " +
-          own_command("replay") + shell_quoted(place + ".repro.json") +
-          consent_arguments(arguments) + "\n";
-  if (!shrunk.scenario.expect) {
-    text += "  when fixed   " + fixed_command(place + ".repro.json") +
-            consent_arguments(arguments) + "\n";
-  }
-  return text;
+ResultCell size_cell(const ScheduleSize& size) {
+  return object_cell({{"faults", size.faults},
+                      {"operations", size.operations},
+                      {"messages", size.messages},
+                      {"nodes", size.nodes},
+                      {"clients", size.clients},
+                      {"duration_ns", size.duration}});
 }
 
-void write_size(JsonWriter& w, std::string_view key, const ScheduleSize& size) {
-  w.key(key).begin_object().member("faults", size.faults).member("operations", size.operations);
-  w.member("messages", size.messages).member("nodes", size.nodes);
-  w.member("clients", size.clients).member("duration_ns", size.duration.ns).end_object();
-}
-
-std::string as_json(const Shrunk& shrunk, const ShrunkFiles& files, const std::string& place) {
-  std::string text;
-  JsonWriter w(text, JsonWriter::Style::indented);
-  w.begin_object().member("id", std::string_view(files.id));
-  w.member("property", std::string_view(shrunk.outcome.violations.front().property));
-  write_size(w, "before", shrunk.before);
-  write_size(w, "after", shrunk.after);
-  w.member("runs", shrunk.runs).member("diverged", shrunk.diverged);
-  w.member("complete", shrunk.complete);
-  w.member("fingerprint", std::string_view(to_hex(shrunk.outcome.fingerprint)));
-  w.key("ablation").begin_array();
+Result shrink_result(const Shrunk& shrunk, const std::string& id, const std::string& place,
+                     const std::string& consent) {
+  const std::string& property = shrunk.outcome.violations.front().property;
+  const std::string repro = place + ".repro.json";
+  Result result{
+      .title = place + ".json",
+      .tables = {{"ablation"}},
+      .headline = formatted("SHRUNK  {}: {}", property, to_text(shrunk.after, shrunk.before))};
   for (const Ablation& need : shrunk.ablation) {
-    w.begin_object().member("item", std::string_view(need.item));
-    w.member("verdict_without", std::string_view(to_text(need))).end_object();
+    result.tables[0].rows.push_back({{"item", need.item}, {"verdict_without", to_text(need)}});
+    result.explanation.push_back({"", need.item});
+    result.explanation.push_back({"", "  without it: " + to_text(need)});
   }
-  w.end_array().member("scenario", std::string_view(place + ".json")).end_object();
-  return text + "\n";
+  result.next = {
+      {"searched", formatted("{} runs, {} failed with another cause; {}", with_commas(shrunk.runs),
+                             with_commas(shrunk.diverged),
+                             shrunk.complete ? "nothing more can be removed" : "time ran out")},
+      {"failure id", id},
+      {"scenario", place + ".json"},
+      {"story", place + ".md"},
+      {"page", place + ".html"},
+      {"replay", own_command("replay") + shell_quoted(repro) + consent},
+      {"when fixed", shrunk.scenario.expect ? "" : fixed_command(repro) + consent}};
+  result.data = {{"id", id},
+                 {"property", property},
+                 {"before", size_cell(shrunk.before)},
+                 {"after", size_cell(shrunk.after)},
+                 {"runs", shrunk.runs},
+                 {"diverged", shrunk.diverged},
+                 {"complete", shrunk.complete},
+                 {"fingerprint", to_hex(shrunk.outcome.fingerprint)}};
+  return result;
 }
 
 ExitCode execute_shrink(const Arguments& arguments) {
   const std::string path = arguments.text("PATH");
-  const Format format = format_of(arguments);
-  const Painter paint = painter_of(arguments);
   const std::uint32_t jobs = jobs_of(arguments);
   const Duration limit =
       arguments.duration("--for", Duration{1'000'000}).value_or(Duration{30'000'000'000});
@@ -109,8 +103,8 @@ ExitCode execute_shrink(const Arguments& arguments) {
     return ExitCode::inconclusive;
   }
   if (given.repro && !compare(*given.repro, outcome).same_violation) {
-    complain("ballast shrink: not reproduced: it should violate " + given.repro->property +
-             ", but violates " + outcome.violations.front().property + "\n");
+    complain(formatted("ballast shrink: not reproduced: it should violate {}, but violates {}\n",
+                       given.repro->property, outcome.violations.front().property));
     return ExitCode::diverged;
   }
   const std::string out = arguments.text("--out");
@@ -138,10 +132,10 @@ ExitCode execute_shrink(const Arguments& arguments) {
     throw;
   }
   complain("ballast shrink: " + with_commas(wall_milliseconds() - begun) + " ms\n");
-  const std::string text = format == Format::json ? as_json(shrunk, files, place)
-                                                  : as_text(shrunk, files, place, arguments, paint);
-  if (!print(text)) return ExitCode::io_error;
-  return *interrupted() != 0 ? ExitCode::interrupted : ExitCode::held;
+  if (format_of(arguments) == Format::text && !print(files.scenario + "\n"))
+    return ExitCode::io_error;
+  return show_result(shrink_result(shrunk, files.id, place, consent_arguments(arguments)),
+                     arguments, *interrupted() != 0 ? ExitCode::interrupted : ExitCode::held);
 }
 
 }  // namespace

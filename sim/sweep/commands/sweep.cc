@@ -16,13 +16,13 @@ class SweepProgressLine final : public ProgressDisplay {
  public:
   void update(const SweepProgress& p) override {
     if (!line_.is_due(p.milliseconds)) return;
-    std::string text = with_commas(p.runs) + " of " + with_commas(p.total) + " runs, " +
-                       with_commas(p.new_runs * 1000 / p.milliseconds) + "/s, " +
-                       with_commas(p.events * 1000 / p.milliseconds) + " events/s, " +
-                       with_commas(p.violated) + " violated";
+    std::string text =
+        formatted("{} of {} runs, {}/s, {} events/s, {} violated", with_commas(p.runs),
+                  with_commas(p.total), with_commas(p.new_runs * 1000 / p.milliseconds),
+                  with_commas(p.events * 1000 / p.milliseconds), with_commas(p.violated));
     if (p.oldest_milliseconds >= 3'000) {
-      text += "; seed " + std::to_string(p.oldest_seed) + " has run for " +
-              with_commas(p.oldest_milliseconds / 1000) + " s";
+      text += formatted("; seed {} has run for {} s", p.oldest_seed,
+                        with_commas(p.oldest_milliseconds / 1000));
     } else if (p.new_runs > 0) {
       text +=
           ", " + with_commas((p.total - p.runs) * p.milliseconds / p.new_runs / 1000) + " s left";
@@ -105,7 +105,7 @@ ExitCode execute(const SweepCommand& command, const std::string& command_line) {
   if (command.shard) return finish_shard(part, directory.path(), command);
   if (command.out.empty()) point_at("results/latest", loaded.plan.place);
   return show_sweep(SweepResult(part), directory.path(), command.format, command.quiet,
-                    Painter(command.color), command.consent);
+                    Painter(command.color), command.consent, command.plot);
 }
 
 }  // namespace ballast

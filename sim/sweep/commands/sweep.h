@@ -36,6 +36,8 @@ struct SweepCommand {
   bool fail_fast = false;
   bool until_covered = false;                  // stop once every goal was reached
   std::uint64_t shrink_milliseconds = 10'000;  // per distinct failure; 0 disables shrinking
+  std::string metrics;                         // the value of --metrics
+  bool plot = false;
   bool quiet = false;
   ColorChoice color = ColorChoice::automatic;
 };

@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "sim/base/value.h"
+#include "sim/command/metric_options.h"
 #include "sim/sweep/commands/commands.h"
 #include "sim/sweep/commands/sweep.h"
 
@@ -26,9 +27,8 @@ std::uint64_t shard_index(std::string_view what, const std::string& text, std::u
   const std::uint64_t last = first + count - 1;
   const std::optional<std::uint64_t> number = parse_seed(text);
   if (number && *number >= first && *number <= last) return *number - first + 1;
-  throw UsageError{"--shard: " + std::string(what) + " is " + in_quotes(text) +
-                   "; expected a number from " + std::to_string(first) + " to " +
-                   std::to_string(last)};
+  throw UsageError{formatted("--shard: {} is {}; expected a number from {} to {}", what,
+                             in_quotes(text), first, last)};
 }
 
 std::uint64_t index_from_environment(std::uint64_t count) {
@@ -132,6 +132,10 @@ ExitCode execute_sweep(const Arguments& arguments) {
   c.trace_cap = trace_cap_of(arguments);
   c.out = arguments.text("--out");
   c.expect_violation = expects_violation(arguments);
+  c.metrics = arguments.text("--metrics");
+  c.plot = arguments.has("--plot");
+  if (c.plot && (arguments.has("--shard") || arguments.has("--emit")))
+    throw UsageError{"--plot needs the whole sweep; merge the shards, and then use ballast plot"};
   c.quiet = arguments.has("--quiet");
   c.format = format_of(arguments);
   c.color = arguments.choice("--color", c.color);
@@ -180,6 +184,8 @@ CommandSpec sweep_spec() {
        trace_cap_option,
        out_option,
        expect_option,
+       metrics_option,
+       {"--plot", "", "Draw the outages; without any, or with --vary, draw the metrics"},
        quiet_option,
        json_option,
        color_option},

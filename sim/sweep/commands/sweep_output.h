@@ -13,7 +13,7 @@ ExitCode exit_code(const SweepResult& result);
 
 // Prints the result as text or JSON, with annotations in GitHub Actions. Returns the exit code.
 ExitCode show_sweep(const SweepResult& result, const std::string& path, Format format, bool quiet,
-                    const Painter& paint, const std::string& consent = {});
+                    const Painter& paint, const std::string& consent = {}, bool plot = false);
 
 // Summarises one shard. A shard has no verdict.
 std::string present_shard(const SweepPart& part, const std::string& results);

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "sim/command/load.h"
+#include "sim/command/metric_options.h"
 #include "sim/output/files/manifest.h"
 #include "sim/output/files/repro.h"
 #include "sim/output/files/version.h"
@@ -35,6 +36,10 @@ class Planner {
     plan.fail_fast = command_.fail_fast;
     plan.until_covered = command_.until_covered;
     plan.expect_violation = command_.expect_violation;
+    for (const Metric& each : parse_metrics(command_.metrics, plan.metrics)) {
+      add_metrics(plan.metrics, {&each, 1});
+      plan.asked_metrics.push_back(each.name);
+    }
     plan.min_runs = command_.min_runs;
     plan.trace = command_.trace;
     plan.trace_cap = command_.trace_cap;

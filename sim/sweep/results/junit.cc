@@ -24,9 +24,8 @@ class Suite {
     bad(group, name, "error", message, text);
   }
   std::string text(std::string_view name) const {
-    const std::string counts = " tests=\"" + std::to_string(tests_) + "\" failures=\"" +
-                               std::to_string(failures_) + "\" errors=\"" +
-                               std::to_string(errors_) + "\"";
+    const std::string counts =
+        formatted(" tests=\"{}\" failures=\"{}\" errors=\"{}\"", tests_, failures_, errors_);
     return "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites" + counts +
            ">\n <testsuite name=\"" + xml(name) + "\"" + counts + ">\n" + cases_ +
            " </testsuite>\n</testsuites>\n";
@@ -35,14 +34,14 @@ class Suite {
  private:
   void add(std::string_view group, std::string_view name, const std::string& rest) {
     ++tests_;
-    cases_ += "  <testcase classname=\"" + xml(group) + "\" name=\"" + xml(name) + "\"" + rest;
+    cases_ += formatted("  <testcase classname=\"{}\" name=\"{}\"{}", xml(group), xml(name), rest);
   }
   void bad(std::string_view group, std::string_view name, std::string_view what,
            std::string_view message, std::string_view text) {
     const std::string tag(what);
     add(group, name,
-        ">\n   <" + tag + " message=\"" + xml(message) + "\">" + xml(text) + "</" + tag +
-            ">\n  </testcase>\n");
+        formatted(">\n   <{} message=\"{}\">{}</{}>\n  </testcase>\n", tag, xml(message), xml(text),
+                  tag));
   }
 
   std::string cases_;
@@ -52,9 +51,9 @@ class Suite {
 };
 
 std::string of_runs(const CellTotals& totals) {
-  return with_commas(totals.runs()) + " runs: " + with_commas(totals.held) + " held, " +
-         with_commas(totals.violated) + " violated, " + with_commas(totals.inconclusive) +
-         " inconclusive";
+  return formatted("{} runs: {} held, {} violated, {} inconclusive", with_commas(totals.runs()),
+                   with_commas(totals.held), with_commas(totals.violated),
+                   with_commas(totals.inconclusive));
 }
 
 std::string of_example(const SweepCell& cell, const Example& example) {
@@ -111,8 +110,8 @@ std::string junit_xml(const SweepResult& result) {
   for (std::size_t i = 0; i < result.plan().cells.size(); ++i) add_cell(result, i, suite);
   if (result.too_few()) {
     suite.error("sweep", "enough runs",
-                with_commas(result.sum().runs()) + " of at least " +
-                    with_commas(result.plan().min_runs) + " runs",
+                formatted("{} of at least {} runs", with_commas(result.sum().runs()),
+                          with_commas(result.plan().min_runs)),
                 "");
   }
   if (result.totals().diverged > 0) {

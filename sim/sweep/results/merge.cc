@@ -66,8 +66,8 @@ class PartCollector {
     for (const FoundPart& each : parts_) {
       const auto [before, is_new] = seen.emplace(each.part.shard.index, each.folder);
       if (!is_new) {
-        wrong(each.folder + ": shard " + std::to_string(each.part.shard.index) +
-              " is there twice; also " + before->second);
+        wrong(formatted("{}: shard {} is there twice; also {}", each.folder, each.part.shard.index,
+                        before->second));
       }
     }
     std::string missing;
@@ -80,7 +80,7 @@ class PartCollector {
     }
     if (more > 0 && !missing.empty()) missing += " and " + with_commas(more) + " more";
     if (!missing.empty()) {
-      wrong("missing of " + std::to_string(count) + " shards: " + missing);
+      wrong(formatted("missing of {} shards: {}", count, missing));
     }
   }
 
@@ -94,7 +94,7 @@ class PartCollector {
     const SweepPlan& b = each.part.plan;
     const std::string other = ", unlike " + first.folder;
     if (each.part.shard.count != first.part.shard.count) {
-      wrong(each.folder + ": one of " + std::to_string(each.part.shard.count) + " shards" + other);
+      wrong(formatted("{}: one of {} shards{}", each.folder, each.part.shard.count, other));
     }
     if (a.tool != b.tool) wrong(each.folder + ": made by " + b.tool + other);
     if (a.tool == b.tool && a.build != b.build) {
@@ -202,8 +202,8 @@ std::string join_rows(const std::vector<FoundPart>& parts, const ResultDirectory
     const std::string start =
         csv_prefix(plan, runs.cell(run)) + std::to_string(runs.seed(run)) + ",";
     if (!from.next(row) || !row.starts_with(start)) {
-      return from.folder() + ": runs.csv has no row where seed " + std::to_string(runs.seed(run)) +
-             " should stand";
+      return formatted("{}: runs.csv has no row where seed {} should stand", from.folder(),
+                       runs.seed(run));
     }
     tallies[shard].add(runs.cell(run), std::string_view(row).substr(start.size()));
     out << row;

@@ -21,13 +21,13 @@ std::string claim_of_runs(const SweepResult& result) {
   const std::string bound = percent(interval.high, Bound::upper) + " (95 %) of a run " +
                             (has_profile ? "under this profile" : "of this scenario");
   const std::string runs = counted(totals.judged(), "run") + ": failure probability ";
-  if (totals.violated == 0) return "0 violations in " + runs + "< " + bound;
-  return with_commas(totals.violated) + " of " + runs + percent(interval.low, Bound::lower) +
-         " to " + bound;
+  if (totals.violated == 0) return formatted("0 violations in {}< {}", runs, bound);
+  return formatted("{} of {}{} to {}", with_commas(totals.violated), runs,
+                   percent(interval.low, Bound::lower), bound);
 }
 
 std::string runs_like(std::uint64_t runs, const Example& first) {
-  return with_commas(runs) + ", first seed " + std::to_string(first.seed) + ": " + first.sentence;
+  return formatted("{}, first seed {}: {}", with_commas(runs), first.seed, first.sentence);
 }
 
 }  // namespace
@@ -41,14 +41,15 @@ std::string claim(const SweepResult& result) {
         (each.result == CorpusResult::regression ? " violates a property; " : " is inconclusive; ");
   }
   if (entries.empty()) return claim_of_runs(result);
-  return entries + with_commas(result.sum().violated) + " of " +
-         counted(result.sum().judged(), "new run") + " violated";
+  return formatted("{}{} of {} violated", entries, with_commas(result.sum().violated),
+                   counted(result.sum().judged(), "new run"));
 }
 
 std::string share(const FailureKind& kind, const CellTotals& all) {
   const Interval interval = failure_probability(kind.runs, all.judged());
-  return with_commas(kind.runs) + " of " + counted(all.judged(), "run") + " (95 % interval " +
-         percent(interval.low, Bound::lower) + " to " + percent(interval.high, Bound::upper) + ")";
+  return formatted("{} of {} (95 % interval {} to {})", with_commas(kind.runs),
+                   counted(all.judged(), "run"), percent(interval.low, Bound::lower),
+                   percent(interval.high, Bound::upper));
 }
 
 std::vector<std::string> reservations(const SweepResult& result) {
@@ -61,9 +62,13 @@ std::vector<std::string> reservations(const SweepResult& result) {
         return other.starts_with(opening + ";");
       };
       if (each.runs < cell.runs() || std::any_of(all.begin(), all.end(), repeats)) continue;
-      all.push_back(opening + "; seed " + std::to_string(each.first.seed) + ": " +
-                    each.first.sentence);
+      all.push_back(formatted("{}; seed {}: {}", opening, each.first.seed, each.first.sentence));
     }
+  }
+  if (sum.with_idle_faults > 0) {
+    all.push_back(
+        formatted("in {} of {}, a fault met no request, and so tested nothing that clients see",
+                  with_commas(sum.with_idle_faults), counted(sum.runs(), "run")));
   }
   if (sum.first_missed)
     all.push_back("missed a bound: " + runs_like(sum.missed, *sum.first_missed));
@@ -80,26 +85,145 @@ std::vector<std::string> reservations(const SweepResult& result) {
   return all;
 }
 
-std::string open_share(const CellTotals& totals) {
-  return totals.invoked == 0 ? "-" : share_text(totals.open, totals.invoked);
-}
-
-std::string failed_share(const LatencyFigures& latency) {
-  return latency.requests == 0 ? "-" : share_text(latency.failed, latency.requests);
-}
-
 std::string exercised(const CellTotals& totals) {
-  const std::uint64_t failed = totals.failures.count();
-  return with_commas(totals.events) + " events, " + with_commas(totals.ok) + " operations ok (" +
-         share_text(failed, failed + totals.ok) + " failed" +
-         (totals.open == 0 ? "" : ", " + open_share(totals) + " open at the end") + "), " +
-         counted(totals.elections, "election") + ", " + with_commas(totals.crashes) +
-         (totals.crashes == 1 ? " crash, " : " crashes, ") + counted(totals.dropped, "drop") +
-         ", " + counted(totals.faults, "fault") + " fired";
+  const Requests& requests = totals.metrics.requests;
+  return formatted("{} events, {} operations ok ({} failed{}), {}, {} {}, {}, {} fired",
+                   with_commas(totals.events), with_commas(totals.ok),
+                   share_text(requests.failed.count(), requests.count()),
+                   totals.open == 0
+                       ? ""
+                       : formatted(", {} open at the end", share_text(totals.open, totals.invoked)),
+                   counted(totals.elections, "election"), with_commas(totals.crashes),
+                   totals.crashes == 1 ? "crash" : "crashes", counted(totals.dropped, "drop"),
+                   counted(totals.faults, "fault"));
 }
 
-std::string ok_per_second(const CellTotals& totals) {
-  return fixed_point(static_cast<std::int64_t>((totals.workload.milli() + 50) / 100), 1);
+std::string outage_sentence(const SweepResult& result) {
+  const CellTotals& sum = result.sum();
+  const std::string leaderless =
+      sum.open_failovers == 0
+          ? ""
+          : formatted("{} ended without a leader, so failover_time is only a lower bound.",
+                      counted(sum.open_failovers, "run"));
+  if (!sum.worst_outage) return leaderless;
+  const SweepPlan& plan = result.plan();
+  const std::string cell =
+      plan.single() ? ""
+                    : visible(label(plan, plan.cells[sum.worst_outage->run % plan.cells.size()]));
+  const std::string outages = formatted(
+      "{} of {} had an outage. In those runs, the longest outage had a median of {} and a maximum "
+      "of {} ({}).{}",
+      with_commas(sum.outages.count()), counted(sum.runs(), "run"),
+      rounded(sum.outages.quantile({1, 2})), rounded(sum.outages.max()),
+      joined({cell, formatted("seed {}", sum.worst_outage->seed)}),
+      sum.final_outages == 0
+          ? ""
+          : formatted(" In {}, it lasted to the end.", counted(sum.final_outages, "run")));
+  return joined({outages, leaderless}, " ");
+}
+
+ResultTable outage_table(const CellTotals& totals) {
+  ResultTable table{"outages"};
+  const auto add = [&](const std::string& range, std::uint64_t runs) {
+    if (runs > 0)
+      table.rows.push_back({{"range", "longest outage", range}, {"runs", "runs", runs}});
+  };
+  if (totals.outages.count() > 0) add("none", totals.runs() - totals.outages.count());
+  // The bounds are 100, 200 and 500 ms, 1 s, and so on.
+  Duration low{100'000'000};
+  for (std::uint64_t i = 0, below = 0; below < totals.outages.count(); ++i) {
+    const Duration high = low > Duration::max() / 5 ? Duration::max()
+                          : i % 3 == 1              ? low * 5 / 2
+                                                    : low * 2;
+    const std::uint64_t up_to = totals.outages.count_up_to(high);
+    add(formatted("{} to {}", to_text(low), to_text(high)), up_to - std::exchange(below, up_to));
+    low = high;
+  }
+  return table;
+}
+
+ResultRow metric_columns(const SweepPlan& plan, const CellTotals& cell) {
+  ResultRow row;
+  for (std::size_t i = 0; i < plan.metrics.size(); ++i) {
+    const Metric& metric = plan.metrics[i];
+    row.push_back({metric.key(), metric.name == "p50" || metric.name == "p99" ? metric.name : "",
+                   estimate_cell(metric.unit, cell.metrics.estimate(plan.metrics, i))});
+  }
+  return row;
+}
+
+ResultTable cell_table(const SweepResult& result, std::size_t most) {
+  const SweepPlan& plan = result.plan();
+  ResultTable table;
+  bool has_backlog = false;
+  for (std::size_t i = 0; i < std::min(plan.cells.size(), most); ++i) {
+    const SweepCell& cell = plan.cells[i];
+    const CellTotals& sum = result.totals().cells[i];
+    const Requests& requests = sum.metrics.requests;
+    const Interval rate = failure_probability(sum.violated, sum.judged());
+    const auto recovery = [&](Ratio share) {
+      return sum.recoveries.count() == 0 ? ResultCell() : sum.recoveries.quantile(share);
+    };
+    has_backlog |= is_backlog(sum.open, sum.invoked);
+    ResultRow row{{"cell", std::uint64_t{i + 1}}, {"file", cell.file}};
+    for (std::size_t k = 0; k < plan.paths.size(); ++k)
+      row.push_back({plan.paths[k], "", cell.values[k]});
+    row.insert(row.end(),
+               {{"", "cell", plan.single() ? cell.name : label(plan, cell)},
+                {"runs", "runs", sum.runs()},
+                {"held", "held", sum.held},
+                {"violated", "violated", sum.violated},
+                {"inconclusive", "inconclusive", sum.inconclusive},
+                {"failure_at_least", number_cell(decimal(rate.low, Bound::lower))},
+                {"failure_at_most", number_cell(decimal(rate.high, Bound::upper))},
+                {"events", sum.events},
+                {"sim_ns", sum.sim_ns},
+                {"ok", sum.ok},
+                {"failed_share", "failed", share_cell(requests.failed.count(), requests.count())},
+                {"open_share", "open", share_cell(sum.open, sum.invoked)},
+                {"ok_per_second", "ok/s",
+                 number_cell(fixed_point(
+                     static_cast<std::int64_t>(requests.throughput.milli() + 50) / 100, 1))},
+                {"elections", sum.elections},
+                {"crashes", sum.crashes},
+                {"dropped", sum.dropped},
+                {"faults", sum.faults},
+                {"recovered", sum.recoveries.count()},
+                {"recovery_p50_ns", recovery({1, 2})},
+                {"recovery_p99_ns", recovery({99, 100})},
+                {"digest", cell.digest}});
+    std::ranges::move(metric_columns(plan, sum), std::back_inserter(row));
+    table.rows.push_back(std::move(row));
+  }
+  if (most < plan.cells.size())
+    table.footnotes.push_back(
+        formatted("and {} more in grid.csv", with_commas(plan.cells.size() - most)));
+  if (result.sum().metrics.requests.failed.count() > 0)
+    table.footnotes.emplace_back(failures_count);
+  if (has_backlog)
+    table.footnotes.emplace_back(
+        "the latencies omit most open requests; a large share of them is a sign of overload");
+  return table;
+}
+
+ResultTable metric_table(const SweepResult& result, std::size_t most) {
+  const SweepPlan& plan = result.plan();
+  ResultTable table;
+  for (std::size_t k = 0; k < plan.metrics.size(); ++k) {
+    const Metric& metric = plan.metrics[k];
+    const Estimate all = result.sum().metrics.estimate(plan.metrics, k);
+    const bool is_dull = metric.is_pooled || all.mean == 0 ||
+                         (metric.name == "availability" && !result.sum().worst_outage);
+    if (is_dull && std::ranges::count(plan.asked_metrics, metric.name) == 0) continue;
+    for (std::size_t i = 0; i < std::min(plan.cells.size(), most); ++i) {
+      const Estimate value = result.totals().cells[i].metrics.estimate(plan.metrics, k);
+      table.rows.push_back({{"", "metric", i == 0 ? metric.name : ""},
+                            {"", plan.single() ? "" : "cell", label(plan, plan.cells[i])},
+                            {"", "value", estimate_cell(metric.unit, value)},
+                            {"", "runs", value.values}});
+    }
+  }
+  return table;
 }
 
 std::string to_text(const CorpusCase& each) {
@@ -107,9 +231,10 @@ std::string to_text(const CorpusCase& each) {
     case CorpusResult::held:
       return "a fixed failure of " + each.property + ", which holds";
     case CorpusResult::regression:
-      return "a fixed failure of " + each.property + " is back: " + each.sentence;
+      return formatted("a fixed failure of {} is back: {}", each.property, each.sentence);
     case CorpusResult::inconclusive:
-      return "a fixed failure of " + each.property + " is now inconclusive: " + each.sentence;
+      return formatted("a fixed failure of {} is now inconclusive: {}", each.property,
+                       each.sentence);
     case CorpusResult::reproduced:
       return "a canary of " + each.property + ", reproduced bit for bit";
     case CorpusResult::same_violation:
@@ -119,8 +244,8 @@ std::string to_text(const CorpusCase& each) {
     case CorpusResult::stale:
       return "stale: " + each.sentence;
     case CorpusResult::missed:
-      return "a canary of " + each.property + " no longer violates it" +
-             (each.sentence.empty() ? std::string(": it holds") : ": " + each.sentence);
+      return formatted("a canary of {} no longer violates it{}", each.property,
+                       each.sentence.empty() ? std::string(": it holds") : ": " + each.sentence);
   }
   return {};
 }

@@ -1,9 +1,10 @@
-// Phrases about a sweep that the terminal, summary.md and junit.xml share.
+// Phrases and tables about a sweep that the terminal, summary.md and junit.xml share.
 #pragma once
 
 #include <string>
 #include <vector>
 
+#include "sim/output/result.h"
 #include "sim/sweep/result.h"
 
 namespace ballast {
@@ -18,12 +19,17 @@ std::string share(const FailureKind& kind, const CellTotals& all);
 std::vector<std::string> reservations(const SweepResult& result);
 // Lists the numbers of events, operations, elections and faults, as evidence of the work done.
 std::string exercised(const CellTotals& totals);
-// The share of the requests of a cell that failed: "16.2 %"; "-" if there were none.
-std::string failed_share(const LatencyFigures& latency);
-// The share of the requests of a cell that were open at the end of their run.
-std::string open_share(const CellTotals& totals);
-// Operations that returned ok per second of the workload: "96.5".
-std::string ok_per_second(const CellTotals& totals);
+// Says how many runs had an outage, and how long it was; empty if none had one.
+std::string outage_sentence(const SweepResult& result);
+// The number of runs by the length of their longest outage; no rows if none had one.
+ResultTable outage_table(const CellTotals& totals);
+
+// A row for each cell, up to `most`: the columns of grid.csv, and a few of them for people.
+ResultTable cell_table(const SweepResult& result, std::size_t most);
+// A row for each of these cells and each metric that was asked for or says more than cell_table().
+ResultTable metric_table(const SweepResult& result, std::size_t most);
+// All metrics of a cell, for files.
+ResultRow metric_columns(const SweepPlan& plan, const CellTotals& cell);
 // Describes the outcome of a corpus entry.
 std::string to_text(const CorpusCase& each);
 // Explains why a sweep stopped early; empty if it finished all runs.

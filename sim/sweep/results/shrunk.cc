@@ -31,8 +31,8 @@ std::string smallest(const Shrunk& shrunk, const std::string& place) {
     return (from_folder && is_relative ? "\"$OLDPWD\"/" : "") + own_command(verb);
   };
   if (from_folder) text += "\nAfter `cd` to the folder of this file:\n";
-  text += "\n```sh\n" + command("replay") + shell_quoted(place + ".repro.json") +
-          "   # see it again, bit for bit\n";
+  text += formatted("\n```sh\n{}{}   # see it again, bit for bit\n", command("replay"),
+                    shell_quoted(place + ".repro.json"));
   text += command("run") + shell_quoted(place + ".json") +
           " --trace full   # open it: trace, history, metrics\n```\n";
   return text;
@@ -70,15 +70,14 @@ std::string schedule_text(const Scenario& scenario) {
     for (const ScriptedOperation& each : *scenario.workload->script) {
       const std::string options = std::visit(
           [&](const auto& action) { return members_text(to_json(action), names); }, each.action);
-      add("c" + std::to_string(each.client) + " requests " + std::string(name_of(each.action)) +
-          " (" + options + ")" + (each.server ? " from " + names.of(each.server) : "") + " at " +
-          to_brief_text(each.at));
+      add(formatted("c{} requests {} ({}){} at {}", each.client, name_of(each.action), options,
+                    each.server ? " from " + names.of(each.server) : "", to_brief_text(each.at)));
     }
   }
   for (const MessageSpec& each : scenario.network.messages) {
-    std::string item = each.message + " number " + std::to_string(each.nth) + " from " +
-                       names.of(each.from.parts.front().node) + " to " +
-                       names.of(each.to.parts.front().node);
+    std::string item =
+        formatted("{} number {} from {} to {}", each.message, each.nth,
+                  names.of(each.from.parts.front().node), names.of(each.to.parts.front().node));
     if (each.lost) item += " is lost";
     if (each.delay) item += names.brief({" takes {}", *each.delay});
     if (each.copy)

@@ -1,4 +1,4 @@
-// Scenarios and figures for the tests of failure detection.
+// Scenarios and metrics for the tests of failure detection.
 #pragma once
 
 #include <string>
@@ -23,8 +23,8 @@ inline Scenario cluster(const std::string& algorithm, int count, const std::stri
 }
 
 // Durations are in seconds.
-inline double figure(const RunOutcome& outcome, const std::string& name) {
-  const Figure* found = outcome.figures.find(name);
+inline double metric(const RunOutcome& outcome, const std::string& name) {
+  const MetricValue* found = outcome.metrics.find(name);
   REQUIRE_MESSAGE(found != nullptr, name);
   return static_cast<double>(found->value) / (found->info.unit == MetricUnit::duration ? 1e9 : 1e6);
 }

@@ -1,4 +1,4 @@
-// Compares measured figures with theory. Each comparison prints a row of results/oracles.md.
+// Compares measured metrics with theory. Each comparison prints a row of results/oracles.md.
 #include <cmath>
 #include <cstdio>
 
@@ -27,7 +27,7 @@ void compare(const std::string& what, double theory, const Samples& samples, dou
 Samples sample(Scenario scenario, std::uint64_t seeds, const std::string& name) {
   Samples samples;
   for (scenario.seed = 1; scenario.seed <= seeds; ++scenario.seed)
-    samples.push_back(figure(run(scenario), name));
+    samples.push_back(metric(run(scenario), name));
   return samples;
 }
 
@@ -77,8 +77,8 @@ TEST_CASE("oracle: NFD-E errs as often and as long as Chen's formulas say") {
     Samples rates, lengths, wrong;
     for (scenario.seed = 1; scenario.seed <= 12; ++scenario.seed) {
       const RunOutcome outcome = run(scenario);
-      rates.push_back(figure(outcome, "false_suspicions") / 7);
-      lengths.push_back(figure(outcome, "mistake_duration"));
+      rates.push_back(metric(outcome, "false_suspicions") / 7);
+      lengths.push_back(metric(outcome, "mistake_duration"));
       wrong.push_back(rates.back() * lengths.back() / 3600 * 1e6);
     }
     const std::string name = "NFD-E, delta " + std::to_string(c.delta_ms) + " ms: ";

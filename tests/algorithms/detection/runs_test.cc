@@ -1,4 +1,4 @@
-// Whole runs: the figures of the meter, the claims of the scenarios, and random faults.
+// Whole runs: the metrics of the meter, the claims of the scenarios, and random faults.
 #include "sim/scenario/minimal.h"
 #include "sim/trials/random_faults.h"
 #include "tests/algorithms/detection/fixture.h"
@@ -14,29 +14,29 @@ RunOutcome run_shipped(const std::string& name, const std::string& option = "bug
 TEST_CASE("detection: without faults, no detector suspects anybody") {
   for (const std::string method : {"fixed_timeout", "phi_akka", "phi_cassandra", "nfd_e"}) {
     const std::string setting = "nodes.member.config.detector.method=" + method;
-    CHECK(figure(run(cluster("heartbeat", 4, "", {setting})), "false_suspicions") == 0);
+    CHECK(metric(run(cluster("heartbeat", 4, "", {setting})), "false_suspicions") == 0);
   }
-  CHECK(figure(run(cluster("swim", 8, "", {})), "false_suspicions") == 0);
+  CHECK(metric(run(cluster("swim", 8, "", {})), "false_suspicions") == 0);
 }
 
 TEST_CASE("detection: a crash that is shorter than the timeout counts as undetected") {
   const RunOutcome outcome = run(cluster("heartbeat", 3, "", {R"(faults=[
       {"at": "10s", "crash": "n1", "for": "500ms"}, {"at": "30s", "crash": "n2"}])"}));
-  CHECK(figure(outcome, "undetected") == 0.5);
-  CHECK(figure(outcome, "detection_time") > 2);
-  CHECK(figure(outcome, "false_suspicions") == 0);
+  CHECK(metric(outcome, "undetected") == 0.5);
+  CHECK(metric(outcome, "detection_time") > 2);
+  CHECK(metric(outcome, "false_suspicions") == 0);
 }
 
 TEST_CASE("detection: the scenarios show what they describe") {
   // Four mistakes in five node-minutes.
-  CHECK(figure(run_shipped("long_pause"), "false_failures") == 48);
-  CHECK(figure(run_shipped("long_pause"), "healthy_failures") == 0);
-  CHECK(figure(run_shipped("one_way_cut"), "false_suspicions") == 0);
-  CHECK(figure(run_shipped("one_way_cut", "indirect_checks=0"), "false_suspicions") > 100);
-  CHECK(figure(run_shipped("partition"), "mistake_duration") < 150);
-  CHECK(figure(run_shipped("partition", "reconnect_interval=1h"), "mistake_duration") > 300);
-  CHECK(figure(run_shipped("slow_member", "lifeguard=false"), "healthy_failures") >
-        50 * figure(run_shipped("slow_member"), "healthy_failures"));
+  CHECK(metric(run_shipped("long_pause"), "false_failures") == 48);
+  CHECK(metric(run_shipped("long_pause"), "healthy_failures") == 0);
+  CHECK(metric(run_shipped("one_way_cut"), "false_suspicions") == 0);
+  CHECK(metric(run_shipped("one_way_cut", "indirect_checks=0"), "false_suspicions") > 100);
+  CHECK(metric(run_shipped("partition"), "mistake_duration") < 150);
+  CHECK(metric(run_shipped("partition", "reconnect_interval=1h"), "mistake_duration") > 300);
+  CHECK(metric(run_shipped("slow_member", "lifeguard=false"), "healthy_failures") >
+        50 * metric(run_shipped("slow_member"), "healthy_failures"));
 }
 
 TEST_CASE("detection: a node that has lost its disk is believed alive again") {
@@ -56,10 +56,10 @@ TEST_CASE("detection: a balancer loses requests for as long as its failure_detec
         method + R"("}}})";
     const RunOutcome outcome = run(load_file(balanced, {method.empty() ? "seed=1" : heartbeat}));
     CHECK(outcome.verdict == Verdict::held);
-    CHECK(figure(outcome, "undetected") == 0);
+    CHECK(metric(outcome, "undetected") == 0);
     const double seconds_lost = static_cast<double>(outcome.fail + outcome.info) / 40;
-    CHECK(seconds_lost > figure(outcome, "detection_time") * 0.8);
-    CHECK(seconds_lost < figure(outcome, "detection_time") * 1.2 + 0.15);
+    CHECK(seconds_lost > metric(outcome, "detection_time") * 0.8);
+    CHECK(seconds_lost < metric(outcome, "detection_time") * 1.2 + 0.15);
   }
 }
 

@@ -42,10 +42,10 @@ std::string broken(const RunOutcome& outcome) {
   return outcome.violations.empty() ? "" : outcome.violations.front().property;
 }
 
-std::int64_t figure(const RunOutcome& outcome, std::string_view name) {
+std::int64_t metric(const RunOutcome& outcome, std::string_view name) {
   REQUIRE(broken(outcome) == "");
-  REQUIRE(outcome.figures.find(name) != nullptr);
-  return static_cast<std::int64_t>(outcome.figures.find(name)->value);
+  REQUIRE(outcome.metrics.find(name) != nullptr);
+  return static_cast<std::int64_t>(outcome.metrics.find(name)->value);
 }
 
 // Runs a scenario, and keeps the answers and the number of KeepAlives after the first 20 s.
@@ -143,9 +143,9 @@ TEST_CASE("readers work side by side, and do not starve a writer") {
   const auto with = [](const std::string& readers) {
     return run(example("shared_locks", {"faults=[]", "nodes.app.config.readers=" + readers}));
   };
-  CHECK(figure(with("0"), "shared_holders") == 0);
-  CHECK(figure(with("0.8"), "shared_holders") > 10);
-  CHECK(figure(with("0.8"), "double_holders") == 0);
+  CHECK(metric(with("0"), "shared_holders") == 0);
+  CHECK(metric(with("0.8"), "shared_holders") > 10);
+  CHECK(metric(with("0.8"), "double_holders") == 0);
   CHECK(with("1").ok > with("0").ok * 3 / 2);
   // A job takes 1.5 s. The last reader waits for the first reader and for the writer.
   const std::string script = R"({"at": "10s", "client": 1, "work": {"key": 0}},
@@ -164,19 +164,19 @@ TEST_CASE("each detector can end the session of a crashed holder before its TTL 
   for (const std::string& detector : detectors) {
     CAPTURE(detector);
     const RunOutcome outcome = run(example("health_check", {detector}));
-    CHECK(figure(outcome, "revoked_sessions") == 1);
-    CHECK(figure(outcome, "lock_recovery") > (15_s).ns);
-    CHECK(figure(outcome, "lock_recovery") < (30_s).ns);
+    CHECK(metric(outcome, "revoked_sessions") == 1);
+    CHECK(metric(outcome, "lock_recovery") > (15_s).ns);
+    CHECK(metric(outcome, "lock_recovery") < (30_s).ns);
   }
   const RunOutcome by_ttl = run(example("health_check", {"nodes.cell.config.health_check=false"}));
-  CHECK(figure(by_ttl, "lock_recovery") >= (30_s).ns);
+  CHECK(metric(by_ttl, "lock_recovery") >= (30_s).ns);
 }
 
 TEST_CASE("each of two cells is checked and counted") {
   const RunOutcome outcome = run(example("two_cells"));
-  CHECK(figure(outcome, "masters") == 3);
-  CHECK(figure(outcome, "jeopardies") == 2);
-  CHECK(figure(outcome, "double_holders") == 0);
+  CHECK(metric(outcome, "masters") == 3);
+  CHECK(metric(outcome, "jeopardies") == 2);
+  CHECK(metric(outcome, "double_holders") == 0);
   for (const std::string cell : {"east", "west"}) {
     Settings settings{"nodes.app.config.job.steps=1000",
                       "nodes.app.variants.0.config.job.steps=1000",
@@ -189,8 +189,8 @@ TEST_CASE("each of two cells is checked and counted") {
 
 TEST_CASE("a master that was stuck on its disk ends no session, unlike that of etcd 15247") {
   const RunOutcome outcome = run(example("stalled_master"));
-  CHECK(figure(outcome, "masters") == 2);
-  CHECK(figure(outcome, "expired_sessions") == 0);
+  CHECK(metric(outcome, "masters") == 2);
+  CHECK(metric(outcome, "expired_sessions") == 0);
   CHECK(broken(run(example("stalled_master", {"nodes.cell.config.bug=deposed_master_expires"}))) ==
         "lease_order");
 }
@@ -203,7 +203,7 @@ TEST_CASE("a new master waits for a reader that is cut off, unlike that of secti
       R"(workload={"target": "app", "clients": 2, "retry_after": null, "timeout": "50s", "script": [
          {"at": "9s", "client": 1, "read": 0}, {"at": "11s", "client": 2, "read": 0},
          {"at": "20s", "client": 2, "write": 5}, {"at": "33500ms", "client": 1, "read": 0}]})"};
-  CHECK(figure(run(example("cache_invalidation", settings)), "masters") == 2);
+  CHECK(metric(run(example("cache_invalidation", settings)), "masters") == 2);
   settings.push_back("nodes.cell.config.bug=readers_forgotten");
   CHECK(broken(run(example("cache_invalidation", settings))) == "cache_consistency");
 }
@@ -243,9 +243,9 @@ TEST_CASE("only an ephemeral file disappears with its session, also from caches"
 
 TEST_CASE("a paused holder is counted, and only the resource stops it") {
   const RunOutcome outcome = run(example("paused_holder"));
-  CHECK(figure(outcome, "double_holders") > 0);
-  CHECK(figure(outcome, "fenced_writes") == 1);
-  CHECK(figure(run(example("paused_holder", {"faults=[]"})), "double_holders") == 0);
+  CHECK(metric(outcome, "double_holders") > 0);
+  CHECK(metric(outcome, "fenced_writes") == 1);
+  CHECK(metric(run(example("paused_holder", {"faults=[]"})), "double_holders") == 0);
   CHECK(broken(run(example("paused_holder", {"nodes.storage.config.bug=tokens_ignored"}))) ==
         "fencing");
   CHECK(broken(run(example("redlock_pause"))) == "exclusive_writes");
@@ -257,9 +257,9 @@ TEST_CASE("every replicated log can carry the cell through a fail-over") {
     CAPTURE(log);
     const RunOutcome outcome = run(
         example("master_failover", {R"(nodes.store={"count": 3, "algorithm": ")" + log + "\"}"}));
-    CHECK(figure(outcome, "masters") == 2);
-    CHECK(figure(outcome, "jeopardies") == 3);
-    CHECK(figure(outcome, "expired_sessions") == 0);
+    CHECK(metric(outcome, "masters") == 2);
+    CHECK(metric(outcome, "jeopardies") == 3);
+    CHECK(metric(outcome, "expired_sessions") == 0);
     CHECK(outcome.ok > 25);
   }
 }
@@ -329,7 +329,7 @@ TEST_CASE(
     for (Duration at = 20_s; at <= 20_s + most - least; at += 250_ms) {
       const Settings settings{R"(nodes.cell.config={"style": ")" + style + "\"}", "duration=120s",
                               "nodes.app.config.job.steps=1000", "faults.0.at=" + to_text(at)};
-      times.push_back(figure(run(example("holder_crash", settings)), "lock_recovery"));
+      times.push_back(metric(run(example("holder_crash", settings)), "lock_recovery"));
     }
     check_range("lock recovery, " + style, times, least, most);
   };
@@ -349,7 +349,7 @@ TEST_CASE("oracle: a session of ZooKeeper ends at a tick") {
     const Settings settings{
         R"(nodes.cell.config={"style": "zookeeper", "lease": "6s", "tick": "2s"})",
         "nodes.app.config.job.steps=1000", "duration=50s", "workload.start=17s", faults};
-    times.push_back(figure(run(example("holder_crash", settings)), "lock_recovery"));
+    times.push_back(metric(run(example("holder_crash", settings)), "lock_recovery"));
   }
   const Duration mean{std::accumulate(times.begin(), times.end(), std::int64_t{0}) / 60};
   std::cout << "session of ZooKeeper: measured mean " << mean / 1_ms << " ms\n";
@@ -364,9 +364,9 @@ TEST_CASE("with checkpoints, a session ends although the master keeps changing")
   for (Duration at = 25_s; at < 70_s; at += 10_s)
     faults += R"(, {"at": ")" + to_text(at) + R"(", "crash": "cell", "for": "100ms"})";
   Settings settings{faults + "]", "nodes.cell.config.master_timeout=1s"};
-  CHECK(figure(run(example("holder_crash", settings)), "expired_sessions") == 0);
+  CHECK(metric(run(example("holder_crash", settings)), "expired_sessions") == 0);
   settings.emplace_back("nodes.cell.config.lease_checkpoint=2s");
-  CHECK(figure(run(example("holder_crash", settings)), "expired_sessions") == 1);
+  CHECK(metric(run(example("holder_crash", settings)), "expired_sessions") == 1);
   CHECK(refuses("chubby", "nodes.cell.config.lease_checkpoint=2s", "needs the style"));
 }
 
@@ -390,7 +390,7 @@ TEST_CASE("oracle: sessions survive an outage shorter than their lease plus the 
     const auto expired = [&](const std::string& down) {
       const Settings settings{"seed=" + std::to_string(seed), "duration=120s",
                               "faults.0.for=" + down};
-      return figure(run(example("master_failover", settings)), "expired_sessions");
+      return metric(run(example("master_failover", settings)), "expired_sessions");
     };
     CHECK(expired("39s") == 0);
     CHECK(expired("53s") == 3);

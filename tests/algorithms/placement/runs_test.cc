@@ -24,8 +24,8 @@ RunOutcome held(const std::string& name, const std::vector<std::string>& setting
   return outcome;
 }
 
-double figure(const RunOutcome& outcome, std::string_view name) {
-  const Figure* found = outcome.figures.find(name);
+double metric(const RunOutcome& outcome, std::string_view name) {
+  const MetricValue* found = outcome.metrics.find(name);
   REQUIRE(found != nullptr);
   return static_cast<double>(found->value) / static_cast<double>(scale_of(found->info.unit));
 }
@@ -34,52 +34,52 @@ double figure(const RunOutcome& outcome, std::string_view name) {
 
 TEST_CASE("a join moves a tenth of the bytes on a ring, and most of them with modulo") {
   const RunOutcome ring = held("consistent_hashing");
-  CHECK(figure(ring, "moved_replicas") > 0.07);
-  CHECK(figure(ring, "moved_replicas") < 0.13);
-  CHECK(figure(ring, "moved_bytes") > 0.06 * 200 * 3 * 1'000);
-  CHECK(figure(ring, "moved_bytes") < 0.14 * 200 * 3 * 1'000);
-  CHECK(figure(held("consistent_hashing", {option + "placement=modulo"}), "moved_replicas") > 0.6);
-  CHECK(figure(held("consistent_hashing", {option + "placement=random"}), "moved_bytes") == 0);
+  CHECK(metric(ring, "moved_replicas") > 0.07);
+  CHECK(metric(ring, "moved_replicas") < 0.13);
+  CHECK(metric(ring, "moved_bytes") > 0.06 * 200 * 3 * 1'000);
+  CHECK(metric(ring, "moved_bytes") < 0.14 * 200 * 3 * 1'000);
+  CHECK(metric(held("consistent_hashing", {option + "placement=modulo"}), "moved_replicas") > 0.6);
+  CHECK(metric(held("consistent_hashing", {option + "placement=random"}), "moved_bytes") == 0);
 }
 
 TEST_CASE("a dead zone takes one replica of each shard, or whole shards if zones are ignored") {
   const RunOutcome aware = held("zone_outage");
-  CHECK(figure(aware, "data_loss") == 0);
-  CHECK(figure(aware, "moved_replicas") == doctest::Approx(1.0 / 3));
+  CHECK(metric(aware, "data_loss") == 0);
+  CHECK(metric(aware, "moved_replicas") == doctest::Approx(1.0 / 3));
   const RunOutcome blind =
       held("zone_outage", {option + "zone_aware=false", option + "shards=800"});
-  CHECK(figure(blind, "data_loss") == 1);
-  CHECK(figure(blind, "lost_shards") < 0.03);
-  CHECK(figure(held("copysets"), "copysets") == 6);
+  CHECK(metric(blind, "data_loss") == 1);
+  CHECK(metric(blind, "lost_shards") < 0.03);
+  CHECK(metric(held("copysets"), "copysets") == 6);
 }
 
 TEST_CASE("splits relieve a hot shard, but not a hot key") {
   const RunOutcome split = held("hot_shard");
-  CHECK(figure(split, "busiest_primary") < 0.4);
-  CHECK(figure(split, "unsplittable_hot_keys") == 0);
-  CHECK(figure(held("hot_shard", {option + "split_load=null"}), "busiest_primary") > 0.85);
+  CHECK(metric(split, "busiest_primary") < 0.4);
+  CHECK(metric(split, "unsplittable_hot_keys") == 0);
+  CHECK(metric(held("hot_shard", {option + "split_load=null"}), "busiest_primary") > 0.85);
   const RunOutcome key = held("hot_key");
-  CHECK(figure(key, "busiest_primary") > 0.8);
-  CHECK(figure(key, "unsplittable_hot_keys") == 1);
-  CHECK(figure(key, "shards") < 12);
+  CHECK(metric(key, "busiest_primary") > 0.8);
+  CHECK(metric(key, "unsplittable_hot_keys") == 1);
+  CHECK(metric(key, "shards") < 12);
 }
 
 TEST_CASE("the backlog after a pause makes no key hot") {
   const std::string pause = R"(faults=[{"at": "2s", "pause": [1, 2, 3, 4, 5, 6, 7], "for": "5s"}])";
-  CHECK(figure(held("hot_shard", {pause, "workload.timeout=1m"}), "unsplittable_hot_keys") == 0);
+  CHECK(metric(held("hot_shard", {pause, "workload.timeout=1m"}), "unsplittable_hot_keys") == 0);
 }
 
 TEST_CASE("the directory is measured as a detector, and follows a failure_detector") {
   const std::string cut =
       R"(faults=[{"at": "1s", "partition": [["directory"], [2]], "for": "2s"}])";
   const RunOutcome own = held("consistent_hashing", {cut});
-  CHECK(figure(own, "false_failures") > 0);
-  CHECK(figure(own, "moved_bytes") > 0);
+  CHECK(metric(own, "false_failures") > 0);
+  CHECK(metric(own, "moved_bytes") > 0);
   // SWIM reaches the server through helpers.
   const std::string swim =
       R"(failure_detector={"swim": {"probe_interval": "20ms", "probe_timeout": "9ms"}})";
-  CHECK(figure(held("consistent_hashing", {cut, swim}), "moved_bytes") == 0);
-  CHECK(figure(held("zone_outage", {swim}), "moved_replicas") >= 0.33);
+  CHECK(metric(held("consistent_hashing", {cut, swim}), "moved_bytes") == 0);
+  CHECK(metric(held("zone_outage", {swim}), "moved_replicas") >= 0.33);
 }
 
 TEST_CASE("whichever node of the directory is lost, the others repair the shards") {
@@ -88,7 +88,7 @@ TEST_CASE("whichever node of the directory is lost, the others repair the shards
         held("directory_failover",
              {"workload.stop=5s", "workload.timeout=1m", option + "shards=12",
               R"(faults=[{"at": "2500ms", "crash": 5}, {"at": "2s", "isolate": )" + node + "}]"});
-    CHECK(figure(outcome, "moved_replicas") > 0);
+    CHECK(metric(outcome, "moved_replicas") > 0);
     CHECK(outcome.ok == outcome.invoked);
   }
 }
@@ -103,7 +103,7 @@ TEST_CASE("a directory with standbys violates no check under random faults") {
 
 TEST_CASE("requests that meet a stale map are refused, retried and answered") {
   const RunOutcome outcome = held("stale_directory", {"workload.stop=2500ms", "duration=2900ms"});
-  CHECK(figure(outcome, "refused_routes") > 0);
+  CHECK(metric(outcome, "refused_routes") > 0);
   CHECK(outcome.ok == outcome.invoked);
   const RunOutcome unfenced =
       run(shipped("stale_directory", {"nodes.server.config.bug=local_reads"}));
@@ -116,8 +116,8 @@ TEST_CASE("a drained server can die without loss, even with a single replica") {
   const std::string drain =
       R"({"at": "1s", "administer": {"nodes": "directory", "command": "remove", "node": 2}},)";
   const std::string single = option + "replicas=1";
-  CHECK(figure(held("consistent_hashing", {single, "faults=[" + crash}), "data_loss") == 1);
-  CHECK(figure(held("consistent_hashing", {single, "faults=[" + drain + crash}), "data_loss") == 0);
+  CHECK(metric(held("consistent_hashing", {single, "faults=[" + crash}), "data_loss") == 1);
+  CHECK(metric(held("consistent_hashing", {single, "faults=[" + drain + crash}), "data_loss") == 0);
 }
 
 // The liveness check is content if some shards answer. This test asks for all of them.
@@ -137,7 +137,7 @@ TEST_CASE("after crashes and loss, every scheme answers every request and ends i
       const RunOutcome outcome = run(scenario);
       CHECK(outcome.verdict == Verdict::held);
       CHECK(outcome.ok == outcome.invoked);
-      CHECK(figure(outcome, "rebalance_time") < 4e9);
+      CHECK(metric(outcome, "rebalance_time") < 4e9);
     }
   }
 }

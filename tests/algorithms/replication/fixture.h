@@ -24,8 +24,8 @@ inline RunOutcome held(const std::string& name, const std::vector<std::string>& 
 }
 
 // Durations are in milliseconds.
-inline double figure(const RunOutcome& outcome, std::string_view name) {
-  const Figure* found = outcome.figures.find(name);
+inline double metric(const RunOutcome& outcome, std::string_view name) {
+  const MetricValue* found = outcome.metrics.find(name);
   REQUIRE(found != nullptr);
   return static_cast<double>(found->value) / (found->info.unit == MetricUnit::count ? 1 : 1e6);
 }

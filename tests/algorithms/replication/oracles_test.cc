@@ -113,8 +113,8 @@ TEST_CASE("oracle: message delays and messages of a write") {
                                          {"craq", c + 1}}) {
       const RunOutcome outcome = scripted_run(scheme, c, write);
       // Opening the first epoch takes a fetch, an entry and an acknowledgement for each follower.
-      const double messages = figure(outcome, "messages_per_operation") - 3 * (c - 1);
-      CHECK(figure(outcome, "write_latency") == delays);
+      const double messages = metric(outcome, "data_messages") - 3 * (c - 1);
+      CHECK(metric(outcome, "write_latency") == delays);
       CHECK(messages == 2 * c);
     }
   }
@@ -123,10 +123,10 @@ TEST_CASE("oracle: message delays and messages of a write") {
 TEST_CASE("oracle: message delays of a read") {
   const std::string at_head = R"({"at": "100ms", "read": 0})";
   const std::string at_tail = R"({"at": "100ms", "client": 3, "read": 0})";
-  CHECK(figure(scripted_run("synchronous", 3, at_head), "read_latency") == 2);
-  CHECK(figure(scripted_run("chain", 3, at_tail), "read_latency") == 2);
-  CHECK(figure(scripted_run("craq", 3, at_head), "read_latency") == 2);
-  CHECK(figure(scripted_run("craq", 3, R"({"at": "99ms", "write": 1}, )" + at_head),
+  CHECK(metric(scripted_run("synchronous", 3, at_head), "read_latency") == 2);
+  CHECK(metric(scripted_run("chain", 3, at_tail), "read_latency") == 2);
+  CHECK(metric(scripted_run("craq", 3, at_head), "read_latency") == 2);
+  CHECK(metric(scripted_run("craq", 3, R"({"at": "99ms", "write": 1}, )" + at_head),
                "read_latency") == 4);
 }
 
@@ -141,9 +141,9 @@ TEST_CASE("oracle: k-staleness of partial quorums") {
                    std::pow((3 - w) / 3.0, k), config, k);
     }
   }
-  const double stale = figure(held("partial_quorums", {"duration=100s"}), "stale_reads");
+  const double stale = metric(held("partial_quorums", {"duration=100s"}), "stale_reads");
   CHECK(std::abs(stale - 2.0 / 3) < 0.015);
-  CHECK(figure(held("partial_quorums", {store + "r=2", store + "w=2"}), "stale_reads") == 0);
+  CHECK(metric(held("partial_quorums", {store + "r=2", store + "w=2"}), "stale_reads") == 0);
 }
 
 TEST_CASE("oracle: probabilistically bounded staleness") {

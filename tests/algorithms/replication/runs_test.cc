@@ -6,15 +6,15 @@
 namespace ballast::replication {
 
 TEST_CASE("only asynchronous replication loses writes in a quick fail-over") {
-  CHECK(figure(held("failover"), "lost_writes") > 0);
+  CHECK(metric(held("failover"), "lost_writes") > 0);
   for (const std::string scheme :
        {"semi_synchronous", "synchronous", "chain", "craq", "in_sync_replicas"}) {
     CAPTURE(scheme);
     const RunOutcome outcome = held("failover", {replica + "scheme=" + scheme});
-    CHECK(figure(outcome, "lost_writes") == 0);
-    CHECK(figure(outcome, "stale_reads") == 0);
-    CHECK(figure(outcome, "write_outage") > 150);
-    CHECK(figure(outcome, "write_outage") < 500);
+    CHECK(metric(outcome, "lost_writes") == 0);
+    CHECK(metric(outcome, "stale_reads") == 0);
+    CHECK(metric(outcome, "write_outage") > 150);
+    CHECK(metric(outcome, "write_outage") < 500);
   }
 }
 
@@ -23,15 +23,15 @@ TEST_CASE("the semi-synchronous timeout and unclean elections trade writes for a
        {std::pair{"semi_sync_timeout", "=null"}, std::pair{"unclean_election", "=false"}}) {
     const RunOutcome lossy = run(shipped(name));
     const RunOutcome safe = held(name, {replica + name + off});
-    CHECK(figure(lossy, "lost_writes") > 20);
-    CHECK(figure(safe, "lost_writes") == 0);
-    CHECK(figure(lossy, "write_outage") < 700);
-    CHECK(figure(safe, "write_outage") > 900);
+    CHECK(metric(lossy, "lost_writes") > 20);
+    CHECK(metric(safe, "lost_writes") == 0);
+    CHECK(metric(lossy, "write_outage") < 700);
+    CHECK(metric(safe, "write_outage") > 900);
   }
 }
 
 TEST_CASE("writes wait below min_insync_replicas, and a follower stays eligible") {
-  const double outage = figure(held("in_sync_replicas"), "write_outage");
+  const double outage = metric(held("in_sync_replicas"), "write_outage");
   CHECK(outage > 1400);
   CHECK(outage < 2000);  // the old leader returns after 2500 ms
 }
@@ -50,14 +50,14 @@ TEST_CASE("lossy options state commits, so the checks of the log catch a needles
 
 TEST_CASE("unflushed entries are lost only with the whole in-sync set, in an unclean election") {
   const RunOutcome one = held("last_replica_standing");
-  CHECK(figure(one, "lost_writes") == 0);
-  CHECK(figure(one, "unclean_elections") == 0);
+  CHECK(metric(one, "lost_writes") == 0);
+  CHECK(metric(one, "unclean_elections") == 0);
   const std::string blackout = R"(faults=[{"at": "2s", "crash": [1, 2, 3], "for": "20ms"}])";
   const RunOutcome all = held("last_replica_standing", {blackout});
-  CHECK(figure(all, "lost_writes") > 100);
-  CHECK(figure(all, "unclean_elections") == 1);
-  CHECK(figure(all, "write_outage") < 1000);
-  CHECK(figure(held("last_replica_standing", {blackout, replica + "flush_interval=100ms"}),
+  CHECK(metric(all, "lost_writes") > 100);
+  CHECK(metric(all, "unclean_elections") == 1);
+  CHECK(metric(all, "write_outage") < 1000);
+  CHECK(metric(held("last_replica_standing", {blackout, replica + "flush_interval=100ms"}),
                "lost_writes") < 25);
   const RunOutcome wrong =
       run(shipped("last_replica_standing", {replica + "bug=eligible_after_restart"}));
@@ -71,7 +71,7 @@ TEST_CASE("a chain routes around any one broken link, and then stays as it is") 
     const RunOutcome outcome =
         held("chain_broken_link",
              {"nodes.replica.count=4", R"(faults=[{"at": "1s", "partition": )" + link + "}]"});
-    CHECK(figure(outcome, "write_outage") < 900);
+    CHECK(metric(outcome, "write_outage") < 900);
     CHECK(outcome.elections <= 3);
   }
 }
@@ -84,15 +84,15 @@ TEST_CASE("retries add no entries, neither in a new epoch nor after the commit")
        "network.latency=1ms",
        R"(faults=[{"at": "1002500us", "crash": 1},
            {"at": "1s", "loss": {"rate": "100%", "to": "client"}, "for": "2s"}])"});
-  CHECK(figure(outcome, "write_latency") > 1900);
+  CHECK(metric(outcome, "write_latency") > 1900);
   CHECK(outcome.decisions == 3);  // each of the two epochs opens with an entry
 }
 
 TEST_CASE("the monitors' detectors are measured") {
   const RunOutcome outcome = held("primary_backup");
-  CHECK(figure(outcome, "detection_time") > 100);
-  CHECK(figure(outcome, "detection_time") < 201);
-  CHECK(figure(outcome, "false_suspicions") == 0);
+  CHECK(metric(outcome, "detection_time") > 100);
+  CHECK(metric(outcome, "detection_time") < 201);
+  CHECK(metric(outcome, "false_suspicions") == 0);
 }
 
 TEST_CASE("a fail-over needs a majority of the monitors to suspect the primary") {
@@ -109,10 +109,10 @@ TEST_CASE("with a lock, the fail-over waits for the lock and not for the detecto
   for (const std::string scheme : {"asynchronous", "semi_synchronous", "synchronous", "chain"}) {
     CAPTURE(scheme);
     const std::string option = replica + "scheme=" + scheme;
-    const double outage = figure(held("lock_failover", {option}), "write_outage");
+    const double outage = metric(held("lock_failover", {option}), "write_outage");
     CHECK(outage > 450);
     CHECK(outage < 900);
-    CHECK(figure(held("lock_failover", {option, "nodes.agent.config.hold_limit=1200ms"}),
+    CHECK(metric(held("lock_failover", {option, "nodes.agent.config.hold_limit=1200ms"}),
                  "write_outage") > 1100);
   }
 }
@@ -123,8 +123,8 @@ TEST_CASE("a backup that gets the lock yields to one with a more recent log") {
       held("lock_failover", {replica + "scheme=semi_synchronous",
                              R"(faults=[{"at": "2s", "partition": [[1], [2]]},
       {"at": "2s", "partition": [[3], [12]], "for": "1900ms"}, {"at": "3s", "crash": 1}])"});
-  CHECK(figure(outcome, "lost_writes") == 0);
-  CHECK(figure(outcome, "write_outage") < 1300);  // the lock lapses twice
+  CHECK(metric(outcome, "lost_writes") == 0);
+  CHECK(metric(outcome, "write_outage") < 1300);  // the lock lapses twice
   CHECK(outcome.elections == 3);  // n1, n3, and the leader of the lock service's Raft
 }
 
@@ -133,31 +133,31 @@ TEST_CASE("a primary that cannot renew its lock stops taking writes") {
                                          "workload.timeout=1s",
                                          R"(faults=[{"at": "3s", "for": "4s", "partition":
           [[1, "c1", "c2"], [2, 3, "monitor", "store", "cell", "agent", "c3", "c4"]]}])"};
-  const double lost = figure(held("lock_failover", cut_off), "lost_writes");
+  const double lost = metric(held("lock_failover", cut_off), "lost_writes");
   CHECK(lost > 5);  // 25 writes a second for the 500 ms of the lock
   CHECK(lost < 25);
   const RunOutcome no_service = held(
       "lock_failover", {"duration=9s", R"(faults=[{"at": "3s", "crash": "cell", "for": "3s"}])"});
-  CHECK(figure(no_service, "write_outage") > 1500);
-  CHECK(figure(no_service, "lost_writes") == 0);
+  CHECK(metric(no_service, "write_outage") > 1500);
+  CHECK(metric(no_service, "lost_writes") == 0);
 }
 
 TEST_CASE("a backup that lags too much is not promoted") {
   const std::string faults = R"(faults=[{"at": "1s", "partition": [[1], [2, 3]], "for": "1100ms"},
                                         {"at": "2s", "crash": 1, "for": "1s"}])";
   const RunOutcome waits = held("failover", {faults, replica + "max_lag_on_failover=50"});
-  CHECK(figure(waits, "lost_writes") == 0);
-  CHECK(figure(waits, "write_outage") > 1000);
+  CHECK(metric(waits, "lost_writes") == 0);
+  CHECK(metric(waits, "write_outage") > 1000);
   const RunOutcome promotes = held("failover", {faults, replica + "max_lag_on_failover=500"});
-  CHECK(figure(promotes, "lost_writes") > 50);
-  CHECK(figure(promotes, "write_outage") < 500);
+  CHECK(metric(promotes, "lost_writes") > 50);
+  CHECK(metric(promotes, "write_outage") < 500);
 }
 
 TEST_CASE("min_replicas_to_write bounds the loss to the writes of max_lag") {
   const std::string faults = R"(faults=[{"at": "500ms", "partition": [[1], [2, 3]], "for": "2s"},
                                         {"at": "2400ms", "crash": 1}])";
-  CHECK(figure(held("failover", {faults}), "lost_writes") > 150);
-  const double lost = figure(
+  CHECK(metric(held("failover", {faults}), "lost_writes") > 150);
+  const double lost = metric(
       held("failover", {faults, replica + "min_replicas_to_write=1", replica + "max_lag=300ms"}),
       "lost_writes");
   CHECK(lost > 20);  // of 100 writes a second
@@ -168,9 +168,9 @@ TEST_CASE("acks=1 halves the latency, and a clean election loses writes") {
   const std::string kafka = replica + "scheme=in_sync_replicas";
   const RunOutcome all = held("failover", {kafka});
   const RunOutcome one = held("failover", {kafka, replica + "acks=leader"});
-  CHECK(figure(one, "write_latency") < 0.6 * figure(all, "write_latency"));
-  CHECK(figure(one, "lost_writes") > 0);
-  CHECK(figure(one, "unclean_elections") == 0);
+  CHECK(metric(one, "write_latency") < 0.6 * metric(all, "write_latency"));
+  CHECK(metric(one, "lost_writes") > 0);
+  CHECK(metric(one, "unclean_elections") == 0);
 }
 
 TEST_CASE("an operator moves the primary within the in-sync set, and loses nothing") {
@@ -179,8 +179,8 @@ TEST_CASE("an operator moves the primary within the in-sync set, and loses nothi
   const RunOutcome moved =
       held("in_sync_replicas", {"faults=[" + move + R"(, {"at": "3s", "crash": 1}])"});
   CHECK(moved.elections == 3);  // n1, n3, and n3 again without n1
-  CHECK(figure(moved, "lost_writes") == 0);
-  CHECK(figure(held("in_sync_replicas", {"faults=[" + move + "]"}), "write_outage") < 150);
+  CHECK(metric(moved, "lost_writes") == 0);
+  CHECK(metric(held("in_sync_replicas", {"faults=[" + move + "]"}), "write_outage") < 150);
   const std::string n3_is_out = R"(faults=[{"at": "1s", "crash": 3}, )" + move + "]";
   CHECK(held("in_sync_replicas", {n3_is_out}).elections == 2);
 }
@@ -192,7 +192,7 @@ const std::string no_anti_entropy = store + "anti_entropy=null";
 const std::string early_stop = "workload.stop=2400ms";
 
 double divergent(const std::vector<std::string>& settings) {
-  return figure(held("quorum_store", settings), "divergent_keys");
+  return metric(held("quorum_store", settings), "divergent_keys");
 }
 
 }  // namespace
@@ -222,11 +222,11 @@ TEST_CASE("anti-entropy alone spreads writes to all replicas") {
 }
 
 TEST_CASE("a fast clock loses writes under last-write-wins, but not with vector clocks") {
-  CHECK(figure(held("last_write_wins"), "lost_writes") > 20);
-  CHECK(figure(held("last_write_wins", {"faults=[]"}), "lost_writes") == 0);
+  CHECK(metric(held("last_write_wins"), "lost_writes") > 20);
+  CHECK(metric(held("last_write_wins", {"faults=[]"}), "lost_writes") == 0);
   const RunOutcome clocks = held("last_write_wins", {store + "conflicts=vector_clocks"});
-  CHECK(figure(clocks, "lost_writes") == 0);
-  CHECK(figure(clocks, "stale_reads") == 0);
+  CHECK(metric(clocks, "lost_writes") == 0);
+  CHECK(metric(clocks, "stale_reads") == 0);
 }
 
 TEST_CASE("CRAQ is linearizable while replicas fail only by crashing") {

@@ -50,9 +50,9 @@ class Check(Case):
     def test_the_page_loads_nothing(self):
         self.check(STALE, "--html", "why.html", code=1)
         page = (self.folder / "why.html").read_text(encoding="utf-8")
-        self.assertIn("<svg", page)
+        self.assertIn('"core"', page)
         for outside in ("http:", "https:", "src=", "@import", "url("):
-            self.assertNotIn(outside, page)
+            self.assertNotIn(outside, page.replace("http://www.w3.org/2000/svg", ""))
 
     def test_edn(self):
         edn = ("[{:process 0, :type :invoke, :f :write, :value 1}"
@@ -88,7 +88,7 @@ class Check(Case):
                           code=1).stdout
         self.assertIn("process 1's read -> 5", text)
         self.assertIn("came after its read -> 7", text)
-        self.assertIn("<svg", (self.folder / "why.html").read_text(encoding="utf-8"))
+        self.assertIn('"core"', (self.folder / "why.html").read_text(encoding="utf-8"))
         self.check(back, "--consistency", "monotonic-reads", "--write-order", "any")
 
     def test_what_cannot_be_told_apart_is_unknown(self):

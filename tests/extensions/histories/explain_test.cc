@@ -2,9 +2,9 @@
 
 #include <set>
 
-#include "sim/extensions/histories/explanations/chart.h"
 #include "sim/extensions/histories/explanations/report.h"
 #include "sim/extensions/histories/reading/read.h"
+#include "tests/extensions/histories/page_data.h"
 #include "tests/history/histories.h"
 
 namespace ballast::history {
@@ -332,16 +332,11 @@ TEST_CASE("a page shades the faults of nemeses and runs, and draws every operati
   check.finish();
   Page page{&builder.history, "faults", {}, {}, {{Time{5}, Time{25}, "crash, nodes <n2>"}}};
   add_to(page, judge(builder.history, Model::reg, check, 5));
-  const std::string html = as_html(page);
-  const auto count = [&](const std::string& part) {
-    std::size_t found = 0;
-    for (auto at = html.find(part); at != std::string::npos; at = html.find(part, at + 1)) ++found;
-    return found;
-  };
-  CHECK(count("<g class=\"band\">") == 4);
-  CHECK(count("crash, nodes &lt;n2&gt;</text>") == 1);
-  CHECK(count("<g class=\"op") == 3);  // the fourth was called after the failure
-  CHECK(count("to take effect: ") == 2);
+  const Value section = first_section(as_html(page));
+  CHECK(section.find("bands")->children.size() == 4);
+  CHECK(section.find("operations")->children.size() ==
+        3);  // the fourth was called after the failure
+  CHECK(section.find("order")->children.size() == 2);
 }
 
 TEST_CASE("text, JSON and HTML reports are complete, and the page is self-contained") {
@@ -359,11 +354,9 @@ TEST_CASE("text, JSON and HTML reports are complete, and the page is self-contai
   Page drawn{&builder.history, "a <history>", {}, {}};
   add_to(drawn, judgement);
   const std::string page = as_html(drawn);
-  says(page, "<h1>a &lt;history&gt;</h1>");
+  CHECK(page.find("<history>") == std::string::npos);
   says(page, "not linearizable: 4 operations on 1 object, a register");
-  says(page, "class=\"op core stuck\"");
-  says(page, "read -&gt; 3 cannot return here");
-  CHECK(page.find("http") == std::string::npos);
+  CHECK(first_section(page).find("core")->children.size() == 3);
   CHECK(page.find("src=") == std::string::npos);
 }
 

@@ -11,6 +11,7 @@
 #include "sim/base/random.h"
 #include "sim/extensions/histories/histories.h"
 #include "sim/extensions/histories/transactions/dependencies.h"
+#include "tests/extensions/histories/page_data.h"
 #include "tests/extensions/histories/transaction_models.h"
 
 namespace ballast::history {
@@ -74,7 +75,7 @@ std::set<std::string> anomalies(const std::vector<Spoken>& all,
   for (std::size_t i = 0; i < verdict.anomalies.size(); ++i) {
     const std::string name = to_text(verdict.anomalies[i].kind, verdict.anomalies[i].extra);
     CHECK(text.find(name) != std::string::npos);
-    CHECK(page.find("anomaly " + std::to_string(i + 1) + ", " + name) != std::string::npos);
+    CHECK(page.find(std::to_string(i + 1) + ", " + name) != std::string::npos);
   }
   return found(verdict);
 }
@@ -223,18 +224,12 @@ TEST_CASE("a page draws each cycle among its neighbouring transactions") {
         "T1 appended 1 to key y, which T2 read as [1], but T2 read key x as nothing, without the 1 "
         "that T1 appended");
   const std::string page = as_html(history, list, Isolation::serializable, verdict, "txn <s>");
-  const auto count = [&](const std::string& part) {
-    std::size_t found = 0;
-    for (auto at = page.find(part); at != std::string::npos; at = page.find(part, at + 1)) ++found;
-    return found;
-  };
-  CHECK(count("<h1>txn &lt;s&gt;</h1>") == 1);
-  CHECK(count("<h2>anomaly 1, G-single</h2>") == 1);
-  CHECK(count(verdict.anomalies[0].sentence) == 1);
-  CHECK(count("<g class=\"op core\">") == 2);
-  CHECK(count("<g class=\"op\">") == 1);  // none of another key or a later time
-  CHECK(count("<g class=\"arrow") == 3);  // with that of the legend
-  CHECK(count(">T1 append x 1, append y 1") > 0);
+  const Value section = first_section(page);
+  CHECK(section.find("name")->text == "1, G-single");
+  CHECK(page.find(verdict.anomalies[0].sentence) != std::string::npos);
+  CHECK(section.find("core")->children.size() == 2);
+  CHECK(section.find("operations")->children.size() == 3);  // none of another key or a later time
+  CHECK(section.find("arrows")->children.size() == 2);
 }
 
 TEST_CASE("all errors in a history of transactions are reported with their positions") {

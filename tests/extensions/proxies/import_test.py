@@ -220,11 +220,12 @@ class Import(Case):
         self.ballast("import new.cfg --fault kill --rate 20 --out new.json", 0)
         for other in ("new.cfg", "new.json"):
             self.ballast(f"compare old.cfg {other} --fault kill --rate 20", 0,
-                         "ignored: timeout client 9s", f"{other} has the fewest failed requests")
-        self.ballast("compare old.cfg new.json --rate 30", 0, "different workloads", "their faults")
-        self.assertRegex(self.ballast("compare old.cfg new.cfg --fault kill --rate 20", 0),
-                         r"old.cfg - new.cfg \+[12]\.\d+ % \+- \S+ % real")
-        self.ballast("compare old.cfg new.cfg --rate 20 --seeds 1..2", 0, "no request failed")
+                         "ignored: timeout client 9s", f"{other} wins")
+        self.ballast("compare old.cfg new.json --rate 30", 0, "workloads differ", "their faults")
+        told = json.loads(self.ballast("compare old.cfg new.cfg --fault kill --rate 20 --json", 0))
+        failed, = (each for each in told["differences"] if each["metric"] == "failed")
+        self.assertAlmostEqual(failed["difference"]["value"], 0.02, delta=0.01)
+        self.ballast("compare old.cfg new.cfg --rate 20 --seeds 1..2", 0, "No value wins")
         self.ballast("compare old.cfg", 64, "several files")
         self.ballast("compare old.cfg new.cfg --vary retries=1,2", 64, "several files")
         self.ballast("compare new.json new.json --fault kill", 64, "--fault is for")

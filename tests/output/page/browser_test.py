@@ -180,7 +180,7 @@ class Pages(PageCase):
         self.ballast("sweep", "bug.json", "--seeds", "1..4", "--vary", "network.loss=0%,5%",
                      "--out", "sweep")
         self.open("sweep/report.html")
-        self.assertEqual(self.texts(".grid td:first-child"), ["0%", "5%"])
+        self.assertEqual(self.texts(".grid td:first-child")[-2:], ["0%", "5%"])
         self.assertRegex(self.js("document.body.innerText"), r"run bug.json .*--seed \d")
         self.open("sweep/" + self.js("document.links[0].getAttribute('href')"))
         self.assertEqual(self.texts(".runs button"), ["Shrunk run", "Full run"])

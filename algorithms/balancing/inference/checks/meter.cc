@@ -39,14 +39,24 @@ constexpr MetricInfo longest_gap_p99{"longest_gap_p99", duration,
 constexpr MetricInfo request_mean{"request_mean", duration,
                                   "The mean time to the last token, after the warm-up."};
 constexpr MetricInfo within_objective{
-    "within_objective", MetricUnit::share,
-    "Requests that met the objective. Failed and overdue requests miss it."};
+    "within_objective",
+    MetricUnit::share,
+    "Requests that met the objective. Failed and overdue requests miss it.",
+    {},
+    /*higher_is_better=*/true};
 constexpr MetricInfo goodput{"goodput", MetricUnit::number,
-                             "Requests per second that ended within the objective.", "per second"};
-constexpr MetricInfo tokens_per_second{"tokens_per_second", MetricUnit::count,
-                                       "Tokens per second in complete answers."};
-constexpr MetricInfo cache_hit_rate{"cache_hit_rate", MetricUnit::share,
-                                    "Prompt tokens that were found in the cache."};
+                             "Requests per second that ended within the objective.", "per second",
+                             /*higher_is_better=*/true};
+constexpr MetricInfo tokens_per_second{"tokens_per_second",
+                                       MetricUnit::count,
+                                       "Tokens per second in complete answers.",
+                                       {},
+                                       /*higher_is_better=*/true};
+constexpr MetricInfo cache_hit_rate{"cache_hit_rate",
+                                    MetricUnit::share,
+                                    "Prompt tokens that were found in the cache.",
+                                    {},
+                                    /*higher_is_better=*/true};
 constexpr MetricInfo busy_share{"busy_share", MetricUnit::share,
                                 "The time in which a server runs a step, however small its batch."};
 constexpr MetricInfo busiest_server{
@@ -133,7 +143,7 @@ class InferenceMeter final : public Meter {
   }
   void crashed(NodeId node, Time at) override { close(nodes_[node], at); }
 
-  void report(Figures& out, Time ended) override {
+  void report(MetricValues& out, Time ended) override {
     // Rates refer to the time in which the workload ran.
     if (is_finite_ && unanswered_ == 0) ended = last_return_;
     if (ended <= objective_.from) return;
@@ -231,11 +241,11 @@ class InferenceMeter final : public Meter {
     }
     node.open.clear();
   }
-  static void summarise(const Histogram& times, const MetricInfo (&figures)[3], Figures& out) {
+  static void summarise(const Histogram& times, const MetricInfo (&metrics)[3], MetricValues& out) {
     if (times.count() == 0) return;
-    out.set(figures[0], times.mean());
-    out.set(figures[1], times.quantile({1, 2}));
-    out.set(figures[2], times.quantile({99, 100}));
+    out.set(metrics[0], times.mean());
+    out.set(metrics[1], times.quantile({1, 2}));
+    out.set(metrics[2], times.quantile({99, 100}));
   }
 
   ObjectiveSet objective_;

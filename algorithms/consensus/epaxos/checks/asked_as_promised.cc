@@ -1,7 +1,7 @@
 #include <algorithm>
-#include <map>
 #include <vector>
 
+#include "algorithms/consensus/epaxos/by_instance.h"
 #include "algorithms/consensus/epaxos/facts.h"
 #include "sim/protocol/checking/checker.h"
 
@@ -89,7 +89,7 @@ class AskedAsPromised final : public Checker {
   }
 
   Group group_;
-  std::map<Instance, Known> instances_;
+  ByInstance<Known> instances_;
 };
 
 const ExtendCheck<AskedAsPromised> asked_as_promised_check("asked_as_promised", "epaxos");

@@ -1,6 +1,6 @@
-#include <map>
 #include <optional>
 
+#include "algorithms/consensus/epaxos/by_instance.h"
 #include "algorithms/consensus/epaxos/facts.h"
 #include "sim/protocol/checking/checker.h"
 #include "sim/protocol/checking/per_node.h"
@@ -46,7 +46,7 @@ class BallotMonotonic final : public Checker {
             action.at};
   }
 
-  PerNode<std::map<Instance, Action>> highest_;  // the action with the highest ballot so far
+  PerNode<ByInstance<Action>> highest_;  // the action with the highest ballot so far
 };
 
 const RegisterCheck<BallotMonotonic> ballot_monotonic_check({

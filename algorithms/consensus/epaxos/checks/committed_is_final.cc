@@ -1,6 +1,6 @@
-#include <map>
 #include <vector>
 
+#include "algorithms/consensus/epaxos/by_instance.h"
 #include "algorithms/consensus/epaxos/facts.h"
 #include "sim/protocol/checking/checker.h"
 
@@ -62,7 +62,7 @@ class CommittedIsFinal final : public Checker {
             action.at};
   }
 
-  std::map<Instance, Known> known_;
+  ByInstance<Known> known_;
 };
 
 const RegisterCheck<CommittedIsFinal> committed_is_final_check({

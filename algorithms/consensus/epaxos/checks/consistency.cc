@@ -1,5 +1,4 @@
-#include <map>
-
+#include "algorithms/consensus/epaxos/by_instance.h"
 #include "algorithms/consensus/epaxos/facts.h"
 #include "sim/protocol/checking/checker.h"
 
@@ -12,7 +11,7 @@ class Consistency final : public Checker {
 
   void on(const InstanceCommitted& committed, const StatedFact& heard) {
     const Commit now{committed.value, committed.attributes, heard.event, heard.at, heard.node};
-    const Commit& first = first_.try_emplace(committed.instance, now).first->second;
+    const Commit& first = *first_.try_emplace(committed.instance, now).first;
     const bool same_command = first.value == now.value;
     if (same_command && first.attributes == now.attributes) return;
     raise(heard,
@@ -38,7 +37,7 @@ class Consistency final : public Checker {
     return {"{} committed {} at {}", commit.node, what, commit.at};
   }
 
-  std::map<Instance, Commit> first_;
+  ByInstance<Commit> first_;
 };
 
 const RegisterCheck<Consistency> consistency_check({

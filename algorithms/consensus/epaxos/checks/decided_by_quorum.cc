@@ -1,6 +1,6 @@
-#include <map>
 #include <vector>
 
+#include "algorithms/consensus/epaxos/by_instance.h"
 #include "algorithms/consensus/epaxos/facts.h"
 #include "sim/protocol/checking/checker.h"
 #include "sim/protocol/checking/vote_tally.h"
@@ -46,7 +46,7 @@ class DecidedByQuorum final : public Checker {
   };
 
   std::size_t quorum_;
-  std::map<Instance, Known> instances_;
+  ByInstance<Known> instances_;
   std::vector<NodeId> alike_;  // scratch
 };
 

@@ -1,7 +1,9 @@
 #include <map>
 #include <vector>
 
+#include "algorithms/consensus/epaxos/by_instance.h"
 #include "algorithms/consensus/epaxos/facts.h"
+#include "sim/base/hash_map.h"
 #include "sim/protocol/checking/checker.h"
 #include "sim/protocol/checking/per_node.h"
 
@@ -21,11 +23,11 @@ class ExecutionConsistency final : public Checker {
   }
 
   void on(const InstanceExecuted& executed, const StatedFact& heard) {
-    const auto known = committed_.find(executed.instance);
-    if (known == committed_.end() || known->second != executed.value) {
-      const Sentence why = known == committed_.end() ? "when nobody had committed it"
-                                                     : Sentence("although {} is committed there",
-                                                                command_words(known->second));
+    const auto* known = committed_.find(executed.instance);
+    if (known == nullptr || *known != executed.value) {
+      const Sentence why = known == nullptr
+                               ? "when nobody had committed it"
+                               : Sentence("although {} is committed there", command_words(*known));
       raise(heard, Sentence("{} executed {} at {} as {}, {}", heard.node, executed.instance,
                             heard.at, executed.value, why));
     } else if (executed.reads) {
@@ -83,9 +85,9 @@ class ExecutionConsistency final : public Checker {
                     execution.at, execution.changes, execution.changes == 1 ? "change" : "changes");
   }
 
-  std::map<Instance, ValueDigest> committed_;
-  std::map<std::uint64_t, Key> keys_;
-  PerNode<std::map<std::uint64_t, std::size_t>> changes_;  // executed in this life, by key
+  ByInstance<ValueDigest> committed_;
+  HashMap<std::uint64_t, Key> keys_;
+  PerNode<HashMap<std::uint64_t, std::size_t>> changes_;  // executed in this life, by key
 };
 
 const RegisterCheck<ExecutionConsistency> execution_consistency_check({

@@ -1,6 +1,5 @@
 // Says how many commands took the fast path.
-#include <map>
-
+#include "algorithms/consensus/epaxos/by_instance.h"
 #include "algorithms/consensus/epaxos/facts.h"
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
@@ -21,7 +20,7 @@ class PathNarrator final : public Narrator {
   void on(const InstanceCommitted& committed, const StatedFact&) {
     const auto [place, is_new] = is_committed_.try_emplace(committed.instance, false);
     fast_ += is_new;
-    commits_ += !std::exchange(place->second, true);
+    commits_ += !std::exchange(*place, true);
   }
 
   void tell(std::vector<Sentence>& findings, Time) const override {
@@ -31,7 +30,7 @@ class PathNarrator final : public Narrator {
   }
 
  private:
-  std::map<Instance, bool> is_committed_;
+  ByInstance<bool> is_committed_;
   std::uint64_t fast_ = 0;
   std::uint64_t commits_ = 0;
 };

@@ -1,5 +1,4 @@
-#include <map>
-
+#include "algorithms/consensus/epaxos/by_instance.h"
 #include "algorithms/consensus/epaxos/facts.h"
 #include "sim/protocol/checking/checker.h"
 #include "sim/protocol/checking/per_node.h"
@@ -16,16 +15,16 @@ class Stability final : public Checker {
 
   void on(const InstanceCommitted& committed, const StatedFact& heard) {
     const Commit now{committed.value, committed.attributes, heard.event, heard.at};
-    const Commit& first = commits_[heard.node].try_emplace(committed.instance, now).first->second;
+    const Commit& first = *commits_[heard.node].try_emplace(committed.instance, now).first;
     if (first.value == now.value && first.attributes == now.attributes) return;
     report(committed.instance, first, "committed", now, heard);
   }
 
   void on(const InstanceAccepted& accepted, const StatedFact& heard) {
     const auto& commits = commits_[heard.node];
-    const auto first = commits.find(accepted.instance);
-    if (first == commits.end()) return;
-    report(accepted.instance, first->second, "accepted",
+    const auto* first = commits.find(accepted.instance);
+    if (first == nullptr) return;
+    report(accepted.instance, *first, "accepted",
            {accepted.value, accepted.attributes, heard.event, heard.at}, heard);
   }
 
@@ -46,7 +45,7 @@ class Stability final : public Checker {
           {first.event});
   }
 
-  PerNode<std::map<Instance, Commit>> commits_;
+  PerNode<ByInstance<Commit>> commits_;
 };
 
 const RegisterCheck<Stability> stability_check({

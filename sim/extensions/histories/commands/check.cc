@@ -10,6 +10,7 @@
 #include "sim/extensions/histories/histories.h"
 #include "sim/extensions/histories/workers.h"
 #include "sim/output/files/output.h"
+#include "sim/output/page/page.h"
 #include "sim/scenario/read_file.h"
 
 namespace ballast {
@@ -20,7 +21,7 @@ constexpr std::uint64_t guess_budget = 1'000'000;  // for checking guessed initi
 
 // The page for --html. It may replace an older page.
 OutputFile page_file(const CheckCommand& command, std::string text) {
-  return {command.html, std::move(text), std::string(history::page_begins)};
+  return {command.html, std::move(text), std::string(report_begins)};
 }
 
 class WallClockDeadline final : public history::Deadline {
@@ -147,9 +148,8 @@ bool only_writes_succeeded(const history::History& history) {
 // never have connected.
 ExitCode say_nothing_to_judge(const std::string& file, Format format, std::size_t operations,
                               std::string_view kind = "operation") {
-  const std::string why = file + " has no " + std::string(kind) + " that " +
-                          (operations == 0 ? "may have happened" : "succeeded") +
-                          ": nothing was checked";
+  const std::string why = formatted("{} has no {} that {}: nothing was checked", file, kind,
+                                    operations == 0 ? "may have happened" : "succeeded");
   std::string shown = "unknown: " + why + "\n";
   if (format == Format::json) {
     shown.clear();

@@ -37,8 +37,8 @@ history::WantedConsistency consistency_of(const std::string& text, history::Mode
     if (!history::judges(named, static_cast<history::Model>(i))) continue;
     models += (models.empty() ? "" : ", ") + std::string(enumerators(model)[i]);
   }
-  throw UsageError{"--consistency " + text + " does not apply to a " + std::string(name_of(model)) +
-                   "; it applies to " + models};
+  throw UsageError{formatted("--consistency {} does not apply to a {}; it applies to {}", text,
+                             name_of(model), models)};
 }
 
 // The models of objects, followed by the models of transactions.

@@ -21,9 +21,8 @@ std::vector<Entry> consistency_entries() {
 // Describes a value of `ballast check --model`.
 Entry model_entry(const history::ModelInfo& info, const std::string& operations) {
   return {std::string(info.name), std::string(info.summary),
-          "Operations, by \"f\", and their \"value\":\n" + operations +
-              wrap("--initial: ", info.initial, 2) + "Example: " + std::string(info.example) +
-              "\n"};
+          formatted("Operations, by \"f\", and their \"value\":\n{}{}Example: {}\n", operations,
+                    wrap("--initial: ", info.initial, 2), info.example)};
 }
 std::vector<Entry> model_entries() {
   std::vector<Entry> entries;

@@ -72,13 +72,14 @@ std::string in_text(const Judgement& judgement, const Explanation& explanation) 
   const ObjectVerdict& verdict = judgement.check->objects()[explanation.object];
   std::string text = explanation.headline.empty() ? "" : explanation.headline + "\n";
   text += object_name(history, explanation.object) + ": " + explanation.sentence + "\n";
-  add_list(text, history,
-           count(explanation.core.size(), "operation") + " of " +
-               with_commas(verdict.operations.size()) + " that cannot be explained" +
-               (explanation.core.size() == 1 ? ""
+  add_list(
+      text, history,
+      formatted("{} of {} that cannot be explained{}", count(explanation.core.size(), "operation"),
+                with_commas(verdict.operations.size()),
+                explanation.core.size() == 1 ? ""
                 : explanation.irreducible    ? " together; this set is minimal"
                                              : " together; a smaller set may exist"),
-           explanation.core);
+      explanation.core);
   add_list(text, history, "related operations that may have taken effect:", explanation.maybe);
   if (!explanation.order.empty()) {
     const std::size_t shown = std::min<std::size_t>(explanation.order.size(), 5);
@@ -149,9 +150,9 @@ std::string as_text(const Judgement& judgement) {
     }
   }
   std::string text(name_of(check.answer()));
-  text += ": " + count(history.operations.size(), "operation") + " on " +
-          count(check.objects().size(), "object") + " as " + std::string(name_of(judgement.model)) +
-          (check.nodes() > 0 ? ", " + count(check.nodes(), "configuration") : "") + "\n";
+  text += formatted(": {} on {} as {}{}\n", count(history.operations.size(), "operation"),
+                    count(check.objects().size(), "object"), name_of(judgement.model),
+                    check.nodes() > 0 ? ", " + count(check.nodes(), "configuration") : "");
   if (bad > 1) text += with_commas(bad) + " objects are not linearizable\n";
   for (const Explanation& each : judgement.explanations) text += "\n" + in_text(judgement, each);
   if (bad > judgement.explanations.size()) {

@@ -71,6 +71,10 @@ struct Band {
   Time to = Time::max();  // max() means until the end
   std::string text;
 };
+// Turns the remarks of a nemesis into bands: from start, start-partition, kill or pause to stop,
+// stop-partition, restart or resume. Any other remark becomes a band of length zero.
+std::vector<Band> bands_of(const History& history);
+
 struct Page {
   const History* history = nullptr;
   std::string title;
@@ -85,9 +89,6 @@ void add_to(Page& page, const WeakJudgement& judgement);
 // Returns a self-contained page with light and dark colours. If no object failed, the page shows
 // the first five linearizable ones.
 std::string as_html(const Page& page);
-// Identifies a page that Ballast wrote and may therefore overwrite.
-constexpr std::string_view page_begins =
-    "<!doctype html>\n<html lang=\"en\"><head><meta name=\"generator\" content=\"ballast\">";
 
 // "append x 3, read y -> [1 2]"
 std::string say(const TransactionHistory& history, const Transaction& transaction);

@@ -85,10 +85,9 @@ std::string as_html(const TransactionHistory& history, TransactionModel model, I
   Page page;
   page.title = title;
   page.noun = "anomaly";
-  page.findings.push_back(
-      std::string(name_of(wanted)) + " " + std::string(name_of(verdict.answer)) + ": " +
-      with_commas(history.transactions.size()) + " transactions on " +
-      with_commas(history.keys.size()) + " keys as " + std::string(name_of(model)));
+  page.findings.push_back(formatted(
+      "{} {}: {} transactions on {} keys as {}", name_of(wanted), name_of(verdict.answer),
+      with_commas(history.transactions.size()), with_commas(history.keys.size()), name_of(model)));
   for (const std::string& doubt : verdict.unchecked)
     page.findings.push_back("not checked: " + doubt);
   for (const Anomaly& anomaly : verdict.anomalies) {

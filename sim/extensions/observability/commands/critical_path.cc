@@ -4,7 +4,7 @@
 
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
-#include "sim/command/options.h"
+#include "sim/command/show_result.h"
 #include "sim/extensions/observability/commands/traced.h"
 #include "sim/extensions/observability/tracing/critical_path.h"
 #include "sim/output/files/invocation.h"
@@ -36,91 +36,95 @@ struct PathReport {
     const std::string node = names.of(part.node);
     switch (part.delay) {
       case tracing::Delay::network:
-        return part.what + " travels from " + node + " to " + names.of(part.peer);
+        return formatted("{} travels from {} to {}", part.what, node, names.of(part.peer));
       case tracing::Delay::disk:
         return part.what + " waits for the disk of " + node;
       case tracing::Delay::stalled:
-        return part.what + " waits while " + node + " is paused or busy";
+        return formatted("{} waits while {} is paused or busy", part.what, node);
       case tracing::Delay::waiting:
         break;
     }
     if (!part.hindrance) return node + " waits for " + part.what;
     const std::string_view fault = part.hindrance->name;
-    return node + " waits for " + names.of(part.hindrance->node) +
-           (fault == "crash"                  ? ", which is down"
-            : fault == "pause"                ? ", which is paused"
-            : fault == condition::Stall::name ? ", whose disk is stalled"
-                                              : ", whose disk is slow") +
-           ", until its " + part.what;
+    return formatted("{} waits for {}{}, until its {}", node, names.of(part.hindrance->node),
+                     fault == "crash"                  ? ", which is down"
+                     : fault == "pause"                ? ", which is paused"
+                     : fault == condition::Stall::name ? ", whose disk is stalled"
+                                                       : ", whose disk is slow",
+                     part.what);
   }
 
-  static std::string column(const std::string& cell, std::size_t width) {
-    return std::string(width - std::min(width, cell.size()), ' ') + cell;
-  }
-
-  std::string text() const {
+  void add_path(Result& result) const {
     const Duration whole = root.truth.duration();
-    std::string out = "request " + std::to_string(root.request) + ": " + root.name + " by " +
-                      names.of(root.node) + " at " + to_brief_text(root.truth.start) + ", " +
-                      outcome() + " after " + rounded(whole) + "\n";
+    ResultTable table{"path"};
     std::array<Duration, enumerators(tracing::Delay{}).size()> sums{};
     for (const tracing::PathPart& part : parts) {
       sums[static_cast<std::size_t>(part.delay)] += part.duration;
-      const auto percent = (WideSigned{part.duration.ns} * 100 + whole.ns / 2) / whole.ns;
-      out += column(rounded(part.duration), 10) +
-             column(std::to_string(static_cast<int>(percent)), 5) + " %  " + sentence(part) + "\n";
+      ResultRow row{{"start_ns", part.start - Time{}},
+                    {"duration_ns", "time", part.duration},
+                    {"", "share",
+                     share_cell(static_cast<std::uint64_t>(part.duration.ns),
+                                static_cast<std::uint64_t>(whole.ns))},
+                    {"", "step", sentence(part)},
+                    {"delay", name_of(part.delay)},
+                    {"node", names.of(part.node)},
+                    {"what", part.what}};
+      if (part.peer) row.emplace_back("peer", names.of(part.peer));
+      if (part.hindrance)
+        row.insert(row.end(), {{"waits_for", names.of(part.hindrance->node)},
+                               {"fault", part.hindrance->name}});
+      table.rows.push_back(std::move(row));
     }
-    std::string totals;
+    result.tables.push_back(std::move(table));
+    std::vector<std::string> totals;
     for (std::size_t i = 0; i < sums.size(); ++i) {
-      if (sums[i] == Duration{}) continue;
-      if (!totals.empty()) totals += ", ";
-      totals += std::string(enumerators(tracing::Delay{})[i]) + " " + rounded(sums[i]);
+      if (sums[i] > Duration{})
+        totals.push_back(formatted("{} {}", enumerators(tracing::Delay{})[i], rounded(sums[i])));
     }
-    if (!totals.empty()) out += "  total   " + totals + "\n";
-    constexpr std::size_t max_shown = 5;
-    std::size_t failures = 0;
-    for (const tracing::Span& call : spans) {
-      if (failure(call).empty() || ++failures > max_shown) continue;
-      out += "  failed  " + call.name + " from " + names.of(call.node) + " to " +
-             names.of(call.peer) + " at " + to_brief_text(call.truth.start) + ": " + failure(call) +
-             "\n";
-    }
-    if (failures > max_shown)
-      out += "  failed  " + counted(failures - max_shown, "more call") + "\n";
-    return out + "  spans   " + command + "\n";
+    result.next.push_back({"total", joined(totals, ", ")});
   }
 
-  std::string json() const {
-    std::string out;
-    JsonWriter w(out, JsonWriter::Style::indented);
-    w.begin_object().member("request", root.request).member("operation", root.name);
-    w.member("client", names.of(root.node)).member("outcome", outcome());
-    w.member("start_ns", root.truth.start.ns).member("duration_ns", root.truth.duration().ns);
-    w.key("path").begin_array();
-    for (const tracing::PathPart& part : parts) {
-      w.begin_object().member("start_ns", part.start.ns).member("duration_ns", part.duration.ns);
-      w.member("delay", name_of(part.delay)).member("node", names.of(part.node));
-      if (part.peer) w.member("peer", names.of(part.peer));
-      if (part.hindrance)
-        w.member("waits_for", names.of(part.hindrance->node)).member("fault", part.hindrance->name);
-      w.member("what", part.what).end_object();
-    }
-    w.end_array().key("failed_calls").begin_array();
+  void add_failed_calls(Result& result) const {
+    constexpr std::size_t max_shown = 5;
+    auto& rows = result.tables.emplace_back(ResultTable{"failed_calls"}).rows;
     for (const tracing::Span& call : spans) {
       if (failure(call).empty()) continue;
-      w.begin_object().member("start_ns", call.truth.start.ns).member("node", names.of(call.node));
-      w.member("peer", names.of(call.peer)).member("what", call.name);
-      w.member("reason", failure(call)).end_object();
+      rows.push_back({{"start_ns", call.truth.start - Time{}},
+                      {"node", names.of(call.node)},
+                      {"peer", names.of(call.peer)},
+                      {"what", call.name},
+                      {"reason", failure(call)}});
+      if (rows.size() > max_shown) continue;
+      result.next.push_back({"failed", formatted("{} from {} to {} at {}: {}", call.name,
+                                                 names.of(call.node), names.of(call.peer),
+                                                 to_brief_text(call.truth.start), failure(call))});
     }
-    w.end_array().member("spans", command).end_object();
-    return out + "\n";
+    if (rows.size() > max_shown)
+      result.next.push_back({"failed", counted(rows.size() - max_shown, "more call")});
+  }
+
+  Result to_result() const {
+    const Duration whole = root.truth.duration();
+    Result result{.headline = formatted("request {}: {} by {} at {}, {} after {}", root.request,
+                                        root.name, names.of(root.node),
+                                        to_brief_text(root.truth.start), outcome(), rounded(whole)),
+                  .data = {{"request", std::uint64_t{root.request}},
+                           {"operation", root.name},
+                           {"client", names.of(root.node)},
+                           {"outcome", outcome()},
+                           {"start_ns", root.truth.start - Time{}},
+                           {"duration_ns", whole},
+                           {"spans", command}}};
+    add_path(result);
+    add_failed_calls(result);
+    result.next.push_back({"spans", command});
+    return result;
   }
 };
 
 }  // namespace
 
 ExitCode show_critical_path(const Arguments& arguments) {
-  const Format format = format_of(arguments);
   Rerun rerun(arguments);
   const tracing::TracedRun traced = trace(rerun);
   std::size_t root = requested_root(arguments, traced);
@@ -131,9 +135,9 @@ ExitCode show_critical_path(const Arguments& arguments) {
   }
   const PathReport report{traced.spans, traced.spans[root], tracing::critical_path(traced, root),
                           Names(rerun.scenario()),
-                          own_command("export") + "--to zipkin " + rerun.words() + " --request " +
-                              std::to_string(traced.spans[root].request)};
-  return print_text(format == Format::json ? report.json() : report.text());
+                          formatted("{}--to zipkin {} --request {}", own_command("export"),
+                                    rerun.words(), traced.spans[root].request)};
+  return show_result(report.to_result(), arguments);
 }
 
 }  // namespace ballast

@@ -6,6 +6,7 @@
 #include "sim/base/text.h"
 #include "sim/cli/commands.h"
 #include "sim/command/interrupt.h"
+#include "sim/command/show_result.h"
 #include "sim/extensions/observability/commands/critical_path.h"
 #include "sim/extensions/observability/diagnosis/collector.h"
 #include "sim/extensions/observability/diagnosis/overload.h"
@@ -21,27 +22,19 @@ std::string hundredths(std::uint64_t part, std::uint64_t whole) {
   return fixed_point(static_cast<std::int64_t>((part * 100 + whole / 2) / whole), 2);
 }
 
-std::string row(std::string label, const std::string& text) {
-  label.resize(11, ' ');
-  return wrap("  " + label, text, 15);
-}
-
-void write_metrics(JsonWriter& w, const Telemetry& telemetry) {
-  w.key("metrics").begin_array();
+ResultTable metric_table(const Telemetry& telemetry) {
+  ResultTable table{"metrics"};
   for (const Metric& metric : telemetry.metrics) {
-    w.begin_object().member("signal", name_of(metric.signal));
-    w.member("place", telemetry.name(telemetry.place_of(metric.node)));
-    if (metric.peer) w.member("peer", telemetry.name(telemetry.place_of(metric.peer)));
-    std::string line;
-    JsonWriter points(line);
-    points.begin_array();
-    for (const Point& point : metric.points) {
-      points.begin_array().value(point.interval).value(point.count).value(point.sum).end_array();
-    }
-    points.end_array();
-    w.key("points").raw(line).end_object();
+    std::vector<std::string> points;
+    for (const Point& point : metric.points)
+      points.push_back(formatted("[{},{},{}]", point.interval, point.count, point.sum));
+    table.rows.push_back({{"signal", name_of(metric.signal)},
+                          {"place", telemetry.name(telemetry.place_of(metric.node))},
+                          {"points", json_cell(formatted("[{}]", joined(points, ",")))}});
+    if (metric.peer)
+      table.rows.back().emplace_back("peer", telemetry.name(telemetry.place_of(metric.peer)));
   }
-  w.end_array();
+  return table;
 }
 
 struct Report {
@@ -102,27 +95,18 @@ struct Report {
   std::vector<std::string> amplifiers() const {
     std::vector<std::string> all;
     for (const RetryStorm& storm : overload.storms) {
-      all.push_back("a retry storm: " + places_text({storm.place}, telemetry) + " sent " +
-                    with_commas(storm.retries) + " retries beside " +
-                    counted(storm.requests, "new request"));
+      all.push_back(formatted("a retry storm: {} sent {} retries beside {}",
+                              places_text({storm.place}, telemetry), with_commas(storm.retries),
+                              counted(storm.requests, "new request")));
     }
     for (std::size_t i = 0; reruns && i < reruns->tests.size(); ++i) {
       const FaultTest& test = reruns->tests[i];
       if (!test.is_amplifier) continue;
-      all.push_back(test.text + "; without it " + with_commas(test.bad_without) +
-                    " requests fail or come late instead of " + with_commas(test.bad_with));
+      all.push_back(formatted("{}; without it {} requests fail or come late instead of {}",
+                              test.text, with_commas(test.bad_without),
+                              with_commas(test.bad_with)));
     }
     return all;
-  }
-
-  std::string factors_text() const {
-    std::string out;
-    for (const Saturation& each : overload.saturated) {
-      out += row("saturated", "the " + std::string(resource_of(each.signal)) + " of " +
-                                  places_text(each.places, telemetry));
-    }
-    for (const std::string& each : amplifiers()) out += row("amplifier", each);
-    return out.empty() ? out : "during the incident\n" + out;
   }
 
   std::string symptom() const {
@@ -162,128 +146,135 @@ struct Report {
     return "the reruns confirm no fault; the load, the configuration or chance may be the cause";
   }
 
-  std::string incident_text() const {
+  ResultCell places_cell(const std::vector<Place>& places) const {
+    std::vector<std::string> names;
+    for (const Place place : places) names.push_back(telemetry.name(place));
+    return json_cell(to_json(names));
+  }
+
+  void add_objective(Result& result) const {
+    result.data.emplace_back("objective", object_cell({{"share", to_text(objective.share)},
+                                                       {"latency_ns", objective.latency}}));
+    if (telemetry.requests.empty()) return;
     std::string share = fixed_point(static_cast<std::int64_t>(objective.share.of(100'000'000)), 6);
     share.erase(share.find_last_not_of('0') + 1);
     if (share.ends_with('.')) share.pop_back();
-    std::string out;
-    if (!telemetry.requests.empty()) {
-      out +=
-          row("objective",
-              share + " % of the requests of every " + rounded(telemetry.interval) +
-                  (objective.is_for_streams ? " begin their answers within " : " succeed within ") +
-                  rounded(objective.latency) +
-                  (objective.is_for_streams ? ", and keep up the scenario's pace" : ""));
+    result.details.push_back(
+        {"objective",
+         formatted("{} % of the requests of every {} {} within {}{}", share,
+                   rounded(telemetry.interval),
+                   objective.is_for_streams ? "begin their answers" : "succeed",
+                   rounded(objective.latency),
+                   objective.is_for_streams ? ", and keep up the scenario's pace" : "")});
+  }
+
+  void add_incidents(Result& result) const {
+    auto& rows = result.tables.emplace_back(ResultTable{"incidents"}).rows;
+    for (const Incident& each : incidents) {
+      rows.push_back({{"from_ns", each.from - Time{}},
+                      {"until_ns", each.until - Time{}},
+                      {"bad_requests", each.bad},
+                      {"alert", each.alert},
+                      {"diagnosed", &each == incident}});
     }
-    if (incident == nullptr) return out;
+    if (incident == nullptr) return;
     if (incident->alert.empty()) {
-      out += row("incident", counted(incident->bad, "request") + " failed or came late, from " +
-                                 to_brief_text(incident->from) + " to " +
-                                 to_brief_text(incident->until));
+      result.details.push_back(
+          {"incident",
+           formatted("{} failed or came late, from {} to {}", counted(incident->bad, "request"),
+                     to_brief_text(incident->from), to_brief_text(incident->until))});
     }
     for (const Alert& alert : telemetry.alerts) {
       if (alert.at < incident->from || alert.at > incident->until) continue;
-      out += row("page", visible(alert.name) +
-                             (alert.instance ? " of " + to_text(alert.instance) : "") + " at " +
-                             to_brief_text(alert.at));
+      result.details.push_back(
+          {"page", formatted("{}{} at {}", visible(alert.name),
+                             alert.instance ? " of " + to_text(alert.instance) : "",
+                             to_brief_text(alert.at))});
     }
-    return out;
   }
 
-  std::string suspects_text() const {
-    std::string out =
-        ranking.suspects.empty() ? "" : "suspects and their scores, from telemetry alone\n";
-    const std::size_t shown =
-        std::min(ranking.suspects.size(), std::max<std::size_t>(5, ranking.likely));
-    for (std::size_t i = 0; i < shown; ++i) {
-      const Suspect& suspect = ranking.suspects[i];
-      std::string head = "  " + std::to_string(i + 1) + ". " + telemetry.name(suspect.place);
-      head.resize(13, ' ');
-      head += hundredths(static_cast<std::uint64_t>(suspect.score), 1000) + "  ";
-      for (const Evidence& each : suspect.evidence) {
-        out += wrap(head, "from " + to_brief_text(each.from) + ": " + each.text, 21);
-        head.assign(head.size(), ' ');
-      }
-    }
-    return out;
-  }
-
-  std::string reruns_text() const {
-    if (!has_tests()) return reruns ? "no reruns: no fault preceded the incident\n" : "";
-    std::string out = "reruns that " + symptom() + " by " + to_brief_text(reruns->until) +
-                      ", in pairs with the same random choices\n";
-    for (const FaultTest& test : reruns->tests) {
-      const std::string of = " of " + with_commas(test.pairs);
-      const Interval interval = failure_probability(test.without, test.pairs);
-      out += row(test.confirmed      ? "cause"
-                 : test.is_condition ? "condition"
-                                     : "no proof",
-                 test.text);
-      out +=
-          row("", with_commas(test.with) + of + (test.alone ? " with it alone, " : " with it, ") +
-                      with_commas(test.without) + of +
-                      " without (95 % interval: " + percent(interval.low, Bound::lower) + " to " +
-                      percent(interval.high, Bound::upper) + ")");
-    }
-    if (reruns->untested > 0) out += row("untested", counted(reruns->untested, "more fault"));
-    if (reruns->later > 0) out += row("left out", counted(reruns->later, "later fault"));
-    return out;
-  }
-
-  std::string text() const {
-    std::string word = verdict();
-    for (char& c : word) c = c == ' ' ? c : static_cast<char>(c - 'a' + 'A');
-    return incident_text() + suspects_text() + reruns_text() + factors_text() +
-           wrap(word + "  ", sentence(), 2);
-  }
-
-  void write_places(JsonWriter& w, std::string_view key, const std::vector<Place>& places) const {
-    w.key(key).begin_array();
-    for (const Place place : places) w.value(telemetry.name(place));
-    w.end_array();
-  }
-
-  void write(JsonWriter& w) const {
-    w.member("verdict", verdict()).member("sentence", sentence());
-    write_places(w, "named", named());
-    w.member("candidates", candidates()).member("interval_ns", telemetry.interval.ns);
-    w.key("objective").begin_object().member("share", to_text(objective.share));
-    w.member("latency_ns", objective.latency.ns).end_object().key("incidents").begin_array();
-    for (const Incident& each : incidents) {
-      w.begin_object().member("from_ns", each.from.ns).member("until_ns", each.until.ns);
-      w.member("bad_requests", each.bad).member("alert", each.alert);
-      w.member("diagnosed", &each == incident).end_object();
-    }
-    w.end_array().key("suspects").begin_array();
+  void add_suspects(Result& result) const {
+    auto& rows = result.tables.emplace_back(ResultTable{"suspects"}).rows;
     for (const Suspect& suspect : ranking.suspects) {
-      w.begin_object().member("place", telemetry.name(suspect.place));
-      w.key("score").raw(fixed_point(suspect.score, 3)).key("evidence").begin_array();
+      if (rows.empty())
+        result.details.push_back({"suspects", "with their scores, from telemetry alone:"});
+      const std::string name = telemetry.name(suspect.place);
+      std::string score = hundredths(static_cast<std::uint64_t>(suspect.score), 1000);
+      std::vector<ResultRow> evidence;
       for (const Evidence& each : suspect.evidence) {
-        w.begin_object().member("signal", name_of(each.signal)).member("from_ns", each.from.ns);
-        w.key("weight").raw(fixed_point(each.weight, 3)).member("text", each.text).end_object();
+        evidence.push_back({{"signal", name_of(each.signal)},
+                            {"from_ns", each.from - Time{}},
+                            {"weight", number_cell(fixed_point(each.weight, 3))},
+                            {"text", each.text}});
+        if (rows.size() >= std::max<std::size_t>(5, ranking.likely)) continue;
+        result.details.push_back({formatted("{}. {}", rows.size() + 1, name),
+                                  formatted("{} from {}: {}", std::exchange(score, "also"),
+                                            to_brief_text(each.from), each.text)});
       }
-      w.end_array().end_object();
+      rows.push_back({{"place", name},
+                      {"score", number_cell(fixed_point(suspect.score, 3))},
+                      {"evidence", list_cell(evidence)}});
     }
-    w.end_array().key("saturated").begin_array();
-    for (const Saturation& each : overload.saturated) {
-      write_places(w.begin_object().member("resource", resource_of(each.signal)), "places",
-                   each.places);
-      w.end_object();
-    }
-    w.end_array().key("amplifiers").begin_array();
-    for (const std::string& each : amplifiers()) w.value(each);
-    w.end_array();
-    if (!reruns) return;
-    w.member("untested_faults", reruns->untested).member("later_faults", reruns->later);
-    w.member("reruns_until_ns", reruns->until.ns).key("reruns").begin_array();
+  }
+
+  void add_reruns(Result& result) const {
+    std::vector<ResultLine>& lines = result.details;
+    lines.push_back(
+        {"reruns", has_tests() ? formatted("that {} by {}, in pairs with the same random choices:",
+                                           symptom(), to_brief_text(reruns->until))
+                               : "none: no fault preceded the incident"});
+    auto& rows = result.tables.emplace_back(ResultTable{"reruns"}).rows;
     for (const FaultTest& test : reruns->tests) {
-      w.begin_object().member("fault", test.kind).member("text", test.text);
-      write_places(w, "places", test.places);
-      w.member("alone", test.alone).member("pairs", test.pairs).member("with", test.with);
-      w.member("without", test.without).member("confirmed", test.confirmed);
-      w.member("condition", test.is_condition).member("amplifier", test.is_amplifier).end_object();
+      const Interval interval = failure_probability(test.without, test.pairs);
+      lines.push_back({test.confirmed      ? "cause"
+                       : test.is_condition ? "condition"
+                                           : "no proof",
+                       test.text});
+      lines.push_back(
+          {"",
+           formatted("{} of {} with it{}, {} of {} without (95 % interval: {} to {})", test.with,
+                     test.pairs, test.alone ? " alone" : "", test.without, test.pairs,
+                     percent(interval.low, Bound::lower), percent(interval.high, Bound::upper))});
+      rows.push_back({{"fault", test.kind},
+                      {"text", test.text},
+                      {"places", places_cell(test.places)},
+                      {"alone", test.alone},
+                      {"pairs", test.pairs},
+                      {"with", test.with},
+                      {"without", test.without},
+                      {"confirmed", test.confirmed},
+                      {"condition", test.is_condition},
+                      {"amplifier", test.is_amplifier}});
     }
-    w.end_array();
+    if (reruns->untested > 0)
+      lines.push_back({"untested", counted(reruns->untested, "more fault")});
+    if (reruns->later > 0) lines.push_back({"left out", counted(reruns->later, "later fault")});
+    result.data.insert(result.data.end(), {{"untested_faults", std::uint64_t{reruns->untested}},
+                                           {"later_faults", std::uint64_t{reruns->later}},
+                                           {"reruns_until_ns", reruns->until - Time{}}});
+  }
+
+  Result to_result() const {
+    Result result{.headline = formatted("{}  {}", upper(verdict()), sentence()),
+                  .data = {{"verdict", verdict()},
+                           {"sentence", sentence()},
+                           {"named", places_cell(named())},
+                           {"candidates", std::uint64_t{candidates()}},
+                           {"interval_ns", telemetry.interval},
+                           {"amplifiers", json_cell(to_json(amplifiers()))}}};
+    add_objective(result);
+    add_incidents(result);
+    add_suspects(result);
+    if (reruns) add_reruns(result);
+    auto& rows = result.tables.emplace_back(ResultTable{"saturated"}).rows;
+    for (const Saturation& each : overload.saturated) {
+      rows.push_back(
+          {{"resource", resource_of(each.signal)}, {"places", places_cell(each.places)}});
+      result.details.push_back({"saturated", formatted("the {} of {}", resource_of(each.signal),
+                                                       places_text(each.places, telemetry))});
+    }
+    for (const std::string& each : amplifiers()) result.details.push_back({"amplifier", each});
+    return result;
   }
 };
 
@@ -306,11 +297,10 @@ Objective objective_of(const Scenario& scenario, const Telemetry& telemetry) {
   }
   if (!scenario.expect || has_outage(telemetry, usual)) return usual;
   for (const Requirement& each : scenario.expect->bounds) {
-    const bool is_p99 = each.measure.name == p99_measure.name;
+    const std::optional<Ratio> share = percentile_of(each.metric.name);
     const bool is_limit = each.relation == Relation::at_most || each.relation == Relation::below;
-    if (!is_limit || (!is_p99 && each.measure.name != p50_measure.name)) continue;
-    const Objective stated{
-        is_p99 ? Ratio{99, 100} : Ratio{1, 2}, {static_cast<std::int64_t>(each.bound)}, usual.from};
+    if (!is_limit || !share) continue;
+    const Objective stated{*share, {static_cast<std::int64_t>(each.bound)}, usual.from};
     if (stated.latency.ns > 0 && stated.latency < usual.latency && stated.is_missed_by(telemetry))
       return stated;
   }
@@ -337,24 +327,25 @@ std::string command_for(std::string_view verb, const Arguments& arguments,
   return command + consent_arguments(arguments);
 }
 
-std::string next_steps(const Report& report, const RunOutcome& outcome,
-                       const Arguments& arguments) {
+std::vector<ResultLine> next_steps(const Report& report, const RunOutcome& outcome,
+                                   const Arguments& arguments) {
   const bool observed = arguments.has("--observed");
   const std::string again =
       command_for("diagnose", arguments, {"--latency", "--share", "--runs", "--until"});
-  std::string out;
+  std::vector<ResultLine> steps;
   if (report.incident != nullptr && report.incident != &report.incidents.back()) {
     const Time next = report.incident[1].from;
-    out += row("later", "another incident begins at " + to_brief_text(next));
-    out += "  diagnose   " + again + (observed ? " --observed" : "") + " --from " +
-           to_text(Duration{next.ns / 1000 * 1000}) + "\n";
+    steps = {{"later", "another incident begins at " + to_brief_text(next)},
+             {"diagnose", formatted("{}{} --from {}", again, observed ? " --observed" : "",
+                                    Duration{next.ns / 1000 * 1000})}};
   }
   if (!observed && !outcome.violations.empty()) {
-    out += row("violated", outcome.violations.front().property + " ended the run at " +
-                               to_brief_text(outcome.ended));
-    out += "  shrink     " + command_for("shrink", arguments, {}) + "\n";
+    steps.push_back(
+        {"violated", formatted("{} ended the run at {}", outcome.violations.front().property,
+                               to_brief_text(outcome.ended))});
+    steps.push_back({"shrink", command_for("shrink", arguments, {})});
   }
-  return out;
+  return steps;
 }
 
 ExitCode execute_diagnose(const Arguments& arguments) {
@@ -400,19 +391,13 @@ ExitCode execute_diagnose(const Arguments& arguments) {
     if (*interrupted() != 0) return ExitCode::interrupted;
   }
 
-  std::string out;
-  if (format == Format::json) {
-    JsonWriter w(out, JsonWriter::Style::indented);
-    report.write(w.begin_object());
-    if (arguments.has("--metrics")) write_metrics(w, telemetry);
-    w.end_object();
-    out += "\n";
-  } else {
-    out = visible(rerun.scenario().name) + ", seed " + std::to_string(rerun.scenario().seed) +
-          "\n" + report.text() + next_steps(report, outcome, arguments);
-  }
-  if (!print(out)) return ExitCode::io_error;
-  return report.verdict() == "unknown" ? ExitCode::inconclusive : ExitCode::held;
+  Result result = report.to_result();
+  result.title = rerun.scenario().name;
+  result.method = formatted("seed {}", rerun.scenario().seed);
+  result.next = next_steps(report, outcome, arguments);
+  if (arguments.has("--metrics")) result.tables.push_back(metric_table(telemetry));
+  return show_result(result, arguments,
+                     report.verdict() == "unknown" ? ExitCode::inconclusive : ExitCode::held);
 }
 
 CommandSpec diagnose_spec() {
@@ -439,6 +424,7 @@ CommandSpec diagnose_spec() {
            program_option,
            allow_programs_option,
            jobs_option,
+           color_option,
            json_option},
           execute_diagnose};
 }

@@ -126,10 +126,10 @@ ExitCode execute_export(const Arguments& arguments) {
     if (exported.left_out > 0) w.member("left_out", exported.left_out);
     w.member(loads ? "load" : "open", next).end_object();
   } else {
-    text = "wrote " + counted(exported.count, to.unit) + " to " + visible(path);
+    text = formatted("wrote {} to {}", counted(exported.count, to.unit), visible(path));
     if (exported.left_out > 0) {
-      text += "; left out " + with_commas(exported.left_out) +
-              (arguments.has("--from") ? " later" : " earlier") + " ones (see --limit)";
+      text += formatted("; left out {}{} ones (see --limit)", with_commas(exported.left_out),
+                        arguments.has("--from") ? " later" : " earlier");
     }
     text += (loads ? "; the run starts at 2020-01-01 00:00 UTC\n  load  " : "\n  open  ") + next;
   }

@@ -10,9 +10,9 @@ tracing::TracedRun trace(Rerun& rerun) {
   rerun.record(tracer);
   tracing::TracedRun traced = tracer.take();
   if (traced.full) {
-    complain("ballast: tracing stopped after " + with_commas(tracing::Tracer::max_records) +
-             " steps and spans; trace the rest with --from " + to_text(traced.ended - Time{}) +
-             "\n");
+    complain(formatted(
+        "ballast: tracing stopped after {} steps and spans; trace the rest with --from {}\n",
+        with_commas(tracing::Tracer::max_records), to_text(traced.ended - Time{})));
   }
   return traced;
 }
@@ -29,7 +29,7 @@ std::size_t requested_root(const Arguments& arguments, const tracing::TracedRun&
   }
   reject_value("--request", arguments.text("--request"),
                first.empty() ? "a traced request, but there is none"
-                             : "a traced request, from " + first + " to " + last);
+                             : formatted("a traced request, from {} to {}", first, last));
 }
 
 }  // namespace ballast

@@ -190,7 +190,7 @@ Confirmation confirm(const Scenario& scenario, const RunOutcome& outcome, const 
   std::vector<FaultTest>& tests = result.tests;
   Scenario happened = scenario;
   happened.faults.clear();
-  happened.statistics.reset();  // would end a run when its figures are precise
+  happened.statistics.reset();  // would end a run when its metrics are precise
   happened.end_at(telemetry.start_of(telemetry.interval_of(question.incident.evident) + 11) -
                   Time{});
   result.until = Time{} + happened.duration;

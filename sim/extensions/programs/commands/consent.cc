@@ -116,8 +116,8 @@ void remember_consent(const external::Launch& launch) {
   std::error_code ignored;
   fs::create_directories(path.parent_path(), ignored);
   if (std::ofstream(path, std::ios::app) << entry + "\n" << std::flush) return;
-  complain("ballast: cannot remember that " + visible(launch.command) + " is allowed: " +
-           (path.empty() ? "HOME is not set" : "cannot write " + visible(path.string())) + "\n");
+  complain(formatted("ballast: cannot remember that {} is allowed: {}\n", visible(launch.command),
+                     path.empty() ? "HOME is not set" : "cannot write " + visible(path.string())));
 }
 
 }  // namespace ballast

@@ -81,15 +81,15 @@ ExitCode write_program(Starter starter, const Language& language, const std::str
                        const Arguments& arguments) {
   const bool has_threads = &language == &threaded_go;
   const std::string program(language.program);
-  const std::string scenario = shell_quoted(folder + "/" + starter.name + ".json");
+  const std::string scenario = shell_quoted(formatted("{}/{}.json", folder, starter.name));
   const std::string place = shell_quoted(folder);
   if (!language.build.empty()) {
     starter.built = {folder + "/node"};
     starter.steps.push_back({"build", "(cd " + place + " && " + std::string(language.build) + ")"});
   }
-  starter.steps.push_back({"validate", own_command("validate") + "--directory " + place +
-                                           " --program " + shell_quoted(program) +
-                                           (has_threads ? " --threads" : "")});
+  starter.steps.push_back(
+      {"validate", formatted("{}--directory {} --program {}{}", own_command("validate"), place,
+                             shell_quoted(program), has_threads ? " --threads" : "")});
   starter.steps.push_back({"run", own_command("run") + scenario});
   starter.steps.push_back({"sweep", own_command("sweep") + scenario});
   return write_and_allow(starter, {program, folder}, arguments);
@@ -130,7 +130,7 @@ ExitCode write_node(const std::string& kind, const Arguments& arguments) {
   const std::string scenario(
       embedded_files(starters_folder + kind + "/scenario.json").front().text);
   starter.files.push_back(
-      {folder + "/" + starter.name + ".json",
+      {formatted("{}/{}.json", folder, starter.name),
        replaced(replaced(scenario, "PROGRAM", language.program), "mynode", starter.name), ""});
   return write_program(std::move(starter), language, folder, arguments);
 }

@@ -109,9 +109,10 @@ std::optional<SmokeTest> talk(const external::Launch& launch, std::uint64_t node
     result.property = first.property;
     result.sentence = Names(*scenario).of(first.sentence);
   } else {
-    result.sentence = "The program kept to the protocol in " +
-                      with_commas(transcript.last().number) + " answers, and served " +
-                      with_commas(outcome.ok) + " of " + with_commas(outcome.invoked) + " requests";
+    result.sentence =
+        formatted("The program kept to the protocol in {} answers, and served {} of {} requests",
+                  with_commas(transcript.last().number), with_commas(outcome.ok),
+                  with_commas(outcome.invoked));
     for (const std::string& reason : outcome.reasons) result.sentence += "; " + reason;
   }
   return result;

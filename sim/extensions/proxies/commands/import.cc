@@ -68,16 +68,15 @@ importing::Answers answers_of(const Arguments& arguments, ScenarioOptions& scena
 
 std::string imported_text(const Imported& imported, const importing::Words& notes,
                           const std::string& path, const std::string& command) {
-  std::string text = visible(utf8(imported.backend)) + ": " + counted(imported.servers, "server") +
-                     " behind " + imported.product + "\n";
+  std::string text = formatted("{}: {} behind {}\n", visible(utf8(imported.backend)),
+                               counted(imported.servers, "server"), imported.product);
   const auto row = [&](std::string label, const std::string& rest) {
     label.resize(14, ' ');
     text += "  " + label + rest + "\n";
   };
   for (const auto& [at, remark] : imported.remarks) {
-    row(std::string(to_text(remark.fate)), "line " + std::to_string(at.line) + ", " +
-                                               remark.directive + ": " +
-                                               importing::joined(remark.reasons, "; "));
+    row(std::string(to_text(remark.fate)),
+        formatted("line {}, {}: {}", at.line, remark.directive, joined(remark.reasons, "; ")));
   }
   for (const std::string& each : imported.assumed) row("assumed", each);
   for (const std::string& each : notes) row("note", each);
@@ -94,8 +93,7 @@ std::string imported_json(const Imported& imported, const importing::Words& note
   w.member("servers", imported.servers).key("directives").begin_array();
   for (const auto& [at, remark] : imported.remarks) {
     w.begin_object().member("line", at.line).member("text", remark.directive);
-    w.member("fate", to_text(remark.fate))
-        .member("reason", importing::joined(remark.reasons, "; "));
+    w.member("fate", to_text(remark.fate)).member("reason", joined(remark.reasons, "; "));
     w.end_object();
   }
   w.end_array().key("assumed").begin_array();
@@ -138,8 +136,8 @@ std::vector<std::string> notes_on_log(const Scenario& scenario) {
   std::vector<std::string> notes = scenario.notes;
   const Workload& workload = *scenario.workload;
   if (const std::size_t count = workload.recorded_count(); count > 0) {
-    notes.insert(notes.begin(), "the log gives " + counted(count, "request") + " in " +
-                                    rounded(workload.recorded_at(count - 1)));
+    notes.insert(notes.begin(), formatted("the log gives {} in {}", counted(count, "request"),
+                                          rounded(workload.recorded_at(count - 1))));
   }
   return notes;
 }
@@ -217,7 +215,7 @@ Scenario ProxyLoader::load(ScenarioOptions options, std::vector<std::string>* va
   for (const auto& [at, remark] : imported.remarks) {
     if (remark.fate == importing::Fate::taken) continue;
     scenario.notes.push_back(std::string(to_text(remark.fate)) + ": " + remark.directive + " (" +
-                             importing::joined(remark.reasons, "; ") + ")");
+                             joined(remark.reasons, "; ") + ")");
   }
   for (const std::string& each : imported.assumed) scenario.notes.push_back("assumed: " + each);
   return scenario;

@@ -82,7 +82,6 @@ struct Routes {
 };
 
 std::string routes_text(const Routes& routes, bool lists_keys) {
-  std::vector<std::vector<std::string>> rows;
   const auto shown = [](const std::string& text) { return visible(utf8(text)); };
   std::uint64_t moved = 0;
   std::uint64_t needlessly = 0;
@@ -100,18 +99,18 @@ std::string routes_text(const Routes& routes, bool lists_keys) {
               (routes.moves(i) ? " -> " + shown(routes.after(i).name) : "") + "\n";
     }
   } else {
-    rows.push_back({"server", "keys"});
-    if (routes.has_change()) rows.back().push_back("then");
+    ResultTable table;
     for (const Routes::Server& server : routes.servers) {
-      rows.push_back({shown(server.name), with_commas(server.keys[0])});
-      if (routes.has_change()) rows.back().push_back(with_commas(server.keys[1]));
+      table.rows.push_back({{"", "server", utf8(server.name)},
+                            {"", "keys", server.keys[0]},
+                            {"", routes.has_change() ? "then" : "", server.keys[1]}});
     }
-    text = aligned(rows);
+    text = result_text({.tables = {table}}, Painter(ColorChoice::never));
   }
   if (!routes.has_change()) return text;
-  return text + "moved: " + with_commas(moved) + " of " + counted(routes.keys.size(), "key") +
-         (lists_keys ? "" : ", " + with_commas(needlessly) + " of them between servers that stay") +
-         "\n";
+  return formatted(
+      "{}moved: {} of {}{}\n", text, with_commas(moved), counted(routes.keys.size(), "key"),
+      lists_keys ? "" : ", " + with_commas(needlessly) + " of them between servers that stay");
 }
 
 std::string routes_json(const Routes& routes) {

@@ -8,12 +8,6 @@
 
 namespace ballast::importing {
 
-std::string joined(const Words& words, std::string_view separator) {
-  std::string text;
-  for (const std::string& word : words) text.append(&word == &words[0] ? "" : separator) += word;
-  return text;
-}
-
 std::string json_of(std::string_view text) {
   std::string json;
   JsonWriter(json).value(utf8(text));

@@ -10,6 +10,7 @@
 #include "sim/base/describe.h"
 #include "sim/base/errors.h"
 #include "sim/base/problems.h"
+#include "sim/base/text.h"
 #include "sim/base/time.h"
 
 namespace ballast::importing {
@@ -61,7 +62,5 @@ bool is_proxy_configuration(std::string_view text);
 // an answer is needed, or does not fit the file.
 std::optional<Imported> import_proxy(const std::string& file, std::string_view text,
                                      const Answers& answers, Problems& problems);
-
-std::string joined(const Words& words, std::string_view separator);
 
 }  // namespace ballast::importing

@@ -54,23 +54,23 @@ TEST_CASE("processor sharing: 1 / (1 - rho) whatever the distribution of service
     Queue q = endpoint_of(law, 500, sharing);
     q.requests = 200'000;
     check({std::string("M/") + name + "/1 processor sharing, rho .5", "insensitivity", q,
-           Metric::mean, 2.0});
+           LatencyStatistic::mean, 2.0});
   }
 }
 
 TEST_CASE("M/H2/1: variance makes queues, and only under FIFO") {
   Queue q = endpoint_of(R"({"hyperexponential": {"mean": "1ms", "scv": 4}})", 500);
   q.requests = 200'000;
-  check({"M/H2/1, c^2 = 4, rho .5", "Pollaczek-Khinchine", q, Metric::mean, 3.5});
+  check({"M/H2/1, c^2 = 4, rho .5", "Pollaczek-Khinchine", q, LatencyStatistic::mean, 3.5});
 }
 
 TEST_CASE("hedging without queueing: the lesser of two, the second of which starts later") {
   Queue q = without_queueing();
   q.config = R"(, "hedge": {"delay": "1ms"}, "independent_attempts": true)";
   // P(T > t) is exp(-t) up to the delay of 1, exp(-(2 t - 1)) after.
-  check({"hedged after 1 ms, no queueing, mean", "1 - 1 / (2 e)", q, Metric::mean,
+  check({"hedged after 1 ms, no queueing, mean", "1 - 1 / (2 e)", q, LatencyStatistic::mean,
          1 - 0.5 * std::exp(-1)});
-  check({"hedged after 1 ms, no queueing, p99", "(1 + ln 100) / 2", q, Metric::p99,
+  check({"hedged after 1 ms, no queueing, p99", "(1 + ln 100) / 2", q, LatencyStatistic::p99,
          (1 + std::log(100.0)) / 2});
 }
 
@@ -80,7 +80,7 @@ TEST_CASE("fan-out: the greatest of ten exponential times has the mean H(10)") {
   q.workload = R"(, "fan_out": 10)";
   double harmonic = 0;
   for (int i = 1; i <= 10; ++i) harmonic += 1.0 / i;
-  check({"fan-out of 10, no queueing", "H(10)", q, Metric::mean, harmonic});
+  check({"fan-out of 10, no queueing", "H(10)", q, LatencyStatistic::mean, harmonic});
 }
 
 // With p = (requests - k accepts) / requests rejected, what passes is k times what is accepted.
@@ -113,7 +113,7 @@ TEST_CASE("a closed loop: mean value analysis") {
                  R"(, "think": {"exponential": "10ms"}}})";
     q.requests = 200'000;
     check({"closed loop, " + std::to_string(sessions) + " sessions that think for 10",
-           "mean value analysis", q, Metric::mean, closed_loop(sessions, 10)});
+           "mean value analysis", q, LatencyStatistic::mean, closed_loop(sessions, 10)});
   }
 }
 

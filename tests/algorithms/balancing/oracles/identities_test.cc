@@ -122,5 +122,5 @@ TEST_CASE("requests of the liveness phase are not measured") {
   CHECK(without.measured > 1'000);
   CHECK(with.began == without.began);
   CHECK(with.measured == without.measured);
-  CHECK(with.of(Metric::mean)->mean == without.of(Metric::mean)->mean);
+  CHECK(with.of(LatencyStatistic::mean)->mean == without.of(LatencyStatistic::mean)->mean);
 }

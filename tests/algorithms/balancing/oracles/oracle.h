@@ -34,7 +34,7 @@ struct Claim {
   std::string what;    // "M/M/1"
   std::string source;  // of the theory
   Queue queue;
-  Metric metric = Metric::mean;
+  LatencyStatistic metric = LatencyStatistic::mean;
   double exact = 0;     // in ms
   double slack = 1e-3;  // the error of the theory, as of an asymptotic formula
 };

@@ -78,7 +78,8 @@ TEST_CASE("redundancy: copies at d of k servers, and the first that is done coun
                R"(}, "independent_attempts": true, "reselections": 1000)";
     check({"redundancy, " + std::to_string(row.d) + " of " + std::to_string(row.k) + ", rho ." +
                std::to_string(row.percent / 10),
-           "Gardner et al. 2017", q, Metric::mean, redundancy(row.k, row.d, row.percent / 100.0)});
+           "Gardner et al. 2017", q, LatencyStatistic::mean,
+           redundancy(row.k, row.d, row.percent / 100.0)});
   }
 }
 
@@ -99,7 +100,7 @@ TEST_CASE("shortest of few queues, of two drawn, and idle or any: the exact chai
   const auto chain = [](const std::string& what, unsigned n, int percent, const std::string& policy,
                         double exact) {
     check({what + " " + std::to_string(n) + ", rho ." + std::to_string(percent / 10),
-           "Markov chain", system_of(n, percent, policy, 200'000), Metric::mean, exact});
+           "Markov chain", system_of(n, percent, policy, 200'000), LatencyStatistic::mean, exact});
   };
   chain("shortest of", 3, 70, "least_loaded", mean_sojourn(3, 0.7, 25, shortest_of(3, false)));
   chain("shortest of", 4, 70, "least_loaded", mean_sojourn(4, 0.7, 14, shortest_of(4, false)));
@@ -139,7 +140,7 @@ TEST_CASE("two and three choices among a hundred: the tables of Mitzenmacher and
                              std::to_string(n) + ", rho ." + std::to_string(percent / 10);
     check({what, source,
            system_of(n, percent, drawn("power_of_d_choices", d, replacement), 250'000),
-           Metric::mean, printed, slack});
+           LatencyStatistic::mean, printed, slack});
   };
   const char* mitzenmacher = "Mitzenmacher 2001, table";
   row(100, 50, 2, false, mitzenmacher, 1.2673, 1e-3);
@@ -161,8 +162,8 @@ TEST_CASE("the mean field of two choices is off by a constant over the number of
     const double rho = 0.7;
     const double refined = supermarket(2, rho) + rho / (2 * (1 - rho)) / n;
     check({"2 drawn of " + std::to_string(n) + ", rho .7", "refined mean field",
-           system_of(n, 70, drawn("power_of_d_choices", 2, true), 250'000), Metric::mean, refined,
-           2e-3});
+           system_of(n, 70, drawn("power_of_d_choices", 2, true), 250'000), LatencyStatistic::mean,
+           refined, 2e-3});
   }
 }
 
@@ -172,7 +173,7 @@ TEST_CASE("least work of two drawn, and join idle queue, among a hundred") {
                    R"({"least_work": {"choices": 2, "replacement": true,)"
                    R"( "service": {"exponential": "1ms"}}})",
                    250'000),
-         Metric::mean, 1.38678, 1e-3});
+         LatencyStatistic::mean, 1.38678, 1e-3});
   check({"join idle queue over 100, rho .9", "reference run, 1.0732 +- .0014",
-         system_of(100, 90, "join_idle_queue", 250'000), Metric::mean, 1.0732, 2e-3});
+         system_of(100, 90, "join_idle_queue", 250'000), LatencyStatistic::mean, 1.0732, 2e-3});
 }

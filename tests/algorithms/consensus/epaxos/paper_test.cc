@@ -162,6 +162,20 @@ TEST_CASE("epaxos, 4.3.2: a long chain is executed from its end, without recursi
   }
 }
 
+// A search of the graph for each command would take billions of steps.
+TEST_CASE("epaxos, 4.3.2: a cycle that grows with every commit is executed when it closes") {
+  EpaxosBench node(n1);
+  constexpr std::uint64_t length = 50'000;
+  Batch chain;
+  for (std::uint64_t i = 1; i < length; ++i) {
+    chain.parts.emplace_back(
+        commit(at(n2, i), add(7, static_cast<std::uint32_t>(i)), after({0, i + 1, 0, 0, 0}, i)));
+  }
+  CHECK(node.receive(n2, chain).stated<InstanceExecuted>() == 0);
+  const auto last = commit(at(n2, length), add(7, length), after({0, length - 1, 0, 0, 0}, length));
+  CHECK(node.receive(n2, last).stated<InstanceExecuted>() == length);
+}
+
 // --- 4.7: recovery -------------------------------------------------------------------------------
 
 TEST_CASE("epaxos, 4.7: recovery takes a ballot above all known ones and sends Prepare to all") {

@@ -124,16 +124,20 @@ TEST_CASE("multi-paxos, R5: a leader stays within one window of its last execute
   CHECK(node.be_accepted(1).fact<SlotAsked>().slot == Slot{3});
 }
 
-TEST_CASE("multi-paxos: undecided proposals are retransmitted with each heartbeat") {
+TEST_CASE("multi-paxos: undecided proposals are retransmitted once a probe has overtaken them") {
   MultiPaxosBench node;
   node.be_elected();
   node.ask(add(1, 5));
   const auto beat = node.fire(Timer::heartbeat);
-  CHECK(beat.messages<multi_paxos::Accept>() == 2);
+  CHECK(beat.messages<multi_paxos::Accept>() == 0);
+  const Probe probe = beat.message<Probe>();
   CHECK(beat.messages<Heartbeat>() == 2);
   CHECK(beat.timer_set(Timer::heartbeat));
+  CHECK(node.receive(n2, ProbeReply{probe.ballot, Slot{1}}).messages<multi_paxos::Accept>() == 0);
+  CHECK(node.receive(n2, ProbeReply{probe.ballot, probe.next}).messages<multi_paxos::Accept>() ==
+        1);
   node.be_accepted(1);
-  CHECK(node.fire(Timer::heartbeat).messages<multi_paxos::Accept>() == 0);
+  CHECK(node.fire(Timer::heartbeat).messages<Probe>() == 0);
 }
 
 TEST_CASE("multi-paxos: a leader that is refused for a higher ballot gives up") {

@@ -234,6 +234,8 @@ TEST_CASE("pmmc, C1: for any ballot and slot, at most one command is asked for")
   group.add(n1, 5);  // asked again while it is under way
   CHECK(group.last().messages<Accept>() == 0);
   group.fire(n1, Timer::heartbeat);
+  group.deliver<Probe>(n1, n2);
+  group.deliver<ProbeReply>(n2, n1);
   CHECK(group.last().message<Accept>().proposal == asked);
   group.settle();
   CHECK(group.executed(n1) == Slot{1});

@@ -1,4 +1,4 @@
-#include "sim/scenario/measures.h"
+#include "sim/scenario/metrics.h"
 
 #include <array>
 
@@ -13,10 +13,32 @@ constexpr std::array<std::string_view, 5> signs{"<=", ">=", "<", ">", "="};  // 
 
 }  // namespace
 
-std::vector<MetricInfo> measures_for(const Scenario& scenario) {
-  std::vector<MetricInfo> all(request_measures.begin(), request_measures.end());
-  for (const MetricInfo& figure : figures_for(scenario.node_groups())) all.push_back(figure);
+std::vector<Metric> metrics_for(const Scenario& scenario) {
+  std::vector<Metric> all;
+  const auto add = [&](std::span<const MetricInfo> list, bool is_pooled) {
+    for (const MetricInfo& info : list) {
+      const std::size_t place = index_of(all, info.name);
+      all.resize(std::max(all.size(), place + 1));
+      all[place] = {std::string(info.name), info.unit, info.higher_is_better, is_pooled};
+    }
+  };
+  add(request_metrics, true);
+  add(service_metrics, false);
+  add(meter_metrics(scenario.node_groups()), false);
+  add_metrics(all, scenario.asked_metrics);
   return all;
+}
+
+void add_metrics(std::vector<Metric>& metrics, std::span<const Metric> more) {
+  for (const Metric& each : more) {
+    if (index_of(metrics, each.name) == metrics.size()) metrics.push_back(each);
+  }
+}
+
+std::optional<Metric> find_metric(std::string_view name, std::span<const Metric> known) {
+  if (const std::size_t place = index_of(known, name); place < known.size()) return known[place];
+  if (!percentile_of(name)) return std::nullopt;
+  return Metric{std::string(name), MetricUnit::duration, false, /*is_pooled=*/true};
 }
 
 std::string_view Requirement::sign() const { return signs[static_cast<std::size_t>(relation)]; }
@@ -26,7 +48,7 @@ bool Requirement::is_met_by(std::uint64_t value) const {
   return sign().find(found) != std::string_view::npos;
 }
 
-std::optional<Requirement> parse_requirement(const MetricInfo& measure, std::string_view text) {
+std::optional<Requirement> parse_requirement(const Metric& metric, std::string_view text) {
   std::string rest(text);
   std::erase(rest, ' ');
   Relation relation = Relation::exactly;
@@ -36,15 +58,15 @@ std::optional<Requirement> parse_requirement(const MetricInfo& measure, std::str
     rest.erase(0, signs[i].size());
     break;
   }
-  const std::optional<std::uint64_t> bound = parse_bound(rest, measure.unit);
+  const std::optional<std::uint64_t> bound = parse_bound(rest, metric.unit);
   if (!bound) return std::nullopt;
-  return Requirement{measure, relation, *bound};
+  return Requirement{metric, relation, *bound};
 }
 
 std::string bound_text(const Requirement& requirement) {
   const auto bound = static_cast<std::int64_t>(requirement.bound);
   const std::string sign(requirement.sign());
-  const MetricUnit unit = requirement.measure.unit;
+  const MetricUnit unit = requirement.metric.unit;
   if (unit == MetricUnit::count) return sign + std::to_string(bound);
   if (unit == MetricUnit::duration) return sign + to_text(Duration{bound});
   std::string digits = fixed_point(bound, unit == MetricUnit::share ? 4 : 6);
@@ -71,7 +93,7 @@ std::optional<std::uint64_t> parse_bound(std::string_view text, MetricUnit unit)
   if (!ratio || (unit != MetricUnit::share && text.ends_with('%'))) return std::nullopt;
   const Wide scaled = Wide{ratio->numerator} * scale_of(unit);
   const Wide most =
-      unit == MetricUnit::share && !text.ends_with('%') ? scale_of(unit) : Figure::most;
+      unit == MetricUnit::share && !text.ends_with('%') ? scale_of(unit) : MetricValue::most;
   if (scaled % ratio->denominator != 0 || scaled / ratio->denominator > most) return std::nullopt;
   return static_cast<std::uint64_t>(scaled / ratio->denominator);
 }

@@ -1,4 +1,4 @@
-"""Measures with their intervals, a panel for each: comparisons, and the figures of meters."""
+"""Metrics with their intervals, a panel for each: comparisons and sweeps."""
 import difflib
 import math
 import textwrap
@@ -7,23 +7,25 @@ import style
 from data import NoData, label_of, natural, number, percent
 from grids import first_rows, numeric_axes
 
-HEADINGS = {"failed": "requests that failed", "open": "requests still open at the end",
-            "mean": "mean latency", "p50": "p50 latency", "p99": "p99 latency",
-            "throughput": "answers per second"}
-
 
 def chosen(results, wanted):
     """The names of the panels. Failed requests, and more than 1 % of open ones, always lead."""
-    known = list(dict.fromkeys(name for s in results.series for name in s.measures))
-    mistakes = [f'no measure "{name}"' + "".join(
+    for name in wanted or []:
+        for each in results.series:
+            each.add_percentile(name)
+    known = list(dict.fromkeys(name for s in results.series for name in s.metrics))
+    mistakes = [f'no metric "{name}"' + "".join(
         f"; did you mean {close}?" for close in difflib.get_close_matches(name, known, 1))
         for name in wanted or [] if name not in known]
     if mistakes:
-        raise NoData("\n".join(mistakes) + "\nThese results have: " + " ".join(known))
+        raise NoData("\n".join(mistakes) + "\nThese results have: " + " ".join(known) +
+                     "\nFor another percentile, repeat the command with --metrics.")
     lost = {"failed": any(s.failed for s in results.series),
             "open": any(s.unfinished > style.FEW_OPEN for s in results.series)}
     names = [name for name in lost if lost[name]]
-    names += wanted or [name for name in known if name not in lost] or known
+    varied = [name for name in known if name not in (*lost, "p999", "max") and
+              len({s.metrics[name].value for s in results.series if name in s.metrics}) > 1]
+    names += wanted or [name for name in results.asked if name in known] or varied or known
     if not names:
         raise NoData("nothing was measured: the scenario has neither requests nor meters")
     return list(dict.fromkeys(names))
@@ -38,7 +40,7 @@ def panels(names, height, margin, **options):
     for ax in grid.flat[len(names):]:
         ax.remove()
     for ax, name in zip(grid.flat, names):
-        ax.set_title(HEADINGS.get(name, name.replace("_", " ")))
+        ax.set_title(style.heading(name))
     return fig, list(grid.flat[:len(names)])
 
 
@@ -60,12 +62,11 @@ def scale(axis, values):
 
 
 def footnote(fig, results, *more):
-    sentences = [f"Bars: {results.confidence} intervals over the seeds.", *more]
+    has_bars = any(m.half for s in results.series for m in s.metrics.values())
+    sentences = [f"Bars: {results.confidence} intervals over the seeds."] * has_bars + [*more]
     if any(s.failed for s in results.series):
         sentences.append("A failed request counts as at least its timeout in the latency.")
     unfinished = max(s.unfinished for s in results.series)
-    if any(s.failed for s in results.series) or unfinished > style.FEW_OPEN:
-        sentences.append("The shares of failed and open requests are totals, without bars.")
     if unfinished:
         sentences.append(f"Up to {percent(unfinished)} of the requests were open at the end; "
                          "those older than the slowest answer count as failed.")
@@ -85,7 +86,7 @@ def rows_of_values(results, wanted, what):
     fig.get_layout_engine().set(wspace=0.07, hspace=0.06)
     style.title(fig, what + which, results)
     for ax, name in zip(axes, names):
-        values = [s.measures.get(name) for s in series]
+        values = [s.metrics.get(name) for s in series]
         for row, m in enumerate(values):
             ax.annotate(style.amount(m.value, m.unit) if m else "-", (1.02, row), va="center",
                         xycoords=("axes fraction", "data"), fontsize=8)
@@ -108,7 +109,7 @@ def compare(results, wanted=None):
     if not results.varied:
         raise NoData("compare: takes one directory of `ballast compare --out DIR`")
     fig = rows_of_values(results, wanted, "Comparison by " + results.varied)
-    footnote(fig, results, "Filled blue: the difference from the first row is real, seed by seed.",
+    footnote(fig, results, "Filled blue: the difference from the first row is significant.",
              "Hollow: no difference is proven.")
     return fig
 
@@ -121,17 +122,19 @@ def along(results, wanted, axis):
         raise NoData(f"metrics: {len(lines)} lines; a picture has 1 to {style.MAX_LINES}")
     names = chosen(results, wanted)
     fig, axes = panels(names, 2.7, 3.6 if len(lines) > 1 else 1.2)
-    style.title(fig, f"Measures against {axis}", results)
+    style.title(fig, f"Metrics against {axis}", results)
     ticks = natural([s.values[axis] for s in results.series])
     ticks = ticks[::math.ceil(sum(len(tick) + 2 for tick in ticks) / 36)]
     for ax, name in zip(axes, names):
         for i, (label, cells) in enumerate(lines.items()):
-            values = [s.measures.get(name) for s in cells]
+            values = [s.metrics.get(name) for s in cells]
+            if not any(values):
+                continue
             ax.errorbar([number(s.values[axis]) for s in cells],
                         [m.value if m else math.nan for m in values],
                         [m.half if m else 0 for m in values], label=label, capsize=2,
                         color=style.COLOURS[i], marker=style.MARKERS[i], elinewidth=0.8)
-        scale(ax.yaxis, [s.measures[name] for s in results.series if name in s.measures])
+        scale(ax.yaxis, [s.metrics[name] for s in results.series if name in s.metrics])
         if number(ticks[-1]) >= 20 * number(ticks[0]) > 0:
             ax.set_xscale("log")
             ax.minorticks_off()
@@ -143,10 +146,9 @@ def along(results, wanted, axis):
     return fig
 
 
-def figures(results, wanted=None):
-    metered = any(name not in HEADINGS for s in results.series for name in s.measures)
-    if not results.is_sweep or len(results.series) < 2 or not (metered or wanted):
-        raise NoData("metrics: takes a sweep with a --vary, and metrics of a meter or --measures")
+def of_sweep(results, wanted=None):
+    if not results.is_sweep and not wanted:
+        raise NoData("metrics: takes a sweep, or runs and --metrics")
     # The cells of several sweeps form lines only if they make up one grid.
     points = {tuple(s.values.values()) for s in results.series if list(s.values) == results.axes}
     axes = numeric_axes(results) if len(points) == len(results.series) else []
@@ -154,6 +156,6 @@ def figures(results, wanted=None):
         fig = along(results, wanted,
                     max(axes, key=lambda a: len({s.values[a] for s in results.series})))
     else:
-        fig = rows_of_values(results, wanted, "Measures for each cell of the grid")
+        fig = rows_of_values(results, wanted, "Metrics")
     footnote(fig, results)
     return fig

@@ -1,4 +1,6 @@
-// The figures of a run with locks. They are counted, not judged.
+// The metrics of a run with locks. They are counted, not judged.
+#include "sim/protocol/checking/meter.h"
+
 #include <algorithm>
 #include <map>
 #include <optional>
@@ -8,7 +10,6 @@
 #include "algorithms/locks/checks/cell_history.h"
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
-#include "sim/protocol/checking/meter.h"
 
 namespace ballast::locks {
 namespace {
@@ -55,7 +56,7 @@ class HolderMeter final : public Meter {
     }
   }
 
-  void report(Figures& out, Time ended) override {
+  void report(MetricValues& out, Time ended) override {
     for (auto& [key, lock] : locks_) lock.account(ended);
     out.set(double_holders, doubles_);
     out.set(shared_holders, sharers_);
@@ -160,8 +161,11 @@ constexpr MetricInfo expired_sessions{"expired_sessions", MetricUnit::count,
                                       "Sessions whose lease ran out at the master."};
 constexpr MetricInfo revoked_sessions{"revoked_sessions", MetricUnit::count,
                                       "Sessions that a failed health check ended."};
-constexpr MetricInfo cache_hits{"cache_hits", MetricUnit::share,
-                                "Reads that a client answered from its cache."};
+constexpr MetricInfo cache_hits{"cache_hits",
+                                MetricUnit::share,
+                                "Reads that a client answered from its cache.",
+                                {},
+                                /*higher_is_better=*/true};
 
 class SessionMeter final : public Meter {
  public:
@@ -184,7 +188,7 @@ class SessionMeter final : public Meter {
     hits_ += read.cache != Caching::none;
   }
 
-  void report(Figures& out, Time) override {
+  void report(MetricValues& out, Time) override {
     out.set(masters, masters_);
     out.set(jeopardies, jeopardies_);
     out.set(expired_sessions, expired_);

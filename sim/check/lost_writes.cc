@@ -1,0 +1,73 @@
+#include "sim/check/lost_writes.h"
+
+#include <algorithm>
+#include <span>
+#include <vector>
+
+#include "sim/base/hash_map.h"
+#include "sim/base/sort.h"
+
+namespace ballast {
+namespace {
+
+// The value that an operation leaves in its register if it takes effect.
+std::optional<std::int64_t> value_written(const ClientOperation& op) {
+  if (op.outcome == Completion::fail) return std::nullopt;
+  if (op.operation == Operation::write) return op.value;
+  if (op.succeeded() && op.result == 0) return std::nullopt;  // it was refused
+  if (op.operation == Operation::cas) return op.value;
+  if (op.operation == Operation::delete_) return 0;
+  return std::nullopt;
+}
+
+std::uint64_t lost_of_key(std::span<const ClientOperation* const> operations) {
+  struct Seen {
+    Time written;  // the last time at which a write of the value may have taken effect
+    Time read;     // the start of the last read that returned it
+  };
+  HashMap<std::uint64_t, Seen> values;
+  const auto seen = [&](std::int64_t value) -> Seen& {
+    return values[static_cast<std::uint64_t>(value)];
+  };
+  std::vector<const ClientOperation*> reads;
+  for (const ClientOperation* op : operations) {
+    if (op->operation == Operation::add) return 0;  // the values of a counter name no write
+    if (const auto value = value_written(*op)) {
+      seen(*value).written =
+          std::max(seen(*value).written, op->succeeded() ? op->returned : Time::max());
+    } else if (op->operation == Operation::read && op->succeeded()) {
+      seen(op->result).read = op->invoked;
+      reads.push_back(op);
+    }
+  }
+  // oldest[i] is when the oldest value was written that the reads from i on have returned.
+  std::vector<Time> oldest(reads.size() + 1, Time::max());
+  for (std::size_t i = reads.size(); i-- > 0;)
+    oldest[i] = std::min(oldest[i + 1], seen(reads[i]->result).written);
+  return static_cast<std::uint64_t>(
+      std::ranges::count_if(operations, [&](const ClientOperation* op) {
+        const std::optional<std::int64_t> value = value_written(*op);
+        if (!value || !op->succeeded()) return false;
+        const auto later = std::ranges::upper_bound(
+            reads, std::max(op->returned, seen(*value).read), {}, &ClientOperation::invoked);
+        return oldest[static_cast<std::size_t>(later - reads.begin())] < op->invoked;
+      }));
+}
+
+}  // namespace
+
+std::uint64_t count_lost_writes(const std::deque<ClientOperation>& history) {
+  std::vector<const ClientOperation*> all;
+  for (const ClientOperation& op : history) all.push_back(&op);
+  sort_by(all, [](const ClientOperation* op) { return op->key; });
+  std::uint64_t lost = 0;
+  for (auto first = all.begin(); first != all.end();) {
+    const auto end =
+        std::ranges::upper_bound(first, all.end(), (*first)->key, {}, &ClientOperation::key);
+    if (end - first > 1) lost += lost_of_key({first, end});
+    first = end;
+  }
+  return lost;
+}
+
+}  // namespace ballast

@@ -1,0 +1,15 @@
+// Counts lost writes from the history of the clients, so it works for any store.
+#pragma once
+
+#include <deque>
+
+#include "sim/check/client_operation.h"
+
+namespace ballast {
+
+// A read *misses* a write if the write was acknowledged before the read began, and the read returns
+// a value that the write had replaced. The write is lost unless a read returns it after that. A
+// linearizable history has no lost write. `history` is in the order of the invocations.
+std::uint64_t count_lost_writes(const std::deque<ClientOperation>& history);
+
+}  // namespace ballast

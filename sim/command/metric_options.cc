@@ -1,0 +1,78 @@
+#include "sim/command/metric_options.h"
+
+#include "sim/base/text.h"
+#include "sim/base/value.h"
+#include "sim/command/terminal.h"
+#include "sim/scenario/scenario.h"
+
+namespace ballast {
+namespace {
+
+// For an unknown name, adds a line to `mistakes`.
+std::optional<Metric> look_up_metric(std::string_view name, std::span<const Metric> known,
+                                     std::string& mistakes) {
+  if (std::optional<Metric> found = find_metric(name, known)) return found;
+  std::vector<std::string_view> names;
+  for (const Metric& each : known) names.push_back(each.name);
+  mistakes += formatted("\n  unknown metric {}{}", in_quotes(name), did_you_mean(name, names));
+  return std::nullopt;
+}
+
+void reject_metrics(std::string_view option, const std::string& mistakes,
+                    std::span<const Metric> known) {
+  if (mistakes.empty()) return;
+  std::vector<std::string> names;
+  for (const Metric& each : known) names.push_back(each.name);
+  std::string list = wrap(
+      "The metrics of this scenario: ", joined(names) + ", and any percentile, such as p95", 2);
+  list.pop_back();
+  throw UsageError{formatted("{}:{}\n{}", option, mistakes, list)};
+}
+
+}  // namespace
+
+std::vector<Metric> parse_metrics(const std::string& list, std::span<const Metric> known) {
+  std::vector<Metric> metrics;
+  if (list.empty()) return metrics;
+  std::string mistakes;
+  for (const std::string& name : parts_between(',', list)) {
+    if (const auto metric = look_up_metric(name, known, mistakes))
+      add_metrics(metrics, {&*metric, 1});
+  }
+  reject_metrics("--metrics", mistakes, known);
+  return metrics;
+}
+
+std::vector<Requirement> parse_requirements(std::string_view option,
+                                            const std::vector<std::string>& texts,
+                                            std::span<const Metric> known) {
+  std::vector<Requirement> required;
+  std::string mistakes;
+  for (const std::string& written : texts) {
+    std::string text = replaced(written, " ", "");
+    const std::size_t at = text.find_first_of("<>=");
+    if (at == std::string::npos) {
+      mistakes += formatted(
+          "\n  got {}; expected a metric, <, <=, > or >=, and a bound, in quotes: 'p99<=200ms'",
+          in_quotes(written));
+    } else if (const auto metric = look_up_metric(text.substr(0, at), known, mistakes)) {
+      if (text[at] == '=') text.insert(at, 1, metric->higher_is_better ? '>' : '<');
+      if (const auto requirement = parse_requirement(*metric, text.substr(at))) {
+        required.push_back(*requirement);
+      } else {
+        mistakes += formatted("\n  {} has an invalid bound; expected {}", in_quotes(written),
+                              bound_form(metric->unit));
+      }
+    }
+  }
+  reject_metrics(option, mistakes, known);
+  return required;
+}
+
+std::vector<Metric> metrics_for_all(std::span<const Scenario> scenarios) {
+  std::vector<Metric> all;
+  for (const Scenario& each : scenarios) add_metrics(all, metrics_for(each));
+  return all;
+}
+
+}  // namespace ballast

@@ -1,0 +1,24 @@
+// Reads the metrics and bounds that options name. A mistake throws a UsageError that lists the
+// metrics.
+#pragma once
+
+#include "sim/command/arguments.h"
+#include "sim/scenario/metrics.h"
+
+namespace ballast {
+
+inline constexpr OptionSpec metrics_option{"--metrics", "A,B,C",
+                                           "Show these metrics, as in p95,longest_outage"};
+
+// Parses the value of --metrics, which may be empty.
+std::vector<Metric> parse_metrics(const std::string& list, std::span<const Metric> known);
+
+// Parses texts such as "p99<=200ms". A plain "=" means "this or better".
+std::vector<Requirement> parse_requirements(std::string_view option,
+                                            const std::vector<std::string>& texts,
+                                            std::span<const Metric> known);
+
+// The metrics that any of the scenarios has.
+std::vector<Metric> metrics_for_all(std::span<const Scenario> scenarios);
+
+}  // namespace ballast

@@ -1,0 +1,23 @@
+// Writes the result of a command for the terminal.
+#pragma once
+
+#include <string>
+
+#include "sim/command/options.h"
+#include "sim/output/result.h"
+
+namespace ballast {
+
+std::string result_text(const Result& result, const Painter& paint);
+
+// Prints the result as text, or as JSON with --json. REQUIRES that the command has that option and
+// --color. Returns `code`, or io_error if the result could not be written.
+ExitCode show_result(const Result& result, const Arguments& arguments,
+                     ExitCode code = ExitCode::held);
+
+// Wraps a sentence into indented lines.
+std::string wrapped(std::string_view sentence);
+// Formats one line of a summary: an indented label, and the text in a fixed column.
+std::string labelled(std::string_view label, const std::string& text);
+
+}  // namespace ballast

@@ -1,0 +1,209 @@
+#include "sim/curve/results/compare.h"
+
+#include <algorithm>
+
+#include "sim/base/rounded.h"
+#include "sim/base/text.h"
+#include "sim/command/present.h"
+#include "sim/measure/latency.h"
+
+namespace ballast {
+namespace {
+
+class ComparisonReport {
+ public:
+  ComparisonReport(const GridAxis& axis, const PairedComparison& compared,
+                   std::span<const Metric> asked)
+      : names_(axis.values),
+        setting_(axis.path.substr(axis.path.rfind('.') + 1)),
+        all_(compared),
+        asked_(asked) {}
+
+  struct Answer {
+    std::string sentence;
+    std::optional<std::string> winner = {};
+  };
+
+  Answer answer() const {
+    const MetricComparison& deciding = deciding_metric();
+    const Answer by_metric = answer_by(deciding);
+    // If failures make the latencies of all values a timeout, the failures still tell them apart.
+    const MetricComparison& failed = all_.of("failed");
+    const bool is_open = !by_metric.winner && (asked_.empty() || deciding.metric.is_latency()) &&
+                         !deciding.is_better(deciding.best, failed.best);
+    const Answer by_failures = answer_by(failed);
+    return is_open && by_failures.winner ? by_failures : by_metric;
+  }
+
+  ResultTable for_people() const {
+    ResultTable table;
+    const auto add = [&](std::string_view metric, std::string_view name, ResultCell value,
+                         const std::string& difference = {}, std::string_view remark = {}) {
+      table.rows.push_back({{"", "metric", metric},
+                            {"", setting_, name},
+                            {"", "value", std::move(value)},
+                            {"", "against the best", difference},
+                            {"", " ", remark}});
+    };
+    for (const MetricComparison& each : all_.metrics) {
+      const Metric& metric = each.metric;
+      if (!shows(each)) continue;
+      if (each.is_tie())
+        add(metric.name, "all", estimate_cell(metric.unit, each.values[0]),
+            "the same with every seed");
+      for (std::size_t v = 0; v < names_.size() && !each.is_tie(); ++v) {
+        const Difference pair = each.between(v, each.best);
+        const std::string amount =
+            (pair.estimate.mean > 0 ? "+" : "") + estimate_cell(metric.unit, pair.estimate).text;
+        add(v == 0 ? metric.name : "", names_[v], estimate_cell(metric.unit, each.values[v]),
+            v == each.best ? "best" : amount,
+            pair.estimate.values == 0 ? ""
+            : pair.is_significant()   ? "significant"
+                                      : "not significant");
+      }
+    }
+    for (std::size_t v = 0; v < names_.size(); ++v) {
+      const VariantTotals& each = all_.variants[v];
+      const std::string remarks = joined(
+          {shows(all_.of("p99")) ? p99_of_successes(each.requests) : "",
+           is_backlog(each.open, each.invoked)
+               ? share_text(each.open, each.invoked) + " of the requests were still open at the end"
+               : ""},
+          "; ");
+      if (!remarks.empty()) table.footnotes.push_back(formatted("{}: {}", names_[v], remarks));
+    }
+    if (std::ranges::any_of(all_.of("failed").values, &Estimate::mean))
+      table.footnotes.emplace_back(failures_count);
+    table.footnotes.emplace_back(all_.same_jobs
+                                     ? "every value got the same requests at the same times"
+                                     : "the requests differ between the values: the workloads "
+                                       "differ, or clients react to answers");
+    return table;
+  }
+
+  ResultTable values() const {
+    ResultTable table{"values"};
+    for (std::size_t v = 0; v < names_.size(); ++v) {
+      const VariantTotals& totals = all_.variants[v];
+      ResultRow row{{"of", names_[v]}, {"invoked", totals.invoked}, {"open", totals.open}};
+      for (const MetricComparison& each : all_.metrics)
+        row.push_back({each.metric.key(), "", estimate_cell(each.metric.unit, each.values[v])});
+      table.rows.push_back(std::move(row));
+    }
+    return table;
+  }
+
+  ResultTable pairs() const {
+    ResultTable table{"differences"};
+    for (const MetricComparison& each : all_.metrics) {
+      for (const Difference& pair : each.differences) {
+        table.rows.push_back(
+            {{"metric", each.metric.name},
+             {"of", names_[pair.a]},
+             {"minus", names_[pair.b]},
+             {"difference", estimate_cell(each.metric.unit, pair.estimate)},
+             {"significant", pair.is_significant()},
+             {"variance_ratio",
+              number_cell(fixed_point(static_cast<std::int64_t>(pair.gain_milli), 3))}});
+      }
+    }
+    return table;
+  }
+
+  // Failed requests are always shown. By default, the extreme latencies and the ties are not.
+  bool shows(const MetricComparison& each) const {
+    const std::string& name = each.metric.name;
+    if (index_of(asked_, name) < asked_.size()) return true;
+    if (each.values[each.best].values == 0) return false;
+    return name == "failed" ||
+           (asked_.empty() && name != "p999" && name != "max" && (name == "p99" || !each.is_tie()));
+  }
+
+ private:
+  // Without requests, the first metric decides in which the values differ.
+  const MetricComparison& deciding_metric() const {
+    const MetricComparison& first = all_.of(asked_.empty() ? "p99" : asked_.front().name);
+    if (!asked_.empty() || first.values[first.best].values > 0) return first;
+    const auto differs = std::ranges::find_if_not(all_.metrics, &MetricComparison::is_tie);
+    return differs == all_.metrics.end() ? first : *differs;
+  }
+
+  std::string failed_text(std::size_t variant) const {
+    const Requests& requests = all_.variants[variant].requests;
+    return share_text(requests.failed.count(), requests.count());
+  }
+
+  Answer answer_by(const MetricComparison& compared) const {
+    const Metric& metric = compared.metric;
+    const std::size_t best = compared.best;
+    if (compared.values[best].values == 0)
+      return {formatted("No run has a value for {}.", metric.name)};
+    if (all_.variants[best].is_violated())
+      return {"No value wins: each of them violates a property."};
+    if (compared.is_tie())
+      return {formatted("No value wins: {} is the same under all of them.", metric.name)};
+    const auto value = [&](std::size_t v) {
+      return metric_words(metric.unit, compared.values[v].mean, 1 << fine_bits);
+    };
+    std::vector<std::string> beaten, level, safer, violated, unknown;
+    for (std::size_t v = 0; v < names_.size(); ++v) {
+      if (v == best) continue;
+      if (all_.variants[v].is_violated() || compared.values[v].values == 0) {
+        (all_.variants[v].is_violated() ? violated : unknown).push_back(names_[v]);
+      } else if (all_.fails_more(best, v)) {
+        safer.push_back(formatted("{} ({})", names_[v], failed_text(v)));
+      } else {
+        (compared.is_better(best, v) ? beaten : level)
+            .push_back(formatted("{} ({})", names_[v], value(v)));
+      }
+    }
+    const auto about = [](const char* pattern, const std::vector<std::string>& some) {
+      return some.empty()
+                 ? ""
+                 : formatted(pattern, some.size() > 4 ? first_few(some, 3) : enumerated(some));
+    };
+    const bool wins = level.empty() && safer.empty() && unknown.empty();
+    const bool is_failures = metric.name == "failed";
+    const std::string lead =
+        formatted("{} {} the {} {}, {}{}.", names_[best], wins ? "wins with" : "has",
+                  metric.higher_is_better ? "highest" : "lowest",
+                  is_failures ? "share of failed requests" : metric.name, value(best),
+                  is_failures || all_.variants[best].requests.failed.count() == 0
+                      ? ""
+                      : formatted(", and {} failed", failed_text(best)));
+    return {joined({lead, about("That beats {}.", beaten),
+                    about("Its lead over {} is not significant.", level),
+                    about("But it fails significantly more than {}.", safer),
+                    about("A violation rules out {}.", violated),
+                    about("The runs of {} have no such value.", unknown)},
+                   " "),
+            wins ? std::optional(names_[best]) : std::nullopt};
+  }
+
+  const std::vector<std::string>& names_;
+  std::string setting_;
+  const PairedComparison& all_;
+  std::span<const Metric> asked_;
+};
+
+}  // namespace
+
+Result comparison_result(const GridAxis& axis, const PairedComparison& compared,
+                         std::span<const Metric> asked) {
+  const ComparisonReport report(axis, compared, asked);
+  const auto [headline, winner] = report.answer();
+  std::vector<std::string> shown;
+  for (const MetricComparison& each : compared.metrics) {
+    if (report.shows(each) && each.metric.name != "failed") shown.push_back(each.metric.name);
+  }
+  return {.tables = {report.values(), report.pairs(), report.for_people()},
+          .headline = headline,
+          .data = {{"winner", winner},
+                   {"path", axis.path},
+                   {"confidence", json_cell(to_json(compared.confidence))},
+                   {"same_jobs", compared.same_jobs},
+                   {"without_warmup", compared.without_warmup},
+                   {"asked_metrics", json_cell(to_json(shown))}}};
+}
+
+}  // namespace ballast

@@ -1,0 +1,117 @@
+#include "sim/curve/upgrades.h"
+
+#include <algorithm>
+#include <map>
+
+#include "sim/base/parse.h"
+#include "sim/base/text.h"
+#include "sim/scenario/json.h"
+
+namespace ballast {
+namespace {
+
+constexpr std::size_t max_single_groups = 4;
+
+Value* member_of(Value& object, std::string_view key) {
+  const auto found = std::ranges::find(object.children, key, &Value::key);
+  return found == object.children.end() ? nullptr : &*found;
+}
+
+// Changes each time and bandwidth of a resource, also within a distribution.
+void speed_up(Value& value) {
+  if (value.key == "overtake_after" || value.key == "backlog") return;  // these times are no costs
+  for (Value& child : value.children) speed_up(child);
+  if (!value.is(Value::Kind::string)) return;
+  if (const std::optional<ByteRate> rate = parse_byte_rate(value.text)) {
+    value.text = to_text(ByteRate{rate->bits_per_second * 2});
+  } else if (const std::optional<Duration> time = parse_duration(value.text).value) {
+    value.text = to_text(*time / 2);
+  }
+}
+
+// A number, a ratio and a rate all begin with a whole number. An option that is null has no limit.
+void double_option(Value& config, std::string_view path) {
+  const std::size_t dot = path.find('.');
+  Value* option = member_of(config, path.substr(0, dot));
+  if (option == nullptr || option->is(Value::Kind::null)) return;
+  if (dot != std::string_view::npos) return double_option(*option, path.substr(dot + 1));
+  const std::size_t end =
+      std::min(option->text.find_first_not_of("0123456789"), option->text.size());
+  if (end > 0 && end < 18)
+    option->text.replace(0, end, std::to_string(2 * std::stoull(option->text)));
+}
+
+void find_limits(const TypeInfo& type, const std::string& prefix, std::vector<std::string>& paths) {
+  for (const FieldInfo& each : type.fields) {
+    if (each.is_capacity_limit) paths.push_back(prefix + each.name);
+    find_limits(each.type, formatted("{}{}.", prefix, each.name), paths);
+  }
+}
+
+class UpgradeList {
+ public:
+  explicit UpgradeList(const Scenario& scenario) : has_faults_(!scenario.faults.empty()) {
+    Problems none;
+    tree_ = parse_json(resolved_json(scenario), "", none).value();
+    // Each group gets its own copy of the resources.
+    for (Value& group : member_of(tree_, "nodes")->children) {
+      for (const char* key : {"cpu", "nic", "disk"}) {
+        if (group.find(key) == nullptr) group.children.push_back(*tree_.find(key));
+      }
+    }
+  }
+
+  // `like` is one of the groups.
+  void add_all(const std::vector<std::string>& groups, const NodeGroup& like) {
+    add("CPU", groups, [](Value& group) { speed_up(*member_of(group, "cpu")); });
+    add("NIC", groups, [](Value& group) { speed_up(*member_of(group, "nic")); });
+    if (like.algorithm->writes)
+      add("disk", groups, [](Value& group) { speed_up(*member_of(group, "disk")); });
+    std::vector<std::string> paths;
+    find_limits(like.algorithm->config.info(), "", paths);
+    for (const std::string& path : paths) {
+      add(path, groups, [&](Value& group) {
+        double_option(group, "config." + path);
+        if (Value* variants = member_of(group, "variants")) {
+          for (Value& variant : variants->children) double_option(variant, "config." + path);
+        }
+      });
+    }
+    // A job model has costs of its own, so more servers stand for faster ones. Faults name nodes by
+    // their numbers, which would move.
+    if (!like.traits().job_model.empty() && !has_faults_)
+      add("count", groups, [](Value& group) { double_option(group, "count"); });
+  }
+
+  std::vector<Upgrade> upgrades;
+
+ private:
+  // Leaves out a change that changes nothing, or that takes an option beyond its range.
+  void add(const std::string& what, const std::vector<std::string>& groups, const auto& change) {
+    Value tree = tree_;
+    for (const std::string& name : groups) change(*member_of(*member_of(tree, "nodes"), name));
+    if (to_json(tree) == to_json(tree_)) return;
+    Problems ignored;
+    if (auto scenario = read_scenario(tree, ignored))
+      upgrades.push_back({what, groups, std::move(*scenario)});
+  }
+
+  Value tree_;
+  bool has_faults_;
+};
+
+}  // namespace
+
+std::vector<Upgrade> upgrades_of(const Scenario& scenario) {
+  std::map<std::string_view, std::vector<std::string>> alike;  // by algorithm
+  for (const NodeGroup& group : scenario.groups) alike[group.algorithm->name].push_back(group.name);
+  UpgradeList list(scenario);
+  for (const NodeGroup& group : scenario.groups) {
+    const std::vector<std::string>& all = alike[group.algorithm->name];
+    if (all.size() > 1 && all.size() <= max_single_groups) list.add_all({group.name}, group);
+    if (group.name == all.back()) list.add_all(all, group);
+  }
+  return std::move(list.upgrades);
+}
+
+}  // namespace ballast

@@ -1,0 +1,23 @@
+// The experiments that find a bottleneck: copies of a scenario in which one resource, or one limit
+// such as a window, is doubled.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "sim/scenario/scenario.h"
+
+namespace ballast {
+
+struct Upgrade {
+  std::string what;  // "CPU", "NIC", "disk", or an option such as "max_in_flight"
+  std::vector<std::string> groups;
+  Scenario scenario;
+};
+
+// A resource is doubled by halving its times and doubling its bandwidth. The options are those
+// marked with Field::limits_capacity(). Groups of one algorithm, such as shards, may all be full.
+// So they are upgraded together and, if they are few, also one by one.
+std::vector<Upgrade> upgrades_of(const Scenario& scenario);
+
+}  // namespace ballast

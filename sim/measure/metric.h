@@ -1,0 +1,100 @@
+// A metric is a number that describes a run, such as p99 or longest_outage. Every command takes the
+// same metrics: sim/scenario/metrics.h lists them, and sim/run/metrics.h measures them.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "sim/measure/histogram.h"
+#include "sim/measure/over_runs.h"
+#include "sim/protocol/checking/meter.h"
+
+namespace ballast {
+
+struct Metric {
+  std::string name;
+  MetricUnit unit = MetricUnit::count;
+  bool higher_is_better = false;
+  // Whether the value comes from Requests::value(). Over several runs, such a metric is that of all
+  // their requests together. Any other metric is the mean of the runs that have a value.
+  bool is_pooled = false;
+
+  // Names a column or a JSON key: "p99_ns", "lost_writes".
+  std::string key() const { return unit == MetricUnit::duration ? name + "_ns" : name; }
+  bool is_latency() const { return is_pooled && unit == MetricUnit::duration; }
+
+  static constexpr auto fields =
+      Fields{field("name", &Metric::name).needed(), field("unit", &Metric::unit).needed(),
+             field("higher_is_better", &Metric::higher_is_better).needed(),
+             field("is_pooled", &Metric::is_pooled).needed()};
+};
+
+// The share that the name of a percentile stands for: p5, p95, p99.9, or p999 for short. Nothing
+// for any other name.
+std::optional<Ratio> percentile_of(std::string_view name);
+
+// The successful operations of the workload, and the time in which it ran. Neither includes a
+// phase that a check adds after the duration.
+struct Throughput {
+  std::uint64_t ok = 0;
+  std::uint64_t ns = 0;
+
+  // In thousandths per second.
+  std::uint64_t milli() const;
+
+  static constexpr auto fields =
+      Fields{field("ok", &Throughput::ok).needed(), field("ns", &Throughput::ns).needed()};
+};
+
+// The requests of a run, or of several runs together.
+struct Requests {
+  Histogram answered;
+  Histogram failed;  // see latency.h
+  Throughput throughput;
+
+  std::uint64_t count() const { return answered.count() + failed.count(); }
+  void add(const Requests& other);
+  // The value of failed, mean, max, throughput or a percentile, on the scale of MetricValue::value.
+  // Nothing if there was no request.
+  std::optional<std::uint64_t> value(std::string_view name) const;
+
+  static constexpr auto fields = Fields{field("answered", &Requests::answered).needed(),
+                                        field("failed", &Requests::failed).needed(),
+                                        field("throughput", &Requests::throughput).needed()};
+};
+
+struct RunMetrics {
+  Requests requests;
+  MetricValues others;
+
+  // On the scale of MetricValue::value; nothing if the run has no value for the metric.
+  std::optional<std::uint64_t> value(const Metric& metric) const;
+};
+
+// Some metrics over several runs. Every call REQUIRES the same list of metrics.
+struct MetricTotals {
+  Requests requests;
+  std::vector<OverRuns> runs;  // by metric; empty before the first run
+
+  void add(std::span<const Metric> metrics, const RunMetrics& run);
+  void add(const MetricTotals& other);
+  // The value of metrics[index] in 1024ths, with an interval from the variation between the runs.
+  // Estimate::values is 0 if no run has a value.
+  Estimate estimate(std::span<const Metric> metrics, std::size_t index,
+                    Ratio confidence = {95, 100}) const;
+
+  static constexpr auto fields = Fields{field("requests", &MetricTotals::requests).needed(),
+                                        field("runs", &MetricTotals::runs).needed()};
+};
+
+// The index of the metric with this name, or the size of the list.
+std::size_t index_of(std::span<const Metric> metrics, std::string_view name);
+
+// Both format `total / divisor`, where `total` is on the scale of MetricValue::value.
+// For files: nanoseconds, or up to six decimals.
+std::string metric_decimal(MetricUnit unit, WideSigned total, std::uint64_t divisor = 1);
+// For people: at least three significant digits, and the unit.
+std::string metric_words(MetricUnit unit, WideSigned total, std::uint64_t divisor = 1);
+
+}  // namespace ballast

@@ -1,0 +1,167 @@
+#include "sim/output/result.h"
+
+#include "sim/base/escape.h"
+#include "sim/base/rounded.h"
+#include "sim/base/text.h"
+#include "sim/measure/latency.h"
+
+namespace ballast {
+namespace {
+
+// Indents the further lines of a nested value. A JSON string holds no line break.
+std::string one_level_deeper(std::string_view json) {
+  std::string text;
+  for (const char c : json) text.append(1, c).append(c == '\n' ? 2 : 0, ' ');
+  return text;
+}
+
+}  // namespace
+
+ResultCell::ResultCell(std::string_view words)
+    : text(visible(words)), json(to_json(utf8(words))), csv(csv_field(words)), is_words(true) {}
+ResultCell::ResultCell(std::uint64_t count)
+    : text(with_commas(count)), json(std::to_string(count)), csv(json) {}
+ResultCell::ResultCell(bool truth)
+    : text(truth ? "yes" : "no"), json(truth ? "true" : "false"), csv(json) {}
+ResultCell::ResultCell(Duration time)
+    : text(rounded(time)), json(std::to_string(time.ns)), csv(json) {}
+
+NamedCell::NamedCell(std::string in_files, std::string for_people, ResultCell value)
+    : key(std::move(in_files)), heading(std::move(for_people)), cell(std::move(value)) {}
+NamedCell::NamedCell(std::string in_files, ResultCell value)
+    : NamedCell(std::move(in_files), "", std::move(value)) {}
+
+ResultCell number_cell(std::string decimal, std::string text) {
+  ResultCell cell;
+  if (decimal.empty()) return cell;
+  cell.text = text.empty() ? decimal : std::move(text);
+  cell.json = cell.csv = std::move(decimal);
+  return cell;
+}
+
+ResultCell share_cell(std::uint64_t part, std::uint64_t whole) {
+  return number_cell(share_decimal(part, whole), share_text(part, whole));
+}
+
+ResultCell metric_cell(MetricUnit unit, std::optional<std::uint64_t> value) {
+  return value ? number_cell(metric_decimal(unit, *value), metric_words(unit, *value))
+               : ResultCell();
+}
+
+ResultCell estimate_cell(MetricUnit unit, const Estimate& estimate) {
+  const auto part = [&](WideSigned fine, std::uint64_t least_runs) {
+    if (estimate.values < least_runs) return ResultCell();
+    return number_cell(metric_decimal(unit, fine, 1 << fine_bits),
+                       metric_words(unit, fine, 1 << fine_bits));
+  };
+  ResultCell cell = part(estimate.mean, 1);
+  const ResultCell half = part(estimate.half_width, 2);
+  cell.json = object_cell({{"unit", name_of(unit)},
+                           {"runs", estimate.values},
+                           {"value", cell},
+                           {"half_width", half}})
+                  .json;
+  cell.half_width = half.csv;
+  if (estimate.values > 1 && estimate.half_width > 0) cell.text += " +- " + half.text;
+  return cell;
+}
+
+ResultCell json_cell(std::string json) {
+  ResultCell cell;
+  cell.json = std::move(json);
+  return cell;
+}
+
+ResultCell object_cell(const ResultRow& row) {
+  std::string json;
+  JsonWriter w(json, JsonWriter::Style::indented);
+  w.begin_object();
+  for (const auto& [key, heading, cell] : row) {
+    if (!key.empty()) w.key(key).raw(one_level_deeper(cell.json));
+  }
+  w.end_object();
+  return json_cell(std::move(json));
+}
+
+ResultCell list_cell(const std::vector<ResultRow>& rows) {
+  std::string json;
+  JsonWriter w(json, JsonWriter::Style::indented);
+  w.begin_array();
+  for (const ResultRow& row : rows) w.raw(one_level_deeper(object_cell(row).json));
+  w.end_array();
+  return json_cell(std::move(json));
+}
+
+std::vector<std::vector<std::string>> ResultTable::texts() const {
+  std::vector<std::vector<std::string>> all(rows.size() + 1);
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    for (const NamedCell& each : rows[i]) {
+      if (each.heading.empty()) continue;
+      if (i == 0) all[0].push_back(each.heading);
+      all[i + 1].push_back(each.cell.text);
+    }
+  }
+  if (all[0].empty()) all.clear();
+  return all;
+}
+
+std::string row_json(const ResultRow& row) { return utf8(object_cell(row).json) + "\n"; }
+
+std::string result_json(const Result& result) {
+  ResultRow all{{"scenario", result.title},
+                {"method", result.method},
+                {"headline", result.headline},
+                {"notes", json_cell(to_json(result.notes))},
+                {"warnings", json_cell(to_json(result.warnings))}};
+  all.insert(all.end(), result.data.begin(), result.data.end());
+  for (const ResultTable& table : result.tables) {
+    if (!table.key.empty()) all.push_back({table.key, "", list_cell(table.rows)});
+  }
+  return row_json(all);
+}
+
+std::string csv_heading(const ResultRow& row) {
+  std::vector<std::string> keys;
+  for (const auto& [key, heading, cell] : row) {
+    if (key.empty()) continue;
+    keys.push_back(csv_field(key));
+    // The unit stays at the end: p99_ns, p99_half_ns.
+    if (cell.half_width)
+      keys.push_back(
+          csv_field(std::string(key).insert(key.size() - (key.ends_with("_ns") ? 3 : 0), "_half")));
+  }
+  return joined(keys, ",") + "\n";
+}
+
+std::string csv_line(const ResultRow& row) {
+  std::string line;
+  for (const auto& [key, heading, cell] : row) {
+    if (key.empty()) continue;
+    line.append(",").append(cell.csv);
+    if (cell.half_width) line.append(",").append(*cell.half_width);
+  }
+  return line.erase(0, 1) + "\n";
+}
+
+std::string table_csv(const ResultTable& table) {
+  std::string text = table.rows.empty() ? "" : csv_heading(table.rows.front());
+  for (const ResultRow& row : table.rows) text += csv_line(row);
+  return text;
+}
+
+std::string table_markdown(const ResultTable& table) {
+  std::string text;
+  for (const std::vector<std::string>& row : table.texts()) {
+    const bool is_heading = text.empty();
+    for (const std::string& cell : row) text += formatted("| {} ", markdown(cell));
+    text += "|\n";
+    if (!is_heading) continue;
+    for (std::size_t i = 0; i < row.size(); ++i) text += i == 0 ? "|---|" : "---:|";
+    text += "\n";
+  }
+  for (const std::string& footnote : table.footnotes)
+    text += formatted("\n{}\n", markdown(footnote));
+  return text;
+}
+
+}  // namespace ballast

@@ -1,0 +1,35 @@
+// The values of a run's metrics (sim/scenario/metrics.h), and the bounds that it misses.
+#pragma once
+
+#include "sim/run/run_check.h"
+#include "sim/scenario/metrics.h"
+
+namespace ballast {
+
+// Measures the service_metrics as far as the run has come. Call this at the end of the duration,
+// before a check heals the faults. Also tells the outages of a recorded run, and notes idle faults.
+MetricValues measure_service(const RunContext& run);
+// Sets RunOutcome::metrics from the meters and from measure_service().
+void report_metrics(const RunContext& run, const MetricValues& of_service);
+
+RunMetrics metrics_of(const RunOutcome& outcome);
+// The metrics to which the bounds of `expect` apply; see RunOutcome::final_latencies.
+RunMetrics final_metrics_of(const RunOutcome& outcome);
+// Judges the final metrics. A run without a value misses the requirement, with one exception: a run
+// with neither failover nor outage meets any limit on failover_time.
+bool meets(const RunOutcome& outcome, const Requirement& required);
+
+// Continues a copy of the run until its open operations have ended, and sets the final
+// histograms. An operation counts as failed if it outlasts as many events again as the run had.
+void await_open_operations(World world, FaultInjector injector, const HistoryRecorder& history,
+                           RunOutcome& outcome);
+
+// Fills in RunOutcome::missed, or adds a note on why the bounds of `expect` do not apply.
+void judge_bounds(const Scenario& scenario, RunOutcome& outcome);
+
+// The reason for that under random faults.
+inline constexpr std::string_view bounds_need_own_faults =
+    "the bounds of expect are for the scenario's own faults, and are not judged under random ones "
+    "(off: --profile none)";
+
+}  // namespace ballast

@@ -1,0 +1,320 @@
+#!/usr/bin/env python3
+"""Everyday questions about scenarios that the guide does not have. Each test works out the answer
+from the raw files or from a formula, and compares it with Ballast's.
+
+  questions_test.py BALLAST [unittest options]
+"""
+# Test: repetitive
+import csv
+import json
+import math
+
+import simulator
+
+MS = 1_000_000
+STORE = {"duration": "8s", "nodes": {"db": {"count": 5, "algorithm": "raft"}},
+         "workload": {"clients": 3, "start": "1s", "arrivals": {"poisson": "100/s"},
+                      "timeout": "1s"}}
+CRASH = [{"at": "3s", "crash": "leader"}]
+QUICK = "--no-plot --seeds 1 --requests 4000 "
+
+
+def store(algorithm, count=5, **config):
+    return STORE | {"nodes": {"db": {"count": count, "algorithm": algorithm, "config": config}}}
+
+
+def pool(groups, rate, **config):
+    """A balancer before groups of (count, mean service time)."""
+    nodes = {name: {"count": count, "algorithm": "endpoint",
+                    "config": {"service": {"exponential": service}}}
+             for name, (count, service) in groups.items()}
+    return {"duration": "10s", "network": {"latency": "10us"},
+            "nodes": {"lb": {"algorithm": "balancer", "members": list(groups), "config": config},
+                      **nodes},
+            "workload": {"clients": 2, "arrivals": {"poisson": f"{rate}/s"}}}
+
+
+class Case(simulator.Case):
+    def ask(self, scenario, options="", verb="run", code=0, **more):
+        self.play(scenario, code, options=options, verb=verb, **more)
+        return self.summary()
+
+    def lines(self, name):
+        return [json.loads(line) for line in (self.folder / "out" / name).read_text().splitlines()]
+
+    def rows(self, name):
+        return list(csv.DictReader((self.folder / "out" / name).read_text().splitlines()))
+
+    def next_election(self):
+        """Counted from the fault at 3 s."""
+        return min(each["time"] - 3000 * MS for each in self.lines("trace.jsonl")
+                   if each.get("name") == "elected" and each["time"] > 3000 * MS)
+
+    def longest_gap(self):
+        """Between two successes. An outage is shorter by the wait for the next request."""
+        times = [each["time"] for each in self.lines("history.jsonl") if each["type"] == "ok"]
+        return max(after - before for before, after in zip(times, times[1:]))
+
+
+class Outages(Case):
+    def test_how_long_are_we_down_if_a_region_fails(self):
+        zones = [{"name": "east", "nodes": ["n1", "n2"]}, {"name": "west", "nodes": ["n3", "n4"]}]
+        scenario = store("raft", election_timeout=["600ms", "1200ms"]) | {
+            "network": {"zones": zones}, "faults": [{"at": "4s", "crash": "east"}]}
+        scenario["workload"] = STORE["workload"] | {"start": "2s"}
+        self.ask(scenario, "--seeds 1..6", "sweep")
+        outages = [int(row["longest_outage_ns"]) for row in self.rows("runs.csv")]
+        self.assertTrue(min(outages) == 0 < max(outages))  # the leader is not always in the east
+        for seed, outage in enumerate(outages, 1):
+            self.ask(scenario, f"--seed {seed}")
+            self.assertAlmostEqual(outage, self.longest_gap(), delta=120 * MS)
+
+    def test_slow_links_hide_no_failover(self):
+        self.ask(simulator.shipped("guide/regions"), "--seeds 1..10", "sweep")
+        for row in self.rows("runs.csv"):
+            self.assertGreater(int(row["longest_outage_ns"]), int(row["failover_time_ns"]) / 2)
+
+    def test_how_long_does_a_failover_take(self):
+        for algorithm in "raft", "multi_paxos", "viewstamped_replication":
+            told = self.ask(store(algorithm), faults=CRASH)
+            self.assertEqual(told["metrics"]["failover_time_ns"], self.next_election())
+            self.assertAlmostEqual(told["metrics"]["availability"],
+                                   1 - self.longest_gap() / (7000 * MS), delta=0.01)
+            self.assertNotIn("final_outage", told)
+
+    def test_the_election_at_boot_is_neither_failover_nor_outage(self):
+        metrics = self.ask(STORE, "--set workload.start=0s")["metrics"]
+        self.assertNotIn("failover_time_ns", metrics)
+        self.assertEqual((metrics["longest_outage_ns"], metrics["availability"]), (0, 1))
+
+    def test_a_slow_service_is_not_down(self):
+        slow = pool({"app": (4, "300ms")}, 2, timeout="20s")
+        self.assertEqual(self.ask(slow, duration="60s")["metrics"]["longest_outage_ns"], 0)
+
+    def test_a_service_that_a_fault_slows_is_not_down(self):
+        for scenario in store("multi_paxos"), pool({"app": (3, "10ms")}, 4):
+            told = self.ask(scenario, "--set workload.arrivals.poisson=4/s", duration="30s",
+                            faults=[{"at": "20s", "latency": {"add": "35ms"}}])
+            self.assertEqual(told["metrics"]["availability"], 1)
+
+    def test_any_fault_that_silences_the_leader_begins_the_failover(self):
+        for fault in ({"loss": {"rate": "100%", "from": "leader"}}, {"clog": {"nodes": "leader"}},
+                      {"loss": {"rate": "100%"}, "for": "2s"}, {"isolate": "leader"}):
+            told = self.ask(STORE, faults=[{"at": "3s", **fault}])
+            self.assertAlmostEqual(told["metrics"]["failover_time_ns"], self.next_election(),
+                                   delta=40 * MS, msg=fault)
+
+    def test_a_limit_on_the_failover_needs_a_leader_at_the_end(self):
+        expect = {"verdict": "held", "failover_time": "<1s"}
+        self.ask(STORE, expect=expect)
+        self.ask(STORE, expect=expect, faults=[{"at": "7950ms", "crash": "db"}], code=3)
+        self.ask(simulator.shipped("locks/master_failover"), expect=expect, code=3)
+        said = self.play(STORE, 0, options="--seeds 1..3", verb="sweep",
+                         faults=[{"at": "7950ms", "crash": "leader"}])
+        self.assertIn("3 runs ended without a leader", said)
+
+    def test_long_jobs_among_quick_reads_are_no_outages(self):
+        for options in "", "--until 16s":
+            told = self.ask(simulator.shipped("locks/chubby"), options, code=(0, 3))
+            self.assertEqual(told["metrics"]["availability"], 1)
+
+    def test_the_servers_of_shards_have_no_quorum_to_lose(self):
+        told = self.ask(simulator.shipped("placement/zone_outage"))
+        self.assertNotIn("quorum", " ".join(told["findings"]))
+
+    def test_a_service_may_come_back_after_the_last_request(self):
+        fault = {"at": "3s", "crash": [1, 2, 3]}
+        stop = "--set workload.stop=4s"
+        self.assertIn("final_outage", self.ask(STORE, stop, faults=[fault]))
+        self.assertNotIn("final_outage", self.ask(STORE, stop, faults=[fault | {"for": "3s"}]))
+
+    def test_an_outage_for_good_is_in_the_headline_with_its_cause(self):
+        behind = STORE | {"nodes": STORE["nodes"] | {
+            "lb": {"algorithm": "balancer", "members": ["db"]}},
+                          "workload": STORE["workload"] | {"target": "lb"}}
+        for scenario, fault, cause in (
+                (store("multi_paxos"), {"crash": [1, 2, 3]}, "no quorum, with 2 of the 5"),
+                (store("epaxos"), {"pause": [1, 2, 3, 4]}, "no quorum, with 1 of the 5"),
+                (STORE, {"partition": [[1, 2], [3, 4], [5]]}, "partitioned"),
+                (behind, {"crash": [1, 2, 3]}, "no quorum"),
+                (STORE, {"loss": {"rate": "100%"}}, '"loss"'),
+                (pool({"app": (3, "1ms")}, 100), {"isolate": "app"}, '"lb" is cut off from "app"'),
+                (behind, {"crash": "lb"}, 'no node of "lb"'),
+                (pool({"app": (2, "1ms")}, 100), {"crash": "app"}, 'no node of "app"')):
+            told = self.ask(scenario, faults=[{"at": "4s", **fault}])
+            self.assertRegex(told["final_outage"], r"from (4|3\.9).*" + cause)
+            self.assertIn(told["final_outage"], told["headline"])
+
+    def test_a_fault_that_met_no_request_tested_nothing(self):
+        early = {"at": "100ms", "crash": 1, "for": "200ms"}
+        self.assertIn("no fault met a request", self.ask(STORE, faults=[early])["headline"])
+        told = self.ask(STORE, faults=[early, *CRASH])
+        self.assertEqual((told["headline"], len(told["notes"])), ("HELD", 1))
+
+
+class Counts(Case):
+    def test_how_many_writes_are_lost(self):
+        script = [{"at": f"{1000 + 100 * key}ms", "write": {"key": key, "value": 7}}
+                  for key in range(3)]
+        script += [{"at": f"{3000 + 100 * key}ms", "read": {"key": key}} for key in range(3)]
+        told = self.ask(store("raft", 1), code=1, check=["tokens_conserved", "linearizable"],
+                        workload={"clients": 1, "keys": 3, "script": script},
+                        faults=[{"at": "1150ms", "wipe": {"nodes": 1, "bounded": False},
+                                 "for": "10ms"}])
+        missed = [each for each in self.lines("history.jsonl")
+                  if (each["type"], each["f"]) == ("ok", "read") and each["value"] != 7]
+        self.assertEqual((told["metrics"]["lost_writes"], len(missed)), (2, 2))
+
+    def test_a_run_that_a_violation_stops_does_not_vouch_for_its_writes(self):
+        told = self.ask(simulator.shipped("faults/lying_disks"))
+        self.assertNotEqual(told["metrics"].get("lost_writes"), 0)
+
+    def test_how_many_messages_does_a_write_take(self):
+        # The request, the reply, and a round trip to each of four followers.
+        told = self.ask(STORE, "--set workload.arrivals.poisson=2000/s --until 3s "
+                               "--set network.latency=10us")
+        self.assertAlmostEqual(told["metrics"]["messages_per_operation"], 10, delta=0.5)
+
+    def test_no_latency_exceeds_the_run(self):
+        told = self.ask(pool({"app": (2, "1ms")}, 100), "--set workload.timeout=5m",
+                        faults=[{"at": "4s", "crash": 2}])
+        self.assertGreater(told["metrics"]["failed"], 0)
+        self.assertLessEqual(told["metrics"]["max_ns"], told["time"])
+
+    def test_idle_servers_are_counted(self):
+        told = self.ask(pool({"app": (7, "2ms")}, 200, like="haproxy", connections={}))
+        used = {each["fields"]["endpoint"] for each in self.lines("trace.jsonl")
+                if each.get("name") == "routed"}
+        self.assertIn(f"{7 - len(used)} of its 7", " ".join(told["findings"]))
+
+    def test_many_groups_make_few_lines(self):
+        groups = {f"g{i}": {"count": 3, "algorithm": "raft"} for i in range(300)}
+        self.assertLess(len(self.play({"duration": "500ms", "nodes": groups}, (0, 2))), 4000)
+
+
+class Metrics(Case):
+    QUEUE = pool({"app": (1, "1ms")}, 500)  # M/M/1: the latency is exponential, with a mean of 2 ms
+
+    def test_any_percentile_is_a_metric(self):
+        told = self.ask(self.QUEUE, "--metrics p95,p12.5")["metrics"]
+        began, latencies = {}, []
+        for each in self.lines("history.jsonl"):
+            if each["type"] == "ok":
+                latencies.append(each["time"] - began[each["process"]])
+            began[each["process"]] = each["time"]
+        for name, share in ("p95", 0.95), ("p12.5", 0.125):
+            by_hand = sorted(latencies)[int(share * len(latencies))]
+            self.assertAlmostEqual(told[name + "_ns"] / by_hand, 1, delta=0.01)
+        self.ballast("replay out", 0)
+
+    def test_every_metric_works_in_every_command(self):
+        scenario = store("raft", 3) | {"faults": CRASH, "duration": "4s"}
+        for name, key, bound in (
+                ("p97", "p97_ns", "<2s"), ("max", "max_ns", "<2s"), ("failed", "failed", "<50%"),
+                ("longest_outage", "longest_outage_ns", "<2s"),
+                ("failover_time", "failover_time_ns", "<2s"),
+                ("availability", "availability", ">50%"), ("lost_writes", "lost_writes", "<1"),
+                ("messages_per_operation", "messages_per_operation", "<99")):
+            with self.subTest(name):
+                told = self.ask(scenario, expect={"verdict": "held", name: bound})
+                opposite = bound.translate(str.maketrans("<>", "><"))
+                self.ask(scenario, expect={"verdict": "held", name: opposite}, code=3)
+                self.ask(scenario, f"--seeds 1..2 --metrics {name}", "sweep")
+                self.assertEqual(float(self.rows("runs.csv")[0][key]), told["metrics"][key])
+                told = self.ask(scenario, f"--seeds 1..2 --vary count=3,5 --metrics {name}",
+                                "compare")
+                self.assertEqual(told["values"][0][key]["runs"], 2)
+                told = self.ask(scenario, f"--no-plot --load 100 --objective '{name}{bound}'",
+                                "curve")
+                self.assertAlmostEqual(told["lines"][0]["within_objective"], 100, delta=10)
+                (self.folder / "m.csv").write_text(f"load,{name}\n100,{bound[1:]}\n")
+                told = json.loads(self.ballast("fit s.json m.csv --json", 0))
+                self.assertEqual([point["metric"] for point in told["points"]], [name])
+
+    def test_a_fit_needs_a_value(self):
+        self.ask(self.QUEUE, "--until 1s", code=(0, 2))
+        (self.folder / "m.csv").write_text("load,failover_time\n100,1s\n")
+        self.ballast("fit s.json m.csv", 2)
+
+    def test_how_much_load_meets_an_objective(self):
+        line, = self.ask(self.QUEUE, "--no-plot --objective p90=10ms --requests 20000",
+                         "curve")["lines"]
+        self.assertAlmostEqual(line["within_objective"], 1000 - math.log(10) / 0.010, delta=30)
+
+    def test_the_table_of_a_curve_does_not_interpolate_across_the_knee(self):
+        said = self.play(self.QUEUE, 0, options=QUICK + "--load 50,900", verb="curve")
+        self.assertRegex(said, r"those at about [45]\d\b")
+
+
+class Winners(Case):
+    UNEVEN = pool({"new": (3, "5ms"), "old": (1, "20ms")}, 300)  # round robin drowns the old one
+
+    def test_who_is_faster_and_fails_less_wins(self):
+        told = self.ask(self.UNEVEN, "--vary policy=round_robin,least_loaded --seeds 1..4",
+                        "compare")
+        self.assertGreater(told["values"][0]["failed"]["value"], 0.05)
+        self.assertEqual(told["winner"], "least_loaded")
+
+    def test_nobody_wins_by_shedding_load(self):
+        told = self.ask(pool({"app": (1, "1ms")}, 900),
+                        "--vary queue_limit=3,1000 --metrics p50 --seeds 1..4", "compare")
+        short, long = (each["p50_ns"]["value"] for each in told["values"])
+        self.assertLess(short, long)
+        self.assertIsNone(told["winner"])
+
+    def test_the_objective_decides_between_curves(self):
+        # Sixteen slow workers have more capacity than one fast one, but their p99 is too high.
+        for name, service, workers in ("fast", "1ms", 1), ("wide", "10ms", 16):
+            scenario = pool({"app": (1, service)}, 100)
+            scenario["nodes"]["app"]["config"]["concurrency"] = workers
+            (self.folder / f"{name}.json").write_text(json.dumps(scenario))
+        for objective, best in ("p99=20ms", "fast"), ("p99=200ms", "wide"):
+            self.ballast(f"curve fast.json wide.json {QUICK} --out out --objective {objective}", 0)
+            self.assertTrue(self.summary()["headline"].startswith(best))
+
+    def test_curves_are_compared_at_the_same_load(self):
+        told = self.ask(store("raft", 3), QUICK + "--no-bottleneck --set value_size=16000 "
+                        "--vary nic.bandwidth=500Mbit/s,5Gbit/s", "curve", hardware="etcd")
+        self.assertNotIn("500Mbit/s", told["headline"])
+
+
+class Bottlenecks(Case):
+    def best_buy(self, scenario, options=QUICK, **more):
+        line, = self.ask(scenario, options, "curve", **more)["lines"]
+        gain = line["gains"][0]
+        self.assertAlmostEqual(gain["percent"], 100, delta=25)
+        return line, {each["doubled"] for each in line["gains"] if each["percent"] > 20}
+
+    def test_a_window_limits_a_long_link(self):
+        line, helps = self.best_buy(store("multi_paxos", 3, max_batch=2, max_in_flight=4),
+                                    cpu={"request": "10us"}, network={"latency": "5ms"})
+        self.assertAlmostEqual(line["capacity"], 2 * 4 / 0.010, delta=50)
+        self.assertEqual(helps, {"max_batch", "max_in_flight"})
+
+    def test_the_window_of_multi_paxos_is_tried_too(self):
+        _, helps = self.best_buy(store("multi_paxos", 3, window=8), cpu={"request": "10us"})
+        self.assertEqual(helps, {"window"})
+
+    def test_a_balancer_can_be_the_limit(self):
+        scenario = pool({"app": (4, "1ms")}, 100)
+        scenario["nodes"]["lb"]["cpu"] = {"receive": "500us"}
+        line, _ = self.best_buy(scenario)
+        self.assertAlmostEqual(line["capacity"], 1 / (2 * 0.0005), delta=70)
+        self.assertEqual(line["bottleneck"], "CPU of lb")
+
+    def test_a_fault_does_not_change_the_bottleneck(self):
+        _, helps = self.best_buy(store("viewstamped_replication", 3), "--no-plot --seeds 1",
+                                 cpu={"request": "2ms"}, faults=CRASH)
+        self.assertEqual(helps, {"CPU"})
+
+    def test_a_fault_that_always_costs_requests_leaves_a_curve(self):
+        scenario = pool({"app": (5, "10ms")}, 100, probe_failures=1_000_000, timeout="1s")
+        line, = self.ask(scenario, "--no-plot --seeds 1", "curve", duration="30s",
+                         faults=[{"at": "0s", "crash": 2}])["lines"]
+        self.assertAlmostEqual(line["cost_of_faults"], 1 / 5, delta=0.02)
+        self.assertAlmostEqual(line["capacity"], 4 * 100, delta=40)
+        self.assertGreater(len(line["points"]), 8)
+
+
+if __name__ == "__main__":
+    simulator.main()
