@@ -207,12 +207,23 @@ const Checks::Member* Checks::find(const ListenerFactory& factory, Range scope) 
   return nullptr;
 }
 
-void Checks::crashed(std::size_t group, NodeId node, Time at) {
-  for (const auto* members : {&trackers_, &checkers_, &meters_}) {
-    for (const Member& each : *members) {
-      if (each.scope.contains(group)) each.listener->crashed(node, at);
+// A scope is one group, or begins at the first.
+template <class Tell>
+void Checks::tell_listeners_of(std::size_t group, const Tell& tell) const {
+  const auto tell_all = [&](const std::vector<Member>& members, const auto& by_first_group) {
+    for (const std::uint32_t index : by_first_group[0]) {
+      if (members[index].scope.contains(group)) tell(*members[index].listener);
     }
-  }
+    if (group == 0) return;
+    for (const std::uint32_t index : by_first_group[group]) tell(*members[index].listener);
+  };
+  if (!trackers_.empty()) tell_all(trackers_, trackers_at_);
+  if (!checkers_.empty()) tell_all(checkers_, checkers_at_);
+  for (const Member& each : meters_) tell(*each.listener);
+}
+
+void Checks::crashed(std::size_t group, NodeId node, Time at) {
+  tell_listeners_of(group, [&](FactListener& each) { each.crashed(node, at); });
 }
 
 void Checks::settled(std::size_t group, Slot first, Slot end) {
@@ -233,11 +244,7 @@ std::uint64_t Checks::bytes_held() const {
 }
 
 void Checks::clock_changed(std::size_t group, NodeId node, const ClockChange& change) {
-  for (const auto* members : {&trackers_, &checkers_, &meters_}) {
-    for (const Member& each : *members) {
-      if (each.scope.contains(group)) each.listener->clock_changed(node, change);
-    }
-  }
+  tell_listeners_of(group, [&](FactListener& each) { each.clock_changed(node, change); });
 }
 
 void Checks::fault_changed(const FaultPeriod& period, Time at) {

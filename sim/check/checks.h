@@ -119,6 +119,9 @@ class Checks {
   using Handler = Subscriptions::Handler;
   class Wiring;
 
+  template <class Tell>
+  void tell_listeners_of(std::size_t group, const Tell& tell) const;
+
   // The handlers for one kind of fact in one group: three lists in handlers_, each of which ends
   // where the next begins.
   struct Route {

@@ -91,9 +91,14 @@ bool Voters::can_go_on(std::vector<NodeId> nodes) const {
   });
   std::vector<NodeId> left;
   while (!nodes.empty()) {
-    std::copy_if(nodes.begin(), nodes.end(), std::back_inserter(left), [&](NodeId node) {
-      return is_quorum(Phase::one, nodes, node) && is_quorum(Phase::two, nodes, node);
-    });
+    std::optional<bool> of_all;  // the answer for every node that counts the whole group
+    for (const NodeId node : nodes) {
+      const bool goes_on = of_all && counts_all(node) ? *of_all
+                                                      : is_quorum(Phase::one, nodes, node) &&
+                                                            is_quorum(Phase::two, nodes, node);
+      if (counts_all(node)) of_all = goes_on;
+      if (goes_on) left.push_back(node);
+    }
     if (left.size() == nodes.size()) return true;
     std::swap(nodes, left);
     left.clear();

@@ -15,21 +15,13 @@
 
 namespace ballast {
 
-struct Link {
-  NodeId from;
-  NodeId to;
-  friend constexpr auto operator<=>(const Link&, const Link&) = default;
-};
-
 // Records the changes that a fault has made, so that its end undoes exactly those.
 struct AppliedFault {
   FaultAction action;  // resolved: every selector names nodes
   bool ends = false;   // the fault has a duration
   bool ended = false;
-  std::vector<Link> links;                                    // the links that the fault cuts
-  bool links_cut = false;                                     // whether they are cut now
-  Time begun;                                                 // swizzle: the start time
-  std::vector<std::vector<LinkConditionId>> link_conditions;  // a swizzle has one list per span
+  LinkSet links;                         // flap
+  std::vector<LinkFaultId> link_faults;  // a swizzle has one for each span
   std::vector<NodeId> nodes;
   std::vector<Life> lives;              // pause: the life of each node; 0 if the node was down
   std::vector<Time> clocks;             // pause: each node's clock when the pause began
@@ -81,12 +73,10 @@ std::optional<std::uint32_t> find_timer(const World& world, NodeId node, std::st
 // Imposes a condition on each of the nodes, until the fault ends.
 void impose(FaultContext& context, const Selector& nodes, const NodeCondition& condition);
 
-// Cuts or heals the fault's links. Does nothing if they are in that state already.
-void change_links(FaultContext& context, bool cut);
-// Imposes a condition on links; lifts all link conditions that the fault has imposed.
+// Imposes a condition on links; lifts all cuts and link conditions of the fault.
 std::optional<Duration> impose(const LinkCondition& condition, const OnLinks& on,
                                FaultContext& context);
-void lift_conditions(FaultContext& context);
+void lift_link_faults(FaultContext& context);
 
 // begin() applies a fault and returns the delay until wake() should be called, if ever. wake()
 // returns the next such delay. end() undoes the remaining changes.

@@ -1,50 +1,13 @@
 // Applies the faults that impose conditions on links.
-#include <algorithm>
-#include <iterator>
-
 #include "sim/fault/act.h"
 
 namespace ballast {
 namespace {
 
-std::vector<NodeId> all_nodes(const World& world) {
-  std::vector<NodeId> nodes;
-  for (std::uint32_t i = 1; i <= world.node_count(); ++i) nodes.push_back({i});
-  return nodes;
-}
-
-void add_links(std::vector<Link>& links, const std::vector<NodeId>& from,
-               const std::vector<NodeId>& to) {
-  for (const NodeId a : from) {
-    for (const NodeId b : to) {
-      if (a != b) links.push_back({a, b});
-    }
-  }
-}
-
-// The selected links, sorted and without duplicates. A routed pair is left out if one of its hops
-// is selected, because its messages meet the fault there.
-std::vector<Link> links_of(const OnLinks& on, const World& world) {
-  const std::vector<NodeId> all = all_nodes(world);
-  std::vector<Link> links;
-  if (on.nodes) {
-    add_links(links, nodes_of(*on.nodes), all);
-    add_links(links, all, nodes_of(*on.nodes));
-  } else {
-    add_links(links, on.from ? nodes_of(*on.from) : all, on.to ? nodes_of(*on.to) : all);
-  }
-  std::stable_sort(links.begin(), links.end());
-  links.erase(std::unique(links.begin(), links.end()), links.end());
-  const auto is_selected = [&](NodeId here, NodeId next) {
-    return std::binary_search(links.begin(), links.end(), Link{here, next});
-  };
-  std::vector<Link> kept;
-  for (const Link& link : links) {
-    const Network& network = world.network();
-    if (network.is_edge(link.from, link.to) || !network.any_hop(link.from, link.to, is_selected))
-      kept.push_back(link);
-  }
-  return kept;
+LinkSet links_of(const OnLinks& on, const World& world) {
+  const NodeSet all = NodeSet::first(world.node_count());
+  if (on.nodes) return LinkSet::between(nodes_of(*on.nodes), all);
+  return {on.from ? nodes_of(*on.from) : all, on.to ? nodes_of(*on.to) : all};
 }
 
 // Begins and ends the clogs that are due at `elapsed`. Returns the delay until the next change.
@@ -55,16 +18,14 @@ Wake swizzle_at(const Swizzle& swizzle, Duration elapsed, FaultContext& context)
   };
   for (std::size_t i = 0; i < swizzle.spans->size(); ++i) {
     const ClogSpan& span = (*swizzle.spans)[i];
-    std::vector<LinkConditionId>& clogs = context.applied().link_conditions[i];
+    LinkFaultId& clog = context.applied().link_faults[i];
     if (span.end == elapsed) {
-      for (const LinkConditionId& clog : std::exchange(clogs, {})) context.world.lift(clog);
+      context.world.lift(std::exchange(clog, {}));
     } else if (span.begin == elapsed) {
       OnLinks on;
       (span.to ? on.from : on.nodes) = Selector::of({span.node});
       if (span.to) on.to = Selector::of({span.to});
-      for (const Link& link : links_of(on, context.world)) {
-        clogs.push_back(context.world.impose(link.from, link.to, condition::Clog{}));
-      }
+      clog = context.world.impose(links_of(on, context.world), condition::Clog{});
     }
     look_ahead(span.begin);
     look_ahead(span.end);
@@ -77,27 +38,23 @@ Wake swizzle_at(const Swizzle& swizzle, Duration elapsed, FaultContext& context)
 Wake impose(const LinkCondition& condition, const OnLinks& on, FaultContext& context) {
   // A condition without effect must not create an event.
   if (!acts(condition)) return std::nullopt;
-  std::vector<LinkConditionId>& imposed = context.applied().link_conditions.emplace_back();
-  for (const Link& link : links_of(on, context.world)) {
-    imposed.push_back(context.world.impose(link.from, link.to, condition));
-  }
+  context.applied().link_faults.push_back(
+      context.world.impose(links_of(on, context.world), condition));
   return std::nullopt;
 }
 
-void lift_conditions(FaultContext& context) {
-  for (const auto& some : std::exchange(context.applied().link_conditions, {})) {
-    for (const LinkConditionId& id : some) context.world.lift(id);
-  }
+void lift_link_faults(FaultContext& context) {
+  for (const LinkFaultId id : std::exchange(context.applied().link_faults, {}))
+    context.world.lift(id);
 }
 
 Wake begin(const Swizzle& swizzle, FaultContext& context) {
-  context.applied().link_conditions.resize(swizzle.spans->size());
-  context.applied().begun = context.world.now();
+  context.applied().link_faults.resize(swizzle.spans->size());
   return swizzle_at(swizzle, {}, context);
 }
 
 Wake wake(const Swizzle& swizzle, FaultContext& context) {
-  return swizzle_at(swizzle, context.world.now() - context.applied().begun, context);
+  return swizzle_at(swizzle, context.world.now() - context.applied().since, context);
 }
 
 // Clogs begin in the first half of `over` and end in the second, so `over` is at least 2 ns. Every

@@ -47,8 +47,7 @@ void restart(FaultContext& context) {
 }  // namespace
 
 void undo(FaultContext& context) {
-  change_links(context, false);
-  lift_conditions(context);
+  lift_link_faults(context);
   std::vector<ConditionId> conditions;
   conditions.swap(context.applied().conditions);
   for (const ConditionId condition : conditions) context.world.lift(condition);

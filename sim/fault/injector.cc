@@ -215,6 +215,7 @@ bool FaultInjector::may_have_target(const Waiting& waiting, const World& world) 
   const std::size_t index = waiting.firing.index;
   if (waiting.failed_at != changes(world) || needs_[index].any_event) return true;
   for (const NodeId node : waiting.without_timer) {
+    if (!world.is_up(node)) continue;
     if (find_timer(world, node, schedule_[index].action.get<FireTimer>().timer)) return true;
   }
   return false;

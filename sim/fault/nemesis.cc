@@ -159,8 +159,13 @@ FaultAction FamilyGenerator::split() {
   return split;
 }
 
+// A ring, a chain, a star and a swizzle list every node, or every pair. They are aimed at quorums,
+// and would cost a larger group more than its traffic does.
+constexpr std::uint32_t max_listed_nodes = 64;
+
 FaultAction FamilyGenerator::shape() {
-  switch (random_.below(7)) {
+  constexpr std::uint64_t shapes = 7;
+  switch (context_.members > max_listed_nodes ? shapes : random_.below(shapes)) {
     case 0:
       return MajoritiesRing{};
     case 1:
@@ -230,7 +235,7 @@ FaultAction FamilyGenerator::network(Family family) {
     corrupt.detected = false;
     return at(corrupt);
   }
-  if (context_.members > 2 && one_in(3)) return Swizzle{};
+  if (context_.members > 2 && context_.members <= max_listed_nodes && one_in(3)) return Swizzle{};
   return at(LinkClog{});
 }
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "sim/base/assert.h"
+#include "sim/base/sort.h"
 #include "sim/kernel/network.h"
 
 namespace ballast {
@@ -47,8 +48,9 @@ struct Transit {
   std::vector<Time>& late;  // replays
   // For each copy, its arrival less its delay on this link.
   std::array<Time, Delivery::most> entered{now, now, now, now};
-  Duration wait{};     // until it has left the link's queues
-  Duration sending{};  // the part of `wait` in which it is being sent
+  Duration wait{};        // until it has left the link's queues
+  Duration sending{};     // the part of `wait` in which it is being sent
+  std::uint64_t key = 0;  // of the streams of the present condition
 
   void lose(DropReason reason) {
     delivery.arrivals = 0;
@@ -56,171 +58,161 @@ struct Transit {
   }
 
   // The condition's random word number `which` for this message: each kind of decision has its own.
-  std::uint64_t drawn(const ImpairedLink::Imposed& imposed, std::uint64_t which) const {
-    return draw(imposed.key ^ flow, number * 4 + which);
+  std::uint64_t drawn(std::uint64_t which) const { return draw(key ^ flow, number * 4 + which); }
+  void pass(LinkFault& fault, std::uint64_t seed) {
+    const std::uint64_t link = std::uint64_t{from.value} << 32 | to.value;
+    key = stream_key(seed, Purpose::link_condition, mix(fault.identity ^ mix(link)));
+    std::visit(
+        [&]<class Condition>(const Condition& held) {
+          bool has_acted = false;
+          if constexpr (std::is_same_v<Condition, condition::Loss>) {
+            std::optional<bool> forgotten;
+            has_acted = act(held, held.correlation.is_zero() ? forgotten : fault.states[link].bad);
+          } else if constexpr (std::is_same_v<Condition, condition::Bandwidth>) {
+            has_acted = delivery.arrivals > 0 && act(held, fault.states[link]);
+          } else {
+            has_acted = delivery.arrivals > 0 && act(held);
+          }
+          if (has_acted) delivery.acted |= condition_bit<Condition>();
+        },
+        *fault.condition);
+  }
+
+  bool act(const condition::Delay& delay) {
+    for (std::size_t i = 0; i < delivery.arrivals; ++i) {
+      const Duration span = times(delivery.at[i] - entered[i], delay.factor);
+      delivery.at[i] = saturating_add(saturating_add(entered[i], span), delay.add.at(drawn(i)));
+    }
+    return true;
   }
   // The loss chain advances with every message of the link, including those that a cut or another
   // condition dropped. Other faults therefore do not affect the chain.
-  void advance_chain(ImpairedLink::Imposed& imposed, const condition::Loss& loss) const {
-    if (imposed.bad.has_value() && loss.correlation.happens(drawn(imposed, 0))) return;
-    imposed.bad = loss.rate.happens(drawn(imposed, 1));
-  }
-  void pass(ImpairedLink& link) {
-    for (ImpairedLink::Imposed& imposed : link.imposed) {
-      std::visit(
-          [&](const auto& held) {
-            using Condition = std::remove_cvref_t<decltype(held)>;
-            if constexpr (std::is_same_v<Condition, condition::Loss>) advance_chain(imposed, held);
-            if (delivery.arrivals == 0 || !act(imposed, held)) return;
-            delivery.acted =
-                static_cast<std::uint16_t>(delivery.acted | condition_bit<Condition>());
-          },
-          imposed.condition);
-    }
-  }
-
-  bool act(const ImpairedLink::Imposed& imposed, const condition::Delay& delay) {
-    for (std::size_t i = 0; i < delivery.arrivals; ++i) {
-      const Duration span = times(delivery.at[i] - entered[i], delay.factor);
-      delivery.at[i] =
-          saturating_add(saturating_add(entered[i], span), delay.add.at(drawn(imposed, i)));
-    }
+  bool act(const condition::Loss& loss, std::optional<bool>& bad) {
+    if (!bad.has_value() || !loss.correlation.happens(drawn(0))) bad = loss.rate.happens(drawn(1));
+    if (!*bad || delivery.arrivals == 0) return false;
+    lose(DropReason::lost);
     return true;
   }
-  bool act(const ImpairedLink::Imposed& imposed, const condition::Loss&) {
-    if (*imposed.bad) lose(DropReason::lost);
-    return *imposed.bad;
-  }
-  bool act(const ImpairedLink::Imposed& imposed, const condition::Duplicate& duplicate) {
-    if (!duplicate.rate.happens(drawn(imposed, 0))) return false;
+  bool act(const condition::Duplicate& duplicate) {
+    if (!duplicate.rate.happens(drawn(0))) return false;
     if (delivery.arrivals < Delivery::most) entered[delivery.arrivals] = entered[0];
-    add_arrival(delivery,
-                saturating_add(entered[0], network.copy_delay(from, to, drawn(imposed, 1))));
+    add_arrival(delivery, saturating_add(entered[0], network.copy_delay(from, to, drawn(1))));
     return true;
   }
-  bool act(const ImpairedLink::Imposed& imposed, const condition::Replay& replay) {
-    if (!replay.rate.happens(drawn(imposed, 0))) return false;
-    late.push_back(saturating_add(entered[0], replay.delay.at(drawn(imposed, 1))));
+  bool act(const condition::Replay& replay) {
+    if (!replay.rate.happens(drawn(0))) return false;
+    late.push_back(saturating_add(entered[0], replay.delay.at(drawn(1))));
     return true;
   }
-  bool act(const ImpairedLink::Imposed& imposed, const condition::Reorder& reorder) {
-    if (!reorder.share.happens(drawn(imposed, 0))) return false;
+  bool act(const condition::Reorder& reorder) {
+    if (!reorder.share.happens(drawn(0))) return false;
     const auto choices = static_cast<std::uint64_t>(reorder.window.ns) + 1;
-    const Duration extra{static_cast<std::int64_t>(scale(drawn(imposed, 1), choices))};
+    const Duration extra{static_cast<std::int64_t>(scale(drawn(1), choices))};
     for (std::size_t i = 0; i < delivery.arrivals; ++i) {
       delivery.at[i] = saturating_add(delivery.at[i], extra);
     }
     return true;
   }
   // Undetected damage is done by the world, which counts it if the message has a field to damage.
-  bool act(const ImpairedLink::Imposed& imposed, const condition::Corrupt& corrupt) {
-    if (!corrupt.rate.happens(drawn(imposed, 0))) return false;
+  bool act(const condition::Corrupt& corrupt) {
+    if (!corrupt.rate.happens(drawn(0))) return false;
     if (corrupt.detected) {
       lose(DropReason::corrupted);
     } else {
-      delivery.damage = drawn(imposed, 1) | 1;
+      delivery.damage = drawn(1) | 1;
     }
     return corrupt.detected;
   }
-  bool act(const ImpairedLink::Imposed&, const condition::Clog&) { return false; }
-  bool act(ImpairedLink::Imposed& imposed, const condition::Bandwidth& link) {
+  bool act(const condition::Clog&) { return false; }
+  bool act(const condition::Bandwidth& link, LinkFault::State& state) {
     const Time ready = saturating_add(now, wait);
-    Ring<Time>& queue = imposed.departures;
+    Ring<Time>& queue = state.departures;
     while (!queue.empty() && queue.front() <= ready) queue.pop();
     const Ratio fullness{queue.size(), std::max<std::uint64_t>(link.queue, 1)};
-    const bool early = link.overflow == Overflow::random && fullness.happens(drawn(imposed, 0));
+    const bool early = link.overflow == Overflow::random && fullness.happens(drawn(0));
     if (link.queue > 0 && (queue.size() >= link.queue || early)) {
       lose(DropReason::overflow);
       return true;
     }
-    const Time begun = std::max(imposed.free, ready);
-    imposed.free = saturating_add(begun, transmission(bytes, link.rate));
-    sending += imposed.free - begun;
-    queue.push(imposed.free);
-    wait = imposed.free - now;
+    const Time begun = std::max(state.free, ready);
+    state.free = saturating_add(begun, transmission(bytes, link.rate));
+    sending += state.free - begun;
+    queue.push(state.free);
+    wait = state.free - now;
     return true;
   }
 };
 
 }  // namespace
 
-std::uint64_t Network::condition_key(const ImpairedLink& link, const LinkCondition& condition,
-                                     NodeId from, NodeId to, Time now) const {
+LinkFaultId Network::impose(LinkSet links, Time now, LinkCondition condition) {
   // Conditions of the same kind and start time are distinguished by their order.
-  const auto twins = std::count_if(
-      link.imposed.begin(), link.imposed.end(), [&](const ImpairedLink::Imposed& other) {
-        return other.condition.index() == condition.index() && other.since == now;
-      });
+  const auto twins = std::ranges::count_if(faults_, [&](const LinkFault& other) {
+    return other.since == now && other.condition && other.condition->index() == condition.index() &&
+           other.links.intersects(links);
+  });
   std::uint64_t identity = mix(static_cast<std::uint64_t>(now.ns));
-  identity = mix(identity ^ condition.index());
-  identity = mix(identity + static_cast<std::uint64_t>(twins));
-  return stream_key(seed_, Purpose::link_condition, mix(identity ^ mix(entity(from, to))));
+  identity = mix(mix(identity ^ condition.index()) + static_cast<std::uint64_t>(twins));
+  return add({{}, std::move(links), std::move(condition), now, identity});
 }
 
-LinkConditionId Network::impose(NodeId from, NodeId to, Time now, LinkCondition condition) {
-  SIM_ASSERT(from != to, "a node has no link to itself");
-  Link& used = link(from, to);
-  impairments_ += used.impaired ? 0 : 1;
-  used.impaired = true;
-  ImpairedLink& impaired = impaired_[index(from, to)];
-  ImpairedLink::Imposed imposed;
-  imposed.number = next_condition_++;
-  imposed.since = now;
-  imposed.key = condition_key(impaired, condition, from, to, now);
-  if (std::holds_alternative<condition::Clog>(condition)) ++impaired.clogs;
-  imposed.condition = std::move(condition);
-  impaired.imposed.push_back(std::move(imposed));
-  return {from, to, impaired.imposed.back().number};
+LinkFaultId Network::add(LinkFault fault) {
+  fault.id = {++version_};
+  cuts_ += !fault.condition;
+  clogs_ += fault.is_clog();
+  return faults_.emplace_back(std::move(fault)).id;
 }
 
-std::vector<LinkConditionId> Network::conditions(NodeId from, NodeId to) const {
-  std::vector<LinkConditionId> all;
-  if (!is_impaired(from, to)) return all;
-  for (const ImpairedLink::Imposed& imposed : impaired_.find(index(from, to))->imposed) {
-    all.push_back({from, to, imposed.number});
+LinkFault Network::lift(LinkFaultId id, const LinkSet& rest) {
+  const auto found = std::ranges::lower_bound(faults_, id, {}, &LinkFault::id);
+  SIM_ASSERT(found != faults_.end() && found->id == id,
+             "a fault is lifted once, after it was imposed");
+  LinkFault before{id, std::exchange(found->links, rest), found->condition};
+  ++version_;
+  if (!rest.empty()) return before;
+  cuts_ -= !before.condition;
+  clogs_ -= before.is_clog();
+  faults_.erase(found);
+  return before;
+}
+
+// A condition leaves out a routed pair if it has one of its hops, because the messages meet it
+// there.
+bool Network::acts_on(const LinkFault& fault, NodeId from, NodeId to) const {
+  if (!fault.links.contains(from, to)) return false;
+  return !has_routes() || !fault.condition || is_edge(from, to) ||
+         !any_hop(from, to,
+                  [&](NodeId here, NodeId next) { return fault.links.contains(here, next); });
+}
+
+Network::Harm Network::find_harm(NodeId from, NodeId to) const {
+  Harm harm;
+  for (const LinkFault& fault : faults_) {
+    if (!acts_on(fault, from, to)) continue;
+    (!fault.condition ? harm.cut : fault.is_clog() ? harm.clogged : harm.impaired) = true;
   }
-  return all;
+  return harm;
 }
 
-LinkCondition Network::lift(const LinkConditionId& id) {
-  ImpairedLink& impaired = impaired_[index(id.from, id.to)];
-  const auto at = std::find_if(
-      impaired.imposed.begin(), impaired.imposed.end(),
-      [&](const ImpairedLink::Imposed& imposed) { return imposed.number == id.number; });
-  SIM_ASSERT(at != impaired.imposed.end(), "a condition is lifted once, after it was imposed");
-  LinkCondition condition = std::move(at->condition);
-  impaired.imposed.erase(at);
-  if (std::holds_alternative<condition::Clog>(condition)) --impaired.clogs;
-  if (impaired.imposed.empty()) {
-    link(id.from, id.to).impaired = false;
-    --impairments_;
-  }
-  return condition;
+std::uint64_t Network::bytes_held() const {
+  std::uint64_t bytes = links_.size() * 80 + clogged_.size() * 80;
+  for (const LinkFault& fault : faults_)
+    bytes += (2 + fault.links.blocks().size() + fault.states.size()) * 128;
+  return bytes;
 }
 
-bool Network::is_route_clogged(NodeId from, NodeId to) const {
-  const auto has_clog = [this](NodeId here, NodeId next) {
-    return link(here, next).impaired && impaired_.find(index(here, next))->clogs > 0;
-  };
-  return (has_clog(from, to) && !link(from, to).is_bypassed()) || any_hop(from, to, has_clog);
-}
-
-void Network::hold_back(NodeId from, NodeId to, std::uint32_t arrival) {
-  if (link(from, to).routed) return held_on_routes_.push_back({from, to, arrival});
-  impaired_[index(from, to)].held.push_back(arrival);
-}
-
-std::vector<std::uint32_t> Network::released(NodeId from, NodeId to) {
-  ImpairedLink& impaired = impaired_[index(from, to)];
-  if (impaired.clogs > 0) return {};
-  std::vector<std::uint32_t> arrivals = std::exchange(impaired.held, {});
-  for (const RoutedArrival& held : std::exchange(held_on_routes_, {})) {
-    if (is_clogged(held.from, held.to)) {
-      held_on_routes_.push_back(held);
-    } else {
-      arrivals.push_back(held.arrival);
-    }
-  }
+std::vector<std::uint32_t> Network::released(const LinkSet& unclogged) {
+  std::vector<CloggedArrival> free;
+  std::erase_if(clogged_, [&](const CloggedArrival& each) {
+    if ((!has_routes() && !unclogged.contains(each.from, each.to)) ||
+        is_clogged(each.from, each.to))
+      return false;
+    free.push_back(each);
+    return true;
+  });
+  sort_by(free, [](const CloggedArrival& each) { return entity(each.from, each.to); });
+  std::vector<std::uint32_t> arrivals;
+  for (const CloggedArrival& each : free) arrivals.push_back(each.arrival);
   return arrivals;
 }
 
@@ -241,13 +233,15 @@ void Network::impair(NodeId from, NodeId to, std::uint64_t number, Time now, std
   std::vector<Time> late;
   Time dequeued = now;
   const auto pass = [&](Transit& transit) {
-    transit.pass(impaired_[index(transit.from, transit.to)]);
+    for (LinkFault& fault : faults_) {
+      if (fault.condition && acts_on(fault, transit.from, transit.to)) transit.pass(fault, seed_);
+    }
     dequeued = std::max(saturating_add(dequeued, transit.sending), now + transit.wait);
   };
   std::uint64_t hop = 0;
   for_each_hop(from, to, [&](NodeId here, NodeId next) {
     ++hop;
-    if (!link(here, next).impaired) return;
+    if (!harm(here, next).impaired) return;
     Transit transit{number, mix(entity(from, to)), now, bytes, *this, here, next, delivery, late};
     const Duration delay =
         profile(here, next).latency.at(hop_word(Purpose::hop_delay, from, to, hop, number));
@@ -256,7 +250,7 @@ void Network::impair(NodeId from, NodeId to, std::uint64_t number, Time now, std
     }
     pass(transit);
   });
-  if (link(from, to).impaired && !link(from, to).is_bypassed()) {
+  if (harm(from, to).impaired && !link(from, to).is_bypassed()) {
     Transit transit{number, 0, now, bytes, *this, from, to, delivery, late};
     pass(transit);
   }

@@ -4,7 +4,7 @@
 // all other draws unchanged.
 //
 // A routed message meets the conditions of each hop in turn, and then those of its own pair of
-// nodes. A node's messages to itself use no link.
+// nodes that it has not met yet. A node's messages to itself use no link.
 #pragma once
 
 #include <array>
@@ -17,6 +17,8 @@
 
 #include "sim/base/describe.h"
 #include "sim/base/distribution.h"
+#include "sim/base/hash_map.h"
+#include "sim/base/link_set.h"
 #include "sim/base/rate.h"
 #include "sim/base/ring.h"
 
@@ -160,27 +162,26 @@ constexpr std::uint16_t condition_bit() {
 // Whether the condition can have an effect. A loss rate of zero, for example, cannot.
 bool acts(const LinkCondition& condition);
 
-// Names a condition that is in force, so that it can be lifted.
-struct LinkConditionId {
-  NodeId from;
-  NodeId to;
-  std::uint64_t number = 0;
-};
+// Names a cut or a condition that is in force, so that it can be lifted; 0 for none.
+using LinkFaultId = Id<struct LinkFaultTag, std::uint64_t>;
 
-// The conditions of one link and their state.
-struct ImpairedLink {
-  struct Imposed {
-    std::uint64_t number = 0;  // of its LinkConditionId
-    Time since;
-    std::uint64_t key = 0;  // of its streams
-    LinkCondition condition;
+// A cut or a condition, as one rule for all its links.
+struct LinkFault {
+  struct State {
     std::optional<bool> bad;  // Loss: the state of the chain, from the first message on
     Time free;                // Bandwidth: when the link becomes idle
     Ring<Time> departures;    // Bandwidth: when each queued message leaves
   };
-  std::vector<Imposed> imposed;
-  std::uint32_t clogs = 0;
-  std::vector<std::uint32_t> held;  // event slots of the clogged direct arrivals, in order
+
+  LinkFaultId id;
+  LinkSet links;
+  std::optional<LinkCondition> condition;  // nothing for a cut
+  Time since = {};
+  std::uint64_t identity = 0;  // keys its streams
+  // Only for the links that a message has used, and only if the condition has a memory.
+  HashMap<std::uint64_t, State> states = {};
+
+  bool is_clog() const { return condition && std::holds_alternative<condition::Clog>(*condition); }
 };
 
 }  // namespace ballast

@@ -5,6 +5,7 @@
 #include <bit>
 #include <cstddef>
 #include <cstdint>
+#include <numeric>
 #include <vector>
 
 #include "sim/base/slab.h"
@@ -41,12 +42,14 @@ class LinkTable {
 
   std::size_t size() const { return all_.size() + used_.in_use(); }
 
-  template <class Visit>
-  void for_each(Visit&& visit) {
-    for (std::size_t number = 0; number < all_.size(); ++number) visit(number, all_[number]);
+  // The numbers of the links that have an element, in no particular order.
+  std::vector<std::uint64_t> numbers() const {
+    std::vector<std::uint64_t> all(all_.size());
+    std::iota(all.begin(), all.end(), 0);
     for (const Place& place : places_) {
-      if (place.number != none) visit(place.number, used_[place.at]);
+      if (place.number != none) all.push_back(place.number);
     }
+    return all;
   }
 
  private:

@@ -30,12 +30,19 @@ NodeId Network::router(std::string_view name) const {
 
 void Network::reseed(std::uint64_t seed) {
   seed_ = seed;
-  links_.for_each([](std::uint64_t, Link& link) { link.has_key = false; });
-  for (auto& [number, link] : impaired_) {
-    for (ImpairedLink::Imposed& imposed : link.imposed) {
-      imposed.key = mix(imposed.key ^ mix(seed));
-    }
+  for (const std::uint64_t number : links_.numbers()) links_[number].has_key = false;
+}
+
+Time Network::last_arrival(const NodeSet& among) const {
+  Time last;
+  const auto has = [&](std::uint64_t place) {
+    return among.contains({static_cast<std::uint32_t>(place + 1)});
+  };
+  for (const std::uint64_t number : links_.numbers()) {
+    const Time arrival = links_[number].last_arrival;
+    if (arrival > last && has(number / nodes_) && has(number % nodes_)) last = arrival;
   }
+  return last;
 }
 
 std::uint16_t Network::add_profile(LinkProfile profile) {
@@ -48,30 +55,19 @@ const LinkProfile& Network::profile(NodeId from, NodeId to) const {
   return profiles_[link(from, to).profile];
 }
 
-void Network::heal(NodeId from, NodeId to) {
-  Link& healed = link(from, to);
-  SIM_ASSERT(healed.cuts > 0, "a link is healed only as often as it was cut");
-  --healed.cuts;
-  --cuts_;
+bool Network::route_has(bool Harm::*kind, NodeId from, NodeId to) const {
+  if (!has_routes()) return harm(from, to).*kind;
+  return (harm(from, to).*kind && !link(from, to).is_bypassed()) ||
+         any_hop(from, to, [&](NodeId here, NodeId next) { return harm(here, next).*kind; });
 }
 
-bool Network::has_cut_hop(NodeId from, NodeId to) const {
-  return any_hop(from, to, [this](NodeId here, NodeId next) { return link(here, next).cuts > 0; });
-}
-
-bool Network::is_route_cut(NodeId from, NodeId to) const {
-  const Link& own = link(from, to);
-  return (own.cuts > 0 && !own.is_bypassed()) || has_cut_hop(from, to);
-}
-
-std::vector<std::pair<NodeId, NodeId>> Network::severed_pairs() const {
-  std::vector<std::pair<NodeId, NodeId>> pairs;
-  for (NodeId from{1}; from.value <= ends_ && cuts_ > 0; from = from.next()) {
-    for (NodeId to{1}; to.value <= ends_; to = to.next()) {
-      if (has_cut_hop(from, to)) pairs.emplace_back(from, to);
-    }
+LinkSet Network::severed_pairs() const {
+  std::vector<LinkBlock> hops;
+  for (const LinkFault& fault : faults_) {
+    if (!fault.condition)
+      hops.insert(hops.end(), fault.links.blocks().begin(), fault.links.blocks().end());
   }
-  return pairs;
+  return routed_over(LinkSet(std::move(hops)));
 }
 
 std::optional<Network> Network::with_first_routes() const {
@@ -86,12 +82,17 @@ std::optional<Network> Network::with_first_routes() const {
   return first;
 }
 
-std::optional<Time> Network::announce(NodeId from, NodeId to, Time now) {
-  if (!convergence_ || !is_edge(from, to)) return std::nullopt;
+std::optional<Time> Network::announce(const LinkSet& links, Time now) {
+  if (!convergence_) return std::nullopt;
   const Time due = saturating_add(now, *convergence_);
   const bool is_first = announcements_.empty() || announcements_.back().due < due;
-  announcements_.push({due, from, to, cuts(from, to) > 0});
-  return is_first ? std::optional(due) : std::nullopt;
+  const std::size_t before = announcements_.size();
+  for (const WeightedEdge& edge : edges_) {
+    for (const auto& [from, to] : {std::pair(edge.a, edge.b), std::pair(edge.b, edge.a)}) {
+      if (links.contains(from, to)) announcements_.push({due, from, to, harm(from, to).cut});
+    }
+  }
+  return is_first && announcements_.size() > before ? std::optional(due) : std::nullopt;
 }
 
 std::optional<std::pair<NodeId, NodeId>> Network::converge(Time limit) {
@@ -106,24 +107,28 @@ std::optional<std::pair<NodeId, NodeId>> Network::converge(Time limit) {
 }
 
 // The routes to one node form a tree, so each node's answer is that of its next hop.
-std::vector<std::pair<NodeId, NodeId>> Network::routed_over(NodeId here, NodeId next) const {
-  std::vector<std::pair<NodeId, NodeId>> pairs;
-  if (link(here, next).routed || !link(here, next).via) return pairs;
-  for (NodeId to{1}; to.value <= nodes_; to = to.next()) {
-    if (link(here, to).via != next) continue;
+LinkSet Network::routed_over(const LinkSet& hops) const {
+  std::vector<LinkBlock> blocks;
+  for (NodeId to{1}; to.value <= ends_; to = to.next()) {
     std::vector<std::optional<bool>> passes(nodes_ + 1);
     passes[0] = passes[to.value] = false;
-    passes[here.value] = true;
-    for (NodeId from{1}; from.value <= nodes_; from = from.next()) {
+    std::vector<NodeId> senders;
+    for (NodeId from{1}; from.value <= ends_; from = from.next()) {
       NodeId known = from;
-      while (!passes[known.value].has_value()) known = link(known, to).via;
-      for (NodeId on = from; on != known; on = link(on, to).via) {
+      while (!passes[known.value].has_value() && !hops.contains(known, link(known, to).via))
+        known = link(known, to).via;
+      passes[known.value] = passes[known.value].value_or(true);
+      for (NodeId on = from; on != known; on = link(on, to).via)
         passes[on.value] = passes[known.value];
-      }
-      if (*passes[from.value] && link(from, to).routed) pairs.emplace_back(from, to);
+      if (*passes[from.value] && link(from, to).routed) senders.push_back(from);
+    }
+    if (!blocks.empty() && blocks.back().from == NodeSet(senders)) {
+      blocks.back().to = blocks.back().to | to;
+    } else {
+      blocks.push_back({senders, to});
     }
   }
-  return pairs;
+  return LinkSet(std::move(blocks));
 }
 
 // Arrival times must differ, because events of the same instant may be shuffled.
@@ -148,7 +153,7 @@ Delivery Network::send_slow(NodeId from, NodeId to, Time now, std::uint64_t byte
 
 Delivery Network::send_directly(NodeId from, NodeId to, Link& used, std::uint64_t number,
                                 Time now) const {
-  if (used.cuts > 0) return {0, DropReason::cut, 0, {}, 0};
+  if (used.harm.cut) return {0, DropReason::cut, 0, {}, 0};
   const Behaviour& behaviour = profiles_[used.profile];
   if (!behaviour.loss.is_zero() &&
       behaviour.loss.happens(draw(stream_key(seed_, Purpose::loss, entity(from, to)), number))) {

@@ -11,7 +11,6 @@
 
 #include "sim/base/describe.h"
 #include "sim/base/distribution.h"
-#include "sim/base/flat_map.h"
 #include "sim/base/random.h"
 #include "sim/kernel/link_conditions.h"
 #include "sim/kernel/link_table.h"
@@ -51,8 +50,11 @@ struct Delivery {
 // network: a node that is down or paused still passes messages on. Routers are numbered after the
 // nodes.
 //
-// Invariants: cuts_ is the sum of the cuts of all links, and impairments_ counts the links that
-// have conditions. A route has no loop. Arrivals on a fifo link are strictly ascending.
+// A fault is one rule for a set of links. A link looks up the rules when a message uses it, and
+// remembers the result until they change.
+//
+// Invariants: the faults are ascending by id. A route has no loop. Arrivals on a fifo link are
+// strictly ascending.
 class Network {
  public:
   Network() = default;
@@ -64,7 +66,8 @@ class Network {
   NodeId router(std::string_view name) const;
   bool is_router(NodeId id) const { return id.value > nodes_ - routers_.size(); }
   bool has_routers() const { return !routers_.empty(); }
-  std::uint64_t links_in_use() const { return links_.size(); }
+  bool has_routes() const { return ends_ > 0; }
+  std::uint64_t bytes_held() const;
 
   // Adds a link profile and returns its number, from 1 to 65,535. Profile 0 is the mesh's.
   std::uint16_t add_profile(LinkProfile profile);
@@ -81,22 +84,25 @@ class Network {
   // `convergence`, the routes learn of each cut or healed edge that much later.
   void start_routing(std::uint32_t ends, std::optional<Duration> convergence);
   bool is_edge(NodeId from, NodeId to) const { return link(from, to).is_edge; }
-  // Call this after cut() or heal(). Returns when to call converge(), unless the routes need not
-  // learn of the change or a call at that time has been asked for already.
-  std::optional<Time> announce(NodeId from, NodeId to, Time now);
+  // Call this after the links were cut or healed. Returns when to call converge(), unless the
+  // routes need not learn of the change or a call at that time has been asked for already.
+  std::optional<Time> announce(const LinkSet& links, Time now);
   // Lets the routes learn of the changes that are due by `limit`. Returns the first link among
   // them, or nothing if there is none.
   std::optional<std::pair<NodeId, NodeId>> converge(Time limit);
   // A copy whose routes know of no cut; nothing if these routes know of none.
   std::optional<Network> with_first_routes() const;
-  // The pairs of nodes whose route has a cut hop, ascending.
-  std::vector<std::pair<NodeId, NodeId>> severed_pairs() const;
+  // The pairs of nodes whose route has a cut hop.
+  LinkSet severed_pairs() const;
 
   // Sets the next hop from `from` towards `to`; no node means unreachable. Delays add up along a
   // route, and each hop may lose the message.
   void set_next_hop(NodeId from, NodeId to, NodeId via) { link(from, to).via = via; }
   // Sends messages from `from` to `to` along the route instead of the direct link.
-  void use_route(NodeId from, NodeId to) { link(from, to).routed = true; }
+  void use_route(NodeId from, NodeId to) {
+    link(from, to).routed = true;
+    ends_ = std::max({ends_, from.value, to.value});
+  }
 
   // Calls `test(here, next)` for each hop of a routed pair until it returns true. A pair that has a
   // link, or no path, has no hops.
@@ -121,43 +127,38 @@ class Network {
   bool has_path(NodeId from, NodeId to) const {
     return !link(from, to).routed || link(from, to).via;
   }
-  // The routed pairs that have this link as a hop.
-  std::vector<std::pair<NodeId, NodeId>> routed_over(NodeId here, NodeId next) const;
-
-  // Cuts are counted: a link carries nothing until it is healed as often as it was cut.
-  void cut(NodeId from, NodeId to) {
-    ++link(from, to).cuts;
-    ++cuts_;
-  }
-  void heal(NodeId from, NodeId to);
-  // Whether any link on the route is cut.
-  bool is_cut(NodeId from, NodeId to) const { return cuts_ > 0 && is_route_cut(from, to); }
+  // The routed pairs that have one of these links as a hop.
+  LinkSet routed_over(const LinkSet& hops) const;
 
   // Uses this seed for all further random choices.
   void reseed(std::uint64_t seed);
 
-  // See link_conditions.h. After lifting a link's last clog, collect its arrivals with released().
-  LinkConditionId impose(NodeId from, NodeId to, Time now, LinkCondition condition);
-  LinkCondition lift(const LinkConditionId& id);
-  bool is_impaired(NodeId from, NodeId to) const {
-    return impairments_ > 0 && link(from, to).impaired;
-  }
-  // False if no condition can act on a message from `from` to `to`.
-  bool may_meet_conditions(NodeId from, NodeId to) const {
-    return impairments_ > 0 && (link(from, to).impaired || link(from, to).routed);
-  }
-  std::vector<LinkConditionId> conditions(NodeId from, NodeId to) const;
-  // When a fifo link will have delivered its backlog. No new message arrives earlier.
-  Time last_arrival(NodeId from, NodeId to) const { return link(from, to).last_arrival; }
-  // The number of active cuts of the direct link.
-  std::uint32_t cuts(NodeId from, NodeId to) const { return link(from, to).cuts; }
-  // Whether any link on the route is clogged.
+  // A link carries nothing until all its cuts are lifted.
+  LinkFaultId cut(LinkSet links) { return add({{}, std::move(links), std::nullopt}); }
+  // See link_conditions.h. After lifting a clog, collect its arrivals with released().
+  LinkFaultId impose(LinkSet links, Time now, LinkCondition condition);
+  // Ends a fault, except on the links `rest`. Returns its former links and its condition.
+  LinkFault lift(LinkFaultId id, const LinkSet& rest = {});
+  // Those in force, oldest first.
+  const std::vector<LinkFault>& faults() const { return faults_; }
+
+  // Whether any link on the route is cut, or clogged.
+  bool is_cut(NodeId from, NodeId to) const { return cuts_ > 0 && route_has(&Harm::cut, from, to); }
   bool is_clogged(NodeId from, NodeId to) const {
-    return may_meet_conditions(from, to) && is_route_clogged(from, to);
+    return clogs_ > 0 && route_has(&Harm::clogged, from, to);
   }
+  // False if no condition can act on the sending of a message from `from` to `to`.
+  bool may_meet_conditions(NodeId from, NodeId to) const {
+    return faults_.size() > cuts_ + clogs_ && (harm(from, to).impaired || link(from, to).routed);
+  }
+  // When the fifo links among these nodes will have delivered their backlog.
+  Time last_arrival(const NodeSet& among) const;
   // Holds an arrival, identified by the caller's number, until its whole route is unclogged.
-  void hold_back(NodeId from, NodeId to, std::uint32_t arrival);
-  std::vector<std::uint32_t> released(NodeId from, NodeId to);
+  void hold_back(NodeId from, NodeId to, std::uint32_t arrival) {
+    clogged_.push_back({from, to, arrival});
+  }
+  // Link by link, and in their order on each.
+  std::vector<std::uint32_t> released(const LinkSet& unclogged);
 
   // The delay of an extra copy of a message, given a uniform random word.
   Duration copy_delay(NodeId from, NodeId to, std::uint64_t word) const;
@@ -177,7 +178,11 @@ class Network {
     if (from == to) return now;  // a node reaches itself without a network
     Link& used = link(from, to);
     const Behaviour& behaviour = profiles_[used.profile];
-    if (used.cuts > 0 || used.routed || used.impaired || !behaviour.only_delays) return {};
+    if (used.version != version_) {
+      used.harm = find_harm(from, to);
+      used.version = version_;
+    }
+    if (used.harm.cut || used.harm.impaired || used.routed || !behaviour.only_delays) return {};
     const std::uint64_t number = used.count++;
     return saturating_add(now, behaviour.constant
                                    ? behaviour.shortest
@@ -189,15 +194,21 @@ class Network {
   bool keeps_order() const { return profiles_.front().constant; }
 
  private:
+  // The faults of a direct link.
+  struct Harm {
+    bool cut = false;
+    bool impaired = false;  // by a condition other than a clog
+    bool clogged = false;
+  };
   struct Link {
     std::uint64_t count = 0;      // messages so far
     std::uint64_t delay_key = 0;  // the cached key of the delay stream
     Time last_arrival{-1};        // fifo
-    std::uint32_t cuts = 0;
-    NodeId via;  // the next hop
+    std::uint64_t version = 0;    // for which `harm` is valid
+    NodeId via;                   // the next hop
     std::uint16_t profile = 0;
     bool routed = false;
-    bool impaired = false;  // it has conditions
+    Harm harm;
     bool has_key = false;
     bool is_edge = false;    // of the graph
     bool known_cut = false;  // to the routes
@@ -215,7 +226,7 @@ class Network {
     NodeId to;
     bool is_cut = false;
   };
-  struct RoutedArrival {
+  struct CloggedArrival {
     NodeId from;
     NodeId to;
     std::uint32_t arrival = 0;
@@ -244,9 +255,14 @@ class Network {
     return link.delay_key;
   }
   void find_routes();
-  bool has_cut_hop(NodeId from, NodeId to) const;
-  bool is_route_cut(NodeId from, NodeId to) const;
-  bool is_route_clogged(NodeId from, NodeId to) const;
+  LinkFaultId add(LinkFault fault);
+  bool acts_on(const LinkFault& fault, NodeId from, NodeId to) const;
+  Harm find_harm(NodeId from, NodeId to) const;
+  Harm harm(NodeId from, NodeId to) const {
+    const Link& known = link(from, to);
+    return known.version == version_ ? known.harm : find_harm(from, to);
+  }
+  bool route_has(bool Harm::*kind, NodeId from, NodeId to) const;
   // Each pair and hop has its own streams, so other traffic on a hop does not affect the draws.
   // Hops count from 1.
   std::uint64_t hop_word(Purpose purpose, NodeId from, NodeId to, std::uint64_t hop,
@@ -257,8 +273,6 @@ class Network {
   Delivery send_directly(NodeId from, NodeId to, Link& used, std::uint64_t number, Time now) const;
   Delivery send_along_route(NodeId from, NodeId to, std::uint64_t number, Time now, bool& fifo);
   static void keep_order(Link& link, Time& arrival);
-  std::uint64_t condition_key(const ImpairedLink& link, const LinkCondition& condition, NodeId from,
-                              NodeId to, Time now) const;
   // Applies the conditions of the route, and then its fifo order, to a delivery.
   void impair(NodeId from, NodeId to, std::uint64_t number, Time now, std::uint64_t bytes,
               bool fifo, Delivery& delivery);
@@ -267,11 +281,11 @@ class Network {
   std::uint32_t nodes_ = 0;  // with the routers
   std::vector<Behaviour> profiles_;
   LinkTable<Link> links_;
-  std::uint64_t cuts_ = 0;         // of all links together
-  std::uint64_t impairments_ = 0;  // links that are impaired
-  std::uint64_t next_condition_ = 1;
-  FlatMap<std::uint64_t, ImpairedLink> impaired_;  // by index of the link
-  std::vector<RoutedArrival> held_on_routes_;      // clogged, in order
+  std::vector<LinkFault> faults_;
+  std::size_t cuts_ = 0;                 // among them
+  std::size_t clogs_ = 0;                // likewise
+  std::uint64_t version_ = 0;            // grows whenever the faults or the routes change
+  std::vector<CloggedArrival> clogged_;  // in order
   std::vector<std::string> routers_;
   std::vector<WeightedEdge> edges_;
   std::uint32_t ends_ = 0;

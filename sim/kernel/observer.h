@@ -29,7 +29,7 @@ class World;
 //   assertion_failed
 //               an algorithm's ensure() failed
 //   crashed, paused, resumed, cut, healed, clock_set   a fault, or its end
-//   imposed, lifted   a condition of a link, or one of a node, named by the sentence. A
+//   imposed, lifted   a condition of links, or one of a node, named by the sentence. A
 //                     command is imposed and lifted at once.
 //   corrupted  a message was damaged on its link, undetectably
 //   damaged      durable records of a node, in the way that the sentence says
@@ -76,9 +76,9 @@ struct Occurrence {
   EventId event;  // the event during which it happened
   EventId cause;  // the event that sent the message, set the timer or ran the step
   Time at;
-  NodeId node;  // for a link: the sending end
+  NodeId node;  // for links: the first sender
   Life life;
-  NodeId peer;                           // received: the sender; of a link: the receiving end
+  NodeId peer;                           // received: the sender; else the receiver
   PayloadRef payload;                    // received, sent, dropped, corrupted: the current content
   std::uint64_t message = 0;             // the message's number, shared by its duplicates
   const Delivery* delivery = nullptr;    // sent: the outcome
@@ -89,8 +89,10 @@ struct Occurrence {
   std::string_view sentence;             // assertion_failed, imposed, lifted, damaged
   std::string_view evidence;             // assertion_failed: see Effects::evidence
   bool wrong_setting = false;            // assertion_failed: see Effects::wrong_setting
+  bool is_kill = false;                  // crashed: the machine goes on
   Duration step;                         // clock_set
-  const LinkCondition* condition = nullptr;  // imposed, lifted: of a link
+  const LinkSet* links = nullptr;        // cut, healed; imposed, lifted: of links
+  const LinkCondition* condition = nullptr;  // imposed, lifted: of links
   FaultTarget target = FaultTarget::link;    // imposed, lifted
   // persisted: the number of new records; crashed: the number of lost records; damaged, refused:
   // the index of the first affected record.
@@ -124,7 +126,7 @@ class Observer {
   virtual bool wants_next_state() const { return true; }
   virtual JsonWriter::Style state_style() const { return JsonWriter::Style::compact; }
   // Appends the text that comes back as Occurrence::state; by default an object in that style.
-  virtual void write_state(const Process& process, std::string& state) const;
+  virtual void write_state(NodeId node, const Process& process, std::string& state) const;
   virtual void see(const Occurrence& occurrence, const World& world) = 0;
 };
 

@@ -79,6 +79,7 @@ void Network::start_routing(std::uint32_t ends, std::optional<Duration> converge
 }
 
 void Network::find_routes() {
+  ++version_;
   const std::size_t vertices = has_routers() ? nodes_ : ends_;
   const auto is_down = [&](NodeId a, NodeId b) {
     return link(a, b).known_cut || link(b, a).known_cut;

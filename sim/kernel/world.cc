@@ -584,10 +584,11 @@ void World::capture_state(const Node& node) {
 }
 
 void World::serialise_state(const Node& node) {
-  watcher_.observer->write_state(*node.process, state_);
+  const NodeId id{static_cast<std::uint32_t>(&node - nodes_.data() + 1)};
+  watcher_.observer->write_state(id, *node.process, state_);
 }
 
-void Observer::write_state(const Process& process, std::string& state) const {
+void Observer::write_state(NodeId, const Process& process, std::string& state) const {
   JsonWriter w(state, state_style());
   w.begin_object();
   process.write_state(w);

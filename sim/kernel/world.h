@@ -136,18 +136,18 @@ class World {
   // crash ends them. No effect while down.
   void pause(NodeId node);
   void resume(NodeId node);
-  // Cuts and heals one directed link; counted, see Network. Observers know no routers, so they see
-  // a link between two of them as the pairs of nodes that it separates.
-  void cut(NodeId from, NodeId to);
-  void heal(NodeId from, NodeId to);
+  // Observers know no routers, so they see a cut between two of them as the pairs of nodes that it
+  // separates.
+  LinkFaultId cut(const LinkSet& links);
   // Lets the routes learn at once of the cuts and healings that they would learn of by `limit`.
   // Without routers, observers see this as the command `rerouting`, at a node of the first such
   // link.
   void converge(Time limit = Time::max());
-  // Imposes or lifts a condition of one directed link; see link_conditions.h. impose() REQUIRES
-  // from != to, and lift() that the condition is in force.
-  LinkConditionId impose(NodeId from, NodeId to, LinkCondition condition);
-  void lift(const LinkConditionId& id);
+  // See link_conditions.h. A fault without links gets the empty id, which lift() ignores.
+  LinkFaultId impose(const LinkSet& links, const LinkCondition& condition);
+  // Ends a cut or a condition, except on the links `rest`. Observers see it end, and begin anew
+  // there.
+  void lift(LinkFaultId fault, const LinkSet& rest = {});
   void jump_clock(NodeId node, Duration step);
   // Fires a timer early, now; of those with keys, the one that is due first. Returns false if none
   // is armed or the node is down.
@@ -162,8 +162,8 @@ class World {
   // The conditions of a node that are in force, oldest first.
   std::vector<ActiveCondition> conditions(NodeId node) const;
 
-  // Heals one directed link of every cut and condition, or lifts every condition of a node.
-  void heal_all(NodeId from, NodeId to);
+  // Heals links of every cut and condition, or lifts every condition of a node.
+  void heal_all(const LinkSet& links);
   void heal_all(NodeId node);
 
   // Corrupts a durable record, counted from 0. The damage shows only when the node recovers.
@@ -231,8 +231,8 @@ class World {
   // links, pending events, steps that wait for a flush, and journals. Journals count twice, because
   // nodes also hold their content in memory.
   std::uint64_t bytes_held() const {
-    return pools_.bytes() + network_.links_in_use() * 80 + queue_.size() * 64 +
-           held_.in_use() * 512 + 2 * bytes_journalled_;
+    return pools_.bytes() + network_.bytes_held() + queue_.size() * 64 + held_.in_use() * 512 +
+           2 * bytes_journalled_;
   }
   // The second covers the nodes, and takes time in proportion to their number.
   std::uint64_t bytes_of_nodes() const;
@@ -533,10 +533,9 @@ class World {
   void report_failure(bool is_refused, NodeId sender, NodeId peer, PayloadRef payload);
   void reset_connections(NodeId killed);
   void discard_all(Ring<std::uint32_t>& held);
-  void change_link(OccurrenceKind what, NodeId from, NodeId to,
-                   const LinkCondition* condition = nullptr);
-  void change_cut(OccurrenceKind what, NodeId from, NodeId to);
-  void show_severed(const std::vector<std::pair<NodeId, NodeId>>& before);
+  void change_links(bool begins, const LinkSet& links, const LinkCondition* condition = nullptr);
+  void change_cut(bool begins, const LinkSet& links);
+  void show_severed();
   void damage(NodeId from, Outgoing& outgoing, std::uint64_t message, std::uint64_t word);
   void count_conditions(std::uint16_t acted);
 
@@ -561,6 +560,7 @@ class World {
   HashIndex keyed_timers_;  // the armed timers that have keys
   ProxyCalls proxy_calls_;
   Network network_;
+  LinkSet severed_;  // by cuts between routers, as observers have last seen it
   MessageOverrides message_fates_;
   Pools pools_;
   EventQueue queue_;

@@ -127,13 +127,14 @@ void World::drop_replaced(Node& node) {
 void World::truncate(Node& node, std::uint64_t records) {
   SIM_ASSERT(!node.up, "a journal is cut only while its node is down");
   SIM_ASSERT(records <= node.durable, "a cut makes no record durable");
+  const bool loses_records = records < node.process->journal_size();
   node.process->crash(records);
   node.written = node.durable = records;
   if (node.replaced_by < records) {
     drop_replaced(node);
   } else {
     node.replaced_by = intact;
-    recount(node);
+    if (loses_records) recount(node);
   }
   if (node.unreadable_from >= records) node.unreadable_from = intact;
   if (node.truncated_from >= records) node.truncated_from = intact;

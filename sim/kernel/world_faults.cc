@@ -159,28 +159,33 @@ void World::requeue(std::uint32_t entry, Time at) {
   queue_.push(at, resumed_tie, sequence, entry);
 }
 
-void World::change_link(OccurrenceKind what, NodeId from, NodeId to,
-                        const LinkCondition* condition) {
-  const EventId event = begin_event(what, from, to.value);
+void World::change_links(bool begins, const LinkSet& links, const LinkCondition* condition) {
+  if (links.empty()) return;
+  using enum OccurrenceKind;
+  const OccurrenceKind what =
+      condition != nullptr ? (begins ? imposed : lifted) : (begins ? OccurrenceKind::cut : healed);
+  const NodeId first = links.blocks().front().from.front();
+  const EventId event = begin_event(what, first, links.digest());
   if (condition != nullptr) fold(fingerprint_, *condition);
   if (!watched(what)) return;
-  Occurrence seen = occurrence(what, from, event);
-  seen.peer = to;
+  Occurrence seen = occurrence(what, first, event);
+  seen.links = &links;
   seen.condition = condition;
   show(seen);
 }
 
-void World::cut(NodeId from, NodeId to) { change_cut(OccurrenceKind::cut, from, to); }
+LinkFaultId World::cut(const LinkSet& links) {
+  if (links.empty()) return {};
+  const LinkFaultId id = network_.cut(links);
+  change_cut(true, links);
+  return id;
+}
 
-void World::heal(NodeId from, NodeId to) { change_cut(OccurrenceKind::healed, from, to); }
-
-void World::change_cut(OccurrenceKind what, NodeId from, NodeId to) {
-  const bool joins_routers = network_.is_router(from);
-  std::vector<std::pair<NodeId, NodeId>> severed;
-  if (joins_routers) severed = network_.severed_pairs();
-  what == OccurrenceKind::cut ? network_.cut(from, to) : network_.heal(from, to);
-  joins_routers ? show_severed(severed) : change_link(what, from, to);
-  if (const std::optional<Time> due = network_.announce(from, to, now_)) {
+void World::change_cut(bool begins, const LinkSet& links) {
+  if (links.empty()) return;
+  network_.is_router(links.blocks().front().from.front()) ? show_severed()
+                                                          : change_links(begins, links);
+  if (const std::optional<Time> due = network_.announce(links, now_)) {
     const std::uint32_t slot = events_.acquire();
     events_[slot] = {Kind::converge, NodeId{1}, {}, {}, {}, 0, last_event()};
     schedule(*due, next_sequence_++, slot);
@@ -189,44 +194,47 @@ void World::change_cut(OccurrenceKind what, NodeId from, NodeId to) {
 
 void World::converge(Time limit) {
   if (network_.has_routers()) {
-    const auto severed = network_.severed_pairs();
-    if (network_.converge(limit)) show_severed(severed);
+    if (network_.converge(limit)) show_severed();
   } else if (const auto link = network_.converge(limit)) {
     begin_event(OccurrenceKind::imposed, link->first, link->second.value);
     show_command(link->first, rerouting);
   }
 }
 
-void World::show_severed(const std::vector<std::pair<NodeId, NodeId>>& before) {
-  const auto after = network_.severed_pairs();
-  for (const auto& pair : before) {
-    if (!std::ranges::binary_search(after, pair))
-      change_link(OccurrenceKind::healed, pair.first, pair.second);
-  }
-  for (const auto& pair : after) {
-    if (!std::ranges::binary_search(before, pair))
-      change_link(OccurrenceKind::cut, pair.first, pair.second);
-  }
+void World::show_severed() {
+  const LinkSet before = std::exchange(severed_, network_.severed_pairs());
+  if (before.digest() == severed_.digest()) return;
+  change_links(false, before);
+  change_links(true, severed_);
 }
 
-LinkConditionId World::impose(NodeId from, NodeId to, LinkCondition condition) {
-  change_link(OccurrenceKind::imposed, from, to, &condition);
-  return network_.impose(from, to, now_, std::move(condition));
+LinkFaultId World::impose(const LinkSet& links, const LinkCondition& condition) {
+  if (links.empty()) return {};
+  change_links(true, links, &condition);
+  return network_.impose(links, now_, condition);
 }
 
-// Clogged messages arrive in order, before the other events of this instant.
-void World::lift(const LinkConditionId& id) {
-  const LinkCondition condition = network_.lift(id);
-  change_link(OccurrenceKind::lifted, id.from, id.to, &condition);
-  for (const std::uint32_t slot : network_.released(id.from, id.to)) {
+void World::lift(LinkFaultId fault, const LinkSet& rest) {
+  if (!fault) return;
+  const LinkFault before = network_.lift(fault, rest);
+  if (!before.condition) {
+    change_cut(false, before.links);
+    return change_cut(true, rest);
+  }
+  change_links(false, before.links, &*before.condition);
+  change_links(true, rest, &*before.condition);
+  if (!before.is_clog()) return;
+  // Clogged messages arrive before the other events of this instant.
+  for (const std::uint32_t slot : network_.released(before.links))
     queue_.push(now_, resumed_tie, next_sequence_++, slot);
-  }
 }
 
-void World::heal_all(NodeId from, NodeId to) {
-  while (network_.cuts(from, to) > 0) heal(from, to);
-  if (!network_.is_impaired(from, to)) return;
-  for (const LinkConditionId& id : network_.conditions(from, to)) lift(id);
+void World::heal_all(const LinkSet& links) {
+  std::vector<std::pair<LinkFaultId, LinkSet>> rests;
+  for (const LinkFault& fault : network_.faults()) {
+    if (fault.links.intersects(links)) rests.emplace_back(fault.id, fault.links - links);
+  }
+  for (const auto& [fault, rest] : rests) lift(fault, rest);
 }
 
 void World::heal_all(NodeId id) {

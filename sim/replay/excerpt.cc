@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/base/text.h"
 #include "sim/run/faults.h"
 
 namespace ballast {
@@ -46,7 +47,9 @@ bool ExcerptRecorder::matches(const Occurrence& seen) const {
   // A loss, or a fault of a link, concerns both ends but has only one record.
   const bool of_both = seen.what != OccurrenceKind::sent && seen.what != OccurrenceKind::received;
   for (const NodeId node : options_.nodes) {
-    if (node == seen.node || (of_both && node == seen.peer)) return true;
+    if (node == seen.node || (of_both && node == seen.peer) ||
+        (seen.links != nullptr && seen.links->touches(node)))
+      return true;
   }
   return false;
 }
@@ -113,10 +116,16 @@ void ExcerptRecorder::close(Excerpt::Period& period, Time at) const {
 void ExcerptRecorder::note_periods(const Occurrence& seen) {
   for (const FaultPeriod& fault : follow_faults(faults_, seen, *world_)) {
     if (fault.routed) continue;
-    const std::string link = fault.peer ? " to " + excerpt_.names.of(fault.peer) : "";
     const Excerpt::Period::Kind kind = kind_of(fault);
     const std::string name(kind == Excerpt::Period::Kind::slow_disk ? "slow_disk" : fault.name);
-    set_period(kind, fault.node, name + link, fault.is_open(), seen.at);
+    if (fault.node) set_period(kind, fault.node, name, fault.is_open(), seen.at);
+    for (const LinkBlock& block : fault.links.blocks()) {
+      for (const NodeId node : block.from.nodes()) {
+        set_period(kind, node,
+                   formatted("{} to {}", name, first_few(node_names(block.to - node, *world_), 16)),
+                   fault.is_open(), seen.at);
+      }
+    }
   }
   if (seen.what == OccurrenceKind::crashed) {
     roles_.crashed(seen.node);

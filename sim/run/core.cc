@@ -1,6 +1,7 @@
 #include "sim/run/core.h"
 
 #include <algorithm>
+#include <set>
 
 #include "sim/base/sort.h"
 #include "sim/base/text.h"
@@ -49,6 +50,7 @@ bool is_asked_blindly(const Scenario& scenario, const NodeGroup& group) {
 
 // Adds the reserves through which nodes of the core reach each other, and then their routers.
 void add_routers(Core& core, const Network& present) {
+  if (!present.has_routes()) return;
   const std::optional<Network> first = present.with_first_routes();
   const Network& network = first ? *first : present;
   const auto add = [&](NodeId, NodeId router) {
@@ -74,19 +76,17 @@ bool is_survived(NodeId lost, std::vector<NodeId> core,
 
 // Restores the routes that the run began with, because the timeouts may not suit a detour.
 void heal_routes(const std::vector<NodeId>& core, World& world) {
+  world.heal_all({core, core});
+  if (!world.network().has_routes()) return;
   const std::optional<Network> first = world.network().with_first_routes();
   const Network& network = first ? *first : world.network();
+  // A router that cannot start stays outside the core.
+  std::set<std::pair<NodeId, NodeId>> hops;
   for (const NodeId from : core) {
-    for (const NodeId to : core) {
-      if (from == to) continue;
-      world.heal_all(from, to);
-      // A router that cannot start stays outside the core.
-      network.for_each_hop(from, to, [&](NodeId a, NodeId b) {
-        world.heal_all(a, b);
-        world.heal_all(b, a);
-      });
-    }
+    for (const NodeId to : core)
+      network.for_each_hop(from, to, [&](NodeId a, NodeId b) { hops.insert(std::minmax(a, b)); });
   }
+  for (const auto& [a, b] : hops) world.heal_all(LinkSet::between(a, b));
   world.converge();
 }
 
@@ -195,23 +195,12 @@ bool has_quorums(const Core& core, const World& world, const std::vector<Voters>
 }
 
 void connect_clients(std::uint32_t servers, World& world) {
-  for (std::uint32_t n = 1; n <= servers; ++n) {
-    for (std::uint32_t client = servers + 1; client <= world.node_count(); ++client) {
-      world.heal_all({n}, {client});
-      world.heal_all({client}, {n});
-    }
-  }
+  const NodeSet clients = NodeSet::first(world.node_count()) - NodeSet::first(servers);
+  world.heal_all(LinkSet::between(NodeSet::first(servers), clients));
 }
 
 void heal(const std::vector<NodeId>& core, std::uint32_t servers, bool may_disrupt, World& world) {
-  for (std::uint32_t n = 1; n <= world.node_count() && !may_disrupt; ++n) {
-    const NodeId outside{n};
-    if (std::binary_search(core.begin(), core.end(), outside)) continue;
-    for (const NodeId inside : core) {
-      world.cut(outside, inside);
-      world.cut(inside, outside);
-    }
-  }
+  if (!may_disrupt) world.cut(LinkSet::between(NodeSet::first(world.node_count()) - core, core));
   heal_routes(core, world);
   // A server outside the core may be the legitimate leader, so clients must reach it.
   if (may_disrupt) connect_clients(servers, world);
@@ -223,13 +212,7 @@ void heal(const std::vector<NodeId>& core, std::uint32_t servers, bool may_disru
 }
 
 Time backlog_delivered_at(const std::vector<NodeId>& core, const World& world) {
-  Time clear = world.now();
-  for (const NodeId from : core) {
-    for (const NodeId to : core) {
-      if (from != to) clear = std::max(clear, world.network().last_arrival(from, to));
-    }
-  }
-  return clear;
+  return std::max(world.now(), world.network().last_arrival(core));
 }
 
 }  // namespace ballast

@@ -18,7 +18,7 @@ void Failovers::left_office(std::size_t group, NodeId node, Time at) {
   // The periods are ordered by their start, and the latest fault is the likeliest cause.
   std::optional<Time> silenced, hindered;
   for (const FaultPeriod& each : faults_.periods()) {
-    if ((each.node != node && each.peer != node) || each.from > at) continue;
+    if (each.from > at || each.until < leader.worked || !each.touches(node)) continue;
     const bool silences = each.target == FaultTarget::pause || each.target == FaultTarget::crash ||
                           each.name == "cut";
     if (silences && each.until >= at) silenced = each.from;

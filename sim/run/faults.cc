@@ -32,12 +32,11 @@ void enter(FaultTimeline& timeline, const Occurrence& seen, const World& world,
     report(begins ? timeline.begin(fault, seen.at) : timeline.end(fault, seen.at));
   };
   const auto change_routed = [&](const FaultPeriod& link, bool begins) {
-    for (const auto& [from, to] : world.network().routed_over(link.node, link.peer)) {
-      change({FaultTarget::link, link.name, from, to, /*routed=*/true}, begins);
-    }
+    const LinkSet pairs = world.network().routed_over(link.links);
+    if (!pairs.empty()) change({FaultTarget::link, link.name, {}, pairs, /*routed=*/true}, begins);
   };
   const auto change_link = [&](std::string_view name, bool begins) {
-    const FaultPeriod link{FaultTarget::link, name, seen.node, seen.peer};
+    const FaultPeriod link{FaultTarget::link, name, {}, *seen.links};
     const std::size_t before = changed.size();
     change(link, begins);
     if (changed.size() > before) change_routed(link, begins);
@@ -48,7 +47,7 @@ void enter(FaultTimeline& timeline, const Occurrence& seen, const World& world,
       if (each.routed) report(timeline.end(each, seen.at, /*all_overlapping=*/true));
     }
     for (const FaultPeriod& each : open) {
-      if (each.peer && !each.routed) change_routed(each, true);
+      if (!each.node && !each.routed) change_routed(each, true);
     }
   }
   const auto instant = [&](FaultTarget target) {

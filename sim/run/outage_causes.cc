@@ -17,16 +17,18 @@ class StandingFaults {
       if (each.from > at || each.until <= at) continue;
       if (each.target == FaultTarget::crash || each.target == FaultTarget::pause)
         down_.insert(each.node);
-      if (each.name == "cut") cuts_.insert(std::minmax(each.node, each.peer));
+      if (each.name == "cut") cuts_.push_back(each.links);
       if (each.name == cpu_overloaded) overloaded = each.node;
-      names.insert(in_quotes(each.name));
+      names.insert(in_quotes(each.target == FaultTarget::crash ? "crash" : each.name));
     }
   }
 
   // Those of the nodes that run, and that can talk to `peer` if one is given.
   std::vector<NodeId> working(std::vector<NodeId> nodes, NodeId peer = {}) const {
     std::erase_if(nodes, [&](NodeId node) {
-      return down_.contains(node) || cuts_.contains(std::minmax(node, peer));
+      return down_.contains(node) || std::ranges::any_of(cuts_, [&](const LinkSet& cut) {
+               return cut.contains(node, peer) || cut.contains(peer, node);
+             });
     });
     return nodes;
   }
@@ -41,7 +43,7 @@ class StandingFaults {
 
  private:
   std::set<NodeId> down_;
-  std::set<std::pair<NodeId, NodeId>> cuts_;
+  std::vector<LinkSet> cuts_;
 };
 
 // Why the faults keep a group from serving; empty if they do not. A stateless group has no

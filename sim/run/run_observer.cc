@@ -17,6 +17,10 @@ constexpr OccurrenceMask changing =
     mask_of(OccurrenceKind::crashed) | mask_of(OccurrenceKind::booted) |
     mask_of(OccurrenceKind::paused) | mask_of(OccurrenceKind::resumed);
 
+constexpr OccurrenceMask only_for_triggers = mask_of(OccurrenceKind::fired) |
+                                             mask_of(OccurrenceKind::persisted) |
+                                             mask_of(OccurrenceKind::flushed);
+
 // Returns the minimum latency of a failed request: the client timeout. If a sweep has disabled that
 // timeout (Profile::waiting), a request counts only the time that it has waited.
 Duration least_wait(const Scenario& scenario) {
@@ -134,7 +138,8 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
   }
   if (seen.what == OccurrenceKind::stated) {
     hear(seen, world);
-  } else {
+  } else if ((only_for_triggers & mask_of(seen.what)) == 0 &&
+             (seen.what != OccurrenceKind::sent || !checks_.message_watchers().empty())) {
     see_other(seen, world);
   }
   if ((injector_.occurrences() & mask_of(seen.what)) != 0) injector_.see(seen, world);

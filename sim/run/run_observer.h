@@ -35,8 +35,8 @@ class RunObserver final : public Observer {
   bool wants_requests() const override { return history_.keeps(); }
   bool wants_states() const override { return recorder_ != nullptr && recorder_->wants_states(); }
   bool wants_next_state() const override { return recorder_->wants_next_state(); }
-  void write_state(const Process& process, std::string& state) const override {
-    recorder_->write_state(process, state);
+  void write_state(NodeId node, const Process& process, std::string& state) const override {
+    recorder_->write_state(node, process, state);
   }
   void see(const Occurrence& seen, const World& world) override;
   // Whether the world must query wants() again. The observer needs messages only while followers

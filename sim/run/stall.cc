@@ -85,11 +85,6 @@ bool repair_node(Obstacle obstacle, NodeId node, World& world) {
   const EventId before = world.last_event();
   bool lifted = false;
   switch (obstacle) {
-    case Obstacle::cut:
-      for (std::uint32_t peer = 1; peer <= world.node_count(); ++peer) {
-        while (world.network().cuts(node, {peer}) > 0) world.heal(node, {peer});
-      }
-      break;
     case Obstacle::crash:
       world.restart(node);
       break;
@@ -104,18 +99,21 @@ bool repair_node(Obstacle obstacle, NodeId node, World& world) {
         lifted = true;
       }
       break;
+    case Obstacle::cut:
     case Obstacle::link:
-      for (std::uint32_t peer = 1; peer <= world.node_count(); ++peer) {
-        if (!world.network().is_impaired(node, {peer})) continue;
-        for (const LinkConditionId& id : world.network().conditions(node, {peer})) world.lift(id);
-      }
       break;
   }
   return lifted || world.last_event() != before;
 }
 
 bool repair(Obstacle obstacle, World& world) {
-  bool any = false;
+  std::vector<LinkFaultId> of_links;
+  for (const LinkFault& fault : world.network().faults()) {
+    if (obstacle == (fault.condition ? Obstacle::link : Obstacle::cut))
+      of_links.push_back(fault.id);
+  }
+  for (const LinkFaultId fault : of_links) world.lift(fault);
+  bool any = !of_links.empty();
   for (std::uint32_t node = 1; node <= world.node_count(); ++node) {
     any = repair_node(obstacle, {node}, world) || any;
   }

@@ -293,7 +293,7 @@ TEST_CASE("a fault that ends early frees what its swizzle still clogs") {
   const World& world = talk.fixture->world();
   for (std::uint32_t a = 1; a <= 6; ++a) {
     for (std::uint32_t b = 1; b <= 6; ++b) {
-      if (a != b) CHECK(!world.network().is_impaired({a}, {b}));
+      if (a != b) CHECK(!world.network().is_clogged({a}, {b}));
     }
   }
   CHECK(talk.acted("clog") > 0);

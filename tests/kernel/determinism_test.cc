@@ -50,11 +50,11 @@ void upset(TestWorld& sim) {
   world.pause(n2);
   sim.run_until(80_ms);
   world.restart(n1);
-  world.cut(n1, n3);
+  world.cut({n1, n3});
   world.jump_clock(n3, -7_ms);
   sim.run_until(120_ms);
   world.resume(n2);
-  world.heal(n1, n3);
+  world.heal_all({n1, n3});
   world.impose(n4, condition::Drift{300'000});
   world.impose(n3, condition::SlowFlush{Distribution::constant(20_ms)});
   sim.run_until(300_ms);
@@ -111,7 +111,7 @@ TEST_CASE("changes to a copy do not affect the original") {
   alone.run_until(20_ms);
   World fork = sim.world;
   fork.crash(n1);
-  fork.cut(n2, n3);
+  fork.cut({n2, n3});
   fork.jump_clock(n4, 1_s);
   run_until(fork, 200_ms);
   sim.run_until(200_ms);

@@ -47,7 +47,7 @@ void check_share(std::int64_t count, std::int64_t n, std::int64_t p, std::int64_
 TEST_CASE("a delay multiplies what the link draws and adds to it") {
   Network plain(seed, 2, jitter());
   Network slow(seed, 2, jitter());
-  slow.impose(n1, n2, {}, condition::Delay{Distribution::constant(7_ms), {3, 2}});
+  slow.impose({n1, n2}, {}, condition::Delay{Distribution::constant(7_ms), {3, 2}});
   for (int i = 0; i < 100; ++i) {
     const Time now = Time{} + 1_s * i;
     const Duration drawn = plain.send(n1, n2, now).at[0] - now;
@@ -62,7 +62,7 @@ TEST_CASE("a loss with correlation loses exactly its rate, and in bursts") {
   for (const int rho : {0, 50, 75, 90}) {
     CAPTURE(rho);
     Network network(seed, 2, constant());
-    network.impose(n1, n2, {}, condition::Loss{{1, 5}, {static_cast<std::uint64_t>(rho), 100}});
+    network.impose({n1, n2}, {}, condition::Loss{{1, 5}, {static_cast<std::uint64_t>(rho), 100}});
     std::vector<std::int64_t> lost;
     for (const Delivery& delivery : send_many(network, n)) {
       lost.push_back(delivery.arrivals == 0);
@@ -91,12 +91,12 @@ TEST_CASE("full correlation decides once; a rate of 0 loses nothing and a rate o
   for (const std::uint64_t rate : {0u, 1u}) {
     for (const std::uint64_t rho : {0u, 1u}) {
       Network network(seed, 2, constant());
-      network.impose(n1, n2, {}, condition::Loss{{rate, 1}, {rho, 1}});
+      network.impose({n1, n2}, {}, condition::Loss{{rate, 1}, {rho, 1}});
       for (const Delivery& p : send_many(network, 100)) CHECK(p.arrivals == 1 - rate);
     }
   }
   Network stuck(seed, 2, constant());
-  stuck.impose(n1, n2, {}, condition::Loss{{1, 2}, {1, 1}});
+  stuck.impose({n1, n2}, {}, condition::Loss{{1, 2}, {1, 1}});
   const auto all = send_many(stuck, 100);
   CHECK(std::all_of(all.begin(), all.end(),
                     [&](const Delivery& p) { return p.arrivals == all[0].arrivals; }));
@@ -104,12 +104,12 @@ TEST_CASE("full correlation decides once; a rate of 0 loses nothing and a rate o
 
 TEST_CASE("duplicates and replays are further arrivals, one with a fresh delay, one late") {
   Network network(seed, 2, jitter());
-  const auto duplicate = network.impose(n1, n2, {}, condition::Duplicate{{1, 4}});
+  const auto duplicate = network.impose({n1, n2}, {}, condition::Duplicate{{1, 4}});
   int twice = 0;
   for (const Delivery& delivery : send_many(network, 20'000)) twice += delivery.arrivals == 2;
   check_share(twice, 20'000, 1, 4);
   network.lift(duplicate);
-  network.impose(n1, n2, {}, condition::Replay{{1, 10}, Distribution::uniform(1_s, 3_s)});
+  network.impose({n1, n2}, {}, condition::Replay{{1, 10}, Distribution::uniform(1_s, 3_s)});
   int late = 0;
   for (int i = 0; i < 20'000; ++i) {
     const Time now = Time{} + 1_ms * i;
@@ -125,7 +125,7 @@ TEST_CASE("duplicates and replays are further arrivals, one with a fresh delay, 
 
 TEST_CASE("a reordering window lets messages overtake each other though delays are constant") {
   Network network(seed, 2, constant());
-  network.impose(n1, n2, {}, condition::Reorder{{1, 5}, 20_ms});
+  network.impose({n1, n2}, {}, condition::Reorder{{1, 5}, 20_ms});
   int held = 0;
   int overtaken = 0;
   Time latest;
@@ -144,10 +144,10 @@ TEST_CASE("a reordering window lets messages overtake each other though delays a
 
 TEST_CASE("a fifo link keeps its order under every condition but replays") {
   Network network(seed, 2, jitter(true));
-  network.impose(n1, n2, {}, condition::Reorder{{1, 2}, 50_ms});
-  network.impose(n1, n2, {}, condition::Duplicate{{1, 2}});
-  network.impose(n1, n2, {}, condition::Bandwidth{{1000, 1_s}, 0, Overflow::tail});
-  network.impose(n1, n2, {}, condition::Delay{Distribution::uniform({}, 30_ms), {1, 1}});
+  network.impose({n1, n2}, {}, condition::Reorder{{1, 2}, 50_ms});
+  network.impose({n1, n2}, {}, condition::Duplicate{{1, 2}});
+  network.impose({n1, n2}, {}, condition::Bandwidth{{1000, 1_s}, 0, Overflow::tail});
+  network.impose({n1, n2}, {}, condition::Delay{Distribution::uniform({}, 30_ms), {1, 1}});
   Time last{-1};
   for (const Delivery& delivery : send_many(network, 2000)) {
     for (std::size_t i = 0; i < delivery.arrivals; ++i) {
@@ -159,7 +159,7 @@ TEST_CASE("a fifo link keeps its order under every condition but replays") {
 
 TEST_CASE("detected damage drops the message, undetected damage is left to the world") {
   Network network(seed, 2, constant());
-  const auto id = network.impose(n1, n2, {}, condition::Corrupt{{1, 4}, true});
+  const auto id = network.impose({n1, n2}, {}, condition::Corrupt{{1, 4}, true});
   int dropped = 0;
   for (const Delivery& delivery : send_many(network, 10'000)) {
     dropped += delivery.arrivals == 0;
@@ -167,7 +167,7 @@ TEST_CASE("detected damage drops the message, undetected damage is left to the w
   }
   check_share(dropped, 10'000, 1, 4);
   network.lift(id);
-  network.impose(n1, n2, {}, condition::Corrupt{{1, 4}, false});
+  network.impose({n1, n2}, {}, condition::Corrupt{{1, 4}, false});
   int damaged = 0;
   for (const Delivery& delivery : send_many(network, 10'000)) {
     CHECK(delivery.arrivals == 1);
@@ -178,7 +178,7 @@ TEST_CASE("detected damage drops the message, undetected damage is left to the w
 
 TEST_CASE("a slow link sends one message after the other, and a full queue loses the last") {
   Network network(seed, 2, constant());
-  network.impose(n1, n2, {}, condition::Bandwidth{{1000, 1_s}, 3, Overflow::tail});
+  network.impose({n1, n2}, {}, condition::Bandwidth{{1000, 1_s}, 3, Overflow::tail});
   // 8 ms each on the wire, and 5 ms more on the way.
   std::vector<Duration> arrivals;
   for (int i = 0; i < 5; ++i) {
@@ -202,7 +202,7 @@ TEST_CASE("random early drop keeps a queue from filling, and tail drop does not"
   std::array<std::int64_t, 2> lost{};
   for (const Overflow overflow : {Overflow::tail, Overflow::random}) {
     Network network(seed, 2, constant());
-    network.impose(n1, n2, {}, condition::Bandwidth{{8000, 1_s}, 20, overflow});  // one in 1 ms
+    network.impose({n1, n2}, {}, condition::Bandwidth{{8000, 1_s}, 20, overflow});  // one in 1 ms
     const auto which = static_cast<std::size_t>(overflow);
     for (int i = 0; i < 4000; ++i) {
       const Time now = Time{} + 500_us * i;
@@ -223,16 +223,16 @@ TEST_CASE("a condition's draws are independent of other conditions, cuts and lin
   const condition::Loss bursts{{1, 4}, {1, 2}};
   Network alone(seed, 3, jitter());
   Network crowded(seed, 3, jitter());
-  crowded.impose(n1, n2, {}, condition::Loss{{1, 3}, {1, 3}});
-  crowded.impose(n1, n2, Time{} + 1_s, condition::Corrupt{{1, 5}, true});
-  crowded.impose(n1, n3, {}, bursts);
-  alone.impose(n1, n2, Time{} + 2_s, bursts);
-  crowded.impose(n1, n2, Time{} + 2_s, bursts);
+  crowded.impose({n1, n2}, {}, condition::Loss{{1, 3}, {1, 3}});
+  crowded.impose({n1, n2}, Time{} + 1_s, condition::Corrupt{{1, 5}, true});
+  crowded.impose({n1, n3}, {}, bursts);
+  alone.impose({n1, n2}, Time{} + 2_s, bursts);
+  crowded.impose({n1, n2}, Time{} + 2_s, bursts);
   int compared = 0;
   for (int i = 0; i < 2000; ++i) {
     const Time now = Time{} + 1_ms * i;
-    if (i % 100 == 50) crowded.cut(n1, n2);
-    if (i % 100 == 60) crowded.heal(n1, n2);
+    if (i % 100 == 50) crowded.cut({n1, n2});
+    if (i % 100 == 60) crowded.lift(crowded.faults().back().id);
     crowded.send(n1, n3, now);
     const Delivery a = alone.send(n1, n2, now);
     const Delivery b = crowded.send(n1, n2, now);
@@ -247,12 +247,13 @@ TEST_CASE("a condition's draws are independent of other conditions, cuts and lin
 TEST_CASE("a lifted condition has no further effect, but stays active in an earlier copy") {
   Network plain(seed, 2, jitter());
   Network visited(seed, 2, jitter());
-  const auto id = visited.impose(n1, n2, {}, condition::Delay{Distribution::constant(1_s), {1, 1}});
+  const auto id =
+      visited.impose({n1, n2}, {}, condition::Delay{Distribution::constant(1_s), {1, 1}});
   Network copy = visited;
   send_many(plain, 100);
   send_many(visited, 100);
   visited.lift(id);
-  CHECK(!visited.is_impaired(n1, n2));
+  CHECK(!visited.may_meet_conditions(n1, n2));
   const auto after = send_many(visited, 100);
   const auto expected = send_many(plain, 100);
   CHECK(std::equal(after.begin(), after.end(), expected.begin(), same));
@@ -303,8 +304,8 @@ TEST_CASE("a clogged link delivers nothing, loses nothing, and bursts in order w
                  .wanted = mask_of(OccurrenceKind::received) | mask_of(OccurrenceKind::imposed) |
                            mask_of(OccurrenceKind::lifted)});
   sim.run_until(1500_us);
-  const LinkConditionId clog = sim.world.impose(n1, n2, condition::Clog{});  // one is under way
-  const LinkConditionId other = sim.world.impose(n1, n2, condition::Clog{});
+  const LinkFaultId clog = sim.world.impose({n1, n2}, condition::Clog{});  // one is under way
+  const LinkFaultId other = sim.world.impose({n1, n2}, condition::Clog{});
   sim.run_until(10_ms);
   sim.world.lift(other);
   sim.run_until(20_ms);
@@ -325,7 +326,7 @@ TEST_CASE("a clog holds back one direction, and a copied world frees its own") {
     step.send(from, Note{number + 10});
   };
   TestWorld sim({.stubs = {ticker(1), echo}, .wanted = mask_of(OccurrenceKind::received)});
-  const LinkConditionId clog = sim.world.impose(n2, n1, condition::Clog{});
+  const LinkFaultId clog = sim.world.impose({n2, n1}, condition::Clog{});
   sim.run_until(5_ms);
   CHECK(sim.seen() == "2ms n2 received 1 from n1\n");
   World fork = sim.world;
@@ -340,7 +341,7 @@ TEST_CASE("a replay arrives after its receiver has started again") {
   TestWorld sim({.stubs = {ticker(1), {}},
                  .wanted = mask_of(OccurrenceKind::received) | mask_of(OccurrenceKind::booted)});
   sim.seen();
-  sim.world.impose(n1, n2, condition::Replay{{1, 1}, Distribution::constant(1_s)});
+  sim.world.impose({n1, n2}, condition::Replay{{1, 1}, Distribution::constant(1_s)});
   sim.run_until(100_ms);
   sim.world.crash(n2);
   sim.world.restart(n2);
@@ -356,7 +357,7 @@ TEST_CASE("undetected damage changes one field of what the receiver handles, and
     got.push_back(number);
   };
   TestWorld heard({.stubs = {ticker(50), listener}, .wanted = mask_of(OccurrenceKind::corrupted)});
-  heard.world.impose(n1, n2, condition::Corrupt{{1, 2}, false});
+  heard.world.impose({n1, n2}, condition::Corrupt{{1, 2}, false});
   heard.run_until(100_ms);
   REQUIRE(got.size() == 50);
   std::uint64_t wrong = 0;
@@ -398,8 +399,8 @@ TEST_CASE("damage stays within the type of the field, and leaves addresses alone
 TEST_CASE("a condition that never acts changes the fingerprint by its own events alone") {
   const auto fingerprint = [](bool imposed, bool acting) {
     TestWorld sim({.stubs = {ticker(20), {}}});
-    if (imposed) sim.world.impose(n2, n1, condition::Loss{{1, 2}, {}});
-    if (acting) sim.world.impose(n1, n2, condition::Loss{{1, 2}, {}});
+    if (imposed) sim.world.impose({n2, n1}, condition::Loss{{1, 2}, {}});
+    if (acting) sim.world.impose({n1, n2}, condition::Loss{{1, 2}, {}});
     sim.run_until(50_ms);
     return std::pair{sim.world.fingerprint(), sim.world.counters().received};
   };

@@ -143,17 +143,17 @@ TEST_CASE("a fifo link never lets a message, or a copy, overtake another, not ev
 
 TEST_CASE("a link carries nothing until it is healed as often as it was cut, one way only") {
   Network network(seed, 2, constant(1_ms));
-  network.cut(n1, n2);
-  network.cut(n1, n2);
+  network.cut({n1, n2});
+  network.cut({n1, n2});
   CHECK(network.is_cut(n1, n2));
   CHECK(!network.is_cut(n2, n1));
   const Delivery cut = network.send(n1, n2, {});
   CHECK(cut.arrivals == 0);
   CHECK(cut.reason == DropReason::cut);
   CHECK(network.send(n2, n1, {}).arrivals == 1);
-  network.heal(n1, n2);
+  network.lift(network.faults().back().id);
   CHECK(network.send(n1, n2, {}).arrivals == 0);
-  network.heal(n1, n2);
+  network.lift(network.faults().back().id);
   CHECK(network.send(n1, n2, {}).arrivals == 1);
 }
 
@@ -161,8 +161,8 @@ TEST_CASE("a cut does not change the fate of the messages after it") {
   Network whole(seed, 2, jitter());
   Network broken(seed, 2, jitter());
   for (int i = 0; i < 100; ++i) {
-    if (i == 20) broken.cut(n1, n2);
-    if (i == 40) broken.heal(n1, n2);
+    if (i == 20) broken.cut({n1, n2});
+    if (i == 40) broken.lift(broken.faults().back().id);
     const Delivery a = whole.send(n1, n2, {});
     const Delivery b = broken.send(n1, n2, {});
     CHECK(same(a, b) == (i < 20 || i >= 40));
@@ -207,15 +207,15 @@ TEST_CASE("a cut of any hop cuts the route, as does a cut of the pair itself") {
   const std::vector<std::pair<NodeId, NodeId>> cuts{{n1, n2}, {n2, n3}, {n3, n4}, {n1, n4}};
   for (const auto& cut : cuts) {
     Network network = chain();
-    network.cut(cut.first, cut.second);
+    network.cut({cut.first, cut.second});
     CHECK(network.is_cut(n1, n4));
     CHECK(network.send(n1, n4, {}).reason == DropReason::cut);
-    network.heal(cut.first, cut.second);
+    network.lift(network.faults().back().id);
     CHECK(network.send(n1, n4, {}).arrivals == 1);
   }
   Network network = chain();
-  network.cut(n2, n1);
-  network.cut(n2, n4);
+  network.cut({n2, n1});
+  network.cut({n2, n4});
   CHECK(!network.is_cut(n1, n4));
 }
 
@@ -259,7 +259,7 @@ TEST_CASE("a copy of the network goes on as the original does, and leaves it alo
   Network network(seed, 3, {Distribution::uniform(1_ms, 9_ms), {1, 4}, {1, 4}, true});
   send_many(network, n1, n2, 10);
   Network copy = network;
-  copy.cut(n1, n3);
+  copy.cut({n1, n3});
   CHECK(!network.is_cut(n1, n3));
   for (int i = 0; i < 100; ++i) CHECK(same(network.send(n1, n2, {}), copy.send(n1, n2, {})));
 }
@@ -279,12 +279,12 @@ TEST_CASE("the fate of a message does not depend on the number of other nodes") 
     const NodeId to = any();
     if (i % 100 == 0 && from != to) {
       for (Network* network : {&few, &many}) {
-        network->cut(from, to);
-        network->impose(to, from, Time{} + 1_ms * i, condition::Delay{});
+        network->cut({from, to});
+        network->impose({to, from}, Time{} + 1_ms * i, condition::Delay{});
       }
     }
-    if (i % 100 == 50 && few.cuts(from, to) > 0) {
-      for (Network* network : {&few, &many}) network->heal(from, to);
+    if (i % 100 == 50 && !few.faults().empty()) {
+      for (Network* network : {&few, &many}) network->lift(network->faults().front().id);
     }
     if (i == 25'000) {
       for (Network* network : {&few, &many}) network->reseed(seed + 1);
@@ -292,7 +292,7 @@ TEST_CASE("the fate of a message does not depend on the number of other nodes") 
     const Delivery expected = few.send(from, to, Time{} + 1_ms * i, 100);
     if (!same(expected, many.send(from, to, Time{} + 1_ms * i, 100))) ++differences;
     if (few.is_cut(from, to) != many.is_cut(from, to)) ++differences;
-    if (few.is_impaired(from, to) != many.is_impaired(from, to)) ++differences;
+    if (few.may_meet_conditions(from, to) != many.may_meet_conditions(from, to)) ++differences;
   }
   CHECK(differences == 0);
 }

@@ -355,7 +355,7 @@ TEST_CASE("a cut stops messages in flight, but not those that wait at a paused n
   TestWorld sim({.stubs = {stub, {}}});
   sim.world.pause(n2);
   sim.run_until(3_ms);  // 1 has arrived, 2 is under way
-  sim.world.cut(n1, n2);
+  sim.world.cut({n1, n2});
   sim.run_until(10_ms);
   sim.seen();
   sim.world.resume(n2);

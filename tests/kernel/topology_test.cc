@@ -175,9 +175,9 @@ TEST_CASE("a pair with a link of its own uses it, even where a way round is fast
 TEST_CASE("among equal paths the one through smaller numbers is taken") {
   Network network =
       laid_out(edges({edge(1, 3, 1_ms), edge(3, 4, 1_ms), edge(1, 2, 1_ms), edge(2, 4, 1_ms)}), 4);
-  network.cut({3}, {4});
+  network.cut({NodeId{3}, NodeId{4}});
   CHECK(!network.is_cut({1}, {4}));
-  network.cut({2}, {4});
+  network.cut({NodeId{2}, NodeId{4}});
   CHECK(network.is_cut({1}, {4}));
 }
 
@@ -208,8 +208,8 @@ TEST_CASE("routes are correct with zero and with huge latencies") {
 TEST_CASE("routes avoid a cut link after the convergence, and return as late") {
   Network ring(seed, 5, {Distribution::constant(1_ms), {}, {}, false});
   lay_out(RingGraph{}, 5, seed, ring, 1_s);
-  ring.cut({1}, {2});
-  CHECK(ring.announce({1}, {2}, Time{}) == Time{} + 1_s);
+  ring.cut({NodeId{1}, NodeId{2}});
+  CHECK(ring.announce({NodeId{1}, NodeId{2}}, Time{}) == Time{} + 1_s);
   CHECK_FALSE(ring.converge(Time{} + 999_ms));
   CHECK(ring.is_cut({5}, {2}));
   CHECK(ring.converge(Time{} + 1_s));
@@ -217,8 +217,8 @@ TEST_CASE("routes avoid a cut link after the convergence, and return as late") {
   CHECK(hops(ring, 1, 2) == 4);
   CHECK(hops(ring, 2, 1) == 4);
   CHECK_FALSE(ring.is_cut({1}, {2}));
-  ring.heal({1}, {2});
-  ring.announce({1}, {2}, Time{} + 5_s);
+  ring.lift(ring.faults().back().id);
+  ring.announce({NodeId{1}, NodeId{2}}, Time{} + 5_s);
   CHECK(hops(ring, 1, 2) == 4);
   CHECK(ring.converge(Time{} + 6_s));
   CHECK(hops(ring, 1, 2) == 1);
@@ -227,11 +227,11 @@ TEST_CASE("routes avoid a cut link after the convergence, and return as late") {
 TEST_CASE("a pair without another way works again as soon as its link heals") {
   Network star(seed, 3, {Distribution::constant(1_ms), {}, {}, false});
   lay_out(StarGraph{}, 3, seed, star, 1_s);
-  star.cut({1}, {2});
-  star.announce({1}, {2}, Time{});
+  star.cut({NodeId{1}, NodeId{2}});
+  star.announce({NodeId{1}, NodeId{2}}, Time{});
   CHECK(star.converge(Time::max()));
   CHECK(star.send({3}, {2}, {}).reason == DropReason::cut);
-  star.heal({1}, {2});
+  star.lift(star.faults().back().id);
   CHECK(hops(star, 3, 2) == 2);
 }
 
@@ -251,7 +251,7 @@ using Pairs = std::vector<std::pair<NodeId, NodeId>>;
 // n1 - n2 - n3 - n4, with a condition on the link in the middle.
 Network line_with(LinkCondition condition) {
   Network network = laid_out(TreeGraph{1}, 4);
-  network.impose(n2, n3, {}, std::move(condition));
+  network.impose({n2, n3}, {}, std::move(condition));
   return network;
 }
 
@@ -284,31 +284,31 @@ TEST_CASE("all traffic over a link shares its bandwidth") {
   CHECK(network.send(n1, n3, {}, 100).reason == DropReason::overflow);
 
   Network both = line_with(slow);
-  both.impose(n3, n4, {}, slow);
+  both.impose({n3, n4}, {}, slow);
   CHECK(both.send(n1, n4, {}, 100).at[0] == Time{} + 203_ms);
   CHECK(both.send(n1, n4, {}, 100).at[0] == Time{} + 303_ms);
 }
 
 TEST_CASE("routed messages wait, in order, until no hop is clogged") {
   Network network = laid_out(TreeGraph{1}, 4);
-  const LinkConditionId last = network.impose(n3, n4, {}, condition::Clog{});
+  const LinkFaultId last = network.impose({n3, n4}, {}, condition::Clog{});
   CHECK(network.is_clogged(n1, n4));
   CHECK(!network.is_clogged(n1, n3));
   network.hold_back(n1, n4, 7);
-  const LinkConditionId first = network.impose(n1, n2, {}, condition::Clog{});
+  const LinkFaultId first = network.impose({n1, n2}, {}, condition::Clog{});
   network.hold_back(n1, n4, 8);
   network.hold_back(n2, n4, 9);
   network.lift(last);
-  CHECK(network.released(n3, n4) == std::vector<std::uint32_t>{9});
+  CHECK(network.released({n3, n4}) == std::vector<std::uint32_t>{9});
   network.lift(first);
-  CHECK(network.released(n1, n2) == std::vector<std::uint32_t>{7, 8});
+  CHECK(network.released({n1, n2}) == std::vector<std::uint32_t>{7, 8});
 }
 
 TEST_CASE("the draws on a hop depend neither on other conditions nor on other traffic") {
   const condition::Loss half{{1, 2}, {}};
   Network alone = line_with(half);
   Network crowded = line_with(half);
-  crowded.impose(n1, n2, {}, condition::Corrupt{{1, 2}, true});
+  crowded.impose({n1, n2}, {}, condition::Corrupt{{1, 2}, true});
   int lost = 0, differently = 0;
   for (int i = 0; i < 400; ++i) {
     const Delivery expected = alone.send(n1, n4, {});
@@ -321,13 +321,24 @@ TEST_CASE("the draws on a hop depend neither on other conditions nor on other tr
   CHECK((differently > 150 && differently < 250));
 }
 
+Pairs routed_over(const Network& network, NodeId here, NodeId next) {
+  const LinkSet links = network.routed_over({here, next});
+  Pairs pairs;
+  for (const NodeId to : links.ends().nodes()) {
+    for (const NodeId from : links.ends().nodes()) {
+      if (links.contains(from, to)) pairs.emplace_back(from, to);
+    }
+  }
+  return pairs;
+}
+
 TEST_CASE("a link knows the pairs that are routed over it") {
   const Network line = laid_out(TreeGraph{1}, 4, 1);
-  CHECK(line.routed_over(n2, n3) == Pairs{{n1, n3}, {n1, n4}, {n2, n4}});
-  CHECK(line.routed_over(n2, n1) == Pairs{{n3, n1}, {n4, n1}});
-  CHECK(line.routed_over(n1, n3).empty());
-  CHECK(line.routed_over(n1, {5}).empty());
-  CHECK(laid_out(FullMesh{}, 4).routed_over(n2, n3).empty());
+  CHECK(routed_over(line, n2, n3) == Pairs{{n1, n3}, {n1, n4}, {n2, n4}});
+  CHECK(routed_over(line, n2, n1) == Pairs{{n3, n1}, {n4, n1}});
+  CHECK(routed_over(line, n1, n3).empty());
+  CHECK(routed_over(line, n1, {5}).empty());
+  CHECK(routed_over(laid_out(FullMesh{}, 4), n2, n3).empty());
 }
 
 }  // namespace topology_test

@@ -251,9 +251,9 @@ TEST_CASE("a message is lost if its link is cut at sending or at arrival") {
   };
   TestWorld sim({.stubs = {stub, {}}, .link = {Distribution::constant(10_ms), {}, {}, false}});
   sim.run_until(3_ms);
-  sim.world.cut(n1, n2);
+  sim.world.cut({n1, n2});
   sim.run_until(12_ms);
-  sim.world.heal(n1, n2);
+  sim.world.heal_all({n1, n2});
   sim.seen();
   sim.run_until(30_ms);
   // 1 was to arrive at 10 ms, 2 left at 5 ms, 3 left after the link was healed.
@@ -268,9 +268,9 @@ TEST_CASE("a message that was sent before a cut and arrives after it gets throug
   TestWorld sim({.stubs = {starting([](StubNode&, Steps& step) { step.send(n2, Note{1}); }), {}},
                  .link = {Distribution::constant(10_ms), {}, {}, false}});
   sim.run_until(3_ms);
-  sim.world.cut(n1, n2);
+  sim.world.cut({n1, n2});
   sim.run_until(7_ms);
-  sim.world.heal(n1, n2);
+  sim.world.heal_all({n1, n2});
   sim.run_until(20_ms);
   CHECK(sim.world.counters().received == 1);
 }
@@ -340,14 +340,14 @@ TEST_CASE("every payload is released exactly once, whatever its fate") {
         break;
       case 1:
         world.crash(n2);
-        world.cut(n1, n3);
+        world.cut({n1, n3});
         break;
       case 2:
         world.restart(n2);
         world.pause(n3);
         break;
       case 3:
-        world.heal(n1, n3);
+        world.heal_all({n1, n3});
         world.crash(n1);
         break;
       case 4:

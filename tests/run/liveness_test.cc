@@ -67,8 +67,8 @@ TEST_CASE("the core is a quorum of any size, and the other nodes stay broken") {
     const Core core = choose_core(s, world, electorates(s));
     REQUIRE(core.why_none.empty());
     sizes.insert(core.nodes.size() - 2);
-    world.cut({1}, {6});
-    world.cut({7}, {2});
+    world.cut({NodeId{1}, NodeId{6}});
+    world.cut({NodeId{7}, NodeId{2}});
     heal(core.nodes, 5, true, world);
     // A server outside the core may be the leader, so clients can reach it.
     CHECK_FALSE(world.network().is_cut({1}, {6}));

@@ -33,6 +33,31 @@ class Growth(simulator.Case):
         groups = {f"g{n}": {"count": 3, "algorithm": "raft"} for n in range(2000)}
         self.assertLess(self.megabytes(0, nodes=groups, workload=LOAD), 400)
 
+    def test_a_fault_of_links_is_one_event_and_costs_what_the_traffic_costs(self):
+        pool = {"lb": {"algorithm": "balancer", "members": ["web"]},
+                "web": {"algorithm": "endpoint", "count": 3000}}
+        for fault in ({"latency": {"add": "2ms"}}, {"loss": {"rate": "1%", "correlation": "9%"}},
+                      {"bandwidth": {}}, {"clog": {}}, {"isolate": "web"}, {"bridge": {"node": 2}},
+                      {"split": {"nodes": "web"}}, {"flap": {"between": ["web", "web"]}},
+                      {"drop_inbound": "web"}, {"chain": {"nodes": "web"}}):
+            used = self.megabytes(0, nodes=pool, workload=LOAD, check=["liveness"],
+                                  faults=[{"at": "800ms", **fault}])
+            self.assertLess(used, 120, fault)
+            self.assertLess(self.summary()["events"], 500_000, fault)
+
+    def test_a_large_state_is_sampled_unless_the_trace_is_full(self):
+        pool = {"duration": "1s", "workload": LOAD, "nodes": {
+            "lb": {"algorithm": "balancer", "members": ["web"], "config": {"probe_interval": "0s"}},
+            "web": {"algorithm": "endpoint", "count": 200}}}
+        shares = []
+        for level in "messages", "full":
+            self.play(pool, 0, options="--trace " + level)
+            lines = map(json.loads, (self.folder / "out/trace.jsonl").read_text().splitlines())
+            own = [each for each in lines if (each.get("node"), each["what"]) == ("n1", "stated")
+                   and each["name"] == "admitted"]
+            shares.append(sum("state" in each or "changed" in each for each in own) / len(own))
+        self.assertTrue(shares[0] < 0.5 and shares[1] == 1, shares)
+
     def test_a_thousand_shards_are_placed_on_two_thousand_servers(self):
         self.assertLess(self.megabytes(0, workload=LOAD, nodes={
             "server": {"count": 2000, "algorithm": "shard_server"},

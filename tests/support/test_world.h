@@ -120,11 +120,12 @@ class Log final : public Observer {
         return " " + std::to_string(seen.fact->get<Proposed>().value.value);
       case OccurrenceKind::cut:
       case OccurrenceKind::healed:
-        return " to " + world.name(seen.peer);
+        return " to " + world.name(seen.links->blocks().front().to.front());
       case OccurrenceKind::imposed:
       case OccurrenceKind::lifted:
         if (seen.condition == nullptr) return " " + std::string(seen.sentence);
-        return " " + std::string(name_of(*seen.condition)) + " to " + world.name(seen.peer);
+        return " " + std::string(name_of(*seen.condition)) + " to " +
+               world.name(seen.links->blocks().front().to.front());
       case OccurrenceKind::corrupted:
         return " to " + number_of(seen.payload, world) + " for " + world.name(seen.peer);
       case OccurrenceKind::clock_set:

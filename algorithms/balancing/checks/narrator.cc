@@ -101,9 +101,8 @@ class BalancerNarrator final : public Narrator {
   }
 
   void on_fault(const FaultPeriod& fault, Time) override {
-    if (!fault.peer && can_drown_.contains(fault.node)) struck_.insert(fault.node);
-    can_drown_.erase(fault.node);
-    can_drown_.erase(fault.peer);
+    if (can_drown_.erase(fault.node) > 0) struck_.insert(fault.node);
+    if (!fault.node) std::erase_if(can_drown_, [&](NodeId node) { return fault.touches(node); });
   }
   void crashed(NodeId node, Time) override { open_[node] = {}; }
   void on(const HealthSet& health, const StatedFact& heard) {

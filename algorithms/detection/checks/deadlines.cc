@@ -61,7 +61,7 @@ class Completeness final : public DeadlineCheck {
     }
     const GroundTruth::Node& node = truth_->node(observer);
     const Duration bound = node.guarantees.detects_within;
-    const Time since = std::max({crashed, truth_->link(member, observer).last_arrival,
+    const Time since = std::max({crashed, truth_->last_arrival(member, observer),
                                  view.not_failed_since, node.healthy_since});
     if (!has_passed(bound, since, now)) {
       undecided("no crash lasted until it was detected or overdue; raise \"duration\"");
@@ -74,12 +74,13 @@ class Completeness final : public DeadlineCheck {
 
 class TimelyRecovery final : public DeadlineCheck {
   std::optional<Sentence> overdue(NodeId observer, NodeId member, Time now) const override {
-    const GroundTruth::View view = truth_->view(observer, member);
-    // A member that does not list the observer owes it no sign of life.
-    if (!truth_->view(member, observer).belief) return std::nullopt;
     const GroundTruth::Node& a = truth_->node(observer);
     const GroundTruth::Node& b = truth_->node(member);
     const Duration bound = std::max(a.guarantees.recovers_within, b.guarantees.recovers_within);
+    if (!has_passed(bound, std::max(a.healthy_since, b.healthy_since), now)) return std::nullopt;
+    // A member that does not list the observer owes it no sign of life.
+    if (!truth_->view(member, observer).belief) return std::nullopt;
+    const GroundTruth::View view = truth_->view(observer, member);
     const Time calm =
         std::max({a.healthy_since, b.healthy_since, truth_->connected_since(observer, member)});
     if (!has_passed(bound, calm, now)) return std::nullopt;

@@ -103,7 +103,9 @@ class Quality final : public Meter {
   }
 
   void on_fault(const FaultPeriod& fault, Time at) override {
-    touch(fault.peer ? fault.peer : fault.node);
+    NodeSet touched = fault.node ? fault.node : NodeSet();
+    for (const LinkBlock& block : fault.links.blocks()) touched = touched | block.to;
+    for (const NodeId node : touched.nodes()) touch(node);
     if (fault.target != FaultTarget::crash || fault.is_open() || !is_measured(fault.node)) return;
     end_outage(fault.node);
     set_up(fault.node, true, at);

@@ -46,6 +46,15 @@ GroundTruth::Link GroundTruth::link(NodeId from, NodeId to) const {
   return used == nullptr ? Link{} : *used;
 }
 
+// The end of a fault may release messages that were held back.
+Time GroundTruth::last_arrival(NodeId from, NodeId to) const {
+  const Time due = link(from, to).last_arrival;
+  for (auto fault = ended_.rbegin(); fault != ended_.rend() && fault->until > due; ++fault) {
+    if (fault->links.contains(from, to)) return fault->until;
+  }
+  return due;
+}
+
 std::vector<NodeId> GroundTruth::members_of_interest(NodeId observer) const {
   std::vector<NodeId> members(down_.begin(), down_.end());
   for (const auto& view : observers_[observer.value].views) members.push_back(view.first);
@@ -57,10 +66,10 @@ std::vector<NodeId> GroundTruth::members_of_interest(NodeId observer) const {
 }
 
 Time GroundTruth::connected_since(NodeId a, NodeId b) const {
-  const Link there = link(a, b);
-  const Link back = link(b, a);
-  if (there.faults > 0 || back.faults > 0) return never;
-  return std::max({there.timely_since, back.timely_since, last_link_fault_});
+  for (const LinkSet& links : faulty_) {
+    if (links.contains(a, b) || links.contains(b, a)) return never;
+  }
+  return std::max({link(a, b).timely_since, link(b, a).timely_since, last_link_fault_});
 }
 
 void GroundTruth::set_down_since(NodeId id, Time at) {
@@ -135,11 +144,9 @@ void GroundTruth::on_fault(const FaultPeriod& fault, Time at) {
 
 void GroundTruth::on_link_fault(const FaultPeriod& fault, Time at) {
   last_link_fault_ = at;
-  if (!covers(fault.node) || !covers(fault.peer)) return;
-  Link& link = links_[key_of(fault.node, fault.peer)];
-  link.faults += fault.is_open() ? 1 : -1;
-  // The end of a fault may release messages that were held back.
-  if (!fault.is_open()) link.last_arrival = std::max(link.last_arrival, at);
+  if (fault.is_open()) return faulty_.push_back(fault.links);
+  ended_.push_back(fault);
+  faulty_.erase(std::ranges::find(faulty_, fault.links.digest(), &LinkSet::digest));
 }
 
 void GroundTruth::sent(NodeId from, NodeId to, Time at, std::optional<Time> arrives) {

@@ -46,7 +46,6 @@ class GroundTruth final : public FactListener {
   };
   // The link from a sender to a receiver.
   struct Link {
-    int faults = 0;
     Time last_arrival;
     Time timely_since;  // no message has been lost or late since then
   };
@@ -58,7 +57,8 @@ class GroundTruth final : public FactListener {
   bool covers(NodeId id) const { return id.value < nodes_.size(); }
   const Node& node(NodeId id) const { return nodes_[id.value]; }
   View view(NodeId observer, NodeId member) const;
-  Link link(NodeId from, NodeId to) const;
+  // No message that has been sent so far arrives later, unless a fault holds it back now.
+  Time last_arrival(NodeId from, NodeId to) const;
   // The members that are down or have a view of their own, ascending. A further member stands for
   // all the rest, which are up and believed alive.
   std::vector<NodeId> members_of_interest(NodeId observer) const;
@@ -81,6 +81,7 @@ class GroundTruth final : public FactListener {
     View listed;  // of the members on the list that have no other
   };
 
+  Link link(NodeId from, NodeId to) const;
   void on_link_fault(const FaultPeriod& fault, Time at);
   void set_down_since(NodeId id, Time at);
   static std::uint64_t key_of(NodeId from, NodeId to) {
@@ -92,6 +93,8 @@ class GroundTruth final : public FactListener {
   std::vector<Observer> observers_;  // likewise
   std::set<NodeId> down_;
   HashMap<std::uint64_t, Link> links_;
+  std::vector<FaultPeriod> ended_;  // of links, in the order of their ends
+  std::vector<LinkSet> faulty_;     // the links of each fault that holds
   Time last_link_fault_;  // on any link: a cut may drop messages that are routed through it
 };
 

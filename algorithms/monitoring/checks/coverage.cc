@@ -22,8 +22,8 @@ constexpr Duration short_gap = 60_s;
 // The faults of one name that begin together, or that come and go at the same place.
 struct Incident {
   std::string_view kind;
-  std::vector<NodeId> nodes;  // ascending; of a link, both ends
-  std::vector<NodeId> hubs;   // the nodes that all its faults have in common
+  NodeSet nodes;  // of a link, both ends
+  NodeSet hubs;   // the nodes that all its faults have in common
   Time from;
   Time until;
   Time latest = {};                     // the beginning of its last period
@@ -31,8 +31,16 @@ struct Incident {
   std::set<Blob> pending = {};
   bool is_undecided = false;  // the run ended before an alert could fire
 
-  bool hits(NodeId node) const { return std::ranges::binary_search(nodes, node); }
+  bool hits(NodeId node) const { return nodes.contains(node); }
 };
+
+// The nodes that are an end of every link of the fault.
+NodeSet hubs_of(const FaultPeriod& fault, NodeSet ends) {
+  const auto if_single = [](const NodeSet& side) { return side.size() == 1 ? side : NodeSet(); };
+  for (const LinkBlock& block : fault.links.blocks())
+    ends = ends & (if_single(block.from) | if_single(block.to));
+  return ends;
+}
 
 std::vector<Incident> incidents_of(std::span<const FaultPeriod> faults) {
   std::vector<Incident> all;
@@ -41,25 +49,20 @@ std::vector<Incident> incidents_of(std::span<const FaultPeriod> faults) {
     const bool stops_node =
         fault.target == FaultTarget::crash || fault.target == FaultTarget::pause;
     const std::string_view kind = stops_node ? name_of(fault.target) : fault.name;
+    const NodeSet ends = fault.node ? fault.node : fault.links.ends();
     auto same = std::find_if(all.rbegin(), all.rend(), [&](const Incident& each) {
       // A fault goes on if it returns after at most twice the time for which it last held.
       const bool returns =
-          each.hits(fault.node) && (!fault.peer || each.hits(fault.peer)) &&
+          (ends - each.nodes).empty() &&
           (each.until >= fault.from || (fault.from - each.until) / 2 <= each.until - each.latest);
       return each.kind == kind && (each.from == fault.from || returns);
     });
     Incident& incident =
-        same != all.rend()
-            ? *same
-            : all.emplace_back(Incident{kind, {}, {fault.node, fault.peer}, fault.from, {}});
+        same != all.rend() ? *same : all.emplace_back(Incident{kind, {}, ends, fault.from, {}});
     incident.latest = fault.from;
     incident.until = std::max(incident.until, fault.until);
-    std::erase_if(incident.hubs,
-                  [&](NodeId hub) { return !hub || (hub != fault.node && hub != fault.peer); });
-    for (const NodeId node : {fault.node, fault.peer}) {
-      if (node && !incident.hits(node))
-        incident.nodes.insert(std::ranges::lower_bound(incident.nodes, node), node);
-    }
+    incident.hubs = incident.hubs & hubs_of(fault, ends);
+    incident.nodes = incident.nodes | ends;
   }
   return all;
 }
@@ -196,7 +199,8 @@ class CoverageMeter final : public Meter {
 
   Sentence unseen_words(const Incident& incident) const {
     constexpr std::size_t max_nodes = 5;
-    const std::vector<NodeId>& nodes = incident.hubs.empty() ? incident.nodes : incident.hubs;
+    const std::vector<NodeId> nodes =
+        (incident.hubs.empty() ? incident.nodes : incident.hubs).nodes();
     const Sentence place =
         nodes.size() > max_nodes ? Sentence(counted(nodes.size(), "node")) : Sentence("{}", nodes);
     Sentence words(

@@ -57,7 +57,7 @@ class FaultAlerted final : public Checker {
   void judge(const AlertExpected& expected, const StatedFact& end) const {
     const NodeId node = expected.alert.instance;
     for (const FaultPeriod& e : truth_->faults()) {
-      if (class_of(e) == expected.fault && (!node || e.node == node || e.peer == node))
+      if (class_of(e) == expected.fault && (!node || e.touches(node)))
         return judge(expected, e, end);
     }
     undecided(Sentence(
@@ -66,7 +66,7 @@ class FaultAlerted final : public Checker {
   }
 
   void judge(AlertExpected expected, const FaultPeriod& fault, const StatedFact& end) const {
-    if (!fault.peer) expected.alert.instance = fault.node;
+    if (fault.node) expected.alert.instance = fault.node;
     const Time deadline = fault.from + expected.within;
     const Announcements::Entry* first = nullptr;
     for (const Announcements::Entry& told : told_->all) {
@@ -138,7 +138,7 @@ class AlertMeter final : public Meter {
       for (const FaultPeriod& fault : truth_->faults()) {
         if (!follows(told, fault)) continue;
         any = true;
-        own = own || !told.alert.instance || (!fault.peer && fault.node == told.alert.instance);
+        own = own || !told.alert.instance || (fault.node && fault.node == told.alert.instance);
       }
       if (told.duplicate) {
         ++duplicates;
@@ -177,7 +177,7 @@ class AlertMeter final : public Meter {
     for (const FaultPeriod& fault : truth_->faults()) {
       if (!follows(told, fault)) continue;
       any = &fault;
-      if (!fault.peer && fault.node == told.alert.instance) own = &fault;
+      if (fault.node && fault.node == told.alert.instance) own = &fault;
     }
     const FaultPeriod* last = own != nullptr ? own : any;
     if (last == nullptr) return nullptr;
@@ -186,12 +186,13 @@ class AlertMeter final : public Meter {
       if (other.alert.hash == told.alert.hash && other.at < last->from) previous = other.at;
     }
     return &*std::ranges::find_if(truth_->faults(), [&](const FaultPeriod& fault) {
-      return fault.name == last->name && fault.node == last->node && fault.peer == last->peer &&
-             fault.from >= previous && follows(told, fault);
+      return fault.name == last->name && fault.node == last->node &&
+             fault.links.digest() == last->links.digest() && fault.from >= previous &&
+             follows(told, fault);
     });
   }
   static Sentence words(const FaultPeriod& fault) {
-    if (fault.peer) return Sentence("a fault of the network ({})", fault.name);
+    if (!fault.node) return Sentence("a fault of the network ({})", fault.name);
     if (fault.target == FaultTarget::crash || fault.target == FaultTarget::pause) {
       return Sentence("the {} of {}", fault.target, fault.node);
     }

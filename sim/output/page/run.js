@@ -108,13 +108,13 @@ export class Run {
   }
 
   // A band is one condition of a node, or of its links to a set of peers. Faults can overlap, so
-  // each peer has a count.
+  // each list of peers has a count.
   findBands() {
     const { trace } = this;
     const bands = this.byNode(() => []);
     const open = this.byNode(() => new Map());
-    const change = (record, name, by) => {
-      const [node, peer, from] = [trace.node[record], trace.peer[record], trace.time[record]];
+    const change = (record, name, by, node = trace.node[record], peer = "") => {
+      const from = trace.time[record];
       let band = open[node].get(name);
       if (!band && by < 0) return;
       if (band?.from !== from) {
@@ -132,9 +132,13 @@ export class Run {
       if (what === "booted") change(record, "down", -Infinity);
       if (what === "paused") change(record, "paused", 1);
       if (what === "resumed" || what === "crashed") change(record, "paused", -Infinity);
-      if (what === "cut" || what === "healed") change(record, "cut", what === "cut" ? 1 : -1);
-      if (what === "imposed" || what === "lifted") {
-        change(record, trace.fields(record).name, what === "imposed" ? 1 : -1);
+      const by = { cut: 1, healed: -1, imposed: 1, lifted: -1 }[what];
+      if (!by) continue;
+      const { name = "cut", links } = trace.fields(record);
+      if (!links) change(record, name, by);
+      for (const { from, to } of links ?? []) {
+        const peers = to.join(" ");
+        for (const node of this.nodesIn(from.join(" "))) change(record, name, by, node, peers);
       }
     }
     const all = bands.map((list, node) =>
@@ -142,22 +146,37 @@ export class Run {
     // The band of a node that is cut off stands for the other ends of its links too.
     const isolations = new Set(all.flatMap((list, node) => list
       .filter((band) => band.isolated).map(({ from, to }) => `${node} ${from} ${to}`)));
-    const isMirror = ({ name, isolated, peers, from, to }) => name === "cut" && !isolated &&
-      [...peers.keys()].every((peer) => isolations.has(`${peer} ${from} ${to}`));
+    const isMirror = ({ name, isolated, node, peers, from, to }) => name === "cut" && !isolated &&
+      peers.every((peer) => peer === node || isolations.has(`${peer} ${from} ${to}`));
     for (const list of all) list.sort((a, b) => a.from - b.from);
     this.bands = all.map((list) => Intervals.of(inTracks(list.filter((band) => !isMirror(band)))));
   }
 
+  // The ascending numbers of "n1..n30 c2". Many nodes share a list, so it is expanded once.
+  nodesIn(list) {
+    this.lists ??= new Map(this.trace.nodes.slice(1).map(({ name, id }) => [name, [id]]));
+    if (!this.lists.has(list)) {
+      const nodes = list.split(" ").filter(Boolean).flatMap((part) => {
+        const [first, last = first] = part.split("..").map((name) => this.lists.get(name)[0]);
+        return Array.from({ length: last - first + 1 }, (_, i) => first + i);
+      });
+      this.lists.set(list, [...new Set(nodes)].sort((a, b) => a - b));
+    }
+    return this.lists.get(list);
+  }
+
   labelled(band, node) {
-    const peers = [...band.peers.keys()].filter((peer) => peer > 0);
+    const peers = this.nodesIn([...band.peers.keys()].join(" "));
     const others = this.servers - (node <= this.servers ? 1 : 0);
     const all = others > 0 && peers.filter((p) => p <= this.servers && p !== node).length >= others;
     const isolated = band.name === "cut" && all;
-    const names = all ? "all" : peers.map((peer) => this.trace.nodes[peer].name).join(" ");
+    const names = all ? "all" : peers.length > 16 ? `${peers.length} nodes`
+      : peers.filter((peer) => peer !== node).map((peer) => this.trace.nodes[peer].name).join(" ");
     const name = { cut: "no link", slow_flush: "slow disk" }[band.name] ??
       band.name.replaceAll("_", " ");
     const label = isolated ? "cut off" : peers.length > 0 ? `${name} to ${names}` : name;
-    return { ...band, label, isolated, stops: isolated || name === "down" || name === "paused" };
+    const stops = isolated || name === "down" || name === "paused";
+    return { ...band, node, peers, label, isolated, stops };
   }
 
   // ["down"], ["leader"] or ["leader", "cut off"]; empty for a follower.

@@ -74,10 +74,23 @@ void Recording::sample(const Sample& s) {
   request_times_ += spread_.request_times_json(s.to);
 }
 
+// A balancer's state lists all its endpoints. Sampling keeps its cost per step constant.
+void Recording::write_state(NodeId node, const Process& process, std::string& state) const {
+  constexpr std::size_t large = 4096, bytes_per_step = 512;
+  const auto skip = states_to_skip_.find(node);
+  if (skip != states_to_skip_.end() && skip->second > 0) {
+    --skip->second;
+    return;
+  }
+  Recorder::write_state(node, process, state);
+  if (state.size() > large && !trace_.wants_every_state())
+    states_to_skip_[node] = state.size() / bytes_per_step;
+}
+
 // Each of the two gets the state in its own style. A zero byte, which no JSON has, parts the texts.
-void RecorderPair::write_state(const Process& process, std::string& state) const {
-  if (first_.wants_states() && !first_.trace().is_full()) first_.write_state(process, state);
-  second_.write_state(process, state += '\0');
+void RecorderPair::write_state(NodeId node, const Process& process, std::string& state) const {
+  if (first_.wants_states() && !first_.trace().is_full()) first_.write_state(node, process, state);
+  second_.write_state(node, process, state += '\0');
 }
 
 void RecorderPair::see(const Occurrence& seen, const World& world) {

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <iosfwd>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,8 @@ class Recording final : public Recorder {
   }
   bool wants_states() const override { return trace_.wants_states(); }
   bool wants_next_state() const override { return trace_.wants_next_state(); }
+  // Unless the trace is full, a large state is written only at some steps.
+  void write_state(NodeId node, const Process& process, std::string& state) const override;
   void see(const Occurrence& seen, const World& world) override {
     if ((packed_occurrences_ & mask_of(seen.what)) != 0)
       packed_.see(seen, world, trace_.keeps_next());
@@ -54,6 +57,7 @@ class Recording final : public Recorder {
 
  private:
   TraceSink trace_;
+  mutable std::map<NodeId, std::size_t> states_to_skip_;
   PackedTrace packed_;
   OccurrenceMask packed_occurrences_ = 0;
   std::ostream* history_;
@@ -73,7 +77,7 @@ class RecorderPair final : public Recorder {
 
   OccurrenceMask wants() const override { return first_.wants() | second_.wants(); }
   bool wants_states() const override { return true; }
-  void write_state(const Process& process, std::string& state) const override;
+  void write_state(NodeId node, const Process& process, std::string& state) const override;
   void see(const Occurrence& seen, const World& world) override;
   void begin(const Scenario& scenario, const World& world) override {
     first_.begin(scenario, world);

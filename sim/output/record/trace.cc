@@ -6,6 +6,7 @@
 
 #include "sim/base/describe.h"
 #include "sim/kernel/world.h"
+#include "sim/output/record/trace_record.h"
 #include "sim/output/text/json_changes.h"
 
 namespace ballast {
@@ -63,13 +64,24 @@ void append_records(std::string& out, const World& world, NodeId node, std::uint
   w.end_array();
 }
 
-// A condition of a link with its options, or one of a node by its name.
+void append_links(std::string& out, const LinkSet& links, const World& world) {
+  JsonWriter w(out += ",\"links\":");
+  w.begin_array();
+  for (const LinkBlock& block : links.blocks()) {
+    write_json(w.begin_object().key("from"), node_names(block.from, world));
+    write_json(w.key("to"), node_names(block.to, world));
+    w.end_object();
+  }
+  w.end_array();
+}
+
+// A condition of links with its options, or one of a node by its name.
 void append_condition(std::string& out, const Occurrence& seen, const World& world) {
   if (seen.condition == nullptr) {
     append(out, ",\"name\":\"", seen.sentence);
     return;
   }
-  append(out, ",\"peer\":\"", world.name(seen.peer));
+  append_links(out, *seen.links, world);
   append(out, ",\"name\":\"", name_of(*seen.condition));
   JsonWriter w(out += ",\"fields\":");
   std::visit([&](const auto& held) { write_json(w, held); }, *seen.condition);
@@ -118,7 +130,7 @@ void append_trace_details(std::string& out, const Occurrence& seen, const World&
       return;
     case OccurrenceKind::cut:
     case OccurrenceKind::healed:
-      append(out, ",\"peer\":\"", world.name(seen.peer));
+      append_links(out, *seen.links, world);
       return;
     case OccurrenceKind::imposed:
     case OccurrenceKind::lifted:
@@ -162,7 +174,7 @@ OccurrenceMask TraceSink::wants() const {
 void TraceSink::begin(const Scenario& scenario, const World& world) {
   states_.resize(world.node_count());
   JsonWriter w(about_);
-  w.begin_object().member("seq", 0).member("what", "trace").member("format", 3);
+  w.begin_object().member("seq", 0).member("what", "trace").member("format", 4);
   w.member("scenario", std::string_view(scenario.name)).member("seed", scenario.seed);
   w.member("level", name_of(level_));
   w.key("nodes").begin_object();

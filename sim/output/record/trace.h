@@ -29,6 +29,7 @@ class TraceSink {
   // a trace that includes messages.
   bool wants_states() const { return level_ >= TraceLevel::messages; }
   bool wants_next_state() const { return seen_ + one_step >= skipped_ && kept_ < cap_; }
+  bool wants_every_state() const { return level_ == TraceLevel::full; }
   bool is_full() const { return kept_ == cap_; }
   bool keeps_next() const { return seen_ >= skipped_ && kept_ < cap_; }
 

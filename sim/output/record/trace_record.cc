@@ -16,7 +16,32 @@ std::string message(const Occurrence& seen, const World& world, const Names& nam
   return message_text(pool.message_name(seen.payload.slot), json, names);
 }
 
+std::string links_text(const LinkSet& links, const World& world) {
+  std::vector<std::string> parts;
+  for (const LinkBlock& block : links.blocks()) {
+    parts.push_back(formatted("from {} to {}", joined(node_names(block.from, world), " "),
+                              joined(node_names(block.to, world), " ")));
+  }
+  return "the links " + first_few(parts, 6);
+}
+
 }  // namespace
+
+std::vector<std::string> node_names(const NodeSet& nodes, const World& world) {
+  constexpr std::uint32_t longest_list = 16;
+  std::vector<std::string> names;
+  const auto bounds = nodes.bounds();
+  for (std::size_t i = 0; i < bounds.size(); i += 2) {
+    if (bounds[i + 1] - bounds[i] > longest_list) {
+      names.push_back(
+          formatted("{}..{}", world.name({bounds[i]}), world.name({bounds[i + 1] - 1})));
+    } else {
+      for (std::uint32_t node = bounds[i]; node < bounds[i + 1]; ++node)
+        names.push_back(world.name({node}));
+    }
+  }
+  return names;
+}
 
 std::string occurrence_text(const Occurrence& seen, const World& world, const Names& names) {
   const std::string name(name_of(seen.what));
@@ -40,12 +65,12 @@ std::string occurrence_text(const Occurrence& seen, const World& world, const Na
       return "broke its rule \"" + std::string(seen.sentence) + "\"";
     case OccurrenceKind::cut:
     case OccurrenceKind::healed:
-      return name + " the link to " + names.of(seen.peer);
+      return formatted("{} {}", name, links_text(*seen.links, world));
     case OccurrenceKind::imposed:
     case OccurrenceKind::lifted:
       if (seen.condition == nullptr) return name + " \"" + std::string(seen.sentence) + "\"";
-      return name + " \"" + std::string(name_of(*seen.condition)) + "\" on the link to " +
-             names.of(seen.peer);
+      return formatted("{} \"{}\" on {}", name, name_of(*seen.condition),
+                       links_text(*seen.links, world));
     case OccurrenceKind::corrupted:
       return "a message to " + names.of(seen.peer) + " is damaged on its way, to " +
              message(seen, world, names);

@@ -31,6 +31,7 @@ struct TraceRecord {
   std::uint8_t arrivals = 0;  // sent: the number of copies on their way
   std::string name;           // of the message, fact, timer or condition; the broken rule
   std::string json;           // the fields of the message
+  bool is_kill = false;
 
   // These cost more, so only the recorders that need them set them.
   std::uint64_t number = 0;          // the position among the recorder's records, from 0
@@ -39,6 +40,9 @@ struct TraceRecord {
   std::optional<RequestId> request;  // sent, received: set for a request or a response
   Response response;                 // sent, received: of a response
 };
+
+// Names the nodes. A long run of them has one entry, as in {"n1..n3000", "c2"}.
+std::vector<std::string> node_names(const NodeSet& nodes, const World& world);
 
 // Describes the parts of an occurrence that enter the fingerprint: "voted for n1 in term 1".
 std::string occurrence_text(const Occurrence& seen, const World& world, const Names& names);

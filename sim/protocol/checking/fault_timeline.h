@@ -9,12 +9,13 @@
 #include <vector>
 
 #include "sim/base/describe.h"
+#include "sim/base/link_set.h"
 
 namespace ballast {
 
 // The part of the world that a fault hits.
 //   crash, pause            the whole node
-//   link                    a directed link: a cut, or any condition
+//   link                    directed links: a cut, or any condition
 //   processor, disk, clock  that part of a node
 //   load                    the requests of a client
 //   command                 an operator's command, or a timer that is fired early
@@ -25,13 +26,14 @@ BALLAST_ENUM(FaultTarget, crash, pause, link, processor, disk, clock, load, comm
 struct FaultPeriod {
   FaultTarget target = FaultTarget::crash;
   std::string_view name;  // as in the trace: "cut", "slow_flush"; has static storage
-  NodeId node;
-  NodeId peer = {};     // the receiving end of a link
-  bool routed = false;  // the fault is on another link, over which this pair's messages travel
+  NodeId node;            // none for links
+  LinkSet links = {};
+  bool routed = false;  // the fault is on other links, over which these pairs' messages travel
   Time from = {};
   Time until = Time::max();     // Time::max() while the fault holds
   Time recurred = Time::max();  // when the next period of this name began at this place
 
+  bool touches(NodeId other) const { return node == other || links.touches(other); }
   bool is_open() const { return until == Time::max(); }
 };
 
@@ -50,7 +52,7 @@ class FaultTimeline {
   const FaultPeriod* end(const FaultPeriod& fault, Time at, bool all_overlapping = false);
 
  private:
-  using Key = std::tuple<NodeId, NodeId, std::string_view, bool>;
+  using Key = std::tuple<NodeId, std::uint64_t, std::string_view, bool>;
   struct Latest {
     std::size_t period = 0;
     std::uint32_t overlapping = 0;  // the faults that still hold

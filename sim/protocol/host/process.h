@@ -89,6 +89,9 @@ class Process {
   // Crashes: everything volatile is forgotten, and of the journal only the first `durable` records
   // are left.
   virtual void crash(std::uint64_t durable) = 0;
+  // After a crash, for a process whose machine caches its files: the machine loses power. The parts
+  // of the cache that survive become durable records. Returns what the files have lost, in words.
+  virtual std::string lose_power(Time /*monotonic*/, Stream&) { return {}; }
   // The number of records ever written, minus those lost in crashes. Records count from 0.
   virtual std::uint64_t journal_size() const = 0;
   // Drops the records that this record replaces: all earlier ones.

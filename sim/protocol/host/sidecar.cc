@@ -55,6 +55,9 @@ class WithSidecar final : public Process {
   }
   std::uint64_t bytes_exchanged() const override { return main_->bytes_exchanged(); }
   bool log_waits(NodeId self) const override { return main_->log_waits(self); }
+  std::string lose_power(Time monotonic, Stream& draws) override {
+    return main_->lose_power(monotonic, draws);
+  }
   void crash(std::uint64_t durable) override {
     main_->crash(durable);
     sidecar_->crash(0);

@@ -109,8 +109,7 @@ void Tracer::see(const Occurrence& seen, const World& world) {
       return;
     case OccurrenceKind::lifted:
       if (std::get_if<condition::Clog>(seen.condition) == nullptr) return;
-      last_clog_[{seen.node.value, seen.peer.value}] = unclogged_.size();
-      unclogged_.push_back(seen.at);
+      unclogged_.emplace_back(seen.at, *seen.links);
       return;
     default:
       return;
@@ -283,8 +282,9 @@ void Tracer::received(const Occurrence& seen) {
   if (step.message == none) return;  // from an operator, or from before the trace
   TracedMessage& message = run_.messages[step.message];
   Time due = std::exchange(*std::min_element(message.due.begin(), message.due.end()), Time::max());
-  const std::size_t clog = find(last_clog_, {seen.peer.value, seen.node.value});
-  if (clog != none) due = std::max(due, unclogged_[clog]);
+  for (auto clog = unclogged_.rbegin(); clog != unclogged_.rend() && clog->first > due; ++clog) {
+    if (clog->second.contains(seen.peer, seen.node)) due = clog->first;
+  }
   step.arrived = std::min(due, seen.at);
 
   const std::size_t call = message.call;

@@ -117,15 +117,14 @@ class Tracer final : public Recorder {
   std::uint32_t fan_out_ = 1;
   std::size_t invocations_ = 0;
   TracedRun run_;
-  std::vector<Context> contexts_;  // parallel to the spans
-  std::vector<Pause> pauses_;      // the latest of each node
-  std::vector<Time> unclogged_;    // the ends of clogs
-  Index last_clog_;                // into unclogged_, by link
-  Index steps_;                    // by event
-  Index messages_;                 // by message number
-  Index handlers_;                 // the span in which a node works on a request
-  Index attempts_;                 // the latest call with which a node sent a request
-  Index open_requests_;            // their roots
+  std::vector<Context> contexts_;                    // parallel to the spans
+  std::vector<Pause> pauses_;                        // the latest of each node
+  std::vector<std::pair<Time, LinkSet>> unclogged_;  // the ends of clogs
+  Index steps_;                                      // by event
+  Index messages_;                                   // by message number
+  Index handlers_;                                   // the span in which a node works on a request
+  Index attempts_;       // the latest call with which a node sent a request
+  Index open_requests_;  // their roots
 };
 
 }  // namespace ballast::tracing
