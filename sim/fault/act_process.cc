@@ -67,7 +67,9 @@ Wake wake(const Crash& crash, FaultContext& context) {
     if (offset > passed) {
       next = next ? std::min(*next, offset) : offset;
     } else if (offset == passed && (woken == 0 || offset > Duration{})) {
-      hold_down(context, nodes[i], crash.keep_memory, {crash.unflushed, crash.torn, crash.refuse});
+      // The machine of a killed process completes the flush.
+      hold_down(context, nodes[i], crash.keep_memory,
+                {crash.refuse ? Unflushed::all : crash.unflushed, crash.torn, crash.refuse});
     }
   }
   if (next) return *next - passed;

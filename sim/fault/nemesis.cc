@@ -126,7 +126,7 @@ class FamilyGenerator : FaultDraws {
     if (auto* at_write = fault.action.get_if<CrashAtWrite>()) at_write->down = lasts;
     if (auto* crash = fault.action.get_if<Crash>()) {
       crash->keep_memory = context_.forgets;
-      crash->refuse = refusals_.below(2) == 0;
+      crash->refuse = refusals_.below(2) == 0 && crash->unflushed == Unflushed::lost;
     }
     if (auto* loop = fault.action.get_if<CrashLoop>()) loop->keep_memory = context_.forgets;
     if (auto* failing = fault.action.get_if<WriteError>()) failing->down = lasts;

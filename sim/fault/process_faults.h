@@ -48,8 +48,9 @@ struct Crash {
             "Whether to spare nodes so that a majority of their group keeps its state. An "
             "algorithm without a disk needs such a majority to recover."),
       field("refuse", &Crash::refuse,
-            "Whether only the process is killed, so that its machine closes its connections and "
-            "refuses new ones. Otherwise the machine is lost, and silent.")};
+            "Whether only the process is killed, as by kill -9. Its machine then keeps all that it "
+            "has written, whatever `unflushed` and `torn` say, closes its connections and refuses "
+            "new ones. Otherwise the machine loses power, and is silent.")};
   bool leaves_model() const { return torn == Torn::undetected; }
 };
 

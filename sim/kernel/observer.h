@@ -86,7 +86,7 @@ struct Occurrence {
   std::uint64_t timer_key = 0;           // fired
   std::uint32_t timer = 0;               // fired
   const Fact* fact = nullptr;            // stated
-  std::string_view sentence;             // assertion_failed, imposed, lifted, damaged
+  std::string_view sentence;             // assertion_failed, imposed, lifted, damaged, crashed
   std::string_view evidence;             // assertion_failed: see Effects::evidence
   bool wrong_setting = false;            // assertion_failed: see Effects::wrong_setting
   bool is_kill = false;                  // crashed: the machine goes on

@@ -126,7 +126,7 @@ class World {
   // --- Faults, effective at now() --------------------------------------------------------------
 
   // The node loses its volatile state and, as `style` says, its unflushed records. If the node is
-  // down already, this only cancels its automatic restart.
+  // down already, this cancels its automatic restart, and its machine can still lose power.
   void crash(NodeId node, CrashStyle style = {});
   // Boots a crashed node: its durable records are recovered, then it starts. No effect while up. A
   // node that finds a record of its journal unreadable refuses, and stays down.
@@ -505,6 +505,7 @@ class World {
   void restart_later(Node& node, NodeId id, Duration down);
   void state_survivors(Node& node, NodeId id);
   void survive(Node& node, NodeId id, CrashStyle style);
+  std::string lose_power(Node& node, NodeId id);
   void truncate(Node& node, std::uint64_t records);
   void drop_replaced(Node& node);
   void recount(Node& node);

@@ -140,6 +140,19 @@ void World::truncate(Node& node, std::uint64_t records) {
   if (node.truncated_from >= records) node.truncated_from = intact;
 }
 
+// Returns what the node's files have lost; empty if its machine has cached none.
+std::string World::lose_power(Node& node, NodeId id) {
+  node.refuses = false;
+  Stream draws = draws_of(Purpose::damage, id, intact);
+  std::string undone =
+      node.process->lose_power(node.clock.monotonic(node.clock.local(now_)), draws);
+  if (undone.empty()) return undone;
+  node.written = node.durable = node.process->journal_size();
+  recount(node);
+  fingerprint_.fold(digest(undone));
+  return "the power loss undid " + undone;
+}
+
 void World::damaged(NodeId id, std::uint64_t record, std::string_view how) {
   const EventId event = begin_event(OccurrenceKind::damaged, id, record);
   if (!watched(OccurrenceKind::damaged)) return;

@@ -35,7 +35,11 @@ void World::crash(NodeId id, CrashStyle style) {
   Node& node = at(id);
   node.restarts_itself = false;
   node.crashed_by = 0;
-  if (!node.up) return;
+  if (!node.up) {
+    const std::string undone = style.refuses ? "" : lose_power(node, id);
+    if (!undone.empty()) damaged(id, node.durable, undone);
+    return;
+  }
   SIM_ASSERT(node.durable <= node.written, "only written records are durable");
   survive(node, id, style);
   const std::uint64_t lost = node.process->journal_size() - node.durable;
@@ -50,12 +54,15 @@ void World::crash(NodeId id, CrashStyle style) {
   stop_card(node);
   truncate(node, node.durable);
   state_survivors(node, id);
+  const std::string undone = style.refuses ? "" : lose_power(node, id);
   disarm_timers(node);
   proxy_calls_.close_all(id);
   discard_all(node.held);
   if (watched(OccurrenceKind::crashed)) {
     Occurrence seen = occurrence(OccurrenceKind::crashed, id, event);
     seen.records = lost;
+    seen.is_kill = style.refuses;
+    seen.sentence = undone;
     show(seen);
   }
   if (style.refuses) reset_connections(id);

@@ -5,6 +5,8 @@
 #include "sim/extensions/programs/answer.h"
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/conversation.h"
+#include "sim/extensions/programs/host/file_change.h"
+#include "sim/extensions/programs/line.h"
 
 namespace ballast::external {
 namespace {
@@ -74,6 +76,12 @@ class ProgramNode final : public Process {
     w.end_array().key("groups").raw(groups_);
     w.member("seed", context.choices->below(std::uint64_t{1} << 53));  // exact in JavaScript
     write_records(w.key("options").raw(options_).key("journal"), journal_);
+    if (is_hosted_) {
+      write_changes(w.key("machine").begin_object().member("uptime", booted_.ns).key("cache"),
+                    std::exchange(cache_, {}));
+      w.end_object();
+      running_as_ = context.self;
+    }
     ask(w, context);
   }
 
@@ -127,10 +135,17 @@ class ProgramNode final : public Process {
 
   void crash(std::uint64_t durable) override {
     dropped_ = std::min(dropped_, durable);
+    if (running_as_) keep_cache(durable);
     while (journal_size() > durable) journal_.pop_back();
     state_ = "{}";
     failed_ = false;
     conversation_.end();
+  }
+  std::string lose_power(Time monotonic, Stream& draws) override {
+    if (cache_.empty()) return {};
+    const PowerLoss loss = after_power_loss(std::exchange(cache_, {}), monotonic, draws);
+    for (const FileChange& change : loss.survivors) journal_.push_back(change.record());
+    return loss.undone;
   }
   std::uint64_t journal_size() const override { return dropped_ + journal_.size(); }
   void drop_before(std::uint64_t record) override {
@@ -146,6 +161,13 @@ class ProgramNode final : public Process {
   }
   bool mutate_record(std::uint64_t index, Stream& draws) override {
     const std::uint64_t which = draws.next();
+    if (std::optional<FileChange> change = file_change(journal_[index - dropped_])) {
+      if (change->bytes.empty()) return false;
+      char& byte = change->bytes[scale(which, change->bytes.size())];
+      byte = static_cast<char>(byte ^ 1 << draws.below(8));
+      journal_[index - dropped_] = change->record();
+      return true;
+    }
     return corrupt_body(journal_[index - dropped_].body, Corruptible::Of::record, which,
                         draws.next());
   }
@@ -171,6 +193,20 @@ class ProgramNode final : public Process {
   void add_state_to(NormalisedState& shape) const override { shape.add_word(state_digest()); }
 
  private:
+  // The machine keeps the changes of files that are not durable, whether a sync has begun or not.
+  void keep_cache(std::uint64_t durable) try {
+    const NodeId self = std::exchange(running_as_, {});
+    for (const Item& record : std::span(journal_).subspan(durable - dropped_)) {
+      if (auto change = file_change(record)) cache_.push_back(std::move(*change));
+    }
+    if (failed_) return;
+    const Value answer = parsed(conversation_.ask(self, R"({"event":"crash"})"));
+    std::ranges::move(read_changes(get(answer, "cache")), std::back_inserter(cache_));
+  } catch (const ProgramError& error) {
+    conversation_.abandon();
+    error_of_crash_ = error;
+  }
+
   JsonWriter begin_event(std::string_view name, const StepContext& context) {
     event_.clear();
     JsonWriter w(event_);
@@ -191,6 +227,7 @@ class ProgramNode final : public Process {
     event.end_object();
     Step<StepTypes> step(context, message_type_, journal_);
     try {
+      if (error_of_crash_) throw ProgramError(*error_of_crash_);
       apply_answer(conversation_.ask(context.self, event_),
                    {step, algorithm_.timers, context.node_count, state_});
       conversation_.expect_silence();
@@ -215,6 +252,9 @@ class ProgramNode final : public Process {
   Conversation conversation_;
   std::vector<Item> journal_;  // from record number dropped_ on
   std::uint64_t dropped_ = 0;
+  NodeId running_as_;                           // during a life under the host
+  std::vector<FileChange> cache_;               // between two lives
+  std::optional<ProgramError> error_of_crash_;  // a crash is no step, so the next boot reports it
   std::uint32_t message_type_ = 0;
   Time booted_;  // on the monotonic clock
   std::string state_ = "{}";

@@ -127,6 +127,8 @@ void append_trace_details(std::string& out, const Occurrence& seen, const World&
     }
     case OccurrenceKind::crashed:
       append(out, ",\"lost\":", seen.records);
+      if (seen.is_kill) out += ",\"killed\":true";
+      if (!seen.sentence.empty()) JsonWriter(out += ",\"files\":").value(seen.sentence);
       return;
     case OccurrenceKind::cut:
     case OccurrenceKind::healed:
@@ -142,7 +144,7 @@ void append_trace_details(std::string& out, const Occurrence& seen, const World&
       return;
     }
     case OccurrenceKind::damaged:
-      append(out, ",\"how\":\"", seen.sentence);
+      JsonWriter(out += ",\"how\":").value(seen.sentence);
       append(out, ",\"record\":", seen.records);
       return;
     case OccurrenceKind::refused:

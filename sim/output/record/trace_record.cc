@@ -59,6 +59,7 @@ std::string occurrence_text(const Occurrence& seen, const World& world, const Na
       return names.words(*seen.fact);
     case OccurrenceKind::persisted:
     case OccurrenceKind::crashed:
+      if (!seen.sentence.empty()) return formatted("{}, {}", name, seen.sentence);
       return name + ", " + with_commas(seen.records) +
              (seen.what == OccurrenceKind::crashed ? " records lost" : " records");
     case OccurrenceKind::assertion_failed:
@@ -102,6 +103,7 @@ TraceRecord TraceRecord::of(const Occurrence& seen, const World& world, JsonWrit
   record.message = seen.message;
   record.reason = seen.reason;
   record.records = seen.records;
+  record.is_kill = seen.is_kill;
   if (seen.delivery != nullptr) record.arrivals = seen.delivery->arrivals;
   if (seen.fact != nullptr) {
     record.fact = *seen.fact;

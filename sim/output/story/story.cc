@@ -359,10 +359,15 @@ class StoryDraft {
   }
 
   std::string loss(const TraceRecord& crash) const {
-    return formatted("{} crashed at {} and {}.", names_.of(crash.node), to_brief_text(crash.at),
-                     lost(crash));
+    return formatted("{} {} at {} and {}.", names_.of(crash.node), what(crash),
+                     to_brief_text(crash.at), lost(crash));
   }
   std::string lost(const TraceRecord& crash) const {
+    constexpr std::size_t longest = 400;
+    const std::size_t end = crash.name.find("; ", longest);
+    if (!crash.name.empty())
+      return formatted("{}{}", crash.name.substr(0, end),
+                       end == std::string::npos ? "" : "; and more, which the trace lists");
     if (crash.records == 0) return "lost no record";
     return formatted("lost {}{} not durable yet: {}", with_commas(crash.records),
                      crash.records == 1 ? " record that was" : " records that were",
@@ -380,11 +385,11 @@ class StoryDraft {
       case OccurrenceKind::assertion_failed:
         return deed(logged);
       case OccurrenceKind::crashed:
-        return "crashed";
+        return logged.is_kill ? "was killed" : "crashed";
       case OccurrenceKind::paused:
         return "paused";
       case OccurrenceKind::damaged:
-        return "its journal was damaged, unnoticed until it recovers";
+        return formatted("its disk was damaged, unnoticed until it recovers ({})", lost(logged));
       case OccurrenceKind::refused:
         return "did not start";
       case OccurrenceKind::persisted:

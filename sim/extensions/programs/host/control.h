@@ -15,31 +15,35 @@ enum { control_descriptor = 100, library_descriptor = 101, host_descriptor = 102
 // The bytes that a node's files may take. A file or a folder also takes some for its name.
 enum { disk_size = 1 << 30, size_of_name = 4096 };
 
-// This bit of its mode marks the private copy of a machine's file, until the copy is synced. After
-// a crash, the program sees the machine's file again.
-enum { mode_of_copy = 01000 };
-
 // `what` is the monotonic time until which the program waits; `number` is then 0 unless the program
 // is busy and only lets the world catch up. Or `what` is one of these:
 enum {
   control_no_deadline = -1,  // the program waits for input only
   control_loaded = -2,       // the program starts
   control_refused = -3,      // the program has done what `text` says, and gets no answer
-  control_sync = -4,         // fsync of the file with the inode `number`; answered with a `ticket`
-  control_truncated = -5,    // the file with the inode `number` was cut to `size`
+  control_sync = -4,         // fsync of the inode `number`, or a folder's path; gives a `ticket`
+  control_resized = -5,      // the file with the inode `number` now has this `size`
   control_spinning = -6,     // the thread `text` loops at the address `number`; see also SIGXCPU
   control_usage = -7,        // answered with `used`
-  control_no_space = -8      // the machine's own disk is full; the program gets no answer
+  control_no_space = -8,     // the machine's own disk is full; the program gets no answer
+  control_written = -9,      // the file with the inode `number` has `size` new bytes from `at` on
+  control_mapped = -10,      // that file can now change through memory
+  control_named = -11,       // the first path is new, and the second is gone; one may be empty
+  control_copied = -12       // the path is now a private copy of the machine's file
 };
-// In place of an inode: only the names of the files, or all their contents too.
-enum { sync_names = 0, sync_everything = -1 };
+// In place of an inode.
+enum { sync_everything = -1 };
 
 struct ControlQuestion {
   long long what;
   long long number;
   long long size;
+  long long at;
   char text[104];
 };
+
+// Two paths may follow a question in its packet, each with a zero byte at its end.
+enum { max_paths_size = 2048 };
 
 struct ControlAnswer {
   long long wall;       // in nanoseconds

@@ -6,28 +6,23 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <charconv>
 #include <filesystem>
-#include <fstream>
 #include <set>
 
 #include "sim/base/errors.h"
 #include "sim/base/escape.h"
-#include "sim/base/json_writer.h"
 #include "sim/base/text.h"
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/host/control.h"
-#include "sim/extensions/programs/line.h"
 
 namespace ballast::external {
 namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::size_t block_size = 4096;
-// Also bounds what a corrupted record can ask for.
-constexpr std::uint64_t max_file_size = std::uint64_t{256} << 20;
-constexpr std::string_view hex_digits = "0123456789abcdef";
+constexpr std::size_t page_size = 4096;
+constexpr std::uint64_t max_cached_bytes = std::uint64_t{256} << 20;
+constexpr Duration comparison_interval{5'000'000'000};
 
 std::string new_folder_name() {
   std::uint64_t word = 0;
@@ -37,45 +32,22 @@ std::string new_folder_name() {
   return ((error ? "/tmp" : parent) / ("ballast-node-" + to_hex(word))).string();
 }
 
-std::uint64_t number_in(const Value& body, std::string_view key) {
-  return static_cast<std::uint64_t>(integer_of(get(body, key)).value_or(0));
+struct stat status_of(const std::string& path) {
+  struct stat status {};
+  require_success(lstat(path.c_str(), &status) == 0);
+  return status;
 }
 
-void write_bytes(JsonWriter& w, std::string_view bytes) {
-  if (std::ranges::all_of(bytes, [](char c) { return c == '\n' || (c >= ' ' && c <= '~'); })) {
-    w.member("text", bytes);
-    return;
-  }
-  std::string hex;
-  for (const char c : bytes) {
-    hex += hex_digits[static_cast<unsigned char>(c) / 16];
-    hex += hex_digits[static_cast<unsigned char>(c) % 16];
-  }
-  w.member("hex", hex);
+std::string parent_of(const std::string& entry) { return entry.substr(0, entry.rfind('/')); }
+
+std::string for_people(const std::string& path) {
+  constexpr std::string_view here = BALLAST_GUEST_DIRECTORY "/";
+  return visible(path.substr(path.starts_with(here) ? here.size() : 0));
 }
 
-std::string bytes_in(const Value& body) {
-  std::string bytes = get(body, "text").text;
-  const std::string& hex = get(body, "hex").text;
-  for (std::size_t i = 0; i + 1 < hex.size(); i += 2) {
-    bytes += static_cast<char>(hex_digits.find(hex[i]) * 16 + hex_digits.find(hex[i + 1]));
-  }
-  return bytes;
-}
-
-void apply_record(std::string_view type, const Value& body, std::string& content) {
-  const std::uint64_t at = number_in(body, type == "file_size" ? "size" : "at");
-  if (at > max_file_size) return;
-  if (type == "file_size") return content.resize(at);
-  const std::string bytes = bytes_in(body);
-  content.resize(std::max(content.size(), at + bytes.size()));
-  content.replace(at, bytes.size(), bytes);
-}
-
-Item size_record(std::uint64_t file, std::uint64_t size) {
-  Item record{"file_size", ""};
-  JsonWriter(record.body).begin_object().member("file", file).member("size", size).end_object();
-  return record;
+// A program can forge a record with `persist`.
+bool stays_inside(const std::string& entry) {
+  return entry.find('\0') == std::string::npos && (entry + "/").find("/../") == std::string::npos;
 }
 
 bool allow_more_descriptors() {
@@ -85,42 +57,38 @@ bool allow_more_descriptors() {
   return setrlimit(RLIMIT_NOFILE, &limit) == 0;
 }
 
-std::string content_of(int descriptor) {
-  struct stat status {};
-  require_success(fstat(descriptor, &status) == 0);
-  if (static_cast<std::uint64_t>(status.st_size) > max_file_size) {
-    throw ProgramError{not_covered, ": it syncs a file of more than 256 MiB"};
-  }
-  std::string content(static_cast<std::size_t>(status.st_size), '\0');
-  require_success(pread(descriptor, content.data(), content.size(), 0) == status.st_size);
-  return content;
+std::string read_bytes(const Descriptor& file, std::uint64_t at, std::uint64_t size) {
+  std::string bytes(size, '\0');
+  require_success(pread(file.get(), bytes.data(), size, static_cast<off_t>(at)) >= 0);
+  return bytes;
 }
 
 }  // namespace
 
 Disk::Disk() : folder_(new_folder_name()) {}
 
-// The constructor delegates, so that an error in restore() still runs the destructor.
-Disk::Disk(const Value& journal) : Disk() {
-  std::map<std::uint64_t, std::string> contents;
-  for (const Value& record : journal.children) {
-    const std::string& type = get(record, "type").text;
-    const Value& body = get(record, "body");
-    if (type == "file_write" || type == "file_size") {
-      last_number_ = std::max(last_number_, number_in(body, "file"));
-      apply_record(type, body, contents[number_in(body, "file")]);
+// The constructor delegates, so that an error still runs the destructor.
+Disk::Disk(std::vector<FileChange> durable, std::vector<FileChange> cached) : Disk() {
+  durable.insert(durable.end(), cached.begin(), cached.end());
+  restore_names(durable);
+  for (const FileChange& change : durable) {
+    last_number_ = std::max(last_number_, change.file);
+    const auto found = files_.find(change.file);
+    if (change.kind == FileChange::Kind::name || found == files_.end() || change.at > disk_size)
+      continue;
+    File& file = found->second;
+    const auto at = static_cast<off_t>(change.at);
+    if (change.kind == FileChange::Kind::size || change.at > file.size) {
+      require_written(ftruncate(file.descriptor.get(), at) == 0);
+      file.size = change.at;
     }
-    if (type != "file_names") continue;
-    for (const Value& name : body.children) {
-      const auto number = static_cast<std::uint64_t>(integer_of(name).value_or(0));
-      last_number_ = std::max(last_number_, number);
-      names_[name.key] = number;
-      const bool stays_inside =
-          name.key.starts_with('/') && fs::path(name.key).lexically_normal() == name.key;
-      if (name.is(Value::Kind::null) || !stays_inside) names_.erase(name.key);
-    }
+    const ssize_t written =
+        pwrite(file.descriptor.get(), change.bytes.data(), change.bytes.size(), at);
+    require_written(written >= 0);
+    if (written < std::ssize(change.bytes)) report_no_space();
+    file.size = std::max<std::uint64_t>(file.size, change.at + change.bytes.size());
   }
-  if (!names_.empty()) restore(contents);
+  for (FileChange& change : cached) cache(std::move(change));
 }
 
 Disk::~Disk() {
@@ -146,138 +114,227 @@ void Disk::report_no_space() const {
                         ": no space is left for the files of the nodes; free some, or set TMPDIR"};
 }
 
-// A name whose folder was lost is lost too.
-void Disk::restore(const std::map<std::uint64_t, std::string>& contents) {
-  const auto require_written = [&](bool succeeded) {
-    if (!succeeded && (errno == ENOSPC || errno == EDQUOT)) report_no_space();
-    require_success(succeeded);
-  };
+void Disk::require_written(bool succeeded) const {
+  if (!succeeded && (errno == ENOSPC || errno == EDQUOT)) report_no_space();
+  require_success(succeeded);
+}
+
+// Walks down from the machine's folders, so a name whose folder was lost is lost too.
+void Disk::restore_names(const std::vector<FileChange>& changes) {
+  std::map<std::string, const FileChange*> entries;
+  for (const FileChange& change : changes) {
+    entries.erase(change.removed);
+    if (!change.added.empty() && stays_inside(change.added)) entries[change.added] = &change;
+  }
+  if (entries.empty()) return;
   require_written(mkdir(folder_.c_str(), 0700) == 0);
-  std::map<std::uint64_t, std::string> first_paths;
-  for (const auto& [name, number] : names_) {
-    const std::string path = folder_ + name;
-    std::error_code error;
-    if (number == 0) fs::create_directory(path, error);
-    if (error == std::errc::no_space_on_device) report_no_space();
-    if (number == 0 || !fs::is_directory(fs::path(path).parent_path(), error)) continue;
-    if (const auto [first, is_new] = first_paths.try_emplace(number, path); !is_new) {
-      fs::create_hard_link(first->second, path, error);
-      continue;
+  std::map<std::uint64_t, std::string> paths;
+  // For each folder, how its entries and their paths begin.
+  std::vector<std::pair<std::string, std::string>> folders{{"/", "/"}};
+  for (std::size_t i = 0; i < folders.size(); ++i) {
+    const auto [prefix, place] = folders[i];
+    for (auto at = entries.lower_bound(prefix);
+         at != entries.end() && at->first.starts_with(prefix); ++at) {
+      const FileChange& change = *at->second;
+      const std::string path = place + at->first.substr(prefix.size());
+      const std::string real = folder_ + path;
+      const auto [first, is_new] = paths.try_emplace(change.file, real);
+      if (change.is_folder && !is_new) continue;
+      std::error_code ignored;
+      fs::create_directories(parent_of(real), ignored);
+      const int result = !is_new            ? link(first->second.c_str(), real.c_str())
+                         : change.is_folder ? mkdir(real.c_str(), 0755)
+                                            : creat(real.c_str(), 0644);
+      require_written(result >= 0);
+      if (is_new && !change.is_folder) close(result);
+      add_entry(at->first, path, change.file);
+      if (change.is_folder) folders.emplace_back(formatted("{}/", change.file), path + "/");
     }
-    const std::string content = contents.contains(number) ? contents.at(number) : "";
-    require_written((std::ofstream(path, std::ios::binary) << content << std::flush).good());
-    adopt(path, number).synced = content;
   }
 }
 
-// `number` applies if the file is new.
-Disk::File& Disk::adopt(const std::string& path, std::uint64_t number) {
-  struct stat status {};
-  require_success(lstat(path.c_str(), &status) == 0);
-  File& file = files_[static_cast<std::int64_t>(status.st_ino)];
-  if (file.number != 0) return file;
-  file.descriptor.reset(open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (file.descriptor.get() < 0 && errno == EMFILE && allow_more_descriptors()) {
-    file.descriptor.reset(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+// Returns 0 for a folder of the machine, and for a file that has lost its name.
+std::uint64_t Disk::number_of(std::int64_t inode) const {
+  const auto found = numbers_.find(inode);
+  return found == numbers_.end() ? 0 : found->second;
+}
+
+std::string Disk::entry_of(const std::string& path) const {
+  if (path.empty()) return {};
+  if (utf8(path) != path) throw ProgramError{not_covered, ": the name of a file is not UTF-8"};
+  require_success(path.starts_with('/') && stays_inside(path));
+  const std::string parent = parent_of(path);
+  const std::uint64_t folder =
+      number_of(static_cast<std::int64_t>(status_of(folder_ + parent).st_ino));
+  return folder == 0 ? path : formatted("{}{}", folder, path.substr(parent.size()));
+}
+
+// Returns the number of the file.
+std::uint64_t Disk::add_entry(const std::string& entry, const std::string& path,
+                              std::uint64_t number_if_new) {
+  const std::string real = folder_ + path;
+  const struct stat status = status_of(real);
+  const auto [inode, number] =
+      *numbers_.try_emplace(static_cast<std::int64_t>(status.st_ino), number_if_new).first;
+  File& file = files_[number];
+  file.path = for_people(path);
+  if (file.names++ == 0) {
+    file.inode = inode;
+    file.is_folder = S_ISDIR(status.st_mode);
+    const int flags = (file.is_folder ? O_RDONLY : O_RDWR) | O_CLOEXEC | O_NOFOLLOW;
+    file.descriptor.reset(open(real.c_str(), flags));
+    if (file.descriptor.get() < 0 && errno == EMFILE && allow_more_descriptors())
+      file.descriptor.reset(open(real.c_str(), flags));
+    require_success(file.descriptor.get() >= 0);
   }
-  require_success(file.descriptor.get() >= 0);
-  file.number = number;
   last_number_ = std::max(last_number_, number);
-  return file;
+  drop_name(std::exchange(entries_[entry], number));
+  return number;
 }
 
-// Numbers new files in the order of their names, and forgets those without a name.
-Disk::Names Disk::scan(std::int64_t synced) {
-  Names names;
-  std::error_code error;
-  for (fs::recursive_directory_iterator at(folder_, error), end; !error && at != end;
-       at.increment(error)) {
-    const std::string name = at->path().string().substr(folder_.size());
-    if (utf8(name) != name) throw ProgramError{not_covered, ": the name of a file is not UTF-8"};
-    struct stat status {};
-    require_success(lstat(at->path().c_str(), &status) == 0);
-    if (S_ISREG(status.st_mode) && (status.st_mode & mode_of_copy) != 0) {
-      if (synced != sync_everything && synced != static_cast<std::int64_t>(status.st_ino)) continue;
-      require_success(chmod(at->path().c_str(), 0644) == 0);
-    }
-    names[name] = S_ISDIR(status.st_mode) ? 0 : 1;
-  }
-  std::set<std::uint64_t> named;
-  for (auto& [name, number] : names) {
-    if (number != 0) named.insert(number = adopt(folder_ + name, last_number_ + 1).number);
-  }
-  std::erase_if(files_, [&](const auto& each) { return !named.contains(each.second.number); });
-  return names;
+void Disk::drop_name(std::uint64_t number) {
+  if (number == 0 || --files_[number].names > 0) return;
+  numbers_.erase(files_[number].inode);
+  mapped_.erase(number);
+  files_.erase(number);
 }
 
-void Disk::note_truncation(std::int64_t inode, std::uint64_t size) {
-  const auto found = files_.find(inode);
-  if (found != files_.end()) found->second.least_size = std::min(found->second.least_size, size);
+void Disk::note_name(const std::string& added, const std::string& removed) {
+  FileChange change{.kind = FileChange::Kind::name,
+                    .path = for_people(added.empty() ? removed : added),
+                    .made = now_,
+                    .added = entry_of(added),
+                    .removed = entry_of(removed)};
+  // A rename between two names of one file does nothing.
+  if (!removed.empty() && access((folder_ + removed).c_str(), F_OK) == 0) return;
+  if (!added.empty()) {
+    change.file = add_entry(change.added, added, last_number_ + 1);
+    change.is_folder = files_[change.file].is_folder;
+  }
+  if (const auto gone = entries_.extract(change.removed)) drop_name(gone.mapped());
+  cache(std::move(change));
 }
 
-void Disk::note_loss() {
-  are_names_lost_ = true;
-  for (auto& [inode, file] : files_) file.is_in_doubt = true;
+// The machine's file has been on its disk all along, so the copy counts as written back.
+void Disk::note_copy(const std::string& path) {
+  const Time now = std::exchange(now_, now_ - writeback_age);
+  note_name(path, {});
+  const struct stat status = status_of(folder_ + path);
+  note_write(static_cast<std::int64_t>(status.st_ino), 0,
+             static_cast<std::uint64_t>(status.st_size));
+  now_ = now;
 }
 
-// Each block is a record of its own, so a crash can tear the file between two of them.
-void Disk::write_content(File& file) {
-  const std::string content = content_of(file.descriptor.get());
-  std::string& old = file.synced;
-  if (const auto least = std::exchange(file.least_size, ~std::uint64_t{0}); least < old.size()) {
-    records_.push_back(size_record(file.number, least));
-    old.resize(least);
-  }
-  std::size_t size = old.size();  // after the records so far
-  old.resize(content.size());
-  for (std::size_t block = 0; block < content.size(); block += block_size) {
-    std::size_t from = block;
-    std::size_t to = std::min(block + block_size, content.size());
-    if (!file.is_in_doubt) {
-      if (content.compare(from, to - from, old, from, to - from) == 0) continue;
-      while (content[from] == old[from]) ++from;
-      while (content[to - 1] == old[to - 1]) --to;
-    }
-    Item& record = records_.emplace_back(Item{"file_write", ""});
-    JsonWriter w(record.body);
-    write_bytes(w.begin_object().member("file", file.number).member("at", std::uint64_t{from}),
-                std::string_view(content).substr(from, to - from));
-    w.end_object();
-    size = std::max(size, to);
-  }
-  if (std::exchange(file.is_in_doubt, false) || size != content.size())
-    records_.push_back(size_record(file.number, content.size()));
-  old = content;
+void Disk::cache(FileChange change) {
+  if ((cached_bytes_ += change.bytes.size()) > max_cached_bytes)
+    throw ProgramError{not_covered, ": it has written more than 256 MiB that it has not synced"};
+  cache_[change.kind == FileChange::Kind::name ? 0 : change.file].push_back(std::move(change));
 }
 
-void Disk::write_names(const Names& names) {
-  std::string body;
-  JsonWriter w(body);
-  w.begin_object();
-  for (const auto& [name, number] : names_) {
-    if (!names.contains(name)) w.key(name).null();
+void Disk::cache_write(std::uint64_t number, std::uint64_t at, std::string_view bytes) {
+  File& file = files_[number];
+  while (!bytes.empty()) {
+    const std::string_view page = bytes.substr(0, page_size - at % page_size);
+    cache({FileChange::Kind::write, number, file.path, now_, at, std::string(page),
+           at + page.size() > file.size});
+    bytes.remove_prefix(page.size());
+    file.size = std::max(file.size, at += page.size());
   }
-  for (const auto& [name, number] : names) {
-    const auto old = names_.find(name);
-    if (!are_names_lost_ && old != names_.end() && old->second == number) continue;
-    number == 0 ? w.member(name, "folder") : w.member(name, number);
-  }
-  w.end_object();
-  if (body != "{}") records_.push_back({"file_names", body});
-  names_ = names;
-  are_names_lost_ = false;
 }
 
-bool Disk::sync(std::int64_t inode) {
-  const std::size_t before = records_.size();
-  const Names names = scan(inode);
-  std::map<std::uint64_t, File*> chosen;  // by number, because inodes differ between runs
-  for (auto& [its_inode, file] : files_) {
-    if (inode == sync_everything || inode == its_inode) chosen[file.number] = &file;
+void Disk::note_write(std::int64_t inode, std::uint64_t at, std::uint64_t size) {
+  const std::uint64_t number = number_of(inode);
+  if (number == 0 || at > disk_size || size > disk_size) return;
+  const std::string bytes = read_bytes(files_[number].descriptor, at, size);
+  cache_write(number, at, bytes);
+  if (!mapped_.contains(number)) return;
+  mapped_[number].resize(files_[number].size);
+  if (size > 0) mapped_[number].replace(at, size, bytes);
+}
+
+void Disk::note_size(std::int64_t inode, std::uint64_t size) {
+  const std::uint64_t number = number_of(inode);
+  if (number == 0 || size > disk_size || std::exchange(files_[number].size, size) == size) return;
+  cache({FileChange::Kind::size, number, files_[number].path, now_, size});
+  if (mapped_.contains(number)) mapped_[number].resize(size);
+}
+
+void Disk::note_mapping(std::int64_t inode) {
+  const std::uint64_t number = number_of(inode);
+  if (number != 0 && !mapped_.contains(number))
+    mapped_[number] = read_bytes(files_[number].descriptor, 0, files_[number].size);
+}
+
+// A store gets the time of the last periodic comparison, so that it never seems younger than it is.
+void Disk::compare_mapping(std::uint64_t number) {
+  std::string& old = mapped_[number];
+  std::string content = read_bytes(files_[number].descriptor, 0, old.size());
+  const Time now = std::exchange(now_, compared_);
+  for (std::size_t at = 0; at < content.size(); at += page_size) {
+    const std::string_view page = std::string_view(content).substr(at, page_size);
+    if (old.compare(at, page_size, page) != 0) cache_write(number, at, page);
   }
-  for (const auto& [number, file] : chosen) write_content(*file);
-  write_names(names);
-  return records_.size() > before;
+  now_ = now;
+  old = std::move(content);
+}
+
+void Disk::set_time(Time now) {
+  now_ = now;
+  if (now - compared_ < comparison_interval) return;
+  for (const auto& each : mapped_) compare_mapping(each.first);
+  compared_ = now;
+}
+
+void Disk::sync_changes(std::uint64_t number) {
+  for (FileChange& change : cache_[number]) {
+    cached_bytes_ -= change.bytes.size();
+    synced_.push_back(std::move(change));
+  }
+  cache_.erase(number);
+}
+
+// A rename between two folders takes the earlier changes of its other entry along.
+void Disk::sync_folder(const std::string& folder) {
+  std::vector<FileChange> names = std::exchange(cache_[0], {});
+  std::vector<bool> is_synced(names.size());
+  std::set<std::string> needed;
+  const auto is_wanted = [&](const std::string& entry) {
+    return !entry.empty() && (parent_of(entry) == folder || needed.contains(entry));
+  };
+  for (std::size_t i = names.size(); i-- > 0;) {
+    is_synced[i] = is_wanted(names[i].added) || is_wanted(names[i].removed);
+    if (is_synced[i]) needed.insert({names[i].added, names[i].removed});
+  }
+  for (std::size_t i = 0; i < names.size(); ++i)
+    (is_synced[i] ? synced_ : cache_[0]).push_back(std::move(names[i]));
+}
+
+bool Disk::sync(std::int64_t inode, const std::string& path) {
+  const std::size_t before = synced_.size();
+  const std::uint64_t number = number_of(inode);
+  if (inode == sync_everything) {
+    for (const auto& each : mapped_) compare_mapping(each.first);
+    while (!cache_.empty()) sync_changes(cache_.begin()->first);
+  } else if (!path.empty()) {
+    sync_folder(number != 0 ? formatted("{}", number) : path == "/" ? "" : path);
+  } else if (number != 0) {
+    if (mapped_.contains(number)) compare_mapping(number);
+    sync_changes(number);
+  }
+  return synced_.size() > before;
+}
+
+void Disk::note_failure(std::vector<FileChange> changes) {
+  std::erase_if(changes, [&](const FileChange& change) {
+    return change.kind == FileChange::Kind::write && !change.is_written_back(now_);
+  });
+  std::ranges::move(take_cache(), std::back_inserter(changes));
+  for (FileChange& change : changes) cache(std::move(change));
+}
+
+std::vector<FileChange> Disk::take_cache() {
+  sync(sync_everything, {});
+  return take_synced();
 }
 
 }  // namespace ballast::external

@@ -1,37 +1,27 @@
-// The files of a program as the node's disk. The program writes into a private folder. Each sync
-// turns the changes since the last one into records of the node's journal, so that the disk's
-// latency and all its faults apply. After a crash, the records that survived fill a new folder.
-//
-//   file_write  {"file": 1, "at": 4096, "text": "..."}   at most a block; or with "hex"
-//   file_size   {"file": 1, "size": 0}
-//   file_names  {"/ballast/1/2/node/log": 1, "/tmp/data": "folder", "/tmp/old": null}
-//
-// As in a journaling file system, any sync makes all changes of names durable, in one record. Only
-// the synced file's content becomes durable.
+// The files of a program during one life. The program works in a private folder, and the host
+// reports each change. A sync turns the cached changes of one file or folder into records of the
+// node's journal, so that the disk's latency and all its faults apply. See file_change.h.
 #pragma once
 
-#include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
-#include "sim/base/value.h"
 #include "sim/extensions/programs/child.h"
-#include "sim/extensions/programs/item.h"
+#include "sim/extensions/programs/host/file_change.h"
 
 namespace ballast::external {
 
-// All members throw ProgramError if the machine's own disk fails, or OutputError if it is full.
+// Paths are the program's, and absolute. All members throw ProgramError if the machine's own disk
+// fails, or OutputError if it is full.
 class Disk {
  public:
-  // `journal` is the member of the event `boot`.
-  explicit Disk(const Value& journal);
+  // Fills a new folder with the durable changes, and then with those that are still cached.
+  Disk(std::vector<FileChange> durable, std::vector<FileChange> cached);
   Disk(const Disk&) = delete;
   ~Disk();
-
-  static bool is_own_record(std::string_view type) { return type.starts_with("file_"); }
 
   // The folder exists only once it has a file.
   const std::string& folder() const { return folder_; }
@@ -40,37 +30,62 @@ class Disk {
   std::int64_t used() const;
   [[noreturn]] void report_no_space() const;
 
-  void note_truncation(std::int64_t inode, std::uint64_t size);
-  // Returns whether there was anything to write. See control.h for the special inodes.
-  bool sync(std::int64_t inode);
-  std::vector<Item> take_records() { return std::exchange(records_, {}); }
-  // The journal has lost the last records. The next sync of each file writes all of it, because the
-  // program may have written the same bytes again.
-  void note_loss();
+  // The time of the changes that follow; see FileChange::made.
+  void set_time(Time now);
+  // See control.h.
+  void note_write(std::int64_t inode, std::uint64_t at, std::uint64_t size);
+  void note_size(std::int64_t inode, std::uint64_t size);
+  void note_mapping(std::int64_t inode);
+  void note_name(const std::string& added, const std::string& removed);
+  void note_copy(const std::string& path);
+
+  // Syncs a file, a folder or sync_everything. `path` is that of a folder. Returns whether there
+  // was anything to write.
+  bool sync(std::int64_t inode, const std::string& path);
+  std::vector<FileChange> take_synced() { return std::exchange(synced_, {}); }
+  // The journal has refused these changes. As in Linux, their pages count as clean, so no later
+  // sync writes them (Rebello et al., ATC 2020). Names and sizes return to the cache.
+  void note_failure(std::vector<FileChange> changes);
+  // Ends the life.
+  std::vector<FileChange> take_cache();
 
  private:
+  // A file or a folder that the program has made, while it has a name.
   struct File {
     Descriptor descriptor;  // keeps the inode from being used again
-    std::uint64_t number = 0;
-    std::string synced;
-    bool is_in_doubt = false;                      // the journal may lack some of `synced`
-    std::uint64_t least_size = ~std::uint64_t{0};  // since the last sync
+    std::int64_t inode = 0;
+    std::string path;
+    bool is_folder = false;
+    std::uint32_t names = 0;
+    std::uint64_t size = 0;
   };
-  using Names = std::map<std::string, std::uint64_t>;  // the number of the file; 0 for a folder
 
   Disk();
-  void restore(const std::map<std::uint64_t, std::string>& contents);
-  File& adopt(const std::string& path, std::uint64_t number);
-  Names scan(std::int64_t synced);
-  void write_content(File& file);
-  void write_names(const Names& names);
+  void require_written(bool succeeded) const;
+  void restore_names(const std::vector<FileChange>& changes);
+  std::uint64_t number_of(std::int64_t inode) const;
+  std::uint64_t add_entry(const std::string& entry, const std::string& path,
+                          std::uint64_t number_if_new);
+  void drop_name(std::uint64_t number);
+  std::string entry_of(const std::string& path) const;
+  void cache(FileChange change);
+  void cache_write(std::uint64_t number, std::uint64_t at, std::string_view bytes);
+  void compare_mapping(std::uint64_t number);
+  void sync_changes(std::uint64_t number);
+  void sync_folder(const std::string& folder);
 
   std::string folder_;
-  std::map<std::int64_t, File> files_;  // by inode
-  Names names_;                         // as the journal has them
-  bool are_names_lost_ = false;
+  Time now_;
   std::uint64_t last_number_ = 0;
-  std::vector<Item> records_;
+  std::map<std::uint64_t, File> files_;            // by number, because inodes differ between runs
+  std::map<std::int64_t, std::uint64_t> numbers_;  // by inode
+  std::map<std::string, std::uint64_t> entries_;
+  // The host does not see a store into mapped memory, so such files are compared with a copy.
+  std::map<std::uint64_t, std::string> mapped_;
+  Time compared_;
+  std::map<std::uint64_t, std::vector<FileChange>> cache_;  // by file; all names are under 0
+  std::uint64_t cached_bytes_ = 0;
+  std::vector<FileChange> synced_;
 };
 
 }  // namespace ballast::external

@@ -20,12 +20,14 @@ std::int64_t number_at(const Value& object, std::string_view key) {
 
 HostedLife::HostedLife(const Launch& launch, const Value& boot)
     : self_(number_at(boot, "self")),
-      disk_(get(boot, "journal")),
+      uptime_{number_at(get(boot, "machine"), "uptime")},
+      disk_(read_changes(get(boot, "journal")), read_changes(get(get(boot, "machine"), "cache"))),
       program_(launch, mix(static_cast<std::uint64_t>(number_at(boot, "seed"))), disk_) {}
 
 bool HostedLife::absorbs(const Value& event) {
   wall_ = {number_at(event, "now")};
   monotonic_ = {number_at(event, "monotonic")};
+  disk_.set_time(monotonic_ + uptime_);
   const Value& stall = get(event, "stall");
   is_stalled_ = stall.is(Value::Kind::object);
   was_stalled_ |= is_stalled_;
@@ -40,9 +42,9 @@ bool HostedLife::absorbs(const Value& event) {
     is_own = true;
   } else if (kind == "write_error" && has_written_) {
     program_.fail_after(first_ticket_);
-    disk_.note_loss();
+    disk_.note_failure(read_changes(get(event, "records")));
     is_own = std::ranges::all_of(get(event, "records").children, [](const Value& record) {
-      return Disk::is_own_record(get(record, "type").text);
+      return is_file_record(get(record, "type").text);
     });
     wakes_ = true;
   }
@@ -56,9 +58,10 @@ std::string HostedLife::run() {
 }
 
 void HostedLife::write_effects(JsonWriter& effects) {
-  const std::vector<Item> records = disk_.take_records();
-  has_written_ = !records.empty();
-  for (const Item& record : records) {
+  const std::vector<FileChange> synced = disk_.take_synced();
+  has_written_ = !synced.empty();
+  for (const FileChange& change : synced) {
+    const Item record = change.record();
     effects.begin_object().member("do", "persist").member("type", record.type);
     effects.key("body").raw(record.body).end_object();
   }
@@ -73,6 +76,14 @@ void HostedLife::write_effects(JsonWriter& effects) {
   if (sleep || is_stalled_)
     effects.member("after", std::min(sleep.value_or(longest_sleep), longest_sleep).ns);
   effects.end_object();
+}
+
+std::string HostedLife::cache() {
+  std::string answer;
+  JsonWriter w(answer);
+  write_changes(w.begin_object().key("cache"), disk_.take_cache());
+  w.end_object();
+  return answer;
 }
 
 std::string HostedLife::inspect() {

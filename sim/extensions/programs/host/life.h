@@ -34,9 +34,12 @@ class HostedLife {
   std::string take_log() { return program_.take_log(); }
   // Returns where the threads wait. The life is of no use afterwards.
   std::string inspect();
+  // Answers the event `crash` with the changes that no sync has taken, and ends the life.
+  std::string cache();
 
  private:
   std::int64_t self_;
+  Duration uptime_;  // of the machine, at the boot
   Disk disk_;
   Stepper program_;
   Time wall_, monotonic_;

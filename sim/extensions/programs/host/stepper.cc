@@ -5,6 +5,7 @@
 #include <sys/personality.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -179,19 +180,42 @@ void Stepper::answer() {
 ControlQuestion Stepper::next_question() {
   output_ += child_->read_until(control_.get());
   ControlQuestion question{};
-  recv(control_.get(), &question, sizeof question, 0);
-  return question;
+  paths_.assign(max_paths_size + 2, '\0');
+  const iovec parts[] = {{&question, sizeof question}, {paths_.data(), max_paths_size}};
+  return readv(control_.get(), parts, 2) < 0 ? ControlQuestion{} : question;
+}
+
+void Stepper::serve_files(const ControlQuestion& question) {
+  const std::string path(paths_, 0, paths_.find('\0'));
+  const auto size = static_cast<std::uint64_t>(question.size);
+  switch (question.what) {
+    case control_sync:
+      if (disk_.sync(question.number, path)) now_.ticket = ++last_ticket_;
+      return;
+    case control_written:
+      return disk_.note_write(question.number, static_cast<std::uint64_t>(question.at), size);
+    case control_resized:
+      return disk_.note_size(question.number, size);
+    case control_mapped:
+      return disk_.note_mapping(question.number);
+    case control_named:
+      return disk_.note_name(path, &paths_[path.size() + 1]);
+    case control_copied:
+      return disk_.note_copy(path);
+    case control_usage:
+      now_.used = disk_.used();
+      return;
+    case control_no_space:
+      disk_.report_no_space();
+    default:
+      return;
+  }
 }
 
 void Stepper::await_wait() try {
   ControlQuestion question = next_question();
   for (; question.what < control_no_deadline; question = next_question()) {
-    if (question.what == control_sync && disk_.sync(question.number)) now_.ticket = ++last_ticket_;
-    if (question.what == control_truncated) {
-      disk_.note_truncation(question.number, static_cast<std::uint64_t>(question.size));
-    }
-    if (question.what == control_usage) now_.used = disk_.used();
-    if (question.what == control_no_space) disk_.report_no_space();
+    serve_files(question);
     if (question.what == control_spinning) {
       throw ProgramError{"the program has spun for more than a second", {}, explain_spin(question)};
     }

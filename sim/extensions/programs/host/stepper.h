@@ -43,6 +43,7 @@ class Stepper {
   void answer();
   ControlQuestion next_question();
   void await_wait();
+  void serve_files(const ControlQuestion& question);
   std::string explain_spin(const ControlQuestion& question);
   void explain_timeout(ProgramError& error);
   void collect_last_output();
@@ -60,6 +61,7 @@ class Stepper {
   std::int64_t busy_lines_ = 0;
   long long counted_since_ = 0;
   long long logged_at_ = 0;
+  std::string paths_;  // of the last question
   std::string input_;
   std::string output_;
 };

@@ -26,6 +26,8 @@ class ThreadedChannel final : public Channel {
     answer_.clear();
     if (kind == "hello") {
       greet(line);
+    } else if (kind == "crash") {
+      answer_ = life_->cache();
     } else if (kind == "inspect") {
       log_ = life_->inspect();
       return answer_ = "{}";
@@ -77,17 +79,17 @@ class ThreadedChannel final : public Channel {
     answer_ = to_json(answer);
   }
 
-  // Removes the records of files from the event's journal.
+  // Removes the records and the cache of files from the event.
   void boot(Value& event) {
     life_.reset();
     life_.emplace(launch_, event);
     life_->queue_line(hello_);
     has_greeted_ = false;
+    take(event, "machine");
     for (Value& member : event.children) {
       if (member.key != "journal") continue;
-      std::erase_if(member.children, [](const Value& record) {
-        return Disk::is_own_record(get(record, "type").text);
-      });
+      std::erase_if(member.children,
+                    [](const Value& record) { return is_file_record(get(record, "type").text); });
       has_records_ = !member.children.empty();
     }
   }

@@ -72,6 +72,7 @@ class NodeLife {
 
   std::string take_log() { return program_.take_log(); }
   std::string inspect() { return program_.inspect(); }
+  std::string cache() { return program_.cache(); }
 
  private:
   static constexpr std::int64_t longest_setup = 10'000'000'000;  // as in Maelstrom
@@ -213,6 +214,9 @@ class Bridge final : public external::Channel {
     w.begin_object();
     if (kind == "hello") {
       write_hello(w);
+    } else if (kind == "crash") {
+      log_.clear();
+      return answer_ = life_->cache();
     } else if (kind == "inspect") {
       log_ = life_->inspect();
     } else {

@@ -24,6 +24,9 @@ class Wrapper : public Process {
   void start(StepContext& context) override { inner_->start(context); }
   void fire(std::uint32_t timer, StepContext& context) override { inner_->fire(timer, context); }
   void crash(std::uint64_t durable) override { inner_->crash(durable); }
+  std::string lose_power(Time monotonic, Stream& draws) override {
+    return inner_->lose_power(monotonic, draws);
+  }
   void reseed(std::uint64_t seed) override { inner_->reseed(seed); }
   std::string_view algorithm() const override { return inner_->algorithm(); }
   std::uint32_t timer_count() const override { return inner_->timer_count(); }

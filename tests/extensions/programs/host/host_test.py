@@ -202,10 +202,11 @@ class Files(Case):
     def store(self, style, fault, code):
         scenario = maelstrom(python(HERE / "store.py", style), "g-set", disk={"flush": "1ms"})
         script = [{"at": f"{at}ms", "add": at} for at in (100, 200, 300, 400, 1500)]
-        return self.play(scenario, code, *["lacks an element"][:code], faults=fault,
+        return self.play(scenario, code, *["lacks an element"][:code], faults=fault, verb="sweep",
+                         options="--seeds 1..6 --shrink 0s --profile none",
                          workload={"script": script})
 
-    def test_only_what_was_synced_survives_a_crash(self):
+    def test_only_what_was_synced_is_sure_to_survive_a_power_loss(self):
         for style, code in [("append", 0), ("rename", 0), ("rewrite", 0),
                             ("append_without_sync", 1), ("rename_without_sync", 1)]:
             with self.subTest(style):
@@ -223,15 +224,13 @@ class Files(Case):
             with self.subTest(style):
                 self.store(style, [torn], code)
 
-    def test_the_faults_of_the_disk_apply(self):
-        lying = {"at": "0s", "lying_disk": {"nodes": 1, "bounded": False}}
+    def test_a_synchronous_write_survives_a_power_loss_but_no_wipe(self):
         wipe = {"at": "1s", "wipe": {"nodes": 1, "bounded": False}, "for": "100ms"}
         grows = """file = os.open("a", os.O_CREAT | os.O_WRONLY | os.O_APPEND | os.O_SYNC)
-os.write(file, b"a")
+os.sync(); os.write(file, b"a")
 result = [os.path.getsize("a"), time.time()]"""
-        for faults, sizes in [([self.CRASH], [1, 2]), ([lying, self.CRASH], [1, 1]),
-                              ([wipe], [1, 1])]:
-            results = self.probe(grows, workload=self.TWICE, faults=faults)
+        for fault, sizes in [(self.CRASH, [1, 2]), (wipe, [1, 1])]:
+            results = self.probe(grows, workload=self.TWICE, faults=[fault])
             self.assertEqual([size for size, _ in results], sizes)
 
     def test_a_sync_takes_the_time_of_the_disk_and_holds_one_thread(self):
@@ -266,12 +265,12 @@ try: os.remove("given")
 except PermissionError: result = open("given").read()"""), [""])
         self.assertEqual(given.read_text(), "old")
 
-    def test_a_copy_of_a_file_of_the_machine_counts_once_it_is_synced(self):
+    def test_a_power_loss_does_not_take_a_file_of_the_machine(self):
         (self.folder / "a").write_text("old")
         (self.folder / "b").write_text("old")
         self.assertEqual(self.probe("""result = [open("a").read(), open("b").read()]
 a, b = open("a", "ab", 0), open("b", "ab", 0)
-a.write(b"+"); b.write(b"+"); os.fsync(b.fileno())""", workload=self.TWICE, faults=[self.CRASH]),
+b.write(b"+"); os.fsync(b.fileno())""", workload=self.TWICE, faults=[self.CRASH]),
                          [["old", "old"], ["old", "old+"]])
 
     def test_unrelated_files_move_no_object_of_python(self):
@@ -347,7 +346,7 @@ result = [os.stat("a").st_ino, os.fstat(os.open("a", 0)).st_ino, os.stat("b").st
     os.mkdir("d")
     for name in "cba": open("d/" + name, "wb").write(bytes(range(256)) * 40)
     os.sync(); os.remove("d/b"); os.link("d/a", "d/e"); os.truncate("d/c", 3); os.sync()
-    os.remove("d/a"); result = 0
+    result = 0
 else:
     result = [os.listdir("d"), open("d/c").read(),
               open("d/e", "rb").read() == bytes(range(256)) * 40]

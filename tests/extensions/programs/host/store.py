@@ -40,6 +40,7 @@ with open("data/set", "a+b") as saved:
     saved.seek(0)
     whole = saved.read().split(b"\n")[:-1]
     saved.truncate(3001 * len(whole))
+os.sync()
 kept = [int(each) for each in whole if each.strip(b" \0")]
 for line in sys.stdin:
     message = json.loads(line)

@@ -1,5 +1,5 @@
-// Opens, changes and syncs files; paths.c says where they lie. The simulator reads the private
-// folder at each sync, and keeps what was synced as the node's disk.
+// Opens, changes and syncs files; paths.c says where they lie. The simulator hears of each
+// change in the private folder; see disk.h.
 #include <sys/mman.h>
 
 #include "sim/extensions/programs/host/runtime/handlers.h"
@@ -25,7 +25,14 @@ static long number_of(const struct stat* status, bool is_new) {
   return known[place].number;
 }
 
+static void note_name(const char* added, const char* removed) {
+  ask_about((struct ControlQuestion){.what = control_named}, added, removed);
+}
+
 static void note_new(const Path* path) {
+  ask_about(
+      (struct ControlQuestion){.what = shared_type(path) == 0 ? control_named : control_copied},
+      path->guest.chars, "");
   struct stat status;
   if (KERNEL(stat, path->own.chars, &status) == 0) number_of(&status, true);
 }
@@ -54,7 +61,7 @@ static bool copy_to_own(const Path* path) {
   struct stat status;
   if (KERNEL(stat, path->shared.chars, &status) == 0 && !take_space(status.st_size)) return false;
   const long from = KERNEL(open, path->shared.chars, O_RDONLY);
-  const long to = KERNEL(open, path->own.chars, O_WRONLY | O_CREAT, 0644 | mode_of_copy);
+  const long to = KERNEL(open, path->own.chars, O_WRONLY | O_CREAT, 0644);
   while (on_real_disk(KERNEL(sendfile, to, from, 0, 1 << 30)) > 0) continue;
   KERNEL(close, from);
   KERNEL(close, to);
@@ -67,10 +74,14 @@ static long inode_of(int descriptor) {
   return status.st_ino;
 }
 
-// A crash can come between the truncation and the writes that follow it.
-static void note_truncation(int descriptor, long size) {
-  ask((struct ControlQuestion){
-      .what = control_truncated, .number = inode_of(descriptor), .size = size});
+void note_change(int descriptor, struct ControlQuestion change) {
+  if (kind_of(descriptor) != private_file) return;
+  change.number = inode_of(descriptor);
+  ask(change);
+}
+
+static void note_size(int descriptor, long size) {
+  note_change(descriptor, (struct ControlQuestion){.what = control_resized, .size = size});
 }
 
 static long open_own(const Path* path, int flags) {
@@ -88,10 +99,10 @@ static long open_own(const Path* path, int flags) {
   const long file =
       adopt(on_real_disk(KERNEL(open, path->own.chars, flags & ~(O_SYNC | O_DIRECT), 0644)),
             private_file);
+  if (is_new && own_type(path) != 0) note_new(path);
   if (file < 0) return file;
   descriptors[file].syncs = (flags & O_DSYNC) != 0;
-  if (is_new) note_new(path);
-  if (!is_new && (flags & O_TRUNC)) note_truncation((int)file, 0);
+  if (!is_new && (flags & O_TRUNC)) note_size((int)file, 0);
   return file;
 }
 
@@ -127,7 +138,7 @@ long do_memfd_create(void) { return adopt(pass_to_kernel(), project_file); }
 static void disguise(struct stat* status, bool is_machines) {
   static const struct timespec origin = {1704067200, 0};  // 2024-01-01
   status->st_uid = status->st_gid = guest_user;
-  status->st_mode &= ~(S_IWGRP | S_IWOTH | mode_of_copy);
+  status->st_mode &= ~(S_IWGRP | S_IWOTH);
   status->st_nlink = 1;
   status->st_blksize = page_size;
   if (S_ISDIR(status->st_mode)) status->st_size = page_size;
@@ -231,8 +242,10 @@ long do_mkdirat(int directory_descriptor, const char* name) {
 
 long do_unlinkat(int directory_descriptor, const char* name, int flags) {
   Path path;
-  const long error = resolve_own(directory_descriptor, name, &path);
-  return error != 0 ? error : KERNEL(unlinkat, AT_FDCWD, path.own.chars, flags);
+  long error = resolve_own(directory_descriptor, name, &path);
+  if (error == 0) error = KERNEL(unlinkat, AT_FDCWD, path.own.chars, flags);
+  if (error == 0) note_name("", path.guest.chars);
+  return error;
 }
 
 // `call` is renameat2 or linkat.
@@ -243,12 +256,16 @@ static long name_anew(long call, int from_directory, const char* from, int to_di
   if (error == 0) error = resolve(to_directory, to, &new);
   if (error == 0) error = prepare_own(&new);
   if (error != 0) return error;
-  return on_real_disk(
+  error = on_real_disk(
       system_call(call, AT_FDCWD, (long)old.own.chars, AT_FDCWD, (long)new.own.chars, flags, 0));
+  if (error == 0) note_name(new.guest.chars, call == SYS_linkat ? "" : old.guest.chars);
+  return error;
 }
 
 long do_renameat2(int from_directory, const char* from, int to_directory, const char* to,
                   unsigned flags) {
+  enum { no_replace = 1 };  // file systems differ in the other flags that they offer
+  if (flags > no_replace) return -EINVAL;
   return name_anew(SYS_renameat2, from_directory, from, to_directory, to, flags);
 }
 long do_renameat(int from_directory, const char* from, int to_directory, const char* to) {
@@ -271,7 +288,7 @@ long do_link(const char* from, const char* to) { return do_linkat(AT_FDCWD, from
 long do_ftruncate(int descriptor, long size) {
   if (!may_grow_to(descriptor, size)) return -ENOSPC;
   const long error = KERNEL(ftruncate, descriptor, size);
-  if (error == 0 && kind_of(descriptor) == private_file) note_truncation(descriptor, size);
+  if (error == 0) note_size(descriptor, size);
   return error;
 }
 
@@ -289,23 +306,26 @@ long do_fallocate(int descriptor, int mode, long offset, long size) {
   struct stat status;
   const long error = KERNEL(fstat, descriptor, &status);
   if (error != 0 || status.st_size >= offset + size) return error;
-  if (!may_grow_to(descriptor, offset + size)) return -ENOSPC;
-  return KERNEL(ftruncate, descriptor, offset + size);
+  return do_ftruncate(descriptor, offset + size);
 }
 
-static long await_disk(long long what, long result) {
-  ask((struct ControlQuestion){.what = control_sync, .number = what});
+static long await_disk(long long inode, const char* folder, long result) {
+  ask_about((struct ControlQuestion){.what = control_sync, .number = inode}, folder, "");
   current->ticket = simulator.ticket;
   return simulator.ticket <= simulator.durable ? result : wait_until(on_disk, never, result);
 }
 
 long sync_file(int descriptor, long result) {
   const Kind kind = kind_of(descriptor);
-  if (kind == private_file) return await_disk(inode_of(descriptor), result);
-  if (kind == directory) return await_disk(sync_names, result);
+  if (kind == private_file) return await_disk(inode_of(descriptor), "", result);
+  Path path;
+  if (kind == directory && resolve(descriptor, ".", &path) == 0) {
+    // The inode of a machine's folder may equal that of a private file on another file system.
+    return await_disk(shared_type(&path) == 0 ? inode_of(descriptor) : 0, path.guest.chars, result);
+  }
   return kind == shared_file || kind == project_file ? result : -EINVAL;
 }
 
 long do_fsync(int descriptor) { return sync_file(descriptor, 0); }
-long do_sync(void) { return await_disk(sync_everything, 0); }
+long do_sync(void) { return await_disk(sync_everything, "", 0); }
 long do_msync(long address, long size, int flags) { return flags & MS_SYNC ? do_sync() : 0; }

@@ -53,6 +53,7 @@ uint64_t next_random(uint64_t* state);
 
 extern struct ControlAnswer simulator;  // its last answer
 void ask(struct ControlQuestion question);
+void ask_about(struct ControlQuestion question, const char* path, const char* second_path);
 void tell(long long what, long long number, const char* text);
 // Ends the run with "Ballast cannot simulate this program: " and both texts.
 _Noreturn void refuse(const char* what, const char* detail);
@@ -223,6 +224,8 @@ const char* visible_file(const Path* path);
 long prepare_own(const Path* path);
 
 // Makes the current thread wait for the disk, and returns `result`.
+// Tells the simulator of a change, if the file is private.
+void note_change(int descriptor, struct ControlQuestion change);
 long sync_file(int descriptor, long result);
 
 // --- space.c -------------------------------------------------------------------------------------

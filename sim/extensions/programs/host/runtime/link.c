@@ -1,4 +1,6 @@
 // The host's side of control.h, and the guest's standard output.
+#include <sys/uio.h>
+
 #include "sim/extensions/programs/host/runtime/host.h"
 
 struct ControlAnswer simulator;
@@ -27,9 +29,14 @@ long write_output(const char* bytes, size_t size) {
   return size;
 }
 
-void ask(struct ControlQuestion question) {
+void ask(struct ControlQuestion question) { ask_about(question, "", ""); }
+
+void ask_about(struct ControlQuestion question, const char* path, const char* second_path) {
+  const struct iovec parts[] = {{&question, sizeof question},
+                                {(char*)path, length_of(path) + 1},
+                                {(char*)second_path, length_of(second_path) + 1}};
   flush_output();
-  if (KERNEL(write, control_descriptor, &question, sizeof question) < 0 ||
+  if (KERNEL(writev, control_descriptor, parts, COUNT(parts)) < 0 ||
       KERNEL(read, control_descriptor, &simulator, sizeof simulator) != sizeof simulator) {
     KERNEL(exit_group, 0);  // the simulator is gone
   }

@@ -37,6 +37,8 @@ void start_memory(void) {
 }
 
 long do_mmap(long address, long size, int rights, int flags, int file, long offset) {
+  if ((flags & (MAP_SHARED | MAP_ANONYMOUS)) == MAP_SHARED && rights != PROT_READ)
+    note_change(file, (struct ControlQuestion){.what = control_mapped});
   if (flags & (MAP_FIXED | MAP_FIXED_NOREPLACE)) {
     return KERNEL(mmap, address, size, rights, flags, file, offset);
   }

@@ -48,6 +48,9 @@ long do_pwritev(int descriptor, const struct iovec* parts, int count, long offse
   if (size > 0 && !may_grow_to(descriptor, offset + size)) return -ENOSPC;
   const long written = pass_to_kernel();
   on_real_disk(written >= 0 && written < size ? -ENOSPC : written);
+  if (written > 0)
+    note_change(descriptor,
+                (struct ControlQuestion){.what = control_written, .size = written, .at = offset});
   return written > 0 && descriptors[descriptor].syncs ? sync_file(descriptor, written) : written;
 }
 

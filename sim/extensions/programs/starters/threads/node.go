@@ -44,6 +44,7 @@ func boot(me int, members []int) *node {
 	if data, err := os.ReadFile("state.json"); !os.IsNotExist(err) {
 		must(err)
 		must(json.Unmarshal(data, &n.state))
+		n.save() // a killed process may have left its last rename in the cache
 	}
 	return n
 }

@@ -1,0 +1,206 @@
+#include "sim/extensions/programs/host/file_change.h"
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <set>
+
+#include "sim/base/json_writer.h"
+#include "sim/base/text.h"
+#include "sim/extensions/programs/line.h"
+
+namespace ballast::external {
+namespace {
+
+constexpr std::array<std::string_view, 3> record_types{"file_write", "file_size", "file_name"};
+constexpr std::string_view hex_digits = "0123456789abcdef";
+constexpr std::uint64_t sector_size = 512;
+
+std::uint64_t number_in(const Value& body, std::string_view key) {
+  return static_cast<std::uint64_t>(integer_of(get(body, key)).value_or(0));
+}
+
+void write_bytes(JsonWriter& w, std::string_view bytes) {
+  if (std::ranges::all_of(bytes, [](char c) { return c == '\n' || (c >= ' ' && c <= '~'); })) {
+    w.member("text", bytes);
+    return;
+  }
+  std::string hex;
+  for (const char c : bytes) {
+    hex += hex_digits[static_cast<unsigned char>(c) / 16];
+    hex += hex_digits[static_cast<unsigned char>(c) % 16];
+  }
+  w.member("hex", hex);
+}
+
+std::string bytes_in(const Value& body) {
+  std::string bytes = get(body, "text").text;
+  const std::string& hex = get(body, "hex").text;
+  for (std::size_t i = 0; i + 1 < hex.size(); i += 2) {
+    bytes += static_cast<char>(hex_digits.find(hex[i]) * 16 + hex_digits.find(hex[i + 1]));
+  }
+  return bytes;
+}
+
+std::optional<FileChange> change_in(std::string_view type, const Value& body) {
+  const auto found = std::ranges::find(record_types, type);
+  if (found == record_types.end()) return std::nullopt;
+  const auto kind = static_cast<FileChange::Kind>(found - record_types.begin());
+  return FileChange{kind,
+                    number_in(body, "file"),
+                    get(body, "path").text,
+                    Time{integer_of(get(body, "time")).value_or(0)},
+                    number_in(body, kind == FileChange::Kind::size ? "size" : "at"),
+                    bytes_in(body),
+                    get(body, "appends").truth,
+                    get(body, "is_folder").truth,
+                    get(body, "added").text,
+                    get(body, "removed").text};
+}
+
+// Decides the fate of each change, and collects the words for those that are lost.
+class Writeback {
+ public:
+  Writeback(Time now, Stream& draws) : now_(now), draws_(draws) {}
+
+  void add(const FileChange& change) {
+    if (change.is_written_back(now_)) return survivors_.push_back(change);
+    switch (change.kind) {
+      case FileChange::Kind::write:
+        return add_write(change);
+      case FileChange::Kind::size:
+        return add_size(change);
+      case FileChange::Kind::name:
+        return add_name(change);
+    }
+  }
+
+  PowerLoss take() {
+    return {std::move(survivors_), undone_.empty() ? "nothing" : joined(undone_, "; ")};
+  }
+
+ private:
+  // How far the writeback of a file had come. The number 0 stands for the names.
+  struct Progress {
+    std::uint64_t eighths = 0;  // the chance of each change to survive
+    bool keeps_size = false;
+    std::set<std::uint64_t> lost_sectors = {};
+  };
+
+  Progress& progress_of(std::uint64_t file) {
+    constexpr std::array<std::uint64_t, 6> chances{0, 0, 4, 4, 7, 8};
+    const auto [entry, is_new] = files_.try_emplace(file);
+    if (is_new) {
+      entry->second.eighths = chances[draws_.below(chances.size())];
+      entry->second.keeps_size = draws_.below(2) == 0;
+    }
+    return entry->second;
+  }
+  bool survives(const Progress& progress) { return draws_.below(8) < progress.eighths; }
+
+  void add_write(const FileChange& change) {
+    Progress& progress = progress_of(change.file);
+    const std::uint64_t end = change.at + change.bytes.size();
+    const bool leaves_zeros = change.appends && progress.keeps_size;
+    const auto keep = [&](std::uint64_t from, std::uint64_t to) {
+      survivors_.push_back({change.kind, change.file, change.path, change.made, from,
+                            change.bytes.substr(from - change.at, to - from)});
+    };
+    for (std::uint64_t from = change.at, to = 0; from < end; from = to) {
+      const std::uint64_t sector = from / sector_size;
+      to = std::min((sector + 1) * sector_size, end);
+      if (survives(progress) && !progress.lost_sectors.contains(sector)) {
+        keep(from, to);
+        continue;
+      }
+      progress.lost_sectors.insert(sector);
+      if (leaves_zeros && to == end) keep(end, end);
+      if (range_.file != change.file || range_.to != from || range_.line != undone_.size()) {
+        undone_.emplace_back();
+        range_ = {change.file, from, to, undone_.size()};
+      }
+      range_.to = to;
+      undone_.back() = formatted("the write of bytes {}..{} of {}{}", range_.from, to - 1,
+                                 change.path, leaves_zeros ? ", which kept its new size" : "");
+    }
+  }
+
+  void add_size(const FileChange& change) {
+    Progress& progress = progress_of(change.file);
+    if (survives(progress)) return survivors_.push_back(change);
+    progress = {};
+    undone_.push_back(
+        formatted("the resizing of {} to {}", change.path, counted(change.at, "byte")));
+  }
+
+  void add_name(const FileChange& change) {
+    if (survives(progress_of(0)) && !lost_entries_.contains(change.added) &&
+        !lost_entries_.contains(change.removed))
+      return survivors_.push_back(change);
+    lost_entries_.insert({change.added, change.removed});
+    lost_entries_.erase("");
+    undone_.push_back(formatted("the {} {}",
+                                change.added.empty()     ? "removal of"
+                                : change.removed.empty() ? "creation of"
+                                                         : "rename to",
+                                change.path));
+  }
+
+  Time now_;
+  Stream& draws_;
+  std::map<std::uint64_t, Progress> files_;
+  std::set<std::string> lost_entries_;
+  std::vector<FileChange> survivors_;
+  std::vector<std::string> undone_;
+  // The last lost bytes, and their place in undone_ from 1.
+  struct {
+    std::uint64_t file, from, to;
+    std::size_t line;
+  } range_{};
+};
+
+}  // namespace
+
+Item FileChange::record() const {
+  Item item{record_types[static_cast<std::size_t>(kind)], ""};
+  JsonWriter w(item.body);
+  w.begin_object().member("path", path).member("file", file);
+  if (kind == Kind::size) w.member("size", at);
+  if (kind == Kind::write) write_bytes(w.member("at", at), bytes);
+  if (appends) w.member("appends", true);
+  if (is_folder) w.member("is_folder", true);
+  if (!added.empty()) w.member("added", added);
+  if (!removed.empty()) w.member("removed", removed);
+  w.member("time", made.ns).end_object();
+  return item;
+}
+
+std::optional<FileChange> file_change(const Item& record) {
+  return is_file_record(record.type) ? change_in(record.type, parsed(record.body)) : std::nullopt;
+}
+
+std::vector<FileChange> read_changes(const Value& records) {
+  std::vector<FileChange> changes;
+  for (const Value& record : records.children) {
+    if (auto change = change_in(get(record, "type").text, get(record, "body")))
+      changes.push_back(std::move(*change));
+  }
+  return changes;
+}
+
+void write_changes(JsonWriter& w, std::span<const FileChange> changes) {
+  w.begin_array();
+  for (const FileChange& change : changes) {
+    const Item record = change.record();
+    w.begin_object().member("type", record.type).key("body").raw(record.body).end_object();
+  }
+  w.end_array();
+}
+
+PowerLoss after_power_loss(std::span<const FileChange> cache, Time now, Stream& draws) {
+  Writeback writeback(now, draws);
+  for (const FileChange& change : cache) writeback.add(change);
+  return writeback.take();
+}
+
+}  // namespace ballast::external

@@ -1,0 +1,60 @@
+// The changes that a program makes to its files, and their fate in a power loss. A change waits in
+// the machine's cache until a sync makes it a record of the node's journal.
+//
+// The model follows Pillai et al., "All File Systems Are Not Created Equal" (OSDI 2014).
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "sim/base/random.h"
+#include "sim/base/value.h"
+#include "sim/extensions/programs/item.h"
+
+namespace ballast::external {
+
+// Linux writes a dirty page back after this time (vm.dirty_expire_centisecs).
+inline constexpr Duration writeback_age{30'000'000'000};
+
+// Files and folders have numbers. An *entry* is a name in a folder: "7/log" in the program's folder
+// 7, or a whole path in a folder of the machine. So renaming a folder changes one entry.
+struct FileChange {
+  // As records: file_write, file_size and file_name.
+  enum class Kind : std::uint8_t { write, size, name };
+
+  Kind kind = Kind::write;
+  std::uint64_t file = 0;
+  std::string path = {};   // for people
+  Time made = {};          // on the machine's monotonic clock
+  std::uint64_t at = 0;    // write: the offset; size: the new size
+  std::string bytes = {};  // write: at most a page. Without any, the file still grows to `at`.
+  bool appends = false;    // write
+  bool is_folder = false;  // name
+  // name: entries, of which one may be empty. A rename has both, and is atomic.
+  std::string added = {};
+  std::string removed = {};
+
+  bool is_written_back(Time now) const { return now - made >= writeback_age; }
+  Item record() const;
+};
+
+inline bool is_file_record(std::string_view type) { return type.starts_with("file_"); }
+// Nothing for a record of another type.
+std::optional<FileChange> file_change(const Item& record);
+// Both use an array of {"type": ..., "body": ...}, as in the journal of the event `boot`.
+std::vector<FileChange> read_changes(const Value& records);
+void write_changes(JsonWriter& w, std::span<const FileChange> changes);
+
+struct PowerLoss {
+  std::vector<FileChange> survivors;
+  std::string undone;  // "the write of bytes 512..900 of log; the rename to state", or "nothing"
+};
+// Any sector and any change of a name may survive or not, with three exceptions. Old changes
+// survive. The changes of one sector, or of one entry, survive in their order. The writes after a
+// lost change of size are lost too. REQUIRES that `cache` has the changes of each file, and those
+// of all names, in their order.
+PowerLoss after_power_loss(std::span<const FileChange> cache, Time now, Stream& draws);
+
+}  // namespace ballast::external

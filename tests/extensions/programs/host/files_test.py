@@ -1,0 +1,119 @@
+"""Crashes the files of programs under the host."""
+import json
+import platform
+import sys
+
+import simulator
+from host_test import HERE, Case, python
+
+POWER_LOSS = {"at": "1s", "crash": 1, "for": "100ms"}
+KILL = {"at": "1s", "crash": {"nodes": 1, "refuse": True}, "for": "100ms"}
+# Runs its first argument for a write. For a read, logs the value of its second argument.
+NODE = """import json, mmap, os, sys
+say = lambda **members: print(json.dumps(members), flush=True)
+new = lambda name: os.open(name, os.O_RDWR | os.O_CREAT)
+sync = lambda name: os.fsync(os.open(name, 0))
+read = lambda name: open(name, encoding="latin1").read() if os.path.exists(name) else None
+for event in map(json.loads, sys.stdin):
+    if event["event"] == "hello":
+        say(protocol=1, name="files", operations=["read", "write"], handles_write_errors=True)
+    elif event["event"] == "request":
+        writes = event["operation"] == "write"
+        say(state={"found": exec(sys.argv[1]) if writes else eval(sys.argv[2])})
+        say(do="reply", request=event["request"], value=0 if writes else 1)
+"""
+EMPTY = "f = new('a'); os.sync(); "
+
+
+class Crashes(Case):
+    def outcomes(self, change, look="read('a')", faults=(POWER_LOSS,), seeds=12):
+        """The values that `look` has after the faults, over all seeds."""
+        server = {"program": python("-c", NODE, change, look), "threads": True}
+        script = [{"at": "500ms", "write": 1}, {"at": "50s", "read": 0}]
+        found, self.told = set(), ""
+        for seed in range(1, seeds + 1):
+            self.play({"duration": "51s", "seed": seed, "nodes": {"server": server}}, 0,
+                      options="--trace full", disk={"flush": "10ms"}, faults=list(faults),
+                      workload={"script": script, "retry_after": None})
+            lines = (self.folder / "out/trace.jsonl").read_text().splitlines()
+            own = [each for each in map(json.loads, lines) if each.get("node") == "n1"]
+            found.add(own[-1]["state"].get("found"))
+            self.told += " ".join(each.get("files", each.get("how", "")) for each in own)
+        return found
+
+    def test_an_append_is_lost_or_kept_or_keeps_only_its_size(self):
+        self.assertEqual(self.outcomes(EMPTY + "os.write(f, b'ab')"), {"", "ab", "\0\0"})
+        self.assertIn("bytes 0..1 of a, which kept its new size", self.told)
+
+    def test_sectors_survive_in_any_order_but_each_as_a_whole(self):
+        change = "f = new('a'); os.write(f, b'o' * 1024); os.sync(); os.pwrite(f, b'n' * 1024, 0)"
+        self.assertEqual(self.outcomes(change, seeds=30),
+                         {a * 512 + b * 512 for a in "on" for b in "on"})
+
+    def test_a_name_lasts_only_if_its_own_folder_was_synced(self):
+        change = "os.mkdir('d'); os.write(new('d/a'), b'x'); sync('d/a'); sync('.')"
+        self.assertEqual(self.outcomes(change, "read('d/a')"), {None, "x"})
+        self.assertEqual(self.outcomes(change + "; sync('d')", "read('d/a')", seeds=4), {"x"})
+
+    def test_a_rename_is_atomic_and_may_be_undone(self):
+        change = EMPTY + "os.write(new('b'), b'x'); sync('b'); os.rename('b', 'a')"
+        self.assertEqual(self.outcomes(change), {"", "x"})
+        self.assertIn("the rename to a", self.told)
+
+    def test_a_renamed_folder_takes_its_files_along(self):
+        change = ("os.mkdir('t'); d = os.open('t', 0); os.write(new('t/a'), b'x'); sync('t/a'); "
+                  "os.rename('t', 'd'); os.fsync(d); sync('.')")
+        self.assertEqual(self.outcomes(change, "read('d/a')", seeds=4), {"x"})
+
+    def test_a_kill_loses_nothing_until_the_power_fails(self):
+        change = "os.write(new('a'), b'x')"
+        self.assertEqual(self.outcomes(change, faults=[KILL, KILL | {"at": "2s"}], seeds=4), {"x"})
+        for at in "1050ms", "2s":
+            self.assertIn(None, self.outcomes(change, faults=[KILL, POWER_LOSS | {"at": at}]))
+            self.assertIn("the creation of a", self.told)
+
+    def test_old_data_is_safe_also_in_mapped_memory(self):
+        change = EMPTY + "os.ftruncate(f, 1); os.sync(); m = mmap.mmap(f, 1); m[0] = 120"
+        self.assertEqual(self.outcomes(change), {"\0", "x"})
+        for each in change, "os.write(new('a'), b'x')":
+            late = [KILL | {"at": "20s"}, POWER_LOSS | {"at": "31s"}]
+            self.assertEqual(self.outcomes(each, faults=late, seeds=6), {"x"})
+
+    def test_a_failed_sync_loses_its_pages_although_the_next_succeeds(self):
+        change = EMPTY + "os.write(f, b'x')\ntry: os.fsync(f)\nexcept OSError: {}os.fsync(f)"
+        faults = [{"at": "0s", "write_error": {"nodes": 1, "nth": 2}}, POWER_LOSS]
+        for again, left in ("", ""), ("os.pwrite(f, b'x', 0); ", "x"):
+            self.assertEqual(self.outcomes(change.format(again), faults=faults, seeds=2), {left})
+
+    def test_corruption_flips_a_bit(self):
+        rot = {"nodes": 1, "on_recovery": "undetected", "bounded": False}
+        found = self.outcomes(EMPTY + "os.write(f, bytes(9)); os.sync()",
+                              "sum(bin(ord(each)).count('1') for each in read('a'))",
+                              [{"at": "800ms", "bit_rot": rot}, KILL], seeds=6)
+        self.assertEqual(max(found), 1)
+
+
+@simulator.long
+class SQLite(Case):
+    def sweep(self, mode, synchronous, code):
+        server = {"program": python(HERE / "sqlite_store.py", mode, synchronous), "threads": True}
+        faults = [POWER_LOSS | {"at": "7ms", "every": "311ms", "for": "5ms"},
+                  KILL | {"at": "290ms", "every": "630ms", "for": "5ms"}]
+        load = {"keys": 4, "arrivals": {"poisson": "80/s"}, "operations": {"read": 1, "write": 1}}
+        self.play({"duration": "2s", "nodes": {"server": server}}, code, verb="sweep",
+                  options="--seeds 1..10 --shrink 0s", faults=faults, workload=load,
+                  disk={"flush": {"exponential": "3ms"}})
+
+    def test_its_safe_settings_are_never_accused(self):
+        for settings in ("WAL", "FULL"), ("DELETE", "EXTRA"), ("TRUNCATE", "FULL"):
+            self.sweep(*settings, 0)
+
+    def test_the_other_settings_lose_commits_as_its_manual_says(self):
+        for settings in ("WAL", "NORMAL"), ("DELETE", "FULL"):
+            self.sweep(*settings, 1)
+
+
+if __name__ == "__main__":
+    if platform.machine() != "x86_64":
+        sys.exit(77)
+    simulator.main()
