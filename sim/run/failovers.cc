@@ -17,10 +17,15 @@ void Failovers::left_office(std::size_t group, NodeId node, Time at) {
   if (leader.node != node || leader.lost) return;
   // The periods are ordered by their start, and the latest fault is the likeliest cause.
   std::optional<Time> silenced, hindered;
+  std::optional<LinkSet> intact;  // the leader's links that no earlier fault has cut
   for (const FaultPeriod& each : faults_.periods()) {
     if (each.from > at || each.until < leader.worked || !each.touches(node)) continue;
-    const bool silences = each.target == FaultTarget::pause || each.target == FaultTarget::crash ||
-                          each.name == "cut";
+    bool silences = each.target == FaultTarget::pause || each.target == FaultTarget::crash;
+    if (each.name == "cut" && each.until >= at) {
+      if (!intact) intact = LinkSet::between(node, NodeSet::first(1U << 31));
+      silences = intact->intersects(each.links);
+      intact = *intact - each.links;
+    }
     if (silences && each.until >= at) silenced = each.from;
     if (each.until > leader.worked)
       hindered = std::max(each.from, clients_.waiting_since().value_or(at));

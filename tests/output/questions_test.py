@@ -104,6 +104,11 @@ class Outages(Case):
             self.assertAlmostEqual(told["metrics"]["failover_time_ns"], self.next_election(),
                                    delta=40 * MS, msg=fault)
 
+    def test_a_second_cut_of_the_same_link_does_not_restart_the_failover(self):
+        faults = [{"at": "3s", "isolate": "leader"}, {"at": "3.1s", "cut": {"from": 2, "to": 3}}]
+        told = self.ask(STORE, faults=faults)
+        self.assertEqual(told["metrics"]["failover_time_ns"], self.next_election())
+
     def test_a_limit_on_the_failover_needs_a_leader_at_the_end(self):
         expect = {"verdict": "held", "failover_time": "<1s"}
         self.ask(STORE, expect=expect)

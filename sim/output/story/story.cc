@@ -341,7 +341,10 @@ class StoryDraft {
           logged.what == OccurrenceKind::crashed || logged.what == OccurrenceKind::paused ||
           logged.what == OccurrenceKind::damaged || logged.what == OccurrenceKind::refused;
       if (!is_fault && !reboot) continue;
-      if (logged.at < begin_ || !subjects_.nodes.contains(logged.node)) {
+      // Damage to a file may show at any later time.
+      const bool changed_files = logged.what == OccurrenceKind::crashed && !logged.name.empty();
+      const bool lasts = changed_files || logged.what == OccurrenceKind::damaged;
+      if ((logged.at < begin_ && !lasts) || !subjects_.nodes.contains(logged.node)) {
         if (is_about_history()) keep(&logged, 60);
         continue;
       }

@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <set>
 
 #include "sim/base/errors.h"
 #include "sim/base/escape.h"
@@ -21,7 +20,6 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::size_t page_size = 4096;
-constexpr std::uint64_t max_cached_bytes = std::uint64_t{256} << 20;
 constexpr Duration comparison_interval{5'000'000'000};
 
 std::string new_folder_name() {
@@ -37,8 +35,6 @@ struct stat status_of(const std::string& path) {
   require_success(lstat(path.c_str(), &status) == 0);
   return status;
 }
-
-std::string parent_of(const std::string& entry) { return entry.substr(0, entry.rfind('/')); }
 
 std::string for_people(const std::string& path) {
   constexpr std::string_view here = BALLAST_GUEST_DIRECTORY "/";
@@ -74,7 +70,8 @@ Disk::Disk(std::vector<FileChange> durable, std::vector<FileChange> cached) : Di
   for (const FileChange& change : durable) {
     last_number_ = std::max(last_number_, change.file);
     const auto found = files_.find(change.file);
-    if (change.kind == FileChange::Kind::name || found == files_.end() || change.at > disk_size)
+    if (change.kind == FileChange::Kind::name || found == files_.end() || found->second.is_folder ||
+        change.at > disk_size)
       continue;
     File& file = found->second;
     const auto at = static_cast<off_t>(change.at);
@@ -197,6 +194,10 @@ void Disk::drop_name(std::uint64_t number) {
   numbers_.erase(files_[number].inode);
   mapped_.erase(number);
   files_.erase(number);
+  // The dirty pages of a deleted file are dropped.
+  std::vector<FileChange>& dirty = cache_[number];
+  for (; !dirty.empty() && !dirty.back().is_written_back(now_); dirty.pop_back())
+    cached_bytes_ -= dirty.back().bytes.size();
 }
 
 void Disk::note_name(const std::string& added, const std::string& removed) {
@@ -211,7 +212,10 @@ void Disk::note_name(const std::string& added, const std::string& removed) {
     change.file = add_entry(change.added, added, last_number_ + 1);
     change.is_folder = files_[change.file].is_folder;
   }
-  if (const auto gone = entries_.extract(change.removed)) drop_name(gone.mapped());
+  if (const auto gone = entries_.extract(change.removed)) {
+    change.is_folder = files_[gone.mapped()].is_folder;
+    drop_name(gone.mapped());
+  }
   cache(std::move(change));
 }
 
@@ -226,8 +230,9 @@ void Disk::note_copy(const std::string& path) {
 }
 
 void Disk::cache(FileChange change) {
-  if ((cached_bytes_ += change.bytes.size()) > max_cached_bytes)
-    throw ProgramError{not_covered, ": it has written more than 256 MiB that it has not synced"};
+  if (change.has_failed) return failed_.push_back(std::move(change));
+  if ((cached_bytes_ += change.bytes.size()) > disk_size)
+    throw ProgramError{not_covered, ": it has written more than 1 GiB that it has not synced"};
   cache_[change.kind == FileChange::Kind::name ? 0 : change.file].push_back(std::move(change));
 }
 
@@ -237,6 +242,9 @@ void Disk::cache_write(std::uint64_t number, std::uint64_t at, std::string_view 
     const std::string_view page = bytes.substr(0, page_size - at % page_size);
     cache({FileChange::Kind::write, number, file.path, now_, at, std::string(page),
            at + page.size() > file.size});
+    std::erase_if(failed_, [&](const FileChange& old) {
+      return old.file == number && at <= old.at && old.at + old.bytes.size() <= at + page.size();
+    });
     bytes.remove_prefix(page.size());
     file.size = std::max(file.size, at += page.size());
   }
@@ -293,20 +301,22 @@ void Disk::sync_changes(std::uint64_t number) {
   cache_.erase(number);
 }
 
-// A rename between two folders takes the earlier changes of its other entry along.
 void Disk::sync_folder(const std::string& folder) {
   std::vector<FileChange> names = std::exchange(cache_[0], {});
-  std::vector<bool> is_synced(names.size());
-  std::set<std::string> needed;
-  const auto is_wanted = [&](const std::string& entry) {
-    return !entry.empty() && (parent_of(entry) == folder || needed.contains(entry));
+  const auto is_inside = [&](const FileChange& change) {
+    const auto has = [&](const std::string& entry) {
+      return !entry.empty() && parent_of(entry) == folder;
+    };
+    return has(change.added) || has(change.removed);
   };
-  for (std::size_t i = names.size(); i-- > 0;) {
-    is_synced[i] = is_wanted(names[i].added) || is_wanted(names[i].removed);
-    if (is_synced[i]) needed.insert({names[i].added, names[i].removed});
+  std::size_t needed = 0;  // the first ones, in whichever folder
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    if (is_inside(names[i]) && names[i].follows_all_names()) needed = i;
   }
-  for (std::size_t i = 0; i < names.size(); ++i)
-    (is_synced[i] ? synced_ : cache_[0]).push_back(std::move(names[i]));
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    std::vector<FileChange>& place = i < needed || is_inside(names[i]) ? synced_ : cache_[0];
+    place.push_back(std::move(names[i]));
+  }
 }
 
 bool Disk::sync(std::int64_t inode, const std::string& path) {
@@ -325,15 +335,25 @@ bool Disk::sync(std::int64_t inode, const std::string& path) {
 }
 
 void Disk::note_failure(std::vector<FileChange> changes) {
-  std::erase_if(changes, [&](const FileChange& change) {
-    return change.kind == FileChange::Kind::write && !change.is_written_back(now_);
-  });
+  for (FileChange& change : changes) {
+    change.has_failed = change.kind == FileChange::Kind::write && !change.is_written_back(now_) &&
+                        !mapped_.contains(change.file);
+  }
   std::ranges::move(take_cache(), std::back_inserter(changes));
   for (FileChange& change : changes) cache(std::move(change));
 }
 
 std::vector<FileChange> Disk::take_cache() {
   sync(sync_everything, {});
+  // The next life applies these last, so they must have the present bytes.
+  for (FileChange& change : std::exchange(failed_, {})) {
+    const auto found = files_.find(change.file);
+    if (found == files_.end() || found->second.size <= change.at) continue;
+    const File& file = found->second;
+    change.bytes = read_bytes(file.descriptor, change.at,
+                              std::min<std::uint64_t>(change.bytes.size(), file.size - change.at));
+    synced_.push_back(std::move(change));
+  }
   return take_synced();
 }
 

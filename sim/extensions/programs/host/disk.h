@@ -44,7 +44,8 @@ class Disk {
   bool sync(std::int64_t inode, const std::string& path);
   std::vector<FileChange> take_synced() { return std::exchange(synced_, {}); }
   // The journal has refused these changes. As in Linux, their pages count as clean, so no later
-  // sync writes them (Rebello et al., ATC 2020). Names and sizes return to the cache.
+  // sync writes them (Rebello et al., ATC 2020). Names and sizes stay dirty, and so do mapped
+  // pages, because a repeated store cannot be seen.
   void note_failure(std::vector<FileChange> changes);
   // Ends the life.
   std::vector<FileChange> take_cache();
@@ -86,6 +87,7 @@ class Disk {
   std::map<std::uint64_t, std::vector<FileChange>> cache_;  // by file; all names are under 0
   std::uint64_t cached_bytes_ = 0;
   std::vector<FileChange> synced_;
+  std::vector<FileChange> failed_;  // writes that the program has not repeated as a whole
 };
 
 }  // namespace ballast::external

@@ -55,7 +55,8 @@ std::optional<FileChange> change_in(std::string_view type, const Value& body) {
                     get(body, "appends").truth,
                     get(body, "is_folder").truth,
                     get(body, "added").text,
-                    get(body, "removed").text};
+                    get(body, "removed").text,
+                    get(body, "has_failed").truth};
 }
 
 // Decides the fate of each change, and collects the words for those that are lost.
@@ -64,6 +65,11 @@ class Writeback {
   Writeback(Time now, Stream& draws) : now_(now), draws_(draws) {}
 
   void add(const FileChange& change) {
+    if (change.has_failed) {
+      return undone_.push_back(formatted("the write of bytes {}..{} of {}, whose sync had failed",
+                                         change.at, change.at + change.bytes.size() - 1,
+                                         change.path));
+    }
     if (change.is_written_back(now_)) return survivors_.push_back(change);
     switch (change.kind) {
       case FileChange::Kind::write:
@@ -135,7 +141,8 @@ class Writeback {
 
   void add_name(const FileChange& change) {
     if (survives(progress_of(0)) && !lost_entries_.contains(change.added) &&
-        !lost_entries_.contains(change.removed))
+        !lost_entries_.contains(change.removed) &&
+        (lost_entries_.empty() || !change.follows_all_names()))
       return survivors_.push_back(change);
     lost_entries_.insert({change.added, change.removed});
     lost_entries_.erase("");
@@ -161,6 +168,11 @@ class Writeback {
 
 }  // namespace
 
+bool FileChange::follows_all_names() const {
+  return !removed.empty() &&
+         (is_folder || (!added.empty() && parent_of(added) != parent_of(removed)));
+}
+
 Item FileChange::record() const {
   Item item{record_types[static_cast<std::size_t>(kind)], ""};
   JsonWriter w(item.body);
@@ -168,6 +180,7 @@ Item FileChange::record() const {
   if (kind == Kind::size) w.member("size", at);
   if (kind == Kind::write) write_bytes(w.member("at", at), bytes);
   if (appends) w.member("appends", true);
+  if (has_failed) w.member("has_failed", true);
   if (is_folder) w.member("is_folder", true);
   if (!added.empty()) w.member("added", added);
   if (!removed.empty()) w.member("removed", removed);

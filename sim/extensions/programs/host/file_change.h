@@ -35,10 +35,18 @@ struct FileChange {
   // name: entries, of which one may be empty. A rename has both, and is atomic.
   std::string added = {};
   std::string removed = {};
+  bool has_failed =
+      false;  // write: a sync has failed, so the bytes can be read but never reach the disk
 
   bool is_written_back(Time now) const { return now - made >= writeback_age; }
+  // Whether this reaches the disk only after all earlier changes of names. Otherwise a file could
+  // be left in a folder that does not exist.
+  bool follows_all_names() const;
   Item record() const;
 };
+
+// Of an entry or a path.
+inline std::string parent_of(const std::string& name) { return name.substr(0, name.rfind('/')); }
 
 inline bool is_file_record(std::string_view type) { return type.starts_with("file_"); }
 // Nothing for a record of another type.

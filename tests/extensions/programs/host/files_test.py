@@ -85,6 +85,38 @@ class Crashes(Case):
         for again, left in ("", ""), ("os.pwrite(f, b'x', 0); ", "x"):
             self.assertEqual(self.outcomes(change.format(again), faults=faults, seeds=2), {left})
 
+    def test_the_pages_of_a_failed_sync_outlast_a_kill_but_no_power_loss(self):
+        change = EMPTY + "os.write(f, b'x')\ntry: os.fsync(f)\nexcept OSError: pass"
+        faults = [{"at": "0s", "write_error": {"nodes": 1, "nth": 2}}, KILL]
+        self.assertEqual(self.outcomes(change, faults=faults, seeds=1), {"x"})
+        faults.append(POWER_LOSS | {"at": "45s"})
+        self.assertEqual(self.outcomes(change, faults=faults, seeds=2), {""})
+
+    def test_a_mapping_may_become_writable_and_a_store_may_be_repeated(self):
+        change = """f = new('a'); os.write(f, b'o'); os.sync()
+import ctypes; c = ctypes.CDLL(None); c.mmap.restype = ctypes.c_void_p
+page = ctypes.c_void_p(c.mmap(None, 1, mmap.PROT_READ, mmap.MAP_SHARED, f, None))
+c.mprotect(page, 1, mmap.PROT_READ | mmap.PROT_WRITE)
+while ctypes.memset(page, 120, 1) and c.fsync(f): pass"""
+        faults = [{"at": "0s", "write_error": {"nodes": 1, "nth": 2}}, POWER_LOSS]
+        self.assertEqual(self.outcomes(change, faults=faults, seeds=2), {"x"})
+
+    def test_a_synced_file_that_moves_keeps_one_of_its_names(self):
+        start = "os.makedirs('t/u'); os.mkdir('d'); os.write(new('t/u/a'), b'x'); os.sync(); "
+        look = "sum(files.count('a') for top in 'tde' for _, _, files in os.walk(top))"
+        for moves in ("os.rename('t/u/a', 'd/a'); os.rmdir('t/u'); sync('t')",
+                      "os.rename('t/u', 'e'); os.rename('t', 'e/t'); sync('e')",
+                      "os.mkdir('e'); os.rename('t/u/a', 'e/a')"):
+            self.assertEqual(self.outcomes(start + moves, look, seeds=6), {1}, moves)
+
+    def test_the_story_names_the_file_that_a_later_step_trips_over(self):
+        program = python("-c", NODE, "new('a')", "os.path.getsize('a')")
+        self.play({"duration": "9s", "nodes": {"server": {"program": program, "threads": True}}}, 1,
+                  verb="sweep", options="--seeds 1..4 --shrink 0s", faults=[POWER_LOSS],
+                  workload={"script": [{"at": "500ms", "write": 1}, {"at": "8s", "read": 0}]})
+        story, = self.folder.glob("out/failures/*/violation.md")
+        self.assertIn("undid the creation of a", story.read_text())
+
     def test_corruption_flips_a_bit(self):
         rot = {"nodes": 1, "on_recovery": "undetected", "bounded": False}
         found = self.outcomes(EMPTY + "os.write(f, bytes(9)); os.sync()",

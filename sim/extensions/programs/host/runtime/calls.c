@@ -70,7 +70,7 @@ static const Call calls[512] = {
     SWITCHES(rt_sigtimedwait),
 
     // Memory (memory.c). Whether a page is resident depends on the machine.
-    QUIET(mmap), QUIET(mremap), QUIET(brk), PASSES(munmap), PASSES(mprotect), PASSES(madvise),
+    QUIET(mmap), QUIET(mremap), QUIET(brk), PASSES(munmap), QUIET(mprotect), PASSES(madvise),
     ANSWERS(mlock, 0), ANSWERS(munlock, 0), ANSWERS(mlockall, 0), ANSWERS(munlockall, 0),
     ANSWERS(mincore, -ENOSYS), ANSWERS(pkey_alloc, -ENOSYS), ANSWERS(get_mempolicy, -ENOSYS),
 

@@ -68,7 +68,7 @@ static bool copy_to_own(const Path* path) {
   return true;
 }
 
-static long inode_of(int descriptor) {
+long inode_of(int descriptor) {
   struct stat status = {0};
   KERNEL(fstat, descriptor, &status);
   return status.st_ino;

@@ -74,6 +74,7 @@ long do_rt_sigtimedwait(const uint64_t* wanted, siginfo_t* info, const struct ti
 // memory.c
 bool is_host_address(long address);
 long do_mmap(long address, long size, int rights, int flags, int file, long offset);
+long do_mprotect(long address, long size, int rights);
 long do_mremap(long address, long old_size, long size, int flags, long target);
 long do_brk(long end);
 

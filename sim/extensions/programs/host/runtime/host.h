@@ -224,6 +224,7 @@ const char* visible_file(const Path* path);
 long prepare_own(const Path* path);
 
 // Makes the current thread wait for the disk, and returns `result`.
+long inode_of(int descriptor);
 // Tells the simulator of a change, if the file is private.
 void note_change(int descriptor, struct ControlQuestion change);
 long sync_file(int descriptor, long result);

@@ -36,9 +36,7 @@ void start_memory(void) {
   }
 }
 
-long do_mmap(long address, long size, int rights, int flags, int file, long offset) {
-  if ((flags & (MAP_SHARED | MAP_ANONYMOUS)) == MAP_SHARED && rights != PROT_READ)
-    note_change(file, (struct ControlQuestion){.what = control_mapped});
+static long place_mapping(long address, long size, int rights, int flags, int file, long offset) {
   if (flags & (MAP_FIXED | MAP_FIXED_NOREPLACE)) {
     return KERNEL(mmap, address, size, rights, flags, file, offset);
   }
@@ -53,7 +51,46 @@ long do_mmap(long address, long size, int rights, int flags, int file, long offs
   return start < 0 ? start : KERNEL(mmap, start, size, rights, flags | MAP_FIXED, file, offset);
 }
 
+// The simulator must compare a file that can change through memory, which is dear. So it hears of a
+// mapping for reading only when that changes, or when this table is full.
+static struct { long start, size, inode; } read_only[256];
+static int read_only_count;
+
+static void note_mapping(long inode) {
+  ask((struct ControlQuestion){.what = control_mapped, .number = inode});
+}
+
+static void note_mappings_in(long address, long size) {
+  for (int i = read_only_count; i-- > 0;) {
+    if (read_only[i].start >= address + size || read_only[i].start + read_only[i].size <= address)
+      continue;
+    note_mapping(read_only[i].inode);
+    read_only[i] = read_only[--read_only_count];
+  }
+}
+
+long do_mmap(long address, long size, int rights, int flags, int file, long offset) {
+  const long start = place_mapping(address, size, rights, flags, file, offset);
+  if (start < 0 || (flags & (MAP_SHARED | MAP_ANONYMOUS)) != MAP_SHARED ||
+      kind_of(file) != private_file)
+    return start;
+  if ((rights & PROT_WRITE) || read_only_count == COUNT(read_only)) {
+    note_mapping(inode_of(file));
+  } else {
+    read_only[read_only_count].start = start;
+    read_only[read_only_count].size = size;
+    read_only[read_only_count++].inode = inode_of(file);
+  }
+  return start;
+}
+
+long do_mprotect(long address, long size, int rights) {
+  if (rights & PROT_WRITE) note_mappings_in(address, size);
+  return KERNEL(mprotect, address, size, rights);
+}
+
 long do_mremap(long address, long old_size, long size, int flags, long target) {
+  note_mappings_in(address, old_size);
   if ((flags & MREMAP_FIXED) == 0 && whole_pages(size) > whole_pages(old_size)) {
     target = flags & MREMAP_MAYMOVE ? reserve(size) : -ENOMEM;
     if (target < 0) return target;
