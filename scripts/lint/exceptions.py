@@ -32,7 +32,7 @@ ALLOWED = {
         "the runs of a sweep start programs in parallel",
     ("file", "sim/extensions/programs/host/stepper.cc"):
         "looks whether a program has loaded the library",
-    ("file", "sim/extensions/programs/host/disk.cc"): "the private folder of a program",
+    ("file", "sim/extensions/programs/host/file_cache.cc"): "the private folder of a program",
     ("file", "sim/extensions/programs/host/guest.cc"): "finds the executable of a command",
     ("environment", "sim/extensions/programs/host/guest.cc"):
         "PATH, and the variables that a program gets",

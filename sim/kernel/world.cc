@@ -31,11 +31,10 @@ bool World::step(Time limit) {
 // Begins the next step that waits for a processor. Returns whether an event was executed.
 [[gnu::noinline]] bool World::dispatch(NodeId id, std::uint64_t sequence) {
   Node& node = at(id);
-  if (node.processor.dispatch != sequence)
-    return false;  // it was queued again, or the node crashed
-  node.processor.dispatch = 0;
+  if (node.dispatch != sequence) return false;  // it was queued again, or the node crashed
+  node.dispatch = 0;
   if (node.pauses > 0) return false;
-  const std::optional<Waiting> head = take_waiting(node, id);
+  const std::optional<Cpu::Waiting> head = take_waiting(node, id);
   if (!head) return false;
   const bool executed = (head->entry & timer_bit) != 0 ? fire(head->entry, head->sequence, true)
                                                        : execute(head->entry, true);
@@ -105,7 +104,8 @@ void World::advance(Time at) {
         return false;
       }
       Arrival arrival = cut ? Arrival::cut : admitted ? Arrival::handled : admit(node, event);
-      if (has_cards_ && was_lost_in_card(event)) arrival = Arrival::unsent;
+      if (has_cards_ && event.from != event.node && at(event.from).nic.has_lost(event.message))
+        arrival = Arrival::unsent;
       if (node.fault_bits != 0 && arrival == Arrival::handled && !admitted &&
           hold_back(node, event.node, slot)) {
         if (!event.life) events_[slot].life = node.life;
@@ -116,7 +116,7 @@ void World::advance(Time at) {
       break;
     }
     case Kind::flushed:
-      if (!node.up || node.life != event.life || node.flush.generation != event.message) {
+      if (!node.up || node.life != event.life || node.flush_generation != event.message) {
         events_.release(slot);  // stale: the node crashed, or the flush was rescheduled
         return false;
       }
@@ -156,14 +156,12 @@ void World::advance(Time at) {
   return true;
 }
 
-// Requests and other messages have separate limits, so clients never displace a node's peers.
-[[gnu::always_inline]] inline World::Arrival World::admit(const Node& node,
-                                                          const Event& event) const {
+[[gnu::always_inline]] inline World::Arrival World::admit(const Node& node, const Event& event) {
   const bool can_refuse = event.payload.type == Pools::request_type;
   if (!can_refuse && (node.fault_bits & queue_bit) == 0) return Arrival::handled;
   if (!node.up || node.pauses > 0 || event.from == event.node) return Arrival::handled;
   if (can_refuse) return refuses_request(node) ? Arrival::refused : Arrival::handled;
-  return is_queue_full(node, event) ? Arrival::overflow : Arrival::handled;
+  return node.cpu.has_room(work_of(event)) ? Arrival::handled : Arrival::overflow;
 }
 
 [[gnu::always_inline]] inline void World::deliver(const Event& event, Arrival arrival) {
@@ -202,7 +200,7 @@ void World::advance(Time at) {
   if (arrival == Arrival::refused) return refuse(node, id, event, context);
   if (event.payload.type == Pools::request_type) ++node.usage.requests;
   if ((node.fault_bits & costs_bit) != 0 && event.from != id) {
-    charge_message(node, Activity::receiving, event.payload, is_request(event));
+    charge_message(node, Activity::receiving, event.payload, work_of(event));
   }
   node.process->deliver(event.from, event.payload, context);
   pools_[event.payload].release(event.payload.slot);
@@ -217,8 +215,7 @@ void World::flush_completed(const Event& event) {
   const std::uint32_t slot = node.held.front();
   node.held.pop();
   Held& held = held_[slot];
-  SIM_ASSERT(held.journal_size >= node.durable, "flushes complete in the order of their steps");
-  report_durable(node, held.journal_size);
+  node.disk.report_durable(journal_of(node), held.journal_size, holds<condition::LyingFlush>(node));
   begin_event(OccurrenceKind::flushed, event.node, held.journal_size);
   if (watched(OccurrenceKind::flushed)) {
     Occurrence seen = occurrence(OccurrenceKind::flushed, event.node, held.step);
@@ -228,11 +225,11 @@ void World::flush_completed(const Event& event) {
   release(event.node, held.effects, held.step, held.state);
   held.effects.clear();
   held_.release(slot);
-  if (--node.flush.steps > 0) {
+  if (--node.flush_steps > 0) {
     queue_flush(node, event.node, now_, /*first=*/true);
     return;
   }
-  node.process->see_flush(now_ - node.flush.begun);
+  node.process->see_flush(now_ - node.disk.flush_begun());
   if (!node.held.empty()) flush_next(node, event.node);
 }
 
@@ -244,7 +241,6 @@ void World::start(NodeId id) {
   node.life = node.life.next();
   node.restarts_itself = false;
   node.crashed_by = 0;
-  node.written = node.process->journal_size();
   const EventId event = begin_event(OccurrenceKind::booted, id, node.life.value);
   StepContext context = begin_step(node, id, event);
   node.process->start(context);
@@ -298,7 +294,7 @@ void World::report_write_error(Node& node, NodeId id, EventId step) {
   if (effects_.reached != 0) count_goals(node, effects_.reached);
   if (!effects_.broken_rule.empty()) {
     discard(effects_);
-    node.written += effects_.records;
+    node.disk.abandon(effects_);
     fingerprint_.fold(digest(effects_.broken_rule));
     if (watched(OccurrenceKind::assertion_failed)) {
       capture_state(node);
@@ -372,15 +368,11 @@ void World::apply_timers(Node& node, NodeId id, EventId step) {
 // The slow path of write_ahead(): this step writes, or earlier writes are still unflushed.
 void World::write(Node& node, NodeId id, EventId step) {
   SIM_ASSERT(node.up, "only a running node writes");
-  SIM_ASSERT(effects_.replacing <= effects_.records, "a snapshot is a record of its step");
   const bool writes = effects_.records > 0;
   if (writes) {
     counters_.records += effects_.records;
-    if (effects_.replacing > 0) node.replaced_by = node.written + effects_.replacing - 1;
-    node.written += effects_.records;
+    node.disk.write(journal_of(node), effects_);
     fingerprint_.fold(effects_.records_digest);
-    node.journal_bytes += effects_.record_bytes;
-    bytes_journalled_ += effects_.record_bytes;
     if (watched(OccurrenceKind::persisted)) {
       Occurrence seen = occurrence(OccurrenceKind::persisted, id, step);
       seen.records = effects_.records;
@@ -393,20 +385,22 @@ void World::write(Node& node, NodeId id, EventId step) {
   const std::uint64_t bytes = effects_.record_bytes + effects_.record_values * value_size_;
   if (!node.held.empty()) {
     // A step without records needs no more than the flush of the steps before it.
-    if (!writes && node.flush.steps == node.held.size()) ++node.flush.steps;
+    if (!writes && node.flush_steps == node.held.size()) ++node.flush_steps;
     hold(node, step).bytes = bytes;
     return;
   }
-  if (begin_flush(node, bytes) == Duration{} && !holds<condition::Stall>(node)) {
+  node.usage.disk += node.disk.begin_flush(now_, bytes, flush_law(node, id));
+  if (node.disk.flush_due() == now_ && !holds<condition::Stall>(node)) {
     node.process->see_flush({});
-    report_durable(node, node.written);
+    node.disk.report_durable(journal_of(node), node.disk.written(),
+                             holds<condition::LyingFlush>(node));
     release(id, effects_, step, state_);
     return;
   }
   hold(node, step);
-  node.flush.steps = 1;
+  node.flush_steps = 1;
   ++counters_.flushes;
-  queue_flush(node, id, node.flush.due);
+  queue_flush(node, id, node.disk.flush_due());
 }
 
 // Releases the effects that are exempt from the write-ahead rule, before the rest of the step.
@@ -427,7 +421,7 @@ World::Held& World::hold(Node& node, EventId step) {
   held.effects.facts_before.swap(effects_.facts_before);
   held.effects.records = effects_.records;
   held.step = step;
-  held.journal_size = node.written;
+  held.journal_size = node.disk.written();
   // Capture the state now: an observer may ask for it when the flush completes.
   if (watcher_.states && state_.empty()) serialise_state(node);
   held.state = state_;

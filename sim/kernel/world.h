@@ -19,10 +19,13 @@
 #include "sim/base/slab.h"
 #include "sim/kernel/clock.h"
 #include "sim/kernel/condition.h"
+#include "sim/kernel/cpu.h"
+#include "sim/kernel/disk.h"
 #include "sim/kernel/event_queue.h"
 #include "sim/kernel/handler_watch.h"
 #include "sim/kernel/message_overrides.h"
 #include "sim/kernel/network.h"
+#include "sim/kernel/nic.h"
 #include "sim/kernel/observer.h"
 #include "sim/kernel/resources.h"
 #include "sim/protocol/host/process.h"
@@ -71,8 +74,8 @@ struct Counters {
 //   - now() never decreases, and no event is due before it.
 //   - A node that is down has no armed timer, no pause and no waiting effects, and its journal
 //     holds exactly its durable records. A node that is paused runs no handler.
-//   - A node's durable records are a prefix of its written ones, and these a prefix of its journal.
-//     Its effects wait in the order of their steps, first for the processor and then for the disk.
+//   - A node's effects wait in the order of their steps, first for the processor and then for the
+//   disk.
 //     Each leaves once, after the records of its step and of all earlier steps.
 //   - A flush is under way exactly while effects wait for the disk.
 //   - An armed timer is queued no later than its deadline, unless it waits at a paused or busy
@@ -203,12 +206,10 @@ class World {
   Time local_time(NodeId node) const { return local_time(at(node)); }
   // Whether the node has unflushed records.
   bool is_writing(NodeId node) const {
-    return at(node).up && at(node).process->journal_size() > at(node).durable;
+    return at(node).up && at(node).process->journal_size() > at(node).disk.durable();
   }
   // Whether none of the node's facts and messages are waiting for its processor or for a flush.
-  bool is_settled(NodeId node) const {
-    return at(node).held.empty() && at(node).processor.working.empty();
-  }
+  bool is_settled(NodeId node) const { return at(node).held.empty() && at(node).working.empty(); }
   const Usage& usage(NodeId node) const { return at(node).usage; }
   // How often the node reached each of its algorithm's goals; empty if it never reached any.
   const std::vector<std::uint64_t>& reached(NodeId node) const { return at(node).reached; }
@@ -219,14 +220,14 @@ class World {
   std::int64_t clock_drift(NodeId node) const { return at(node).clock.drift_ppb(); }
   bool clock_stopped(NodeId node) const { return holds<condition::FrozenClock>(at(node)); }
   // How many of the journal's records have gone to the disk; the steps of the others still run.
-  std::uint64_t written(NodeId node) const { return at(node).written; }
+  std::uint64_t written(NodeId node) const { return at(node).disk.written(); }
   // How many of the journal's records are durable.
-  std::uint64_t durable(NodeId node) const { return at(node).durable; }
+  std::uint64_t durable(NodeId node) const { return at(node).disk.durable(); }
   // The index, from 0, of the first record that no snapshot has replaced.
   std::uint64_t first_record(NodeId node) const { return at(node).process->first_record(); }
   // The deadline of the timer that fire_now() would fire; nothing if none is armed.
   std::optional<Time> timer_due(NodeId node, std::uint32_t timer) const;
-  bool refuses_to_start(NodeId node) const { return at(node).unreadable_from != intact; }
+  bool refuses_to_start(NodeId node) const { return at(node).disk.unreadable().has_value(); }
   // Estimates of the memory in use, which are the same on every machine. The first covers messages,
   // links, pending events, steps that wait for a flush, and journals. Journals count twice, because
   // nodes also hold their content in memory.
@@ -288,67 +289,24 @@ class World {
     Stream draws;
   };
 
-  // An event in a processor's queue: its queue entry and, for a timer, its sequence.
-  struct Waiting {
-    std::uint32_t entry = 0;
-    std::uint64_t sequence = 0;
-    std::uint64_t order = 0;  // of its arrival
-    Time since;
+  // The part of a node that outlives its process.
+  struct Machine {
+    Disk disk;
+    Cpu cpu;
+    Nic nic;
+    Usage usage;
+    std::string name;
+    bool is_client = false;
+    bool refuses = false;             // connections, because it has power but no process
+    std::vector<Imposed> conditions;  // oldest first
+    std::int64_t own_drift_ppb = 0;
+    Time frozen_at;  // FrozenClock: what the clock shows
+    Clock clock;
   };
 
-  // Without costs, only the condition SlowSteps makes events wait.
-  struct Processor {
-    std::shared_ptr<const CpuSpec> costs;
-    std::vector<Time> free_at;  // by core; empty without costs
-    // The two parts of one queue: timers and the messages of peers, and the requests of clients.
-    Ring<Waiting> queue;
-    Ring<Waiting> requests;
-    std::uint64_t arrivals = 0;
-    std::uint64_t messages = 0;        // in `queue`
-    std::uint64_t dispatch = 0;        // the sequence of the queued dispatch; 0 for none
-    std::optional<Time> slowed_until;  // SlowSteps: the end of the service of the queue's head
-    Ring<std::uint32_t> working;       // the effects of the steps in progress, oldest first
-    std::uint32_t ordered = 0;   // those of them with records or facts, which later facts follow
-    std::uint32_t refusals = 0;  // since the last step began
-    Time last_end;               // of these steps
-    Duration due;                // the costs of the current step so far
-    bool has_replied = false;    // the current step has paid for a reply
-    bool executes = false;       // the node has stated a fact that executes a command
-    bool is_overloaded = false;  // see cpu_overloaded
-    Time busy_since;             // a step that has waited longer has waited for a fault
-    Stream draws;
-
-    Time& first_free();
-    bool has_waiting() const { return !queue.empty() || !requests.empty(); }
-    Ring<Waiting>& next_part(Time now);
-  };
-
-  // Messages are known by their numbers.
-  struct Card {
-    struct Leaving {
-      std::uint64_t message = 0;
-      Time at;
-    };
-    NicSpec spec;
-    Time free_at;
-    Ring<Leaving> leaving;
-    std::vector<std::pair<std::uint64_t, std::uint64_t>> lost;  // first and last, for each crash
-
-    void forget_until(Time now);
-  };
-
-  // The flush that is under way.
-  struct Flush {
-    std::size_t steps = 0;         // it covers this many of the node's waiting steps
-    std::uint64_t generation = 0;  // grows whenever a flush is rescheduled
-    std::uint64_t random_word = 0;
-    std::uint64_t bytes = 0;
-    Time begun;
-    Time due;
-  };
-
-  struct Node {
-    // The fields that every event touches come first, for cache locality.
+  // A machine, and the process that runs on it.
+  struct Node : Machine {
+    // The fields that every event touches lie together, for cache locality.
     ClonePtr<Process> process;
     // A bit for each kind of active condition, and the bits below. A healthy node without costs
     // needs one test for 0.
@@ -358,39 +316,26 @@ class World {
     bool up = false;
     std::uint32_t members = 0;  // index into members_
     std::uint32_t first_timer = 0;
-    Ring<std::uint32_t> held;  // waiting effects, oldest first
-    Clock clock;
     Stream choices;
-    std::uint64_t written = 0;  // records
-    std::uint64_t durable = 0;  // records
-    std::uint64_t journal_bytes = 0;
-    std::uint64_t replaced_by = intact;  // the latest record that replaces all earlier ones
+
+    Ring<std::uint32_t> held;            // the effects that wait for the disk, oldest first
+    std::size_t flush_steps = 0;         // those of them that the present flush covers
+    std::uint64_t flush_generation = 0;  // grows whenever a flush is rescheduled
+    std::vector<std::uint32_t> stalled;  // queue slots of flushes, in order
+
+    Ring<std::uint32_t> working;  // the effects that wait for the CPU, oldest first
+    std::uint32_t ordered = 0;    // those of them with records or facts, which later facts follow
+    std::uint64_t dispatch = 0;   // the sequence of the queued dispatch; 0 for none
+    bool is_overloaded = false;   // see cpu_overloaded
+
     std::vector<std::uint32_t> waiting;  // queue entries popped during a pause, in order
     std::vector<std::uint64_t> reached;
     std::vector<std::uint32_t> keyed_timers;  // all its further slots
     std::vector<std::uint32_t> idle_timers;   // those of them that are not armed
-    Stream flushes;
-    Flush flush;
-    DiskSpec disk;
-    Processor processor;
-    Card card;
-    bool is_client = false;
-    Usage usage;
-    std::string name;
-
-    std::vector<Imposed> conditions;  // oldest first
-    std::int64_t own_drift_ppb = 0;
-    Time frozen_at;                      // FrozenClock: what the clock shows
-    std::uint64_t reported_durable = 0;  // LyingFlush: records reported as durable
-    std::vector<std::uint32_t> stalled;  // queue slots of flushes, in order
-    std::uint64_t crashed_by = 0;        // FullDisk: the condition that crashed the node
+    std::uint64_t crashed_by = 0;             // FullDisk: the condition that crashed the node
     bool restarts_itself = false;
-    bool refuses = false;                    // connections, while it is down
-    std::uint64_t unreadable_from = intact;  // the first record that prevents a start
-    std::uint64_t truncated_from = intact;   // the record at which recovery truncates the journal
   };
 
-  static constexpr std::uint64_t intact = ~std::uint64_t{0};
   // Bits of Node::fault_bits: the node is paused; its processor has costs; events wait for that.
   static constexpr std::uint32_t paused_bit = 0x80000000u;
   static constexpr std::uint32_t costs_bit = 0x40000000u;
@@ -425,7 +370,7 @@ class World {
   // `admitted` means that the event comes from the processor's queue.
   inline bool fire(std::uint32_t entry, std::uint64_t sequence, bool admitted);
   inline bool execute(std::uint32_t slot, bool admitted);
-  inline Arrival admit(const Node& node, const Event& event) const;
+  inline Arrival admit(const Node& node, const Event& event);
   inline void deliver(const Event& event, Arrival arrival);
   bool dispatch(NodeId id, std::uint64_t sequence);
   inline void flush_completed(const Event& event);
@@ -462,7 +407,7 @@ class World {
     return holds<condition::FrozenClock>(node) ? node.frozen_at : node.clock.local(now_);
   }
   Duration slow_service(Node& node);
-  static Ratio slow_factor(Node& node);
+  static Cpu::Bill bill_of(Node& node);
   void requeue(std::uint32_t entry, Time at);
   Time delayed(Node& node, Time deadline);
   void count_double_submits();
@@ -470,21 +415,15 @@ class World {
   // --- Processors and cards, world_resources.cc ---
   std::uint64_t size_of(PayloadRef payload) const;
   Time pass_card(NodeId from, Outgoing outgoing, std::uint64_t message);
-  void stop_card(Node& node);
-  bool was_lost_in_card(const Event& event) const;
-  bool is_request(const Event& event) const;
+  Cpu::Work work_of(const Event& event);
   void state_early(Node& node, NodeId id, EventId step);
   bool refuses_request(const Node& node) const;
-  bool is_queue_full(const Node& node, const Event& event) const;
   bool hold_back(Node& node, NodeId id, std::uint32_t entry);
   void queue_dispatch(Node& node, NodeId id);
-  std::optional<Waiting> take_waiting(Node& node, NodeId id);
+  std::optional<Cpu::Waiting> take_waiting(Node& node, NodeId id);
   void set_overloaded(NodeId id, bool is_overloaded);
   void stop_processor(Node& node, NodeId id);
-  static void charge(Node& node, Activity activity, std::string_view message, Duration cost);
-  void charge_message(Node& node, Activity activity, PayloadRef payload, bool is_request);
-  static void charge_commands(Node& node, const std::vector<Fact>& facts);
-  Time pay(Processor& cpu) const;
+  void charge_message(Node& node, Activity activity, PayloadRef payload, Cpu::Work work);
   void refuse(Node& node, NodeId id, const Event& event, StepContext& context);
   void note_session_answer(const Effects& effects);
   void answer_from_session(const Event& event);
@@ -492,23 +431,20 @@ class World {
   EventId resume_step(Node& node, NodeId id);
 
   // --- Disks, world_disks.cc ---
-  Duration flush_time(Node& node);
-  Duration begin_flush(Node& node, std::uint64_t bytes);
+  Disk::Journal journal_of(Node& node) {
+    return {*node.process, counters_.node_faults, bytes_journalled_};
+  }
+  const Distribution* flush_law(Node& node, NodeId id);
   void flush_next(Node& node, NodeId id);
   void queue_flush(const Node& node, NodeId id, Time due, bool first = false);
   void reschedule_flush(Node& node, NodeId id);
-  void report_durable(Node& node, std::uint64_t records);
   bool refuses_write(Node& node);
   void report_write_error(Node& node, NodeId id, EventId step);
   bool write_fails(Node& node, NodeId id, EventId step);
   void exit_process(Node& node, NodeId id);
   void restart_later(Node& node, NodeId id, Duration down);
   void state_survivors(Node& node, NodeId id);
-  void survive(Node& node, NodeId id, CrashStyle style);
   std::string lose_power(Node& node, NodeId id);
-  void truncate(Node& node, std::uint64_t records);
-  void drop_replaced(Node& node);
-  void recount(Node& node);
   bool recover(Node& node, NodeId id);
   void damaged(NodeId id, std::uint64_t record, std::string_view how);
 

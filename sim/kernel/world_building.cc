@@ -27,18 +27,17 @@ NodeId World::add_node(NodeSettings settings, std::unique_ptr<Process> process) 
   node.name = std::move(settings.name);
   node.clock = settings.clock;
   node.own_drift_ppb = settings.clock.drift_ppb();
-  node.disk = std::move(settings.disk);
+  node.disk = Disk(std::move(settings.disk));
   node.is_client = settings.is_client;
-  node.card.spec = settings.nic;
+  node.nic = Nic(settings.nic);
   has_cards_ = has_cards_ || settings.nic.bandwidth;
   if (settings.cpu) {
     node.fault_bits |= costs_bit;
-    node.processor.free_at.resize(settings.cpu->cores);
-    node.processor.costs = std::move(settings.cpu);
-    node.processor.draws = Stream(seed_, Purpose::cpu, id.value);
+    node.cpu = Cpu(std::move(settings.cpu));
+    node.cpu.reseed(Stream(seed_, Purpose::cpu, id.value));
   }
   node.choices = Stream(seed_, Purpose::choice, id.value);
-  node.flushes = Stream(seed_, Purpose::flush, id.value);
+  node.disk.reseed(Stream(seed_, Purpose::flush, id.value));
   node.first_timer = static_cast<std::uint32_t>(timers_.size());
   for (std::uint32_t kind = 0; kind < process->timer_count(); ++kind) {
     Timer& timer = timers_.emplace_back();
@@ -63,8 +62,8 @@ void World::reseed(std::uint64_t seed) {
   for (std::uint32_t id = 1; id <= node_count(); ++id) {
     Node& node = at({id});
     node.choices = Stream(seed, Purpose::choice, id);
-    node.flushes = Stream(seed, Purpose::flush, id);
-    node.processor.draws = Stream(seed, Purpose::cpu, id);
+    node.disk.reseed(Stream(seed, Purpose::flush, id));
+    node.cpu.reseed(Stream(seed, Purpose::cpu, id));
     node.process->reseed(seed);
     for (Imposed& imposed : node.conditions) {
       imposed.draws = Stream(seed, Purpose::condition, mix(imposed.number));

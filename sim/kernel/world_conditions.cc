@@ -104,15 +104,14 @@ void World::end_condition(Node& node, NodeId id, const Imposed& imposed) {
     for (const std::uint32_t slot : stalled) requeue(slot, now_);
   } else if (std::holds_alternative<condition::LyingFlush>(imposed.what) &&
              !holds<condition::LyingFlush>(node)) {
-    node.durable = std::max(node.durable, node.reported_durable);
-    node.reported_durable = 0;
+    node.disk.end_lie();
   } else if (std::holds_alternative<condition::SlowFlush>(imposed.what)) {
     reschedule_flush(node, id);
   } else if (std::holds_alternative<condition::StalledThread>(imposed.what)) {
     refresh_stall(node, id);
   } else if (std::holds_alternative<condition::SlowSteps>(imposed.what)) {
     if (holds<condition::SlowSteps>(node)) return;
-    node.processor.slowed_until.reset();
+    node.cpu.end_service();
     queue_dispatch(node, id);
   } else if (const auto* frozen = std::get_if<condition::FrozenClock>(&imposed.what)) {
     if (!holds<condition::FrozenClock>(node) && !frozen->catches_up) {
@@ -178,7 +177,7 @@ void World::refresh_stall(Node& node, NodeId id) {
 
 const Distribution& World::flush(NodeId id) const {
   const Node& node = at(id);
-  if (!holds<condition::SlowFlush>(node)) return node.disk.flush;
+  if (!holds<condition::SlowFlush>(node)) return node.disk.spec().flush;
   const auto found = std::find_if(
       node.conditions.rbegin(), node.conditions.rend(),
       [](const Imposed& each) { return std::holds_alternative<condition::SlowFlush>(each.what); });
@@ -192,13 +191,16 @@ Duration World::slow_service(Node& node) {
   if (slow == nullptr) return {};
   const condition::SlowSteps& steps = std::get<condition::SlowSteps>(slow->what);
   const Duration service = steps.service.at(slow->draws.next());
-  const bool costs_more = node.processor.costs && steps.factor != Ratio{1, 1};
+  const bool costs_more = node.cpu.has_costs() && steps.factor != Ratio{1, 1};
   counters_.node_faults.steps_slowed += service > Duration{} || costs_more;
   return service;
 }
 
-Ratio World::slow_factor(Node& node) {
-  return std::get<condition::SlowSteps>(newest<condition::SlowSteps>(node)->what).factor;
+Cpu::Bill World::bill_of(Node& node) {
+  const Imposed* slow = newest<condition::SlowSteps>(node);
+  return {node.usage.cpu, slow == nullptr
+                              ? std::nullopt
+                              : std::optional(std::get<condition::SlowSteps>(slow->what).factor)};
 }
 
 Time World::delayed(Node& node, Time deadline) {
@@ -220,29 +222,6 @@ void World::count_double_submits() {
 }
 
 // --- Disks ---------------------------------------------------------------------------------------
-
-// The time of the flush that is under way, under the present conditions.
-Duration World::flush_time(Node& node) {
-  if (holds<condition::LyingFlush>(node)) return {};
-  const Imposed* slow = newest<condition::SlowFlush>(node);
-  counters_.node_faults.flushes_slowed += slow != nullptr;
-  const Distribution& law =
-      slow == nullptr ? node.disk.flush : std::get<condition::SlowFlush>(slow->what).flush;
-  const Duration time = law.at(node.flush.random_word);
-  if (!node.disk.bandwidth) return time;
-  return saturating_add(Time{} + time, node.disk.bandwidth->time_of(node.flush.bytes)) - Time{};
-}
-
-// The disk reports the first `records` records as durable. They are, unless the disk lies.
-void World::report_durable(Node& node, std::uint64_t records) {
-  if (!holds<condition::LyingFlush>(node)) {
-    node.durable = records;
-    if (node.replaced_by < records) drop_replaced(node);
-    return;
-  }
-  counters_.node_faults.flushes_faked += records > std::max(node.durable, node.reported_durable);
-  node.reported_durable = records;
-}
 
 // For a process that handles write errors: whether a condition makes the current write fail.
 bool World::refuses_write(Node& node) {
@@ -270,9 +249,9 @@ bool World::write_fails(Node& node, NodeId id, EventId step) {
     auto* const crash = std::get_if<condition::CrashOnWrite>(&each.what);
     if (crash == nullptr || (!crash->keep && node.process->handles_write_errors())) continue;
     if (crash->nth == 0 || --crash->nth > 0) continue;
-    std::uint64_t kept = node.durable;
+    std::uint64_t kept = node.disk.durable();
     if (crash->keep) {
-      const std::uint64_t before = node.written - effects_.records;
+      const std::uint64_t before = node.disk.written() - effects_.records;
       kept = before + std::min(effects_.records, *crash->keep);
       ++counters_.node_faults.crashes_on_write;
     } else {
@@ -280,7 +259,7 @@ bool World::write_fails(Node& node, NodeId id, EventId step) {
     }
     const std::optional<Duration> down = crash->down;
     hold(node, step);
-    node.durable = kept;
+    node.disk.keep(kept);
     World::crash(id);
     if (down) restart_later(node, id, *down);
     return true;

@@ -37,12 +37,11 @@ void World::crash(NodeId id, CrashStyle style) {
   node.crashed_by = 0;
   if (!node.up) {
     const std::string undone = style.refuses ? "" : lose_power(node, id);
-    if (!undone.empty()) damaged(id, node.durable, undone);
+    if (!undone.empty()) damaged(id, node.disk.durable(), undone);
     return;
   }
-  SIM_ASSERT(node.durable <= node.written, "only written records are durable");
-  survive(node, id, style);
-  const std::uint64_t lost = node.process->journal_size() - node.durable;
+  node.disk.survive(journal_of(node), style, draws_of(Purpose::damage, id, 0));
+  const std::uint64_t lost = node.process->journal_size() - node.disk.durable();
   const EventId event = begin_event(OccurrenceKind::crashed, id, lost);
   ++counters_.crashes;
   counters_.records_lost += lost;
@@ -51,8 +50,7 @@ void World::crash(NodeId id, CrashStyle style) {
   node.pauses = 0;
   node.fault_bits &= ~paused_bit;
   stop_processor(node, id);
-  stop_card(node);
-  truncate(node, node.durable);
+  node.disk.stop(journal_of(node));
   state_survivors(node, id);
   const std::string undone = style.refuses ? "" : lose_power(node, id);
   disarm_timers(node);
@@ -80,7 +78,7 @@ void World::crash(NodeId id, CrashStyle style) {
 void World::exit_process(Node& node, NodeId id) {
   const Duration down = std::max(*effects_.restart_after, Duration{});
   discard(effects_);
-  node.written += effects_.records;
+  node.disk.abandon(effects_);
   crash(id, {.refuses = true});
   restart_later(node, id, down);
 }

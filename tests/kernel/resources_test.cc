@@ -119,15 +119,17 @@ TEST_CASE("the facts of a step that writes nothing bear the time at which its ha
   CHECK(sim.world.counters().facts == 3);
 }
 
-TEST_CASE("a crash loses the messages that have not left the card") {
-  TestWorldSettings settings = echoing({});
-  settings.nics = {NicSpec{ByteRate{12'800}}};  // 10 ms for each note
-  TestWorld sim(settings);
-  sim.run_until(15_ms);
-  sim.world.crash(NodeId{1}, {});
-  sim.run_until(1_s);
-  CHECK(sim.world.durable(n2) == 1);
-  CHECK(sim.world.pools().in_use() == 0);
+TEST_CASE("a power loss, but no kill, loses the messages that have not left the card") {
+  for (const bool kills : {false, true}) {
+    TestWorldSettings settings = echoing({});
+    settings.nics = {NicSpec{ByteRate{12'800}}};  // 10 ms for each note
+    TestWorld sim(settings);
+    sim.run_until(15_ms);
+    sim.world.crash(NodeId{1}, {.refuses = kills});
+    sim.run_until(1_s);
+    CHECK(sim.world.durable(n2) == (kills ? 3 : 1));
+    CHECK(sim.world.pools().in_use() == 0);
+  }
 }
 
 TEST_CASE("a slow node's factor multiplies the costs, and its service time adds to them") {

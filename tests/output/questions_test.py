@@ -174,6 +174,13 @@ class Counts(Case):
         told = self.ask(simulator.shipped("faults/lying_disks"))
         self.assertNotEqual(told["metrics"].get("lost_writes"), 0)
 
+    def test_does_a_kill_lose_what_waits_for_the_disk(self):
+        for kills in False, True:
+            self.ask(STORE, disk={"flush": "30ms"},
+                     faults=[{"at": "3s", "crash": {"nodes": "leader", "refuse": kills}}])
+            crash, = (each for each in self.lines("trace.jsonl") if each["what"] == "crashed")
+            self.assertEqual((crash["lost"] == 0, "killed" in crash), (kills, kills))
+
     def test_how_many_messages_does_a_write_take(self):
         # The request, the reply, and a round trip to each of four followers.
         told = self.ask(STORE, "--set workload.arrivals.poisson=2000/s --until 3s "

@@ -21,13 +21,13 @@ std::int64_t number_at(const Value& object, std::string_view key) {
 HostedLife::HostedLife(const Launch& launch, const Value& boot)
     : self_(number_at(boot, "self")),
       uptime_{number_at(get(boot, "machine"), "uptime")},
-      disk_(read_changes(get(boot, "journal")), read_changes(get(get(boot, "machine"), "cache"))),
-      program_(launch, mix(static_cast<std::uint64_t>(number_at(boot, "seed"))), disk_) {}
+      files_(read_changes(get(boot, "journal")), read_changes(get(get(boot, "machine"), "cache"))),
+      program_(launch, mix(static_cast<std::uint64_t>(number_at(boot, "seed"))), files_) {}
 
 bool HostedLife::absorbs(const Value& event) {
   wall_ = {number_at(event, "now")};
   monotonic_ = {number_at(event, "monotonic")};
-  disk_.set_time(monotonic_ + uptime_);
+  files_.set_time(monotonic_ + uptime_);
   const Value& stall = get(event, "stall");
   is_stalled_ = stall.is(Value::Kind::object);
   was_stalled_ |= is_stalled_;
@@ -42,7 +42,7 @@ bool HostedLife::absorbs(const Value& event) {
     is_own = true;
   } else if (kind == "write_error" && has_written_) {
     program_.fail_after(first_ticket_);
-    disk_.note_failure(read_changes(get(event, "records")));
+    files_.note_failure(read_changes(get(event, "records")));
     is_own = std::ranges::all_of(get(event, "records").children, [](const Value& record) {
       return is_file_record(get(record, "type").text);
     });
@@ -58,7 +58,7 @@ std::string HostedLife::run() {
 }
 
 void HostedLife::write_effects(JsonWriter& effects) {
-  const std::vector<FileChange> synced = disk_.take_synced();
+  const std::vector<FileChange> synced = files_.take_synced();
   has_written_ = !synced.empty();
   for (const FileChange& change : synced) {
     const Item record = change.record();
@@ -81,7 +81,7 @@ void HostedLife::write_effects(JsonWriter& effects) {
 std::string HostedLife::cache() {
   std::string answer;
   JsonWriter w(answer);
-  write_changes(w.begin_object().key("cache"), disk_.take_cache());
+  write_changes(w.begin_object().key("cache"), files_.take_cache());
   w.end_object();
   return answer;
 }

@@ -40,7 +40,7 @@ class HostedLife {
  private:
   std::int64_t self_;
   Duration uptime_;  // of the machine, at the boot
-  Disk disk_;
+  FileCache files_;
   Stepper program_;
   Time wall_, monotonic_;
   bool wakes_ = false;

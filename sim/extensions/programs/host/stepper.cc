@@ -59,8 +59,8 @@ std::string text_of(const ControlQuestion& question) {
 
 }  // namespace
 
-Stepper::Stepper(const Launch& launch, std::uint64_t seed, Disk& disk)
-    : disk_(disk), why_no_host_(why_host_cannot_run()) {
+Stepper::Stepper(const Launch& launch, std::uint64_t seed, FileCache& files)
+    : files_(files), why_no_host_(why_host_cannot_run()) {
   int ends[2];
   require_success(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) == 0);
   control_.reset(ends[0]);
@@ -77,12 +77,12 @@ void Stepper::start_host(const Launch& launch) {
   Descriptor shim, host;
   open_image(shim, shim_image, library_descriptor);
   open_image(host, host_image, host_descriptor);
-  ChildOptions options{{"/proc/self/fd/" + std::to_string(host_descriptor), disk_.folder(),
+  ChildOptions options{{"/proc/self/fd/" + std::to_string(host_descriptor), files_.folder(),
                         guest.file, guest.guest_file},
                        guest.directory,
                        guest.variables,
                        {their_control_.get(), shim.get(), host.get()},
-                       disk_.folder()};
+                       files_.folder()};
   options.words.insert(options.words.end(), guest.arguments.begin(), guest.arguments.end());
   child_.emplace(launch, options);
 }
@@ -190,23 +190,23 @@ void Stepper::serve_files(const ControlQuestion& question) {
   const auto size = static_cast<std::uint64_t>(question.size);
   switch (question.what) {
     case control_sync:
-      if (disk_.sync(question.number, path)) now_.ticket = ++last_ticket_;
+      if (files_.sync(question.number, path)) now_.ticket = ++last_ticket_;
       return;
     case control_written:
-      return disk_.note_write(question.number, static_cast<std::uint64_t>(question.at), size);
+      return files_.note_write(question.number, static_cast<std::uint64_t>(question.at), size);
     case control_resized:
-      return disk_.note_size(question.number, size);
+      return files_.note_size(question.number, size);
     case control_mapped:
-      return disk_.note_mapping(question.number);
+      return files_.note_mapping(question.number);
     case control_named:
-      return disk_.note_name(path, &paths_[path.size() + 1]);
+      return files_.note_name(path, &paths_[path.size() + 1]);
     case control_copied:
-      return disk_.note_copy(path);
+      return files_.note_copy(path);
     case control_usage:
-      now_.used = disk_.used();
+      now_.used = files_.used();
       return;
     case control_no_space:
-      disk_.report_no_space();
+      files_.report_no_space();
     default:
       return;
   }

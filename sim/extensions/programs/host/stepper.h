@@ -6,15 +6,15 @@
 
 #include "sim/extensions/programs/child.h"
 #include "sim/extensions/programs/host/control.h"
-#include "sim/extensions/programs/host/disk.h"
+#include "sim/extensions/programs/host/file_cache.h"
 #include "sim/protocol/host/process.h"
 
 namespace ballast::external {
 
 class Stepper {
  public:
-  // The constructor and run() throw ProgramError. The disk must outlive this object.
-  Stepper(const Launch& launch, std::uint64_t seed, Disk& disk);
+  // The constructor and run() throw ProgramError. The files must outlive this object.
+  Stepper(const Launch& launch, std::uint64_t seed, FileCache& files);
 
   void queue_line(std::string_view line) { input_.append(line) += '\n'; }
   // Runs the program until it waits for a later time or for more input. Returns the whole lines
@@ -48,7 +48,7 @@ class Stepper {
   void explain_timeout(ProgramError& error);
   void collect_last_output();
 
-  Disk& disk_;
+  FileCache& files_;
   std::string why_no_host_;  // empty under the host
   Descriptor control_, their_control_;
   std::optional<Child> child_;

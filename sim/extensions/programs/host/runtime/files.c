@@ -1,5 +1,5 @@
 // Opens, changes and syncs files; paths.c says where they lie. The simulator hears of each
-// change in the private folder; see disk.h.
+// change in the private folder; see file_cache.h.
 #include <sys/mman.h>
 
 #include "sim/extensions/programs/host/runtime/handlers.h"

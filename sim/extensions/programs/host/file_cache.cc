@@ -1,4 +1,4 @@
-#include "sim/extensions/programs/host/disk.h"
+#include "sim/extensions/programs/host/file_cache.h"
 
 #include <fcntl.h>
 #include <sys/resource.h>
@@ -61,10 +61,11 @@ std::string read_bytes(const Descriptor& file, std::uint64_t at, std::uint64_t s
 
 }  // namespace
 
-Disk::Disk() : folder_(new_folder_name()) {}
+FileCache::FileCache() : folder_(new_folder_name()) {}
 
 // The constructor delegates, so that an error still runs the destructor.
-Disk::Disk(std::vector<FileChange> durable, std::vector<FileChange> cached) : Disk() {
+FileCache::FileCache(std::vector<FileChange> durable, std::vector<FileChange> cached)
+    : FileCache() {
   durable.insert(durable.end(), cached.begin(), cached.end());
   restore_names(durable);
   for (const FileChange& change : durable) {
@@ -88,12 +89,12 @@ Disk::Disk(std::vector<FileChange> durable, std::vector<FileChange> cached) : Di
   for (FileChange& change : cached) cache(std::move(change));
 }
 
-Disk::~Disk() {
+FileCache::~FileCache() {
   std::error_code ignored;
   fs::remove_all(folder_, ignored);
 }
 
-std::int64_t Disk::used() const {
+std::int64_t FileCache::used() const {
   std::int64_t bytes = 0;
   std::error_code error;
   for (fs::recursive_directory_iterator at(folder_, error), end; !error && at != end;
@@ -105,19 +106,19 @@ std::int64_t Disk::used() const {
   return bytes;
 }
 
-void Disk::report_no_space() const {
+void FileCache::report_no_space() const {
   throw OutputError{false,
                     fs::path(folder_).parent_path().string() +
                         ": no space is left for the files of the nodes; free some, or set TMPDIR"};
 }
 
-void Disk::require_written(bool succeeded) const {
+void FileCache::require_written(bool succeeded) const {
   if (!succeeded && (errno == ENOSPC || errno == EDQUOT)) report_no_space();
   require_success(succeeded);
 }
 
 // Walks down from the machine's folders, so a name whose folder was lost is lost too.
-void Disk::restore_names(const std::vector<FileChange>& changes) {
+void FileCache::restore_names(const std::vector<FileChange>& changes) {
   std::map<std::string, const FileChange*> entries;
   for (const FileChange& change : changes) {
     entries.erase(change.removed);
@@ -151,12 +152,12 @@ void Disk::restore_names(const std::vector<FileChange>& changes) {
 }
 
 // Returns 0 for a folder of the machine, and for a file that has lost its name.
-std::uint64_t Disk::number_of(std::int64_t inode) const {
+std::uint64_t FileCache::number_of(std::int64_t inode) const {
   const auto found = numbers_.find(inode);
   return found == numbers_.end() ? 0 : found->second;
 }
 
-std::string Disk::entry_of(const std::string& path) const {
+std::string FileCache::entry_of(const std::string& path) const {
   if (path.empty()) return {};
   if (utf8(path) != path) throw ProgramError{not_covered, ": the name of a file is not UTF-8"};
   require_success(path.starts_with('/') && stays_inside(path));
@@ -167,8 +168,8 @@ std::string Disk::entry_of(const std::string& path) const {
 }
 
 // Returns the number of the file.
-std::uint64_t Disk::add_entry(const std::string& entry, const std::string& path,
-                              std::uint64_t number_if_new) {
+std::uint64_t FileCache::add_entry(const std::string& entry, const std::string& path,
+                                   std::uint64_t number_if_new) {
   const std::string real = folder_ + path;
   const struct stat status = status_of(real);
   const auto [inode, number] =
@@ -189,7 +190,7 @@ std::uint64_t Disk::add_entry(const std::string& entry, const std::string& path,
   return number;
 }
 
-void Disk::drop_name(std::uint64_t number) {
+void FileCache::drop_name(std::uint64_t number) {
   if (number == 0 || --files_[number].names > 0) return;
   numbers_.erase(files_[number].inode);
   mapped_.erase(number);
@@ -200,7 +201,7 @@ void Disk::drop_name(std::uint64_t number) {
     cached_bytes_ -= dirty.back().bytes.size();
 }
 
-void Disk::note_name(const std::string& added, const std::string& removed) {
+void FileCache::note_name(const std::string& added, const std::string& removed) {
   FileChange change{.kind = FileChange::Kind::name,
                     .path = for_people(added.empty() ? removed : added),
                     .made = now_,
@@ -220,7 +221,7 @@ void Disk::note_name(const std::string& added, const std::string& removed) {
 }
 
 // The machine's file has been on its disk all along, so the copy counts as written back.
-void Disk::note_copy(const std::string& path) {
+void FileCache::note_copy(const std::string& path) {
   const Time now = std::exchange(now_, now_ - writeback_age);
   note_name(path, {});
   const struct stat status = status_of(folder_ + path);
@@ -229,14 +230,14 @@ void Disk::note_copy(const std::string& path) {
   now_ = now;
 }
 
-void Disk::cache(FileChange change) {
+void FileCache::cache(FileChange change) {
   if (change.has_failed) return failed_.push_back(std::move(change));
   if ((cached_bytes_ += change.bytes.size()) > disk_size)
     throw ProgramError{not_covered, ": it has written more than 1 GiB that it has not synced"};
   cache_[change.kind == FileChange::Kind::name ? 0 : change.file].push_back(std::move(change));
 }
 
-void Disk::cache_write(std::uint64_t number, std::uint64_t at, std::string_view bytes) {
+void FileCache::cache_write(std::uint64_t number, std::uint64_t at, std::string_view bytes) {
   File& file = files_[number];
   while (!bytes.empty()) {
     const std::string_view page = bytes.substr(0, page_size - at % page_size);
@@ -250,7 +251,7 @@ void Disk::cache_write(std::uint64_t number, std::uint64_t at, std::string_view 
   }
 }
 
-void Disk::note_write(std::int64_t inode, std::uint64_t at, std::uint64_t size) {
+void FileCache::note_write(std::int64_t inode, std::uint64_t at, std::uint64_t size) {
   const std::uint64_t number = number_of(inode);
   if (number == 0 || at > disk_size || size > disk_size) return;
   const std::string bytes = read_bytes(files_[number].descriptor, at, size);
@@ -260,21 +261,21 @@ void Disk::note_write(std::int64_t inode, std::uint64_t at, std::uint64_t size) 
   if (size > 0) mapped_[number].replace(at, size, bytes);
 }
 
-void Disk::note_size(std::int64_t inode, std::uint64_t size) {
+void FileCache::note_size(std::int64_t inode, std::uint64_t size) {
   const std::uint64_t number = number_of(inode);
   if (number == 0 || size > disk_size || std::exchange(files_[number].size, size) == size) return;
   cache({FileChange::Kind::size, number, files_[number].path, now_, size});
   if (mapped_.contains(number)) mapped_[number].resize(size);
 }
 
-void Disk::note_mapping(std::int64_t inode) {
+void FileCache::note_mapping(std::int64_t inode) {
   const std::uint64_t number = number_of(inode);
   if (number != 0 && !mapped_.contains(number))
     mapped_[number] = read_bytes(files_[number].descriptor, 0, files_[number].size);
 }
 
 // A store gets the time of the last periodic comparison, so that it never seems younger than it is.
-void Disk::compare_mapping(std::uint64_t number) {
+void FileCache::compare_mapping(std::uint64_t number) {
   std::string& old = mapped_[number];
   std::string content = read_bytes(files_[number].descriptor, 0, old.size());
   const Time now = std::exchange(now_, compared_);
@@ -286,14 +287,14 @@ void Disk::compare_mapping(std::uint64_t number) {
   old = std::move(content);
 }
 
-void Disk::set_time(Time now) {
+void FileCache::set_time(Time now) {
   now_ = now;
   if (now - compared_ < comparison_interval) return;
   for (const auto& each : mapped_) compare_mapping(each.first);
   compared_ = now;
 }
 
-void Disk::sync_changes(std::uint64_t number) {
+void FileCache::sync_changes(std::uint64_t number) {
   for (FileChange& change : cache_[number]) {
     cached_bytes_ -= change.bytes.size();
     synced_.push_back(std::move(change));
@@ -301,7 +302,7 @@ void Disk::sync_changes(std::uint64_t number) {
   cache_.erase(number);
 }
 
-void Disk::sync_folder(const std::string& folder) {
+void FileCache::sync_folder(const std::string& folder) {
   std::vector<FileChange> names = std::exchange(cache_[0], {});
   const auto is_inside = [&](const FileChange& change) {
     const auto has = [&](const std::string& entry) {
@@ -319,7 +320,7 @@ void Disk::sync_folder(const std::string& folder) {
   }
 }
 
-bool Disk::sync(std::int64_t inode, const std::string& path) {
+bool FileCache::sync(std::int64_t inode, const std::string& path) {
   const std::size_t before = synced_.size();
   const std::uint64_t number = number_of(inode);
   if (inode == sync_everything) {
@@ -334,7 +335,7 @@ bool Disk::sync(std::int64_t inode, const std::string& path) {
   return synced_.size() > before;
 }
 
-void Disk::note_failure(std::vector<FileChange> changes) {
+void FileCache::note_failure(std::vector<FileChange> changes) {
   for (FileChange& change : changes) {
     change.has_failed = change.kind == FileChange::Kind::write && !change.is_written_back(now_) &&
                         !mapped_.contains(change.file);
@@ -343,7 +344,7 @@ void Disk::note_failure(std::vector<FileChange> changes) {
   for (FileChange& change : changes) cache(std::move(change));
 }
 
-std::vector<FileChange> Disk::take_cache() {
+std::vector<FileChange> FileCache::take_cache() {
   sync(sync_everything, {});
   // The next life applies these last, so they must have the present bytes.
   for (FileChange& change : std::exchange(failed_, {})) {

@@ -16,12 +16,12 @@ namespace ballast::external {
 
 // Paths are the program's, and absolute. All members throw ProgramError if the machine's own disk
 // fails, or OutputError if it is full.
-class Disk {
+class FileCache {
  public:
   // Fills a new folder with the durable changes, and then with those that are still cached.
-  Disk(std::vector<FileChange> durable, std::vector<FileChange> cached);
-  Disk(const Disk&) = delete;
-  ~Disk();
+  FileCache(std::vector<FileChange> durable, std::vector<FileChange> cached);
+  FileCache(const FileCache&) = delete;
+  ~FileCache();
 
   // The folder exists only once it has a file.
   const std::string& folder() const { return folder_; }
@@ -61,7 +61,7 @@ class Disk {
     std::uint64_t size = 0;
   };
 
-  Disk();
+  FileCache();
   void require_written(bool succeeded) const;
   void restore_names(const std::vector<FileChange>& changes);
   std::uint64_t number_of(std::int64_t inode) const;

@@ -1,0 +1,32 @@
+#include "sim/kernel/nic.h"
+
+#include <algorithm>
+
+namespace ballast {
+
+void Nic::forget_until(Time now) {
+  while (!leaving_.empty() && leaving_.front().at <= now) leaving_.pop();
+}
+
+Time Nic::send(Time now, std::uint64_t message, Duration time) {
+  free_at_ = saturating_add(std::max(free_at_, now), time);
+  forget_until(now);
+  leaving_.push() = {message, free_at_};
+  return free_at_;
+}
+
+void Nic::lose_power(Time now) {
+  forget_until(now);
+  if (leaving_.empty()) return;
+  lost_.emplace_back(leaving_.front().message, leaving_.back().message);
+  forget_until(Time::max());
+  free_at_ = now;
+}
+
+bool Nic::has_lost(std::uint64_t message) const {
+  const auto range =
+      std::ranges::partition_point(lost_, [&](const auto& each) { return each.second < message; });
+  return range != lost_.end() && range->first <= message;
+}
+
+}  // namespace ballast
