@@ -52,7 +52,7 @@ class Bounds(simulator.Case):
     def test_mistakes_have_a_place_and_a_suggestion(self):
         self.play(REPLICAS, 65, "s.json:1:", 'did you mean "lost_writes"', "expect.p99",
                   "expect.mean", expect={"lost_write": 0, "p99": "<50", "mean": "5ms"})
-        self.play(RAFT, 65, 'unknown key "lost_writes"', expect={"lost_writes": 0})
+        self.play(RAFT, 65, 'unknown key "stale_reads"', expect={"stale_reads": 0})
 
     def test_a_sweep_judges_bounds_only_without_random_faults(self):
         expect = {"p50": "<1ns"}
