@@ -113,19 +113,36 @@ void ExcerptRecorder::close(Excerpt::Period& period, Time at) const {
   period.is_open = false;
 }
 
+// Each link has a period of its own, unless the fault has too many.
+void ExcerptRecorder::note_links(const FaultPeriod& fault, Time at) {
+  constexpr std::uint32_t max_peers = 16;
+  const std::vector<FaultPeriod> open = faults_.open_periods();
+  const auto set = [&](NodeId node, NodeId peer, const std::string& label) {
+    const bool holds = std::ranges::any_of(open, [&](const FaultPeriod& each) {
+      return each.name == fault.name && !each.routed && each.links.contains(node, peer);
+    });
+    set_period(kind_of(fault), node, formatted("{} to {}", fault.name, label),
+               peer ? holds : fault.is_open(), at);
+  };
+  for (const LinkBlock& block : fault.links.blocks()) {
+    const std::vector<NodeId> peers = block.to.nodes();
+    for (const NodeId node : block.from.nodes()) {
+      if (peers.size() > max_peers) {
+        set(node, {}, counted(peers.size(), "node"));
+      } else {
+        for (const NodeId peer : peers) set(node, peer, excerpt_.names.of(peer));
+      }
+    }
+  }
+}
+
 void ExcerptRecorder::note_periods(const Occurrence& seen) {
   for (const FaultPeriod& fault : follow_faults(faults_, seen, *world_)) {
     if (fault.routed) continue;
     const Excerpt::Period::Kind kind = kind_of(fault);
     const std::string name(kind == Excerpt::Period::Kind::slow_disk ? "slow_disk" : fault.name);
     if (fault.node) set_period(kind, fault.node, name, fault.is_open(), seen.at);
-    for (const LinkBlock& block : fault.links.blocks()) {
-      for (const NodeId node : block.from.nodes()) {
-        set_period(kind, node,
-                   formatted("{} to {}", name, first_few(node_names(block.to - node, *world_), 16)),
-                   fault.is_open(), seen.at);
-      }
-    }
+    if (!fault.node) note_links(fault, seen.at);
   }
   if (seen.what == OccurrenceKind::crashed) {
     roles_.crashed(seen.node);

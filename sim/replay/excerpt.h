@@ -71,6 +71,7 @@ class ExcerptRecorder final : public Recorder {
   bool matches(const Occurrence& seen) const;
   void keep(const Occurrence& seen);
   void note_state();
+  void note_links(const FaultPeriod& fault, Time at);
   void note_periods(const Occurrence& seen);
   void set_period(Excerpt::Period::Kind kind, NodeId node, std::string name, bool holds, Time at);
   void close(Excerpt::Period& period, Time at) const;

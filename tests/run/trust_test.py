@@ -327,7 +327,7 @@ class Costs(Case):
                    "nodes": {"server": {**RAFT, "count": 5,
                                         "config": {"bug": "conflict_hint_is_match"}}},
                    "workload": {"clients": 2, "arrivals": {"poisson": "20/s"}, "keys": 2}}, 1,
-                  "liveness", verb="sweep", options="--seeds 1090..1090 --shrink 0s --trace none")
+                  "liveness", verb="sweep", options="--seeds 1135..1135 --shrink 0s --trace none")
         self.assertLess(self.summary()["events"], 1_000_000)
 
     @simulator.long

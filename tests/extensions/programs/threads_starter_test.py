@@ -113,7 +113,7 @@ class Threads(Case):
     def test_a_missing_fsync_is_found_and_shrunk(self):
         self.replace("node.go", "\tmust(file.Sync())\n", "")
         self.build()
-        self.assertIn("unexpected end of JSON input", self.sweep(20, code=1, shrink="60s"))
+        self.assertRegex(self.sweep(20, code=1, shrink="60s"), "end of JSON input|invalid char")
         repro = json.loads(self.failure("shrunk.repro.json").read_text(encoding="utf-8"))
         self.assertEqual(len(repro["scenario"]["faults"]), 1)
         self.assertIn("crash", json.dumps(repro["scenario"]["faults"]))

@@ -210,7 +210,7 @@ class Pages(PageCase):
         self.assertEqual(reds.index(min(reds)), 2, "the row of the crashed endpoint is darkest")
 
     def test_the_page_says_what_it_lacks(self):
-        for option, advice in (("--trace-cap=9", "--trace-cap 1395"),
+        for option, advice in (("--trace-cap=9", "--trace-cap 1369"),
                                ("--trace=none", "--trace messages")):
             self.show(FIGURE_8, option)
             self.assertIn(advice, self.texts(".note")[0])
