@@ -502,6 +502,12 @@ void note_faults(const Scenario& s, const Notes& notes) {
     if (!why.empty())
       notes.add("faults." + std::to_string(i) + "." + std::string(name_of(action)),
                 "has no effect: " + why);
+    if (const auto* crash = action.get_if<Crash>(); crash != nullptr && crash->refuse) {
+      const std::string path = formatted("faults.{}.crash", i);
+      notes.within(path, *crash)
+          .unused({"unflushed", "torn"},
+                  "a kill keeps all that was written; remove \"refuse\" for a power loss");
+    }
   }
 }
 

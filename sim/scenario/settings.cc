@@ -202,7 +202,7 @@ std::optional<std::string> ScenarioEditor::set(std::string_view assignment, std:
     path = full_path(name, at, problems);
     if (!path) return std::nullopt;
   }
-  // One parameter of a preset's distribution changes, and the others stay.
+  // A setting changes one parameter of a preset's distribution, and keeps the others.
   if (path->starts_with("disk.flush.") && tree_.find("hardware") != nullptr &&
       value_at(tree_, {"disk", "flush"}) == nullptr) {
     const Value resolved = with_defaults(tree_).value_or(Value{});

@@ -162,13 +162,21 @@ class Counts(Case):
         script = [{"at": f"{1000 + 100 * key}ms", "write": {"key": key, "value": 7}}
                   for key in range(3)]
         script += [{"at": f"{3000 + 100 * key}ms", "read": {"key": key}} for key in range(3)]
-        told = self.ask(store("raft", 1), code=1, check=["tokens_conserved", "linearizable"],
-                        workload={"clients": 1, "keys": 3, "script": script},
-                        faults=[{"at": "1150ms", "wipe": {"nodes": 1, "bounded": False},
-                                 "for": "10ms"}])
-        missed = [each for each in self.lines("history.jsonl")
-                  if (each["type"], each["f"]) == ("ok", "read") and each["value"] != 7]
-        self.assertEqual((told["metrics"]["lost_writes"], len(missed)), (2, 2))
+        for scenario in store("raft", 1), store("quorum_store", 1, n=1, r=1, w=1):
+            # Naming an unrelated safety check keeps the others from ending the run early.
+            told = self.ask(scenario, code=1, check=["tokens_conserved", "linearizable"],
+                            workload={"clients": 1, "keys": 3, "script": script},
+                            faults=[{"at": "1150ms", "wipe": {"nodes": 1, "bounded": False},
+                                     "for": "10ms"}])
+            missed = [each for each in self.lines("history.jsonl")
+                      if (each["type"], each["f"]) == ("ok", "read") and each["value"] != 7]
+            self.assertEqual((told["metrics"]["lost_writes"], len(missed)), (2, 2))
+            self.assertNotIn("lost no", " ".join(told["findings"]))
+
+    def test_a_kill_says_that_it_tears_nothing(self):
+        kill = {"nodes": 1, "refuse": True, "torn": "detected"}
+        self.play(STORE, 0, "faults.0.crash.torn has no effect",
+                  faults=[{"at": "3s", "crash": kill}])
 
     def test_a_run_that_a_violation_stops_does_not_vouch_for_its_writes(self):
         told = self.ask(simulator.shipped("faults/lying_disks"))

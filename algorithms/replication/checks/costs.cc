@@ -145,6 +145,13 @@ class LossMeter final : public Meter {
     logs_ = to.tracker<NodeLogs>();
     writes_ = to.tracker<PrecedingWrites>();
     to.subscribe<ViewChosen, Elected, WriteAcknowledged, QuorumWritten, VersionDropped>(this);
+    to.faults(this);
+  }
+
+  // A quorum store states no log, so only reads can show what its disks have lost.
+  void on_fault(const FaultPeriod& fault, Time) override {
+    may_miss_losses_ |=
+        !stores_.has_replicas() && (fault.name == "damaged" || fault.name == "lying_flush");
   }
 
   // Several monitors may announce the same view.
@@ -183,11 +190,12 @@ class LossMeter final : public Meter {
       }
     }
     lost_ = lost.size();
-    out.set(metric::lost_writes, lost_);
+    if (lost_ > 0 || !may_miss_losses_) out.set(metric::lost_writes, lost_);
     if (stores_.has_replicas()) out.set(metric::unclean_elections, unclean_);
   }
 
   void tell(std::vector<Sentence>& findings, Time) const override {
+    if (lost_ == 0 && may_miss_losses_) return;
     findings.emplace_back("The store lost {}", lost_ == 0 ? "no acknowledged write"
                                                           : counted(lost_, "acknowledged write"));
   }
@@ -206,6 +214,7 @@ class LossMeter final : public Meter {
   std::uint64_t unclean_ = 0;
   std::set<RequestId> outdated_;
   bool keeps_siblings_ = false;
+  bool may_miss_losses_ = false;
   std::uint64_t lost_ = 0;  // set by report()
 };
 
