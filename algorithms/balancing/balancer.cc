@@ -56,23 +56,27 @@ void Balancer::on_message(NodeId from, const Message& message, Step<Balancer>& s
   settle(step);
 }
 
+// Over datagrams all connections have the empty id, so a reset concerns all that the endpoint has.
 void Balancer::on_connection_error(const ConnectionError& error, Step<Balancer>& step) {
   now_ = step.monotonic();
   if (find_member(error.peer) == nullptr) return;
   const std::uint32_t endpoint = index_of(error.peer);
   PendingRequest* pending = find(error.ticket, error.request);
   Attempt* attempt = pending == nullptr ? nullptr : attempt_at(*pending, error.peer);
-  if (error.failure == ConnectionFailure::reset) {
-    close_connections_to(endpoint);
-    lose_requests(endpoint, step);
-  } else if (attempt != nullptr && error.failure == ConnectionFailure::refused) {
-    fail(*pending, *attempt, RetryOn::refused, step);
-  } else if (attempt != nullptr && config_.connect_timeout > Duration{}) {
-    attempt->is_unreachable = true;
-    step.set_timer({Timer::per_try, attempt->slot + 1},
-                   std::max(config_.connect_timeout - (now_ - attempt->sent), Duration{}));
+  if (attempt != nullptr && attempt->connection != error.connection) attempt = nullptr;
+  const bool is_reset = error.failure == ConnectionFailure::reset;
+  if (is_reset || error.connection) forget(endpoint, error.connection, step);
+  if (is_reset && (attempt == nullptr || config_.connections)) {
+    lose_requests(endpoint, step, error.connection);
+  } else if (is_reset) {
+    lose_attempts(*pending, endpoint, error.connection, step);
+  } else if (attempt != nullptr) {
+    const bool is_refused = error.failure == ConnectionFailure::refused;
+    fail(*pending, *attempt, is_refused ? RetryOn::refused : RetryOn::connect_timeout, step);
   }
-  if (!error.request.client) miss_check(endpoint, error.failure, step);
+  const Member& member = members_[endpoint];
+  if (!error.request.client && member.awaited != 0 && member.probe_connection == error.connection)
+    end_check(endpoint, false, step);
   settle(step);
 }
 
@@ -80,8 +84,8 @@ void Balancer::on_connection_error(const ConnectionError& error, Step<Balancer>&
 // this one asks for no new requests.
 void Balancer::serve_balancer(NodeId from, const Message& message, Step<Balancer>& step) {
   if (const auto* probe = std::get_if<balancing::Probe>(&message)) {
-    if (candidates_.empty()) return step.send(from, Draining{probe->round});
-    step.send(from, ProbeReply{probe->round});
+    if (candidates_.empty()) return step.send(from, Draining{probe->round}, step.connection());
+    step.send(from, ProbeReply{probe->round}, step.connection());
   } else if (std::holds_alternative<AskLoad>(message)) {
     LoadReport report;
     report.in_flight = in_flight_;
@@ -201,6 +205,8 @@ void Balancer::on_answer(NodeId from, const Answer& answer, Step<Balancer>& step
   if (attempt == nullptr && !(succeeds && may_stand_in)) {
     return step.reach(Goal::late_answer_ignored);
   }
+  if (attempt != nullptr)
+    attempt->is_answered = is_there(*attempt) && attempt->connection == step.connection();
   if (succeeds) {
     if (attempt != nullptr) {
       ++members_[attempt->endpoint].counts.successes;
@@ -388,25 +394,29 @@ void Balancer::send(PendingRequest& pending, const Request& request, std::uint32
                     NodeId server, Step<Balancer>& step) {
   if (!config_.connections) ++candidates_[members_[endpoint].place].active;
   const std::uint32_t slot = attempts_.acquire();
-  attempts_[slot] = {.ticket = pending.ticket,
-                     .sent = now_,
-                     .call = step.proxy(server, request, pending.ticket),
-                     .slot = slot,
-                     .earlier = std::exchange(pending.latest, slot),
-                     .endpoint = endpoint,
-                     .is_picked = !config_.connections};
+  Attempt& attempt = attempts_[slot] = {.ticket = pending.ticket,
+                                        .sent = now_,
+                                        .slot = slot,
+                                        .earlier = std::exchange(pending.latest, slot),
+                                        .endpoint = endpoint,
+                                        .is_picked = !config_.connections};
+  connect(pending, attempt, server, step);
+  attempt.call = step.proxy(server, request, pending.ticket, attempt.connection);
   if (config_.per_try_timeout > Duration{}) {
     step.set_timer({Timer::per_try, slot + 1}, config_.per_try_timeout);
   }
 }
 
 void Balancer::expire_attempt(Attempt& attempt, Step<Balancer>& step) {
+  if (attempt.opens_connection && config_.connect_timeout > Duration{} &&
+      extends(Timer::per_try, attempt.slot + 1, config_.per_try_timeout, attempt.connection,
+              attempt.sent, step))
+    return;
   PendingRequest& pending = pending_[attempt.ticket.value - first_.value];
   if (config_.cancel) {
     step.send(members_[attempt.endpoint].node, Cancel{pending.ticket, pending.request.id});
   }
-  fail(pending, attempt, attempt.is_unreachable ? RetryOn::connect_timeout : RetryOn::timeout,
-       step);
+  fail(pending, attempt, RetryOn::timeout, step);
 }
 
 bool Balancer::send_hedge(PendingRequest& pending, Step<Balancer>& step) {
@@ -421,7 +431,7 @@ void Balancer::fail(PendingRequest& pending, Attempt& attempt, RetryOn failure,
                     Step<Balancer>& step) {
   const bool is_status = failure == RetryOn::status;
   attempt.counts_as_fail = !is_status || config_.retries_on(failure);
-  if (config_.connections && !is_status) close_connection(pending, attempt.endpoint);
+  if (config_.connections && !is_status) close_connection(pending, attempt.endpoint, step);
   ++members_[attempt.endpoint].counts.failed_attempts[counted_as(failure)];
   finish_attempt(attempt, /*good=*/false, /*cancelled=*/false, step);
   budget_.failed();
@@ -522,8 +532,13 @@ void Balancer::cancel_attempts(PendingRequest& pending, Ending ending, Step<Bala
 void Balancer::hang_up(Attempt& attempt, Step<Balancer>& step) {
   SIM_ASSERT(attempt.is_out(), "an attempt ends once");
   step.hang_up(std::exchange(attempt.call, {}));
-  if (config_.per_try_timeout > Duration{} || attempt.is_unreachable)
-    step.cancel_timer({Timer::per_try, attempt.slot + 1});
+  if (attempt.connection) {
+    std::vector<ConnectionId>& idle = members_[attempt.endpoint].idle;
+    const bool is_kept =
+        attempt.is_answered && !config_.connections && idle.size() < config_.keepalive;
+    is_kept ? idle.push_back(attempt.connection) : disconnect(attempt.connection, step);
+  }
+  if (config_.per_try_timeout > Duration{}) step.cancel_timer({Timer::per_try, attempt.slot + 1});
 }
 
 // An attempt that has ended, for whatever reason, no longer counts as load.

@@ -45,6 +45,7 @@
 #include "algorithms/balancing/outlier.h"
 #include "algorithms/balancing/policy.h"
 #include "sim/base/clone_ptr.h"
+#include "sim/base/hash_map.h"
 #include "sim/base/ring.h"
 #include "sim/base/slab.h"
 #include "sim/protocol/goal.h"
@@ -145,9 +146,6 @@ class Balancer : public WithMutants<Balancer> {
   void on_request(const Request& request, Step<Balancer>& step);
   void on_answer(NodeId from, const Answer& answer, Step<Balancer>& step);
   void on_connection_error(const ConnectionError& error, Step<Balancer>& step);
-  bool has_connect_timeout() const {
-    return config_.connect_timeout > Duration{} || config_.probe_connect_timeout;
-  }
 
   State state() const;
   std::vector<NodeMetric> metrics(std::span<const NodeId> members) const;
@@ -178,6 +176,8 @@ class Balancer : public WithMutants<Balancer> {
     std::uint64_t streak = 0;   // probes in a row that speak for a change of `down`
     std::uint64_t awaited = 0;  // after_each: the number of the probe under way
     Time probed;                // when that probe was sent
+    ConnectionId probe_connection;
+    std::vector<ConnectionId> idle;  // see the option keepalive
     // For max_fails, with the names of nginx:
     bool skipped = false;
     std::uint32_t fails = 0;
@@ -191,14 +191,16 @@ class Balancer : public WithMutants<Balancer> {
   struct Attempt {
     Ticket ticket;
     Time sent;
-    CallId call;                         // while its answer is awaited
+    CallId call = {};  // while its answer is awaited
+    ConnectionId connection = {};
     std::uint32_t slot = 0;              // its own, in attempts_
     std::uint32_t earlier = no_attempt;  // the slot of the request's attempt before it
     std::uint32_t endpoint = 0;          // the index of the member
     bool streaming = false;              // the first token has arrived
     bool is_picked = true;               // the policy has picked it, and hears of its end
-    bool is_unreachable = false;         // its timer is the connect timeout
-    bool counts_as_fail = true;          // for max_fails, if it fails
+    bool is_answered = false;
+    bool opens_connection = false;
+    bool counts_as_fail = true;  // for max_fails, if it fails
     bool is_out() const { return static_cast<bool>(call); }
   };
   // A request in flight. An ended request stays in the ring until all older ones have ended.
@@ -280,6 +282,7 @@ class Balancer : public WithMutants<Balancer> {
   struct Connection {
     std::uint32_t endpoint = 0;
     Time opened;
+    ConnectionId id;
   };
   using Connections = std::map<std::pair<NodeId, std::uint32_t>, Connection>;  // by client
   std::uint32_t& load_of(std::uint32_t endpoint) {
@@ -299,9 +302,15 @@ class Balancer : public WithMutants<Balancer> {
   void serve_queue(Step<Balancer>& step);
   bool use_connection(PendingRequest& pending, Step<Balancer>& step);
   void open_connection(const PendingRequest& pending, std::uint32_t endpoint);
-  void close_connection(const PendingRequest& pending, std::uint32_t endpoint);
-  void close_connections_to(std::uint32_t endpoint);
-  void close(Connections::iterator connection);
+  void close_connection(const PendingRequest& pending, std::uint32_t endpoint,
+                        Step<Balancer>& step);
+  void close(Connections::iterator connection, Step<Balancer>& step);
+  void connect(const PendingRequest& pending, Attempt& attempt, NodeId server,
+               Step<Balancer>& step);
+  void forget(std::uint32_t endpoint, ConnectionId failed, Step<Balancer>& step);
+  void disconnect(ConnectionId connection, Step<Balancer>& step);
+  bool extends(Timer timer, std::uint64_t key, Duration timeout, ConnectionId connection,
+               Time begun, Step<Balancer>& step) const;
 
   // balancer_health.cc: the endpoints that get requests.
   const Member* find_member(NodeId node) const;  // null for other nodes
@@ -311,7 +320,6 @@ class Balancer : public WithMutants<Balancer> {
   void poll(Step<Balancer>& step);
   void begin_checks(Step<Balancer>& step);
   void check(std::uint32_t endpoint, Step<Balancer>& step);
-  void miss_check(std::uint32_t endpoint, ConnectionFailure failure, Step<Balancer>& step);
   void end_check(std::uint32_t endpoint, bool passed, Step<Balancer>& step);
   void mark_down(Member& member, Step<Balancer>& step);
   void mark_up(Member& member, Step<Balancer>& step);
@@ -319,7 +327,9 @@ class Balancer : public WithMutants<Balancer> {
   void count_outcome(std::uint32_t endpoint, bool failed, Step<Balancer>& step);
   void note_trial(std::uint32_t endpoint, Step<Balancer>& step);
   void update_skipped(std::uint32_t endpoint, Step<Balancer>& step);
-  void lose_requests(std::uint32_t killed, Step<Balancer>& step);
+  void lose_requests(std::uint32_t killed, Step<Balancer>& step, ConnectionId only = {});
+  void lose_attempts(PendingRequest& pending, std::uint32_t killed, ConnectionId only,
+                     Step<Balancer>& step);
   virtual void on_attempt_lost(PendingRequest& pending, Step<Balancer>& step);
   bool is_available(std::size_t i) const;
   std::size_t members_in_use() const;
@@ -351,9 +361,10 @@ class Balancer : public WithMutants<Balancer> {
 
   std::deque<Ticket> queue_;  // may still hold requests that have ended
   Connections connections_;
-  std::map<NodeId, std::uint32_t> turns_;  // by client: its requests so far
-  std::vector<std::uint8_t> excluded_;     // for the current pick
-  std::string key_text_;                   // likewise
+  HashMap<ConnectionId, std::uint32_t> sharers_;  // the users of each of those, beyond the first
+  std::map<NodeId, std::uint32_t> turns_;         // by client: its requests so far
+  std::vector<std::uint8_t> excluded_;            // for the current pick
+  std::string key_text_;                          // likewise
 
   std::vector<Member> members_;
   std::vector<balancing::Host> hosts_;            // the policy's view of the members

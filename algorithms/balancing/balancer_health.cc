@@ -102,6 +102,8 @@ void Balancer::probe(Step<Balancer>& step) {
     const bool has_failed = step.has_detector() ? step.suspects(member.node)
                                                 : sent - member.answered >= config_.probe_failures;
     member.counts.missed_probes += member.answered < sent && !member.down;
+    const std::uint64_t missed = sent - member.answered;
+    if (missed > 0 && missed % config_.probe_failures == 0) step.reconnect(member.node);
     if (member.down || !has_failed) continue;
     mark_down(member, step);
     any_down = true;
@@ -153,26 +155,25 @@ void Balancer::begin_checks(Step<Balancer>& step) {
 // Begins the probe of one endpoint, or ends the one that is overdue.
 void Balancer::check(std::uint32_t endpoint, Step<Balancer>& step) {
   Member& member = members_[endpoint];
-  if (member.awaited != 0) return end_check(endpoint, false, step);
+  const Duration timeout = config_.probe_timeout.value_or(config_.probe_interval);
+  if (member.awaited != 0) {
+    if (!config_.probe_connect_timeout ||
+        !extends(Timer::check, endpoint + 1, timeout, member.probe_connection, member.probed, step))
+      end_check(endpoint, false, step);
+    return;
+  }
   member.awaited = ++round_;
   member.probed = now_;
-  step.send(member.node, Probe{round_});
-  step.set_timer({Timer::check, endpoint + 1},
-                 config_.probe_timeout.value_or(config_.probe_interval));
-}
-
-void Balancer::miss_check(std::uint32_t endpoint, ConnectionFailure failure, Step<Balancer>& step) {
-  const Member& member = members_[endpoint];
-  if (member.awaited == 0) return;
-  if (failure != ConnectionFailure::unreachable) return end_check(endpoint, false, step);
-  if (!config_.probe_connect_timeout) return;
-  step.set_timer({Timer::check, endpoint + 1},
-                 std::max(*config_.probe_connect_timeout - (now_ - member.probed), Duration{}));
+  member.probe_connection =
+      step.connect(member.node, config_.probe_connect_timeout.value_or(Duration{}));
+  step.send(member.node, Probe{round_}, member.probe_connection);
+  step.set_timer({Timer::check, endpoint + 1}, timeout);
 }
 
 void Balancer::end_check(std::uint32_t endpoint, bool passed, Step<Balancer>& step) {
   Member& member = members_[endpoint];
   member.awaited = 0;
+  step.close(member.probe_connection);
   member.counts.missed_probes += !passed && !member.down;
   member.streak = passed == member.down ? member.streak + 1 : 0;
   if (member.streak >= (member.down ? config_.probe_successes : config_.probe_failures)) {
@@ -205,26 +206,30 @@ void Balancer::poll(Step<Balancer>& step) {
   step.set_timer(Timer::poll, poll_interval_);
 }
 
-// Ends the attempts at a killed endpoint. With no_endpoint, ends those at the endpoints that are
-// down, if the options ask for that.
-void Balancer::lose_requests(std::uint32_t killed, Step<Balancer>& step) {
+// Ends the attempts on a connection to an endpoint. With no_endpoint, ends those at the endpoints
+// that are down, if the options ask for that.
+void Balancer::lose_requests(std::uint32_t killed, Step<Balancer>& step, ConnectionId only) {
   if (killed == no_endpoint && config_.on_marked_down == balancing::OnMarkedDown::leave_requests)
     return;
   for (std::size_t i = 0; i < pending_.size(); ++i) {
-    PendingRequest& pending = pending_[i];
-    if (pending.ended) continue;
-    bool lost = false;
-    each_attempt(pending, [&](Attempt& attempt) {
-      Member& member = members_[attempt.endpoint];
-      const bool is_hit =
-          killed == no_endpoint ? member.down && !member.up : attempt.endpoint == killed;
-      if (!attempt.is_out() || !is_hit) return;
-      ++member.counts.failed_attempts[static_cast<std::size_t>(balancing::RetryOn::reset)];
-      finish_attempt(attempt, /*good=*/false, /*cancelled=*/false, step);
-      lost = true;
-    });
-    if (lost) on_attempt_lost(pending, step);
+    if (!pending_[i].ended) lose_attempts(pending_[i], killed, only, step);
   }
+}
+
+void Balancer::lose_attempts(PendingRequest& pending, std::uint32_t killed, ConnectionId only,
+                             Step<Balancer>& step) {
+  bool lost = false;
+  each_attempt(pending, [&](Attempt& attempt) {
+    Member& member = members_[attempt.endpoint];
+    const bool is_hit = killed == no_endpoint
+                            ? member.down && !member.up
+                            : attempt.endpoint == killed && attempt.connection == only;
+    if (!attempt.is_out() || !is_hit) return;
+    ++member.counts.failed_attempts[static_cast<std::size_t>(balancing::RetryOn::reset)];
+    finish_attempt(attempt, /*good=*/false, /*cancelled=*/false, step);
+    lost = true;
+  });
+  if (lost) on_attempt_lost(pending, step);
 }
 
 // Every admitted request ends: one that has lost its last attempt is retried or reported as lost.

@@ -181,6 +181,50 @@ void Balancer::serve_queue(Step<Balancer>& step) {
   }
 }
 
+// --- TCP -----------------------------------------------------------------------------------------
+
+// Gives an attempt its client's long-lived connection, an idle one, or a new one. The errors of a
+// server behind the endpoint are ignored, so only per_try_timeout limits its handshake.
+void Balancer::connect(const PendingRequest& pending, Attempt& attempt, NodeId server,
+                       Step<Balancer>& step) {
+  Member& member = members_[attempt.endpoint];
+  const auto own = connections_.find({pending.request.id.client, pending.connection});
+  if (server != member.node) {
+    attempt.connection = step.connect(server);
+  } else if (own != connections_.end() && own->second.endpoint == attempt.endpoint) {
+    ++sharers_[attempt.connection = own->second.id];
+  } else if (!member.idle.empty()) {
+    attempt.connection = member.idle.back();
+    member.idle.pop_back();
+  } else {
+    attempt.connection = step.connect(server, config_.connect_timeout);
+    attempt.opens_connection = static_cast<bool>(attempt.connection);
+  }
+}
+
+// The last user of a connection closes it.
+void Balancer::disconnect(ConnectionId connection, Step<Balancer>& step) {
+  if (sharers_.find(connection) == nullptr) return step.close(connection);
+  if (--sharers_[connection] == 0) sharers_.take(connection);
+}
+
+void Balancer::forget(std::uint32_t endpoint, ConnectionId failed, Step<Balancer>& step) {
+  std::erase(members_[endpoint].idle, failed);
+  for (auto at = connections_.begin(); at != connections_.end();) {
+    const auto each = at++;
+    if (each->second.endpoint == endpoint && each->second.id == failed) close(each, step);
+  }
+}
+
+// For a timeout that counts from the end of a handshake: sets its timer again if time is left.
+bool Balancer::extends(Timer timer, std::uint64_t key, Duration timeout, ConnectionId connection,
+                       Time begun, Step<Balancer>& step) const {
+  const std::optional<Duration> handshake = step.connect_time(connection);
+  const Duration left = handshake ? timeout - (now_ - begun - *handshake) : timeout;
+  if (left > Duration{}) step.set_timer({timer, key}, left);
+  return left > Duration{};
+}
+
 // --- Long-lived connections ----------------------------------------------------------------------
 
 // Sends a request over the client's next connection. Returns false if that has to be opened first.
@@ -191,35 +235,33 @@ bool Balancer::use_connection(PendingRequest& pending, Step<Balancer>& step) {
   }
   const auto found = connections_.find({client, pending.connection});
   if (found == connections_.end()) return false;
-  const auto [endpoint, opened] = found->second;
+  const auto [endpoint, opened, id] = found->second;
   const std::optional<Duration>& max_age = config_.connections->max_age;
   if (members_[endpoint].up && (!max_age || now_ - opened < *max_age)) {
     send_unpicked(pending, endpoint, step);
     return true;
   }
-  close_connection(pending, endpoint);
+  close(found, step);
   return false;
 }
 
 // The policy sees connections as load, and not the requests on them.
 void Balancer::open_connection(const PendingRequest& pending, std::uint32_t endpoint) {
-  connections_[{pending.request.id.client, pending.connection}] = {endpoint, now_};
+  const ConnectionId id = attempts_[pending.latest].connection;
+  connections_[{pending.request.id.client, pending.connection}] = {endpoint, now_, id};
+  ++sharers_[id];
   ++load_of(endpoint);
 }
 
-void Balancer::close_connection(const PendingRequest& pending, std::uint32_t endpoint) {
+void Balancer::close_connection(const PendingRequest& pending, std::uint32_t endpoint,
+                                Step<Balancer>& step) {
   const auto found = connections_.find({pending.request.id.client, pending.connection});
-  if (found != connections_.end() && found->second.endpoint == endpoint) close(found);
+  if (found != connections_.end() && found->second.endpoint == endpoint) close(found, step);
 }
 
-void Balancer::close_connections_to(std::uint32_t endpoint) {
-  for (auto at = connections_.begin(); at != connections_.end();) {
-    if (const auto each = at++; each->second.endpoint == endpoint) close(each);
-  }
-}
-
-void Balancer::close(Connections::iterator connection) {
-  const auto [endpoint, opened] = connection->second;
+void Balancer::close(Connections::iterator connection, Step<Balancer>& step) {
+  const auto [endpoint, opened, id] = connection->second;
+  disconnect(id, step);
   connections_.erase(connection);
   --load_of(endpoint);
   policy_->finished({endpoint, now_, now_ - opened, /*good=*/false, /*cancelled=*/true});

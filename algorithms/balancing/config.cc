@@ -177,12 +177,14 @@ Traits BalancerConfig::traits() const {
         std::max(timeout, autoscale->interval / 10 + autoscale->startup_time / 10);
   }
   if (per_try_timeout > Duration{}) traits.longest_round_trip = std::min(timeout, per_try_timeout);
+  traits.uses_tcp = is_product || connect_timeout > Duration{} || probe_connect_timeout ||
+                    connections || keepalive > 0;
   traits.ignores_health = probe_interval == Duration{};
   // HAProxy and nginx have no timeout for a whole request.
   if (retry_to != RetryTo::any && !autoscale) {
     traits.inactivity_timeout = std::min(traits.longest_round_trip, Duration{10 * second_ns});
-    traits.relies_on_tcp = traits.longest_round_trip > traits.inactivity_timeout &&
-                           (!max_connections.empty() || max_in_flight > 0 || limiter || breaker);
+    traits.holds_places = traits.longest_round_trip > traits.inactivity_timeout &&
+                          (!max_connections.empty() || max_in_flight > 0 || limiter || breaker);
   }
   const Wide probes = probes_in_rounds()
                           ? static_cast<Wide>(probe_interval.ns) * probe_failures

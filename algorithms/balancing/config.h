@@ -86,6 +86,8 @@ struct BalancerConfig : AlgorithmConfig {
   std::vector<std::uint32_t> max_connections;
   std::optional<Duration> queue_timeout;
   std::optional<ConnectionOptions> connections;
+  std::uint32_t keepalive = 0;
+  bool is_product = false;  // `like` was given
 
   bool retries_on(RetryOn failure) const;
   // As in nginx: whether a request goes to the backups once it has found no other endpoint.
@@ -221,8 +223,8 @@ struct BalancerConfig : AlgorithmConfig {
             "For after_each: how long a probe waits (timeout check); null: the interval.")
           .at_least(1'000),
       field("probe_connect_timeout", &BalancerConfig::probe_connect_timeout,
-            "For after_each: how long a probe waits if the machine is lost or cut off; null: the "
-            "probe_timeout.")
+            "For after_each: the time for the TCP handshake of a probe, after which probe_timeout "
+            "begins; null: the probe_timeout covers both.")
           .at_least(1'000),
       field("probe_fast_interval", &BalancerConfig::probe_fast_interval,
             "For after_each: the interval while an endpoint is going down or up (fastinter).")
@@ -241,9 +243,8 @@ struct BalancerConfig : AlgorithmConfig {
             "See max_fails. Whole seconds count as in nginx, and so last up to a second longer.")
           .at_least(1'000'000),
       field("connect_timeout", &BalancerConfig::connect_timeout,
-            "After how long an attempt fails that has not reached its endpoint, because the "
-            "machine is lost or cut off. A frozen process still accepts connections. 0: "
-            "per_try_timeout applies.")
+            "The time for the TCP handshake of an attempt, after which per_try_timeout begins; 0: "
+            "per_try_timeout covers both. A frozen process still accepts connections.")
           .at_least(0),
       field("retry_on", &BalancerConfig::retry_on,
             "The failures that are retried. connect: both refused and connect_timeout. reset: the "
@@ -264,6 +265,9 @@ struct BalancerConfig : AlgorithmConfig {
             "How long a request may wait in the balancer (timeout queue); 0: not at all; null: "
             "until its timeout.")
           .at_least(0),
+      field("keepalive", &BalancerConfig::keepalive,
+            "Over TCP: how many idle connections to each endpoint are kept for later requests. "
+            "With 0, each attempt opens a connection, which takes a round trip."),
       field("connections", &BalancerConfig::connections,
             "The policy picks an endpoint for each long-lived connection of a client, as with "
             "HAProxy's mode tcp or gRPC, and counts connections as load; null: for each request.")};

@@ -99,12 +99,13 @@ void Endpoint::on_message(NodeId from, const Message& message, Step<Endpoint>& s
   if (const auto* probe = std::get_if<Probe>(&message)) {
     if (config_.reports) remember(from);
     if (!config_.queue_probes || shares() || busy() < config_.concurrency) {
-      return answer_probe(from, probe->round, step);
+      return answer_probe(from, probe->round, step.connection(), step);
     }
     Job job;
     job.path.proxy = from;
     job.work = probe->round;
     job.is_probe = true;
+    job.connection = step.connection();
     if (waiting_count() < config_.queue_limit) enqueue(job, step);
   } else if (const auto* unwanted = std::get_if<Cancel>(&message)) {
     cancel(from, *unwanted, step);
@@ -177,9 +178,10 @@ void Endpoint::enqueue(Job& job, Step<Endpoint>& step) {
   }
 }
 
-void Endpoint::answer_probe(NodeId balancer, std::uint64_t round, Step<Endpoint>& step) const {
-  if (draining()) return step.send(balancer, Draining{round});
-  step.send(balancer, ProbeReply{round});
+void Endpoint::answer_probe(NodeId balancer, std::uint64_t round, ConnectionId over,
+                            Step<Endpoint>& step) const {
+  if (draining()) return step.send(balancer, Draining{round}, over);
+  step.send(balancer, ProbeReply{round}, over);
 }
 
 // A slowdown of 0 stands for no work at all.
@@ -373,7 +375,7 @@ void Endpoint::finish(const Job& job, Step<Endpoint>& step) {
   if (metered_) {
     meter_.busy(std::min<std::size_t>(busy(), config_.concurrency), now_);
   }
-  if (job.is_probe) return answer_probe(job.path.proxy, job.work, step);
+  if (job.is_probe) return answer_probe(job.path.proxy, job.work, job.connection, step);
   answer(job, !job.will_fail, step);
 }
 

@@ -243,8 +243,9 @@ class Endpoint : public Algorithm {
     Time arrived;                 // for load reports
     std::uint32_t in_flight = 0;  // at arrival, including this job; for load reports
     bool will_fail = false;
-    bool is_probe = false;   // `work` is then its round
-    bool cancelled = false;  // while it waits
+    bool is_probe = false;    // `work` is then its round
+    ConnectionId connection;  // of a probe
+    bool cancelled = false;   // while it waits
     std::uint32_t slowdown = 1;
     Stage stage = Stage::whole;
     Time expires = Time::max();  // while it waits
@@ -269,7 +270,8 @@ class Endpoint : public Algorithm {
   };
 
   void take(Job& job, Step<Endpoint>& step);
-  void answer_probe(NodeId balancer, std::uint64_t round, Step<Endpoint>& step) const;
+  void answer_probe(NodeId balancer, std::uint64_t round, ConnectionId over,
+                    Step<Endpoint>& step) const;
   void enqueue(Job& job, Step<Endpoint>& step);
   void refuse(const Job& job, Step<Endpoint>& step);
   void cancel(NodeId balancer, const balancing::Cancel& message, Step<Endpoint>& step);

@@ -10,6 +10,7 @@ namespace {
 constexpr Duration second{second_ns};
 
 void take_defaults(Product product, BalancerConfig& config) {
+  config.is_product = true;
   config.probe_interval = {};
   config.probe_schedule = ProbeSchedule::after_each;
   config.probe_phase = ProbePhase::random;
@@ -39,7 +40,7 @@ void take_defaults(Product product, BalancerConfig& config) {
       config.timeout = second * 15;
       config.connect_timeout = second * 5;
       config.panic_threshold = {1, 2};
-      config.max_in_flight = 1'024;
+      config.max_in_flight = config.keepalive = 1'024;
       config.all_backups = true;
       return;
   }
@@ -103,6 +104,7 @@ void each_unused_rule(const BalancerConfig& config, Visit visit) {
     visit("turnaround", &C::turnaround, "no retry goes to the same endpoint; see retry_to");
   if (config.max_connections.empty())
     visit("queue_timeout", &C::queue_timeout, "no request waits without max_connections");
+  if (config.connections) visit("keepalive", &C::keepalive, "each client has its own connections");
   if (config.backups == 0) visit("all_backups", &C::all_backups, "backups is 0");
   if (config.probe_interval == Duration{})
     visit("probe_successes", &C::probe_successes, "probe_interval is 0");

@@ -24,7 +24,7 @@ class Responder : public Algorithm {
   // The main process cannot cancel a request, so a Cancel is dropped.
   void on_message(NodeId from, const Message& message, Step<Responder>& step) {
     if (const auto* probe = std::get_if<Probe>(&message)) {
-      step.send(from, ProbeReply{probe->round});
+      step.send(from, ProbeReply{probe->round}, step.connection());
       std::erase_if(open_, [&](const auto& open) {
         return step.monotonic() - open.second.arrived >= timeout_;
       });

@@ -108,6 +108,7 @@ void Monitor::end_round(Step<Monitor>& step) {
   Round round = std::move(*open_);
   open_.reset();
   for (std::size_t i = 0; i < answered_.size(); ++i) {
+    if (!answered_[i]) step.reconnect(config_.scraped[i].node);  // as Prometheus does
     round.scraped.push_back(
         {config_.scraped[i].labels.with(metric_label, "up"), answered_[i] ? 1.0 : 0.0});
   }

@@ -67,10 +67,11 @@ std::string messages(const Counters& counters) {
     if (counters.dropped[i] > 0)
       reasons.push_back(formatted("{} {}", with_commas(counters.dropped[i]), names[i]));
   }
-  return formatted("{} sent, {} dropped{}{}", with_commas(counters.sent),
+  return formatted("{} sent, {} dropped{}{}{}", with_commas(counters.sent),
                    with_commas(counters.all_dropped()),
                    reasons.empty() ? "" : formatted(" ({})", joined(reasons)),
-                   if_any(counters.duplicated, ", {} duplicated"));
+                   if_any(counters.duplicated, ", {} duplicated"),
+                   if_any(counters.retransmitted, ", {} retransmitted by TCP"));
 }
 
 // "crash of n2 at 3.000 s for 500ms". Names the nodes only if they are few.

@@ -275,6 +275,8 @@ class CurveMeasurer {
         continue;
       limited.push_back(i);
       for (Upgrade& each : upgrades_of(variants_[i])) upgrades.emplace_back(i, std::move(each));
+      if (std::optional<Scenario> ordered = without_reordering(variants_[i]))
+        upgrades.emplace_back(i, Upgrade{"order", {}, std::move(*ordered)});
     }
     std::vector<Bracket> before(lines_.size());
     trials_.all(limited.size(), [&](std::size_t i) {
@@ -289,9 +291,13 @@ class CurveMeasurer {
     });
     for (std::size_t i = 0; i < upgrades.size(); ++i) {
       const auto& [line, upgrade] = upgrades[i];
-      lines_[line].gains.push_back(
-          {upgrade.what, upgrade.groups,
-           percents[i] < 100 + CapacityGain::least_percent ? 0 : percents[i] - 100});
+      const std::uint64_t gain =
+          percents[i] < 100 + CapacityGain::least_percent ? 0 : percents[i] - 100;
+      if (upgrade.groups.empty()) {
+        lines_[line].gain_in_order = gain;
+      } else {
+        lines_[line].gains.push_back({upgrade.what, upgrade.groups, gain});
+      }
     }
     for (CurveLine& line : lines_)
       std::ranges::stable_sort(line.gains, std::greater{}, &CapacityGain::percent);

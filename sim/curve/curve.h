@@ -62,6 +62,7 @@ struct CurveLine {
   // are no sign of overload.
   std::uint64_t cost_of_faults = 0;
   std::vector<CapacityGain> gains;      // the largest first; empty if the limit was not reached
+  std::uint64_t gain_in_order = 0;      // in percent; see without_reordering()
   RequestCounts lightest_failure;       // of the search; it explains a line without points
   std::optional<CurveTrouble> trouble;  // the first violation, or else the first of the others
   std::string own_violation;            // see violation_as_written()

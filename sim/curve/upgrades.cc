@@ -114,4 +114,26 @@ std::vector<Upgrade> upgrades_of(const Scenario& scenario) {
   return std::move(list.upgrades);
 }
 
+std::optional<Scenario> without_reordering(const Scenario& scenario) {
+  const NetworkSpec& network = scenario.network;
+  const auto has_replicas = [](const NodeGroup& group) {
+    return group.count > 1 && !group.forwards() && !group.traits().independent_nodes;
+  };
+  const bool is_even = network.latency.min() == network.latency.max() && network.links.empty() &&
+                       network.zones.empty();
+  if (network.fifo || is_even || !network.uses(Transport::datagram) || !scenario.workload ||
+      std::ranges::none_of(scenario.groups, has_replicas))
+    return std::nullopt;
+  Scenario ordered = scenario;
+  ordered.network.fifo = true;
+  return ordered;
+}
+
+std::string reordering_note(std::string_view gain) {
+  return formatted(
+      "reordering matters here: with links that keep the order, {}; most products use TCP, so try "
+      "--set transport=tcp",
+      gain);
+}
+
 }  // namespace ballast

@@ -20,4 +20,11 @@ struct Upgrade {
 // So they are upgraded together and, if they are few, also one by one.
 std::vector<Upgrade> upgrades_of(const Scenario& scenario);
 
+// The scenario with links that keep the order; nothing if no replicas exchange datagrams that may
+// overtake each other.
+std::optional<Scenario> without_reordering(const Scenario& scenario);
+// For a variant that does better in that experiment: `gain` continues "with links that keep the
+// order".
+std::string reordering_note(std::string_view gain);
+
 }  // namespace ballast

@@ -62,8 +62,9 @@ bool resolve_random_choices(FaultAction& action, const World& world, Stream& ran
 bool resolve_shape(FaultAction& action, const SelectorContext& context, Stream& random);
 void draw_spans(Swizzle& swizzle, Stream& random);
 
-// The nodes of a resolved selector.
+// The nodes of a resolved selector, and the links of a resolved fault.
 std::vector<NodeId> nodes_of(const Selector& selector);
+LinkSet links_of(const OnLinks& on, const World& world);
 // The group that a node belongs to.
 const std::vector<NodeId>& group_of(NodeId node, const std::vector<Group>& groups);
 
@@ -91,6 +92,7 @@ Wake begin(const LinksOnly& links_only, FaultContext& context);
 Wake begin(const DropInbound& drop, FaultContext& context);
 Wake begin(const DropOutbound& drop, FaultContext& context);
 Wake begin(const Swizzle& swizzle, FaultContext& context);
+Wake begin(const ResetConnection& reset, FaultContext& context);
 Wake begin(const Crash& crash, FaultContext& context);
 Wake begin(const Restart& restart, FaultContext& context);
 Wake begin(const Pause& pause, FaultContext& context);

@@ -2,13 +2,14 @@
 #include "sim/fault/act.h"
 
 namespace ballast {
-namespace {
 
 LinkSet links_of(const OnLinks& on, const World& world) {
   const NodeSet all = NodeSet::first(world.node_count());
   if (on.nodes) return LinkSet::between(nodes_of(*on.nodes), all);
   return {on.from ? nodes_of(*on.from) : all, on.to ? nodes_of(*on.to) : all};
 }
+
+namespace {
 
 // Begins and ends the clogs that are due at `elapsed`. Returns the delay until the next change.
 Wake swizzle_at(const Swizzle& swizzle, Duration elapsed, FaultContext& context) {
@@ -46,6 +47,11 @@ Wake impose(const LinkCondition& condition, const OnLinks& on, FaultContext& con
 void lift_link_faults(FaultContext& context) {
   for (const LinkFaultId id : std::exchange(context.applied().link_faults, {}))
     context.world.lift(id);
+}
+
+Wake begin(const ResetConnection& reset, FaultContext& context) {
+  context.world.reset_connections(links_of(reset, context.world), reset.all);
+  return std::nullopt;
 }
 
 Wake begin(const Swizzle& swizzle, FaultContext& context) {

@@ -47,7 +47,9 @@ using AnyFault =
                DiskFull, LyingDisk, BitRot, MisdirectedWrite, ClockStrobe, ClockFreeze, LateTimers,
                RateChange, DoubleSubmit, Administer, StallThread,
                // links between routers
-               LinkDown>;
+               LinkDown,
+               // connections
+               ResetConnection>;
 
 template <class T>
 concept FaultKind = (AnyFault::index_of<T> < AnyFault::names.size());

@@ -198,7 +198,8 @@ void FaultInjector::try_waiting(World& world) {
 
 // Grows whenever a selector could resolve to other nodes, unless Needs::any_event is set.
 [[gnu::always_inline]] inline std::uint64_t FaultInjector::changes(const World& world) const {
-  return actions_ + roles_.changes() + world.counters().crashes + world.counters().restarts;
+  return actions_ + roles_.changes() + world.counters().crashes + world.counters().restarts +
+         world.tcp().handshakes();
 }
 
 // Hundreds of faults may wait for a leader, so the answer is kept until a role changes.

@@ -64,6 +64,20 @@ struct LinkBandwidth : Imposed<condition::Bandwidth> {
                                               .limits_throughput = true};
 };
 
+struct ResetConnection : OnLinks {
+  bool all = false;
+  static constexpr std::string_view name = "reset_connection";
+  static constexpr FaultProperties properties{
+      .needs = FaultNeeds::nothing, .instant = true, .phrase = "a connection of {} was reset"};
+  static constexpr std::string_view doc =
+      "Resets a TCP connection on these links, as a firewall or a NAT may do. Its messages are "
+      "lost, and both ends get an error. The seed picks the connection, and prefers one with data "
+      "on its way. The fault waits until there is a connection. Has no duration.";
+  static constexpr auto fields =
+      OnLinks::fields + Fields{field("all", &ResetConnection::all,
+                                     "Whether to reset every connection on these links.")};
+};
+
 // One clog of a swizzle: all links of a node, or one link. Times are relative to the fault's start.
 struct ClogSpan {
   NodeId node;

@@ -60,6 +60,10 @@ bool draw_choices(FireTimer& fire, const World& world, Stream&) {
   return !fire.nodes.parts.empty();
 }
 
+bool draw_choices(ResetConnection& reset, const World& world, Stream&) {
+  return world.tcp().has_open(links_of(reset, world));
+}
+
 template <class Action>
 bool draw_choices(Action&, const World&, Stream&) {
   return true;

@@ -24,7 +24,8 @@ namespace ballast {
 //   unreachable  the topology has no path
 //   corrupted    it was damaged on the link, and a checksum detected it
 //   overflow     the queue before a slow link, or of a processor, had no room for it
-BALLAST_ENUM(DropReason, lost, cut, down, unreachable, corrupted, overflow);
+//   closed       its TCP connection was closed or reset, or timed out
+BALLAST_ENUM(DropReason, lost, cut, down, unreachable, corrupted, overflow, closed);
 
 // The behaviour of a link. Random delays can reorder messages, unless the link is `fifo`: then each
 // message arrives at least a nanosecond after the previous one.
@@ -41,8 +42,8 @@ struct Delivery {
   std::uint8_t arrivals = 0;
   DropReason reason = DropReason::lost;  // where arrivals is 0
   std::uint16_t acted = 0;               // condition_bit of each condition that changed something
-  std::array<Time, most> at{};
-  std::uint64_t damage = 0;  // if not 0, the random word to pass to corrupt_message()
+  std::array<Time, most> at{};           // Time::max() while TCP holds the message back
+  std::uint64_t damage = 0;              // if not 0, the random word to pass to corrupt_message()
 };
 
 // The state of all directed links between `nodes` nodes. A value. The draws for the i-th message

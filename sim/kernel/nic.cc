@@ -11,16 +11,16 @@ void Nic::forget_until(Time now) {
 Time Nic::send(Time now, std::uint64_t message, Duration time) {
   free_at_ = saturating_add(std::max(free_at_, now), time);
   forget_until(now);
-  leaving_.push() = {message, free_at_};
+  if (message != 0) leaving_.push() = {message, free_at_};
   return free_at_;
 }
 
 void Nic::lose_power(Time now) {
   forget_until(now);
+  free_at_ = std::min(free_at_, now);
   if (leaving_.empty()) return;
   lost_.emplace_back(leaving_.front().message, leaving_.back().message);
   forget_until(Time::max());
-  free_at_ = now;
 }
 
 bool Nic::has_lost(std::uint64_t message) const {

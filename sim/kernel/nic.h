@@ -9,7 +9,8 @@
 
 namespace ballast {
 
-// Messages are known by their numbers, which ascend.
+// Messages are known by their numbers, which ascend. TCP tracks its segments itself, and gives them
+// the number 0.
 //
 // Invariant: the messages leave in the order of their numbers, the last one at free_at_.
 class Nic {

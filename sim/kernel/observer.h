@@ -35,6 +35,10 @@ class World;
 //   damaged      durable records of a node, in the way that the sentence says
 //   refused      a node found its journal unreadable and did not start
 //   finished     a step has paid its processor costs, and its records and effects move on
+//   retransmitted
+//                TCP has sent a packet to the peer again
+//   held_up      TCP delivers or drops a message otherwise than `sent` has announced. This is part
+//                of no event, so traces and all_occurrences leave it out.
 enum class OccurrenceKind : std::uint8_t {
   booted,
   received,
@@ -56,20 +60,23 @@ enum class OccurrenceKind : std::uint8_t {
   corrupted,
   damaged,
   refused,
-  finished
+  finished,
+  retransmitted,
+  held_up
 };
 constexpr auto enumerators(OccurrenceKind) {
-  return std::array<std::string_view, 21>{
-      "booted",    "received",         "fired",   "persisted", "stated",  "sent",    "dropped",
-      "flushed",   "assertion_failed", "crashed", "paused",    "resumed", "cut",     "healed",
-      "clock_set", "imposed",          "lifted",  "corrupted", "damaged", "refused", "finished"};
+  return std::array<std::string_view, 23>{
+      "booted",        "received",         "fired",   "persisted", "stated",  "sent",    "dropped",
+      "flushed",       "assertion_failed", "crashed", "paused",    "resumed", "cut",     "healed",
+      "clock_set",     "imposed",          "lifted",  "corrupted", "damaged", "refused", "finished",
+      "retransmitted", "held_up"};
 }
 
 using OccurrenceMask = std::uint32_t;
 constexpr OccurrenceMask mask_of(OccurrenceKind s) {
   return OccurrenceMask{1} << static_cast<unsigned>(s);
 }
-constexpr OccurrenceMask all_occurrences = (OccurrenceMask{1} << 21) - 1;
+constexpr OccurrenceMask all_occurrences = mask_of(OccurrenceKind::held_up) - 1;
 
 struct Occurrence {
   OccurrenceKind what = OccurrenceKind::booted;

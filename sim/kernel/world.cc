@@ -90,8 +90,8 @@ void World::advance(Time at) {
 [[gnu::always_inline]] inline bool World::execute(std::uint32_t slot, bool admitted) {
   // Copy field by field to avoid a store-forwarding stall.
   const Event& queued = events_[slot];
-  const Event event{queued.kind,    queued.node,    queued.from, queued.life,
-                    queued.payload, queued.message, queued.cause};
+  const Event event{queued.kind,    queued.node,    queued.from,  queued.life,
+                    queued.payload, queued.message, queued.cause, queued.connection};
   Node& node = at(event.node);
   switch (event.kind) {
     case Kind::deliver: {
@@ -104,7 +104,8 @@ void World::advance(Time at) {
         return false;
       }
       Arrival arrival = cut ? Arrival::cut : admitted ? Arrival::handled : admit(node, event);
-      if (has_cards_ && event.from != event.node && at(event.from).nic.has_lost(event.message))
+      if (has_cards_ && event.from != event.node && !event.connection &&
+          at(event.from).nic.has_lost(event.message))
         arrival = Arrival::unsent;
       if (node.fault_bits != 0 && arrival == Arrival::handled && !admitted &&
           hold_back(node, event.node, slot)) {
@@ -120,13 +121,9 @@ void World::advance(Time at) {
         events_.release(slot);  // stale: the node crashed, or the flush was rescheduled
         return false;
       }
-      if (node.pauses > 0) {
-        node.waiting.push_back(slot);
-        return false;
-      }
-      if (holds<condition::Stall>(node)) {
-        node.stalled.push_back(slot);
-        ++counters_.node_faults.flushes_stalled;
+      if (node.pauses > 0 || holds<condition::Stall>(node)) {
+        (node.pauses > 0 ? node.waiting : node.stalled).push_back(slot);
+        counters_.node_faults.flushes_stalled += node.pauses == 0;
         return false;
       }
       events_.release(slot);
@@ -146,6 +143,8 @@ void World::advance(Time at) {
       if (node.up || node.life != event.life || !node.restarts_itself) return false;
       restart(event.node);
       break;
+    case Kind::packet:
+      return handle_packet(slot);
     case Kind::converge: {
       events_.release(slot);
       const std::uint64_t before = counters_.events;
@@ -161,7 +160,9 @@ void World::advance(Time at) {
   if (!can_refuse && (node.fault_bits & queue_bit) == 0) return Arrival::handled;
   if (!node.up || node.pauses > 0 || event.from == event.node) return Arrival::handled;
   if (can_refuse) return refuses_request(node) ? Arrival::refused : Arrival::handled;
-  return node.cpu.has_room(work_of(event)) ? Arrival::handled : Arrival::overflow;
+  // TCP keeps a message until the process reads it.
+  return event.connection || node.cpu.has_room(work_of(event)) ? Arrival::handled
+                                                               : Arrival::overflow;
 }
 
 [[gnu::always_inline]] inline void World::deliver(const Event& event, Arrival arrival) {
@@ -174,8 +175,8 @@ void World::advance(Time at) {
     const DropReason reason = arrival == Arrival::cut ? DropReason::cut
                               : gone                  ? DropReason::down
                                                       : DropReason::overflow;
-    if (!event.life && arrival != Arrival::unsent && arrival != Arrival::overflow)
-      report_failure(arrival != Arrival::cut && node.refuses, event.from, id, event.payload);
+    if (!event.life && arrival == Arrival::handled && node.refuses)
+      refuse_datagram(event.from, id, event.payload);
     drop(event.from, id, event.payload, event.message, reason, event.cause);
     return;
   }
@@ -202,6 +203,7 @@ void World::advance(Time at) {
   if ((node.fault_bits & costs_bit) != 0 && event.from != id) {
     charge_message(node, Activity::receiving, event.payload, work_of(event));
   }
+  context.connection = event.connection;
   node.process->deliver(event.from, event.payload, context);
   pools_[event.payload].release(event.payload.slot);
   finish_step(node, id, number);
@@ -268,7 +270,8 @@ void World::start(NodeId id) {
           .effects = &effects_,
           .node_count = node_count(),
           .monotonic = node.clock.monotonic(local),
-          .proxy_calls = &proxy_calls_};
+          .proxy_calls = &proxy_calls_,
+          .sockets = (node.fault_bits & tcp_bit) != 0 ? &tcp_ : nullptr};
 }
 
 // If the step's write fails and the process handles that, takes the write back with all that waits
@@ -291,6 +294,7 @@ void World::report_write_error(Node& node, NodeId id, EventId step) {
 [[gnu::always_inline]] inline void World::finish_step(Node& node, NodeId id, EventId step) {
   if (effects_.records > 0 && node.fault_bits != 0) report_write_error(node, id, step);
   handler_watch_.leave();
+  if ((node.fault_bits & tcp_bit) != 0) close_connections();
   if (effects_.reached != 0) count_goals(node, effects_.reached);
   if (!effects_.broken_rule.empty()) {
     discard(effects_);
@@ -482,6 +486,7 @@ void World::state(NodeId id, const Effects& effects, std::size_t facts, EventId 
   const std::uint64_t content = pool.digest(outgoing.payload.slot);
   fingerprint_.fold(outgoing.to.value);
   fingerprint_.fold(content);
+  if (tcp_.joins(from, outgoing.to)) return write_to_tcp(from, outgoing, message, step, state);
   const Time leaves = has_cards_ ? pass_card(from, outgoing, message) : now_;
   // Fast path: no overrides, and no observer of sent messages.
   if (message_fates_.empty() && !watched(OccurrenceKind::sent)) {
@@ -502,17 +507,8 @@ void World::state(NodeId id, const Effects& effects, std::size_t facts, EventId 
     message_fates_.change(from, outgoing.to, pool.message_name(outgoing.payload.slot), leaves,
                           delivery);
   }
-  if (watched(OccurrenceKind::sent)) {
-    Occurrence seen = occurrence(OccurrenceKind::sent, from, step);
-    seen.peer = outgoing.to;
-    seen.payload = outgoing.payload;
-    seen.message = message;
-    seen.delivery = &delivery;
-    seen.state = state;
-    show(seen);
-  }
+  if (watched(OccurrenceKind::sent)) show_sent(from, outgoing, message, delivery, step, state);
   if (delivery.arrivals == 0) {
-    report_failure(/*is_refused=*/false, from, outgoing.to, outgoing.payload);
     drop(from, outgoing.to, outgoing.payload, message, delivery.reason, last_event());
     return;
   }
@@ -525,6 +521,17 @@ void World::state(NodeId id, const Effects& effects, std::size_t facts, EventId 
   for (std::size_t copy = 0; copy < delivery.arrivals; ++copy) {
     schedule_delivery(from, outgoing, message, delivery.at[copy]);
   }
+}
+
+void World::show_sent(NodeId from, Outgoing outgoing, std::uint64_t message,
+                      const Delivery& delivery, EventId step, std::string_view state) {
+  Occurrence seen = occurrence(OccurrenceKind::sent, from, step);
+  seen.peer = outgoing.to;
+  seen.payload = outgoing.payload;
+  seen.message = message;
+  seen.delivery = &delivery;
+  seen.state = state;
+  show(seen);
 }
 
 [[gnu::always_inline]] inline void World::schedule_delivery(NodeId from, Outgoing outgoing,

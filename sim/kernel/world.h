@@ -28,6 +28,7 @@
 #include "sim/kernel/nic.h"
 #include "sim/kernel/observer.h"
 #include "sim/kernel/resources.h"
+#include "sim/kernel/tcp.h"
 #include "sim/protocol/host/process.h"
 
 namespace ballast {
@@ -51,6 +52,13 @@ struct Counters {
   std::uint64_t sent = 0;
   std::uint64_t received = 0;
   std::uint64_t duplicated = 0;
+  std::uint64_t retransmitted = 0;  // packets of TCP
+  // The longest that TCP has held up a message that it delivered in the end.
+  struct {
+    Tcp::Path path;
+    Duration length;
+    Time until;
+  } longest_hold;
   std::array<std::uint64_t, enumerators(DropReason{}).size()> dropped{};  // by DropReason
   // By kind of LinkCondition: messages on which a condition of this kind acted. A clog acts on each
   // arrival that it holds back.
@@ -99,6 +107,8 @@ class World {
   // Sets the member list that these nodes see. `members` is ascending.
   void set_members(const std::vector<NodeId>& nodes, std::vector<NodeId> members);
   void set_network(Network network);
+  // These pairs of nodes talk over TCP, and all others in datagrams. Follows the last add_node().
+  void use_tcp(LinkSet links, Duration timeout);
   // Overrides the network's random choices for single messages.
   void set_message_fates(MessageOverrides fates) { message_fates_ = std::move(fates); }
   // The bytes of each client value in a message or a record; see Command::carries_value().
@@ -151,6 +161,8 @@ class World {
   // Ends a cut or a condition, except on the links `rest`. Observers see it end, and begin anew
   // there.
   void lift(LinkFaultId fault, const LinkSet& rest = {});
+  // Resets the TCP connections on these links, or one of them; see Tcp::open_on().
+  void reset_connections(const LinkSet& links, bool all);
   void jump_clock(NodeId node, Duration step);
   // Fires a timer early, now; of those with keys, the one that is due first. Returns false if none
   // is armed or the node is down.
@@ -215,6 +227,7 @@ class World {
   const std::vector<std::uint64_t>& reached(NodeId node) const { return at(node).reached; }
   const Pools& pools() const { return pools_; }
   const Network& network() const { return network_; }
+  const Tcp& tcp() const { return tcp_; }
   // How long a flush of the node takes now, and at which rate its clock runs.
   const Distribution& flush(NodeId node) const;
   std::int64_t clock_drift(NodeId node) const { return at(node).clock.drift_ppb(); }
@@ -232,14 +245,14 @@ class World {
   // links, pending events, steps that wait for a flush, and journals. Journals count twice, because
   // nodes also hold their content in memory.
   std::uint64_t bytes_held() const {
-    return pools_.bytes() + network_.bytes_held() + queue_.size() * 64 + held_.in_use() * 512 +
-           2 * bytes_journalled_;
+    return pools_.bytes() + network_.bytes_held() + tcp_.bytes_held() + queue_.size() * 64 +
+           held_.in_use() * 512 + 2 * bytes_journalled_;
   }
   // The second covers the nodes, and takes time in proportion to their number.
   std::uint64_t bytes_of_nodes() const;
 
  private:
-  enum class Kind : std::uint8_t { deliver, flushed, restart, finished, converge };
+  enum class Kind : std::uint8_t { deliver, flushed, restart, finished, converge, packet };
   // The fate of a message that has come to its node.
   enum class Arrival : std::uint8_t { handled, cut, refused, overflow, unsent };
 
@@ -248,11 +261,12 @@ class World {
     NodeId node;
     NodeId from;  // deliver
     // The node's life at the step (flushed, finished), at the crash (restart), or when the message
-    // arrived at a paused or busy node (deliver; otherwise 0).
+    // arrived at a paused or busy node, or over TCP (deliver; otherwise 0).
     Life life;
     PayloadRef payload;         // deliver
-    std::uint64_t message = 0;  // flushed: the node's flush_generation when this was queued
+    std::uint64_t message = 0;  // flushed: the node's flush_generation; packet: its slot
     EventId cause;
+    ConnectionId connection = {};  // deliver
   };
 
   // A timer without a key has a permanent slot. A timer with a key has one of its node's further
@@ -328,7 +342,8 @@ class World {
     std::uint64_t dispatch = 0;   // the sequence of the queued dispatch; 0 for none
     bool is_overloaded = false;   // see cpu_overloaded
 
-    std::vector<std::uint32_t> waiting;  // queue entries popped during a pause, in order
+    std::vector<std::uint32_t> waiting;           // queue entries popped during a pause, in order
+    HashMap<std::uint64_t, ConnectionId> askers;  // of its unanswered requests, by call_of()
     std::vector<std::uint64_t> reached;
     std::vector<std::uint32_t> keyed_timers;  // all its further slots
     std::vector<std::uint32_t> idle_timers;   // those of them that are not armed
@@ -336,10 +351,12 @@ class World {
     bool restarts_itself = false;
   };
 
-  // Bits of Node::fault_bits: the node is paused; its processor has costs; events wait for that.
+  // Bits of Node::fault_bits: the node is paused; its processor has costs; events wait for that; it
+  // has TCP.
   static constexpr std::uint32_t paused_bit = 0x80000000u;
   static constexpr std::uint32_t costs_bit = 0x40000000u;
   static constexpr std::uint32_t queue_bit = 0x20000000u;
+  static constexpr std::uint32_t tcp_bit = 0x10000000u;
 
   // Flags of a queue entry: it refers to a timer; to a node whose processor may begin a step.
   static constexpr std::uint32_t timer_bit = 0x80000000u;
@@ -448,6 +465,15 @@ class World {
   bool recover(Node& node, NodeId id);
   void damaged(NodeId id, std::uint64_t record, std::string_view how);
 
+  // --- Connections, world_tcp.cc ---
+  class TcpHost;
+  std::uint64_t call_of(NodeId asker, PayloadRef payload);
+  void write_to_tcp(NodeId from, Outgoing outgoing, std::uint64_t message, EventId step,
+                    std::string_view state);
+  bool handle_packet(std::uint32_t slot);
+  void close_connections();
+  void end_connections(NodeId id, bool has_event);
+
   inline StepContext begin_step(Node& node, NodeId id, EventId event);
   inline void finish_step(Node& node, NodeId id, EventId step);
   inline void apply_timers(Node& node, NodeId id, EventId step);
@@ -459,6 +485,8 @@ class World {
   void state(NodeId id, const Effects& effects, std::size_t facts, EventId step,
              std::string_view state_after);
   inline void transmit(NodeId from, Outgoing outgoing, EventId step, std::string_view state);
+  void show_sent(NodeId from, Outgoing outgoing, std::uint64_t message, const Delivery& delivery,
+                 EventId step, std::string_view state);
   inline void schedule_delivery(NodeId from, Outgoing outgoing, std::uint64_t message,
                                 Time arrival);
   void drop(NodeId from, NodeId to, PayloadRef payload, std::uint64_t message, DropReason reason,
@@ -466,9 +494,9 @@ class World {
   // The request that a payload is or answers; an empty id for any other payload.
   RequestId request_of(PayloadRef payload);
   void discard(const Effects& effects);
-  // Tells the sender of a message that was dropped, if it wants to know.
-  void report_failure(bool is_refused, NodeId sender, NodeId peer, PayloadRef payload);
-  void reset_connections(NodeId killed);
+  ConnectionError error_about(PayloadRef payload);
+  void refuse_datagram(NodeId sender, NodeId killed, PayloadRef payload);
+  void announce_kill(NodeId killed);
   void discard_all(Ring<std::uint32_t>& held);
   void change_links(bool begins, const LinkSet& links, const LinkCondition* condition = nullptr);
   void change_cut(bool begins, const LinkSet& links);
@@ -497,6 +525,8 @@ class World {
   HashIndex keyed_timers_;  // the armed timers that have keys
   ProxyCalls proxy_calls_;
   Network network_;
+  Tcp tcp_;
+  Slab<Tcp::Packet> packets_;
   LinkSet severed_;  // by cuts between routers, as observers have last seen it
   MessageOverrides message_fates_;
   Pools pools_;

@@ -86,10 +86,16 @@ void World::boot() {
 
 void World::set_network(Network network) { network_ = std::move(network); }
 
+void World::use_tcp(LinkSet links, Duration timeout) {
+  for (const NodeId id : links.ends().nodes()) at(id).fault_bits |= tcp_bit;
+  tcp_ = Tcp(std::move(links), node_count(), timeout);
+}
+
 std::uint64_t World::bytes_of_nodes() const {
   constexpr std::uint64_t of_node = 4096;
   std::uint64_t bytes = timers_.size() * 96;
-  for (const Node& node : nodes_) bytes += of_node + node.process->bytes_held();
+  for (const Node& node : nodes_)
+    bytes += of_node + node.askers.size() * 48 + node.process->bytes_held();
   return bytes;
 }
 

@@ -7,25 +7,29 @@
 
 namespace ballast {
 
-// A refusal crosses the network. That a peer is unreachable is known at once, and the sender waits.
-void World::report_failure(bool is_refused, NodeId sender, NodeId peer, PayloadRef payload) {
-  const bool is_request = payload.type == Pools::request_type;
-  const auto failure = is_refused ? ConnectionFailure::refused : ConnectionFailure::unreachable;
-  if (payload.type == Pools::answer_type) return;
-  if (sender == peer || pools_.connection_error(payload) != nullptr) return;
-  if (!at(sender).process->hears(failure)) return;
-  const ConnectionError error{failure, peer,
-                              is_request ? pools_.requests()[payload.slot].id : RequestId{},
-                              pools_.path_of(payload).ticket};
-  Effects message;
-  append(message.sends, sender, pools_.put(error));
-  release(is_refused ? peer : sender, message, last_event(), {});
+ConnectionError World::error_about(PayloadRef payload) {
+  if (payload.type != Pools::request_type) return {};
+  return {{}, {}, request_of(payload), pools_.path_of(payload).ticket};
 }
 
-void World::reset_connections(NodeId killed) {
+// Datagrams have no connections. The machine of a killed process answers them with an error, as
+// ICMP does, and tells of the kill once. Both messages may be lost.
+void World::refuse_datagram(NodeId sender, NodeId killed, PayloadRef payload) {
+  if (payload.type == Pools::answer_type) return;
+  if (sender == killed || pools_.connection_error(payload) != nullptr) return;
+  if (!at(sender).process->handles_connection_errors()) return;
+  ConnectionError error = error_about(payload);
+  error.peer = killed;
+  Effects message;
+  append(message.sends, sender, pools_.put(error));
+  release(killed, message, last_event(), {});
+}
+
+void World::announce_kill(NodeId killed) {
   Effects messages;
   for (NodeId id{1}; id.value <= node_count(); ++id.value) {
-    if (!at(id).up || !at(id).process->hears(ConnectionFailure::reset)) continue;
+    if (!at(id).up || !at(id).process->handles_connection_errors() || tcp_.joins(id, killed))
+      continue;
     append(messages.sends, id, pools_.put({ConnectionFailure::reset, killed, {}, {}}));
   }
   release(killed, messages, last_event(), {});
@@ -38,7 +42,7 @@ void World::crash(NodeId id, CrashStyle style) {
   if (!node.up) {
     const std::string undone = style.refuses ? "" : lose_power(node, id);
     if (!undone.empty()) damaged(id, node.disk.durable(), undone);
-    return;
+    return end_connections(id, /*has_event=*/false);
   }
   node.disk.survive(journal_of(node), style, draws_of(Purpose::damage, id, 0));
   const std::uint64_t lost = node.process->journal_size() - node.disk.durable();
@@ -63,7 +67,8 @@ void World::crash(NodeId id, CrashStyle style) {
     seen.sentence = undone;
     show(seen);
   }
-  if (style.refuses) reset_connections(id);
+  if (style.refuses) announce_kill(id);
+  end_connections(id, /*has_event=*/true);
   // Events that waited for a pause, the processor or a stalled disk now find the node down.
   std::vector<std::uint32_t> waiting;
   waiting.swap(node.waiting);

@@ -281,6 +281,9 @@ void Client::deliver(NodeId from, PayloadRef payload, StepContext& context) {
     if (late && answer.response.outcome == Outcome::ok && !settings_.workload.sticky) prefer(from);
     return;
   }
+  for (Connection& each : session.connections) {
+    if (each.server == from) each.awaits_answer = false;
+  }
   switch (answer.response.outcome) {
     case Outcome::ok:
       last_ok_ = context.local_now;
@@ -320,15 +323,20 @@ void Client::deliver(NodeId from, PayloadRef payload, StepContext& context) {
 // A request whose server was killed goes to the next server at once, or ends if the client does not
 // retry. A refused write is unknown, because the network may have duplicated it.
 void Client::take_error(const ConnectionError& error, StepContext& context) {
-  const bool is_reset = error.failure == ConnectionFailure::reset;
+  // Over datagrams, a reset concerns every session.
+  const bool is_reset = error.failure == ConnectionFailure::reset && !error.connection;
   const std::uint32_t first = is_reset ? 0 : error.request.session - first_session_;
   const std::size_t last =
       is_reset ? sessions_.size() : std::min<std::size_t>(first + 1, sessions_.size());
   for (std::uint32_t index = first; index < last; ++index) {
     Session& session = sessions_[index];
+    const auto has_failed = [&](const Connection& each) { return each.id == error.connection; };
+    if (error.connection && std::erase_if(session.connections, has_failed) == 0) continue;
     const NodeId server = session.leader ? session.leader : settings_.targets[session.target];
     if (!session.busy || server != error.peer) continue;
-    if (!is_reset && error.request.sequence - session.sequence >= parts(session)) continue;
+    if (!is_reset && !error.connection &&
+        error.request.sequence - session.sequence >= parts(session))
+      continue;
     avoid(session);
     const Operation operation = session.command.operation;
     if (!retries(session) || settings_.workload.retry_after >= settings_.workload.timeout) {
@@ -479,25 +487,42 @@ void Client::send(std::uint32_t index, StepContext& context) {
   }
 }
 
+void Client::send_to(NodeId server, PayloadRef request, Session& session, StepContext& context) {
+  append(context.effects->sends, server, request);
+  if (context.sockets == nullptr) return;
+  auto found = std::ranges::find(session.connections, server, &Connection::server);
+  if (found == session.connections.end())
+    found = session.connections.insert(found, {server, context.connect(server)});
+  found->awaits_answer = true;
+  context.effects->sends.back().connection = found->id;
+}
+
 void Client::send_part(std::uint32_t index, std::uint32_t part, StepContext& context) {
-  const Session& session = sessions_[index];
+  Session& session = sessions_[index];
   Command command = session.command;
   if (part > 0) command.work = draw(session.command.work, part);
   const PayloadRef payload{Pools::request_type, context.pools->requests().put(
                                                     Request{id(index, context, part), command}, 1)};
   const auto& targets = settings_.targets;
   const NodeId to = session.leader ? session.leader : targets[session.target];
-  append(context.effects->sends, to, payload);
+  send_to(to, payload, session, context);
   if (load_.twice.is_zero() || !load_.twice.happens(submits_.next())) return;
   const std::size_t second = (session.target + (load_.elsewhere ? 1u : 0u)) % targets.size();
   context.pools->requests().retain(payload.slot, 1);
-  append(context.effects->sends, targets[second], payload);
+  send_to(targets[second], payload, session, context);
 }
 
 void Client::end(std::uint32_t index, Completion outcome, std::int64_t value, StepContext& context,
                  Duration pause) {
   Session& session = sessions_[index];
   session.busy = false;
+  // A client hangs up on a silent server, unless that has only left the answer to another one.
+  if (context.sockets != nullptr && (outcome == Completion::info || session.retried)) {
+    std::erase_if(session.connections, [&](const Connection& each) {
+      if (each.awaits_answer) context.close(each.id);
+      return each.awaits_answer;
+    });
+  }
   if (outcome == Completion::ok && !last_seen_.empty()) note_value(session, value, context);
   if (settings_.jobs && outcome == Completion::ok) {
     // The end of an answer may overtake its beginning.

@@ -39,9 +39,7 @@ class Client final : public Process {
   void attach(Pools&) override {}
   void start(StepContext& context) override;
   void deliver(NodeId from, PayloadRef payload, StepContext& context) override;
-  bool hears(ConnectionFailure failure) const override {
-    return failure != ConnectionFailure::unreachable;
-  }
+  bool handles_connection_errors() const override { return true; }
   void fire(std::uint32_t timer, StepContext& context) override;
   void crash(std::uint64_t durable) override;
   void reseed(std::uint64_t seed) override;
@@ -68,6 +66,13 @@ class Client final : public Process {
   // A refusal takes no time, so a closed loop would spin without this.
   static constexpr Duration reconnect_pause{100'000'000};
 
+  // Over TCP, a session keeps a connection to each server that it has asked, as with HTTP/1.1.
+  struct Connection {
+    NodeId server;
+    ConnectionId id;
+    bool awaits_answer = false;
+  };
+
   struct Session {
     bool busy = false;
     bool streaming = false;  // the answer has begun
@@ -84,6 +89,7 @@ class Client final : public Process {
     NodeId leader;                   // replaces `target` after a redirect to a non-target
     std::uint32_t redirections = 0;  // since the last timer
     std::uint64_t given_up = 0;      // sequence number of the latest request that timed out
+    std::vector<Connection> connections;
   };
 
   // A timeout or retry of a session; ignored if the request has finished by then.
@@ -128,6 +134,7 @@ class Client final : public Process {
   void note_value(const Session& session, std::int64_t result, StepContext& context);
   void read_back(StepContext& context);
   void send(std::uint32_t session, StepContext& context);
+  static void send_to(NodeId server, PayloadRef request, Session& session, StepContext& context);
   void send_part(std::uint32_t session, std::uint32_t part, StepContext& context);
   // In a closed loop, the session then waits for at least `pause`.
   void end(std::uint32_t session, Completion outcome, std::int64_t value, StepContext& context,

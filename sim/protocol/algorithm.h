@@ -8,7 +8,7 @@
 //   on_timer(timer, step)           when a timer fires; see also Step::timer_key()
 //   on_answer(from, answer, step)   for an answer to Step::call() or Step::proxy()
 //   on_write_error(records, step)   if the disk refuses the records of a handler
-//   on_connection_error(error, step) if a peer's process is killed, or refuses a message
+//   on_connection_error(error, step) if a peer's process is killed, or a TCP connection fails
 //
 // Without on_write_error(), a failed write crashes the node. With it, the handler follows the one
 // that wrote, in the same step. The records are lost, and so are the messages, replies and facts

@@ -65,9 +65,11 @@ struct Traits {
   bool repeats_requests = false;
   // Whether a group that forwards has no health checks, and so may go on asking a dead member.
   bool ignores_health = false;
-  // Whether a group that forwards gives each request one of a few places, and counts on TCP to end
-  // the request. Links carry datagrams, so a stall after a lost message is then inconclusive.
-  bool relies_on_tcp = false;
+  // Whether a group that forwards gives each request one of a few places, with a long timeout or
+  // none. Requests that are never answered can then take them all, which is no bug of the group.
+  bool holds_places = false;
+  // Whether the options stand for a product that uses TCP. That is then the default transport.
+  bool uses_tcp = false;
   // Whether a group that forwards sends each key to one of its member groups, and finds a node
   // there that serves. The members are then the shards of one store.
   bool splits_keys = false;

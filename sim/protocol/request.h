@@ -112,20 +112,26 @@ struct Answer {
   BALLAST_DESCRIBE_AS("Response", Answer, request, response);
 };
 
+// Identifies a TCP connection at both its ends. A world uses no number twice.
+using ConnectionId = Id<struct ConnectionTag, std::uint32_t>;
+
 // How a connection has failed.
 //   refused      the peer's process was killed, and its machine has turned a message away
-//   reset        the peer's process has just been killed, and every open request to it is lost
-//   unreachable  a message has met a lost machine, a cut link or loss. A real sender learns this
-//                only from its connect timeout, so it must act no earlier than that
+//   reset        the open requests to the peer are lost, because its process has been killed. Over
+//                TCP also: the peer has closed or forgotten the connection, or it has timed out
+//   unreachable  only over TCP: the connect timeout has passed, and the message has never left
 BALLAST_ENUM(ConnectionFailure, refused, reset, unreachable);
 
 // The kernel's message about a failed connection.
 struct ConnectionError {
   ConnectionFailure failure = ConnectionFailure::refused;
   NodeId peer;
-  RequestId request;  // empty for a reset, and for a message that is no request
-  Ticket ticket;      // of a request that a proxy has passed on
-  BALLAST_DESCRIBE(ConnectionError, failure, peer, request, ticket);
+  // The request that was not delivered, if any. For a reset: the last one on a connection of
+  // Step::connect().
+  RequestId request;
+  Ticket ticket;                 // of a request that a proxy has passed on
+  ConnectionId connection = {};  // empty over datagrams
+  BALLAST_DESCRIBE(ConnectionError, failure, peer, request, ticket, connection);
 };
 
 // The message of Step::begin_reply().

@@ -22,10 +22,11 @@ void StepContext::forward(NodeId to, const Request& request) {
   if (proxy_calls != nullptr && proxy_calls->is_used()) proxy_calls->forward(request.id, self, to);
 }
 
-CallId StepContext::proxy(NodeId to, const Request& request, Ticket ticket) {
+CallId StepContext::proxy(NodeId to, const Request& request, Ticket ticket, ConnectionId over) {
   // A fault may have corrupted the id.
   ensure(request.id.client.value <= node_count, "a message is sent to a node that exists");
   send_with_path(*this, Pools::request_type, to, request, {self, ticket}, effects->sends);
+  effects->sends.back().connection = over;
   return proxy_calls->open(request.id, {self, ticket}, to);
 }
 

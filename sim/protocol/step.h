@@ -13,6 +13,7 @@
 #include "sim/base/random.h"
 #include "sim/protocol/host/effects.h"
 #include "sim/protocol/host/proxy_calls.h"
+#include "sim/protocol/host/sockets.h"
 #include "sim/protocol/metric.h"
 #include "sim/protocol/reported_state.h"
 
@@ -34,15 +35,23 @@ struct StepContext {
   const Process* main = nullptr;  // in the step of a sidecar
   std::span<const NodeId> main_members = {};  // likewise
   ProxyCalls* proxy_calls = nullptr;
-  ReturnPath path = {};         // of the request or the answer that the step handles
-  std::uint64_t timer_key = 0;  // of the timer that has fired
+  ReturnPath path = {};          // of the request or the answer that the step handles
+  std::uint64_t timer_key = 0;   // of the timer that has fired
+  Sockets* sockets = nullptr;    // null for a node without TCP
+  ConnectionId connection = {};  // of the message that the step handles
 
   bool suspects(NodeId node) const;
+  ConnectionId connect(NodeId peer, Duration timeout = {}) {
+    return sockets == nullptr ? ConnectionId{} : sockets->connect(self, peer, timeout);
+  }
+  void close(ConnectionId open) {
+    if (open) sockets->close(self, open);
+  }
   std::string main_state() const;
   std::vector<NodeMetric> main_metrics() const;
   void begin_reply(RequestId request);
   void forward(NodeId to, const Request& request);
-  CallId proxy(NodeId to, const Request& request, Ticket ticket);
+  CallId proxy(NodeId to, const Request& request, Ticket ticket, ConnectionId over);
   void reply(const Answer& answer, ReturnPath to, std::vector<Outgoing>& way);
   // Records the current exception as a broken rule: that of a failed ensure(), or else `rule`.
   // Call only in a catch clause.
@@ -166,10 +175,10 @@ class Step {
   // Passes a client's request on to a node of any algorithm, under the same id. The answer arrives
   // at P::on_answer(), where return_path() has the ticket. Call hang_up() once when the answer has
   // come or is no longer needed; a crash hangs up on all calls.
-  CallId proxy(NodeId to, const Request& request, Ticket ticket) {
+  CallId proxy(NodeId to, const Request& request, Ticket ticket, ConnectionId over = {}) {
     static_assert(
         requires { &P::on_answer; }, "a proxy has on_answer()");
-    return context_.proxy(to, request, ticket);
+    return context_.proxy(to, request, ticket, over);
   }
   void hang_up(CallId call) { context_.proxy_calls->close(call); }
   // In on_request() and on_answer(): the proxy through which the request came, if any.
@@ -183,6 +192,36 @@ class Step {
         requires { &P::on_answer; }, "an algorithm that calls others has on_answer()");
     ensure(request.id.client == self(), "a call names the calling node as its client");
     forward(to, request);
+  }
+
+  // Over TCP, the messages to a peer share one connection, which the kernel opens whenever there is
+  // none. An answer takes the connection of its request. Most algorithms need no more than that.
+  // Over datagrams the following calls do nothing, and every ConnectionId is empty.
+  //
+  // Makes a further connection, whose handshake begins with its first message. A timeout of 0
+  // stands for the kernel's. Only this node hears of its failure, in on_connection_error().
+  ConnectionId connect(NodeId peer, Duration timeout = {}) {
+    return context_.connect(peer, timeout);
+  }
+  // Sends a message over a connection with `to`. The message is dropped if that has ended.
+  template <class M = Message>
+  void send(NodeId to, M message, ConnectionId over) {
+    send(to, std::move(message));
+    context_.effects->sends.back().connection = over;
+  }
+  // In on_message(): the connection over which the message came.
+  ConnectionId connection() const { return context_.connection; }
+  // How long the handshake took; nothing before its end, and once the connection has ended.
+  std::optional<Duration> connect_time(ConnectionId of) const {
+    return of ? context_.sockets->connect_time(of) : Duration{};
+  }
+  // Closes a connection, unless it has ended. After the handshake, TCP still delivers the messages
+  // that have left this node in earlier steps.
+  void close(ConnectionId open) { context_.close(open); }
+  // Closes the shared connection to a silent peer, so that later messages do not wait for the next
+  // retransmission, which may be two minutes away.
+  void reconnect(NodeId peer) {
+    if (context_.sockets != nullptr) context_.sockets->reconnect(self(), peer);
   }
 
   // Sets a timer to fire once, after a random duration from min to max on this node's clock.

@@ -149,6 +149,7 @@ void apply_zones(const NetworkSpec& spec, const std::vector<Group>& groups, Netw
 
 void apply_links(const NetworkSpec& spec, const std::vector<Group>& groups, Network& network) {
   for (const LinkSpec& link : spec.links) {
+    if (!link.changes_profile()) continue;
     // Links that shared a profile also share the changed profile.
     std::map<std::uint16_t, std::uint16_t> changed;
     const auto change = [&](NodeId from, NodeId to) {
@@ -192,6 +193,20 @@ Network network_of(const Scenario& s, const std::vector<Group>& groups, std::uin
   return network;
 }
 
+LinkSet tcp_links(const NetworkSpec& spec, const std::vector<Group>& groups, std::uint32_t nodes) {
+  const LinkSet all(NodeSet::first(nodes), NodeSet::first(nodes));
+  LinkSet tcp = spec.transport == Transport::tcp ? all : LinkSet();
+  for (const LinkSpec& link : spec.links) {
+    if (!link.transport) continue;
+    const LinkSet pairs =
+        LinkSet::between(named_nodes(link.from, groups), named_nodes(link.to, groups));
+    std::vector<LinkBlock> both(tcp.blocks().begin(), tcp.blocks().end());
+    both.insert(both.end(), pairs.blocks().begin(), pairs.blocks().end());
+    tcp = link.transport == Transport::tcp ? LinkSet(std::move(both)) : tcp - pairs;
+  }
+  return tcp;
+}
+
 MessageOverrides fates_of(const NetworkSpec& spec) {
   std::vector<MessageOverride> fates;
   for (const MessageSpec& each : spec.messages) {
@@ -212,6 +227,8 @@ World build_world(const Scenario& s) {
   add_clients(s, groups, jobs.get(), world);
   set_members(s, groups, world);
   world.set_network(network_of(s, groups, world.node_count()));
+  if (s.network.uses(Transport::tcp))
+    world.use_tcp(tcp_links(s.network, groups, world.node_count()), s.network.tcp_timeout);
   if (s.workload) world.set_value_size(s.workload->value_size);
   if (s.workload && s.workload->has_retries_off()) world.deliver_requests_once();
   world.set_message_fates(fates_of(s.network));

@@ -212,7 +212,7 @@ void heal(const std::vector<NodeId>& core, std::uint32_t servers, bool may_disru
 }
 
 Time backlog_delivered_at(const std::vector<NodeId>& core, const World& world) {
-  return std::max(world.now(), world.network().last_arrival(core));
+  return std::max({world.now(), world.network().last_arrival(core), world.tcp().resumes_at(core)});
 }
 
 }  // namespace ballast

@@ -38,6 +38,8 @@ class DutyWait {
     poll();
     if (open_.empty()) return;
     if (const char* why = excuse()) return give_up(why);
+    const Duration backoff = run_.world.tcp().resumes_at(core_.nodes) - run_.world.now();
+    if (backoff > Duration{} && !wait(backoff)) return;
     for (int i = 0; i < commands; ++i) {
       for (const Open& each : open_) {
         if (each.debt.command) run_.world.administer(each.debt.node, *each.debt.command);

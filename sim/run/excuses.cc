@@ -94,7 +94,7 @@ std::string no_path(const Silence& s) {
 }
 
 // A restart frees the connections of a proxy. If the stall outlasts that, it has another cause.
-std::string no_tcp(const Silence& s) {
+std::string places_held(const Silence& s) {
   const Counters& counters = s.run.world.counters();
   std::vector<NodeId> proxies;
   std::string name;
@@ -102,7 +102,7 @@ std::string no_tcp(const Silence& s) {
   for (const NodeGroup& group : s.run.scenario.groups) {
     for (std::uint32_t i = 0; i < group.count; ++i) {
       node = node.next();
-      if (!group.traits(group.config_of(node)).relies_on_tcp) continue;
+      if (!group.traits(group.config_of(node)).holds_places) continue;
       proxies.push_back(node);
       name = group.name;
     }
@@ -111,8 +111,7 @@ std::string no_tcp(const Silence& s) {
       !answers_after_restart(s.run.world, proxies, s.awaited))
     return {};
   return "lost requests may hold all connections of " + in_quotes(name) +
-         ", because the links have no TCP to repeat or reset them; set its per_try_timeout to "
-         "10s or less";
+         ", because it waits for their answers; set its per_try_timeout to 10s or less";
 }
 
 // The longer the search, the fewer slow algorithms are taken for stuck. An event of a program
@@ -159,7 +158,7 @@ constexpr ExcuseRule excuse_rules[] = {
     // The world must give the nodes what they rely on.
     {recording_overloads, Excuse::Weight::optional},
     {resource_overloaded, Excuse::Weight::doubt},
-    {no_tcp, Excuse::Weight::starved, /*is_for_all_checks=*/true},
+    {places_held, Excuse::Weight::starved, /*is_for_all_checks=*/true},
     // Other random choices must not end the stall.
     {unlucky_timeouts, Excuse::Weight::doubt},
     {unlucky_requests, Excuse::Weight::optional}};

@@ -11,7 +11,11 @@ constexpr OccurrenceMask of_clocks = mask_of(OccurrenceKind::imposed) |
                                      mask_of(OccurrenceKind::lifted) |
                                      mask_of(OccurrenceKind::clock_set);
 
-std::optional<Time> last_arrival(const Delivery& delivery) {
+// A message that waits for a node that is down says nothing against the network.
+std::optional<Time> last_arrival(const Occurrence& seen, const World& world) {
+  const Delivery& delivery = *seen.delivery;
+  if (delivery.at[0] == Time::max())
+    return world.is_up(seen.peer) ? std::nullopt : std::optional(seen.at);
   if (delivery.arrivals == 0) return std::nullopt;
   return *std::max_element(delivery.at.begin(), delivery.at.begin() + delivery.arrivals);
 }
@@ -95,15 +99,23 @@ std::vector<FaultPeriod> follow_faults(FaultTimeline& timeline, const Occurrence
 OccurrenceMask wanted_by(const Checks& checks) {
   return of_clocks | mask_of(OccurrenceKind::crashed) | mask_of(OccurrenceKind::booted) |
          (checks.follows_faults() ? fault_occurrences : 0) |
-         (checks.message_watchers().empty() ? 0 : mask_of(OccurrenceKind::sent));
+         (checks.message_watchers().empty()
+              ? 0
+              : mask_of(OccurrenceKind::sent) | mask_of(OccurrenceKind::held_up));
 }
 
 void notify_checks(Checks& checks, std::size_t group, const Occurrence& seen, const World& world) {
   checks.guarded({nullptr, seen.event, seen.cause, seen.at, seen.node, seen.life}, [&] {
     if (seen.what == OccurrenceKind::sent) {
       for (FactListener* watcher : checks.message_watchers()) {
-        watcher->sent(seen.node, seen.peer, seen.at, last_arrival(*seen.delivery));
+        watcher->sent(seen.node, seen.peer, seen.at, last_arrival(seen, world));
       }
+      return;
+    }
+    if (seen.what == OccurrenceKind::held_up) {
+      if (!world.is_up(seen.peer)) return;
+      for (FactListener* watcher : checks.message_watchers())
+        watcher->held_up(seen.node, seen.peer, seen.at);
       return;
     }
     if (checks.follows_faults()) {

@@ -89,7 +89,8 @@ class AllLiveness final : public RunCheck {
     run_.observer.metrics().stop_statistics();
     const Duration period = liveness_limit(scenario);
     const Time healed = run_.world.now();
-    const Time from = saturating_add(healed, period);
+    const Time from =
+        saturating_add(std::max(healed, run_.world.tcp().resumes_at(with_reserves(core))), period);
     const Time to = saturating_add(from, period);
     if (!run_until(from, extension)) return;
     const std::uint64_t before = run_.observer.history().ended(Completion::ok);

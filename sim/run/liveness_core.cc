@@ -150,6 +150,12 @@ class CoreLiveness final : public RunCheck {
     }
   }
 
+  // The survivors of a store may be overloaded by the work of the dead, and so may the few
+  // connections of a proxy by slow links.
+  bool may_be_overloaded() const {
+    return !core_.spared.empty() || std::ranges::any_of(run_.scenario.groups, &NodeGroup::forwards);
+  }
+
   // Counts the signs that nodes are processing a backlog.
   std::uint64_t work_done() const {
     return run_.observer.decisions() + run_.observer.stated(work_);
@@ -211,11 +217,7 @@ class CoreLiveness final : public RunCheck {
         deadline.renew(run_.world.now());
         continue;
       }
-      // The survivors of a store may be overloaded by the work of the dead, and so may the few
-      // connections of a proxy by slow links.
-      if (idle && slowdown_ == first_slowdown &&
-          (!core_.spared.empty() ||
-           std::ranges::any_of(run_.scenario.groups, &NodeGroup::forwards))) {
+      if (idle && slowdown_ == first_slowdown && may_be_overloaded()) {
         slowdown_ = second_slowdown;
         reduce_load();
         deadline.renew(deadline.deadline());
@@ -243,6 +245,7 @@ class CoreLiveness final : public RunCheck {
           now - deadline.last_answer() >= budget_) {
         slowdown_ = second_slowdown;
         reduce_load();
+        if (may_be_overloaded()) deadline.renew(deadline.deadline());
       }
       if (useful_answers() > seen_answers || work_done() > seen_work) {
         if (useful_answers() > seen_answers) deadline.answered(now);

@@ -125,6 +125,16 @@ void tell_outages(const RunContext& run, std::span<const Outage> outages,
   }
 }
 
+// A lost SYN costs a second, which is no news.
+void tell_backoff(const RunContext& run) {
+  const Counters& counters = run.world.counters();
+  const auto& [path, length, until] = counters.longest_hold;
+  if (length < Duration{1'400'000'000} || counters.retransmitted == 0) return;
+  run.outcome.findings.push_back(formatted(
+      "TCP held up a message from {} to {} for {}, until {}: its retransmissions back off",
+      run.world.name(path.from), run.world.name(path.to), rounded(length), to_brief_text(until)));
+}
+
 void tell_failing_clients(const RunContext& run) {
   RunOutcome& outcome = run.outcome;
   std::set<NodeId> clients = run.observer.metrics().failing_clients();

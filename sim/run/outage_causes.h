@@ -14,6 +14,8 @@ void tell_outages(const RunContext& run, std::span<const Outage> outages,
 
 // Adds a finding if all failed requests were those of a few clients. Call this at the end.
 void tell_failing_clients(const RunContext& run);
+// Adds a finding if TCP has held up a message for long, which can outlast the fault.
+void tell_backoff(const RunContext& run);
 
 // Sets RunOutcome::idle_faults, and adds a note on them.
 void note_idle_faults(const RunContext& run);

@@ -249,7 +249,10 @@ class Runner final : public RunExtension {
       outcome_.final_failures = outcome_.failures;
     }
     outcome_.failures = capped(outcome_.failures, world_.now() - Time{});
-    if (options_.recorder != nullptr) tell_failing_clients(context());
+    if (options_.recorder != nullptr) {
+      tell_failing_clients(context());
+      tell_backoff(context());
+    }
     outcome_.faults = injector_.fired();
     note_missed_until();
     if (outcome_.stall) log_waits();

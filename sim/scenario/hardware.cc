@@ -56,7 +56,6 @@ bool read_hardware(const Value& name, Scenario& scenario, Reader& r) {
   scenario.nic = hardware.nic;
   scenario.disk = hardware.disk;
   scenario.network.latency = hardware.latency;
-  scenario.network.fifo = true;
   return true;
 }
 

@@ -28,7 +28,7 @@ struct Hardware {
   CpuSpec cpu;
   NicSpec nic;
   DiskSpec disk;
-  Distribution latency;  // one way; the links keep their order, as TCP does
+  Distribution latency;  // one way
   BALLAST_DESCRIBE(Hardware, description, source, fitted_to, cpu, nic, disk, latency);
 };
 

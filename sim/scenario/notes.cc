@@ -335,6 +335,19 @@ void note_messages(const Scenario& s, const Notes& notes) {
   }
 }
 
+void note_transport(const Scenario& s, const Notes& notes) {
+  if (!s.network.uses(Transport::datagram) && !s.network.duplicate.is_zero())
+    notes.add("duplicate", "has no effect: TCP removes duplicates");
+  if (s.network.uses(Transport::tcp)) return;
+  if (s.network.tcp_timeout != NetworkSpec{}.tcp_timeout)
+    notes.add("tcp_timeout", R"(has no effect without "transport": "tcp")");
+  for (const NodeGroup& group : s.groups) {
+    if (!group.forwards() || !group.traits().uses_tcp) continue;
+    notes.add("transport", "is datagram, so " + in_quotes(group.name) +
+                               " has no connect timeouts, and a lost packet is a lost request");
+  }
+}
+
 void note_network(const Scenario& s, const Notes& notes) {
   if (const auto* graph = std::get_if<RouterGraph>(&s.network.topology)) {
     for (const std::string& zone : isolated_zones(*graph, s.network)) {
@@ -348,11 +361,12 @@ void note_network(const Scenario& s, const Notes& notes) {
       s.network.convergence != NetworkSpec{}.convergence)
     notes.add("convergence", "has no effect: a full mesh has no routes; choose a topology");
   note_messages(s, notes);
+  note_transport(s, notes);
   for (std::size_t i = 0; i < s.network.links.size(); ++i) {
     const LinkSpec& link = s.network.links[i];
-    if (link.latency || link.loss || link.duplicate || link.fifo) continue;
+    if (link.changes_profile() || link.transport) continue;
     notes.add("links." + std::to_string(i),
-              "has no effect: it sets none of latency, loss, duplicate and fifo");
+              "has no effect: it sets none of latency, loss, duplicate, fifo and transport");
   }
 }
 
@@ -427,9 +441,13 @@ class IdleFault {
     return {};
   }
 
+  std::string of(const ResetConnection&) const {
+    return s_.network.uses(Transport::tcp) ? "" : R"(the network needs "transport": "tcp")";
+  }
   std::string of(const LinkDuplicate& fault) const { return of_copies(fault); }
   std::string of(const LinkReplay& fault) const { return of_copies(fault); }
   std::string of_copies(const OnLinks& links) const {
+    if (!s_.network.uses(Transport::datagram)) return "TCP removes duplicates";
     const auto has_servers = [&](const std::optional<Selector>& end) {
       return !end || may_hit(*end, [](const NodeGroup&) { return true; });
     };

@@ -43,6 +43,8 @@ struct ClockSpec {
           .at_most(900'000)};
 };
 
+BALLAST_ENUM(Transport, datagram, tcp);
+
 struct LinkSpec {
   Selector from;
   Selector to;
@@ -51,6 +53,7 @@ struct LinkSpec {
   std::optional<Ratio> loss;
   std::optional<Ratio> duplicate;
   std::optional<bool> fifo;
+  std::optional<Transport> transport;
   static constexpr std::string_view name = "link";
   static constexpr std::string_view doc = "Links that differ from the rest of the network.";
   static constexpr auto fields = Fields{
@@ -61,7 +64,10 @@ struct LinkSpec {
       field("latency", &LinkSpec::latency, "The delay of these links."),
       field("loss", &LinkSpec::loss, "The share of messages that these links lose."),
       field("duplicate", &LinkSpec::duplicate, "The share of messages that these links duplicate."),
-      field("fifo", &LinkSpec::fifo, "Whether these links deliver in sending order.")};
+      field("fifo", &LinkSpec::fifo, "Whether these links deliver in sending order."),
+      field("transport", &LinkSpec::transport,
+            "The transport between these nodes, always in both directions.")};
+  bool changes_profile() const { return latency || loss || duplicate || fifo; }
 };
 
 struct ZoneSpec {
@@ -120,6 +126,8 @@ struct NetworkSpec {
   Ratio loss;
   Ratio duplicate;
   bool fifo = false;
+  std::optional<Transport> transport;
+  Duration tcp_timeout{924'000'000'000};  // follows from Linux's tcp_retries2
   TopologySpec topology;
   std::optional<Duration> convergence = Duration{1'000'000'000};
   std::vector<ZoneSpec> zones;
@@ -138,6 +146,14 @@ struct NetworkSpec {
       field(
           "fifo", &NetworkSpec::fifo,
           "Whether links deliver in sending order; otherwise random delays can reorder messages."),
+      field("transport", &NetworkSpec::transport,
+            "datagram: a message may be lost, duplicated or overtaken, as the papers assume. tcp: "
+            "a connection keeps the order and retransmits, so loss becomes delay. null: tcp with "
+            "`hardware`, with a group's `like`, and with a balancer's options for connections; "
+            "otherwise datagram."),
+      field("tcp_timeout", &NetworkSpec::tcp_timeout,
+            "How long TCP retransmits in vain before it resets a connection, as TCP_USER_TIMEOUT.")
+          .at_least(1'000'000),
       field("topology", &NetworkSpec::topology,
             "The graph of links. Pairs without a link are routed along the shortest path. Clients "
             "are linked to all nodes, unless there are routers. A fault of a link also acts on the "
@@ -153,6 +169,13 @@ struct NetworkSpec {
       field("links", &NetworkSpec::links, "Links with their own settings."),
       field("messages", &NetworkSpec::messages,
             "Overrides for the random fates of single messages.")};
+  // Whether any link may have this transport.
+  bool uses(Transport kind) const {
+    for (const LinkSpec& link : links) {
+      if (link.transport == kind) return true;
+    }
+    return transport.value_or(Transport::datagram) == kind;
+  }
 };
 
 struct BudgetSpec {

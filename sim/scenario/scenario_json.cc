@@ -302,6 +302,14 @@ void read_resources(ObjectReader& object, Scenario& s, Reader& r) {
   object.may_have("disk", s.disk);
 }
 
+void read_network(ObjectReader& object, bool nodes_known, Scenario& s) {
+  object.may_have("network", s.network);
+  if (!nodes_known || s.network.transport) return;
+  const auto uses_tcp = [](const NodeGroup& group) { return group.traits().uses_tcp; };
+  if (!s.hardware.empty() || std::ranges::any_of(s.groups, uses_tcp))
+    s.network.transport = Transport::tcp;
+}
+
 // Keeps the readable faults even if others have errors, so that cross-validation covers them.
 bool read_faults(const Value& v, std::vector<Fault>& faults, Reader& r) {
   if (!v.is(Value::Kind::array)) return r.wrong(v, "a list of faults");
@@ -357,7 +365,7 @@ std::optional<Scenario> read_scenario(const Value& value, Problems& problems,
     const Reader::Level level = r.enter("failure_detector");
     if (!read_detector(*detector, s, r)) object.fail();
   }
-  object.may_have("network", s.network);
+  read_network(object, nodes_known, s);
   object.may_have("clock", s.clock);
   object.may_have("workload", s.workload);
   if (s.workload && value.find("duration") == nullptr) {

@@ -53,7 +53,7 @@ Duration slowest_delay(const Scenario& s) {
       slowest = std::min(slowest, group.traits(variant.config).longest_round_trip / 4);
     }
   }
-  return slowest;
+  return s.network.uses(Transport::tcp) ? slowest / 2 : slowest;  // for the handshake
 }
 
 // The costs reorder steps but must not overload a node, which may handle several messages of each
@@ -88,16 +88,29 @@ void vary_network(Scenario& s, Stream& random) {
   if (s.network.latency == usual.latency) {
     s.network.latency = Distribution::uniform({least}, {most});
   }
-  // Loss is added as a fault, so that healing removes it.
+  // Loss is added as a fault, so that healing removes it. TCP hardly moves above 10 %.
   if (s.network.loss.is_zero() && loss > 0) {
     Fault fault;
     LinkLoss lossy;
-    lossy.rate = Ratio{loss, 1000}.reduced();
+    lossy.rate = Ratio{loss, s.network.uses(Transport::tcp) ? 4000U : 1000U}.reduced();
     fault.action = lossy;
     s.faults.push_back(std::move(fault));
   }
+  if (!s.network.uses(Transport::datagram)) return;
   if (s.network.duplicate.is_zero()) s.network.duplicate = Ratio{duplicate, 1000}.reduced();
   if (!s.network.fifo) s.network.fifo = fifo;
+}
+
+// TCP absorbs duplicates and reordering, so such a fault resets a connection on its links instead.
+// A network with both transports gets both kinds.
+void adapt_to_tcp(Fault& fault, const NetworkSpec& network, Stream& random) {
+  const OnLinks* links = fault.action.get_if<LinkDuplicate>();
+  if (links == nullptr) links = fault.action.get_if<LinkReplay>();
+  if (links == nullptr) links = fault.action.get_if<LinkReorder>();
+  if (links == nullptr || (network.uses(Transport::datagram) && random.below(2) == 0)) return;
+  fault.action = ResetConnection{*links, /*all=*/random.below(4) == 0};
+  fault.lasts.reset();
+  fault.until.reset();
 }
 
 // Whether the fault stops a node for good although the first group needs every node, or may need it
@@ -261,6 +274,7 @@ Scenario with_random_faults(const Scenario& scenario, const Profile& profile, st
       std::ranges::any_of(drawn, [](const Fault& fault) { return fault.action.is<Administer>(); });
   for (Fault& fault : drawn) {
     if (fault.action.is<DoubleSubmit>() && s.workload->has_retries_off()) continue;
+    if (s.network.uses(Transport::tcp)) adapt_to_tcp(fault, s.network, schedule);
     if (!destroys_quorum(fault, s, has_operator)) s.faults.push_back(std::move(fault));
   }
   if (!s.workload && profile.liveness > 0 && s.groups.front().algorithm->operations.empty()) {

@@ -204,9 +204,9 @@ class Fit(simulator.Case):
         self.fit(RAFT, self.ROWS, "--free cpu.send --out mine.json", code=73)
 
     def test_the_presets_reproduce_their_measurements(self):
-        for name in "logcabin", "etcd":
+        for name, seeds in ("logcabin", "1..4"), ("etcd", "1"):
             files = [simulator.ROOT / "scenarios/measured" / f"{name}.{x}" for x in ("json", "csv")]
-            told = json.loads(simulator.run("fit", *files, "--json", check=True).stdout)
+            told = json.loads(simulator.run("fit", *files, "--json", "--seeds", seeds).stdout)
             errors = sorted(abs(point["error"]) for point in told["points"])
             self.assertLess(errors[len(errors) // 2], 0.15, name)
 

@@ -26,6 +26,7 @@ class Follower final : public Recorder {
 std::vector<FaultPeriod> periods_of(const std::string& faults) {
   Follower follower;
   run(load(R"({"name": "t", "duration": "3s", "disk": {"flush": "1ms"},
+               "network": {"links": [{"from": "s", "to": "s", "transport": "tcp"}]},
                "nodes": {"s": {"count": 5, "algorithm": "raft"}},
                "workload": {"clients": 2, "arrivals": {"poisson": "100/s"}}, "faults": [)" +
                faults + "]}",

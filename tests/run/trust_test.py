@@ -270,7 +270,8 @@ class Progress(Case):
     def test_a_lost_request_that_holds_a_connection_is_no_violation(self):
         scenario = behind("balancer", {"s": RAFT}, like="haproxy", max_in_flight=2)
         scenario["faults"] = [{"at": "1s", "loss": {"rate": "100%", "to": 4, "from": "s"}}]
-        self.play(scenario, 2, "no TCP", check=[{"liveness": {"within": "10s"}}])
+        scenario["network"] = {"transport": "datagram"}
+        self.play(scenario, 2, "hold all connections", check=[{"liveness": {"within": "10s"}}])
         self.play(scenario, 0, check=["liveness"], options="--set per_try_timeout=1s")
 
     def test_a_collapse_names_its_resource_and_breaks_no_invariant(self):

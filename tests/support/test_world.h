@@ -138,6 +138,8 @@ class Log final : public Observer {
         return " " + std::string(seen.sentence);
       case OccurrenceKind::booted:
       case OccurrenceKind::finished:
+      case OccurrenceKind::retransmitted:
+      case OccurrenceKind::held_up:
       case OccurrenceKind::flushed:
       case OccurrenceKind::paused:
       case OccurrenceKind::resumed:
@@ -161,6 +163,7 @@ struct TestWorldSettings {
   std::vector<CpuSpec> cpus = {};  // by node
   std::vector<Clock> clocks = {};  // of the first nodes
   std::vector<NicSpec> nics = {};  // of the first nodes
+  bool tcp = false;
 };
 
 // A world of stub nodes, each a member of one group, booted at time 0.
@@ -183,6 +186,7 @@ class TestWorld {
     }
     world.set_members(members, members);
     world.set_network(Network(settings.seed, world.node_count(), settings.link));
+    if (settings.tcp) world.use_tcp({members, members}, Duration{60'000'000'000});
     world.observe(&log);
     world.boot();
   }

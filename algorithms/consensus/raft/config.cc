@@ -37,6 +37,7 @@ Traits Config::traits() const {
           .tolerates_disruptive_servers = pre_vote && check_quorum && !heartbeats_are_independent(),
           .quorums = quorums,
           .removes_duplicates = true,
+          .uses_tcp = is_product,
           .takes_commands = quorums == QuorumSystem{},
           .states_voters = true};
 }

@@ -184,6 +184,7 @@ struct Config : AlgorithmConfig, FlowControl {
   bool parallel_writes = false;
   QuorumSystem quorums;
   bool unsafe_quorums = false;
+  bool is_product = false;  // `like` was given
   MachineKind machine = MachineKind::register_;
   Bug bug = {};
   bool ticks = false;

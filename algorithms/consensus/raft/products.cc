@@ -8,7 +8,7 @@ namespace ballast::raft {
 bool read(const Value& v, Config& out, Reader& r, const Limits&) {
   if (!read_fields(v, r, out, Config::fields)) return false;
   if (const std::optional<Product> product = out.like) {
-    out.ticks = true;
+    out.is_product = out.ticks = true;
     out.heartbeat = {100'000'000};
     out.election_timeout = {out.heartbeat * 10, out.heartbeat * 10};
     out.check_quorum = true;

@@ -158,4 +158,9 @@ void GroundTruth::sent(NodeId from, NodeId to, Time at, std::optional<Time> arri
   }
 }
 
+void GroundTruth::held_up(NodeId from, NodeId to, Time until) {
+  sent(from, to, until, until);
+  sent(from, to, until, std::nullopt);
+}
+
 }  // namespace ballast::detection

@@ -72,6 +72,7 @@ class GroundTruth final : public FactListener {
   void crashed(NodeId id, Time at) override;
   void on_fault(const FaultPeriod& fault, Time at) override;
   void sent(NodeId from, NodeId to, Time at, std::optional<Time> arrives) override;
+  void held_up(NodeId from, NodeId to, Time until) override;
   std::uint64_t bytes_held() const override;
 
  private:

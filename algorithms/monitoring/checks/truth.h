@@ -33,6 +33,7 @@ class GroundTruth final : public FactListener {
 
   void clock_changed(NodeId node, const ClockChange& change) override;
   void sent(NodeId from, NodeId to, Time at, std::optional<Time> arrives) override;
+  void held_up(NodeId from, NodeId to, Time until) override { sent(from, to, until, std::nullopt); }
 
  private:
   const FaultTimeline* faults_ = nullptr;  // null without monitors and pagers

@@ -43,6 +43,7 @@ class Reconciled final : public Checker {
     if (!arrives || *arrives - at > ledger_->policy.monitor_period / 4)
       disturb(arrives.value_or(at));
   }
+  void held_up(NodeId, NodeId, Time until) override { disturb(until); }
 
   void on(const AttemptStatus& now, const StatedFact& heard) {
     if (now.status == Status::backing_off) disturb(heard.at);

@@ -11,6 +11,7 @@
 #include "sim/command/present.h"
 #include "sim/curve/commands/commands.h"
 #include "sim/curve/results/compare.h"
+#include "sim/curve/upgrades.h"
 #include "sim/output/files/invocation.h"
 #include "sim/output/files/manifest.h"
 #include "sim/output/files/results.h"
@@ -65,6 +66,29 @@ ExitCode warn_of_runs(const std::vector<Scenario>& variants, const GridAxis& axi
     }
   }
   return code;
+}
+
+// Repeats a few seeds with ordered links. Order can only delay a message, so a variant that gains
+// from it suffers from reordering.
+void note_reordering(const std::vector<Scenario>& variants, const GridAxis& axis,
+                     const std::vector<Metric>& known, Trials& trials, Result& result) {
+  for (std::size_t v = 0; v < variants.size(); ++v) {
+    const std::optional<Scenario> ordered = without_reordering(variants[v]);
+    if (!ordered) continue;
+    const PairedComparison pair =
+        compare_variants({variants[v], *ordered}, parse_metrics("throughput,p50,p99", known),
+                         SeedList::parse("1..3"), {95, 100}, trials);
+    for (const MetricComparison& each : pair.metrics) {
+      const auto before = each.values[0].mean;
+      if (before <= 0 || !each.is_better(1, 0)) continue;
+      const auto percent = std::abs(each.values[1].mean - before) / (before / 100 + 1);
+      if (percent < 10) continue;
+      result.notes.push_back(
+          axis.values[v] + ": " +
+          reordering_note(formatted("its {} is {} % better", each.metric.name, percent)));
+      break;
+    }
+  }
 }
 
 // Loads the values of --vary, or the files. `axis` receives their names.
@@ -126,6 +150,8 @@ ExitCode execute_compare(const Arguments& arguments) {
   result.method = formatted("seeds {}, {} intervals{}", seeds.text(), percent_text(confidence),
                             compared.without_warmup ? ", without the warm-up" : "");
   result.data.push_back({"seeds", seeds.text()});
+  note_reordering(variants, axis, metrics, trials, result);
+  if (*interrupted() != 0) return ExitCode::interrupted;
   ExitCode code = warn_of_runs(variants, axis, seeds, compared, result);
   if (directory) {
     directory->write("summary.json", result_json(result));

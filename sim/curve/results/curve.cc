@@ -4,6 +4,7 @@
 
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
+#include "sim/curve/upgrades.h"
 #include "sim/measure/latency.h"
 #include "sim/measure/metric.h"
 
@@ -327,6 +328,10 @@ Result curve_result(const Curves& curves) {
     if (!line.gains.empty())
       result.explanation.push_back(
           {"", joined({label, gains_text(line, curves.variants[i].groups.size() > 1)}, ": ")});
+    if (line.gain_in_order > 0) {
+      const std::string gain = formatted("the capacity is {} % higher", line.gain_in_order);
+      result.notes.push_back(joined({label, reordering_note(gain)}, ": "));
+    }
     if (seeds_disagree(line, curves.options.metrics)) {
       result.notes.push_back(joined({label,
                                      "the capacity depends much on the seed, for example on where "

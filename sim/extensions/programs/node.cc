@@ -114,9 +114,7 @@ class ProgramNode final : public Process {
     ask(begin_event("timer", context).member("timer", timer_name(timer)), context);
   }
 
-  bool hears(ConnectionFailure failure) const override {
-    return handles_connection_errors_ && failure != ConnectionFailure::unreachable;
-  }
+  bool handles_connection_errors() const override { return handles_connection_errors_; }
   bool handles_write_errors() const override { return handles_write_errors_; }
   void write_failed(std::uint64_t records, StepContext& context) override {
     JsonWriter w = begin_event("write_error", context);

@@ -36,7 +36,7 @@ void write_counts(JsonWriter& w, const RunOutcome& outcome) {
   const Counters& counters = outcome.counters;
   w.key("messages").begin_object();
   w.member("sent", counters.sent).member("received", counters.received);
-  w.member("duplicated", counters.duplicated);
+  w.member("duplicated", counters.duplicated).member("retransmitted", counters.retransmitted);
   w.key("dropped").begin_object();
   constexpr auto reasons = enumerators(DropReason{});
   for (std::size_t i = 0; i < reasons.size(); ++i) w.member(reasons[i], counters.dropped[i]);

@@ -249,6 +249,7 @@ export class Trace {
     const text = {
       sent: `${node} sent ${name} to ${peer}`,
       received: `${node} received ${name} from ${peer}`,
+      retransmitted: `TCP retransmitted from ${node} to ${peer}`,
       dropped: `${name} from ${node} to ${peer} was dropped: ${outcome}`,
       corrupted: `${name} from ${node} to ${peer} was corrupted`,
     }[what] ?? `${node} ${(name || what).replaceAll("_", " ")}`;

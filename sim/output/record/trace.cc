@@ -25,7 +25,8 @@ constexpr OccurrenceMask of_facts = faults | mask_of(OccurrenceKind::booted) |
                                     mask_of(OccurrenceKind::assertion_failed);
 constexpr OccurrenceMask of_messages =
     of_facts | mask_of(OccurrenceKind::sent) | mask_of(OccurrenceKind::received) |
-    mask_of(OccurrenceKind::dropped) | mask_of(OccurrenceKind::corrupted);
+    mask_of(OccurrenceKind::dropped) | mask_of(OccurrenceKind::corrupted) |
+    mask_of(OccurrenceKind::retransmitted);
 
 // All records share one prefix format. Formatting it dominates the cost, so it is done by hand.
 void append(std::string& out, std::string_view key, std::uint64_t number) {
@@ -113,13 +114,14 @@ void append_trace_details(std::string& out, const Occurrence& seen, const World&
       seen.fact->kind().write(w, *seen.fact);
       return;
     }
+    case OccurrenceKind::retransmitted:
+      return append(out, ",\"peer\":\"", world.name(seen.peer));
     case OccurrenceKind::fired:
       append(out, ",\"timer\":\"", world.process(seen.node).timer_name(seen.timer));
       if (seen.timer_key != 0) append(out, ",\"key\":", seen.timer_key);
       return;
     case OccurrenceKind::persisted:
-      append_records(out, world, seen.node, seen.records);
-      return;
+      return append_records(out, world, seen.node, seen.records);
     case OccurrenceKind::assertion_failed: {
       JsonWriter w(out += ",\"rule\":");
       w.value(seen.sentence);
@@ -132,12 +134,10 @@ void append_trace_details(std::string& out, const Occurrence& seen, const World&
       return;
     case OccurrenceKind::cut:
     case OccurrenceKind::healed:
-      append_links(out, *seen.links, world);
-      return;
+      return append_links(out, *seen.links, world);
     case OccurrenceKind::imposed:
     case OccurrenceKind::lifted:
-      append_condition(out, seen, world);
-      return;
+      return append_condition(out, seen, world);
     case OccurrenceKind::clock_set: {
       JsonWriter w(out += ",\"step\":");
       w.value(seen.step.ns);
@@ -152,6 +152,7 @@ void append_trace_details(std::string& out, const Occurrence& seen, const World&
       return;
     case OccurrenceKind::booted:
     case OccurrenceKind::finished:
+    case OccurrenceKind::held_up:
     case OccurrenceKind::flushed:
     case OccurrenceKind::paused:
     case OccurrenceKind::resumed:

@@ -53,6 +53,8 @@ std::string occurrence_text(const Occurrence& seen, const World& world, const Na
     case OccurrenceKind::dropped:
       return message(seen, world, names) + " to " + names.of(seen.peer) + " will not arrive (" +
              std::string(name_of(seen.reason)) + ")";
+    case OccurrenceKind::retransmitted:
+      return "TCP retransmitted to " + names.of(seen.peer);
     case OccurrenceKind::fired:
       return "timer \"" + std::string(world.process(seen.node).timer_name(seen.timer)) + "\" fired";
     case OccurrenceKind::stated:
@@ -83,6 +85,7 @@ std::string occurrence_text(const Occurrence& seen, const World& world, const Na
       return name + " by " + to_text(seen.step);
     case OccurrenceKind::booted:
     case OccurrenceKind::finished:
+    case OccurrenceKind::held_up:
     case OccurrenceKind::flushed:
     case OccurrenceKind::paused:
     case OccurrenceKind::resumed:

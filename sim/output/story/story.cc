@@ -399,6 +399,8 @@ class StoryDraft {
       case OccurrenceKind::sent:
       case OccurrenceKind::dropped:
       case OccurrenceKind::finished:
+      case OccurrenceKind::retransmitted:
+      case OccurrenceKind::held_up:
       case OccurrenceKind::flushed:
       case OccurrenceKind::resumed:
       case OccurrenceKind::cut:

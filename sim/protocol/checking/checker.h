@@ -95,8 +95,11 @@ class FactListener {
   virtual void on_fault(const FaultPeriod& /*period*/, Time /*at*/) {}
 
   // Needs Subscriptions::messages(). `arrives` is when the last copy of the message is due, or
-  // nothing if the network has lost it. A link fault may still drop it or hold it back on arrival.
+  // nothing if the network has lost it or TCP holds it back. A link fault may still drop it or hold
+  // it back on arrival.
   virtual void sent(NodeId /*from*/, NodeId /*to*/, Time /*at*/, std::optional<Time> /*arrives*/) {}
+  // Likewise. TCP has just delivered or dropped a message otherwise than sent() has announced.
+  virtual void held_up(NodeId /*from*/, NodeId /*to*/, Time /*until*/) {}
 
   // For a listener of one group: snapshots have replaced the slots from `first` to before `end` at
   // every node that has come near them, so the listener may forget them. A node with a new disk may

@@ -24,6 +24,7 @@ inline void append(std::vector<Fact>& facts, const Fact& fact) { facts.emplace_b
 struct Outgoing {
   NodeId to;
   PayloadRef payload;
+  ConnectionId connection = {};  // empty: the kernel chooses
 };
 
 [[gnu::always_inline]] inline void append(std::vector<Outgoing>& sends, NodeId to,

@@ -70,11 +70,7 @@ class Hosted final : public Process {
             [&](Step<P>& step) { node_->on_timer(static_cast<typename P::Timer>(timer), step); });
   }
 
-  bool hears(ConnectionFailure failure) const override {
-    if (failure != ConnectionFailure::unreachable) return HasOnConnectionError<P>;
-    if constexpr (requires { &P::has_connect_timeout; }) return node_->has_connect_timeout();
-    return false;
-  }
+  bool handles_connection_errors() const override { return HasOnConnectionError<P>; }
   bool handles_write_errors() const override { return HasOnWriteError<P>; }
   void write_failed([[maybe_unused]] std::uint64_t records,
                     [[maybe_unused]] StepContext& context) override {

@@ -66,8 +66,8 @@ class Process {
   // `records` records from the journal, and tells the algorithm.
   virtual bool handles_write_errors() const { return false; }
   virtual void write_failed(std::uint64_t /*records*/, StepContext&) {}
-  // Whether deliver() takes a ConnectionError of this kind.
-  virtual bool hears(ConnectionFailure) const { return false; }
+  // Whether deliver() takes a ConnectionError.
+  virtual bool handles_connection_errors() const { return false; }
   // Admission control: whether to refuse a new request, with this many in the processor's queue.
   virtual bool is_overloaded(std::uint64_t /*queued*/) const { return false; }
   // Answers a request with Outcome::overloaded, at once and without the algorithm.

@@ -40,7 +40,7 @@ class WithSidecar final : public Process {
     if (timer < first_timer_) return step_main(context, {}, [&] { main_->fire(timer, context); });
     step_sidecar(context, [&](StepContext& own) { sidecar_->fire(timer - first_timer_, own); });
   }
-  bool hears(ConnectionFailure failure) const override { return main_->hears(failure); }
+  bool handles_connection_errors() const override { return main_->handles_connection_errors(); }
   bool handles_write_errors() const override { return main_->handles_write_errors(); }
   void write_failed(std::uint64_t records, StepContext& context) override {
     if (detects_) context.detector = sidecar_.get();

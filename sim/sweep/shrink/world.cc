@@ -61,6 +61,7 @@ class FateRecorder final : public SendRecorder {
     const std::string_view name = world.pools()[seen.payload].message_name(seen.payload.slot);
     const std::uint64_t nth = ++sent_[{seen.node, seen.peer, std::string(name)}];
     const Delivery& delivery = *seen.delivery;
+    if (delivery.at[0] == Time::max()) return;  // TCP holds it back
     MessageSpec fate;
     fate.from = Selector::of({seen.node});
     fate.to = Selector::of({seen.peer});
@@ -146,7 +147,7 @@ void ShrinkSearch::simplify_network() {
     return !(link.loss.value_or(now.loss) < now.loss) &&
            !(link.duplicate.value_or(now.duplicate) < now.duplicate) &&
            link.latency.value_or(now.latency).max() >= now.latency.max() &&
-           (now.fifo || !link.fifo.value_or(false));
+           (now.fifo || !link.fifo.value_or(false)) && !link.transport;
   };
   if (std::ranges::any_of(now.links, is_no_better))
     attempt_change([&](Scenario& s) { std::erase_if(s.network.links, is_no_better); });

@@ -60,7 +60,7 @@ std::size_t Tracer::find(const Index& index, const Key& wanted) {
   return found == index.end() ? none : found->second;
 }
 
-OccurrenceMask Tracer::wants() const { return all_occurrences; }
+OccurrenceMask Tracer::wants() const { return all_occurrences | mask_of(OccurrenceKind::held_up); }
 
 void Tracer::begin(const Scenario& scenario, const World& world) {
   world_ = &world;
@@ -91,6 +91,10 @@ void Tracer::see(const Occurrence& seen, const World& world) {
       return sent(seen);
     case OccurrenceKind::stated:
       return stated(seen);
+    case OccurrenceKind::held_up:
+      if (const std::size_t message = find(messages_, {seen.message}); message != none)
+        run_.messages[message].due[0] = seen.at;
+      return;
     case OccurrenceKind::dropped:
       return dropped(seen);
     case OccurrenceKind::crashed:

@@ -19,7 +19,7 @@ constexpr std::array unmodelled{
                "the policy picks the server for every request"},
     Unmodelled{"maxconn fullconn rate-limit", "only the limits of servers are modelled"},
     Unmodelled{"http-reuse option:http-server-close option:httpclose option:http-keep-alive",
-               "opening a connection costs no time"},
+               "each request opens a connection to its server, unless you set keepalive"},
     Unmodelled{"timeout:client timeout:tunnel option:abortonclose", "clients never go idle"},
     Unmodelled{"option:httpchk option:tcp-check option:mysql-check option:pgsql-check "
                "option:redis-check option:external-check",

@@ -271,12 +271,17 @@ void read_upstream_line(const Directive& line, Draft& draft) {
                   key == "$binary_remote_addr" ? "address"
                   : key == "$uri"              ? "path"
                                                : nullptr);
+  } else if (name == "keepalive") {
+    draft.take(
+        line, "keepalive",
+        std::to_string(std::min<std::uint64_t>(draft.number(line, line.word(1)), 1'000'000)));
+    draft.note(line, Fate::approximated,
+               "for each server, and as if the location asked for HTTP/1.1");
   } else if (name == "zone") {
     draft.note(line, Fate::taken, "the workers share their counts");
   } else if (!draft.note_typo(line, name, "server least_conn random hash ip_hash")) {
-    draft.note(
-        line, Fate::ignored,
-        name.starts_with("keepalive") ? "opening a connection costs no time" : "not modelled");
+    draft.note(line, Fate::ignored,
+               name.starts_with("keepalive") ? "an idle connection stays open" : "not modelled");
   }
 }
 

@@ -49,7 +49,7 @@ class Case:
     backups: int = 0
     disabled: int = 0  # This server is switched off in the configuration.
     workers: int = 8
-    fault: str = ""  # "kill", "freeze", "lose" (the machine) or "503".
+    fault: str = ""  # "kill", "freeze", "lose" (the machine), "503", or the loss of packets: "2%".
     victims: tuple = (2,)
     begins: float = 4.0
     lasts: float = 0.0
@@ -106,6 +106,13 @@ def load(product, name, directives, rate, **rest):
                 ("failed", "slow", "mean"), workers=1, **rest)
 
 
+def lossy(product, loss, name, directives):
+    """The packets to all back ends are lost at random. Near 1 %, p99 is a coin toss."""
+    return Case(f"{product}: {loss} loss{name}", product, directives, poisson(100, 28, 0.001),
+                ("failed", "slow", "p99"), fault=loss, victims=(1, 2, 3, 4), begins=2,
+                lasts=60, trials=4, step=0)
+
+
 def pinned(name, directives, max_age=0):
     """Twelve clients that keep their connections while a server restarts."""
     return Case(f"haproxy: mode tcp, {name}", "haproxy",
@@ -140,6 +147,14 @@ CASES = [
           "hash $http_key consistent; default-server max_fails=0; "
           "proxy_next_upstream error timeout http_503; proxy_next_upstream_tries 2",
           more=("shares",)),
+
+    lossy("nginx", "0.7%", "", ""),
+    lossy("nginx", "5%", "", ""),
+    lossy("nginx", "5%", ", proxy_connect_timeout 500ms",
+          "proxy_connect_timeout 500ms; default-server max_fails=0"),
+    lossy("haproxy", "2%", "", ""),
+    lossy("haproxy", "5%", ", timeout connect 500ms, no retries",
+          "timeout connect 500ms; retries 0"),
 
     haproxy("killed, inter 1s fall 5 rise 4", "kill", 8, "retries 0", 1, 5, 4),
     haproxy("killed, fastinter and downinter", "kill", 8,

@@ -16,14 +16,16 @@ import tempfile
 import zlib
 
 sys.dont_write_bytecode = True
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[3] / "support"))
 import real  # noqa: E402
 from cases import CASES, KNOWN_MISSES, PORT, SLOW  # noqa: E402
 
 RECORD = pathlib.Path(__file__).with_name("recorded.json")
 PAGE = pathlib.Path(__file__).resolve().parents[4] / "results/products.md"
 SKIPPED = 77
-# Two requests, or the time in which two arrive. The mean latency has only the relative tolerance.
-SLACK = {"failed": 2, "slow": 2, "out": 0.05, "back": 0.05, "used again": 0.05, "mean": 0}
+# Two requests, or the time in which two arrive. Latencies have only the relative tolerance.
+SLACK = {"failed": 2, "slow": 2, "out": 0.05, "back": 0.05, "used again": 0.05, "mean": 0,
+         "p99": 0}
 
 
 def seconds(value):
@@ -65,6 +67,8 @@ def scenario(case, trial, options):
     victims = {"nodes": [n + 1 for n in case.victims]}
     fault = {"kill": {"crash": {**victims, "refuse": True}}, "freeze": {"pause": victims},
              "lose": {"crash": victims}}
+    if case.fault.endswith("%"):
+        fault[case.fault] = {"loss": {"rate": case.fault, "to": victims["nodes"]}}
     return {"name": "products", "seed": 1 + trial, "network": {"latency": "100us"},
             "duration": seconds(case.requests(trial)[-1][0] + 20), "nodes": nodes,
             "faults": [{"at": seconds(begin), **fault[case.fault], **period}]
@@ -113,6 +117,8 @@ def figure(name, case, trial, answers, health):
         return sum(latency > SLOW for _, latency, _ in served)
     if name == "mean":
         return statistics.fmean(latency for _, latency, _ in served)
+    if name == "p99":
+        return sorted(latency for _, latency, _ in served)[len(served) * 99 // 100]
     if name == "used again":
         return next((at - end for at, _, server in served if server == victim and at > end), None)
     since = begin if name == "out" else end
@@ -131,8 +137,11 @@ def mean(values):
 
 
 def figures(case, trials):
+    """The means of the trials, but a percentile of all their requests."""
+    pooled = [([answer for trial in trials for answer in trial[0]], [])]
     return {name: mean([figure(name, case, number, *trial[:2])
-                        for number, trial in enumerate(trials)]) for name in case.figures}
+                        for number, trial in enumerate(pooled if name == "p99" else trials)])
+            for name in case.figures}
 
 
 def agrees(name, measured, simulated):
@@ -195,7 +204,7 @@ def show(name, value):
         return value[:24]
     if name == "shares":
         return " ".join(f"{share:.0f}" for share in value) + " %"
-    if name == "mean":
+    if name in ("mean", "p99"):
         return f"{1000 * value:.0f} ms"
     return f"{round(value, 1):g}" if name in ("failed", "slow") else f"{value:.2f} s"
 

@@ -9,13 +9,13 @@ import pathlib
 import re
 import signal
 import socket
-import struct
 import subprocess
 import tempfile
 import time
 import traceback
 
 from cases import CASES, PORT
+from packet_filter import drop_packets
 
 TOOLS = pathlib.Path(__file__).resolve().parents[4] / "build/tools/proxies"
 ENVIRONMENT = {"LD_LIBRARY_PATH": str(TOOLS)}
@@ -114,13 +114,12 @@ class BackEnd:
             peer.close()
 
 
-def fall_silent(back_ends):
-    """Acts as a lost machine: a filter of one instruction, "return 0", drops every new packet."""
-    program = ctypes.create_string_buffer(struct.pack("HBBI", 6, 0, 0, 0))
+def lose_packets(back_ends, fault):
+    """Acts as a lossy network or as a lost machine. New connections inherit the filter."""
     for each in back_ends:
-        each.listener.setsockopt(socket.SOL_SOCKET, 26,  # SO_ATTACH_FILTER
-                                 struct.pack("HP", 1, ctypes.addressof(program)))
-    signal.raise_signal(signal.SIGSTOP)
+        drop_packets(each.listener, 1 if fault == "lose" else float(fault[:-1]) / 100)
+    if fault == "lose":
+        signal.raise_signal(signal.SIGSTOP)
 
 
 def receive(peer):
@@ -137,7 +136,7 @@ def die_with_parent():
 
 def fork_back_ends(stack, case, trial, numbers, stopped=False):
     """Returns the process of these back ends. SIGUSR1 turns their 503s on and off, and SIGUSR2
-    makes them fall silent."""
+    makes them lose packets."""
     if process := os.fork():
         stack.callback(os.waitpid, process, 0)
         stack.callback(os.kill, process, signal.SIGKILL)
@@ -150,7 +149,7 @@ def fork_back_ends(stack, case, trial, numbers, stopped=False):
         loop.add_signal_handler(signal.SIGUSR1,
                                 lambda: setattr(BackEnd, "failing", not BackEnd.failing))
         back_ends = [BackEnd(loop, number, case.host(trial, number), case) for number in numbers]
-        loop.add_signal_handler(signal.SIGUSR2, fall_silent, back_ends)
+        loop.add_signal_handler(signal.SIGUSR2, lose_packets, back_ends, case.fault)
         loop.run_forever()
     except OSError:
         traceback.print_exc()
@@ -281,7 +280,7 @@ def run(index, trial):
             begin, end = case.period(trial)
             first, last = {"kill": (signal.SIGKILL, signal.SIGCONT), "503": (signal.SIGUSR1,) * 2,
                            "freeze": (signal.SIGSTOP, signal.SIGCONT),
-                           "lose": (signal.SIGUSR2, signal.SIGCONT)}[case.fault]
+                           }.get(case.fault, (signal.SIGUSR2, signal.SIGCONT))
             driver.at(begin, os.kill, victim, first)
             if case.fault == "lose":
                 driver.at(end - 0.03, os.kill, victim, signal.SIGKILL)  # Frees the address.

@@ -1,0 +1,435 @@
+#include "sim/kernel/tcp.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "sim/base/assert.h"
+
+namespace ballast {
+namespace {
+
+using Kind = Tcp::Packet::Kind;
+
+// Linux's defaults, from tcp(7) and ip-sysctl.rst.
+constexpr Duration min_timeout{208'000'000};      // TCP_RTO_MIN, and two ticks of its timer
+constexpr Duration max_timeout{120'000'000'000};  // TCP_RTO_MAX
+constexpr Duration syn_timeout{1'000'000'000};
+constexpr std::uint32_t syn_linear_timeouts = 4;       // since Linux 6.5
+constexpr Duration max_connect_time{131'000'000'000};  // follows from tcp_syn_retries
+constexpr std::uint32_t orphan_retries = 8;
+
+Duration doubled(Duration timeout, std::uint32_t times) {
+  return std::min(timeout * (std::int64_t{1} << std::min(times, 10U)), max_timeout);
+}
+
+}  // namespace
+
+Tcp::Connection* Tcp::find(ConnectionId id) {
+  const std::uint32_t* slot = slots_.find(id);
+  return slot == nullptr ? nullptr : &connections_[*slot];
+}
+
+// --- Processes -----------------------------------------------------------------------------------
+
+ConnectionId Tcp::connect(NodeId self, NodeId peer, Duration timeout) {
+  if (!joins(self, peer)) return {};
+  const ConnectionId id = last_id_ = last_id_.next();
+  SIM_ASSERT(id, "a run has fewer than 2^32 connections");
+  Connection& connection = connections_[slots_[id] = connections_.acquire()] = {};
+  connection.flows[0].path = {id, self, peer};
+  connection.flows[1].path = {id, peer, self};
+  connection.connect_timeout =
+      std::min(timeout > Duration{} ? timeout : timeout_, max_connect_time);
+  for (const NodeId node : {self, peer}) by_node_[node.value].insert(id);
+  return id;
+}
+
+void Tcp::close(NodeId self, ConnectionId connection) {
+  if (by_node_[self.value].contains(connection)) closings_.emplace_back(self, connection);
+}
+
+void Tcp::reconnect(NodeId self, NodeId peer) {
+  if (const ConnectionId* id = shared_.find(key_of(self, peer))) close(self, *id);
+}
+
+std::optional<Duration> Tcp::connect_time(ConnectionId connection) const {
+  const std::uint32_t* slot = slots_.find(connection);
+  return slot == nullptr ? std::nullopt : connections_[*slot].handshake;
+}
+
+void Tcp::finish_step(Host& host) {
+  for (const auto& [node, id] : closings_) {
+    if (Connection* connection = find(id)) shut(host, *connection, connection->flow_of(node));
+  }
+  closings_.clear();
+}
+
+std::optional<Time> Tcp::write(Host& host, Path path, const Write& write) {
+  if (!path.connection) {
+    ConnectionId& shared = shared_[key_of(path.from, path.to)];
+    if (!shared) find(shared = connect(path.from, path.to, {}))->is_shared = true;
+    path.connection = shared;
+  }
+  Connection* connection = find(path.connection);
+  if (connection == nullptr) return std::nullopt;
+  Flow& flow = connection->flow_of(path.from);
+  if (flow.state > State::open || flow.path.from != path.from || flow.path.to != path.to)
+    return std::nullopt;
+  if (!connection->is_shared && &flow == connection->flows.data())
+    connection->last_request = host.error_about(write);
+  if (flow.state == State::idle) {
+    flow.state = State::connecting;
+    flow.is_held = true;
+    connection->dialled = host.now();
+    flow.gives_up = saturating_add(host.now(), connection->connect_timeout);
+    signal(host, flow, Kind::syn);
+    set_timer(host, *connection, flow, host.now());
+  }
+  append(host, *connection, flow, write);
+  if (flow.waiting.empty() && connection->flow_of(path.to).state == State::open)
+    flow.segments.back().announced = flow.last_arrival;
+  return flow.segments.back().announced;
+}
+
+// --- Sending -------------------------------------------------------------------------------------
+
+void Tcp::append(Host& host, Connection& connection, Flow& flow, const Write& write) {
+  flow.segments.push_back({write});
+  ++segments_;
+  if (flow.is_held) {
+    flow.waiting.insert(flow.end() - 1);
+  } else {
+    transmit(host, connection, flow, flow.end() - 1);
+  }
+}
+
+// Returns whether the packet is on its way. A packet that overtook another would wait for it, so it
+// arrives just after it.
+bool Tcp::send(Host& host, Flow& flow, Packet packet, const Passage& passage) {
+  if (!passage.arrives) return false;
+  flow.last_arrival = std::max(*passage.arrives, saturating_add(flow.last_arrival, {1}));
+  host.schedule(flow.last_arrival, packet);
+  return true;
+}
+
+bool Tcp::signal(Host& host, Flow& flow, Kind kind) {
+  return send(host, flow, {kind, flow.path}, host.carry(flow.path, nullptr));
+}
+
+void Tcp::transmit(Host& host, Connection& connection, Flow& flow, std::uint64_t sequence) {
+  Segment& segment = flow[sequence];
+  if (segment.write.was_sent) host.note_retransmission(flow.path);
+  const Passage passage =
+      host.carry(flow.path, segment.write.message == 0 ? nullptr : &segment.write);
+  segment.write.was_sent = true;
+  segment.left = passage.leaves;
+  segment.serial = ++flow.serials;
+  flow.waiting.erase(sequence);
+  if (!send(host, flow, {Kind::data, flow.path, sequence, segment.serial}, passage))
+    lose(host, connection, flow, sequence);
+  // In place of congestion control, a flow that has filled a queue sends as fast as that drains.
+  if (passage.is_blocked) {
+    flow.is_held = true;
+    segment.serial = 0;
+  }
+}
+
+void Tcp::lose(Host& host, Connection& connection, Flow& flow, std::uint64_t sequence) {
+  if (sequence < flow.next || sequence >= flow.end()) return;
+  flow.waiting.insert(sequence);
+  set_timer(host, connection, flow, flow[sequence].left);
+}
+
+// An acknowledgement shows that the segments before its own are lost (RACK, RFC 8985). So a busy
+// connection repairs a loss within a round trip, and only its last segments wait for the timer.
+void Tcp::resume(Host& host, Connection& connection, Flow& flow, std::uint64_t serial) {
+  flow.stop_timer();
+  flow.is_held = false;
+  for (auto at = flow.waiting.begin(); at != flow.waiting.end() && !flow.is_held;) {
+    const std::uint64_t sequence = *at++;
+    if (flow[sequence].serial <= serial) transmit(host, connection, flow, sequence);
+  }
+  if (!flow.waiting.empty()) set_timer(host, connection, flow, host.now());
+}
+
+// --- The timer (RFC 6298) ------------------------------------------------------------------------
+
+void Tcp::Flow::stop_timer() {
+  due = gives_up = Time::max();
+  timeouts = 0;
+  has_probed = false;
+}
+
+// Leaves a timer that is set already as it is.
+void Tcp::set_timer(Host& host, Connection& connection, Flow& flow, Time from) {
+  if (flow.due != Time::max() || flow.state == State::gone) return;
+  const Duration wait =
+      flow.state == State::connecting
+          ? doubled(syn_timeout, flow.timeouts - std::min(flow.timeouts, syn_linear_timeouts))
+          : doubled(min_timeout + connection.round_trip, flow.timeouts);
+  flow.due = std::max(std::min(saturating_add(from, wait), flow.gives_up), host.now());
+  host.schedule(flow.due, {Kind::timer, flow.path});
+}
+
+void Tcp::expire(Host& host, Connection& connection, Flow& flow) {
+  const bool connects = flow.state == State::connecting;
+  if (host.now() >= flow.gives_up ||
+      (flow.state == State::closed && flow.timeouts >= orphan_retries))
+    return fail(host, connection, flow,
+                connects ? ConnectionFailure::unreachable : ConnectionFailure::reset);
+  flow.due = Time::max();
+  // A lone segment first gets a tail loss probe (RFC 8985), which is no timeout.
+  if (connects || flow.end() - flow.next != 1 || std::exchange(flow.has_probed, true)) {
+    ++flow.timeouts;
+    flow.is_held = flow.has_probed = true;
+    if (flow.gives_up == Time::max()) flow.gives_up = saturating_add(host.now(), timeout_);
+  }
+  retransmit(host, connection, flow);
+  set_timer(host, connection, flow, host.now());
+}
+
+// If only an acknowledgement is missing, the packet repeats data that the receiver has.
+void Tcp::retransmit(Host& host, Connection& connection, Flow& flow) {
+  const bool connects = flow.state == State::connecting;
+  if (!connects && !flow.waiting.empty() && flow[*flow.waiting.begin()].write.was_sent) {
+    transmit(host, connection, flow, *flow.waiting.begin());
+    return;
+  }
+  host.note_retransmission(flow.path);
+  constexpr std::uint64_t no_segment = ~std::uint64_t{0};
+  send(host, flow, {connects ? Kind::syn : Kind::data, flow.path, no_segment, ++flow.serials},
+       host.carry(flow.path, nullptr));
+}
+
+// --- Receiving -----------------------------------------------------------------------------------
+
+void Tcp::handle(Host& host, const Packet& packet, bool is_cut) {
+  Connection* found = find(packet.path.connection);
+  if (found == nullptr) return;
+  Connection& connection = *found;
+  Flow& sender = connection.flow_of(packet.path.from);
+  Flow& receiver = connection.flow_of(packet.path.to);
+  const Machine machine = host.machine(packet.path.to);
+  if (packet.kind != Kind::timer && (is_cut || machine == Machine::off)) {
+    if (packet.kind == Kind::data) lose(host, connection, sender, packet.sequence);
+    return;
+  }
+  switch (packet.kind) {
+    case Kind::timer:
+      if (sender.due == host.now()) expire(host, connection, sender);
+      break;
+    case Kind::syn:
+      if (sender.state != State::connecting) break;
+      signal(host, receiver, machine == Machine::listening ? Kind::syn_ack : Kind::reset);
+      break;
+    case Kind::syn_ack:
+      if (receiver.state == State::connecting) establish(host, connection);
+      break;
+    case Kind::data:
+      receive(host, connection, packet);
+      break;
+    case Kind::ack:
+      if (receiver.state != State::gone) resume(host, connection, receiver, packet.serial);
+      break;
+    case Kind::reset:
+      fail(host, connection, receiver,
+           receiver.state == State::connecting ? ConnectionFailure::refused
+                                               : ConnectionFailure::reset);
+      break;
+  }
+  erase_if_gone(host, connection);
+}
+
+void Tcp::establish(Host& host, Connection& connection) {
+  auto& [opener, acceptor] = connection.flows;
+  connection.handshake = host.now() - connection.dialled;
+  if (opener.timeouts == 0) connection.round_trip = *connection.handshake;  // Karn's rule
+  ++handshakes_;
+  opener.state = State::open;
+  acceptor.state = host.machine(opener.path.to) == Machine::listening ? State::open : State::gone;
+  resume(host, connection, opener, 0);
+  if (!connection.is_shared || acceptor.state != State::open) return;
+  // As RPC libraries do, the node drops a connection that its peer has replaced. If both have
+  // connected, each keeps its own, and the node now knows that the peer can be reached.
+  const std::uint64_t key = key_of(acceptor.path.from, acceptor.path.to);
+  if (const ConnectionId* id = shared_.find(key)) {
+    Connection& old = *find(*id);
+    if (old.flow_of(acceptor.path.to).state <= State::open) {
+      Flow& own = old.flow_of(acceptor.path.from);
+      if (own.timeouts > 0) retransmit(host, old, own);
+      return;
+    }
+    reset(host, *id);
+  }
+  shared_[key] = acceptor.path.connection;
+}
+
+void Tcp::receive(Host& host, Connection& connection, const Packet& packet) {
+  Flow& sender = connection.flow_of(packet.path.from);
+  Flow& receiver = connection.flow_of(packet.path.to);
+  if (receiver.state != State::open) {
+    leave(receiver, State::gone);
+    signal(host, receiver, Kind::reset);
+    return lose(host, connection, sender, packet.sequence);
+  }
+  // Data carries an acknowledgement too.
+  if (receiver.waiting.empty() && !receiver.is_held) receiver.stop_timer();
+  const std::optional<Time> acknowledged = host.carry(receiver.path, nullptr).arrives;
+  if (packet.sequence >= sender.next && packet.sequence < sender.end()) {
+    Segment& segment = sender[packet.sequence];
+    segment.has_arrived = true;
+    if (acknowledged) {
+      const Duration sample = std::min(*acknowledged - segment.left, max_timeout);
+      connection.round_trip += (sample - connection.round_trip) / 8;
+    }
+    if (!deliver(host, sender)) {
+      leave(sender, State::gone);
+      return fail(host, connection, receiver, ConnectionFailure::reset);
+    }
+  }
+  if (!acknowledged) {
+    set_timer(host, connection, sender, host.now());
+  } else if (sender.due != Time::max()) {
+    host.schedule(*acknowledged, {Kind::ack, receiver.path, 0, packet.serial});
+  }
+}
+
+// Delivers the segments before the first gap. Returns false at the end of the stream.
+bool Tcp::deliver(Host& host, Flow& flow) {
+  for (; flow.next < flow.end() && flow[flow.next].has_arrived; ++flow.next, --segments_) {
+    const Segment& segment = flow[flow.next];
+    if (segment.write.message == 0) return false;
+    host.deliver(flow.path, segment.write, segment.announced != host.now());
+  }
+  if (const std::uint64_t done = flow.next - flow.first; 2 * done >= flow.segments.size()) {
+    flow.segments.erase(flow.segments.begin(),
+                        flow.segments.begin() + static_cast<std::ptrdiff_t>(done));
+    flow.first = flow.next;
+  }
+  return true;
+}
+
+// --- Endings -------------------------------------------------------------------------------------
+
+// Takes an end away from its process.
+void Tcp::leave(Flow& flow, State state) {
+  flow.state = state;
+  if (state == State::gone) flow.stop_timer();
+  const std::uint64_t key = key_of(flow.path.from, flow.path.to);
+  const ConnectionId* shared = shared_.find(key);
+  if (shared != nullptr && *shared == flow.path.connection) shared_.take(key);
+}
+
+// May erase the connection.
+void Tcp::shut(Host& host, Connection& connection, Flow& flow) {
+  if (flow.state == State::open) {
+    leave(flow, State::closed);
+    append(host, connection, flow, {});
+  } else if (flow.state < State::open && &flow == connection.flows.data()) {
+    leave(flow, State::gone);
+    erase_if_gone(host, connection);
+  }
+}
+
+// A connection that was never established reports each of its writes, because none has left.
+void Tcp::fail(Host& host, Connection& connection, Flow& flow, ConnectionFailure failure) {
+  const auto report = [&](const ConnectionError& about) {
+    host.report(flow.path.from,
+                {failure, flow.path.to, about.request, about.ticket, flow.path.connection});
+  };
+  if (flow.state == State::connecting) {
+    for (const Segment& segment : flow.segments) report(host.error_about(segment.write));
+  } else if (flow.state == State::open &&
+             (connection.is_shared || &flow == connection.flows.data())) {
+    report(connection.last_request);
+  }
+  leave(flow, State::gone);
+  drop_from(host, flow, flow.next,
+            failure == ConnectionFailure::refused ? DropReason::down : DropReason::closed);
+}
+
+void Tcp::drop_from(Host& host, Flow& flow, std::uint64_t sequence, DropReason reason) {
+  for (std::uint64_t each = sequence; each < flow.end(); ++each, --segments_) {
+    if (flow[each].write.message != 0) host.drop(flow.path, flow[each].write, reason);
+  }
+  flow.segments.resize(sequence - flow.first);
+  flow.waiting.clear();
+}
+
+void Tcp::erase_if_gone(Host& host, Connection& connection) {
+  const auto& [opener, acceptor] = connection.flows;
+  if (opener.state != State::gone ||
+      (acceptor.state != State::gone && acceptor.state != State::idle))
+    return;
+  const ConnectionId id = opener.path.connection;
+  for (Flow& flow : connection.flows) {
+    drop_from(host, flow, flow.next, DropReason::closed);
+    by_node_[flow.path.from.value].erase(id);
+  }
+  connections_.release(*slots_.take(id));
+}
+
+void Tcp::kill(Host& host, NodeId node) {
+  for (const ConnectionId id : by_node_[node.value]) close(node, id);
+  finish_step(host);
+}
+
+// The segments that have left the machine still arrive.
+void Tcp::lose_power(Host& host, NodeId node) {
+  for (const ConnectionId id : std::set(by_node_[node.value])) {
+    Connection& connection = *find(id);
+    Flow& flow = connection.flow_of(node);
+    if (flow.state == State::idle && &flow != connection.flows.data()) continue;
+    std::uint64_t kept = flow.next;
+    while (kept < flow.end() && !flow.waiting.contains(kept) && flow[kept].left <= host.now())
+      ++kept;
+    drop_from(host, flow, kept, DropReason::closed);
+    flow.last_arrival = std::min(flow.last_arrival, host.now());
+    leave(flow, State::gone);
+    erase_if_gone(host, connection);
+  }
+}
+
+void Tcp::reset(Host& host, ConnectionId connection) {
+  Connection& found = *find(connection);
+  for (Flow& flow : found.flows) fail(host, found, flow, ConnectionFailure::reset);
+  erase_if_gone(host, found);
+}
+
+// --- Inspection ----------------------------------------------------------------------------------
+
+bool Tcp::Connection::is_open_on(const LinkSet& links) const {
+  const auto [id, a, b] = flows[0].path;
+  return (flows[0].state == State::open || flows[1].state == State::open) &&
+         (links.contains(a, b) || links.contains(b, a));
+}
+
+bool Tcp::has_open(const LinkSet& links) const {
+  return std::any_of(slots_.begin(), slots_.end(),
+                     [&](const auto& each) { return connections_[each.second].is_open_on(links); });
+}
+
+std::vector<Tcp::Path> Tcp::open_on(const LinkSet& links, bool busiest) const {
+  std::vector<Path> open;
+  std::vector<Path> busy;
+  for (const auto& [id, slot] : slots_) {
+    if (!connections_[slot].is_open_on(links)) continue;
+    const auto& [a, b] = connections_[slot].flows;
+    open.push_back(a.path);
+    if (a.state == b.state && (a.next < a.end() || b.next < b.end())) busy.push_back(a.path);
+  }
+  return busiest && !busy.empty() ? busy : open;
+}
+
+Time Tcp::resumes_at(const NodeSet& among) const {
+  Time last;
+  for (const auto& [id, slot] : slots_) {
+    for (const Flow& flow : connections_[slot].flows) {
+      if (!among.contains(flow.path.from) || !among.contains(flow.path.to)) continue;
+      last = std::max({last, flow.last_arrival, flow.due == Time::max() ? Time{} : flow.due});
+    }
+  }
+  return last;
+}
+
+}  // namespace ballast

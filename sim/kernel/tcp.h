@@ -1,0 +1,201 @@
+// TCP as Linux runs it, without congestion control and flow control. The connections belong to the
+// machines, so they go on while a process is frozen or after it is killed. A segment is one write,
+// whatever it holds. See sim/decisions/0023-one-tcp.md; tests/kernel/linux holds it to Linux.
+//
+// The model knows at once what becomes of a packet. So it sets a timer only after a loss, and
+// schedules an acknowledgement only if that changes something.
+#pragma once
+
+#include <array>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "sim/base/hash_map.h"
+#include "sim/kernel/network.h"
+#include "sim/protocol/host/payload.h"
+#include "sim/protocol/host/sockets.h"
+
+namespace ballast {
+
+// All connections of a world. A value.
+//
+// Invariants:
+//   - Each write is given to Host::deliver() or Host::drop() once, and a flow delivers in order.
+//   - A flow with waiting segments has its timer set, unless its end is gone.
+//   - A connection exists until both its ends are gone.
+class Tcp final : public Sockets {
+ public:
+  struct Write {
+    PayloadRef payload;
+    std::uint64_t message = 0;  // 0 for the end of the stream (FIN)
+    EventId cause;
+    Time at;
+    std::uint64_t damage = 0;  // see Delivery
+    bool was_sent = false;
+  };
+  // One direction of a connection.
+  struct Path {
+    ConnectionId connection;
+    NodeId from;
+    NodeId to;
+  };
+  // A packet on its path, or the timer of that path.
+  struct Packet {
+    enum class Kind : std::uint8_t { syn, syn_ack, data, ack, reset, timer };
+    Kind kind = Kind::data;
+    Path path;
+    std::uint64_t sequence = 0;  // of the segment
+    std::uint64_t serial = 0;    // of the segment's transmission; an `ack` repeats it
+  };
+  struct Passage {
+    Time leaves;                  // the sender's NIC
+    std::optional<Time> arrives;  // nothing if the packet is lost
+    bool is_blocked = false;      // a full queue has dropped it
+  };
+  enum class Machine : std::uint8_t { listening, refusing, off };
+
+  // The world around the connections. None of these functions calls back.
+  class Host {
+   public:
+    virtual Time now() const = 0;
+    virtual Machine machine(NodeId node) const = 0;
+    // Sends a packet over the links. `write` is null if the packet has no data.
+    virtual Passage carry(Path path, Write* write) = 0;
+    // Arranges a call of handle().
+    virtual void schedule(Time at, const Packet& packet) = 0;
+    // `is_late`: at another time than write() has returned.
+    virtual void deliver(Path path, const Write& write, bool is_late) = 0;
+    virtual void drop(Path path, const Write& write, DropReason reason) = 0;
+    virtual void report(NodeId node, const ConnectionError& error) = 0;
+    virtual void note_retransmission(Path path) = 0;
+    // The request that a write is, as the fields of an error.
+    virtual ConnectionError error_about(const Write& write) = 0;
+
+   protected:
+    ~Host() = default;
+  };
+
+  Tcp() = default;
+  // `links` has both directions of each pair. A connection is reset after retransmitting in vain
+  // for `timeout`.
+  Tcp(LinkSet links, std::uint32_t nodes, Duration timeout)
+      : links_(std::move(links)), timeout_(timeout), by_node_(nodes + 1) {}
+
+  bool is_used() const { return !links_.empty(); }
+  bool joins(NodeId a, NodeId b) const { return is_used() && links_.contains(a, b); }
+
+  // --- Processes ---
+  ConnectionId connect(NodeId self, NodeId peer, Duration timeout) override;
+  void close(NodeId self, ConnectionId connection) override;
+  void reconnect(NodeId self, NodeId peer) override;
+  std::optional<Duration> connect_time(ConnectionId connection) const override;
+  // Carries out the closings of a step.
+  void finish_step(Host& host);
+  // Writes to a connection, or to the shared one if the path names none. Returns when the write is
+  // due, or Time::max() if that is not known yet. Returns nothing, and does not take the write, if
+  // the connection has ended.
+  std::optional<Time> write(Host& host, Path path, const Write& write);
+
+  // --- Events and faults ---
+  // `is_cut`: the link was cut while the packet was on its way.
+  void handle(Host& host, const Packet& packet, bool is_cut);
+  // Closes the connections of a process that has ended.
+  void kill(Host& host, NodeId node);
+  // Forgets the connections of a machine, and tells nobody.
+  void lose_power(Host& host, NodeId node);
+  // Ends a connection at both ends at once, and drops all that is on its way.
+  void reset(Host& host, ConnectionId connection);
+
+  // --- Inspection ---
+  // The open connections on these links. If `busiest` and some have data on its way,
+  // only those.
+  std::vector<Path> open_on(const LinkSet& links, bool busiest) const;
+  bool has_open(const LinkSet& links) const;
+  // When each connection among these nodes will have retransmitted and delivered what it has sent.
+  Time resumes_at(const NodeSet& among) const;
+  std::uint64_t handshakes() const { return handshakes_; }
+  std::uint64_t bytes_held() const { return slots_.size() * 800 + segments_ * 128; }
+
+ private:
+  //   idle    before the handshake     closed  the process has closed it, and the machine still
+  //   sends gone    the machine has forgotten it
+  enum class State : std::uint8_t { idle, connecting, open, closed, gone };
+  struct Segment {
+    Write write;
+    std::uint64_t serial = 0;  // of its last transmission; 0 if any acknowledgement may release it
+    Time left = {};
+    Time announced = Time::max();
+    bool has_arrived = false;
+  };
+  // An end of a connection, and the data that it sends.
+  struct Flow {
+    Path path;
+    State state = State::idle;
+    std::vector<Segment> segments;  // from `first` on
+    std::uint64_t first = 0;
+    std::uint64_t next = 0;           // the first one that is not delivered
+    std::set<std::uint64_t> waiting;  // those that are lost or were not sent yet
+    std::uint64_t serials = 0;
+    Time last_arrival;
+    bool is_held = false;  // new segments wait for an acknowledgement
+    // Since the last acknowledgement:
+    Time due = Time::max();
+    Time gives_up = Time::max();
+    std::uint32_t timeouts = 0;
+    bool has_probed = false;
+
+    std::uint64_t end() const { return first + segments.size(); }
+    Segment& operator[](std::uint64_t sequence) { return segments[sequence - first]; }
+    void stop_timer();
+  };
+  struct Connection {
+    std::array<Flow, 2> flows;  // the first has connected, and the second has accepted
+    bool is_shared = false;
+    Duration connect_timeout;
+    Time dialled;
+    std::optional<Duration> handshake;
+    Duration round_trip;  // smoothed
+    ConnectionError last_request;
+
+    bool is_open_on(const LinkSet& links) const;
+    Flow& flow_of(NodeId node) { return flows[flows[0].path.from == node ? 0 : 1]; }
+  };
+
+  Connection* find(ConnectionId id);
+  static std::uint64_t key_of(NodeId from, NodeId to) {
+    return std::uint64_t{from.value} << 32 | to.value;
+  }
+
+  static bool send(Host& host, Flow& flow, Packet packet, const Passage& passage);
+  static bool signal(Host& host, Flow& flow, Packet::Kind kind);
+  static void transmit(Host& host, Connection& connection, Flow& flow, std::uint64_t sequence);
+  static void lose(Host& host, Connection& connection, Flow& flow, std::uint64_t sequence);
+  static void set_timer(Host& host, Connection& connection, Flow& flow, Time from);
+  static void retransmit(Host& host, Connection& connection, Flow& flow);
+  static void resume(Host& host, Connection& connection, Flow& flow, std::uint64_t serial);
+  void append(Host& host, Connection& connection, Flow& flow, const Write& write);
+  void expire(Host& host, Connection& connection, Flow& flow);
+  void establish(Host& host, Connection& connection);
+  void receive(Host& host, Connection& connection, const Packet& packet);
+  bool deliver(Host& host, Flow& flow);
+
+  void shut(Host& host, Connection& connection, Flow& flow);
+  void fail(Host& host, Connection& connection, Flow& flow, ConnectionFailure failure);
+  void leave(Flow& flow, State state);
+  void drop_from(Host& host, Flow& flow, std::uint64_t sequence, DropReason reason);
+  void erase_if_gone(Host& host, Connection& connection);
+
+  LinkSet links_;
+  Duration timeout_;
+  ConnectionId last_id_;
+  Slab<Connection> connections_;
+  HashMap<ConnectionId, std::uint32_t> slots_;
+  std::vector<std::set<ConnectionId>> by_node_;
+  HashMap<std::uint64_t, ConnectionId> shared_;  // by sender and receiver
+  std::vector<std::pair<NodeId, ConnectionId>> closings_;
+  std::uint64_t handshakes_ = 0;
+  std::uint64_t segments_ = 0;  // that are neither delivered nor dropped
+};
+
+}  // namespace ballast
