@@ -68,6 +68,16 @@ StateMachine& StateMachine::operator=(const StateMachine& other) {
 StateMachine& StateMachine::operator=(StateMachine&&) noexcept = default;
 StateMachine::~StateMachine() = default;
 bool StateMachine::operator==(const StateMachine&) const = default;
+std::uint64_t StateMachine::value_count() const {
+  std::uint64_t count = 0;
+  if (const auto* registers = std::get_if<Registers>(&content_)) {
+    for (const auto& [key, value] : registers->values) count += value != 0;
+  } else if (const auto* queues = std::get_if<Queues>(&content_)) {
+    for (const auto& [key, items] : queues->items) count += items.size();
+  }
+  return count;
+}
+
 void fold(Fingerprint& f, const StateMachine& machine) { fold<StateMachine>(f, machine); }
 void write_json(JsonWriter& w, const StateMachine& machine) {
   write_json<StateMachine>(w, machine);

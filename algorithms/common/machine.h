@@ -85,6 +85,8 @@ class StateMachine {
 
   // The value that a read would return. Changes no session.
   std::int64_t look(std::uint64_t key) const;
+  // The client values that the machine holds; see Command::carries_value().
+  std::uint64_t value_count() const;
 
  private:
   struct Registers {

@@ -68,6 +68,10 @@ struct Row {
   std::vector<Receipt> receipts;
   BALLAST_DESCRIBE(Row, key, value, epoch, revision, receipts);
 };
+inline void fold(Fingerprint& f, const Row& row) {
+  fold_fields(f, row, Row::fields);
+  f.count_values(row.value != 0);
+}
 
 // Matches an Ack with its Replicate or Copy, across restarts of the sender.
 struct CallId {

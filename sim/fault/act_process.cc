@@ -71,6 +71,10 @@ Wake wake(const Crash& crash, FaultContext& context) {
       hold_down(context, nodes[i], crash.keep_memory,
                 {crash.refuse ? Unflushed::all : crash.unflushed, crash.torn, crash.refuse});
     }
+    if (!crash.power_loss_after) continue;
+    const Duration loss = saturating_add(Time{} + offset, *crash.power_loss_after) - Time{};
+    if (loss > passed) next = std::min(next.value_or(loss), loss);
+    if (loss == passed && !context.world.is_up(nodes[i])) context.world.crash(nodes[i]);
   }
   if (next) return *next - passed;
   return std::nullopt;

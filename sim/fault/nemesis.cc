@@ -127,6 +127,8 @@ class FamilyGenerator : FaultDraws {
     if (auto* crash = fault.action.get_if<Crash>()) {
       crash->keep_memory = context_.forgets;
       crash->refuse = refusals_.below(2) == 0 && crash->unflushed == Unflushed::lost;
+      if (crash->refuse && refusals_.below(3) == 0)
+        crash->power_loss_after = lasts / 2 + Duration{1};
     }
     if (auto* loop = fault.action.get_if<CrashLoop>()) loop->keep_memory = context_.forgets;
     if (auto* failing = fault.action.get_if<WriteError>()) failing->down = lasts;

@@ -24,6 +24,7 @@ struct Crash {
   std::vector<Duration> offsets{};
   bool keep_memory = false;
   bool refuse = false;
+  std::optional<Duration> power_loss_after{};
   static constexpr std::string_view name = "crash";
   static constexpr FaultProperties properties{.needs = FaultNeeds::nothing, .phrase = "{} crashed"};
   static constexpr std::string_view doc =
@@ -50,8 +51,15 @@ struct Crash {
       field("refuse", &Crash::refuse,
             "Whether only the process is killed, as by kill -9. Its machine then keeps all that it "
             "has written, whatever `unflushed` and `torn` say, closes its connections and refuses "
-            "new ones. Otherwise the machine loses power, and is silent.")};
-  bool leaves_model() const { return torn == Torn::undetected; }
+            "new ones. Otherwise the machine loses power, and is silent."),
+      field("power_loss_after", &Crash::power_loss_after,
+            "With `refuse`: this long after the kill, the machine loses power too, unless the node "
+            "has restarted.")
+          .at_least(1)};
+  std::string problem() const {
+    return power_loss_after && !refuse ? R"(power_loss_after needs "refuse": true)" : "";
+  }
+  bool leaves_model() const { return torn == Torn::undetected && !refuse; }
 };
 
 struct CrashAtWrite {

@@ -20,8 +20,25 @@ Time Disk::end_of_flush(const Distribution* law) const {
   return spec_.bandwidth ? saturating_add(end, spec_.bandwidth->time_of(flush_bytes_)) : end;
 }
 
+void Disk::write_in_background(Time now, std::uint64_t bytes) {
+  if (spec_.bandwidth) background_ = bytes;
+  idle_from_ = now;
+}
+
+// Returns the bytes that precede a flush that begins now.
+std::uint64_t Disk::take_background(Time now) {
+  constexpr std::uint64_t chunk = 1 << 20;
+  const Duration idle = std::max(now - std::max(idle_from_, due_), Duration{});
+  const Wide done = static_cast<Wide>(idle.ns) * spec_.bandwidth->bits_per_second / 8'000'000'000;
+  background_ -= static_cast<std::uint64_t>(std::min<Wide>(done, background_));
+  const std::uint64_t taken = std::min(background_, chunk);
+  background_ -= taken;
+  return taken;
+}
+
 Duration Disk::begin_flush(Time now, std::uint64_t bytes, const Distribution* law) {
   random_word_ = draws_.next();
+  if (background_ > 0) bytes += take_background(now);
   flush_bytes_ = bytes;
   begun_ = now;
   due_ = end_of_flush(law);

@@ -37,6 +37,9 @@ class Disk {
   void abandon(const Effects& step) { written_ += step.records; }
   // `law` is the present flush time; null while the disk lies. Returns the time for Usage::disk.
   Duration begin_flush(Time now, std::uint64_t bytes, const Distribution* law);
+  // Writes whenever the disk is idle. A flush waits for the megabyte that is being written. The
+  // data replaces any that is unfinished.
+  void write_in_background(Time now, std::uint64_t bytes);
   // Gives the flush another speed. Returns whether its end has moved.
   bool retime_flush(Time now, const Distribution* law);
   Time flush_begun() const { return begun_; }
@@ -48,7 +51,10 @@ class Disk {
   // --- Crashes. keep() and survive() choose the durable records; stop() drops the others. ---
   void keep(std::uint64_t records) { durable_ = records; }
   void survive(const Journal& journal, CrashStyle style, Stream draws);
-  void stop(const Journal& journal) { truncate(journal, durable_); }
+  void stop(const Journal& journal) {
+    truncate(journal, durable_);
+    background_ = {};
+  }
   // See Process::lose_power().
   std::string lose_power(const Journal& journal, Time monotonic, Stream draws);
 
@@ -66,6 +72,7 @@ class Disk {
  private:
   static constexpr std::uint64_t none = ~std::uint64_t{0};
 
+  std::uint64_t take_background(Time now);
   Time end_of_flush(const Distribution* law) const;
   void truncate(const Journal& journal, std::uint64_t records);
   void drop_replaced(const Journal& journal);
@@ -79,6 +86,8 @@ class Disk {
   std::uint64_t replaced_by_ = none;  // the latest record that replaces all earlier ones
   std::uint64_t unreadable_from_ = none;
   std::uint64_t truncated_from_ = none;
+  std::uint64_t background_ = 0;  // bytes that were left at idle_from_
+  Time idle_from_;
   // Of the latest flush.
   std::uint64_t random_word_ = 0;
   std::uint64_t flush_bytes_ = 0;

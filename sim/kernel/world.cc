@@ -386,7 +386,8 @@ void World::write(Node& node, NodeId id, EventId step) {
   } else if (effects_.facts.empty() && effects_.sends.empty()) {
     return;
   }
-  const std::uint64_t bytes = effects_.record_bytes + effects_.record_values * value_size_;
+  const std::uint64_t bytes = effects_.record_bytes + effects_.record_padding;
+  if (effects_.background_bytes > 0) node.disk.write_in_background(now_, effects_.background_bytes);
   if (!node.held.empty()) {
     // A step without records needs no more than the flush of the steps before it.
     if (!writes && node.flush_steps == node.held.size()) ++node.flush_steps;

@@ -111,8 +111,7 @@ class World {
   void use_tcp(LinkSet links, Duration timeout);
   // Overrides the network's random choices for single messages.
   void set_message_fates(MessageOverrides fates) { message_fates_ = std::move(fates); }
-  // The bytes of each client value in a message or a record; see Command::carries_value().
-  void set_value_size(std::uint64_t bytes) { value_size_ = bytes; }
+  void set_value_size(std::uint64_t bytes) { pools_.value_size = bytes; }
   // No link then duplicates or replays a client's request, on any hop. Nor does it repeat an
   // answer, because the client would follow a redirect twice.
   void deliver_requests_once() { delivers_once_ = true; }
@@ -537,7 +536,6 @@ class World {
   Fingerprint fingerprint_;
   Counters counters_;
   std::uint64_t bytes_journalled_ = 0;
-  std::uint64_t value_size_ = 0;
   bool has_cards_ = false;  // some node has a card with a bandwidth
   bool delivers_once_ = false;
   struct Session {

@@ -11,14 +11,15 @@ namespace ballast {
 
 std::uint64_t World::size_of(PayloadRef payload) const {
   const AnyPool& pool = pools_[payload];
-  const std::uint64_t bytes = pool.bytes_of(payload.slot);
-  if (value_size_ == 0) return bytes;
-  if (payload.type != Pools::answer_type) return bytes + pool.values_in(payload.slot) * value_size_;
+  const std::uint64_t bytes = pool.bytes_of(payload.slot) + pool.padding_of(payload.slot);
+  if (pools_.value_size == 0) return bytes;
+  if (payload.type != Pools::answer_type)
+    return bytes + pool.values_in(payload.slot) * pools_.value_size;
   const Answer& answer = static_cast<const Pool<Answer>&>(pool)[payload.slot];
   const NodeId client = answer.request.client;
   const bool has_value = answer.response.outcome == Outcome::ok && client &&
                          at(client).process->awaits_value(answer.request);
-  return bytes + (has_value ? value_size_ : 0);
+  return bytes + (has_value ? pools_.value_size : 0);
 }
 
 // Returns when the last byte of the message has left.
@@ -158,7 +159,7 @@ bool World::occupy(Node& node, NodeId id, EventId step) {
   state_early(node, id, step);
   const std::uint32_t slot = held_.acquire();
   Held& held = held_[slot];
-  std::swap(held.effects, effects_);
+  held.effects.swap_pending(effects_);
   held.step = step;
   held.state = state_;
   node.working.push(slot);
@@ -175,9 +176,9 @@ EventId World::resume_step(Node& node, NodeId id) {
   node.working.pop();
   Held& held = held_[slot];
   const EventId step = held.step;
-  std::swap(held.effects, effects_);
+  effects_.clear();
+  held.effects.swap_pending(effects_);
   node.ordered -= effects_.records > 0 || !effects_.facts.empty();
-  held.effects.clear();
   state_ = held.state;
   held_.release(slot);
   begin_event(OccurrenceKind::finished, id, step.value);

@@ -252,6 +252,15 @@ const RegisterFact<Executed> executed_fact({
     .words = [](const Executed& f) { return Sentence("executed slot {}: {}", f.slot, f.value); },
 });
 
+const RegisterFact<Downloaded> downloaded_fact({
+    .summary = "The node has fetched a further chunk of a snapshot.",
+    .words =
+        [](const Downloaded& f) {
+          return Sentence("has {} of the {} bytes of a snapshot", f.bytes, f.size);
+        },
+    .activity = FactActivity::work,
+});
+
 const RegisterFact<Checkpointed> checkpointed_fact({
     .summary = "The node has a checkpoint of its state machine after a slot.",
     .code = 27,

@@ -202,6 +202,14 @@ struct Checkpointed {
   BALLAST_DESCRIBE_AS("checkpointed", Checkpointed, slot, content, taken_over);
 };
 
+// The node has fetched a further chunk of a snapshot. No check of liveness accuses a system that is
+// still downloading.
+struct Downloaded {
+  std::uint64_t bytes = 0;  // so far
+  std::uint64_t size = 0;
+  BALLAST_DESCRIBE_AS("downloaded", Downloaded, bytes, size);
+};
+
 // The voters change from a slot on. The set has one bit per node, with n1 as the lowest.
 struct VotersChanged {
   Slot from;

@@ -118,7 +118,7 @@ class Step {
     Effects& effects = *context_.effects;
     effects.records_digest = mix(effects.records_digest ^ content.value());
     effects.record_bytes += content.words() * 8;
-    effects.record_values += content.values();
+    effects.record_padding += content.values() * value_size();
     ++effects.records;
     effects.facts_before.emplace_back(static_cast<std::uint32_t>(effects.facts.size()));
     journal_.emplace_back(std::move(record));
@@ -132,10 +132,28 @@ class Step {
     context_.effects->replacing = context_.effects->records;
   }
 
+  // Lets this step's records stand for so many further bytes, such as the data of a snapshot. They
+  // take the disk's time. Nothing waits for data `in_background`, but flushes share the disk with
+  // it.
+  void write_data(std::uint64_t bytes, bool in_background) {
+    (in_background ? context_.effects->background_bytes : context_.effects->record_padding) +=
+        bytes;
+  }
+  // The size in bytes of each client value: workload.value_size.
+  std::uint64_t value_size() const { return context_.pools->value_size; }
+
   // Sends a message to one node. A message to oneself arrives as a separate event.
   template <class M = Message>
   [[gnu::always_inline]] void send(NodeId to, M message) {
     send(to, std::move(message), context_.effects->sends);
+  }
+
+  // Sends a message that stands for so many further bytes, which take the time of CPU, NIC and
+  // links.
+  template <class M = Message>
+  void send_padded(NodeId to, M message, std::uint32_t bytes) {
+    send(to, std::move(message));
+    pool().pad(context_.effects->sends.back().payload.slot, bytes);
   }
 
   // Sends a message at once, without waiting for a flush. The message must stay valid if the

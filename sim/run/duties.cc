@@ -57,6 +57,7 @@ class DutyWait {
       for (Open& each : open_) each.before = each.debt.amount;
       const UsageMark before = mark_usage(run_.scenario, run_.world);
       if (!wait(limit)) return;
+      if (run_.observer.has_downloaded_since(run_.world.now() - limit)) continue;
       if (const std::string busy = overloaded_resource(run_.scenario, run_.world, before);
           !busy.empty())
         return give_up(busy);

@@ -61,6 +61,11 @@ std::string resource_overloaded(const Silence& s) {
              : "requests got no answer for " + to_text(s.length) + ", while " + resource;
 }
 
+std::string still_downloading(const Silence& s) {
+  if (!s.run.observer.has_downloaded_since(s.run.world.now() - s.length / 4)) return {};
+  return "a node was still fetching a snapshot when the wait ended";
+}
+
 std::string voters_lost(const Silence& s) {
   const bool may_lack_voter = has_unknown_voters(s.run) && !s.is_all_healed;
   if (!may_lack_voter && has_quorums(*s.core, s.run.world, s.run.observer.voters())) return {};
@@ -157,6 +162,7 @@ constexpr ExcuseRule excuse_rules[] = {
     {no_path, Excuse::Weight::starved},
     // The world must give the nodes what they rely on.
     {recording_overloads, Excuse::Weight::optional},
+    {still_downloading, Excuse::Weight::doubt},
     {resource_overloaded, Excuse::Weight::doubt},
     {places_held, Excuse::Weight::starved, /*is_for_all_checks=*/true},
     // Other random choices must not end the stall.

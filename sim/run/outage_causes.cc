@@ -93,6 +93,14 @@ std::string cause_of_outage(const RunContext& run, const Outage& outage,
   if (!reasons.empty() && std::ranges::count(reasons, "") == 0) return first_few(reasons, 2);
   if (faults.separate(groups.back(), groups[index(&*target)]))
     return "the clients are cut off from " + in_quotes(target->name);
+  for (const auto& [node, download] : run.observer.downloads()) {
+    const Duration overlap =
+        std::min(download.to, outage.to) - std::max(download.from, outage.from);
+    // A download that outlasts the outage was not needed.
+    if (on_path.contains(node) && download.to <= outage.to && overlap > outage.length() / 2)
+      return formatted("{} was fetching a snapshot for {}", node,
+                       rounded(download.to - download.from));
+  }
   for (const Failover& each : failovers) {
     if (!on_path.contains(each.lost) || each.overlap(outage) < outage.length() / 4) continue;
     return formatted("no leader for {} after the loss of {}", rounded(each.length()), each.lost);

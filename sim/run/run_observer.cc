@@ -125,6 +125,14 @@ OccurrenceMask RunObserver::wants() const {
 
 [[gnu::noinline]] void RunObserver::settle(const StatedFact& snapshot, std::size_t group) {
   const Fact& fact = *snapshot.fact;
+  if (const auto* chunk = fact.get_if<Downloaded>()) {
+    Download& known = downloads_[snapshot.node];
+    const bool goes_on = known.bytes > 0 && chunk->bytes > known.bytes;
+    known = {goes_on ? known.from : snapshot.at, snapshot.at,
+             chunk->bytes < chunk->size ? chunk->bytes : 0};
+    last_chunk_ = snapshot.at;
+    return;
+  }
   const Slot slot = fact.is<Checkpointed>()    ? fact.get<Checkpointed>().slot
                     : fact.is<SnapshotTaken>() ? Slot{fact.get<SnapshotTaken>().index.value}
                                                : Slot{fact.get<SnapshotInstalled>().index.value};
@@ -155,9 +163,7 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
     crashed(seen);
   } else if (seen.what == OccurrenceKind::booted) {
     injector_.booted(seen.node, seen.at);
-    const auto down = std::find_if(downtimes_.rbegin(), downtimes_.rend(),
-                                   [&](const Downtime& each) { return each.node == seen.node; });
-    if (down != downtimes_.rend()) down->to = seen.at;
+    if (const auto down = open_downtimes_.take(seen.node)) downtimes_[*down].to = seen.at;
     note_speaker(seen.node, group_of_[seen.node.value]);
     changes_ += voters_[group_of_[seen.node.value]].forget(seen.node);
   } else if (seen.what == OccurrenceKind::assertion_failed) {
@@ -228,7 +234,10 @@ void RunObserver::crashed(const Occurrence& seen) {
   leadership_.crashed(seen.node, seen.at);
   injector_.crashed(seen.node);
   executed_[seen.node.value] = 0;
-  if (history_.keeps()) downtimes_.push_back({seen.node, seen.at});
+  if (history_.keeps()) {
+    open_downtimes_[seen.node] = downtimes_.size();
+    downtimes_.push_back({seen.node, seen.at});
+  }
   for (const ClientOperation& op : history_.crashed(seen.node, seen.at)) {
     record({false, &op, seen.event});
   }

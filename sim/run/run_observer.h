@@ -65,6 +65,14 @@ class RunObserver final : public Observer {
   ClientMetrics& metrics() { return metrics_; }
   const HistoryRecorder& history() const { return history_; }
   HistoryRecorder& history() { return history_; }
+  // The latest download of a snapshot by each node, from its first chunk to its last so far.
+  struct Download {
+    Time from;
+    Time to;
+    std::uint64_t bytes = 0;  // 0 once it is complete
+  };
+  const HashMap<NodeId, Download>& downloads() const { return downloads_; }
+  bool has_downloaded_since(Time since) const { return last_chunk_ > since; }
   const std::vector<Downtime>& downtimes() const { return downtimes_; }  // if the history is kept
   RequestDeliveries& deliveries() { return deliveries_; }                // likewise
   DecidedLog& log() { return log_; }
@@ -111,6 +119,9 @@ class RunObserver final : public Observer {
 
   HistoryRecorder history_;
   std::vector<Downtime> downtimes_;
+  HashMap<NodeId, std::size_t> open_downtimes_;
+  HashMap<NodeId, Download> downloads_;
+  std::optional<Time> last_chunk_;
   RequestDeliveries deliveries_;
   ClientMetrics metrics_;
   std::vector<OperationListener*> listeners_;
@@ -132,7 +143,7 @@ class RunObserver final : public Observer {
   mutable OccurrenceMask for_injector_ = 0;  // likewise
 
   std::vector<SettledSlots> settled_;  // by group
-  FactSet snapshot_facts_ = facts<SnapshotTaken, SnapshotInstalled, Checkpointed>();
+  FactSet snapshot_facts_ = facts<SnapshotTaken, SnapshotInstalled, Checkpointed, Downloaded>();
   std::vector<std::uint64_t> decided_;  // the highest slot, by group
   // For an algorithm without slots: the commands that each node has executed in its present life.
   std::vector<std::uint64_t> executed_;

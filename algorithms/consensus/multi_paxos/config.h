@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "algorithms/common/flow_control.h"
+#include "algorithms/consensus/download.h"
 #include "algorithms/consensus/multi_paxos/types.h"
 #include "sim/base/random.h"
 #include "sim/base/time.h"
@@ -17,7 +18,7 @@ namespace ballast::multi_paxos {
 
 using Bug = MutantOption<struct BugTag>;  // names a class of mutants.cc
 
-struct Config : AlgorithmConfig, FlowControl {
+struct Config : AlgorithmConfig, FlowControl, SnapshotData {
   DurationRange election_timeout{{150'000'000}, {300'000'000}};
   Duration heartbeat{50'000'000};
   std::uint64_t window = 1024;
@@ -105,7 +106,7 @@ struct Config : AlgorithmConfig, FlowControl {
           field("machine", &Config::machine, "The state machine that the log drives.").group_wide(),
           field("bug", &Config::bug,
                 "Runs a mutant with this bug; none runs the algorithm as published.")} +
-      flow_fields;
+      flow_fields + snapshot_fields;
 };
 
 }  // namespace ballast::multi_paxos

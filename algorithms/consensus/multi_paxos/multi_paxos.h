@@ -145,6 +145,8 @@ class MultiPaxos : public WithMutants<MultiPaxos> {
   virtual Decisions decisions_after(Slot executed) const;
   void receive(NodeId from, const Decisions& decisions, Step<MultiPaxos>& step);
   void receive(NodeId from, const Checkpoint& checkpoint, Step<MultiPaxos>& step);
+  void receive(NodeId from, const GetChunk& request, Step<MultiPaxos>& step);
+  void receive(NodeId from, const SnapshotChunk& chunk, Step<MultiPaxos>& step);
   virtual void install(const Checkpoint& checkpoint, Step<MultiPaxos>& step);
 
   // Membership (membership.cc)
@@ -187,6 +189,7 @@ class MultiPaxos : public WithMutants<MultiPaxos> {
   // The voters of the slots after executed_, in slot order; empty if all members vote. The voters
   // beyond executed_ + window are not known yet.
   std::vector<Configuration> configurations_;
+  Download<Message> download_;
   StateMachine machine_;            // the effect of all slots up to executed_
   std::uint64_t preempted_by_ = 0;  // the highest round that a refusal has named
   NodeId leader_;                   // the last leader heard from; 0 if none is known

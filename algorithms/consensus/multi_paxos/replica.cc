@@ -111,6 +111,7 @@ void MultiPaxos::take_checkpoint(bool installed, Step<MultiPaxos>& step) {
     if (state.vote) kept.votes.push_back(*state.vote);
   }
   persist_checkpoint(std::move(kept), step);
+  step.write_data(config_.data_of(machine_, step.value_size()), /*in_background=*/!installed);
   step.observe(Checkpointed{checkpoint_, digest(machine_), installed});
 }
 
@@ -146,8 +147,10 @@ void MultiPaxos::receive(NodeId from, const Decisions& decisions, Step<MultiPaxo
   }
 }
 
-void MultiPaxos::receive(NodeId /*from*/, const Checkpoint& checkpoint, Step<MultiPaxos>& step) {
+void MultiPaxos::receive(NodeId from, const Checkpoint& checkpoint, Step<MultiPaxos>& step) {
   if (checkpoint.slot <= executed_) return;
+  const std::uint64_t bytes = config_.data_of(checkpoint.machine, step.value_size());
+  if (!download_.has_data(from, checkpoint, checkpoint.slot.value, bytes, config_, step)) return;
   step.reach(Goal::caught_up_by_checkpoint);
   if (const auto* leader = std::get_if<Leader>(&role_)) {
     // Another leader has decided a slot in which this leader still waits for votes.
@@ -158,6 +161,14 @@ void MultiPaxos::receive(NodeId /*from*/, const Checkpoint& checkpoint, Step<Mul
   install(checkpoint, step);
   take_checkpoint(true, step);
   execute_in_order(step);
+}
+
+void MultiPaxos::receive(NodeId from, const GetChunk& request, Step<MultiPaxos>& step) {
+  Download<Message>::serve(from, request, step);
+}
+
+void MultiPaxos::receive(NodeId from, const SnapshotChunk& chunk, Step<MultiPaxos>& step) {
+  if (const auto offer = download_.take(from, chunk, step)) on_message(from, *offer, step);
 }
 
 // A peer's checkpoint replaces the whole replicated state: data, client sessions and voters.

@@ -9,6 +9,7 @@
 
 #include "algorithms/common/flow_control.h"
 #include "algorithms/common/machine.h"
+#include "algorithms/consensus/download.h"
 #include "sim/protocol/fact.h"
 
 namespace ballast::multi_paxos {
@@ -173,9 +174,9 @@ struct Checkpoint {
   BALLAST_DESCRIBE(Checkpoint, slot, machine, configurations);
 };
 
-using Message =
-    std::variant<Prepare, Promise, Accept, Accepted, Refused, Decision, Heartbeat, HeartbeatReply,
-                 CatchUp, Decisions, Checkpoint, AcceptBatch, AcceptedBatch, Probe, ProbeReply>;
+using Message = std::variant<Prepare, Promise, Accept, Accepted, Refused, Decision, Heartbeat,
+                             HeartbeatReply, CatchUp, Decisions, Checkpoint, AcceptBatch,
+                             AcceptedBatch, Probe, ProbeReply, GetChunk, SnapshotChunk>;
 
 // --- Records ------------------------------------------------------------------------------------
 

@@ -140,7 +140,8 @@ void Config::notes(const Peers& peers, Notes notes) const {
     notes.unused({"follower_reads"}, "the clients do not read");
   if (reads != Reads::lease) notes.unused({"clock_drift"}, "only reads: lease relies on clocks");
   if (snapshot_after == 0)
-    notes.unused({"snapshot_chunk"}, "snapshot_after is 0, so no node takes a snapshot");
+    notes.unused({"snapshot_chunk", "snapshot_size", "chunk_size"},
+                 "snapshot_after is 0, so no node takes a snapshot");
 }
 
 }  // namespace ballast::raft

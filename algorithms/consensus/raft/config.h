@@ -9,6 +9,7 @@
 
 #include "algorithms/common/flow_control.h"
 #include "algorithms/common/machine.h"
+#include "algorithms/consensus/download.h"
 #include "sim/base/describe.h"
 #include "sim/base/distribution.h"
 #include "sim/base/random.h"
@@ -168,7 +169,7 @@ constexpr auto enumerators(Product) {
 
 using Bug = MutantOption<struct BugTag>;  // names a class of mutants.cc
 
-struct Config : AlgorithmConfig, FlowControl {
+struct Config : AlgorithmConfig, FlowControl, SnapshotData {
   DurationRange election_timeout{{150'000'000}, {300'000'000}};
   Duration heartbeat{50'000'000};
   bool empty_heartbeats = false;
@@ -278,7 +279,8 @@ struct Config : AlgorithmConfig, FlowControl {
                 "leader that is sending a snapshot waits for four times as many.")
               .at_most(1'000'000'000),
           field("snapshot_chunk", &Config::snapshot_chunk,
-                "How many words of 8 bytes of a snapshot one InstallSnapshot carries (7).")
+                "How many words of 8 bytes of a snapshot's keys and sessions one InstallSnapshot "
+                "carries (7); see chunk_size for its data.")
               .at_least(1)
               .at_most(1'000'000'000),
           field("voters", &Config::voters,
@@ -303,7 +305,7 @@ struct Config : AlgorithmConfig, FlowControl {
           field("machine", &Config::machine, "The state machine that the log drives (8).")
               .group_wide(),
           field("bug", &Config::bug, "The mutant to run; none for the algorithm as published.")} +
-      flow_fields;
+      flow_fields + snapshot_fields;
 };
 
 bool read(const Value& v, Config& out, Reader& r, const Limits& limits = {});

@@ -164,7 +164,12 @@ void Raft::on_message(NodeId from, const Message& message, Step<Raft>& step) {
     answer_pre_vote(from, *about, step);
     return;
   }
-  Term term = std::visit([](const auto& m) { return m.term; }, message);
+  // The data of a snapshot is committed, and so belongs to no term.
+  const auto term_of = [&](const auto& m) {
+    if constexpr (requires { m.term; }) return m.term;
+    return term_;
+  };
+  Term term = std::visit(term_of, message);
   // A granted pre-vote names the future term, so it is current if that term is the next one.
   const auto* pre_vote = std::get_if<PreVoteReply>(&message);
   if (pre_vote != nullptr && pre_vote->result == PreVoteResult::granted) term = term.previous();

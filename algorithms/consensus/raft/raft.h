@@ -163,7 +163,8 @@ class Raft : public WithMutants<Raft> {
       std::variant<raft::RequestVote, raft::VoteReply, raft::AppendEntries, raft::AppendReply,
                    raft::PreVote, raft::PreVoteReply, raft::TimeoutNow, raft::TransferVote,
                    raft::Heartbeat, raft::HeartbeatReply, raft::ReadIndex, raft::ReadIndexReply,
-                   raft::InstallSnapshot, raft::InstallReply, raft::Written>;
+                   raft::InstallSnapshot, raft::InstallReply, raft::Written, GetChunk,
+                   SnapshotChunk>;
   using Record = std::variant<raft::TermAndVote, raft::Append, raft::Truncate, raft::Snapshot>;
   using Timer = raft::Timer;
   enum Unhandled { on_write_error, on_connection_error };
@@ -352,6 +353,9 @@ class Raft : public WithMutants<Raft> {
   void send_snapshot(NodeId to, raft::Leader::Progress& follower, Step<Raft>& step) const;
   void receive(NodeId from, const raft::InstallSnapshot& request, Step<Raft>& step);
   void receive(NodeId from, const raft::InstallReply& reply, Step<Raft>& step);
+  void receive(NodeId from, const GetChunk& request, Step<Raft>& step);
+  void receive(NodeId from, const SnapshotChunk& chunk, Step<Raft>& step);
+  bool has_data(NodeId from, const raft::InstallSnapshot& request, Step<Raft>& step);
   std::uint64_t take_chunk(const raft::InstallSnapshot& request);
   virtual bool is_obsolete(const raft::InstallSnapshot& request) const;
   virtual void install(LogIndex last_index, Term last_term, Step<Raft>& step);
@@ -394,7 +398,8 @@ class Raft : public WithMutants<Raft> {
   };
   raft::Configuration base_configuration_;  // up to log_.base_index()
   std::vector<Change> changes_;             // the configuration entries of the log, in order
-  std::vector<std::uint64_t> image_;        // the snapshot up to log_.base_index()
+  Download<Message> download_;
+  std::vector<std::uint64_t> image_;  // the snapshot up to log_.base_index()
   raft::Incoming incoming_;
   std::optional<Time> heard_at_;    // when the leader was last heard, on this node's clock
   std::int64_t elapsed_ticks_ = 0;  // since the election timer was reset

@@ -50,6 +50,7 @@ void Raft::compact(Step<Raft>& step) {
   }
   const SnapshotTaken taken{snapshot.last_index, snapshot.last_term, digest(image_)};
   persist_snapshot(std::move(snapshot), step);
+  step.write_data(config_.data_of(machine_, step.value_size()), /*in_background=*/true);
   step.observe(taken);
 }
 
@@ -110,12 +111,33 @@ void Raft::receive(NodeId from, const InstallSnapshot& request, Step<Raft>& step
   } else {
     reply.offset = take_chunk(request);
     // Install only when the last chunk and all chunks before it have arrived.
-    if (request.done && reply.offset == request.offset + request.data.size()) {
+    if (request.done && reply.offset == request.offset + request.data.size() &&
+        has_data(from, request, step)) {
       install(request.last_index, request.last_term, step);
       reply.installed = true;
     }
   }
   step.send(from, reply);
+}
+
+// For a complete image; see download.h.
+bool Raft::has_data(NodeId from, const InstallSnapshot& request, Step<Raft>& step) {
+  if (!config_.has_data(step.value_size())) return true;
+  raft::Configuration skipped;
+  StateMachine machine;
+  Unpacker unpacker(incoming_.image);
+  unpacker.take(skipped);
+  unpacker.take(machine);
+  return download_.has_data(from, request, request.last_index.value,
+                            config_.data_of(machine, step.value_size()), config_, step);
+}
+
+void Raft::receive(NodeId from, const GetChunk& request, Step<Raft>& step) {
+  Download<Message>::serve(from, request, step);
+}
+
+void Raft::receive(NodeId from, const SnapshotChunk& chunk, Step<Raft>& step) {
+  if (const auto offer = download_.take(from, chunk, step)) on_message(from, *offer, step);
 }
 
 // Committed entries match the log of every later leader, so a snapshot of them adds nothing.
@@ -159,6 +181,7 @@ void Raft::reset_to_snapshot(LogIndex last_index, Term last_term, Step<Raft>& st
   std::vector<std::uint64_t> image = std::exchange(incoming_, {}).image;
   recover(Snapshot{term_, voted_for_, last_index, last_term, std::move(image), {}});
   persist_snapshot({term_, durable_vote(), last_index, last_term, image_, {}}, step);
+  step.write_data(config_.data_of(machine_, step.value_size()), /*in_background=*/false);
   step.observe(SnapshotInstalled{last_index, last_term, digest(image_)});
   step.observe(Committed{last_index, term_});
   if (configuration() != raft::Configuration{}) observe_configuration(step);

@@ -31,7 +31,8 @@ void ViewstampedReplication::begin_recovery(Step_& step) {
 // "While a replica's status is recovering it does not participate in either the request processing
 // protocol or the view change protocol."
 bool ViewstampedReplication::handles_while_recovering(const Message& message) const {
-  return std::holds_alternative<RecoveryResponse>(message);
+  return std::holds_alternative<RecoveryResponse>(message) ||
+         std::holds_alternative<SnapshotChunk>(message);
 }
 
 void ViewstampedReplication::ask_to_recover(Step_& step) {
@@ -61,6 +62,7 @@ void ViewstampedReplication::receive(NodeId from, const RecoveryResponse& respon
   if (recovering == nullptr || !is_current_nonce(response.nonce)) return;
   const auto known = recovering->responses.find(from);
   if (known != recovering->responses.end() && known->second.view > response.view) return;
+  if (response.state && !has_data(from, response, *response.state, step)) return;
   recovering->responses[from] = response;
   merge(response.lives);
   drop_earlier_lives(recovering->responses, step);
@@ -165,8 +167,8 @@ void ViewstampedReplication::receive(NodeId from, const GetState& request, Step_
   step.send(from, NewState{view_, {rest, std::nullopt, commit_}});
 }
 
-void ViewstampedReplication::receive(NodeId /*from*/, const NewState& given, Step_& step) {
-  if (given.view < view_) return;
+void ViewstampedReplication::receive(NodeId from, const NewState& given, Step_& step) {
+  if (given.view < view_ || !has_data(from, given, given.state, step)) return;
   const Transfer& state = given.state;
   if (is_backup_in(given.view)) {
     // The two logs agree where they overlap. The local one may have grown since the GetState.
@@ -178,6 +180,17 @@ void ViewstampedReplication::receive(NodeId /*from*/, const NewState& given, Ste
     step.reach(Goal::later_view_by_transfer);
   }
   join(state, given.view, step);
+}
+
+void ViewstampedReplication::receive(NodeId from, const GetChunk& request, Step_& step) {
+  Download<Message>::serve(from, request, step);
+}
+
+void ViewstampedReplication::receive(NodeId from, const SnapshotChunk& chunk, Step_& step) {
+  // A replica that is catching up with a view must not end it.
+  if (from == primary_of(view_, step) && std::holds_alternative<ViewChange>(role_))
+    step.set_timer(Timer::view_change, config_.view_change_timeout);
+  if (const auto offer = download_.take(from, chunk, step)) on_message(from, *offer, step);
 }
 
 // The whole log, with the checkpoint that precedes it.

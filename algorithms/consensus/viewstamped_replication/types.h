@@ -11,6 +11,7 @@
 
 #include "algorithms/common/flow_control.h"
 #include "algorithms/common/machine.h"
+#include "algorithms/consensus/download.h"
 #include "algorithms/consensus/viewstamped_replication/facts.h"
 
 namespace ballast::viewstamped_replication {
@@ -146,7 +147,7 @@ struct NewState {  // the answer to GetState
 
 using Message =
     std::variant<Prepare, PrepareOk, Commit, LeaseGranted, StartViewChange, DoViewChange, StartView,
-                 Recovery, RecoveryResponse, GetState, NewState>;
+                 Recovery, RecoveryResponse, GetState, NewState, GetChunk, SnapshotChunk>;
 
 // --- Records -----------------------------------------------------------------------------------
 

@@ -68,6 +68,7 @@ void ViewstampedReplication::do_view_change(Step_& step) {
 // itself), it sets its view-number to that in the messages" and starts the view.
 void ViewstampedReplication::receive(NodeId from, const DoViewChange& change, Step_& step) {
   if (!joins_view_change(change.view, step) || primary_of(view_, step) != step.self()) return;
+  if (!has_data(from, change, change.state, step)) return;
   const std::size_t senders = collect(from, change, step);
   // A DoViewChange implies a StartViewChange. The primary may answer that with a DoViewChange to
   // itself, which is handled at once and may start the view.
@@ -139,10 +140,10 @@ void ViewstampedReplication::start_view(Step_& step) {
 // "When other replicas receive the STARTVIEW message, they replace their log with the one in the
 // message ... If there are non-committed operations in the log, they send a PREPAREOK message to
 // the primary."
-void ViewstampedReplication::receive(NodeId /*from*/, const StartView& start, Step_& step) {
+void ViewstampedReplication::receive(NodeId from, const StartView& start, Step_& step) {
   if (start.view < view_) return;
   if (has_entered(start.view)) return step.reach(Goal::late_start_view);
-  join(start.state, start.view, step);
+  if (has_data(from, start, start.state, step)) join(start.state, start.view, step);
 }
 
 // Once a replica has entered a view, its log is at least as recent as that of the StartView.

@@ -46,6 +46,7 @@
 #include <variant>
 #include <vector>
 
+#include "algorithms/consensus/download.h"
 #include "algorithms/consensus/replica.h"
 #include "algorithms/consensus/viewstamped_replication/types.h"
 #include "sim/base/random.h"
@@ -98,7 +99,7 @@ inline constexpr std::array<GoalInfo, 15> goals{{
 
 using Bug = MutantOption<struct BugTag>;  // names a class of mutants.cc
 
-struct Config : AlgorithmConfig, FlowControl {
+struct Config : AlgorithmConfig, FlowControl, SnapshotData {
   DurationRange view_change_timeout{{150'000'000}, {300'000'000}};
   Duration commit_interval{50'000'000};
   std::uint64_t checkpoint_every = 1000;
@@ -155,7 +156,7 @@ struct Config : AlgorithmConfig, FlowControl {
               .at_most(900'000),
           field("machine", &Config::machine, "The state machine that the log drives.").group_wide(),
           field("bug", &Config::bug, "The mutant to run; none for the correct algorithm.")} +
-      flow_fields;
+      flow_fields + snapshot_fields;
 };
 
 BALLAST_ENUM(Timer, view_change, commit, resend);
@@ -263,6 +264,16 @@ class ViewstampedReplication : public WithMutants<ViewstampedReplication> {
   viewstamped_replication::Transfer full_state() const;
   void adopt(const viewstamped_replication::Transfer& state, Term view, Step_& step);
   void join(const viewstamped_replication::Transfer& state, Term view, Step_& step);
+  void receive(NodeId from, const GetChunk& request, Step_& step);
+  void receive(NodeId from, const SnapshotChunk& chunk, Step_& step);
+  // Whether the replica needs no download for the state in this message; see download.h.
+  template <class Offer>
+  bool has_data(NodeId from, const Offer& offer, const viewstamped_replication::Transfer& state,
+                Step_& step) {
+    if (!state.checkpoint || state.log.base <= commit_) return true;
+    const std::uint64_t bytes = config_.data_of(*state.checkpoint, step.value_size());
+    return download_.has_data(from, offer, state.log.base.value, bytes, config_, step);
+  }
   virtual void restore(const StateMachine& checkpoint);
   void merge(const viewstamped_replication::Lives& lives);
   virtual bool is_from_earlier_life(std::size_t sender,
@@ -281,7 +292,8 @@ class ViewstampedReplication : public WithMutants<ViewstampedReplication> {
   Term view_;
   Term last_normal_;  // the latest view in which the status was normal
   viewstamped_replication::Log log_;
-  Slot commit_;              // requests up to here are committed and executed
+  Slot commit_;  // requests up to here are committed and executed
+  Download<Message> download_;
   StateMachine machine_;     // the effect of the log up to commit_
   StateMachine checkpoint_;  // the effect of the log up to log_.base
   viewstamped_replication::Lives lives_;

@@ -17,6 +17,10 @@ struct Version {
   friend constexpr auto operator<=>(const Version&, const Version&) = default;
   BALLAST_DESCRIBE(Version, stamp, coordinator, value);
 };
+inline void fold(Fingerprint& f, const Version& version) {
+  fold_fields(f, version, Version::fields);
+  f.count_values(version.value != 0);
+}
 
 // The latest stamp of one coordinator that an object has seen.
 struct ClockEntry {

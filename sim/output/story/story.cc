@@ -388,9 +388,9 @@ class StoryDraft {
       case OccurrenceKind::assertion_failed:
         return deed(logged);
       case OccurrenceKind::crashed:
-        return logged.is_kill ? "was killed" : "crashed";
+        return logged.is_kill ? "was killed" : "crashed (power loss)";
       case OccurrenceKind::paused:
-        return "paused";
+        return "was frozen";
       case OccurrenceKind::damaged:
         return formatted("its disk was damaged, unnoticed until it recovers ({})", lost(logged));
       case OccurrenceKind::refused:

@@ -53,9 +53,10 @@ struct Effects {
   // Effects that do not wait for a flush; see send_ahead().
   std::vector<Fact> facts_ahead;
   std::vector<Outgoing> ahead;
-  std::uint64_t record_bytes = 0;   // written by this step
-  std::uint64_t record_values = 0;  // see Command::carries_value()
-  std::uint64_t records = 0;        // how many
+  std::uint64_t record_bytes = 0;      // written by this step
+  std::uint64_t record_padding = 0;    // further bytes of its records, such as client values
+  std::uint64_t background_bytes = 0;  // see Step::write_data()
+  std::uint64_t records = 0;           // how many
   // The position, from 1, of the step's last record that replaces the journal; 0 if none does.
   std::uint64_t replacing = 0;
   std::uint64_t records_digest = 0;         // of all of them, in order
@@ -72,6 +73,17 @@ struct Effects {
   std::string_view evidence;
   bool wrong_setting = false;  // the scenario broke the rule, and not the algorithm
 
+  // Swaps what a step has yet to write and release, once its timers are set and its goals counted.
+  void swap_pending(Effects& other) {
+    facts.swap(other.facts);
+    sends.swap(other.sends);
+    ahead.swap(other.ahead);
+    facts_before.swap(other.facts_before);
+    for (const auto count :
+         {&Effects::record_bytes, &Effects::record_padding, &Effects::background_bytes,
+          &Effects::records, &Effects::replacing, &Effects::records_digest})
+      std::swap(this->*count, other.*count);
+  }
   void clear() {
     timers.clear();
     facts.clear();
@@ -79,7 +91,8 @@ struct Effects {
     facts_ahead.clear();
     ahead.clear();
     facts_before.clear();
-    record_bytes = record_values = records = records_digest = reached = replacing = 0;
+    record_bytes = record_padding = background_bytes = records = records_digest = reached =
+        replacing = 0;
     restart_after.reset();
     if (broken_rule.empty()) return;
     broken_rule = evidence = {};

@@ -45,6 +45,8 @@ class AnyPool {
   virtual std::uint64_t bytes_of(std::uint32_t slot) const = 0;
   // The client values in one message; see Command::carries_value().
   virtual std::uint64_t values_in(std::uint32_t slot) const = 0;
+  // See Step::send_padded().
+  virtual std::uint32_t padding_of(std::uint32_t slot) const = 0;
   // The name of the message ("RequestVote") and its fields, for traces.
   virtual std::string_view message_name(std::uint32_t slot) const = 0;
   virtual void write_members(std::uint32_t slot, JsonWriter& w) const = 0;
@@ -122,6 +124,8 @@ class Pool final : public AnyPool {
   std::uint64_t digest(std::uint32_t slot) const override { return cells_[slot].digest; }
   std::uint64_t bytes_of(std::uint32_t slot) const override { return cells_[slot].bytes; }
   std::uint64_t values_in(std::uint32_t slot) const override { return cells_[slot].values; }
+  std::uint32_t padding_of(std::uint32_t slot) const override { return cells_[slot].padding; }
+  void pad(std::uint32_t slot, std::uint32_t bytes) { cells_[slot].padding = bytes; }
   std::string_view message_name(std::uint32_t slot) const override {
     return detail::payload_name(cells_[slot].message);
   }
@@ -136,7 +140,8 @@ class Pool final : public AnyPool {
   struct Cell {
     Message message;
     std::uint64_t digest = 0;
-    std::uint64_t bytes = 0;
+    std::uint32_t bytes = 0;
+    std::uint32_t padding = 0;
     std::uint32_t references = 0;
     std::uint32_t values = 0;
     [[no_unique_address]] std::conditional_t<has_path, ReturnPath, NoPath> path;
@@ -155,7 +160,8 @@ class Pool final : public AnyPool {
   [[gnu::always_inline]] void account_for(Cell& cell, const Fingerprint& content,
                                           std::uint32_t references) {
     cell.digest = content.value();
-    cell.bytes = content.words() * 8;
+    cell.bytes = static_cast<std::uint32_t>(content.words() * 8);
+    cell.padding = 0;
     cell.references = references;
     cell.values = static_cast<std::uint32_t>(content.values());
     bytes_ += cell.bytes;
@@ -176,6 +182,8 @@ class Pools {
 
   // The operator's commands so far, so that an answer can be matched with its command.
   std::vector<std::pair<Request, Time>> commands;
+  // The bytes of each client value in a message or a record; see Command::carries_value().
+  std::uint64_t value_size = 0;
 
   // The number of the pool for `Message`, which is made if there is none yet.
   template <class Message>

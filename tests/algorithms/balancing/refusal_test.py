@@ -46,6 +46,11 @@ class Refusal(Case):
         self.assertEqual(self.errors(crash(True)), [
             (1051, "reset", "2"), *((ms, "refused", "2") for ms in (1102, 1202, 1302))])
 
+    def test_a_power_loss_ends_the_refusals(self):
+        fault = crash(True)
+        fault["crash"]["power_loss_after"] = "100ms"
+        self.assertEqual(self.errors(fault), [(1051, "reset", "2"), (1102, "refused", "2")])
+
     def test_all_else_is_silent(self):
         self.assertEqual(self.errors(crash(False)), [])
         self.assertEqual(self.errors(crash(True), wants=False), [])

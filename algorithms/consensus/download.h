@@ -1,0 +1,123 @@
+// The data of snapshots and checkpoints. The messages of the papers carry a state machine whose
+// values are numbers. If those stand for more bytes, the receiver first downloads so many from the
+// sender, chunk by chunk, and only then handles the message. To the protocol that is a slow
+// message.
+#pragma once
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "algorithms/common/machine.h"
+#include "sim/protocol/step.h"
+
+namespace ballast {
+
+// A base of the options of a replicated log.
+struct SnapshotData {
+  std::optional<std::uint64_t> snapshot_size;
+  std::uint32_t chunk_size = 1 << 20;
+
+  bool has_data(std::uint64_t value_size) const { return snapshot_size.value_or(value_size) > 0; }
+  std::uint64_t data_of(const StateMachine& machine, std::uint64_t value_size) const {
+    return snapshot_size     ? *snapshot_size
+           : value_size == 0 ? 0
+                             : machine.value_count() * value_size;
+  }
+
+  static constexpr auto snapshot_fields =
+      Fields{field("snapshot_size", &SnapshotData::snapshot_size,
+                   "The bytes of data in a snapshot or checkpoint, which take the time of NIC and "
+                   "disk; null: workload.value_size for each value in it.")
+                 .at_most(1'000'000'000'000'000),
+             field("chunk_size", &SnapshotData::chunk_size,
+                   "The bytes of that data in one message. One chunk is on its way at a time, and "
+                   "heartbeats wait behind it.")
+                 .at_least(1'024)};
+};
+
+struct GetChunk {
+  std::uint64_t snapshot = 0;  // its position in the log
+  std::uint64_t offset = 0;
+  std::uint32_t bytes = 0;
+  friend constexpr auto operator<=>(const GetChunk&, const GetChunk&) = default;
+  BALLAST_DESCRIBE(GetChunk, snapshot, offset, bytes);
+};
+struct SnapshotChunk {
+  GetChunk of;
+  friend constexpr auto operator<=>(const SnapshotChunk&, const SnapshotChunk&) = default;
+  BALLAST_DESCRIBE(SnapshotChunk, of);
+};
+
+// A node's download, of one snapshot at a time. The protocols repeat their offers, so these serve
+// as the timer for lost chunks.
+template <class Message>
+class Download {
+ public:
+  // Whether the node has the data of the snapshot in this message. If not, take() returns the
+  // message later, unless another download is under way.
+  template <class Offer, class P>
+  bool has_data(NodeId from, const Offer& offer, std::uint64_t snapshot, std::uint64_t bytes,
+                const SnapshotData& options, Step<P>& step) {
+    if (bytes == 0 || snapshot <= held_) return true;
+    if (offer_) {
+      if (step.monotonic() - asked_at_ < timeout_) return false;
+      timeout_ = std::min(timeout_ * 2, max_timeout);
+      ++retries_;
+    }
+    if (!offer_ || (from != source_ && retries_ > max_retries)) {
+      offer_ = offer;
+      source_ = from;
+      size_ = bytes;
+      wanted_ = {snapshot, 0, options.chunk_size};
+      retries_ = 0;
+    }
+    ask(step);
+    return false;
+  }
+
+  template <class P>
+  static void serve(NodeId from, const GetChunk& request, Step<P>& step) {
+    step.send_padded(from, SnapshotChunk{request}, request.bytes);
+  }
+
+  // Returns the message that has waited, if this was its last chunk.
+  template <class P>
+  std::optional<Message> take(NodeId from, const SnapshotChunk& chunk, Step<P>& step) {
+    if (!offer_ || from != source_ || chunk.of != wanted_) return std::nullopt;
+    if (std::exchange(retries_, 0) == 0)  // Karn's rule
+      timeout_ = std::max((step.monotonic() - asked_at_) * 2, min_timeout);
+    wanted_.offset += wanted_.bytes;
+    step.observe(Downloaded{wanted_.offset, size_});
+    if (wanted_.offset < size_) {
+      ask(step);
+      return std::nullopt;
+    }
+    held_ = wanted_.snapshot;
+    return std::exchange(offer_, std::nullopt);
+  }
+
+ private:
+  static constexpr Duration min_timeout{200'000'000};
+  static constexpr Duration max_timeout{10'000'000'000};
+  static constexpr std::uint32_t max_retries = 3;  // before another node's offer is taken
+
+  template <class P>
+  void ask(Step<P>& step) {
+    wanted_.bytes =
+        static_cast<std::uint32_t>(std::min<std::uint64_t>(wanted_.bytes, size_ - wanted_.offset));
+    asked_at_ = step.monotonic();
+    step.send(source_, wanted_);
+  }
+
+  std::optional<Message> offer_;
+  NodeId source_;
+  std::uint64_t size_ = 0;
+  GetChunk wanted_;
+  Time asked_at_;
+  Duration timeout_ = min_timeout;
+  std::uint32_t retries_ = 0;  // for this chunk
+  std::uint64_t held_ = 0;     // the latest snapshot whose data has arrived
+};
+
+}  // namespace ballast
