@@ -66,10 +66,12 @@ void Balancer::on_connection_error(const ConnectionError& error, Step<Balancer>&
   if (attempt != nullptr && attempt->connection != error.connection) attempt = nullptr;
   const bool is_reset = error.failure == ConnectionFailure::reset;
   if (is_reset || error.connection) forget(endpoint, error.connection, step);
-  if (is_reset && (attempt == nullptr || config_.connections)) {
-    lose_requests(endpoint, step, error.connection);
+  if (is_reset && !error.connection) {
+    lose_requests(endpoint, step);
   } else if (is_reset) {
-    lose_attempts(*pending, endpoint, error.connection, step);
+    while (const Users* users = users_.find(error.connection))
+      lose_attempts(pending_[users->attempts.front().value - first_.value], endpoint,
+                    error.connection, step);
   } else if (attempt != nullptr) {
     const bool is_refused = error.failure == ConnectionFailure::refused;
     fail(*pending, *attempt, is_refused ? RetryOn::refused : RetryOn::connect_timeout, step);
@@ -532,12 +534,7 @@ void Balancer::cancel_attempts(PendingRequest& pending, Ending ending, Step<Bala
 void Balancer::hang_up(Attempt& attempt, Step<Balancer>& step) {
   SIM_ASSERT(attempt.is_out(), "an attempt ends once");
   step.hang_up(std::exchange(attempt.call, {}));
-  if (attempt.connection) {
-    std::vector<ConnectionId>& idle = members_[attempt.endpoint].idle;
-    const bool is_kept =
-        attempt.is_answered && !config_.connections && idle.size() < config_.keepalive;
-    is_kept ? idle.push_back(attempt.connection) : disconnect(attempt.connection, step);
-  }
+  if (attempt.connection) disconnect(attempt, step);
   if (config_.per_try_timeout > Duration{}) step.cancel_timer({Timer::per_try, attempt.slot + 1});
 }
 

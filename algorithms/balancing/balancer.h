@@ -285,6 +285,10 @@ class Balancer : public WithMutants<Balancer> {
     ConnectionId id;
   };
   using Connections = std::map<std::pair<NodeId, std::uint32_t>, Connection>;  // by client
+  struct Users {
+    std::vector<Ticket> attempts;
+    std::optional<Connections::key_type> client;  // of a long-lived connection
+  };
   std::uint32_t& load_of(std::uint32_t endpoint) {
     Member& member = members_[endpoint];
     return member.up ? candidates_[member.place].active : member.active;
@@ -308,7 +312,7 @@ class Balancer : public WithMutants<Balancer> {
   void connect(const PendingRequest& pending, Attempt& attempt, NodeId server,
                Step<Balancer>& step);
   void forget(std::uint32_t endpoint, ConnectionId failed, Step<Balancer>& step);
-  void disconnect(ConnectionId connection, Step<Balancer>& step);
+  void disconnect(const Attempt& attempt, Step<Balancer>& step);
   bool extends(Timer timer, std::uint64_t key, Duration timeout, ConnectionId connection,
                Time begun, Step<Balancer>& step) const;
 
@@ -327,7 +331,7 @@ class Balancer : public WithMutants<Balancer> {
   void count_outcome(std::uint32_t endpoint, bool failed, Step<Balancer>& step);
   void note_trial(std::uint32_t endpoint, Step<Balancer>& step);
   void update_skipped(std::uint32_t endpoint, Step<Balancer>& step);
-  void lose_requests(std::uint32_t killed, Step<Balancer>& step, ConnectionId only = {});
+  void lose_requests(std::uint32_t killed, Step<Balancer>& step);
   void lose_attempts(PendingRequest& pending, std::uint32_t killed, ConnectionId only,
                      Step<Balancer>& step);
   virtual void on_attempt_lost(PendingRequest& pending, Step<Balancer>& step);
@@ -361,10 +365,10 @@ class Balancer : public WithMutants<Balancer> {
 
   std::deque<Ticket> queue_;  // may still hold requests that have ended
   Connections connections_;
-  HashMap<ConnectionId, std::uint32_t> sharers_;  // the users of each of those, beyond the first
-  std::map<NodeId, std::uint32_t> turns_;         // by client: its requests so far
-  std::vector<std::uint8_t> excluded_;            // for the current pick
-  std::string key_text_;                          // likewise
+  HashMap<ConnectionId, Users> users_;     // of the TCP connections that are not idle
+  std::map<NodeId, std::uint32_t> turns_;  // by client: its requests so far
+  std::vector<std::uint8_t> excluded_;     // for the current pick
+  std::string key_text_;                   // likewise
 
   std::vector<Member> members_;
   std::vector<balancing::Host> hosts_;            // the policy's view of the members

@@ -206,13 +206,13 @@ void Balancer::poll(Step<Balancer>& step) {
   step.set_timer(Timer::poll, poll_interval_);
 }
 
-// Ends the attempts on a connection to an endpoint. With no_endpoint, ends those at the endpoints
-// that are down, if the options ask for that.
-void Balancer::lose_requests(std::uint32_t killed, Step<Balancer>& step, ConnectionId only) {
+// Ends the attempts at an endpoint that was killed, over datagrams. With no_endpoint, ends those at
+// the endpoints that are down, if the options ask for that.
+void Balancer::lose_requests(std::uint32_t killed, Step<Balancer>& step) {
   if (killed == no_endpoint && config_.on_marked_down == balancing::OnMarkedDown::leave_requests)
     return;
   for (std::size_t i = 0; i < pending_.size(); ++i) {
-    if (!pending_[i].ended) lose_attempts(pending_[i], killed, only, step);
+    if (!pending_[i].ended) lose_attempts(pending_[i], killed, {}, step);
   }
 }
 

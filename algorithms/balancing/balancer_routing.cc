@@ -192,7 +192,7 @@ void Balancer::connect(const PendingRequest& pending, Attempt& attempt, NodeId s
   if (server != member.node) {
     attempt.connection = step.connect(server);
   } else if (own != connections_.end() && own->second.endpoint == attempt.endpoint) {
-    ++sharers_[attempt.connection = own->second.id];
+    attempt.connection = own->second.id;
   } else if (!member.idle.empty()) {
     attempt.connection = member.idle.back();
     member.idle.pop_back();
@@ -200,19 +200,28 @@ void Balancer::connect(const PendingRequest& pending, Attempt& attempt, NodeId s
     attempt.connection = step.connect(server, config_.connect_timeout);
     attempt.opens_connection = static_cast<bool>(attempt.connection);
   }
+  if (attempt.connection) users_[attempt.connection].attempts.push_back(attempt.ticket);
 }
 
-// The last user of a connection closes it.
-void Balancer::disconnect(ConnectionId connection, Step<Balancer>& step) {
-  if (sharers_.find(connection) == nullptr) return step.close(connection);
-  if (--sharers_[connection] == 0) sharers_.take(connection);
+// The last user of a connection closes it, or keeps it for later.
+void Balancer::disconnect(const Attempt& attempt, Step<Balancer>& step) {
+  Users& users = users_[attempt.connection];
+  users.attempts.erase(std::ranges::find(users.attempts, attempt.ticket));
+  if (users.client || !users.attempts.empty()) return;
+  users_.take(attempt.connection);
+  std::vector<ConnectionId>& idle = members_[attempt.endpoint].idle;
+  const bool is_kept =
+      attempt.is_answered && !config_.connections && idle.size() < config_.keepalive;
+  is_kept ? idle.push_back(attempt.connection) : step.close(attempt.connection);
 }
 
+// No later attempt uses a connection that has failed.
 void Balancer::forget(std::uint32_t endpoint, ConnectionId failed, Step<Balancer>& step) {
   std::erase(members_[endpoint].idle, failed);
-  for (auto at = connections_.begin(); at != connections_.end();) {
-    const auto each = at++;
-    if (each->second.endpoint == endpoint && each->second.id == failed) close(each, step);
+  if (const Users* users = users_.find(failed); users != nullptr && users->client)
+    close(connections_.find(*users->client), step);
+  for (auto at = connections_.begin(); !failed && at != connections_.end();) {
+    if (const auto each = at++; each->second.endpoint == endpoint) close(each, step);
   }
 }
 
@@ -249,7 +258,7 @@ bool Balancer::use_connection(PendingRequest& pending, Step<Balancer>& step) {
 void Balancer::open_connection(const PendingRequest& pending, std::uint32_t endpoint) {
   const ConnectionId id = attempts_[pending.latest].connection;
   connections_[{pending.request.id.client, pending.connection}] = {endpoint, now_, id};
-  ++sharers_[id];
+  if (id) users_[id].client = {pending.request.id.client, pending.connection};
   ++load_of(endpoint);
 }
 
@@ -261,7 +270,11 @@ void Balancer::close_connection(const PendingRequest& pending, std::uint32_t end
 
 void Balancer::close(Connections::iterator connection, Step<Balancer>& step) {
   const auto [endpoint, opened, id] = connection->second;
-  disconnect(id, step);
+  users_[id].client.reset();
+  if (users_[id].attempts.empty()) {
+    users_.take(id);
+    step.close(id);
+  }
   connections_.erase(connection);
   --load_of(endpoint);
   policy_->finished({endpoint, now_, now_ - opened, /*good=*/false, /*cancelled=*/true});

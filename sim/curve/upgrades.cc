@@ -136,4 +136,19 @@ std::string reordering_note(std::string_view gain) {
       gain);
 }
 
+std::optional<std::string> transport_warning(const std::vector<Scenario>& variants,
+                                             const std::vector<std::string>& labels,
+                                             std::string_view varied) {
+  std::vector<std::string> over_tcp;
+  for (std::size_t v = 0; v < variants.size(); ++v) {
+    if (variants[v].network.uses(Transport::tcp)) over_tcp.push_back(labels[v]);
+  }
+  if (over_tcp.empty() || over_tcp.size() == variants.size() ||
+      varied.find("transport") != varied.npos)
+    return std::nullopt;
+  return formatted(
+      "only {} ran over TCP, so the transport may explain the difference; add --set transport=tcp",
+      first_few(over_tcp, 3));
+}
+
 }  // namespace ballast

@@ -26,5 +26,9 @@ std::optional<Scenario> without_reordering(const Scenario& scenario);
 // For a variant that does better in that experiment: `gain` continues "with links that keep the
 // order".
 std::string reordering_note(std::string_view gain);
+// A warning if some variants run over TCP and others do not, unless that is what was `varied`.
+std::optional<std::string> transport_warning(const std::vector<Scenario>& variants,
+                                             const std::vector<std::string>& labels,
+                                             std::string_view varied);
 
 }  // namespace ballast

@@ -49,7 +49,12 @@ void Tcp::close(NodeId self, ConnectionId connection) {
 }
 
 void Tcp::reconnect(NodeId self, NodeId peer) {
-  if (const ConnectionId* id = shared_.find(key_of(self, peer))) close(self, *id);
+  const auto backs_off = [&](NodeId from, NodeId to) {
+    const ConnectionId* id = shared_.find(key_of(from, to));
+    return id != nullptr && find(*id)->flow_of(from).timeouts > 0;
+  };
+  const ConnectionId* own = shared_.find(key_of(self, peer));
+  if (own != nullptr && (backs_off(self, peer) || backs_off(peer, self))) close(self, *own);
 }
 
 std::optional<Duration> Tcp::connect_time(ConnectionId connection) const {
@@ -89,6 +94,16 @@ std::optional<Time> Tcp::write(Host& host, Path path, const Write& write) {
   if (flow.waiting.empty() && connection->flow_of(path.to).state == State::open)
     flow.segments.back().announced = flow.last_arrival;
   return flow.segments.back().announced;
+}
+
+Time Tcp::write_alone(Host& host, Path path, const Write& write) {
+  Connection& connection = *find(path.connection = connect(path.from, path.to, {}));
+  connection.flows[0].state = State::open;
+  connection.flows[1].state =
+      host.machine(path.to) == Machine::listening ? State::open : State::gone;
+  const Time due = *this->write(host, path, write);
+  connection.flows[0].state = State::closed;  // without a FIN, which would reveal a loss early
+  return due;
 }
 
 // --- Sending -------------------------------------------------------------------------------------
@@ -299,6 +314,7 @@ bool Tcp::deliver(Host& host, Flow& flow) {
   for (; flow.next < flow.end() && flow[flow.next].has_arrived; ++flow.next, --segments_) {
     const Segment& segment = flow[flow.next];
     if (segment.write.message == 0) return false;
+    if (flow.timeouts > 0 && flow.state == State::open) host.note_backoff(flow.path, segment.write);
     host.deliver(flow.path, segment.write, segment.announced != host.now());
   }
   if (const std::uint64_t done = flow.next - flow.first; 2 * done >= flow.segments.size()) {
@@ -306,7 +322,7 @@ bool Tcp::deliver(Host& host, Flow& flow) {
                         flow.segments.begin() + static_cast<std::ptrdiff_t>(done));
     flow.first = flow.next;
   }
-  return true;
+  return flow.state != State::closed || flow.next < flow.end();
 }
 
 // --- Endings -------------------------------------------------------------------------------------

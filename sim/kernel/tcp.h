@@ -69,6 +69,8 @@ class Tcp final : public Sockets {
     virtual void drop(Path path, const Write& write, DropReason reason) = 0;
     virtual void report(NodeId node, const ConnectionError& error) = 0;
     virtual void note_retransmission(Path path) = 0;
+    // A write that a process still waits for has arrived after a timeout.
+    virtual void note_backoff(Path path, const Write& write) = 0;
     // The request that a write is, as the fields of an error.
     virtual ConnectionError error_about(const Write& write) = 0;
 
@@ -96,6 +98,10 @@ class Tcp final : public Sockets {
   // due, or Time::max() if that is not known yet. Returns nothing, and does not take the write, if
   // the connection has ended.
   std::optional<Time> write(Host& host, Path path, const Write& write);
+  // For an answer to a request that has come by way of another node, as with direct server return.
+  // It belongs to the asker's own connection, so it needs no handshake and waits for no other
+  // answer.
+  Time write_alone(Host& host, Path path, const Write& write);
 
   // --- Events and faults ---
   // `is_cut`: the link was cut while the packet was on its way.

@@ -53,7 +53,7 @@ struct Counters {
   std::uint64_t received = 0;
   std::uint64_t duplicated = 0;
   std::uint64_t retransmitted = 0;  // packets of TCP
-  // The longest that TCP has held up a message that it delivered in the end.
+  // The longest that the backoff of TCP has held up a message that it delivered in the end.
   struct {
     Tcp::Path path;
     Duration length;

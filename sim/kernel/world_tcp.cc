@@ -49,8 +49,6 @@ class World::TcpHost final : public Tcp::Host {
       w_.damage(path.from, outgoing, write.message, write.damage);
     }
     if (is_late) show(OccurrenceKind::held_up, path, write.message);
-    if (is_late && now() - write.at > w_.counters_.longest_hold.length)
-      w_.counters_.longest_hold = {path, now() - write.at, now()};
     if (outgoing.payload.type == Pools::request_type)
       w_.at(path.to).askers[w_.call_of(path.from, outgoing.payload)] = path.connection;
     hand_over(path.from, outgoing, write.message, write.cause);
@@ -75,6 +73,11 @@ class World::TcpHost final : public Tcp::Host {
     begin_event(path.from);
     ++w_.counters_.retransmitted;
     show(OccurrenceKind::retransmitted, path, 0);
+  }
+
+  void note_backoff(Tcp::Path path, const Tcp::Write& write) override {
+    if (now() - write.at > w_.counters_.longest_hold.length)
+      w_.counters_.longest_hold = {path, now() - write.at, now()};
   }
 
   ConnectionError error_about(const Tcp::Write& write) override {
@@ -111,12 +114,16 @@ std::uint64_t World::call_of(NodeId asker, PayloadRef payload) {
 
 void World::write_to_tcp(NodeId from, Outgoing outgoing, std::uint64_t message, EventId step,
                          std::string_view state) {
-  if (outgoing.payload.type == Pools::answer_type)
-    outgoing.connection =
-        at(from).askers.take(call_of(outgoing.to, outgoing.payload)).value_or(ConnectionId{});
+  const bool is_answer = outgoing.payload.type == Pools::answer_type;
+  Tcp::Path path{outgoing.connection, from, outgoing.to};
+  if (is_answer)
+    path.connection =
+        at(from).askers.take(call_of(path.to, outgoing.payload)).value_or(ConnectionId{});
   TcpHost host(*this);
-  const std::optional<Time> due = tcp_.write(host, {outgoing.connection, from, outgoing.to},
-                                             {outgoing.payload, message, last_event(), now_});
+  const Tcp::Write write{outgoing.payload, message, last_event(), now_};
+  const std::optional<Time> due = is_answer && !path.connection
+                                      ? tcp_.write_alone(host, path, write)
+                                      : tcp_.write(host, path, write);
   const Delivery delivery{due.has_value(), DropReason::closed, 0, {due.value_or(Time{})}, 0};
   if (watched(OccurrenceKind::sent)) show_sent(from, outgoing, message, delivery, step, state);
   if (!due) drop(from, outgoing.to, outgoing.payload, message, DropReason::closed, last_event());

@@ -236,8 +236,8 @@ class Step {
   // Closes a connection, unless it has ended. After the handshake, TCP still delivers the messages
   // that have left this node in earlier steps.
   void close(ConnectionId open) { context_.close(open); }
-  // Closes the shared connection to a silent peer, so that later messages do not wait for the next
-  // retransmission, which may be two minutes away.
+  // Closes the shared connection to a silent peer if TCP is backing off. Later messages then do not
+  // wait for the next retransmission, which may be two minutes away.
   void reconnect(NodeId peer) {
     if (context_.sockets != nullptr) context_.sockets->reconnect(self(), peer);
   }

@@ -111,13 +111,29 @@ std::string cause_of_outage(const RunContext& run, const Outage& outage,
                                   : "";
 }
 
+// Names the end of the last cut, if the outage went on for long while TCP was backing off.
+std::string backoff_in(const RunContext& run, const Outage& outage) {
+  const auto& hold = run.world.counters().longest_hold;
+  Time healed;
+  for (const FaultPeriod& each : run.observer.checks().faults().periods()) {
+    if (each.name == "cut" && each.from < outage.to) healed = std::max(healed, each.until);
+  }
+  const Time resumed = std::min(hold.until, outage.to);
+  if (healed <= std::max(outage.from, hold.until - hold.length) ||
+      resumed - healed < outage.length() / 10)
+    return {};
+  return formatted("the links healed at {}, but TCP was still backing off", to_brief_text(healed));
+}
+
 }  // namespace
 
 void tell_outages(const RunContext& run, std::span<const Outage> outages,
                   std::span<const Failover> failovers) {
   if (outages.empty()) return;
   const auto with_cause = [&](const std::string& text, const Outage& outage) {
-    return joined({text, cause_of_outage(run, outage, failovers)}, ": ");
+    const std::string cause =
+        joined({cause_of_outage(run, outage, failovers), backoff_in(run, outage)}, "; ");
+    return joined({text, cause}, ": ");
   };
   const Outage& longest = *run.outcome.outage;
   run.outcome.findings.push_back(with_cause(
@@ -133,11 +149,10 @@ void tell_outages(const RunContext& run, std::span<const Outage> outages,
   }
 }
 
-// A lost SYN costs a second, which is no news.
+// A few losses in a row are no news.
 void tell_backoff(const RunContext& run) {
-  const Counters& counters = run.world.counters();
-  const auto& [path, length, until] = counters.longest_hold;
-  if (length < Duration{1'400'000'000} || counters.retransmitted == 0) return;
+  const auto& [path, length, until] = run.world.counters().longest_hold;
+  if (length < Duration{1'400'000'000}) return;
   run.outcome.findings.push_back(formatted(
       "TCP held up a message from {} to {} for {}, until {}: its retransmissions back off",
       run.world.name(path.from), run.world.name(path.to), rounded(length), to_brief_text(until)));

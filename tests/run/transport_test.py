@@ -78,10 +78,27 @@ class Transport(Case):
             self.assertEqual(len(self.failures()), lost)
 
     def test_clients_and_probes_do_not_wait_for_the_backoff(self):
-        for node in (1, 2):
-            self.play(pool(1), 0, duration="30s",
+        for node, mode in (1, "proxy"), (2, "proxy"), (2, "direct"), ("c1", "direct"):
+            self.play(pool(1, "50ms", mode=mode), 0, duration="30s",
                       faults=[{"at": "1s", "isolate": node, "for": "15s"}])
             self.assertLess(max(self.failures()), 19)
+
+    def test_probes_keep_a_connection_that_is_only_slow(self):
+        self.play(pool(), 0, network={**TCP, "latency": "100ms"})
+        self.assertLess(max(self.failures(), default=0), 2)
+
+    def test_only_a_backoff_is_called_one(self):
+        raft = {"nodes": {"s": RAFT}, "duration": "30s", "network": TCP, "workload": LOAD}
+        self.play(raft, 0, "healed at 17.000 s, but TCP was still backing off", "TCP held up",
+                  faults=[{"at": "2s", "partition": [1, 2, 3], "for": "15s"}])
+        self.assertNotIn("TCP held up", self.play(pool(), 0, faults=[
+            {"at": "1s", "loss": "3%", "for": "1s"}, {"at": "4s", "clog": {}, "for": "3s"}]))
+
+    def test_a_comparison_warns_if_an_option_has_changed_the_transport(self):
+        for network in {}, TCP:
+            said = self.play(pool(), 0, verb="compare", options="--vary keepalive=0,8",
+                             network=network)
+            self.assertEqual("only 8 ran over TCP" in said, not network)
 
     def test_a_restarted_member_does_not_wait_for_the_backoff(self):
         self.play({"nodes": {"s": RAFT}, "duration": "30s", "network": TCP, "workload": LOAD}, 0,

@@ -52,6 +52,8 @@ ExitCode warn_of_runs(const std::vector<Scenario>& variants, const GridAxis& axi
     notes.push_back({axis.values[v], own});
   }
   result.warnings = distinct_notes(notes);
+  if (const auto mixed = transport_warning(variants, axis.values, axis.path))
+    result.warnings.push_back(*mixed);
   if (axis.path == "file" && !have_same_faults(variants))
     result.warnings.emplace_back("the files differ in their faults or their duration");
   ExitCode code = ExitCode::held;

@@ -10,6 +10,7 @@
 #include "sim/command/pictures.h"
 #include "sim/command/present.h"
 #include "sim/curve/commands/commands.h"
+#include "sim/curve/upgrades.h"
 #include "sim/output/files/invocation.h"
 #include "sim/output/files/manifest.h"
 #include "sim/output/files/results.h"
@@ -165,6 +166,8 @@ ExitCode warn(const Curves& curves, const ResultDirectory& directory, Result& re
   for (std::size_t i = 0; i < variants.size(); ++i)
     notes.push_back({curves.labels[i], variants[i].notes});
   result.warnings = distinct_notes(notes);
+  if (const auto mixed = transport_warning(variants, curves.labels, curves.varied))
+    result.warnings.push_back(*mixed);
   if (const std::string lost = lost_by_load(variants.front()); !lost.empty())
     result.warnings.push_back(lost);
   ExitCode code = ExitCode::held;
