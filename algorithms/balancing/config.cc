@@ -179,7 +179,8 @@ Traits BalancerConfig::traits() const {
   if (per_try_timeout > Duration{}) traits.longest_round_trip = std::min(timeout, per_try_timeout);
   traits.uses_tcp = is_product || connect_timeout > Duration{} || probe_connect_timeout ||
                     connections || keepalive > 0;
-  traits.ignores_health = probe_interval == Duration{};
+  // A high threshold means panic even while most members are up.
+  traits.ignores_health = probe_interval == Duration{} || Ratio{1, 2} < panic_threshold;
   // HAProxy and nginx have no timeout for a whole request.
   if (retry_to != RetryTo::any && !autoscale) {
     traits.inactivity_timeout = std::min(traits.longest_round_trip, Duration{10 * second_ns});

@@ -60,32 +60,41 @@ class Download {
   bool has_data(NodeId from, const Offer& offer, std::uint64_t snapshot, std::uint64_t bytes,
                 const SnapshotData& options, Step<P>& step) {
     if (bytes == 0 || snapshot <= held_) return true;
+    if (from == source_) heard_at_ = step.monotonic();
     if (offer_) {
       if (step.monotonic() - asked_at_ < timeout_) return false;
       timeout_ = std::min(timeout_ * 2, max_timeout);
-      ++retries_;
+      is_repeated_ = true;
     }
-    if (!offer_ || (from != source_ && retries_ > max_retries)) {
+    if (!offer_ || step.monotonic() - heard_at_ > max_silence) {
       offer_ = offer;
       source_ = from;
       size_ = bytes;
       wanted_ = {snapshot, 0, options.chunk_size};
-      retries_ = 0;
+      heard_at_ = step.monotonic();
+      is_repeated_ = false;
     }
     ask(step);
     return false;
   }
 
   template <class P>
-  static void serve(NodeId from, const GetChunk& request, Step<P>& step) {
+  void serve(NodeId from, const GetChunk& request, Step<P>& step) {
+    const Time now = step.monotonic();
+    if (!keeps_log(now)) serves_since_ = now;
+    keeps_log_until_ = now + (now - serves_since_) + max_silence * 2;
     step.send_padded(from, SnapshotChunk{request}, request.bytes);
   }
+  // Whether the sender must postpone its next snapshot. A peer needs the log that follows its
+  // download, or it would need one snapshot after the other. It gets as long again to fetch that.
+  bool keeps_log(Time now) const { return keeps_log_until_ > now; }
 
   // Returns the message that has waited, if this was its last chunk.
   template <class P>
   std::optional<Message> take(NodeId from, const SnapshotChunk& chunk, Step<P>& step) {
     if (!offer_ || from != source_ || chunk.of != wanted_) return std::nullopt;
-    if (std::exchange(retries_, 0) == 0)  // Karn's rule
+    heard_at_ = step.monotonic();
+    if (!std::exchange(is_repeated_, false))  // Karn's rule
       timeout_ = std::max((step.monotonic() - asked_at_) * 2, min_timeout);
     wanted_.offset += wanted_.bytes;
     step.observe(Downloaded{wanted_.offset, size_});
@@ -100,7 +109,7 @@ class Download {
  private:
   static constexpr Duration min_timeout{200'000'000};
   static constexpr Duration max_timeout{10'000'000'000};
-  static constexpr std::uint32_t max_retries = 3;  // before another node's offer is taken
+  static constexpr Duration max_silence{500'000'000};  // before another node's offer is taken
 
   template <class P>
   void ask(Step<P>& step) {
@@ -116,8 +125,11 @@ class Download {
   GetChunk wanted_;
   Time asked_at_;
   Duration timeout_ = min_timeout;
-  std::uint32_t retries_ = 0;  // for this chunk
-  std::uint64_t held_ = 0;     // the latest snapshot whose data has arrived
+  Time heard_at_;             // from the source
+  bool is_repeated_ = false;  // the request for this chunk
+  std::uint64_t held_ = 0;    // the latest snapshot whose data has arrived
+  Time serves_since_;
+  std::optional<Time> keeps_log_until_;
 };
 
 }  // namespace ballast

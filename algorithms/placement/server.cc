@@ -10,7 +10,7 @@
 namespace ballast::placement {
 namespace {
 
-// The size of a key with its value, for the metric moved_bytes.
+// The size of a key with its value, for the metric moved_bytes in a workload without value_size.
 constexpr std::uint64_t row_bytes = 1'000;
 
 bool same_session(const RequestId& a, const RequestId& b) {
@@ -315,7 +315,8 @@ void Server::transmit(const Transfer& transfer, Step<Server>& step) {
 void Server::on_copy(NodeId from, const Copy& copy, Step<Server>& step) {
   if (!is_current(copy.shard, copy.epoch)) return;
   for (const Row& row : copy.rows) store(row, step);
-  step.observe(ShardCopied{copy.shard, copy.epoch, copy.rows.size() * row_bytes, copy.last});
+  const std::uint64_t each = step.value_size() > 0 ? step.value_size() : row_bytes;
+  step.observe(ShardCopied{copy.shard, copy.epoch, copy.rows.size() * each, copy.last});
   step.send(from, Ack{copy.call});
 }
 

@@ -10,12 +10,13 @@ from tails import chosen
 NETWORK = {"partition", "isolate", "cut", "bridge", "flap", "latency", "loss", "duplicate",
            "replay", "reorder", "corrupt", "clog", "swizzle", "bandwidth", "split", "ring",
            "chain", "star", "constrained_election", "old_leader_bridge", "two_leaf",
-           "client_only", "drop_inbound", "drop_outbound", "links_only", "link_down"}
+           "client_only", "drop_inbound", "drop_outbound", "links_only", "link_down",
+           "reset_connection"}
 LOAD = {"rate", "double_submit"}
 SHADES = {"network": "#8C8C8C", "load": "#56B4E9", "node": "#E69F00"}
 # Faults without a duration.
 MOMENTARY = {"restart", "clock_jump", "wipe", "rollback", "bit_rot", "misdirected_write",
-             "fire_timer", "crash_loop", "administer"}
+             "fire_timer", "crash_loop", "administer", "reset_connection"}
 COMMON = {"at", "for", "after_event", "id", "after", "delay", "when", "every", "optional",
           "bounded"}
 # The p99 of a short interval often equals its maximum, so the maximum is a pale band behind it.

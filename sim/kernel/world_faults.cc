@@ -40,6 +40,7 @@ void World::crash(NodeId id, CrashStyle style) {
   node.restarts_itself = false;
   node.crashed_by = 0;
   if (!node.up) {
+    if (node.refuses && !style.refuses) show_command(id, "power_loss");
     const std::string undone = style.refuses ? "" : lose_power(node, id);
     if (!undone.empty()) damaged(id, node.disk.durable(), undone);
     return end_connections(id, /*has_event=*/false);

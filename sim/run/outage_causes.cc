@@ -71,6 +71,14 @@ std::string cause_of_outage(const RunContext& run, const Outage& outage,
   const Scenario& s = run.scenario;
   const auto target = std::ranges::find(s.groups, s.workload->target, &NodeGroup::name);
   if (target == s.groups.end()) return {};
+  for (const auto& [node, download] : run.observer.downloads()) {
+    const Duration overlap =
+        std::min(download.to, outage.to) - std::max(download.from, outage.from);
+    // A download that outlasts the outage was not needed.
+    if (download.to <= outage.to && overlap > outage.length() / 2)
+      return formatted("{} was fetching a snapshot for {}", node,
+                       rounded(download.to - download.from));
+  }
   const StandingFaults faults(run.observer.checks().faults(), outage.from + outage.length() / 2);
   const std::vector<Group> groups = s.node_groups();
   const auto index = [&](const NodeGroup* group) {
@@ -93,14 +101,6 @@ std::string cause_of_outage(const RunContext& run, const Outage& outage,
   if (!reasons.empty() && std::ranges::count(reasons, "") == 0) return first_few(reasons, 2);
   if (faults.separate(groups.back(), groups[index(&*target)]))
     return "the clients are cut off from " + in_quotes(target->name);
-  for (const auto& [node, download] : run.observer.downloads()) {
-    const Duration overlap =
-        std::min(download.to, outage.to) - std::max(download.from, outage.from);
-    // A download that outlasts the outage was not needed.
-    if (on_path.contains(node) && download.to <= outage.to && overlap > outage.length() / 2)
-      return formatted("{} was fetching a snapshot for {}", node,
-                       rounded(download.to - download.from));
-  }
   for (const Failover& each : failovers) {
     if (!on_path.contains(each.lost) || each.overlap(outage) < outage.length() / 4) continue;
     return formatted("no leader for {} after the loss of {}", rounded(each.length()), each.lost);

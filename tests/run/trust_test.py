@@ -274,6 +274,11 @@ class Progress(Case):
         self.play(scenario, 2, "hold all connections", check=[{"liveness": {"within": "10s"}}])
         self.play(scenario, 0, check=["liveness"], options="--set per_try_timeout=1s")
 
+    def test_a_balancer_in_panic_may_keep_asking_a_dead_server(self):
+        scenario = behind("balancer", {"s": {"count": 5, "algorithm": "endpoint"}},
+                          policy="ring_hash", panic_threshold=0.9)
+        self.sweep(scenario, 30, 0, workload={"target": "front", "keys": 1})
+
     def test_a_collapse_names_its_resource_and_breaks_no_invariant(self):
         scenario = behind("balancer", {"s": RAFT}, timeout="100ms")
         scenario["nodes"]["front"]["cpu"] = {"request": "200ms", "overtake_after": None}

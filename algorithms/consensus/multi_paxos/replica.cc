@@ -73,7 +73,8 @@ void MultiPaxos::execute_in_order(Step<MultiPaxos>& step) {
     if (next == slots_.end() || !next->second.decided) break;
     executed_ = executed_.next();
     execute(executed_, *next->second.decided, step);
-    if (executed_.value % config_.checkpoint_every == 0) take_checkpoint(false, step);
+    if (executed_.value % config_.checkpoint_every == 0 && !download_.keeps_log(step.monotonic()))
+      take_checkpoint(false, step);
   }
   drop_old_configurations();
   const auto* leader = std::get_if<Leader>(&role_);
@@ -164,10 +165,12 @@ void MultiPaxos::receive(NodeId from, const Checkpoint& checkpoint, Step<MultiPa
 }
 
 void MultiPaxos::receive(NodeId from, const GetChunk& request, Step<MultiPaxos>& step) {
-  Download<Message>::serve(from, request, step);
+  download_.serve(from, request, step);
 }
 
 void MultiPaxos::receive(NodeId from, const SnapshotChunk& chunk, Step<MultiPaxos>& step) {
+  // A node that lacks the state could win an election, but not serve.
+  if (std::holds_alternative<Follower>(role_)) reset_election_timer(step);
   if (const auto offer = download_.take(from, chunk, step)) on_message(from, *offer, step);
 }
 

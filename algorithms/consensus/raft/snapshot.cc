@@ -38,6 +38,7 @@ void Raft::compact(Step<Raft>& step) {
   const std::uint64_t applied = applied_index_.value - log_.base_index().value;
   // Not in the paper: a new snapshot restarts a transfer in progress, so the leader postpones it.
   if (applied < config_.snapshot_after * (is_sending_snapshot() ? 4 : 1)) return;
+  if (download_.keeps_log(step.monotonic())) return;
   // Dissertation 5.1: a snapshot includes the configuration as of its last entry.
   base_configuration_ = configuration_at(applied_index_);
   std::erase_if(changes_, [&](const Change& change) { return change.index <= applied_index_; });
@@ -133,7 +134,7 @@ bool Raft::has_data(NodeId from, const InstallSnapshot& request, Step<Raft>& ste
 }
 
 void Raft::receive(NodeId from, const GetChunk& request, Step<Raft>& step) {
-  Download<Message>::serve(from, request, step);
+  download_.serve(from, request, step);
 }
 
 void Raft::receive(NodeId from, const SnapshotChunk& chunk, Step<Raft>& step) {

@@ -183,7 +183,7 @@ void ViewstampedReplication::receive(NodeId from, const NewState& given, Step_& 
 }
 
 void ViewstampedReplication::receive(NodeId from, const GetChunk& request, Step_& step) {
-  Download<Message>::serve(from, request, step);
+  download_.serve(from, request, step);
 }
 
 void ViewstampedReplication::receive(NodeId from, const SnapshotChunk& chunk, Step_& step) {

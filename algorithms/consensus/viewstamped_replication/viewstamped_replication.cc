@@ -302,7 +302,8 @@ void ViewstampedReplication::execute(OpNumber op, Step_& step) {
   step.observe(Executed{op, value_of(request)});
   const std::optional<Response> response = machine_.apply(request);
   if (std::holds_alternative<Primary>(role_) && response) step.reply(request.id, *response);
-  if (op.value % config_.checkpoint_every == 0) take_checkpoint(step);
+  if (op.value % config_.checkpoint_every == 0 && !download_.keeps_log(step.monotonic()))
+    take_checkpoint(step);
 }
 
 // 5.1: a checkpoint replaces the executed requests. All replicas take it at the same op-numbers.

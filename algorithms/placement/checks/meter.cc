@@ -19,9 +19,9 @@ constexpr MetricInfo copysets{"copysets", MetricUnit::count,
                               "Distinct replica sets in the first map."};
 constexpr MetricInfo moved_replicas{"moved_replicas", MetricUnit::share,
                                     "Completed copies, relative to all replicas at the end."};
-constexpr MetricInfo moved_bytes{
-    "moved_bytes", MetricUnit::count,
-    "Bytes that learners received in copies, repetitions included, at 1,000 for each key."};
+constexpr MetricInfo moved_bytes{"moved_bytes", MetricUnit::count,
+                                 "Bytes that learners received in copies, repetitions included, at "
+                                 "workload.value_size or else 1,000 for each key."};
 constexpr MetricInfo rebalance_time{"rebalance_time", MetricUnit::duration,
                                     "The longest time from a change of the map until no replica "
                                     "was left to move, or the run ended."};

@@ -43,6 +43,23 @@ class SnapshotSize(Case):
         del scenario["workload"]["stop"]
         self.play(scenario, 0, "n3 was fetching a snapshot for")
 
+    def test_one_download_is_enough_under_load(self):
+        for algorithm in LOGS:
+            scenario = lagging(algorithm, snapshot_size=30_000_000)
+            del scenario["workload"]["stop"]
+            self.assertEqual(self.installs(scenario)[1], 30_000_000, algorithm)
+
+    def test_a_download_soon_leaves_a_dead_source(self):
+        scenario = lagging("raft", snapshot_size=30_000_000)
+        scenario["faults"].append({"at": "11s", "crash": "leader"})
+        self.assertLess(self.installs(scenario)[0], 1 + 1 + 3)
+
+    def test_a_node_that_downloads_does_not_stand_for_election(self):
+        scenario = lagging("multi_paxos", snapshot_size=500_000_000)
+        del scenario["workload"]["stop"]
+        self.sweep(scenario, 10, 0, network={"latency": "40ms", "transport": "tcp"}, nic={},
+                   expect={"longest_outage": "<3s"})
+
     def test_a_lost_chunk_is_fetched_again(self):
         for algorithm in LOGS:
             scenario = lagging(algorithm, snapshot_size=5_000_000, chunk_size=50_000)
