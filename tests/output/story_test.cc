@@ -47,7 +47,7 @@ TEST_CASE("a forgotten vote is seen: two votes, the crash between them, and noth
   CHECK(says(told, "n3 voted for n2 in term 1 at"));
   CHECK(says(told, "on receiving RequestVote (term 1"));
   CHECK(says(told, "when its timer \"election\" fired"));
-  CHECK(says(told, "n3 crashed at 0.187 s"));
+  CHECK(says(told, "n3 crashed (power loss) at 0.187 s"));
   CHECK(says(told, "n3 started again at 0.191 s with term 1, voted_for none"));
   CHECK(says(told, "fault: partition, groups [n1, n2], for 1s"));
 }

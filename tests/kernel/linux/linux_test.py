@@ -3,6 +3,7 @@
 import argparse
 import asyncio
 import json
+import os
 import pathlib
 import platform
 import subprocess
@@ -83,6 +84,9 @@ def main():
     parser.add_argument("ballast", type=lambda path: pathlib.Path(path).resolve())
     parser.add_argument("--record", action="store_true", help="first measure Linux anew (45 s)")
     given = parser.parse_args()
+    if "programs" in os.environ.get("BALLAST_ABSENT", "").split(","):
+        print("skipped: needs the part programs")
+        return 77
     if given.record:
         found = {"linux": platform.release().split("-")[0]}
         for probe, trials in zip(PROBES, asyncio.run(run_all())):
