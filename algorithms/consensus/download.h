@@ -86,7 +86,8 @@ class Download {
     step.send_padded(from, SnapshotChunk{request}, request.bytes);
   }
   // Whether the sender must postpone its next snapshot. A peer needs the log that follows its
-  // download, or it would need one snapshot after the other. It gets as long again to fetch that.
+  // download, or it would need one snapshot after the other. After a download of 8 s, the log stays
+  // for another 8 s and a second.
   bool keeps_log(Time now) const { return keeps_log_until_ > now; }
 
   // Returns the message that has waited, if this was its last chunk.

@@ -34,7 +34,7 @@ class Tcp final : public Sockets {
     std::uint64_t damage = 0;  // see Delivery
     bool was_sent = false;
   };
-  // One direction of a connection.
+  // A connection in one direction.
   struct Path {
     ConnectionId connection;
     NodeId from;
@@ -99,8 +99,8 @@ class Tcp final : public Sockets {
   // the connection has ended.
   std::optional<Time> write(Host& host, Path path, const Write& write);
   // For an answer to a request that has come by way of another node, as with direct server return.
-  // It belongs to the asker's own connection, so it needs no handshake and waits for no other
-  // answer.
+  // The answer belongs to the asker's own connection, so it needs no handshake and waits for no
+  // other answer.
   Time write_alone(Host& host, Path path, const Write& write);
 
   // --- Events and faults ---

@@ -516,7 +516,7 @@ void Client::end(std::uint32_t index, Completion outcome, std::int64_t value, St
                  Duration pause) {
   Session& session = sessions_[index];
   session.busy = false;
-  // A client hangs up on a silent server, unless that has only left the answer to another one.
+  // After a timeout or a retry, the client closes the connections that still owe an answer.
   if (context.sockets != nullptr && (outcome == Completion::info || session.retried)) {
     std::erase_if(session.connections, [&](const Connection& each) {
       if (each.awaits_answer) context.close(each.id);

@@ -88,7 +88,7 @@ void vary_network(Scenario& s, Stream& random) {
   if (s.network.latency == usual.latency) {
     s.network.latency = Distribution::uniform({least}, {most});
   }
-  // Loss is added as a fault, so that healing removes it. TCP hardly moves above 10 %.
+  // Loss is added as a fault, so that healing removes it. Over TCP it is at most 10 %.
   if (s.network.loss.is_zero() && loss > 0) {
     Fault fault;
     LinkLoss lossy;
