@@ -124,7 +124,8 @@ class Balancer : public WithMutants<Balancer> {
   static constexpr std::array operations{
       Operation::read,    Operation::write,   Operation::cas,     Operation::propose,
       Operation::work,    Operation::delete_, Operation::add,     Operation::enqueue,
-      Operation::dequeue, Operation::acquire, Operation::release, Operation::administer};
+      Operation::dequeue, Operation::acquire, Operation::release, Operation::administer,
+      Operation::append};
   static constexpr auto goals = balancing::balancer_goals;
   static constexpr std::array<std::string_view, 10> metric_names = {"endpoints_up",
                                                                     "backups_up",

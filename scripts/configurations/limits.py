@@ -24,8 +24,10 @@ EXCLUDED = {
         "failure_detector.swim.spares"],
     "belongs to the file or to this script": [
         "$schema", "description", "monitor.rule_files.*",
-        "budget.megabytes", "has_random_faults", "network.round_trips",
+        "budget.megabytes", "budget.duration_events", "has_random_faults", "network.round_trips",
         "network.topology.routers.graphml"],
+    "no built-in store has lists; tests/run/no_facts_test.py sweeps them": [
+        "workload.operations.append", "workload.script.append"],
     "needs a zone for every node; tests/scenario/geography_test.py sweeps it": [
         "network.topology.routers", "faults.link_down"],
 }

@@ -29,6 +29,8 @@ history::Action action_of(Operation operation) {
       return history::Action::enqueue;
     case Operation::dequeue:
       return history::Action::dequeue;
+    case Operation::append:
+      return history::Action::append;
     case Operation::acquire:
       return history::Action::acquire;
     case Operation::release:
@@ -86,6 +88,10 @@ class Converter {
     return values_.text(std::to_string(value));
   }
 
+  history::Word list_of(std::int64_t digits) {
+    return digits == 0 ? history::nil : values_.extended(list_of(digits / 10), digits % 10);
+  }
+
   history::Word owner_of(const RequestId& request) {
     const auto fresh = static_cast<std::uint32_t>(owners_.size());
     const std::uint32_t session = sessions_.insert(request.client.value, request.session, fresh);
@@ -102,6 +108,9 @@ class Converter {
     const bool refused = seen.result == 0;
     switch (op.action) {
       case history::Action::read:
+        op.result =
+            model_ == history::Model::append_list ? list_of(seen.result) : word(seen.result);
+        return;
       case history::Action::add:
       case history::Action::propose:
         op.result = word(seen.result);
@@ -312,11 +321,15 @@ void describe_violation(const history::History& history, const RunHistory& recor
   const history::Headline headline =
       history::headline_of(history, model, verdict.operations, why.stuck, recorded);
   result.explanation = Sentence("key {}: {}", key, why.sentence).text();
+  if (model == history::Model::append_list && headline.anomaly != history::ObjectAnomaly::unnamed)
+    result.explanation = "an answer shows a list as the digits of one number, so 132 is [1 3 2]";
   // As a C string, the name becomes the pattern that identifies the failure.
   result.sentence = std::string(name_of(headline.anomaly)).c_str();
   if (history.objects.size() > 1) result.sentence += Sentence(" on key {}", key);
   result.sentence.about(key) += ": " + headline.text;
   result.symptom = headline.text;
+  if (headline.update)
+    result.update = recorded.origin(history.operations[*headline.update]).request;
   for (const std::uint32_t index : headline.operations)
     mention(history.operations[index], /*proves=*/true, recorded, result);
   if (headline.anomaly != history::ObjectAnomaly::unnamed) return;
@@ -330,7 +343,9 @@ bool knows(history::Model model, Operation operation) {
   switch (operation) {
     case Operation::read:
       return model == history::Model::cas_register || model == history::Model::kv ||
-             model == history::Model::counter;
+             model == history::Model::counter || model == history::Model::append_list;
+    case Operation::append:
+      return model == history::Model::append_list;
     case Operation::write:
     case Operation::cas:
       return model == history::Model::cas_register || model == history::Model::kv;
@@ -356,6 +371,7 @@ bool knows(history::Model model, Operation operation) {
 std::optional<LinearizabilityResult> check_in_log_order(
     const std::deque<ClientOperation>& operations, std::span<const std::uint64_t> log,
     history::Model model) {
+  if (model == history::Model::append_list) return std::nullopt;  // needs all reads in advance
   Lookahead lookahead(operations, model);
   Linearization order(model);
   LinearizabilityResult result;
@@ -437,6 +453,13 @@ LinearizabilityResult check_consistency(std::deque<ClientOperation> operations,
       mention(history.operations[index], /*proves=*/true, recorded, result);
   }
   return result;
+}
+
+bool is_missed_write(std::string_view pattern) {
+  using enum history::ObjectAnomaly;
+  return std::ranges::any_of(
+      std::array{unnamed, non_monotonic_read, stale_read, lost_write, reordered_writes},
+      [&](auto anomaly) { return name_of(anomaly) == pattern; });
 }
 
 bool is_sharper_anomaly(std::string_view pattern, std::string_view than) {

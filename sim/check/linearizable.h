@@ -31,6 +31,7 @@ struct LinearizabilityResult {
   Time at;                  // for `no`: when the last answer arrived that the headline rests on
   NodeId client;            // for `no`: the client of that answer
   std::uint64_t key = 0;    // for `no`
+  std::optional<RequestId> update = {};  // for `no`: see history::Headline
 };
 
 // Tries the order of a replicated log, which `log` gives as the digests of the requests. This takes
@@ -64,5 +65,8 @@ LinearizabilityResult check_consistency(std::deque<ClientOperation> operations,
 // write does not count as a sharper stale read: removing the reads that refute a loss proves none.
 // A duplicate execution never counts, because it may be another bug.
 bool is_sharper_anomaly(std::string_view pattern, std::string_view than);
+
+// Whether the pattern says that an operation has missed a write. Chance decides among these names.
+bool is_missed_write(std::string_view pattern);
 
 }  // namespace ballast

@@ -34,4 +34,17 @@ std::vector<Family> swarm(const Profile& profile, std::uint64_t seed);
 std::vector<Fault> nemesis(const Profile& profile, const NemesisContext& context,
                            std::uint64_t seed);
 
+// The stage of a dense run, whose faults come in rounds of a few message delays.
+struct DenseStage {
+  std::vector<NodeId> nodes;  // of one group, which the context's `forgets` and so on describe
+  Time start;
+  Duration trip;  // the usual time of one exchange between the nodes
+};
+struct DenseSchedule {
+  std::vector<Fault> faults;
+  Time end;  // of the rounds
+};
+DenseSchedule dense_faults(const Profile& profile, const NemesisContext& context,
+                           const DenseStage& stage, std::uint64_t seed);
+
 }  // namespace ballast

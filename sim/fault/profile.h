@@ -103,6 +103,9 @@ struct Profile {
   Ratio triggered_share{1, 2};
   Ratio event_driven_share{1, 3};
   Ratio combined_share{1, 3};
+  Ratio dense_share{0, 1};
+  Ratio write_once_share{0, 1};
+  Ratio event_cap_share{0, 1};
   Multiples interval{{1, 1}, {20, 1}};
   Multiples duration{{1, 10}, {10, 1}};
   Ratio permanent_share{1, 16};
@@ -142,6 +145,19 @@ struct Profile {
       field("combined_share", &Profile::combined_share,
             "The share of the remaining runs with the family \"combined\" and at most one other, "
             "if `families` has it."),
+      field("dense_share", &Profile::dense_share,
+            "The share of runs that are small and dense, in place of `families`: few nodes, busy "
+            "clients, and rounds of a few message delays with forced elections, cut and clogged "
+            "links, quick restarts and an operator's commands. Applies to a store of up to nine "
+            "nodes, in a scenario that has no faults and could end early; see `short_run_share`."),
+      field("write_once_share", &Profile::write_once_share,
+            "The share of runs whose clients write each key once, or append to lists if the store "
+            "has them, and in the end read all keys from every server. Applies as `dense_share` "
+            "does, to clients that read and write."),
+      field("event_cap_share", &Profile::event_cap_share,
+            "The share of the other runs whose random faults end after three times the events of a "
+            "run without faults. Applies as `short_run_share` does, to a scenario that has no "
+            "faults."),
       field("interval", &Profile::interval,
             "The mean time between two faults of a family, drawn log-uniformly once for each run "
             "and family."),

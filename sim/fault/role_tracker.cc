@@ -2,56 +2,7 @@
 
 #include <algorithm>
 
-#include "sim/base/json_parser.h"
-
 namespace ballast {
-namespace {
-
-// Finds the text of the member "role" of a JSON object, and ignores nested objects.
-class RoleFinder final : public JsonHandler {
- public:
-  bool null() override { return true; }
-  bool boolean(bool) override { return true; }
-  bool integer(std::int64_t) override { return true; }
-  bool other_number(const std::string&) override { return true; }
-  bool string(std::string& text) override {
-    if (is_role_) role = std::move(text);
-    return !is_role_;
-  }
-  bool key(std::string& name) override {
-    is_role_ = depth_ == 1 && name == "role";
-    return true;
-  }
-  bool start_object() override { return ++depth_ > 0; }
-  bool end_object() override { return --depth_ > 0; }
-  bool start_array() override { return true; }
-  bool end_array() override { return true; }
-  bool parse_error(const JsonError&) override { return false; }
-
-  std::string role;
-
- private:
-  int depth_ = 0;
-  bool is_role_ = false;
-};
-
-// Whether the node's visible state says that the node leads.
-bool claims_to_lead(const Process& process) {
-  std::string text;
-  JsonWriter w(text);
-  process.write_state(w.begin_object());
-  w.end_object();
-  if (text.find("\"role\"") == std::string::npos) return false;
-  RoleFinder found;
-  parse_json_events(text, JsonComments::rejected, found);
-  std::string& word = found.role;
-  for (char& c : word) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  constexpr std::array<std::string_view, 5> leading{"leader", "primary", "master", "head",
-                                                    "coordinator"};
-  return std::find(leading.begin(), leading.end(), word) != leading.end();
-}
-
-}  // namespace
 
 FactSet RoleTracker::everything() {
   FactSet all = facts<Elected, SteppedDown, Campaigned, Appended, Truncated, Committed,
@@ -139,7 +90,8 @@ void RoleTracker::infer_leader(const World& world) {
   std::pair<bool, std::uint64_t> highest;
   for (const NodeId member : members_) {
     if (!world.is_up(member)) continue;
-    const std::pair rank{claims_to_lead(world.process(member)), state(member).traffic};
+    const std::pair rank{world.process(member).standing({}).leads.value_or(false),
+                         state(member).traffic};
     if (rank <= highest) continue;
     highest = rank;
     best = member;

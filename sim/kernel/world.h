@@ -200,6 +200,8 @@ class World {
   EventId last_event() const { return {counters_.events}; }
   // The sender of the last message that a node has handled.
   NodeId last_sender() const { return last_sender_; }
+  // The node of the last event, if it had one.
+  NodeId last_node() const { return last_node_; }
   const Counters& counters() const { return counters_; }
   std::uint64_t fingerprint() const { return fingerprint_.value(); }
   std::uint64_t seed() const { return seed_; }
@@ -377,6 +379,7 @@ class World {
   [[gnu::always_inline]] inline EventId begin_event(OccurrenceKind what, NodeId node,
                                                     std::uint64_t content) {
     ++counters_.events;
+    last_node_ = node;
     fingerprint_.fold(static_cast<std::uint64_t>(now_.ns));
     fingerprint_.fold((static_cast<std::uint64_t>(what) << 32) | node.value);
     fingerprint_.fold(content);
@@ -515,6 +518,7 @@ class World {
   std::uint64_t tie_key_;
   Time now_;
   NodeId last_sender_;
+  NodeId last_node_;
   std::uint64_t next_sequence_ = 1;
   std::uint64_t next_message_ = 1;
   std::uint64_t next_condition_ = 1;

@@ -93,6 +93,7 @@ void Client::write_state(JsonWriter& w) const {
 std::unique_ptr<Process> Client::clone() const { return std::make_unique<Client>(*this); }
 
 void Client::start(StepContext& context) {
+  read_changed_keys(context);
   if (settings_.jobs) {
     settings_.jobs->start(Time{} + settings_.workload.start, settings_.workload.timeout, context);
   }
@@ -189,6 +190,7 @@ void Client::crash(std::uint64_t) {
   sessions_.assign(kept, {});
   idle_.clear();
   to_read_back_.clear();
+  open_final_reads_ = 0;
   timeouts_.clear();
   retries_.clear();
   armed_ = Time::max();
@@ -198,6 +200,7 @@ void Client::fire(std::uint32_t timer, StepContext& context) {
   if (timer == deadline_timer) {
     expire(context);
     read_back(context);
+    read_changed_keys(context);
     if (is_partly_open()) continue_sessions(context);
     return;
   }
@@ -207,6 +210,8 @@ void Client::fire(std::uint32_t timer, StepContext& context) {
   }
   const std::optional<Duration>& stop = settings_.workload.stop;
   if (stop && context.local_now >= Time{} + *stop) return;
+  if (const Duration left = pause_left(context.local_now); left > Duration{})
+    return set_timer(timer, left, context);
   if (timer >= first_session_timer) {
     begin(timer - first_session_timer, next_command(), context);
     return;
@@ -421,6 +426,7 @@ Command Client::next_command() {
     case Operation::write:
     case Operation::add:
     case Operation::enqueue:
+    case Operation::append:
       command.key = key;
       [[fallthrough]];
     case Operation::propose:
@@ -434,6 +440,7 @@ Command Client::next_command() {
     case Operation::administer:
       break;  // only in a script
   }
+  if (settings_.workload.has_fresh_keys()) choose_fresh_key(command);
   return command;
 }
 
@@ -447,6 +454,13 @@ void Client::begin(std::uint32_t index, const Command& asked, StepContext& conte
     session.command = settings_.jobs->ask(index, asked, context.local_now);
     session.streaming = false;
   }
+  if (const auto& other = settings_.workload.substitution; other && other->key == asked.key) {
+    if (asked.value == other->value) session.command.value = other->by;
+    if (asked.expected == other->value) session.command.expected = other->by;
+  }
+  if (settings_.workload.final_reads && asked.value != 0 &&
+      asked.operation != Operation::administer)
+    changed_keys_.insert(asked.key);
   session.attempts = 1;
   session.retried = session.reads_back = false;
   session.open = parts(session);
@@ -516,6 +530,10 @@ void Client::end(std::uint32_t index, Completion outcome, std::int64_t value, St
                  Duration pause) {
   Session& session = sessions_[index];
   session.busy = false;
+  if (std::exchange(session.is_final_read, false)) {
+    --open_final_reads_;
+    if (!final_reads_.empty()) arm(context.local_now + Duration{1}, context);
+  }
   // After a timeout or a retry, the client closes the connections that still owe an answer.
   if (context.sockets != nullptr && (outcome == Completion::info || session.retried)) {
     std::erase_if(session.connections, [&](const Connection& each) {

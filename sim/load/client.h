@@ -2,11 +2,11 @@
 // Unlike an algorithm's process, it is part of the simulator and has its own random streams.
 #pragma once
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <vector>
 
@@ -61,6 +61,7 @@ class Client final : public Process {
   static constexpr std::uint32_t deadline_timer = 1;
   static constexpr std::uint32_t first_session_timer = 2;
   static constexpr std::size_t max_read_backs = 5;
+  static constexpr std::uint32_t max_final_reads = 6;  // at once; a burst could overload the store
   // Redirects are followed at once; this limit stops redirect loops.
   static constexpr std::uint32_t max_redirections = 4;
   // A refusal takes no time, so a closed loop would spin without this.
@@ -78,6 +79,7 @@ class Client final : public Process {
     bool streaming = false;  // the answer has begun
     bool retried = false;
     bool reads_back = false;
+    bool is_final_read = false;
     bool directed = false;       // the first server was not the client's own choice
     std::uint64_t sequence = 0;  // of the first part; the other parts follow consecutively
     Command command;
@@ -133,6 +135,10 @@ class Client final : public Process {
   std::optional<std::uint32_t> index_of(NodeId target) const;
   void note_value(const Session& session, std::int64_t result, StepContext& context);
   void read_back(StepContext& context);
+  void read_changed_keys(StepContext& context);
+  // The time for which final reads still hold back random requests.
+  Duration pause_left(Time now) const;
+  void choose_fresh_key(Command& command);
   void send(std::uint32_t session, StepContext& context);
   static void send_to(NodeId server, PayloadRef request, Session& session, StepContext& context);
   void send_part(std::uint32_t session, std::uint32_t part, StepContext& context);
@@ -170,7 +176,7 @@ class Client final : public Process {
   std::size_t next_replayed_ = 0;      // of n clients, each takes every nth request
   KeyPicker picker_;
   Wide retry_credit_ = 0;  // retries that the budget allows, times its denominator
-  std::array<std::uint32_t, 11> weights_{};  // of operations
+  OperationMix::Weights weights_{};
   std::uint64_t weight_total_ = 0;
   Stream arrivals_;
   Stream operations_;
@@ -182,6 +188,10 @@ class Client final : public Process {
   std::vector<std::int64_t> last_seen_;      // by key, for cas and read_back
   std::vector<std::uint64_t> to_read_back_;  // keys
   std::uint32_t read_back_target_ = 0;
+  std::set<std::uint64_t> changed_keys_;                       // for final reads
+  Ring<std::pair<std::uint64_t, std::uint32_t>> final_reads_;  // to begin: key and target
+  std::uint32_t open_final_reads_ = 0;
+  std::uint32_t final_target_ = 0;  // the next one that they ask
 
   std::vector<Session> sessions_;
   std::vector<std::uint32_t> idle_;

@@ -59,6 +59,7 @@ void Client::note_value(const Session& session, std::int64_t result, StepContext
   } else if (operation != Operation::delete_) {
     return;
   }
+  if (command.key >= last_seen_.size()) last_seen_.resize(command.key + 1);
   const bool is_new = std::exchange(last_seen_[command.key], value) != value;
   if (!is_new || !settings_.workload.read_back || session.reads_back) return;
   // A read of the same instant would count as concurrent with the operation.
@@ -75,6 +76,43 @@ void Client::read_back(StepContext& context) {
       sessions_[session].reads_back = true;
     }
   }
+}
+
+// The deadline timer also serves for the final reads.
+void Client::read_changed_keys(StepContext& context) {
+  const std::optional<FinalReads>& reads = settings_.workload.final_reads;
+  if (!reads) return;
+  for (;
+       final_target_ < settings_.targets.size() && reads->turn(final_target_) <= context.local_now;
+       ++final_target_) {
+    for (const std::uint64_t key : changed_keys_) final_reads_.push({key, final_target_});
+  }
+  if (final_target_ < settings_.targets.size()) arm(reads->turn(final_target_), context);
+  for (; !final_reads_.empty() && open_final_reads_ < max_final_reads; final_reads_.pop()) {
+    const auto [key, target] = final_reads_.front();
+    const std::uint32_t session = free_session();
+    begin(session, {.operation = Operation::read, .key = key}, context, target);
+    sessions_[session].reads_back = sessions_[session].is_final_read = true;
+    ++open_final_reads_;
+  }
+}
+
+Duration Client::pause_left(Time now) const {
+  const std::optional<FinalReads>& reads = settings_.workload.final_reads;
+  return reads && now >= reads->at ? reads->turn(settings_.targets.size()) - now : Duration{};
+}
+
+// The clients number their updates from 1, in turns. That number names the key, and the element of
+// a list. A read looks back from the client's latest number, mostly not far.
+void Client::choose_fresh_key(Command& command) {
+  const Workload& workload = settings_.workload;
+  const std::int64_t per_key = workload.write_once ? 1 : greatest_element;
+  const auto count = static_cast<std::uint64_t>(next_value_ * workload.clients) + 1;
+  const auto number = command.value != 0
+                          ? command.value - 1
+                          : static_cast<std::int64_t>(count - log_uniform(keys_, 1, count));
+  command.key = static_cast<std::uint64_t>(number / per_key);
+  if (command.operation == Operation::append) command.value = number % per_key + 1;
 }
 
 }  // namespace ballast

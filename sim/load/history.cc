@@ -29,6 +29,7 @@ HistoryLine HistoryRecorder::hear(const StatedFact& heard, NodeId sender) {
       s.has_process = true;
     }
     s.open = true;
+    s.relays.clear();
     s.current.number = invoked_;
     s.current.client = begun->request.client;
     s.current.request = begun->request;
@@ -52,9 +53,24 @@ HistoryLine HistoryRecorder::hear(const StatedFact& heard, NodeId sender) {
   const auto& over = heard.fact->get<Returned>();
   Session& s = session(over.request);
   SIM_ASSERT(s.open, "only an open operation returns");
+  for (auto end = s.relays.end(); end != s.relays.begin();) {
+    const auto relay = std::find_if(s.relays.begin(), end, [&](const Relay& each) {
+      return each.proxy == sender && each.value == over.value;
+    });
+    if (relay == std::exchange(end, relay)) break;
+    sender = relay->from;
+  }
   if (over.outcome == Completion::ok) s.current.server = sender;
   end(s, over.outcome, over.value, heard.at);
   return {false, &s.current, heard.event};
+}
+
+void HistoryRecorder::relayed(const RequestId& request, std::int64_t value, NodeId from,
+                              NodeId proxy) {
+  const std::size_t client = request.client.value;
+  if (client >= sessions_.size() || request.session >= sessions_[client].size()) return;
+  Session& s = session(request);
+  if (s.open && s.current.request == request) s.relays.push_back({value, from, proxy});
 }
 
 void HistoryRecorder::end(Session& s, Completion outcome, std::int64_t value, Time at) {
@@ -137,6 +153,7 @@ void write_value(JsonWriter& w, const HistoryLine& line) {
       write_value_or_null(w, op.value);
       break;
     case Operation::enqueue:
+    case Operation::append:
     case Operation::add:
       w.value(op.value);
       break;

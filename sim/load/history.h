@@ -30,6 +30,8 @@ class HistoryRecorder {
   // Records the fact and returns its line, which is valid until the next call. `sender` sent
   // the message on which the client stated the fact.
   HistoryLine hear(const StatedFact& heard, NodeId sender = {});
+  // A proxy has received a successful answer. The operation then names the server behind it.
+  void relayed(const RequestId& request, std::int64_t value, NodeId from, NodeId proxy);
   // The open operations of a crashed client end as unknown; they are returned.
   std::vector<ClientOperation> crashed(NodeId client, Time at);
 
@@ -71,9 +73,15 @@ class HistoryRecorder {
   std::uint64_t bytes_held() const { return kept_.size() * 96 + session_count_ * 112; }
 
  private:
+  struct Relay {
+    std::int64_t value;
+    NodeId from;
+    NodeId proxy;
+  };
   struct Session {
     ClientOperation current;
-    std::size_t place = 0;  // in kept_
+    std::vector<Relay> relays;  // of the current operation
+    std::size_t place = 0;      // in kept_
     bool open = false;
     bool has_process = false;
   };

@@ -31,6 +31,9 @@ ScriptedOperation ScriptedOperation::of(Time at, std::uint32_t client, const Com
     case Operation::enqueue:
       made.action = scripted::Enqueue{command.value, command.key};
       break;
+    case Operation::append:
+      made.action = scripted::Append{command.value, command.key};
+      break;
     case Operation::dequeue:
       made.action = scripted::Dequeue{command.key};
       break;

@@ -122,9 +122,19 @@ struct Administer {
                    "2^(n-1) over all new voters n.")};
 };
 
+struct Append {
+  std::int64_t value = 1;
+  std::uint64_t key = 0;
+  static constexpr std::string_view name = "append";
+  static constexpr std::string_view doc = "Appends an element to a list.";
+  static constexpr auto fields = Fields{
+      field("value", &Append::value, "The element.").at_least(1).at_most(greatest_element).needed(),
+      field("key", &Append::key, "The key of the list.")};
+};
+
 // In the order of Operation.
 using Action = std::variant<Read, Write, Cas, Propose, Work, Delete, Add, Enqueue, Dequeue, Acquire,
-                            Release, Administer>;
+                            Release, Administer, Append>;
 
 }  // namespace scripted
 

@@ -42,6 +42,10 @@ std::string Workload::problem() const {
     return "a replayed request is about key " + std::to_string(*key) + ", but keys is " +
            std::to_string(keys);
   }
+  if (has_fresh_keys() && (!key_names.empty() || recorded_count() > 0))
+    return "write_once and append choose their own keys, and go with no recording or key_names";
+  if (write_once && operations.total() > std::uint64_t{operations.read} + operations.write)
+    return "write_once goes only with the operations read and write";
   if (key_names.empty()) return {};
   if (key_names.size() > max_keys) return "there are more key_names than there may be keys";
   const auto is_nameless = [&](const ScriptedOperation& each) {

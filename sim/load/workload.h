@@ -76,6 +76,7 @@ struct OperationMix {
   std::uint32_t dequeue = 0;
   std::uint32_t acquire = 0;
   std::uint32_t release = 0;
+  std::uint32_t append = 0;
   static constexpr std::string_view name = "operations";
   static constexpr auto fields = Fields{
       field("read", &OperationMix::read, "Reads a register or a counter.").at_most(1'000'000),
@@ -97,11 +98,17 @@ struct OperationMix {
       field("acquire", &OperationMix::acquire, "Takes a lock for its session, if it is free.")
           .at_most(1'000'000),
       field("release", &OperationMix::release, "Releases a lock, if the session holds it.")
+          .at_most(1'000'000),
+      field("append", &OperationMix::append,
+            "Appends to a list. Each list gets the elements 1 to 9 once, and then the clients go "
+            "on to the next key, whatever `keys` says.")
           .at_most(1'000'000)};
 
   // By the number of the operation.
-  std::array<std::uint32_t, 11> weights() const {
-    return {read, write, cas, propose, work, delete_, add, enqueue, dequeue, acquire, release};
+  using Weights = std::array<std::uint32_t, enumerators(Operation{}).size()>;
+  Weights weights() const {
+    return {read,    write,   cas,     propose, work, delete_, add,
+            enqueue, dequeue, acquire, release, 0,    append};
   }
   std::uint64_t total() const {
     std::uint64_t sum = 0;
@@ -123,6 +130,29 @@ struct ChosenJobModel {
   std::size_t recorded_count() const { return info == nullptr ? 0 : (*this)->recorded_count(); }
 };
 
+struct FinalReads {
+  Time at;
+  Duration interval{1'000'000'000};
+  // The time at which a server is asked, counted from 0.
+  Time turn(std::size_t server) const {
+    return saturating_add(at, interval * static_cast<std::int64_t>(server));
+  }
+  static constexpr std::string_view name = "final_reads";
+  static constexpr auto fields =
+      Fields{field("at", &FinalReads::at, "The time at which the first server is asked.").needed(),
+             field("interval", &FinalReads::interval, "The time from one server to the next.")
+                 .at_least(1)
+                 .at_most(3'600'000'000'000)};
+};
+
+// Makes the clients write another value in place of one. A story repeats a run in this way: every
+// message and record that differs then carries that write.
+struct Substitution {
+  std::uint64_t key = 0;
+  std::int64_t value = 0;
+  std::int64_t by = 0;
+};
+
 struct Workload {
   std::uint32_t clients = 1;
   std::string target;
@@ -133,6 +163,8 @@ struct Workload {
   bool spread_reads = false;
   bool sticky = false;
   bool read_back = false;
+  bool write_once = false;
+  std::optional<FinalReads> final_reads;
   std::uint64_t keys = 1;
   Popularity popularity;
   std::uint64_t value_size = 0;
@@ -145,8 +177,9 @@ struct Workload {
   std::optional<Duration> stop;
   ChosenJobModel jobs;  // its key is the name of the model
   // These two are written only if they have an effect.
-  Ratio speed{1, 1};                       // of a recording
-  SharedList<std::string> key_names = {};  // empty, or the text of each key
+  Ratio speed{1, 1};                              // of a recording
+  SharedList<std::string> key_names = {};         // empty, or the text of each key
+  std::optional<Substitution> substitution = {};  // not part of the file
   static constexpr std::uint64_t max_keys = 1'000'000;
 
   // The requests of the job model's recording or else of the replay, and their times from `start`.
@@ -155,6 +188,8 @@ struct Workload {
   bool has_retries_off() const {
     return !retry_after || *retry_after >= timeout || (retry_budget && retry_budget->is_zero());
   }
+  // Whether the clients go on to ever new keys.
+  bool has_fresh_keys() const { return write_once || operations.append > 0; }
   // Whether the requests come to an end of their own.
   bool is_finite() const {
     return script || stop || std::holds_alternative<Replay>(arrivals) || jobs.recorded_count() > 0;
@@ -188,6 +223,12 @@ struct Workload {
       field("read_back", &Workload::read_back,
             "Whether a client that has changed a key, or has read a new value, at once reads the "
             "key from every server, or from five of a larger group. These reads add to the load."),
+      field("write_once", &Workload::write_once,
+            "Whether each write goes to a new key, so that no later write hides its loss. Reads "
+            "prefer recent keys. Replaces keys and popularity."),
+      field("final_reads", &Workload::final_reads,
+            "Makes each client read all keys that it has tried to change, from one server after "
+            "the other. Random requests pause meanwhile."),
       field("keys", &Workload::keys,
             "How many keys there are; by default as many as a recording needs.")
           .at_least(1)

@@ -76,7 +76,8 @@ struct Algorithm {
   void on_recover(const Record&) {}
   void on_message(NodeId, const Message&, auto& /*step*/) {}
   void on_timer(Timer, auto& /*step*/) {}
-  // The described part of the node that traces, monitors and searches can see.
+  // The described part of the node that traces, monitors and searches can see. Its members `role`
+  // and `term` aim faults at the leader, and are checked; see Traits::term_field.
   NoState state() const { return {}; }
 };
 

@@ -4,6 +4,10 @@
 
 namespace ballast {
 
+std::uint64_t draw_threshold(Stream& random, std::uint64_t least, std::uint64_t most) {
+  return random.below(3) == 0 ? least : log_uniform(random, least + 1, most + 1) - 1;
+}
+
 Traits AlgorithmConfig::traits() const { return {}; }
 Support AlgorithmConfig::support(Operation) const { return {}; }
 std::string AlgorithmConfig::problem() const { return {}; }

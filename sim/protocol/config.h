@@ -80,12 +80,19 @@ struct Traits {
   bool states_voters = false;
   // The job model that the workload must have (job_model.h); empty for plain requests.
   std::string_view job_model = {};
+  // The member of state() that never falls while a node runs, and of which each value has at most
+  // one leader: a number, a Term or a Ballot. Runs check both if the state also has a `role`.
+  std::string_view term_field = "term";
 
   // Whether the group serves the jobs of this model, or passes them on.
   bool takes(std::string_view model) const {
     return model == job_model || forwarding != Forwarding::none;
   }
 };
+
+// For vary(): draws a size or a count, such as the entries between two snapshots. A third of the
+// draws are `least`, so that the rare path runs all the time. The others are log-uniform.
+std::uint64_t draw_threshold(Stream& random, std::uint64_t least, std::uint64_t most);
 
 // The servers to which a group sends some keys.
 struct KeyMap {

@@ -47,6 +47,7 @@ Sentence invoked_words(const Invoked& f) {
     case Operation::write:
     case Operation::add:
     case Operation::enqueue:
+    case Operation::append:
       return words += Sentence(" {} to key {}", f.value, f.key);
     case Operation::cas:
       return words += Sentence(" {} to key {} over {}", f.value, f.key, f.expected);

@@ -17,9 +17,17 @@ namespace ballast {
 //   enqueue, dequeue  at the ends of a queue, first in, first out
 //   acquire, release  a lock, which a session of a client holds
 //   administer        the group itself: see Administration
+//   append            an element from 1 to 9 to the list that `key` names; `read` reads the list
 // Response lists the result of each operation.
 BALLAST_ENUM(Operation, read, write, cas, propose, work, delete_, add, enqueue, dequeue, acquire,
-             release, administer);
+             release, administer, append);
+
+// A list is the number whose decimal digits are its elements: 132 is [1, 3, 2], and 0 is empty.
+// Clients append each element at most once to a key, so only duplicates can fill all 18 digits.
+inline constexpr std::int64_t greatest_element = 9;
+constexpr std::int64_t appended(std::int64_t list, std::int64_t element) {
+  return list < 100'000'000'000'000'000 ? list * 10 + element : list;
+}
 
 // Administrative commands, stored in Command::key. Command::value is the node that the command
 // refers to; for set_voters it is a bit set of nodes, with n1 as the lowest bit.
@@ -46,7 +54,7 @@ struct RequestId {
 struct Command {
   Operation operation = Operation::read;
   std::uint64_t key = 0;      // administer: an Administration
-  std::int64_t value = 0;     // the value to write, propose, add or enqueue
+  std::int64_t value = 0;     // the value to write, propose, add, enqueue or append
   std::int64_t expected = 0;  // cas: the expected current value
   std::uint64_t work = 0;     // the job's size, as a quantile of the service time
   friend constexpr auto operator<=>(const Command&, const Command&) = default;
@@ -56,7 +64,7 @@ struct Command {
   constexpr bool carries_value() const {
     return operation == Operation::write || operation == Operation::cas ||
            operation == Operation::propose || operation == Operation::work ||
-           operation == Operation::enqueue;
+           operation == Operation::enqueue || operation == Operation::append;
   }
 };
 [[gnu::always_inline]] constexpr void fold(Fingerprint& f, const Command& command) {
@@ -88,7 +96,7 @@ struct Response {
   //   delete   1: there was something to     release  1: it was released; 0: the session did not
   //            delete; 0: there was nothing           hold it
   //   add      the sum                       propose  the decision
-  //   enqueue  0
+  //   enqueue  0                             append   0
   std::int64_t value = 0;
   NodeId leader;
   friend constexpr auto operator<=>(const Response&, const Response&) = default;

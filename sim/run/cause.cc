@@ -1,10 +1,12 @@
 #include "sim/run/cause.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "sim/base/fingerprint.h"
 #include "sim/base/text.h"
 #include "sim/check/linearizable.h"
+#include "sim/history/history.h"
 #include "sim/scenario/json.h"
 
 namespace ballast {
@@ -16,13 +18,19 @@ std::string algorithm_with_mutant(const NodeGroup& group) {
 }
 
 // A broken rule may quote the exception or the panic of a user's code, which has no types. Keeps
-// the words without a digit, so that "tocommit(28)" and "tocommit(3)" are one failure.
+// the words without a digit, so that "tocommit(28)" and "tocommit(3)" are one failure. The line in
+// "node.py:12" stays, because two places are two bugs.
 std::string without_numbers(const std::string& text) {
   std::string kept;
+  bool follows_file = false;
   for (std::size_t from = 0, to = 0; to != std::string::npos; from = to + 1) {
     to = text.find_first_of(" ,:=()[]{}", from);
     const std::string word = text.substr(from, to - from);
-    if (word.empty() || word.find_first_of("0123456789") != std::string::npos) continue;
+    const bool has_digit = word.find_first_of("0123456789") != std::string::npos;
+    const bool is_line =
+        std::exchange(follows_file, !has_digit && word.find('.') != std::string::npos &&
+                                        to != std::string::npos && text[to] == ':');
+    if (word.empty() || (has_digit && !is_line)) continue;
     kept += (kept.empty() ? "" : " ") + word;
   }
   return kept;
@@ -43,9 +51,12 @@ Cause cause_of(const Scenario& scenario, const RunOutcome& outcome) {
   return cause;
 }
 
-bool shows(const Cause& found, const Cause& wanted) {
+bool shows(const Cause& found, const Cause& wanted, bool may_blur) {
+  const bool is_blurred = may_blur && is_missed_write(wanted.rule) &&
+                          found.rule == name_of(history::ObjectAnomaly::stale_read);
   Cause sharpened = wanted;
-  if (wanted.property == Linearizable::name && is_sharper_anomaly(found.rule, wanted.rule)) {
+  if (wanted.property == Linearizable::name &&
+      (is_blurred || is_sharper_anomaly(found.rule, wanted.rule))) {
     sharpened.rule = found.rule;
   }
   return found == sharpened;
@@ -67,6 +78,18 @@ std::string failure_id(const Cause& cause) {
   for (const Obstacle each : cause.diagnosis.obstacles) all.fold(static_cast<std::uint64_t>(each));
   for (const std::string_view each : cause.diagnosis.ended_faults) fold(all, each);
   return to_hex(all.value()).substr(0, 12);
+}
+
+std::string shrunk_signature(const Scenario& shrunk, const RunOutcome& outcome) {
+  Cause cause = cause_of(shrunk, outcome);
+  if (is_missed_write(cause.rule)) cause.rule.clear();
+  const auto needs = [&](std::string_view prefix) {
+    return std::ranges::any_of(shrunk.faults, [&](const Fault& fault) {
+      return name_of(fault.action).starts_with(prefix);
+    });
+  };
+  return joined({failure_id(cause), outcome.counters.restarts > 0 ? "restart" : "",
+                 needs("clock") ? "clock" : "", needs(Administer::name) ? "operator" : ""});
 }
 
 }  // namespace ballast

@@ -24,8 +24,8 @@ Cause cause_of(const Scenario& scenario, const RunOutcome& outcome);
 // Whether a simpler run with the cause `found` still shows the failure `wanted`. The causes must be
 // equal, except that an anomaly may get a sharper name: a non-monotonic read becomes a stale
 // read when its write is acknowledged. Refusing that run would keep operations that only serve the
-// name.
-bool shows(const Cause& found, const Cause& wanted);
+// name. With `may_blur`, a missed write of any name may also become a stale read.
+bool shows(const Cause& found, const Cause& wanted, bool may_blur = false);
 
 // Whether the scenario expects a violation, or runs a mutant. Nobody fixes such a failure.
 bool is_meant_to_fail(const Scenario& scenario);
@@ -34,5 +34,10 @@ bool is_meant_to_fail(const Scenario& scenario);
 // it, through shrinking, to its repro.json in the corpus, unless its anomaly gets a sharper name.
 // The id changes if a check rewords its Sentence, whose pattern is the `rule`.
 std::string failure_id(const Cause& cause);
+
+// Tells bugs apart after shrinking. A missed write has several names, which count as one here. In
+// return the signature holds what the schedule needs beyond a bad network: a restart, a clock fault
+// or an operator's command. Failures with one signature are reported as one.
+std::string shrunk_signature(const Scenario& shrunk, const RunOutcome& outcome);
 
 }  // namespace ballast

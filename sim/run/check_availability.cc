@@ -28,7 +28,7 @@ class AvailabilityCheck final : public RunCheck {
     }
   }
 
-  bool watches_events() const override { return true; }
+  Watch watches() const override { return Watch::duration; }
 
   void after_event() override {
     if (!quorum_.update(run_) || !quorum_.has_requests()) return;

@@ -24,7 +24,8 @@ bool tests_the_store(const std::deque<ClientOperation>& operations, history::Mod
     const auto first = written.find(op.key);
     if (op.operation == Operation::read) {
       if (first != written.end() && first->second <= op.invoked) return true;
-    } else if (op.operation != Operation::write && op.operation != Operation::enqueue) {
+    } else if (op.operation != Operation::write && op.operation != Operation::enqueue &&
+               op.operation != Operation::append) {
       return true;
     } else if (first == written.end() || op.returned < first->second) {
       written[op.key] = op.returned;
@@ -224,6 +225,7 @@ class LinearizableCheck final : public RunCheck {
       run_.outcome.reasons.push_back(result.sentence.text());
     if (result.answer != Linearizability::no) return;
     run_.outcome.explanation = result.explanation;
+    run_.outcome.update = result.update;
     run_.observer.violations().raise({property_of(store),
                                       result.sentence,
                                       run_.world.last_event(),
@@ -317,6 +319,7 @@ class LinearizableCheck final : public RunCheck {
                          KeyId{op.key}, first.to, first.at, second.to, second.at, result.symptom);
     for (const Subject subject : result.sentence.subjects()) headline.about(subject);
     result.sentence = headline.about(op.request);
+    result.update = op.request;
     run_.outcome.deliveries = {first.event, second.event};
     run_.outcome.why_repeated = run_.observer.deliveries().why_repeated(run_.scenario, op.request);
   }

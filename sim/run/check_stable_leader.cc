@@ -17,7 +17,7 @@ class StableLeaderCheck final : public RunCheck {
         limit_(inactivity_timeout_of(run.scenario) *
                run.scenario.check.stable_leader->timeout_multiple) {}
 
-  bool watches_events() const override { return true; }
+  Watch watches() const override { return Watch::duration; }
 
   void after_event() override {
     if (!quorum_.update(run_)) return;

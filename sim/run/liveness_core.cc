@@ -92,7 +92,10 @@ class CoreLiveness final : public RunCheck {
     }
     if (!disrupts_) spare(core_, run_.scenario, run_.world, stores_);
     heal_core();
-    healed_ = run_.world.now();
+    run_.outcome.healed = healed_ = run_.world.now();
+    for (NodeId node{1}; node.value <= servers_; node = node.next()) {
+      if (!std::ranges::binary_search(core_.nodes, node)) run_.outcome.unhealed.push_back(node);
+    }
     usage_at_healing_ = mark_usage(run_.scenario, run_.world);
     work_at_healing_ = work_done();
     run_.observer.metrics().stop_statistics();

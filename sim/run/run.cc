@@ -30,7 +30,7 @@ class Runner final : public RunExtension {
         reseed_at_(options.reseed ? options.reseed->after_event : never) {
     if (options.check) checks_ = make_run_checks(context());
     for (const auto& check : checks_) {
-      if (check->watches_events()) event_checks_.push_back(check.get());
+      if (check->watches() != RunCheck::Watch::nothing) event_checks_.push_back(check.get());
     }
   }
 
@@ -43,12 +43,14 @@ class Runner final : public RunExtension {
     reseed();
     stopped_ = observer_.has_violation(world_);
     run_duration();
+    std::erase_if(event_checks_,
+                  [](RunCheck* each) { return each->watches() != RunCheck::Watch::all_phases; });
     service_metrics_ = measure_service(context());
     // The bounds are about the scenario, and not about what `liveness` heals afterwards.
     has_awaited_ = !stopped_ && scenario_.expect && !scenario_.expect->bounds.empty() &&
                    !scenario_.has_random_faults;
     if (has_awaited_) await_open_operations(world_, injector_, observer_.history(), outcome_);
-    if (!stopped_ && !converged_ && scenario_.length() < scenario_.duration) stop_at_until();
+    if (!stopped_ && !ends_early_ && scenario_.length() < scenario_.duration) stop_at_until();
     const bool owes_progress = within_fault_model();
     for (const auto& check : checks_) {
       if (!owes_progress && check->property() == Liveness::name) continue;
@@ -66,6 +68,7 @@ class Runner final : public RunExtension {
     }
     stopped_ = observer_.has_violation(world_);
     if (world_.counters().events >= next_poll_) poll();
+    notify_event_checks();
     return stopped_ ? Result::stopped : Result::executed;
   }
 
@@ -78,7 +81,7 @@ class Runner final : public RunExtension {
   // Executes the events of the scenario's duration, pausing for each fault and each sample.
   void run_duration() {
     const Time end = Time{} + scenario_.length();
-    while (!stopped_ && !converged_) {
+    while (!stopped_ && !ends_early_) {
       const Time pause = std::min({injector_.next_at(), sampler_.next_at(), end});
       if (!execute_until(pause - Duration{1})) continue;
       world_.advance(pause);
@@ -94,21 +97,25 @@ class Runner final : public RunExtension {
     }
   }
 
-  // Executes every event up to `last`. Returns false early if the run stops, if its statistics
-  // converge, or if a triggered fault schedules an action before then.
+  // Executes every event up to `last`. Returns false early if the run stops, if its duration
+  // ends early, or if a triggered fault schedules an action before then.
   bool execute_until(Time last) {
     while (world_.step(last)) {
       if (injector_.is_waiting()) injector_.act(world_);
       stopped_ = observer_.has_violation(world_);
       if (observer_.wants_changed()) world_.observe(&observer_);
       if (world_.counters().events >= next_poll_) poll();
-      for (RunCheck* check : event_checks_) {
-        check->after_event();
-        stopped_ = stopped_ || !observer_.violations().empty();
-      }
-      if (stopped_ || converged_ || injector_.next_at() <= last) return false;
+      notify_event_checks();
+      if (stopped_ || ends_early_ || injector_.next_at() <= last) return false;
     }
     return true;
+  }
+
+  void notify_event_checks() {
+    for (RunCheck* check : event_checks_) {
+      check->after_event();
+      stopped_ = stopped_ || !observer_.violations().empty();
+    }
   }
 
   // Does the work that is needed only every 256 events.
@@ -122,8 +129,9 @@ class Runner final : public RunExtension {
       stopped_ = stopped_ || !observer_.violations().empty();
     }
     if (!stopped_) stopped_ = outcome_.cut_short = over_budget(events);
-    converged_ = converged_ || (observer_.metrics().steady() != nullptr &&
-                                observer_.metrics().steady()->enough());
+    ends_early_ =
+        ends_early_ || events >= scenario_.budget.duration_events.value_or(never) ||
+        (observer_.metrics().steady() != nullptr && observer_.metrics().steady()->enough());
     next_poll_ = std::min({(events | 0xFF) + 1, scenario_.budget.events, reseed_at_});
   }
 
@@ -224,6 +232,16 @@ class Runner final : public RunExtension {
       outcome_.notes.push_back("program.log ends with the places where the threads wait");
   }
 
+  // Nodes whose data has diverged often stall later. A wrong answer is then nearer to the cause.
+  void prefer_wrong_answer() {
+    Violations stall = std::exchange(observer_.violations(), {});
+    for (const auto& check : checks_) {
+      if (check->property() == Linearizable::name) check->finish();
+    }
+    if (!observer_.violations().empty()) return outcome_.stall.reset();
+    observer_.violations() = std::move(stall);
+  }
+
   void finish() {
     sampler_.finish();
     report_metrics(context(), service_metrics_);
@@ -235,6 +253,8 @@ class Runner final : public RunExtension {
     if (options_.check && observer_.violations().empty()) {
       observer_.finish(world_.now(), world_.last_event(), outcome_.cut_short);
       for (const auto& check : checks_) check->finish();
+    } else if (outcome_.stall) {
+      prefer_wrong_answer();
     }
     ClientMetrics& metrics = observer_.metrics();
     SIM_ASSERT(metrics.balances(world_.now()), "time in the system is the sum of all sojourns");
@@ -281,7 +301,7 @@ class Runner final : public RunExtension {
   std::uint64_t reseed_at_;                  // a number of events
   bool stopped_ = false;                     // by a violation, or because the run is cut short
   bool has_awaited_ = false;                 // the open operations, for the bounds
-  bool converged_ = false;                   // the statistics have reached the requested precision
+  bool ends_early_ = false;                  // by precise statistics, or by duration_events
 };
 
 }  // namespace

@@ -89,6 +89,7 @@ struct RunOutcome {
   // If the violation needs a request that arrived twice: both events, and the setting behind it.
   std::vector<EventId> deliveries;
   std::string why_repeated;
+  std::optional<RequestId> update;  // that the wrong answer has missed, or shows twice
   Time ended;
   std::uint64_t fingerprint = 0;
   PrefixHashes prefixes;
@@ -129,6 +130,9 @@ struct RunOutcome {
 
   // The time from healing the core to the first answer, in the liveness check.
   std::optional<Duration> recovery;
+  // The time of that healing, and the servers outside the core.
+  std::optional<Time> healed;
+  std::vector<NodeId> unhealed;
 
   // The longest change of leaders; nothing if no leader was heard by all.
   std::optional<LeaderChange> leader_change;

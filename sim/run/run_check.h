@@ -51,8 +51,9 @@ class RunCheck : public OperationListener {
   // Needs a call of RunObserver::listen().
   void on_operation(const HistoryLine& /*line*/) override {}
 
-  // If watches_events() is true, after_event() follows every event within the scenario's duration.
-  virtual bool watches_events() const { return false; }
+  // after_event() follows no event, those within the scenario's duration, or all.
+  enum class Watch : std::uint8_t { nothing, duration, all_phases };
+  virtual Watch watches() const { return Watch::nothing; }
   virtual void after_event() {}
 
   // Follows every 256th event, in all phases. A check may then raise a violation, or forget what

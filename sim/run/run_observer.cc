@@ -31,11 +31,9 @@ Duration least_wait(const Scenario& scenario) {
 
 std::vector<CheckInfo> wanted_checks(const Scenario& scenario, const RunOptions& options) {
   if (!options.check) return {};
-  const auto& names = scenario.check.safety;
   std::vector<CheckInfo> wanted;
   for (const CheckInfo& info : checks()) {
-    if (names && std::find(names->begin(), names->end(), info.name) == names->end()) continue;
-    if (!scenario.check.excepts(info.name)) wanted.push_back(info);
+    if (scenario.check.has(info.name)) wanted.push_back(info);
   }
   return wanted;
 }
@@ -159,6 +157,12 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
   if (seen.what == OccurrenceKind::received) {
     leadership_.received(seen.node, seen.peer, seen.cause, seen.at);
     if (history_.keeps()) deliveries_.see(seen, world);
+    if (history_.keeps() && seen.payload.type == Pools::answer_type &&
+        group_of_[seen.node.value] != clients_) {
+      const auto& [request, response] = world.pools().answers()[seen.payload.slot];
+      if (response.outcome == Outcome::ok)
+        history_.relayed(request, response.value, seen.peer, seen.node);
+    }
   } else if (seen.what == OccurrenceKind::crashed) {
     crashed(seen);
   } else if (seen.what == OccurrenceKind::booted) {

@@ -533,4 +533,10 @@ bool cross_validate(Scenario& scenario, const Places& places, Reader& reader) {
   return CrossValidator(scenario, places, reader).check();
 }
 
+bool is_valid(Scenario& scenario) {
+  Problems problems;
+  Reader reader(problems, "candidate");
+  return cross_validate(scenario, {}, reader);
+}
+
 }  // namespace ballast

@@ -27,4 +27,7 @@ struct Places {
 // and the numbers of named nodes.
 bool cross_validate(Scenario& scenario, const Places& places, Reader& reader);
 
+// The same for a scenario that Ballast has changed, whose errors nobody reads.
+bool is_valid(Scenario& scenario);
+
 }  // namespace ballast

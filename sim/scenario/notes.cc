@@ -215,6 +215,10 @@ void note_workload(const Scenario& s, const Notes& scenario_notes) {
   } else {
     note_keys(workload, notes);
   }
+  if (workload.script)
+    notes.unused({"write_once"}, "the script lists every request");
+  else if (workload.has_fresh_keys())
+    notes.unused({"keys", "popularity"}, "write_once and append choose their own keys");
   if (s.dialect() != nullptr && !workload.script && workload.clients < s.server_count()) {
     notes.add("clients",
               "is below the number of nodes: a client keeps to one node, so some nodes may get no "

@@ -45,6 +45,8 @@ void Scenario::end_at(Duration end) {
   const auto too_late = [&](const auto& each) { return each.at > Time{} + duration; };
   std::erase_if(faults, too_late);
   if (workload && workload->script) std::erase_if(*workload->script, too_late);
+  if (workload && workload->final_reads && too_late(*workload->final_reads))
+    workload->final_reads.reset();
 }
 
 std::vector<Group> Scenario::node_groups() const {
@@ -220,6 +222,10 @@ std::string Liveness::problem() const {
 
 bool CheckSpec::excepts(std::string_view name) const {
   return std::find(except.begin(), except.end(), name) != except.end();
+}
+
+bool CheckSpec::has(std::string_view name) const {
+  return !excepts(name) && (!safety || std::ranges::find(*safety, name) != safety->end());
 }
 
 bool CheckSpec::selects_safety_checks() const {

@@ -181,6 +181,7 @@ struct NetworkSpec {
 struct BudgetSpec {
   std::uint64_t events = 200'000'000;
   std::uint64_t megabytes = 2048;
+  std::optional<std::uint64_t> duration_events = {};
   static constexpr std::string_view name = "budget";
   static constexpr std::string_view doc =
       "Resource limits. A run that reaches one ends as inconclusive.";
@@ -190,7 +191,11 @@ struct BudgetSpec {
             "The maximum memory of the run: nodes, messages, journals, checks and the history. "
             "The count is an estimate, and the same on every machine.")
           .at_least(1)
-          .at_most(1'000'000)};
+          .at_most(1'000'000),
+      field("duration_events", &BudgetSpec::duration_events,
+            "Ends the duration early, after about this many events. Unlike the other limits, this "
+            "lets liveness follow and the run hold.")
+          .at_least(1)};
 };
 
 BALLAST_ENUM(Verdict, held, violated, inconclusive);
@@ -341,6 +346,8 @@ struct CheckSpec {
   std::optional<StableLeader> stable_leader;
   bool heals(Heal heal) const { return liveness && liveness->heal == heal; }
   bool excepts(std::string_view name) const;
+  // Whether a safety check is on.
+  bool has(std::string_view name) const;
   // Whether `safety` leaves a check out. Naming every check is the same as naming none.
   bool selects_safety_checks() const;
   bool while_faults_stand() const { return availability || stable_leader; }
@@ -363,6 +370,7 @@ struct ProgramInfo {
   bool is_hosted = false;                  // the program gets virtual time, and may have threads
   std::uint64_t digest = 0;                // of its files
   const ClientDialect* dialect = nullptr;  // null for Ballast's own protocol
+  std::string_view decided_line = {};      // states the fact `decided`, in the program's language
 };
 
 struct NodeGroup {

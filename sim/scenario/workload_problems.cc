@@ -1,6 +1,7 @@
 #include "sim/scenario/workload_problems.h"
 
 #include <array>
+#include <map>
 #include <utility>
 
 #include "sim/check/linearizable.h"
@@ -11,10 +12,18 @@ namespace {
 
 OperationMix usual_operations(const NodeGroup& group) {
   const auto serves = [&](Operation o) { return group.support(o).served; };
-  return {serves(Operation::read),    serves(Operation::write),   0,
-          serves(Operation::propose), serves(Operation::work),    serves(Operation::delete_),
-          serves(Operation::add),     serves(Operation::enqueue), serves(Operation::dequeue),
-          serves(Operation::acquire), serves(Operation::release)};
+  return {serves(Operation::read),
+          serves(Operation::write),
+          0,
+          serves(Operation::propose),
+          serves(Operation::work),
+          serves(Operation::delete_),
+          serves(Operation::add),
+          serves(Operation::enqueue),
+          serves(Operation::dequeue),
+          serves(Operation::acquire),
+          serves(Operation::release),
+          serves(Operation::append) && !serves(Operation::write)};
 }
 
 class WorkloadValidator {
@@ -28,6 +37,14 @@ class WorkloadValidator {
     for (const NodeGroup* group : serving) check_operations(*group);
     check_script(target);
     check_job_model();
+    if (scenario_.dialect() != nullptr && (workload_.write_once || workload_.final_reads))
+      wrong("the clients of this protocol have no write_once and no final_reads; remove them");
+    if (const std::optional<FinalReads>& reads = workload_.final_reads) {
+      for (const NodeGroup* group : serving)
+        check_served("workload.final_reads", Operation::read, *group);
+      if (reads->at > Time{} + scenario_.duration)
+        wrong("workload.final_reads begin after the end of the run; raise the duration");
+    }
     const auto rate_is_zero = [](const auto& arrivals) {
       if constexpr (requires { arrivals.rate; }) return arrivals.rate.is_zero();
       return false;
@@ -97,7 +114,12 @@ class WorkloadValidator {
     if (!workload_.script) return;
     const std::vector<NodeId> servers =
         named_nodes(Selector::group(target.name), scenario_.node_groups());
+    std::map<std::uint64_t, std::int64_t> appends;  // by key
     for (const ScriptedOperation& each : *workload_.script) {
+      const auto* append = std::get_if<scripted::Append>(&each.action);
+      if (append != nullptr && appends[append->key]++ == greatest_element)
+        wrong("workload.script appends more than nine elements to key " +
+              std::to_string(append->key) + "; use further keys");
       if (each.server && scenario_.dialect() != nullptr) {
         wrong("workload.script names a server, but a client of this protocol keeps to one node");
       } else if (each.server && std::count(servers.begin(), servers.end(), each.server) == 0) {

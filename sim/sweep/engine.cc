@@ -101,10 +101,10 @@ class SweepEngine {
   // Returns nothing if the run was abandoned.
   std::optional<SweepRow> execute(std::uint64_t run) const {
     const std::uint64_t cell = runs_.cell(run);
-    const Scenario scenario = loaded_.scenario(cell, runs_.seed(run));
     const std::string again =
-        run_command(part_.plan.cells[static_cast<std::size_t>(cell)], scenario.seed);
+        run_command(part_.plan.cells[static_cast<std::size_t>(cell)], runs_.seed(run));
     set_replay_command(again.c_str());
+    const Scenario scenario = loaded_.scenario(cell, runs_.seed(run));
     const bool random_faults = loaded_.has_random_faults(cell);
     const auto once = [&]() -> std::optional<SweepRow> {
       const RunOutcome outcome = ballast::run(scenario, {.interrupted = &abandon_});
@@ -118,6 +118,12 @@ class SweepEngine {
       row->repeated = true;
       row->diverged = second && second->csv != row->csv;
       if (!second) row.reset();
+    }
+    if (row && random_faults) {
+      const std::string& why = loaded_.calm_runs[cell]
+                                   .of(loaded_.scenarios[cell], *loaded_.profiles[cell])
+                                   .why_no_fresh_keys;
+      if (!why.empty()) row->undecided.push_back({"keys that are written once", 0, why});
     }
     set_replay_command(nullptr);
     return row;

@@ -25,9 +25,10 @@ void restrict_checks(SeenBy checks, Scenario& s) {
 MutationTrial hunt(const Scenario& base, const Profile& profile, std::uint64_t first,
                    std::uint64_t budget, const Trials& trials) {
   MutationTrial trial;
+  const CalmRuns calm;
   const RunOptions options{nullptr, true, trials.interrupted(), {}};
   for (std::uint64_t seed = first; trial.events < budget && !trials.out_of_time(); ++seed) {
-    Scenario scenario = with_random_faults(base, profile, seed);
+    Scenario scenario = with_random_faults(base, profile, seed, calm);
     // A single run in a retry storm must not cost many times the budget of its trial.
     constexpr std::uint64_t longest_usual_run = 1'000'000;
     scenario.budget.events = std::min(scenario.budget.events, std::max(budget, longest_usual_run));
@@ -102,11 +103,12 @@ ControlResult run_control(Scenario base, std::uint64_t events, const MutationTes
                           Trials& trials) {
   restrict_checks(options.checks, base);
   ControlResult all;
+  const CalmRuns calm;
   std::uint64_t seed = 0;
   while (all.events < events && !trials.out_of_time()) {
     std::vector<RunOutcome> outcomes(std::size_t{8} * trials.jobs());
     trials.all(outcomes.size(), [&](std::size_t i) {
-      outcomes[i] = run(with_random_faults(base, options.profile, seed + 1 + i));
+      outcomes[i] = run(with_random_faults(base, options.profile, seed + 1 + i, calm));
     });
     for (const RunOutcome& outcome : outcomes) {
       ++seed;
@@ -135,6 +137,9 @@ std::optional<Profile> ablated_profile(std::string_view name) {
        }},
       {"no-event-driven", [](Profile& p) { std::erase(p.families, Family::event_driven); }},
       {"no-combined", [](Profile& p) { std::erase(p.families, Family::combined); }},
+      {"no-dense", [](Profile& p) { p.dense_share = {}; }},
+      {"no-write-once", [](Profile& p) { p.write_once_share = {}; }},
+      {"no-event-cap", [](Profile& p) { p.event_cap_share = {}; }},
       {"no-clients",
        [](Profile& p) {
          p.vary_clients = {0, 1};

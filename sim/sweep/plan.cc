@@ -8,9 +8,25 @@
 #include "sim/run/metrics.h"
 #include "sim/scenario/notes.h"
 #include "sim/scenario/programs.h"
+#include "sim/scenario/stores.h"
 #include "sim/trials/random_faults.h"
 
 namespace ballast {
+namespace {
+
+// The built-in stores all have coverage goals, and checks of their own.
+std::string decided_line_of(const Scenario& scenario) {
+  for (const Store& store : stores_of(scenario)) {
+    const NodeGroup& group = *store.groups.front();
+    if (group.count == 1 || scenario.dialect() != nullptr || !group.algorithm->goals.empty())
+      continue;
+    return std::string(group.program ? group.program->decided_line
+                                     : "step.observe(Decided{Slot{index}, {digest(request)}});");
+  }
+  return {};
+}
+
+}  // namespace
 
 void LoadedPlan::add_cell(SweepCell cell, Scenario scenario, std::optional<Profile> profile) {
   // The seed in the file must not affect the digest: a sweep uses its own seeds.
@@ -23,6 +39,7 @@ void LoadedPlan::add_cell(SweepCell cell, Scenario scenario, std::optional<Profi
   }
   if (profile && scenario.expect && !scenario.expect->bounds.empty())
     cell.notes.emplace_back(bounds_need_own_faults);
+  if (profile) cell.decided_line = decided_line_of(scenario);
   if (profile) cell.profile = to_json(*profile);
   cell.digest = to_hex(digest(identity_of(scenario) + cell.profile));
   if (scenario.expect) cell.expect = scenario.expect->verdict;
@@ -34,11 +51,13 @@ void LoadedPlan::add_cell(SweepCell cell, Scenario scenario, std::optional<Profi
   plan.cells.push_back(std::move(cell));
   scenarios.push_back(std::move(scenario));
   profiles.push_back(std::move(profile));
+  calm_runs.emplace_back();
 }
 
 Scenario LoadedPlan::scenario(std::uint64_t cell, std::uint64_t seed) const {
   const auto place = static_cast<std::size_t>(cell);
-  if (profiles[place]) return with_random_faults(scenarios[place], *profiles[place], seed);
+  if (profiles[place])
+    return with_random_faults(scenarios[place], *profiles[place], seed, calm_runs[place]);
   Scenario scenario = scenarios[place];
   scenario.seed = seed;
   return scenario;

@@ -11,6 +11,7 @@
 #include "sim/protocol/checking/meter.h"
 #include "sim/run/trace_level.h"
 #include "sim/scenario/scenario.h"
+#include "sim/trials/calm_runs.h"
 #include "sim/trials/seeds.h"
 
 namespace ballast {
@@ -25,6 +26,7 @@ struct SweepCell {
   std::optional<Verdict> expect;
   std::string profile;                  // the profile of random faults as JSON; empty for none
   std::vector<std::string> notes = {};  // on the settings of the scenario
+  std::string decided_line = {};        // with which a user's store would state its decisions
 
   static constexpr auto fields = Fields{field("file", &SweepCell::file).needed(),
                                         field("values", &SweepCell::values).needed(),
@@ -33,7 +35,8 @@ struct SweepCell {
                                         field("digest", &SweepCell::digest).needed(),
                                         field("expect", &SweepCell::expect).needed(),
                                         field("profile", &SweepCell::profile).needed(),
-                                        field("notes", &SweepCell::notes)};
+                                        field("notes", &SweepCell::notes),
+                                        field("decided_line", &SweepCell::decided_line)};
   friend bool operator==(const SweepCell&, const SweepCell&) = default;
 };
 
@@ -133,6 +136,7 @@ struct LoadedPlan {
   SweepPlan plan;
   std::vector<Scenario> scenarios;               // by cell
   std::vector<std::optional<Profile>> profiles;  // by cell
+  std::vector<CalmRuns> calm_runs;               // by cell
   SeedList seeds;
 
   // Adds a cell whose file, values and arguments are set, and derives its other members. REQUIRES

@@ -105,6 +105,7 @@ SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
   row.ok = outcome.ok;
   row.open = outcome.open;
   row.elections = outcome.elections;
+  row.decisions = outcome.decisions;
   row.crashes = outcome.counters.crashes;
   row.dropped = outcome.counters.all_dropped();
   for (const FiredFault& fault : outcome.faults) row.faults += fault.fired;
@@ -163,6 +164,7 @@ void CellTotals::add(const SweepRow& row) {
   ok += row.ok;
   open += row.open;
   elections += row.elections;
+  decisions += row.decisions;
   crashes += row.crashes;
   dropped += row.dropped;
   faults += row.faults;
@@ -225,6 +227,7 @@ void CellTotals::add(const CellTotals& other) {
   ok += other.ok;
   open += other.open;
   elections += other.elections;
+  decisions += other.decisions;
   crashes += other.crashes;
   dropped += other.dropped;
   faults += other.faults;
@@ -296,6 +299,20 @@ std::vector<GoalTotal> SweepTotals::goals() const {
   std::vector<GoalTotal> all;
   for (const CellTotals& cell : cells) add_goals(all, cell.goals);
   return all;
+}
+
+void SweepTotals::join_same_kinds() {
+  if (written() < kinds.size()) return;
+  places_.clear();
+  for (FailureKind& kind : std::exchange(kinds, {})) {
+    const auto first = std::ranges::find(kinds, kind.signature, &FailureKind::signature);
+    if (first == kinds.end() || kind.signature.empty()) {
+      kinds.push_back(std::move(kind));
+    } else {
+      first->runs += kind.runs;
+      first->same.push_back(kind.id);
+    }
+  }
 }
 
 std::string failure_folder(const FailureKind& kind) { return "failures/" + kind.id; }

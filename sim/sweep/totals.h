@@ -36,6 +36,7 @@ struct SweepRow {
   std::uint64_t ok = 0;
   std::uint64_t open = 0;  // at the end of a run
   std::uint64_t elections = 0;
+  std::uint64_t decisions = 0;
   std::uint64_t crashes = 0;
   std::uint64_t dropped = 0;
   std::uint64_t faults = 0;
@@ -108,6 +109,7 @@ struct CellTotals {
   std::uint64_t ok = 0;
   std::uint64_t open = 0;  // at the end of a run
   std::uint64_t elections = 0;
+  std::uint64_t decisions = 0;
   std::uint64_t crashes = 0;
   std::uint64_t dropped = 0;
   std::uint64_t faults = 0;
@@ -150,6 +152,7 @@ struct CellTotals {
              field("ok", &CellTotals::ok).needed(),
              field("open", &CellTotals::open).needed(),
              field("elections", &CellTotals::elections).needed(),
+             field("decisions", &CellTotals::decisions),
              field("crashes", &CellTotals::crashes).needed(),
              field("dropped", &CellTotals::dropped).needed(),
              field("faults", &CellTotals::faults).needed(),
@@ -182,7 +185,9 @@ struct FailureKind {
   std::uint64_t runs = 0;
   std::uint64_t cell = 0;
   Example first;
-  std::string shrunk;  // the smallest schedule found, in words
+  std::string shrunk;                  // the smallest schedule found, in words
+  std::string signature = {};          // of that schedule; see shrunk_signature()
+  std::vector<std::string> same = {};  // the ids of the kinds that have joined this one
 
   static constexpr auto fields = Fields{field("id", &FailureKind::id).needed(),
                                         field("property", &FailureKind::property).needed(),
@@ -190,7 +195,9 @@ struct FailureKind {
                                         field("runs", &FailureKind::runs).needed(),
                                         field("cell", &FailureKind::cell).needed(),
                                         field("first", &FailureKind::first).needed(),
-                                        field("shrunk", &FailureKind::shrunk).needed()};
+                                        field("shrunk", &FailureKind::shrunk).needed(),
+                                        field("signature", &FailureKind::signature),
+                                        field("same", &FailureKind::same)};
 };
 
 // The totals of a sweep. Rows must be added in run order; parts may be added in any order.
@@ -208,6 +215,10 @@ struct SweepTotals {
   void add(const SweepTotals& other);  // REQUIRES the same number of cells
   // Counts a run whose repetition had another outcome.
   void note_divergence(const Example& example);
+
+  // Joins each kind to the first one with its signature, unless some kinds were not shrunk for
+  // their number. Comes last: runs.csv keeps the ids that the runs had before shrinking.
+  void join_same_kinds();
 
   CellTotals sum() const;
   std::vector<GoalTotal> goals() const;  // of all cells together

@@ -134,15 +134,6 @@ void disable_client_timeout(Scenario& s) {
   if (s.workload->timeout == Workload{}.timeout) s.workload->timeout = longest_wait;
 }
 
-// Whether the scenario keeps its meaning when it is shortened.
-bool may_end_early(const Scenario& s) {
-  if (!s.workload || s.workload->script || s.workload->stop || s.statistics) return false;
-  if (s.check.while_faults_stand()) return false;
-  const Arrivals& arrivals = s.workload->arrivals;
-  return !std::holds_alternative<RateCurve>(arrivals) &&
-         !std::holds_alternative<Diurnal>(arrivals) && !std::holds_alternative<Replay>(arrivals);
-}
-
 // Ordinary clients leave a server that stops answering writes, and so miss its stale reads. The
 // varied ones may begin at a dead server, so they need the time to try all the others.
 void vary_clients(Scenario& s, Stream& random) {
@@ -192,21 +183,14 @@ void add_heavy_tailed_delays(Scenario& s) {
   s.faults.push_back(std::move(fault));
 }
 
-// The liveness check needs clients. An algorithm that serves none gets time to converge instead:
-// the random faults, which start at `first`, end with the duration, and the run goes on.
+// The liveness check needs clients. An algorithm that serves none gets time to converge instead.
 void add_quiet_period(Scenario& s, std::size_t first) {
   constexpr std::int64_t timeouts = 10;
-  for (std::size_t i = first; i < s.faults.size(); ++i) {
-    Fault& fault = s.faults[i];
-    if (!has_duration(fault.action) || (fault.when && fault.when->repeated)) continue;
-    const Duration left = Time{} + s.duration - fault.at;
-    fault.lasts = std::min(fault.lasts.value_or(left), left);
-  }
+  end_faults(s, first);
   s.duration += std::min(inactivity_timeout_of(s), longest_wait) * timeouts;
 }
 
-NemesisContext context_of(const Scenario& s) {
-  const NodeGroup& first = s.groups.front();
+NemesisContext context_of(const Scenario& s, const NodeGroup& first) {
   NemesisContext context;
   context.members = first.count;
   context.servers = s.server_count();
@@ -222,6 +206,125 @@ NemesisContext context_of(const Scenario& s) {
   context.takes_commands =
       first.traits().takes_commands && s.groups.size() == 1 && first.count < 64;
   return context;
+}
+
+// A follower sends its readers to the leader, so its own data shows only once it leads. The data on
+// its disk shows only after a restart.
+void expose_each_copy(Scenario& s, const Profile& profile, std::size_t store, Stream& random) {
+  const FinalReads& reads = *s.workload->final_reads;
+  const std::vector<NodeId> nodes = s.node_groups()[store].nodes;
+  const auto add = [&](Family family, Time at, FaultAction action) {
+    if (std::ranges::count(profile.families, family) == 0 || at > Time{} + s.duration) return;
+    Fault& fault = s.faults.emplace_back();
+    fault.at = at;
+    fault.optional = true;
+    if (has_duration(action)) fault.lasts = Fault::least_gap;
+    fault.action = std::move(action);
+  };
+  if (nodes.size() == 1 || random.below(4) == 0) {
+    add(Family::crash, reads.at - Fault::least_gap,
+        Crash{.nodes = Selector::of(nodes), .keep_memory = s.groups[store].algorithm->forgets});
+  }
+  for (std::size_t i = 0; i < nodes.size() && nodes.size() > 1; ++i)
+    add(Family::leadership, reads.turn(i), FireTimer{Selector::of({nodes[i]})});
+}
+
+// Registers that are overwritten all the time forget most damage. Here every write stays visible.
+// The final reads follow the duration, and lengthen it by a `turn` for each server.
+void write_once(Scenario& s, const Profile& profile, const Calm& calm, Duration turn,
+                Stream& random) {
+  const NodeGroup& store = s.groups[*calm.store];
+  Workload& workload = *s.workload;
+  const NodeGroup& target = *std::ranges::find(s.groups, workload.target, &NodeGroup::name);
+  const bool has_lists = store.support(Operation::append).served &&
+                         target.support(Operation::append).served &&
+                         !s.check.linearizable->as_promised;
+  if (workload.operations.append == 0) {
+    workload.write_once = !has_lists || random.below(4) == 0;
+    workload.operations = {.read = 1};
+    (workload.write_once ? workload.operations.write : workload.operations.append) = 3;
+    if (!workload.write_once) s.check.linearizable->model = ModelOption::list;
+  }
+  workload.read_back = false;
+  workload.final_reads = {Time{} + s.duration + turn / 4 + Fault::least_gap, turn};
+  end_faults(s, 0);
+  s.duration = workload.final_reads->turn(target.count) - Time{};
+  expose_each_copy(s, profile, *calm.store, random);
+}
+
+// Requests must reach leaders that last for one round. Clients that may not retry sooner would wait
+// for a lost request through the whole run, so they keep an open loop.
+void hurry_clients(Scenario& s, const DenseStage& stage, Duration latency, Stream& random) {
+  Workload& workload = *s.workload;
+  workload.start = stage.start - Time{};
+  if (!asks_until_answered(workload) || workload.retry_after != Workload{}.retry_after) {
+    workload.arrivals = Poisson{Rate{1 + random.below(2), stage.trip}};
+    return;
+  }
+  const auto least = static_cast<std::uint64_t>(std::max(stage.trip, latency).ns);
+  const Duration soon{static_cast<std::int64_t>(log_uniform(random, least, least * 2))};
+  workload.retry_after = std::min(*workload.retry_after, soon);
+  workload.arrivals = Closed{1, Distribution::constant(stage.trip / 8),
+                             static_cast<std::uint32_t>(2 + random.below(4))};
+}
+
+void add_faults(Scenario& s, std::vector<Fault> drawn, Stream& random) {
+  const bool has_operator =
+      std::ranges::any_of(drawn, [](const Fault& fault) { return fault.action.is<Administer>(); });
+  for (Fault& fault : drawn) {
+    if (fault.action.is<DoubleSubmit>() && s.workload->has_retries_off()) continue;
+    if (s.network.uses(Transport::tcp)) adapt_to_tcp(fault, s.network, random);
+    if (!destroys_quorum(fault, s, has_operator)) s.faults.push_back(std::move(fault));
+  }
+}
+
+void draw_dense_run(Scenario& s, const Profile& profile, const Calm& calm, Stream& random) {
+  NodeGroup& store = s.groups[*calm.store];
+  if (random.below(3) != 0) store.count = calm.fewest_nodes;
+  if (!profile.vary_options.is_zero()) vary_options(s, random);
+  DenseStage stage{s.node_groups()[*calm.store].nodes, Time{} + s.workload->start, {}};
+  // Some code needs time to start, or replicates only with its heartbeats.
+  if (random.below(4) == 0) stage.start = calm.first_answer;
+  stage.trip = std::max({round_trip(s) / 2, calm.latency / 2, Duration{10'000}});
+  hurry_clients(s, stage, calm.latency, random);
+  DenseSchedule drawn = dense_faults(profile, context_of(s, store), stage, s.seed);
+  s.duration = drawn.end - Time{};
+  add_faults(s, std::move(drawn.faults), random);
+  end_faults(s, 0);
+  s.duration += stage.trip * 12;  // for the last leader to show what it has
+  if (calm.takes_fresh_keys && profile.write_once_share.happens(random.next()))
+    write_once(s, profile, calm, s.duration / (2 * s.client_count()) + stage.trip * 10, random);
+}
+
+void draw_wide_run(Scenario& s, const Profile& profile, const Calm& calm, Stream& style) {
+  const std::uint64_t seed = s.seed;
+  const auto whole = static_cast<std::uint64_t>(s.duration.ns);
+  Stream random(seed, Purpose::swarm, 0);
+  const bool other_options = profile.vary_options.happens(random.next());
+  const bool other_network = profile.network.happens(random.next());
+  if (other_network) vary_network(s, random);
+  if (other_options) vary_options(s, random);
+  Stream costs(seed, Purpose::swarm, 4);
+  if (profile.cpu_share.happens(costs.next())) vary_cpu(s, costs);
+  Stream length(seed, Purpose::swarm, 2);
+  if (profile.short_run_share.happens(length.next()) && may_end_early(s)) shorten(s, length);
+  Stream clients(seed, Purpose::swarm, 3);
+  if (profile.no_timeout_share.happens(clients.next())) disable_client_timeout(s);
+  if (profile.vary_clients.happens(clients.next())) vary_clients(s, clients);
+  Stream schedule(seed, Purpose::swarm, 1);
+  if (profile.asynchronous_share.happens(schedule.next())) add_heavy_tailed_delays(s);
+  add_faults(s, nemesis(profile, context_of(s, s.groups.front()), seed), schedule);
+  // The final reads must fit into their time.
+  constexpr std::uint64_t max_requests = 200;
+  const Ratio part{static_cast<std::uint64_t>(s.duration.ns), whole};
+  // The family `combined` hunts stale reads, which need keys that are read all the time.
+  const bool is_combined = std::ranges::count(swarm(profile, seed), Family::combined) > 0;
+  if (calm.takes_fresh_keys && !is_combined && part.of(calm.requests) <= max_requests &&
+      profile.write_once_share.happens(style.next())) {
+    write_once(s, profile, calm, inactivity_timeout_of(s), style);
+  } else if (calm.events > 0 && profile.event_cap_share.happens(style.next())) {
+    s.budget.duration_events = s.budget.duration_events.value_or(3 * calm.events + 1000);
+  }
 }
 
 }  // namespace
@@ -246,41 +349,35 @@ std::optional<Profile> find_profile(std::string_view name) {
   return std::nullopt;
 }
 
+void end_faults(Scenario& s, std::size_t first) {
+  for (std::size_t i = first; i < s.faults.size(); ++i) {
+    Fault& fault = s.faults[i];
+    if (!has_duration(fault.action) || (fault.when && fault.when->repeated)) continue;
+    const Duration left = std::max(Time{} + s.duration - fault.at, Duration{1});
+    fault.lasts = std::min(fault.lasts.value_or(left), left);
+  }
+}
+
 bool adds_liveness(const Profile& profile, const Scenario& s) {
   return s.workload && profile.liveness > 0 &&
          (!s.check.liveness || s.check.heals(Heal::scheduled)) && !s.check.excepts(Liveness::name);
 }
 
-Scenario with_random_faults(const Scenario& scenario, const Profile& profile, std::uint64_t seed) {
+Scenario with_random_faults(const Scenario& scenario, const Profile& profile, std::uint64_t seed,
+                            const CalmRuns& calm_runs) {
   Scenario s = scenario;
   s.seed = seed;
   s.has_random_faults = true;
-  Stream random(seed, Purpose::swarm, 0);
-  const bool other_options = profile.vary_options.happens(random.next());
-  const bool other_network = profile.network.happens(random.next());
-  if (other_network) vary_network(s, random);
-  if (other_options) vary_options(s, random);
-  Stream costs(seed, Purpose::swarm, 4);
-  if (profile.cpu_share.happens(costs.next())) vary_cpu(s, costs);
-  Stream length(seed, Purpose::swarm, 2);
-  if (profile.short_run_share.happens(length.next()) && may_end_early(s)) shorten(s, length);
-  Stream clients(seed, Purpose::swarm, 3);
-  if (profile.no_timeout_share.happens(clients.next())) disable_client_timeout(s);
-  if (profile.vary_clients.happens(clients.next())) vary_clients(s, clients);
-  Stream schedule(seed, Purpose::swarm, 1);
-  if (profile.asynchronous_share.happens(schedule.next())) add_heavy_tailed_delays(s);
-  std::vector<Fault> drawn = nemesis(profile, context_of(s), seed);
-  const bool has_operator =
-      std::ranges::any_of(drawn, [](const Fault& fault) { return fault.action.is<Administer>(); });
-  for (Fault& fault : drawn) {
-    if (fault.action.is<DoubleSubmit>() && s.workload->has_retries_off()) continue;
-    if (s.network.uses(Transport::tcp)) adapt_to_tcp(fault, s.network, schedule);
-    if (!destroys_quorum(fault, s, has_operator)) s.faults.push_back(std::move(fault));
-  }
+  const Calm& calm = calm_runs.of(scenario, profile);
+  Stream style(seed, Purpose::swarm, 5);
+  const bool is_dense =
+      profile.dense_share.happens(style.next()) && calm.store && !s.check.liveness;
+  is_dense ? draw_dense_run(s, profile, calm, style) : draw_wide_run(s, profile, calm, style);
   if (!s.workload && profile.liveness > 0 && s.groups.front().algorithm->operations.empty()) {
     add_quiet_period(s, scenario.faults.size());
   }
-  if (adds_liveness(profile, s)) {
+  // With the busy clients of a dense run, the wait for a stuck system would cost a thousand runs.
+  if (!is_dense && adds_liveness(profile, s)) {
     s.check.liveness = Liveness{};
     s.check.liveness->timeout_multiple = profile.liveness;
     s.check.liveness->optional = s.until || s.workload->is_finite();

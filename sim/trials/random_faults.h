@@ -8,6 +8,7 @@
 
 #include "sim/fault/nemesis.h"
 #include "sim/scenario/scenario.h"
+#include "sim/trials/calm_runs.h"
 
 namespace ballast {
 
@@ -19,8 +20,13 @@ std::optional<Profile> find_profile(std::string_view name);
 
 // Returns the scenario with this seed and the faults that the nemesis draws from it. Some seeds
 // also vary the network and the algorithms' options. A scenario with clients gets liveness that
-// heals a core, in place of "scheduled", because random faults need not end.
-Scenario with_random_faults(const Scenario& scenario, const Profile& profile, std::uint64_t seed);
+// heals a core, in place of "scheduled", because random faults need not end. For many
+// seeds of one scenario, pass the same `calm_runs`.
+Scenario with_random_faults(const Scenario& scenario, const Profile& profile, std::uint64_t seed,
+                            const CalmRuns& calm_runs = {});
+
+// Lets the faults from the index `first` on end with the duration, at the latest.
+void end_faults(Scenario& scenario, std::size_t first);
 
 // Whether with_random_faults() adds liveness that heals a core.
 bool adds_liveness(const Profile& profile, const Scenario& scenario);

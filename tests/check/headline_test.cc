@@ -67,6 +67,31 @@ TEST_CASE("a read that misses a write is stale, unless the write cannot come bac
   CHECK(headline({write_1, op(2, Operation::cas, 5, 1, 255, 3)}).starts_with("Lost write"));
 }
 
+TEST_CASE("a cas shows a missed write, and overlapping writes have an older value") {
+  CHECK(headline({op(1, Operation::cas, 7, 1, 10, 1), op(2, Operation::cas, 14, 1, 11, 3)}) ==
+        "Lost write: a cas to 7 and a cas to 14 both replaced 0: c1 replaced 0 by 7 at n1, and c2 "
+        "replaced 0 by 14 at n3");
+  ClientOperation refused = op(2, Operation::cas, 5, 0, 255, 3);
+  refused.expected = 1;
+  CHECK(headline({write_1, refused}).starts_with("Stale read: c2 was refused a cas from 1 by n3"));
+  CHECK(headline({write_1, op(2, Operation::write, 2, 0, 11, 2),
+                  op(3, Operation::read, 0, 2, 20, 2), op(1, Operation::read, 0, 1, 21, 1)})
+            .ends_with("n2 had acknowledged write 2; 1 is the older value"));
+}
+
+TEST_CASE("a list names the append that is lost, repeated or misplaced") {
+  const auto reading = [](std::int64_t list) {
+    return headline({op(1, Operation::append, 1, 0, 10, 1), op(1, Operation::append, 2, 0, 20, 1),
+                     op(2, Operation::read, 0, list, 30, 3)},
+                    Model::append_list);
+  };
+  CHECK(reading(121) == "Duplicate execution: c2 read [1 2 1] from n3, which holds 1 twice");
+  CHECK(reading(21).starts_with("Reordered writes: c2 read [2 1] from n3"));
+  CHECK(reading(2).starts_with("Lost write: n1 acknowledged append 1"));
+  CHECK(reading(1).starts_with("Stale read: c2 read [1] from n3"));
+  CHECK(reading(125).starts_with("Garbage read"));
+}
+
 TEST_CASE("other anomalies of a register") {
   const ClientOperation open = ending(write_1, Completion::info, 100);
   const ClientOperation read_1 = op(3, Operation::read, 0, 1, 20, 1);

@@ -86,8 +86,8 @@ TEST_CASE("every planted mistake in reach tells a story of clashing facts, in or
 TEST_CASE("a stale read: which node answered, at which index, and what the leader knew") {
   const Told told = tell(shipped("bugs/raft_read_without_quorum.json"));
   REQUIRE(told.story.property == "linearizable");
-  REQUIRE(told.story.causes.size() == 3);  // the missed write comes first
-  const std::string& answer = told.story.causes[1].text;
+  REQUIRE(told.story.causes.size() == 5);  // the way of the missed write comes first
+  const std::string& answer = told.story.causes[3].text;
   const std::string& leader = told.story.causes.back().text;
   CHECK(answer.find(" answered request ") != std::string::npos);
   CHECK(answer.find(", role leader, ") != std::string::npos);

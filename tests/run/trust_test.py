@@ -323,7 +323,7 @@ class Costs(Case):
             self.sweep({"duration": "1s", "nodes": {"s": register()}, "workload": LOAD}, 1, code,
                        options="--profile none")
             boots.append(len((self.folder / "boots").read_text()) - sum(boots))
-        self.assertEqual(boots[1], boots[0] + 1)
+        self.assertEqual(boots[1], boots[0] + 2)  # the story follows the write in one more
         failure, = self.folder.glob("out/failures/*")
         self.ballast(f"replay {failure} --allow-programs", 0)
 

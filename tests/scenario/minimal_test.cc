@@ -80,6 +80,7 @@ TEST_CASE("minimal form: the explicit schedule of a run with random faults reads
       happened.workload->script = operations_in(drawn);
       happened.workload->arrivals = Workload{}.arrivals;
       happened.workload->operations = {};
+      happened.workload->start = {};
       check_round_trip(scenario_of(resolved_json(happened)));
     }
   }

@@ -37,7 +37,7 @@ class OwnFailure(commands.Case):
         self.assertRegex(self.say("run s.json --out r", 1), HEADLINE)
         story = (self.folder / "r/violation.md").read_text().replace("\\", "")
         for part in ("In detail: key 0: read -> nothing (0.400 s to", "groups [[n1, c1], [n2, c2]]",
-                     "n1 answered request 1 of c1", "n2 answered request 1 of c2"):
+                     "n1 acknowledged write 7", "n2 answered request 1 of c2"):
             self.assertIn(part, story)
         self.assertEqual(self.read("r/repro.json")["scenario"]["faults"][0]["partition"]["groups"],
                          [[1, "c1"], [2, "c2"]])

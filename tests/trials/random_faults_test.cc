@@ -29,11 +29,12 @@ const std::string with_clients =
 // Collects the durations that the seeds draw, with all other variation disabled.
 std::set<std::int64_t> drawn_lengths(const Scenario& base, Ratio shorter = {1, 1}) {
   Profile profile = *find_profile("default");
-  profile.vary_options = profile.network = {0, 1};
+  profile.vary_options = profile.network = profile.dense_share = profile.write_once_share = {0, 1};
   profile.short_run_share = shorter;
   std::set<std::int64_t> all;
+  const CalmRuns calm;
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
-    all.insert(with_random_faults(base, profile, seed).duration.ns);
+    all.insert(with_random_faults(base, profile, seed, calm).duration.ns);
   }
   return all;
 }
@@ -135,9 +136,10 @@ TEST_CASE("random crashes reach a store behind a balancer, but not its independe
   CHECK_FALSE(crashes_members("endpoint"));
 }
 
-TEST_CASE("even the shortest run has a liveness phase") {
+TEST_CASE("even the shortest run has a liveness phase, unless it is dense") {
   Profile profile = *find_profile("default");
   profile.short_run_share = {1, 1};
+  profile.dense_share = {0, 1};
   std::uint64_t brief = 0;
   for (std::uint64_t seed = 1; seed <= 40; ++seed) {
     CAPTURE(seed);

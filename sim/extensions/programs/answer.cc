@@ -61,6 +61,17 @@ bool read_span(const Value& v, void* out, Reader& r, const Limits& limits) {
   return v.is(Kind::number) ? read(v, span.ns, r, limits) : read(v, span, r, limits);
 }
 
+bool read_result(const Value& v, void* out, Reader& r, const Limits&) {
+  auto& result = *static_cast<std::int64_t*>(out);
+  if (!v.is(Kind::array)) return read(v, result, r);
+  for (const Value& each : v.children) {
+    std::int64_t element = 0;
+    if (!read(each, element, r, {1, greatest_element})) return false;
+    result = appended(result, element);
+  }
+  return true;
+}
+
 // The limits are those of the client.
 bool read_request_id(const Value& v, void* out, Reader& r, const Limits& limits) {
   if (!v.is(Kind::array) || v.children.size() != 3)
@@ -242,7 +253,7 @@ class EffectReader {
     const RequestId id = request_id();
     Response response;
     object_.may_have("outcome", response.outcome);
-    object_.may_have("value", response.value);
+    object_.read_member({"value", {}, {}}, &response.value, read_result);
     object_.may_have("leader", response.leader, nodes_from(0));
     const bool ahead = flag("ahead");
     if (!object_.finish()) return;
@@ -429,6 +440,7 @@ Hello read_hello(std::string_view line) {
   object.may_have("removes_duplicates", hello.removes_duplicates);
   object.may_have("tolerates_disruptive_servers", hello.tolerates_disruptive_servers);
   object.may_have("non_voters_stand", hello.non_voters_stand);
+  object.read_member({"term_field", {}, {}}, &hello.term_field, read_name);
   object.finish();
   if (!problems.empty()) reject("the program's answer to hello is wrong", problems, line);
   return hello;

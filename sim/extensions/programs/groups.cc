@@ -180,6 +180,33 @@ std::vector<external::Settings*> all_settings(Scenario& scenario) {
   return all;
 }
 
+// The line that states `decided` with the helpers of the starters. A compiled program shows its
+// language only by the sources beside it.
+std::string_view decided_line(const external::Launch& launch) {
+  constexpr std::pair<std::string_view, std::string_view> lines[] = {
+      {".py", R"(observe("decided", slot=index, value=digest))"},
+      {".mjs", R"(observe("decided", { slot: index, value: digest }))"},
+      {".js", R"(observe("decided", { slot: index, value: digest }))"},
+      {".go", R"(observe("decided", map[string]any{"slot": index, "value": digest}))"},
+      {".rs", R"(out.observe("decided", &[("slot", index), ("value", value)]))"},
+      {".c", R"(OBSERVE("decided", JSON({"slot":%ld, "value":%ld}), index, value))"}};
+  std::string sources;
+  std::error_code ignored;
+  for (const char* folder : {".", "src"}) {
+    for (fs::directory_iterator file(fs::path(launch.directory) / folder, ignored), end;
+         file != end; file.increment(ignored)) {
+      const std::string extension = file->path().extension();
+      if (extension == ".go" || extension == ".rs" || extension == ".c") sources += extension + " ";
+    }
+  }
+  for (const std::string& text : {launch.command + " ", sources}) {
+    for (const auto& [extension, line] : lines) {
+      if (text.find(std::string(extension) + " ") != std::string::npos) return line;
+    }
+  }
+  return R"({"do": "observe", "fact": {"decided": {"slot": INDEX, "value": DIGEST}}})";
+}
+
 class ExternalPrograms final : public Programs {
   std::vector<FieldInfo> fields() const override;
   void read(const Value& value, ObjectReader& object, NodeGroup& group, Reader& r) const override;
@@ -261,7 +288,8 @@ void ExternalPrograms::read(const Value& value, ObjectReader& object, NodeGroup&
                    .has_answered = program->has_answered(),
                    .is_hosted = program->is_hosted(),
                    .digest = program->digest(),
-                   .dialect = external::find_dialect(launch.protocol)};
+                   .dialect = external::find_dialect(launch.protocol),
+                   .decided_line = decided_line(launch)};
   group.algorithm = &program->algorithm();
   group.config = group.algorithm->config.defaults;
   external::settings_of(group.config)->check_determinism = check_determinism;

@@ -71,15 +71,45 @@ std::string race(std::string_view log) {
                                    : "data race of " + places[0] + " and " + places[1]);
 }
 
+// Returns "node.py:12" for a stack frame of Python, Go, Node.js or Java in the user's own code.
+std::string place_in(std::string_view frame) {
+  for (const char* library : {"/lib/python", "<frozen ", "/src/runtime/", "\truntime/", "/src/log/",
+                              "\tlog/", "node:", "java.base/"}) {
+    if (frame.find(library) != none) return {};
+  }
+  for (const std::string_view mark : {".py\", line ", ".go:", ".js:", ".mjs:", ".ts:", ".java:"}) {
+    const std::size_t at = frame.find(mark);
+    if (at == none || !is_indented(frame)) continue;
+    const std::string_view name = frame.substr(frame.find_last_of("/ \t(\"", at) + 1);
+    const std::string_view line = frame.substr(at + mark.size());
+    return std::string(name.substr(0, name.find_first_of(":\""))) + ":" +
+           std::string(line.substr(0, line.find_first_not_of("0123456789")));
+  }
+  return {};
+}
+
+// Adds the innermost place of a stack trace. Python lists that one last.
+std::string placed(const std::string& words, std::string_view trace) {
+  std::string place;
+  while (!trace.empty()) {
+    const std::string_view frame = take_line(trace);
+    const std::string own = place_in(frame);
+    if (!own.empty() && (place.empty() || frame.starts_with("  File "))) place = own;
+  }
+  return place.empty() ? words : words + " (at " + excerpt(place) + ")";
+}
+
 }  // namespace
 
 std::string last_words(std::string_view log) {
   // Python shows the causes first, and each exception after its indented frames.
-  if (const std::size_t at = log.rfind("Traceback (most recent call last):\n"); at != none) {
-    std::string_view rest = log.substr(at);
+  std::size_t python = log.rfind("Traceback (most recent call last):\n");
+  if (python == none) python = log.rfind("  File \"");  // a syntax error has no traceback
+  if (python != none) {
+    std::string_view rest = log.substr(python);
     take_line(rest);
     while (is_indented(rest)) take_line(rest);
-    if (!rest.empty()) return message({}, rest);
+    if (!rest.empty()) return placed(message({}, rest), log.substr(python));
   }
   const bool is_node = log.find("\nNode.js v") != none;
   std::string_view last;
@@ -95,9 +125,9 @@ std::string last_words(std::string_view log) {
     if (opens_with(line,
                    {"panic: ", "fatal error: ", "Exception in thread ", "terminate called "}) ||
         is_ruby_exception(line)) {
-      return message(line, log);
+      return placed(message(line, log), log);
     }
-    if (is_node && is_underline(line)) return message({}, log);
+    if (is_node && is_underline(line)) return placed(message({}, log), log);
     if (!line.empty() && !is_trailer(line) && (last.empty() || !is_indented(line))) last = line;
   }
   return excerpt(last);

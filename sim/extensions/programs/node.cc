@@ -176,7 +176,11 @@ class ProgramNode final : public Process {
     return journal_[index - dropped_].type;
   }
   void write_record(std::uint64_t index, JsonWriter& w) const override {
-    write_body(w, journal_[index - dropped_].body);
+    const Item& record = journal_[index - dropped_];
+    if (!is_hosted_ || !is_file_record(record.type)) return write_body(w, record.body);
+    Value body = parsed(record.body);
+    for (const char* bookkeeping : {"file", "time", "appends"}) take(body, bookkeeping);
+    write_body(w, to_json(body));
   }
 
   std::string_view algorithm() const override { return algorithm_.name; }
@@ -188,6 +192,22 @@ class ProgramNode final : public Process {
   }
   std::uint64_t state_digest() const override { return digest(state_); }
   void write_state(JsonWriter& w) const override { write_body(w, state_); }
+  Standing standing(std::string_view term_field) const override {
+    if (state_.find("\"role\"") == std::string::npos) return {};
+    const Value state = parsed(state_);
+    const Value &role = get(state, "role"), &term = get(state, term_field);
+    Standing found;
+    if (role.is(Value::Kind::string)) found.leads = is_leading_role(role.text);
+    const bool is_pair = term.is(Value::Kind::array) && term.children.size() == 2;
+    const auto round = integer_of(is_pair ? term.children[0] : term);
+    const auto proposer = is_pair ? integer_of(term.children[1]) : 0;
+    if (round && proposer) {
+      found.term = Standing::term_of(*round);
+      if (*round >= 0 && *proposer > 0)
+        found.term->proposer = {static_cast<std::uint32_t>(*proposer)};
+    }
+    return found;
+  }
   void add_state_to(NormalisedState& shape) const override { shape.add_word(state_digest()); }
 
  private:

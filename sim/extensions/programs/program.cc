@@ -104,7 +104,8 @@ Traits Settings::traits() const {
           .tolerates_disruptive_servers = hello.tolerates_disruptive_servers,
           .non_voters_stand = hello.non_voters_stand,
           .removes_duplicates = hello.removes_duplicates,
-          .takes_commands = std::ranges::count(hello.operations, Operation::administer) > 0};
+          .takes_commands = std::ranges::count(hello.operations, Operation::administer) > 0,
+          .term_field = hello.term_field};
 }
 
 // An option that the scenario sets keeps its value, but not its draw: variants share the draws.
@@ -112,7 +113,7 @@ void Settings::vary(Stream& random, Duration /*round_trip*/) {
   for (const OptionRange& range : program->hello().vary) {
     Value drawn{Value::Kind::number};
     if (range.values.empty()) {
-      drawn.text = std::to_string(log_uniform(random, range.min + 1, range.max + 1) - 1);
+      drawn.text = std::to_string(draw_threshold(random, range.min, range.max));
     } else {
       drawn = range.values[random.below(range.values.size())];
     }

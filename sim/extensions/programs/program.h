@@ -40,6 +40,7 @@ struct Hello {
   bool removes_duplicates = false;
   bool tolerates_disruptive_servers = false;
   bool non_voters_stand = false;
+  std::string term_field{Traits{}.term_field};
 };
 
 // An event and the program's answer.

@@ -1,6 +1,7 @@
 #include "sim/history/linearizability/headline.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 
 #include "sim/base/rounded.h"
@@ -19,6 +20,8 @@ class AnomalySearch {
     std::optional<Headline> found;
     if (model_ == Model::reg || model_ == Model::cas_register || model_ == Model::kv) {
       found = in_register();
+    } else if (model_ == Model::append_list) {
+      found = in_list();
     } else if (model_ == Model::counter) {
       found = in_counter();
     } else if (model_ == Model::lock || model_ == Model::fenced_lock) {
@@ -59,7 +62,8 @@ class AnomalySearch {
 
   std::optional<Headline> in_register() const {
     const auto appends = [](const Op& each) { return each.action == Action::append; };
-    if (!looks(op_) || !others(appends).empty()) return std::nullopt;
+    if (!others(appends).empty()) return std::nullopt;
+    if (!looks(op_)) return in_refused_cas();
     const Word value = seen_by(op_);
     const bool initial = value == history_.initial_of(all_);
     Ops writers = others([&](const Op& each) { return leaves(each) && left_by(each) == value; });
@@ -90,8 +94,13 @@ class AnomalySearch {
     const Ops missed = others(
         [&](const Op& each) { return is_between(each) && leaves(each) && left(each) != value; });
     if (missed.empty()) {
-      return after_newer_read(others(
-          [&](const Op& each) { return is_between(each) && looks(each) && seen(each) != value; }));
+      std::optional<Headline> found = after_newer_read(others([&](const Op& each) {
+        return is_between(each) && (looks(each) ? seen(each) != value : refuses(each, value));
+      }));
+      if (!found && op_.action == Action::cas) found = after_rival_cas(op_);
+      if (!found && unique && writers[0]->action == Action::cas)
+        found = after_rival_cas(*writers[0]);
+      return found || !unique ? found : after_newer_value(*settled);
     }
     // A server that has replaced the value shows it again, and its write was still being retried.
     const Op& over = *missed.back();
@@ -104,6 +113,71 @@ class AnomalySearch {
                    {writers[0], settled, &over});
     }
     return after_missing(missed);
+  }
+
+  static bool refuses(const Op& op, Word value) {
+    return op.action == Action::cas && rules_out(op) && op.expected == value;
+  }
+  // The value that a register is known to have held just after the operation.
+  std::optional<Word> shown(const Op& op) const {
+    return op.known() && leaves(op) ? left_by(op) : seen(op);
+  }
+  std::size_t times_written(Word value) const {
+    return others([&](const Op& each) { return leaves(each) && left_by(each) == value; }).size() +
+           (value == history_.initial_of(all_));
+  }
+
+  // The writes overlap, so only a third operation shows that another value is the newer one.
+  std::optional<Headline> after_newer_value(const Op& settled) const {
+    std::map<Word, const Op*> newer;  // with the proof
+    for (const Op* each :
+         others([&](const Op& op) { return op.returned < op_.returned && shown(op); })) {
+      if (precedes(settled, *each) || seen(*each) == seen(op_)) newer.emplace(*shown(*each), each);
+      if (precedes(settled, *each) && seen(*each)) newer.emplace(*seen(*each), each);
+    }
+    newer.erase(*seen(op_));
+    const Ops missed = others([&](const Op& each) {
+      return precedes(each, op_) && shown(each) && newer.contains(*shown(each));
+    });
+    if (missed.empty() || times_written(*shown(*missed[0])) != 1) return std::nullopt;
+    const Op &first = *missed[0], &proof = *newer[*shown(first)];
+    const bool is_write = leaves(first);
+    return named(is_write ? ObjectAnomaly::stale_read : ObjectAnomaly::non_monotonic_read,
+                 deed(op_) + ", " + gap(first) + "after " +
+                     (is_write ? acknowledgement(first, " had") : deed(first)) + older_value(),
+                 {&first, &proof, &settled});
+  }
+
+  // A value that was written once can be replaced only once.
+  std::optional<Headline> after_rival_cas(const Op& cas) const {
+    if (times_written(cas.expected) != 1 || cas.argument == cas.expected) return std::nullopt;
+    for (const Op* rival : others([&](const Op& each) {
+           return &each != &cas && each.action == Action::cas && leaves(each) &&
+                  each.expected == cas.expected && each.argument != each.expected;
+         })) {
+      const Ops proofs = others([&](const Op& each) {
+        return each.returned < op_.returned && (&each == rival || seen(each) == rival->argument);
+      });
+      if (proofs.empty() || times_written(rival->argument) != 1) continue;
+      return named(ObjectAnomaly::lost_write,
+                   request(*rival) + " and " + request(cas) + " both replaced " +
+                       who_.value(cas.expected) + ": " + deed(*proofs[0]) + ", and " + deed(op_),
+                   {rival, proofs[0], &cas});
+    }
+    return std::nullopt;
+  }
+
+  // No order explains the refusal, so the register held the expected value all the time.
+  std::optional<Headline> in_refused_cas() const {
+    const Ops before = others([&](const Op& each) {
+      return shown(each) && refuses(op_, *shown(each)) && precedes(each, op_);
+    });
+    if (before.empty()) return std::nullopt;
+    const Op& first = *before[0];
+    return named(ObjectAnomaly::stale_read,
+                 deed(op_) + ", " + gap(first) + "after " +
+                     (leaves(first) ? acknowledgement(first, " had") : deed(first)),
+                 {&first});
   }
 
   // Needs positive amounts: the sum then only grows.
@@ -170,7 +244,7 @@ class AnomalySearch {
     if (newer.empty()) return std::nullopt;
     const Op& read = *newer.back();
     return named(ObjectAnomaly::non_monotonic_read,
-                 deed(op_) + ", " + gap(read) + "after " + deed(read), {&read});
+                 deed(op_) + ", " + gap(read) + "after " + deed(read) + older_value(), {&read});
   }
 
   bool is_seen_again(const Ops& writes) const {
@@ -201,14 +275,80 @@ class AnomalySearch {
     const bool confirmed = !later.empty() && seen(*later.back()) == seen(op_) &&
                            (crashed || place(*later.back()) != place(op_));
     if ((!is_final && !confirmed) || is_seen_again(missed)) {
-      return named(ObjectAnomaly::stale_read,
-                   deed(op_) + ", " + gap(write) + "after " + acknowledgement(write, " had"),
-                   {&write});
+      return named(
+          ObjectAnomaly::stale_read,
+          deed(op_) + ", " + gap(write) + "after " + acknowledgement(write, " had") + older_value(),
+          {&write});
     }
     return named(ObjectAnomaly::lost_write,
                  acknowledgement(write, "") + ", but " + gap(write) + "later " + deed(op_) +
                      ", and nobody saw the write again",
                  {&write, is_final ? &op_ : later.back()});
+  }
+
+  // --- Lists -------------------------------------------------------------------------------------
+
+  // Needs unique elements.
+  std::optional<Headline> in_list() const {
+    if (!looks(op_) || history_.initial_of(all_) != nil) return std::nullopt;
+    std::map<Word, const Op*> appends;
+    for (const Op* each : others([](const Op& op) { return op.action == Action::append; })) {
+      if (Values::is_list(each->argument) || !appends.emplace(each->argument, each).second)
+        return std::nullopt;
+    }
+    std::map<Word, const Op*> lacking = appends;
+    const Op* latest = nullptr;  // by its call, among the appends of the list so far
+    for (const Word element : history_.values.elements(op_.result)) {
+      const std::string holds = deed(op_) + ", which holds " + who_.value(element);
+      if (!appends.contains(element)) {
+        return std::ranges::count(who_.failed(op_.object), element) > 0
+                   ? named(ObjectAnomaly::aborted_read, holds + ", whose append had failed", {})
+                   : named(ObjectAnomaly::garbage_read, holds + ", which nobody has appended", {});
+      }
+      const Op* append = appends[element];
+      if (lacking.erase(element) == 0)
+        return named(ObjectAnomaly::duplicate_execution, holds + " twice", {append});
+      if (latest != nullptr && precedes(*append, *latest)) {
+        return named(ObjectAnomaly::reordered_writes,
+                     deed(op_) + ", although " + acknowledgement(*append, " had") + " before " +
+                         request(*latest) + " began",
+                     {append, latest});
+      }
+      if (latest == nullptr || append->called > latest->called) latest = append;
+    }
+    for (const auto& [element, append] : lacking) {
+      if (latest == nullptr || !precedes(*append, *latest)) continue;
+      return named(ObjectAnomaly::lost_write,
+                   acknowledgement(*append, "") + ", but " + deed(op_) +
+                       ", which lacks it and holds the later " + request(*latest),
+                   {append, latest});
+    }
+    for (const auto& [element, append] : lacking) {
+      if (!precedes(*append, op_)) continue;
+      return named(ObjectAnomaly::stale_read,
+                   deed(op_) + ", " + gap(*append) + "after " + acknowledgement(*append, " had"),
+                   {append});
+    }
+    return after_other_list(appends);
+  }
+
+  std::optional<Headline> after_other_list(const std::map<Word, const Op*>& appends) const {
+    const std::vector<Word> own = history_.values.elements(op_.result);
+    for (const Op* read :
+         others([&](const Op& each) { return looks(each) && each.returned < op_.returned; })) {
+      const std::vector<Word> other = history_.values.elements(read->result);
+      const auto [theirs, ours] = std::ranges::mismatch(other, own);
+      if (theirs == other.end() || !appends.contains(*theirs)) continue;
+      if (ours == own.end() && !precedes(*read, op_)) continue;
+      const bool is_moved = std::find(ours, own.end(), *theirs) != own.end();
+      return named(ours == own.end() ? ObjectAnomaly::non_monotonic_read
+                   : is_moved        ? ObjectAnomaly::reordered_writes
+                                     : ObjectAnomaly::lost_write,
+                   deed(*read) + ", but then " + deed(op_) +
+                       (is_moved ? ", which misplaces " : ", which lacks ") + who_.value(*theirs),
+                   {appends.at(*theirs), read});
+    }
+    return std::nullopt;
   }
 
   // --- Locks and queues --------------------------------------------------------------------------
@@ -266,7 +406,13 @@ class AnomalySearch {
 
   // --- Words -------------------------------------------------------------------------------------
 
+  // The first proof is the update that the anomaly is about, or a read of its value.
   Headline named(ObjectAnomaly anomaly, std::string text, Ops proof) const {
+    const Ops updates = others([&](const Op& each) {
+      if (proof.empty() || rules_out(*proof[0])) return false;
+      return proof[0]->action == Action::read ? leaves(each) && left_by(each) == proof[0]->result
+                                              : &each == proof[0];
+    });
     proof.push_back(&op_);
     Headline headline{anomaly, std::move(text), {}};
     for (const std::uint32_t index : all_) {
@@ -274,6 +420,7 @@ class AnomalySearch {
         headline.operations.push_back(index);
       }
     }
+    if (updates.size() == 1) headline.update = updates[0] - history_.operations.data();
     return headline;
   }
 
@@ -284,7 +431,8 @@ class AnomalySearch {
       return who_.client(op) + " " + what + (server.empty() ? "" : preposition + server);
     };
     if (op.outcome == Observed::ok) {
-      const std::string result = who_.value(op.result);
+      const bool is_empty_list = model_ == Model::append_list && op.result == nil;
+      const std::string result = is_empty_list ? "[]" : who_.value(op.result);
       if (op.action == Action::read) return by("read " + result, " from ");
       if (op.action == Action::dequeue) return by("dequeued " + result, " from ");
       if (op.action == Action::acquire) {
@@ -297,7 +445,14 @@ class AnomalySearch {
         return by("added " + who_.value(op.argument) + " and got the sum " + result, " from ");
       }
     }
+    if (refuses(op, op.expected))
+      return by("was refused a cas from " + who_.value(op.expected), " by ");
     return by("completed " + say(op, history_.values), " at ");
+  }
+  // The numbers of written values say nothing about their order.
+  std::string older_value() const {
+    if (model_ == Model::counter || seen_by(op_) == nil) return {};
+    return "; " + who_.value(seen_by(op_)) + " is the older value";
   }
   // "write 1"
   std::string request(const Op& op) const {

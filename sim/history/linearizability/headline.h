@@ -2,6 +2,7 @@
 #pragma once
 
 #include <array>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,12 +24,13 @@ enum class ObjectAnomaly : std::uint8_t {
   garbage_read,
   two_holders,
   stale_token,
+  reordered_writes,
 };
 constexpr auto enumerators(ObjectAnomaly) {
-  return std::array<std::string_view, 10>{
-      "Not linearizable",    "Non-monotonic read", "Stale read",   "Lost write",
-      "Duplicate execution", "Duplicate delivery", "Aborted read", "Garbage read",
-      "Two lock holders",    "Stale fencing token"};
+  return std::array<std::string_view, 11>{
+      "Not linearizable",    "Non-monotonic read",  "Stale read",      "Lost write",
+      "Duplicate execution", "Duplicate delivery",  "Aborted read",    "Garbage read",
+      "Two lock holders",    "Stale fencing token", "Reordered writes"};
 }
 
 // Knowledge beyond the operations. The defaults suit a file; a run also knows its servers.
@@ -54,7 +56,8 @@ struct Headline {
   ObjectAnomaly anomaly = ObjectAnomaly::unnamed;
   // "c2 read 0 from n3, 243 ms after n1 had acknowledged write 1"
   std::string text;
-  std::vector<std::uint32_t> operations;  // that prove the anomaly
+  std::vector<std::uint32_t> operations;     // that prove the anomaly
+  std::optional<std::uint32_t> update = {};  // that was missed, repeated or misplaced
 };
 
 // `all` lists the operations of one object, and no order explains the operation `stuck` among them.

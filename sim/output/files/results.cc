@@ -390,6 +390,12 @@ void write_series(const EndpointLoad& spread, const RunOutcome& outcome,
 
 }  // namespace
 
+std::string program_log_in(const std::string& folder) {
+  const std::string path = folder + "/program.log";
+  std::error_code ignored;
+  return fs::exists(path, ignored) ? path : "";
+}
+
 RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
                        const ResultDirectory& directory, const std::string& prefix) {
   const RecordingOptions& wanted = options.recording;

@@ -27,7 +27,7 @@ void EventLog::see(const Occurrence& seen, const World& world) {
   notify_checks(checks_, group_of_[seen.node.value], seen, world);
   TraceRecord& logged = entries_.emplace_back(TraceRecord::of(seen, world, state_style()));
   logged.number = forgotten_ + entries_.size() - 1;
-  if (!seen.state.empty()) states_[seen.node.value] = seen.state;
+  keep_states(logged, seen);
   if (seen.fact != nullptr) {
     hear(seen);
   } else if (seen.what == OccurrenceKind::sent || seen.what == OccurrenceKind::received) {
@@ -36,7 +36,7 @@ void EventLog::see(const Occurrence& seen, const World& world) {
       logged.response = message->response;
     }
     if (seen.what == OccurrenceKind::sent) sendings_[seen.message] = logged.number;
-    if (seen.what == OccurrenceKind::received || seen.payload.type == Pools::answer_type) {
+    if (seen.payload.type == Pools::answer_type) {
       logged.state = seen.state;
     }
   } else {
@@ -48,6 +48,26 @@ void EventLog::see(const Occurrence& seen, const World& world) {
     entries_.pop_front();
     ++forgotten_;
   }
+}
+
+// The state after a step comes with its effects, or else with the node's next step.
+void EventLog::keep_states(TraceRecord& logged, const Occurrence& seen) {
+  if (seen.what == OccurrenceKind::crashed) {
+    last_steps_.erase(seen.node);
+    logged.state = states_[seen.node.value];
+  }
+  if (seen.state.empty()) return;
+  const bool begins = seen.what == OccurrenceKind::received || seen.what == OccurrenceKind::fired;
+  if (const auto open = last_steps_.find(seen.node);
+      open != last_steps_.end() && open->second >= forgotten_) {
+    TraceRecord& step = entries_[open->second - forgotten_];
+    if (!begins && seen.cause != step.event) return;  // an effect that a flush has held back
+    if (step.state_after.empty()) step.state_after = seen.state;
+  }
+  states_[seen.node.value] = seen.state;
+  if (!begins) return;
+  logged.state = seen.state;
+  last_steps_[seen.node] = logged.number;
 }
 
 // A crash reports only how many records it loses. Those are the node's newest records.

@@ -18,7 +18,7 @@
 
 namespace ballast {
 
-// The `state` of a record is the one before a received message, or after the step that sent an
+// The `state` of a record is the one before a message or a timer, or after the step that sent an
 // answer. The `json` of a boot is the state, and that of a write or a crash lists the records.
 //
 // Keeps the last `most` occurrences of a run, and the first violation of every registered check.
@@ -66,6 +66,7 @@ class EventLog final : public Recorder {
   static constexpr std::size_t max_records = 64;
 
   void keep_records(TraceRecord& logged, const Occurrence& seen, const World& world);
+  void keep_states(TraceRecord& logged, const Occurrence& seen);
   void hear(const Occurrence& seen);
 
   std::deque<TraceRecord> entries_;
@@ -73,6 +74,7 @@ class EventLog final : public Recorder {
   std::map<std::uint64_t, std::uint64_t> sendings_;  // position in the log, by message
   std::vector<std::deque<std::string>> records_;     // the newest of each node, as JSON
   std::vector<std::string> states_;                  // by node
+  std::map<NodeId, std::uint64_t> last_steps_;       // positions in the log
   const ClientDialect* dialect_;
   Checks checks_;
   std::vector<std::size_t> group_of_;  // by node

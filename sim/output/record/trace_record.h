@@ -37,6 +37,7 @@ struct TraceRecord {
   std::uint64_t number = 0;          // the position among the recorder's records, from 0
   std::string text;                  // see occurrence_text()
   std::string state;                 // of the node, as JSON
+  std::string state_after;           // received, fired: after the step, if it is known
   std::optional<RequestId> request;  // sent, received: set for a request or a response
   Response response;                 // sent, received: of a response
 };

@@ -5,9 +5,11 @@
 #include <map>
 #include <set>
 
+#include "sim/base/sort.h"
 #include "sim/check/checks.h"
 #include "sim/output/story/stall_story.h"
 #include "sim/output/story/subjects.h"
+#include "sim/output/story/trail.h"
 #include "sim/output/text/json_text.h"
 #include "sim/run/run_check.h"
 #include "sim/scenario/programs.h"
@@ -85,6 +87,7 @@ class StoryDraft {
       tell_deliveries(story);
       tell_answers(story);
       weigh_facts();
+      weigh_steps();
     }
     weigh_node_faults(story);
     for (const NodeId node : subjects_.nodes) {
@@ -123,6 +126,12 @@ class StoryDraft {
         subjects_.nodes.insert(logged->node);
         keep(logged, clash);
       }
+      if (const TraceRecord* step = log_.start_of(event);
+          last == nullptr && fitting.empty() && step != nullptr && is_about_state()) {
+        fitting.push_back(step);
+        subjects_.nodes.insert(step->node);
+        keep(step, clash);
+      }
       if (!fitting.empty()) witnesses_.push_back(fitting.back());
     }
   }
@@ -150,19 +159,16 @@ class StoryDraft {
   std::string cause_of(const TraceRecord& witness) {
     std::string text = formatted("{} {} at {} (event {})", names_.of(witness.node), deed(witness),
                                  to_brief_text(witness.at), with_commas(witness.event.value));
-    EventId step = witness.cause;
+    EventId step = step_of(witness);
+    last_steps_.push_back(step);
     for (int hop = 0; hop < max_hops; ++hop) {
       const TraceRecord* start = log_.start_of(step);
       if (start == nullptr) break;
       keep(start, 90 - hop);
       if (hop == 0) with_state_.insert(start->number);
-      if (start->what == OccurrenceKind::fired && start->name == sleep_timer)
-        return text + " when it woke from a sleep.";
-      if (start->what == OccurrenceKind::fired)
-        return formatted("{} when its timer \"{}\" fired.", text, start->name);
-      if (start->what == OccurrenceKind::booted) return text + " when it started.";
-      text += formatted("{} on receiving {} from {}", hop == 0 ? "," : "",
-                        message_text(start->name, start->json, names_), names_.of(start->peer));
+      if (start->what != OccurrenceKind::received)
+        return text + " " + trigger_text(*start, names_) + ".";
+      text += (hop == 0 ? ", " : " ") + trigger_text(*start, names_);
       const TraceRecord* sending = log_.sending(start->message);
       if (sending == nullptr || hop + 1 == max_hops || is_answer_of_service(*start)) break;
       text += formatted(", which {} had sent at {}", names_.of(start->peer),
@@ -181,6 +187,43 @@ class StoryDraft {
       return (last += group.count) >= arrival.node.value;
     };
     return !std::ranges::find_if(scenario_.groups, holds)->forwards();
+  }
+
+  // The checks of these properties also read the visible state, and their witnesses are then steps.
+  bool is_about_state() const {
+    return violation_.property == "election_safety" || violation_.property == "term_monotonic";
+  }
+  static bool is_step(const TraceRecord& witness) {
+    return !witness.fact && witness.what != OccurrenceKind::assertion_failed;
+  }
+  static EventId step_of(const TraceRecord& witness) {
+    return is_step(witness) ? witness.event : witness.cause;
+  }
+
+  // If the servers state their decisions at most, their steps must tell the rest.
+  void weigh_steps() {
+    std::set<NodeId> servers;
+    for (const EventId event : last_steps_) {
+      if (const TraceRecord* step = log_.start_of(event)) servers.insert(step->node);
+    }
+    const FactSet few = facts<Proposed, Decided, CommandAccepted, Reconfigured>();
+    shows_steps_ =
+        !servers.empty() && std::ranges::none_of(log_.all(), [&](const TraceRecord& each) {
+          return each.fact && servers.contains(each.node) && !few.contains(each.fact->kind());
+        });
+    if (!shows_steps_) return;
+    // The rows of the servers already name the requests and the answers.
+    std::erase_if(weights_, [&](const auto& row) {
+      return names_.is_client(log_[row.first].node) && row.second < 95;
+    });
+    for (const TraceRecord* step : trail_.steps) keep(step, 88);
+    for (const auto& [number, weight] : weigh_past(log_, last_steps_, names_)) {
+      keep(&log_[number], weight);
+      subjects_.nodes.insert(log_[number].node);
+    }
+    for (const EventId event : last_steps_) {
+      if (const TraceRecord* step = log_.start_of(event)) keep(step, 90);
+    }
   }
 
   // A wrong answer points at no cause: any earlier fault of any node may have led to it.
@@ -209,7 +252,16 @@ class StoryDraft {
       const bool named = logged.fact && logged.fact->is<Returned>() && is_named_operation(logged);
       if (!named && &logged != last) continue;
       const TraceRecord* answer = tell_answer(logged, story);
-      if (answer != nullptr && &logged == last) tell_leader(*answer, story);
+      if (answer == nullptr || &logged != last) continue;
+      if (outcome_.update && outcome_.deliveries.empty())
+        trail_ = follow_update(scenario_, log_, *outcome_.update, *answer);
+      // The trail says more about the acknowledgement.
+      std::erase_if(story.causes, [&](const StoryLine& line) {
+        return line.event == trail_.acknowledged && line.event != answer->event;
+      });
+      story.causes.insert(story.causes.end() - 1, trail_.sentences.begin(), trail_.sentences.end());
+      sort_by(story.causes, [](const StoryLine& line) { return line.event.value; });
+      tell_leader(*answer, story);
     }
   }
 
@@ -223,6 +275,14 @@ class StoryDraft {
     const TraceRecord* answer = log_.sending(arrival->message);
     if (answer == nullptr) return nullptr;
     const RequestId request = end.fact->get<Returned>().request;
+    // A proxy passes on the answer of a server behind it.
+    for (const TraceRecord* step = nullptr;
+         (step = log_.start_of(answer->cause)) != nullptr && step->name == Answer::name &&
+         step->request == request && log_.sending(step->message) != nullptr;) {
+      answer = log_.sending(step->message);
+    }
+    subjects_.nodes.insert(answer->node);
+    last_steps_.push_back(answer->cause);
     story.causes.push_back(
         line_at(*answer, formatted("{} answered {} at {}{}.", names_.of(answer->node),
                                    names_.of(Sentence("{}", request)), to_brief_text(answer->at),
@@ -255,6 +315,10 @@ class StoryDraft {
   }
 
   std::string deed(const TraceRecord& logged) const {
+    if (is_step(logged)) {
+      const std::string change = state_change(logged.state, logged.state_after, names_).text;
+      return change.empty() ? "showed this state" : "changed its state (" + change + ")";
+    }
     return logged.fact ? names_.words(*logged.fact) : "broke its rule \"" + logged.name + "\"";
   }
 
@@ -349,11 +413,17 @@ class StoryDraft {
         continue;
       }
       keep(&logged, 80);
+      // The last crashes before a wrong answer matter most.
+      if (story.losses.size() >= max_losses && shows_steps_)
+        story.losses.erase(story.losses.begin());
       if (story.losses.size() >= max_losses) continue;
       if (logged.what == OccurrenceKind::crashed)
         story.losses.push_back(line_at(logged, loss(logged)));
       if (reboot) {
-        const std::string state = state_text(logged.json, names_, longest_state);
+        std::string state = state_text(logged.json, names_, longest_state);
+        const TraceRecord* before = shows_steps_ ? log_.shown_before(logged, logged.node) : nullptr;
+        if (before != nullptr && !state.empty() && before->state != logged.json)
+          state += "; the crash changed " + state_change(before->state, logged.json, names_).text;
         story.losses.push_back(line_at(
             logged, formatted("{} started again at {}{}{}.", names_.of(logged.node),
                               to_brief_text(logged.at), state.empty() ? "" : " with ", state)));
@@ -381,6 +451,7 @@ class StoryDraft {
       case OccurrenceKind::received:
         return received(logged);
       case OccurrenceKind::fired:
+        if (logged.name == sleep_timer) return "woke from a sleep";
         return "timer " + logged.name + " fired";
       case OccurrenceKind::booted:
         return logged.life > Life{1} ? "started again" : "started";
@@ -416,7 +487,12 @@ class StoryDraft {
 
   // Continues what(), and begins with its own punctuation.
   std::string detail(const TraceRecord& logged) const {
-    if (logged.what == OccurrenceKind::booted) return state_after(": ", logged.json);
+    if (logged.what == OccurrenceKind::booted)
+      return state_after(": ", logged.json) +
+             (shows_steps_ ? effects_text(logged, log_, names_) : "");
+    if (shows_steps_ &&
+        (logged.what == OccurrenceKind::received || logged.what == OccurrenceKind::fired))
+      return effects_text(logged, log_, names_);
     if (logged.what == OccurrenceKind::stated) return written(logged);
     if (logged.what == OccurrenceKind::crashed) return ", " + lost(logged);
     if (logged.what == OccurrenceKind::refused) return ": it found its journal unreadable";
@@ -433,10 +509,12 @@ class StoryDraft {
 
   std::string received(const TraceRecord& logged) const {
     const TraceRecord* sending = log_.sending(logged.message);
-    std::string text =
-        formatted("received {} from {}", message_text(logged.name, logged.json, names_),
-                  names_.of(logged.peer));
-    if (sending != nullptr) text += ", sent at " + to_brief_text(sending->at);
+    std::string text = formatted(
+        "received {} from {}",
+        message_text(logged.name, logged.json, names_, shows_steps_ ? Detail::full : Detail::brief),
+        names_.of(logged.peer));
+    if (sending != nullptr && (logged.peer != logged.node || !shows_steps_))
+      text += ", sent at " + to_brief_text(sending->at);
     return text;
   }
 
@@ -509,6 +587,9 @@ class StoryDraft {
   std::map<std::uint64_t, int> weights_;  // by position in the log
   std::set<std::uint64_t> with_state_;    // arrivals whose meaning depends on what the node knew
   std::map<std::uint64_t, std::uint64_t> repeats_;  // see StallStory::Row
+  std::vector<EventId> last_steps_;  // of the witnesses, or of the answers that clash
+  bool shows_steps_ = false;
+  Trail trail_;
   Time begin_;
 };
 

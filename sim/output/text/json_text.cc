@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "sim/base/text.h"
 #include "sim/base/value.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/minimal.h"
@@ -53,14 +54,21 @@ bool is_empty(const Value& v) {
 struct JsonWords {
   const Names& names;
   bool of_state = false;
+  Detail detail = Detail::brief;
 
   std::string members(const Value& object) const {
     std::string text;
     for (const Value& child : object.children) {
       if (of_state && is_empty(child)) continue;
-      text += (text.empty() ? "" : ", ") + child.key + " " + any(child);
+      text += (text.empty() ? "" : ", ") + named(child);
     }
     return text;
+  }
+
+  // A request names itself.
+  std::string named(const Value& member) const {
+    const std::string text = any(member);
+    return text.starts_with(member.key + " ") ? text : member.key + " " + text;
   }
 
   std::string any(const Value& v) const {
@@ -85,7 +93,12 @@ struct JsonWords {
     if (of_state && std::all_of(v.children.begin(), v.children.end(), is_about_node)) {
       return by_node(v);
     }
-    if (holds_objects(v)) return "of " + std::to_string(v.children.size());
+    if (holds_objects(v)) {
+      if (detail == Detail::brief) return "of " + std::to_string(v.children.size());
+      std::vector<std::string> items;
+      for (const Value& each : v.children) items.push_back(any(each));
+      return "[" + first_few(items, 3) + "]";
+    }
     std::string text;
     for (const Value& each : v.children) text += (text.empty() ? "" : ", ") + any(each);
     return "[" + text + "]";
@@ -115,6 +128,10 @@ struct JsonWords {
     const Value* id = v.find("id");
     const Value* command = v.find("command");
     if (id != nullptr && command != nullptr) return request(*id, *command);
+    if (const Value* client = v.find("client"); client != nullptr && is_node(*client) &&
+                                                v.find("sequence") != nullptr &&
+                                                v.children.size() == 3)
+      return names.of(Sentence("{}", request_id_of(v)));
     // An alternative without members is its name.
     if (v.children.size() == 1 && v.children[0].is(Value::Kind::object) &&
         v.children[0].children.empty()) {
@@ -130,10 +147,12 @@ struct JsonWords {
     if (!request_id.client && operation == "administer") return "an operator's command";
     if (!request_id.client) return "of nobody";  // such as a leader's no-op
     std::string text = names.of(Sentence("{}", request_id)) + " (" + operation;
-    if (operation == "write" || operation == "cas" || operation == "propose") {
+    if (operation == "write" || operation == "cas" || operation == "propose" ||
+        operation == "append") {
       text += " " + text_of(command, "value");
     }
-    if (operation == "read" || operation == "write" || operation == "cas") {
+    if (operation == "read" || operation == "write" || operation == "cas" ||
+        operation == "append") {
       text += ", key " + text_of(command, "key");
     }
     return text + ")";
@@ -194,21 +213,41 @@ std::string state_text(std::string_view json, const Names& names, std::size_t lo
   return words.empty() ? members_text(json, names, longest) : cut_short(words, longest);
 }
 
-std::string records_text(std::string_view json, const Names& names) {
+StateChange state_change(std::string_view before, std::string_view after, const Names& names) {
+  StateChange change;
+  if (before == after) return change;
+  Problems problems;
+  const auto old = parse_json(before, "", problems), now = parse_json(after, "", problems);
+  if (!old || !now) return change;
+  const JsonWords words{names, true, Detail::full};
+  for (const Value& member : now->children) {
+    const Value* was = old->find(member.key);
+    const std::string from = was == nullptr ? "none" : words.any(*was), to = words.any(member);
+    if (from == to) continue;
+    change.text = joined({change.text, formatted("{} {} -> {}", member.key, cut_short(from, 60),
+                                                 cut_short(to, 60))});
+    const bool counts = member.is(Value::Kind::number) || member.is(Value::Kind::array);
+    change.is_turn |= !counts || std::pair(to.size(), to) < std::pair(from.size(), from);
+  }
+  return change;
+}
+
+std::string records_text(std::string_view json, const Names& names, Detail detail) {
   Problems problems;
   const std::optional<Value> value = parse_json(json, "", problems);
   std::string text;
   for (const Value& record : value ? value->children : std::vector<Value>{}) {
-    text += (text.empty() ? "" : ", ") + JsonWords{names}.members(record);
+    text += (text.empty() ? "" : ", ") + JsonWords{names, false, detail}.members(record);
   }
-  return cut_short(std::move(text), 160);
+  return cut_short(std::move(text), detail == Detail::full ? 360 : 160);
 }
 
-std::string message_text(std::string_view name, std::string_view json, const Names& names) {
+std::string message_text(std::string_view name, std::string_view json, const Names& names,
+                         Detail detail) {
   Problems problems;
   const std::optional<Value> value = parse_json(json, "", problems);
   if (!value) return std::string(name);
-  const JsonWords words{names};
+  const JsonWords words{names, false, detail};
   const bool is_request = value->find("id") != nullptr && value->find("command") != nullptr;
   if (is_request) return words.object(*value);
   const Value* id = value->find("request");
@@ -216,7 +255,7 @@ std::string message_text(std::string_view name, std::string_view json, const Nam
   if (name == Answer::name && id != nullptr && response != nullptr) {
     return words.answer(*id, *response);
   }
-  const std::string members = cut_short(words.members(*value), 110);
+  const std::string members = cut_short(words.members(*value), detail == Detail::full ? 260 : 110);
   return std::string(name) + (members.empty() ? "" : " (" + members + ")");
 }
 

@@ -12,6 +12,9 @@
 
 namespace ballast {
 
+// With `full`, a list shows its first objects, and the text may be longer.
+enum class Detail : std::uint8_t { brief, full };
+
 // The members of a JSON object without its punctuation: {"term":7,"vote":"granted"} becomes
 // "term 7, vote granted". Lists of objects are counted, and longer text is cut short.
 std::string members_text(std::string_view json, const Names& names, std::size_t longest = 110);
@@ -20,14 +23,22 @@ std::string members_text(std::string_view json, const Names& names, std::size_t 
 // each node.
 std::string state_text(std::string_view json, const Names& names, std::size_t longest = 220);
 
+// The difference between two states.
+struct StateChange {
+  std::string text;      // "role follower -> leader, term 3 -> 4"; empty if there is none
+  bool is_turn = false;  // more has happened than that numbers have grown
+};
+StateChange state_change(std::string_view before, std::string_view after, const Names& names);
+
 // The options of a fault that differ from their defaults: "n3, unflushed prefix".
 std::string options_text(const FaultAction& action, const Scenario& scenario);
 
 // [{"TermAndVote":{"term":7,"voted_for":{"$node":1}}}] becomes "TermAndVote (term 7, voted_for
 // n1)".
-std::string records_text(std::string_view json, const Names& names);
+std::string records_text(std::string_view json, const Names& names, Detail detail = Detail::brief);
 
 // "RequestVote (term 7, last_index 3)". A client request is worded as in the history.
-std::string message_text(std::string_view name, std::string_view json, const Names& names);
+std::string message_text(std::string_view name, std::string_view json, const Names& names,
+                         Detail detail = Detail::brief);
 
 }  // namespace ballast

@@ -164,6 +164,9 @@ class Hosted final : public Process {
   }
   std::uint64_t state_digest() const override { return digest(node_->state()); }
   void write_state(JsonWriter& w) const override { write_members(w, node_->state()); }
+  Standing standing(std::string_view term_field) const override {
+    return Standing::of(node_->state(), term_field);
+  }
   std::vector<NodeMetric> metrics([[maybe_unused]] std::span<const NodeId> members) const override {
     if constexpr (!std::empty(P::metric_names)) return node_->metrics(members);
     return {};

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "sim/protocol/host/normalised_state.h"
+#include "sim/protocol/host/standing.h"
 #include "sim/protocol/reported_state.h"
 #include "sim/protocol/step.h"
 
@@ -133,6 +134,7 @@ class Process {
   // The algorithm's visible state: as a digest, and as members of an open JSON object.
   virtual std::uint64_t state_digest() const = 0;
   virtual void write_state(JsonWriter& w) const = 0;
+  virtual Standing standing(std::string_view /*term_field*/) const { return {}; }
   virtual std::vector<NodeMetric> metrics(std::span<const NodeId> /*members*/) const { return {}; }
   // Adds the visible state for livelock detection; see normalised_state.h.
   virtual void add_state_to(NormalisedState&) const {}

@@ -85,6 +85,9 @@ class WithSidecar final : public Process {
   std::optional<ReportedState> account() const override { return main_->account(); }
   bool holds(const ReportedState& stated) const override { return main_->holds(stated); }
   std::uint64_t state_digest() const override { return main_->state_digest(); }
+  Standing standing(std::string_view term_field) const override {
+    return main_->standing(term_field);
+  }
   void write_state(JsonWriter& w) const override { main_->write_state(w); }
   std::vector<NodeMetric> metrics(std::span<const NodeId> members) const override {
     return main_->metrics(members);

@@ -82,6 +82,7 @@ Result run_result(const Arguments& arguments, const Scenario& scenario, const Re
   const std::string consent = consent_arguments(arguments);
   result.next = {
       {"story", story == nullptr ? "" : visible(results) + "/violation.md"},
+      {"log", story == nullptr ? "" : visible(program_log_in(results))},
       {"fingerprint", to_hex(recorded.outcome.fingerprint)},
       {"results", visible(results)},
       {"page", visible(results) + "/report.html"},
@@ -115,6 +116,9 @@ ExitCode execute_run(const Arguments& arguments) {
   add_metrics(scenario.asked_metrics,
               parse_metrics(arguments.text("--metrics"), metrics_for(scenario)));
 
+  const std::string again = own_command("run") + shell_quoted(options.file) + " --seed " +
+                            std::to_string(scenario.seed) + scenario_arguments(options);
+  set_replay_command(again.c_str());
   if (!options.profile.empty() && options.profile != "none") {
     const Profile profile = require_profile(options.profile);
     scenario = with_random_faults(scenario, profile, scenario.seed);
@@ -127,9 +131,6 @@ ExitCode execute_run(const Arguments& arguments) {
   ResultDirectory directory(out.empty() ? in_results(stem + "/" + name) : out,
                             {options.file, options.profile});
 
-  const std::string again = own_command("run") + shell_quoted(options.file) + " --seed " +
-                            std::to_string(scenario.seed) + scenario_arguments(options);
-  set_replay_command(again.c_str());
   catch_interrupts();
   RunProgressLine progress(scenario.length());
   if (!arguments.has("--quiet")) recording.recording.progress = &progress;

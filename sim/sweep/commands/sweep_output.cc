@@ -113,6 +113,8 @@ std::vector<ResultLine> failure_lines(const SweepResult& result, const std::stri
     say("  " + kind.first.sentence);
     if (!kind.shrunk.empty()) say("  smallest schedule found: " + kind.shrunk);
     const std::string folder = formatted("{}/{}", results, failure_folder(kind));
+    if (const std::string log = program_log_in(folder); !log.empty())
+      say("log: " + visible(log), true);
     say(own_command("replay") + shell_quoted(folder) + consent, true);
     if (plan.expect_violation || cell.expect == Verdict::violated) continue;
     say(formatted("when fixed: {}{}",

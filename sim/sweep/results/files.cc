@@ -31,6 +31,7 @@ std::vector<ResultRow> failure_rows(const SweepResult& result) {
                     {"cell", kind.cell + 1},
                     {"sentence", kind.first.sentence},
                     {"shrunk", kind.shrunk},
+                    {"joined_ids", json_cell(to_json(kind.same))},
                     {"replay_command", run_command(cell, kind.first.seed)},
                     {"directory", rows.size() < result.totals().written() ? failure_folder(kind)
                                                                           : ResultCell()}});

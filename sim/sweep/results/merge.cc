@@ -261,6 +261,7 @@ SweepPart join_parts(const std::vector<FoundPart>& parts) {
     whole.totals.add(parts[i].part.totals);
     whole.rows += parts[i].part.rows;
   }
+  whole.totals.join_same_kinds();
   return whole;
 }
 

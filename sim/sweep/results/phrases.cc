@@ -65,6 +65,17 @@ std::vector<std::string> reservations(const SweepResult& result) {
       all.push_back(formatted("{}; seed {}: {}", opening, each.first.seed, each.first.sentence));
     }
   }
+  for (std::size_t i = 0; i < result.plan().cells.size(); ++i) {
+    const std::string& line = result.plan().cells[i].decided_line;
+    const CellTotals& cell = result.totals().cells[i];
+    if (line.empty() || cell.decisions > 0 || cell.ok == 0) continue;
+    all.push_back(
+        "no node stated a decision, so the data was judged only by the replies. If the nodes keep "
+        "a log, this line "
+        "where they apply an entry finds bugs much sooner: " +
+        line);
+    break;
+  }
   if (sum.with_idle_faults > 0) {
     all.push_back(
         formatted("in {} of {}, a fault met no request, and so tested nothing that clients see",

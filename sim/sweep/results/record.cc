@@ -1,5 +1,7 @@
 #include "sim/sweep/results/record.h"
 
+#include <filesystem>
+
 #include "sim/base/text.h"
 #include "sim/output/files/manifest.h"
 #include "sim/sweep/results/files.h"
@@ -22,6 +24,8 @@ void shrink_failure(FailureKind& kind, const Scenario& written, const Scenario& 
   // A relative path keeps the files identical across directories and shards.
   record_shrunk(shrunk, recorded.page, directory, folder, ".");
   kind.shrunk = schedule_text(shrunk.scenario);
+  if (failing.has_random_faults && shrunk.complete)
+    kind.signature = shrunk_signature(shrunk.scenario, shrunk.outcome);
 }
 
 // Repeats and records the first run of each distinct failure.
@@ -65,6 +69,11 @@ SweepPart write_result(const LoadedPlan& loaded, const SweepPart& part,
   SweepPart final_part = part;  // a checkpoint must not include the results of write_failures()
   write_failures(loaded, final_part, options, manifest, directory);
   if (!options.shard) {
+    final_part.totals.join_same_kinds();
+    for (const FailureKind& kind : final_part.totals.kinds) {
+      for (const std::string& id : kind.same)
+        std::filesystem::remove_all(directory.place("failures/" + id));
+    }
     write_sweep(SweepResult(final_part), resolved_scenario(loaded), directory);
   } else {
     if (loaded.plan.single()) directory.write("scenario.resolved.json", resolved_scenario(loaded));

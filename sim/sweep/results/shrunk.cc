@@ -11,6 +11,13 @@
 namespace ballast {
 namespace {
 
+std::string ordinal(std::uint64_t n) {
+  constexpr std::array words{"first", "second", "third", "fourth", "fifth"};
+  constexpr std::array endings{"th", "st", "nd", "rd"};
+  if (n <= words.size()) return words[n - 1];
+  return std::to_string(n) + endings[n % 10 > 3 || n / 10 % 10 == 1 ? 0 : n % 10];
+}
+
 std::string smallest(const Shrunk& shrunk, const std::string& place) {
   std::string text = "\nSmallest schedule found (" + to_text(shrunk.after, shrunk.before) + ")";
   const std::string schedule = schedule_text(shrunk.scenario);
@@ -76,7 +83,7 @@ std::string schedule_text(const Scenario& scenario) {
   }
   for (const MessageSpec& each : scenario.network.messages) {
     std::string item =
-        formatted("{} number {} from {} to {}", each.message, each.nth,
+        formatted("the {} {} from {} to {}", ordinal(each.nth), each.message,
                   names.of(each.from.parts.front().node), names.of(each.to.parts.front().node));
     if (each.lost) item += " is lost";
     if (each.delay) item += names.brief({" takes {}", *each.delay});

@@ -11,6 +11,8 @@
 namespace ballast {
 
 ScheduleSize size_of(const Scenario& scenario);
+// Whether the fault draws the fate of each message at random.
+bool is_left_to_chance(const Fault& fault);
 
 class ShrinkSearch {
  public:
@@ -58,8 +60,15 @@ class ShrinkSearch {
   void tally(const std::vector<Trial>& trials, std::size_t count);
 
   void fix_and_reduce();
+  void reduce_written();
   void reduce();
   void resample();
+  void cut_time();
+  // Stops at so few items. Returns whether the schedule has become simpler.
+  bool wander(std::uint64_t few);
+  void reduce_drawn();
+  void confirm_loss();
+  void drop_other_keys();
   void shorten_run();
   void start_faults_early();
   bool make_explicit();
@@ -76,12 +85,14 @@ class ShrinkSearch {
   void drop_messages();
   void drop_pairs();
   std::uint64_t items() const { return size_of(result_.scenario).items(); }
-  // shrink_world.cc
+  // world.cc
   void script_operations();
   void drop_servers();
   void simplify_network();
   void pin_messages();
-  bool pin(const std::function<void(NetworkSpec&)>& simplify);
+  bool pin(std::size_t most, const std::function<void(Scenario&)>& simplify);
+  void split_swizzles();
+  void script_healing();
   bool relies_on_order() const;
   bool allows_latency(Duration latency) const;
   void reset_parts();
@@ -92,9 +103,13 @@ class ShrinkSearch {
   ShrinkOptions options_;
   const Scenario& written_;
   Trials trials_;
+  Trials walk_clock_;          // ends wander() early enough to round the result
+  bool is_cut_short_ = false;  // by that clock
   Cause cause_;
-  std::uint64_t seeds_ = 1;  // seeds to try for each removal
-  std::uint64_t spent_ = 0;  // events of all trials
+  bool is_drawn_;             // all faults come from a profile, and so may move and grow
+  const Scenario* unvaried_;  // `written_` if the profile has varied its options; else null
+  std::uint64_t seeds_ = 1;   // seeds to try for each removal
+  std::uint64_t spent_ = 0;   // events of all trials
   static constexpr std::uint64_t no_limit = ~std::uint64_t{0};
   std::uint64_t limit_ = no_limit;
   Shrunk result_;

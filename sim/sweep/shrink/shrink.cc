@@ -82,6 +82,24 @@ bool has_dynamic_faults(const Scenario& scenario) {
                      [](const Fault& fault) { return fault.has_trigger() || fault.optional; });
 }
 
+// Without the written scenario, the faults of a profile are known by their kind or as optional.
+bool has_only_drawn_faults(const Scenario& failing, const Scenario* written) {
+  const auto looks_drawn = [](const Fault& fault) {
+    return fault.optional || (fault.at == Time{} && is_left_to_chance(fault));
+  };
+  return failing.has_random_faults &&
+         (written != nullptr ? written->faults.empty()
+                             : std::ranges::all_of(failing.faults, looks_drawn));
+}
+
+std::string options_json(const Scenario& scenario) {
+  std::string json;
+  JsonWriter w(json);
+  w.begin_array();
+  for (const NodeGroup& group : scenario.groups) group.algorithm->config.write(w, group.config);
+  return json;
+}
+
 // Makes every crash happen at the time of its fault. Returns whether a crash was staggered.
 bool drop_staggering(Scenario& scenario) {
   bool dropped = false;
@@ -105,12 +123,6 @@ bool drop_refusals(Scenario& scenario) {
   return dropped;
 }
 
-bool is_valid(Scenario& scenario) {
-  Problems problems;
-  Reader reader(problems, "candidate");
-  return cross_validate(scenario, {}, reader);
-}
-
 }  // namespace
 
 ShrinkSearch::ShrinkSearch(const Scenario& failing, const RunOutcome& outcome,
@@ -118,7 +130,10 @@ ShrinkSearch::ShrinkSearch(const Scenario& failing, const RunOutcome& outcome,
     : options_(options),
       written_(options.written != nullptr ? *options.written : failing),
       trials_(options.jobs, options.milliseconds, options.interrupted),
-      cause_(cause_of(failing, outcome)) {
+      walk_clock_(1, options.milliseconds - options.milliseconds / 5, options.interrupted),
+      cause_(cause_of(failing, outcome)),
+      is_drawn_(has_only_drawn_faults(failing, options.written)),
+      unvaried_(options_json(failing) == options_json(written_) ? nullptr : &written_) {
   result_.scenario = failing;
   result_.scenario.notes.clear();  // the search may remove the settings that they name
   result_.outcome = outcome;
@@ -143,7 +158,7 @@ ShrinkSearch::Trial ShrinkSearch::judge(std::optional<Scenario> candidate) const
   trial.events = outcome.counters.events;
   trial.answer = Answer::clean;
   if (outcome.verdict != Verdict::violated) return trial;
-  const bool same = shows(cause_of(*candidate, outcome), cause_);
+  const bool same = shows(cause_of(*candidate, outcome), cause_, /*may_blur=*/is_drawn_);
   trial.answer = same ? Answer::same : Answer::diverged;
   trial.outcome = std::move(outcome);
   if (same) trial.scenario = std::move(*candidate);
@@ -231,6 +246,31 @@ bool ShrinkSearch::make_explicit() {
 }
 
 void ShrinkSearch::search() {
+  is_drawn_ ? fix_and_reduce() : reduce_written();
+  if (result_.reproduced) confirm_loss();
+  result_.complete = !trials_.out_of_time() && !is_cut_short_;
+}
+
+// The search lets a lost write become a stale read. One more read may prove the loss again.
+void ShrinkSearch::confirm_loss() {
+  const Scenario& base = result_.scenario;
+  if (shows(cause_of(base, result_.outcome), cause_) || !base.workload || !base.workload->script)
+    return;
+  for (NodeId server{1}; server.value <= base.server_count() && !trials_.out_of_time();
+       server = server.next()) {
+    Scenario s = base;
+    ScriptedOperation again = s.workload->script->back();
+    again.at = Time{} + s.duration;
+    again.server = server;
+    s.workload->script->push_back(again);
+    s.duration += inactivity_timeout_of(s);
+    Trial trial = judge(std::move(s));
+    if (trial.answer != Answer::same || cause_of(trial.scenario, trial.outcome) != cause_) continue;
+    return adopt({std::move(trial.scenario), std::move(trial.outcome)});
+  }
+}
+
+void ShrinkSearch::reduce_written() {
   const Scenario failing = result_.scenario;
   const RunOutcome outcome = result_.outcome;
   limit_ = max_shrink_events;
@@ -239,7 +279,6 @@ void ShrinkSearch::search() {
     // No other strategy applies, so finish this one without a budget.
     limit_ = no_limit;
     if (result_.reproduced && spent_ >= max_shrink_events) reduce();
-    result_.complete = !trials_.out_of_time();
     return;
   }
   const Found bound = keep();
@@ -254,7 +293,6 @@ void ShrinkSearch::search() {
   // and they replay just as exactly.
   if (items() > enough_items && size_of(drawn.scenario).items() < items()) adopt(drawn);
   result_.reproduced = true;
-  result_.complete = !trials_.out_of_time();
 }
 
 // Makes the schedule explicit, then reduces it.
@@ -266,9 +304,24 @@ void ShrinkSearch::fix_and_reduce() {
   if (result_.scenario.has_random_faults)
     attempt_change([](Scenario& s) { s.has_random_faults = false; });
   truncate();
+  split_swizzles();
+  // Final reads and closed loops adapt to a change of the faults, and a script does not.
+  if (is_drawn_) cut_time();
+  if (result_.scenario.workload && result_.scenario.workload->final_reads) drop_faults();
   script_operations();
+  if (is_drawn_) drop_other_keys();
   simplify_network();
-  reduce();
+  is_drawn_ ? reduce_drawn() : reduce();
+}
+
+// Scripted messages and round times make a schedule rigid, so a large one first loses its bulk.
+void ShrinkSearch::reduce_drawn() {
+  cut_time();
+  drop_faults();
+  drop_operations();
+  if (items() > 2 * enough_items) wander(2 * enough_items);
+  rounds();
+  if (wander(0)) rounds();
 }
 
 void ShrinkSearch::reduce() {
@@ -322,6 +375,7 @@ void ShrinkSearch::one_round() {
   drop_clients();
   truncate();
   drop_faults();
+  if (is_drawn_) script_operations();
   drop_operations();
   simplify_network();
   pin_messages();
@@ -417,7 +471,8 @@ void ShrinkSearch::drop_operations() {
   drop_operations_in_order(0);
   // The minimum depends on the order of removals. If the result is still large, retry in shuffled
   // orders and with the original duration, which lets a later operation show the failure.
-  for (std::uint64_t order = 1; order <= max_orders && items() > enough_items; ++order) {
+  for (std::uint64_t order = 1; order <= max_orders && items() > enough_items && !is_drawn_;
+       ++order) {
     const Scenario found = result_.scenario;
     const RunOutcome outcome = result_.outcome;
     const std::uint64_t least = items();

@@ -10,9 +10,10 @@
 // bug, and a right fix would fail. So a setting goes back only to the user's value, or to an ideal
 // one.
 //
-// The seed still decides the remaining random choices, such as timeouts. If the result stays large,
-// the search retries each removal with other seeds. It also tries to remove triggered faults before
-// it fixes their times and targets, and keeps the shorter result.
+// The seed still decides the remaining random choices, such as timeouts. If a schedule of random
+// faults stays large, the search moves its items at random and tries again (wander.cc). For
+// the user's own faults, it retries each removal with other seeds. It then also tries to remove
+// triggered faults before it fixes their times and targets, and keeps the shorter result.
 #pragma once
 
 #include <cstdint>

@@ -10,14 +10,17 @@
 #include "sim/run/round_trip.h"
 #include "sim/scenario/json.h"
 #include "sim/sweep/shrink/search.h"
+#include "sim/trials/random_faults.h"
 
 namespace ballast {
 namespace {
 
-// With more explicit messages than this, a distribution is easier to read.
+// With more explicit messages than this, the usual latency is easier to read as a distribution, and
+// a random fault as a fault.
 constexpr std::size_t max_messages = 6;
-// Latencies are not made explicit in a run with more messages than this.
-constexpr std::size_t max_delays = 3000;
+constexpr std::size_t max_messages_for_fault = 32;
+// Messages are not made explicit in a run with more of them than this.
+constexpr std::size_t max_fates = 3000;
 
 class SendRecorder : public Recorder {
  public:
@@ -31,8 +34,8 @@ class OperationRecorder final : public SendRecorder {
       : servers_(scenario.server_count()),
         dialect_(scenario.dialect()),
         keeps_servers_(dialect_ == nullptr &&
-                       (scenario.workload->spread_reads || scenario.workload->sticky ||
-                        scenario.workload->read_back)) {}
+                       (scenario.workload->final_reads || scenario.workload->spread_reads ||
+                        scenario.workload->sticky || scenario.workload->read_back)) {}
   void see(const Occurrence& seen, const World& world) override {
     if (seen.node.value <= servers_) return;
     const auto message = client_message(dialect_, seen, world);
@@ -68,9 +71,11 @@ class FateRecorder final : public SendRecorder {
     fate.message = name;
     fate.nth = nth;
     fate.lost = delivery.arrivals == 0;
-    if (fate.lost && delivery.reason != DropReason::lost) return;
+    if (fate.lost &&
+        (delivery.reason == DropReason::cut || delivery.reason == DropReason::unreachable))
+      return;
     if (delays_ && delivery.arrivals > 0) fate.delay = delivery.at[0] - seen.at;
-    if (delivery.arrivals == 2) fate.copy = delivery.at[1] - seen.at;
+    if (delivery.arrivals > 1) fate.copy = delivery.at[delivery.arrivals - 1] - seen.at;
     if (fate.lost || fate.delay || fate.copy) fates.push_back(std::move(fate));
   }
   std::vector<MessageSpec> fates;
@@ -80,7 +85,33 @@ class FateRecorder final : public SendRecorder {
   std::map<std::tuple<NodeId, NodeId, std::string>, std::uint64_t> sent_;
 };
 
+void use_script(Workload& workload, std::vector<ScriptedOperation> operations) {
+  workload.script = std::move(operations);
+  workload.arrivals = Workload{}.arrivals;
+  workload.operations = {};
+  workload.start = {};
+  workload.stop.reset();
+  workload.final_reads.reset();
+  workload.spread_reads = workload.sticky = workload.read_back = workload.write_once = false;
+}
+
+bool delays_messages(const Fault& fault) {
+  return fault.action.is<LinkDelay>() || fault.action.is<LinkReorder>() ||
+         fault.action.is<LinkBandwidth>();
+}
+bool drops_or_copies_messages(const Fault& fault) {
+  return fault.action.is<LinkLoss>() || fault.action.is<LinkDuplicate>() ||
+         fault.action.is<LinkReplay>();
+}
+
 }  // namespace
+
+bool is_left_to_chance(const Fault& fault) {
+  if (const auto* delay = fault.action.get_if<LinkDelay>())
+    return delay->add.min() != delay->add.max();
+  if (const auto* loss = fault.action.get_if<LinkLoss>()) return loss->rate < Ratio{1, 1};
+  return fault.action.is<LinkReorder>() || drops_or_copies_messages(fault);
+}
 
 std::vector<ScriptedOperation> operations_in(const Scenario& scenario) {
   OperationRecorder asked(scenario);
@@ -97,16 +128,70 @@ std::vector<MessageSpec> fates_in(const Scenario& scenario, bool delays) {
 // --- Workload and network ------------------------------------------------------------------------
 
 void ShrinkSearch::script_operations() {
+  if (is_drawn_) script_healing();
   if (!result_.scenario.workload || result_.scenario.workload->script) return;
   std::vector<ScriptedOperation> operations = operations_in(result_.scenario);
-  attempt_change([&](Scenario& s) {
-    s.workload->script = std::move(operations);
-    s.workload->arrivals = Workload{}.arrivals;
-    s.workload->operations = {};
-    s.workload->start = {};
-    s.workload->stop.reset();
-    s.workload->spread_reads = s.workload->sticky = s.workload->read_back = false;
+  const Time end = Time{} + result_.scenario.duration;
+  if (!result_.outcome.stall)
+    std::erase_if(operations, [&](const auto& each) { return each.at > end; });
+  attempt_change([&](Scenario& s) { use_script(*s.workload, std::move(operations)); });
+}
+
+// Delta debugging would need many runs to find out that only one key matters, or only its reads.
+void ShrinkSearch::drop_other_keys() {
+  if (!result_.scenario.workload || !result_.scenario.workload->script) return;
+  attempt(2, [&](std::size_t keeps_updates) {
+    std::optional<Scenario> s = result_.scenario;
+    std::erase_if(*s->workload->script, [&](const ScriptedOperation& each) {
+      const Command command = each.command();
+      return !result_.outcome.violations.front().sentence.mentions(KeyId{command.key}) &&
+             (keeps_updates == 0 || command.operation == Operation::read);
+    });
+    return s;
   });
+}
+
+// A wrong answer may come only after `liveness` has healed a core, which no schedule shows. This
+// ends the faults and cuts off the other nodes explicitly.
+void ShrinkSearch::script_healing() {
+  const RunOutcome& outcome = result_.outcome;
+  if (outcome.stall || !outcome.healed || outcome.violations.front().at < *outcome.healed) return;
+  Scenario s = result_.scenario;
+  use_script(*s.workload, operations_in(result_.scenario));
+  s.duration = *outcome.healed - Time{};
+  end_faults(s, 0);
+  s.duration = outcome.ended - Time{};
+  s.check.liveness.reset();
+  s.budget.duration_events.reset();
+  for (const NodeId node : outcome.unhealed) {
+    s.faults.emplace_back().action = Isolate{Selector::of({node})};
+    s.faults.back().at = *outcome.healed;
+    s.faults.back().optional = true;
+  }
+  attempt(std::move(s));
+}
+
+// Gives each clog of a swizzle a fault of its own, which can be removed.
+void ShrinkSearch::split_swizzles() {
+  Scenario s = result_.scenario;
+  const auto has_spans = [](const Fault& fault) {
+    return fault.action.is<Swizzle>() && fault.action.get<Swizzle>().spans;
+  };
+  if (std::erase_if(s.faults, has_spans) == 0) return;
+  for (const Fault& whole : result_.scenario.faults) {
+    if (!has_spans(whole)) continue;
+    for (const ClogSpan& span : *whole.action.get<Swizzle>().spans) {
+      if (whole.at + span.begin > Time{} + s.duration || span.end <= span.begin) continue;
+      LinkClog clog;
+      (span.to ? clog.from : clog.nodes) = Selector::of({span.node});
+      if (span.to) clog.to = Selector::of({span.to});
+      Fault& part = s.faults.emplace_back(whole);
+      part.action = clog;
+      part.at += span.begin;
+      part.lasts = span.end - span.begin;
+    }
+  }
+  attempt(std::move(s));
 }
 
 // Leaves the choice of the server to the client wherever the failure allows it.
@@ -190,12 +275,12 @@ void ShrinkSearch::simplify_network() {
 
 // Replaces the network's randomness with scripted messages, then removes as many of them as
 // possible. Undoes the change and returns false if too many remain.
-bool ShrinkSearch::pin(const std::function<void(NetworkSpec&)>& simplify) {
+bool ShrinkSearch::pin(std::size_t most, const std::function<void(Scenario&)>& simplify) {
   const Scenario before = result_.scenario;
   const RunOutcome outcome = result_.outcome;
-  const bool still_fails = attempt_change([&](Scenario& s) { simplify(s.network); });
+  const bool still_fails = attempt_change(simplify);
   if (still_fails) drop_messages();
-  if (still_fails && result_.scenario.network.messages.size() <= max_messages) return true;
+  if (still_fails && result_.scenario.network.messages.size() <= most) return true;
   result_.scenario = before;
   result_.outcome = outcome;
   return false;
@@ -203,25 +288,34 @@ bool ShrinkSearch::pin(const std::function<void(NetworkSpec&)>& simplify) {
 
 void ShrinkSearch::pin_messages() {
   const NetworkSpec& now = result_.scenario.network;
-  const bool constant = now.latency.kind() == Distribution::Kind::constant;
-  if (!now.links.empty() || !now.zone_latency.empty()) return;
-  if (!now.loss.is_zero() || !now.duplicate.is_zero()) {
-    pin([&](NetworkSpec& network) {
-      network.messages = fates_in(result_.scenario, false);
-      network.loss = {};
-      network.duplicate = {};
+  const std::vector<Fault>& faults = result_.scenario.faults;
+  const bool pins_delays = !relies_on_order();  // a message with a delay of its own may overtake
+  const auto is_pinned = [&](const Fault& fault) {
+    return drops_or_copies_messages(fault) || (pins_delays && delays_messages(fault));
+  };
+  const auto pin_all = [&](bool delays, std::size_t most, Distribution latency) {
+    std::vector<MessageSpec> fates = fates_in(result_.scenario, delays);
+    if (fates.size() > max_fates) return;
+    pin(most, [&](Scenario& s) {
+      std::erase_if(s.faults, is_pinned);
+      s.network.messages = std::move(fates);
+      s.network.latency = latency;
+      s.network.loss = s.network.duplicate = {};
     });
+  };
+  const auto pinned = static_cast<std::size_t>(std::ranges::count_if(faults, is_pinned));
+  const bool is_lossy = !now.loss.is_zero() || !now.duplicate.is_zero();
+  if (is_lossy || pinned > 0) {
+    const bool has_chance =
+        (is_lossy && is_drawn_) || std::ranges::any_of(faults, is_left_to_chance);
+    const std::size_t few = is_lossy ? max_messages : now.messages.size() + pinned;
+    pin_all(pins_delays && (pinned > 0 || !now.messages.empty()),
+            has_chance ? max_messages_for_fault : few, now.latency);
   }
-  if (constant || relies_on_order()) return;  // a message with a delay of its own may overtake
-  const Duration median = now.latency.at(std::uint64_t{1} << 63);
-  std::vector<MessageSpec> fates = fates_in(result_.scenario, true);
-  if (fates.size() > max_delays) return;
-  pin([&](NetworkSpec& network) {
-    network.messages = std::move(fates);
-    network.latency = Distribution::constant(median);
-    network.loss = {};
-    network.duplicate = {};
-  });
+  const bool is_uniform = now.links.empty() && now.zone_latency.empty();
+  if (is_uniform && pins_delays && now.latency.kind() != Distribution::Kind::constant &&
+      std::ranges::none_of(faults, is_pinned))
+    pin_all(true, max_messages, Distribution::constant(now.latency.at(std::uint64_t{1} << 63)));
 }
 
 // --- Configuration -------------------------------------------------------------------------------
@@ -324,6 +418,7 @@ void ShrinkSearch::simplify_values() {
   });
   for_all([](auto& body, std::int64_t& next) {
     if constexpr (requires { body.expected; }) return;
+    if (body.name == scripted::Append::name && next > greatest_element) return;
     if constexpr (requires { body.value; }) body.value = next++;
   });
   for_all([](auto& body, std::int64_t&) {

@@ -103,7 +103,7 @@ class Go(Language, Case):
     language, tool = "go", "go"
 
     def test_the_raft_holds_and_acts_like_the_one_in_python(self):
-        covered = self.compare_with_python("raft", [1])
+        covered = self.compare_with_python("raft", [2])
         self.assertLess({"truncated", "NewerTerm", "crashed"}, covered)
 
 

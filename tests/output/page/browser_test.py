@@ -184,7 +184,7 @@ class Pages(PageCase):
         self.assertRegex(self.js("document.body.innerText"), r"run bug.json .*--seed \d")
         self.open("sweep/" + self.js("document.links[0].getAttribute('href')"))
         self.assertEqual(self.texts(".runs button"), ["Shrunk run", "Full run"])
-        self.ballast("sweep", self.small, "--seeds", "1..2", "--out", "sweep")
+        self.ballast("sweep", self.small, "--seeds", "1..2", "--profile", "mild", "--out", "sweep")
         self.open("sweep/report.html")
         self.assertEqual(sum(map(int, self.texts(".recoveries td + td"))), 2)
 

@@ -23,6 +23,11 @@ struct Accepted {
   std::int64_t ballot = 0;
   BALLAST_DESCRIBE(Accepted, ballot);
 };
+struct State {
+  std::int64_t promised = 0, last_ballot = 0, last_value = 0;
+  bool chosen = false;
+  BALLAST_DESCRIBE(State, promised, last_ballot, last_value, chosen);
+};
 BALLAST_ENUM(Timer, retry);
 
 // A node from its boot to its crash. Only the journal survives.
@@ -93,6 +98,9 @@ class Node : public Algorithm {
       for (const RequestId request : waiting_) step.reply(request, {Outcome::ok, proposal_, {}});
     }
   }
+
+  // Traces and the story of a violation show this.
+  State state() const { return {promised_, last_.ballot, last_.value, chosen_}; }
 
  private:
   std::int64_t promised_ = 0;  // as an acceptor

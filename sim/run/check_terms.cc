@@ -1,0 +1,128 @@
+// Checks election_safety and term_monotonic on the members `role` and `term` of the nodes' visible
+// state, so that a node need not state any fact for them.
+#include <algorithm>
+#include <map>
+
+#include "sim/base/text.h"
+#include "sim/run/run_check.h"
+
+namespace ballast {
+namespace {
+
+constexpr const char* one_leader = "election_safety";
+constexpr const char* rising_terms = "term_monotonic";
+
+class TermsCheck final : public RunCheck {
+ public:
+  explicit TermsCheck(const RunContext& run) : RunCheck("terms", run) {
+    NodeId first{1};
+    for (const NodeGroup& group : run.scenario.groups) {
+      const std::string_view field = group.traits().term_field;
+      if (group.program || shows_terms(run.world.process(first), field)) {
+        nodes_.resize(first.value);
+        nodes_.insert(nodes_.end(), group.count, {first, field});
+      }
+      first.value += group.count;
+    }
+  }
+
+  Watch watches() const override { return nodes_.empty() ? Watch::nothing : Watch::all_phases; }
+
+  void after_event() override {
+    const World& world = run_.world;
+    const NodeId id = world.last_node();
+    if (id.value >= nodes_.size() || !nodes_[id.value].group || !world.is_up(id)) return;
+    if (!run_.observer.violations().empty()) return;
+    const StatedFact here{nullptr, world.last_event(), {}, world.now(), id, world.life(id)};
+    run_.observer.checks().guarded(
+        here, [&] { look(nodes_[id.value], here); }, "state");
+  }
+
+  void report() override {
+    for (CheckTally& tally : run_.outcome.checks) {
+      if (tally.decided > 0) continue;
+      if (tally.property == one_leader) tally.decided = leaders_.size();
+      if (tally.property == rising_terms) tally.decided = rises_;
+    }
+  }
+
+ private:
+  struct Sighting {
+    Ballot term;
+    StatedFact place;
+    std::uint64_t written = 0;  // the node's records
+  };
+  struct Node {
+    NodeId group;  // its first node; none if the group is not watched
+    std::string_view field;
+    Sighting latest = {};  // of a new term
+    bool leads = false;
+    std::optional<Sighting> election = {};  // waits for a flush
+  };
+
+  // An algorithm with an account is held to its facts, and those have their own checks.
+  static bool shows_terms(const Process& process, std::string_view field) try {
+    return !process.account() && process.standing(field).term;
+  } catch (...) {
+    return true;  // a node may have no state before its start
+  }
+
+  void look(Node& node, const StatedFact& here) {
+    const auto [leads, term] = run_.world.process(here.node).standing(node.field);
+    if (!leads || !term) return;
+    if (node.latest.place.life != here.life) node = {node.group, node.field, {{}, here}};
+    const Sighting now{*term, here, run_.world.written(here.node)};
+    if (now.term < node.latest.term) {
+      accuse(rising_terms,
+             Sentence("the state of {} went back from {} to {} at {}, without a restart", here.node,
+                      words(node, node.latest), words(node, now), here.at),
+             node.latest, now);
+    }
+    const bool is_new = now.term != node.latest.term;
+    rises_ += is_new;
+    if (is_new) node.latest = now;
+    if (*leads && (is_new || !node.leads) && now.term != Ballot{}) node.election = now;
+    node.leads = *leads;
+    // Until the flush, a crash would undo the election before anybody has heard of it.
+    if (node.election && run_.world.durable(here.node) >= node.election->written)
+      elect(node, *std::exchange(node.election, {}));
+  }
+
+  void elect(const Node& node, const Sighting& now) {
+    const Sighting& first = leaders_.try_emplace({node.group, now.term}, now).first->second;
+    if (first.place.node == now.place.node) return;
+    accuse(
+        one_leader,
+        Sentence("two leaders in {}, by their own state: {} (from {}) and {} (from {})",
+                 words(node, now), first.place.node, first.place.at, now.place.node, now.place.at),
+        first, now);
+  }
+
+  static std::string words(const Node& node, const Sighting& seen) {
+    return seen.term.proposer
+               ? formatted("{} [{}, {}]", node.field, seen.term.round, seen.term.proposer.value)
+               : formatted("{} {}", node.field, seen.term.round);
+  }
+
+  void accuse(const char* property, const Sentence& sentence, const Sighting& a,
+              const Sighting& b) {
+    if (!run_.scenario.check.has(property)) return;
+    run_.observer.violations().raise({property,
+                                      sentence,
+                                      run_.world.last_event(),
+                                      run_.world.now(),
+                                      b.place.node,
+                                      {a.place.event, b.place.event}});
+  }
+
+  std::vector<Node> nodes_;                                // by number
+  std::map<std::pair<NodeId, Ballot>, Sighting> leaders_;  // by group and term
+  std::uint64_t rises_ = 0;
+};
+
+const RegisterRunCheck terms_check({"terms", {}, 1, [](const RunContext& run) {
+                                      return std::unique_ptr<RunCheck>(new TermsCheck(run));
+                                    }});
+
+}  // namespace
+}  // namespace ballast
