@@ -16,13 +16,7 @@ import subprocess
 import sys
 import tempfile
 
-CATALOGUE = json.loads(pathlib.Path(__file__).with_name("bugs.json").read_text())
-
-
-def set_bug(scenario, algorithm, mistake):
-    for group in scenario["nodes"].values():
-        if group["algorithm"] == algorithm:
-            group.setdefault("config", {})["bug"] = mistake
+from search import CATALOGUES, planted, set_bug
 
 
 def edit(files, algorithm, mistake):
@@ -43,9 +37,7 @@ def trial(bug, options, folder):
         return json.loads((folder / "again/summary.json").read_text())["corpus"][0]["result"]
 
     algorithm, mistake = bug["id"].split(".")
-    scenario = json.loads(json.dumps(CATALOGUE["scenarios"][bug.get("scenario", algorithm)]))
-    set_bug(scenario, algorithm, mistake)
-    (folder / "s.json").write_text(json.dumps(scenario))
+    (folder / "s.json").write_text(json.dumps(planted(bug)))
     if ballast("sweep", "s.json", "--seeds", options.seeds, "--fail-fast", "--jobs=1",
                "--shrink", options.shrink, "--out=found") != 1:
         return "not found"
@@ -73,7 +65,7 @@ def main():
         print(f"{bug['id']}: {result}", flush=True)
         return result
 
-    bugs = [bug for bug in CATALOGUE["bugs"] if bug["id"].startswith(options.only)]
+    bugs = [bug for bug in CATALOGUES[0]["bugs"] if bug["id"].startswith(options.only)]
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         counts = collections.Counter(pool.map(measure, bugs))
     print(", ".join(f"{count} {result}" for result, count in sorted(counts.items())))

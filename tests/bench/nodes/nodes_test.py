@@ -17,7 +17,7 @@ def load(name):
     return json.loads(re.sub(r"^\s*//.*", "", text, flags=re.MULTILINE))
 
 
-BUGS = load("bugs.json")["bugs"]
+BUGS = load("bugs.json")["bugs"] + load("programs.json")["bugs"]
 
 
 class Witnesses(simulator.Case):
@@ -25,7 +25,10 @@ class Witnesses(simulator.Case):
         """Runs a witness with and without its mistake, as a program if one is given."""
         algorithm, mistake = bug["id"].split(".")
         witness = load(f"witnesses/{bug['id']}.json")
-        group, = (each for each in witness["nodes"].values() if each["algorithm"] == algorithm)
+        group, = (each for each in witness["nodes"].values()
+                  if each.get("algorithm", algorithm) == algorithm)
+        if "program" in group:
+            group["directory"] = str(HERE)
         self.assertEqual(group["config"]["bug"], mistake)
         if program:
             del group["algorithm"]
@@ -55,6 +58,14 @@ class Witnesses(simulator.Case):
     def test_kept_tests_catch_their_bugs(self):
         subprocess.run([sys.executable, HERE / "kept_tests.py", simulator.BALLAST,
                         "--only=abd_register", "--seeds=1..500", "--shrink=5m"], check=True)
+
+    def test_a_sweep_finds_and_shrinks_figure_8(self):
+        scenario = load("bugs.json")["scenarios"]["student_raft"]
+        self.sweep(scenario, 500, 0)
+        self.play(scenario, 1, "linearizable", verb="sweep",
+                  options="--seeds 1..500 --fail-fast --shrink 5m --set bug=commits_old_term")
+        shrunk, = self.folder.glob("out/failures/*/shrunk.repro.json")
+        self.assertLessEqual(len(json.loads(shrunk.read_text())["scenario"]["faults"]), 8)
 
     def test_plain_scenarios_of_the_programs_hold(self):
         for name in PROGRAMS:

@@ -53,17 +53,20 @@ struct Table {
     sessions.push_back(session);
   }
 
-  // Executes a read, a write or an addition, and returns its result. A duplicate changes nothing.
+  // Executes a request, and returns its result. A duplicate changes nothing.
   // A client awaits only the last request of a session, so the table keeps only that result.
   std::int64_t execute(const Request& request) {
     const Command& command = request.command;
     if (command.operation == Operation::read) return get(command.key);
     const Session* session = session_of(request.id);
     if (session != nullptr && request.id.sequence <= session->last.sequence) return session->result;
-    const bool adds = command.operation == Operation::add;
-    const std::int64_t value = command.value + (adds ? get(command.key) : 0);
-    const std::int64_t result = adds ? value : 0;
-    set({command.key, value});
+    const std::int64_t old = get(command.key);
+    std::int64_t value = command.value;
+    std::int64_t result = 0;
+    if (command.operation == Operation::add) result = value += old;
+    if (command.operation == Operation::append) value = appended(old, value);
+    if (command.operation == Operation::cas) result = old == command.expected;
+    if (command.operation != Operation::cas || result != 0) set({command.key, value});
     remember({request.id, result});
     return result;
   }
