@@ -98,15 +98,11 @@ void Endpoint::on_message(NodeId from, const Message& message, Step<Endpoint>& s
   now_ = step.monotonic();
   if (const auto* probe = std::get_if<Probe>(&message)) {
     if (config_.reports) remember(from);
-    if (!config_.queue_probes || shares() || busy() < config_.concurrency) {
-      return answer_probe(from, probe->round, step.connection(), step);
-    }
     Job job;
     job.path.proxy = from;
     job.work = probe->round;
-    job.is_probe = true;
     job.connection = step.connection();
-    if (waiting_count() < config_.queue_limit) enqueue(job, step);
+    take_probe(job, step);
   } else if (const auto* unwanted = std::get_if<Cancel>(&message)) {
     cancel(from, *unwanted, step);
   } else if (std::holds_alternative<AskLoad>(message)) {
@@ -122,7 +118,7 @@ void Endpoint::on_request(const Request& request, Step<Endpoint>& step) {
   job.request = request.id;
   job.priority = request.command.key % config_.priority_levels;
   job.work = request.command.work;
-  take(job, step);
+  request.command.operation == Operation::read ? take_probe(job, step) : take(job, step);
 }
 
 void Endpoint::on_timer(Timer timer, Step<Endpoint>& step) {
@@ -178,10 +174,19 @@ void Endpoint::enqueue(Job& job, Step<Endpoint>& step) {
   }
 }
 
-void Endpoint::answer_probe(NodeId balancer, std::uint64_t round, ConnectionId over,
-                            Step<Endpoint>& step) const {
-  if (draining()) return step.send(balancer, Draining{round}, over);
-  step.send(balancer, ProbeReply{round}, over);
+void Endpoint::take_probe(Job& probe, Step<Endpoint>& step) {
+  probe.is_probe = true;
+  if (!config_.queue_probes || shares() || busy() < config_.concurrency)
+    return answer_probe(probe, step);
+  if (waiting_count() < config_.queue_limit) enqueue(probe, step);
+}
+
+void Endpoint::answer_probe(const Job& probe, Step<Endpoint>& step) const {
+  if (probe.request.client)
+    return step.reply(probe.request, {draining() ? Outcome::failed : Outcome::ok, 0, {}},
+                      probe.path);
+  if (draining()) return step.send(probe.path.proxy, Draining{probe.work}, probe.connection);
+  step.send(probe.path.proxy, ProbeReply{probe.work}, probe.connection);
 }
 
 // A slowdown of 0 stands for no work at all.
@@ -375,7 +380,7 @@ void Endpoint::finish(const Job& job, Step<Endpoint>& step) {
   if (metered_) {
     meter_.busy(std::min<std::size_t>(busy(), config_.concurrency), now_);
   }
-  if (job.is_probe) return answer_probe(job.path.proxy, job.work, job.connection, step);
+  if (job.is_probe) return answer_probe(job, step);
   answer(job, !job.will_fail, step);
 }
 

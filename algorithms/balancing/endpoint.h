@@ -133,7 +133,7 @@ struct EndpointConfig : AlgorithmConfig {
   bool queue_probes = false;
 
   std::string problem() const override;
-  Traits traits() const override { return {.independent_nodes = true}; }
+  Traits traits() const override { return {.independent_nodes = true, .answers_http = true}; }
   // The jobs that the endpoint can do, in thousandths per second.
   std::uint64_t capacity() const override;
   // How long a request takes at speed 1, by its Command::work.
@@ -243,7 +243,7 @@ class Endpoint : public Algorithm {
     Time arrived;                 // for load reports
     std::uint32_t in_flight = 0;  // at arrival, including this job; for load reports
     bool will_fail = false;
-    bool is_probe = false;    // `work` is then its round
+    bool is_probe = false;    // `work` is then its round, unless it has come as a request
     ConnectionId connection;  // of a probe
     bool cancelled = false;   // while it waits
     std::uint32_t slowdown = 1;
@@ -270,8 +270,8 @@ class Endpoint : public Algorithm {
   };
 
   void take(Job& job, Step<Endpoint>& step);
-  void answer_probe(NodeId balancer, std::uint64_t round, ConnectionId over,
-                    Step<Endpoint>& step) const;
+  void take_probe(Job& probe, Step<Endpoint>& step);
+  void answer_probe(const Job& probe, Step<Endpoint>& step) const;
   void enqueue(Job& job, Step<Endpoint>& step);
   void refuse(const Job& job, Step<Endpoint>& step);
   void cancel(NodeId balancer, const balancing::Cancel& message, Step<Endpoint>& step);

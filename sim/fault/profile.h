@@ -149,7 +149,8 @@ struct Profile {
             "The share of runs that are small and dense, in place of `families`: few nodes, busy "
             "clients, and rounds of a few message delays with forced elections, cut and clogged "
             "links, quick restarts and an operator's commands. Applies to a store of up to nine "
-            "nodes, in a scenario that has no faults and could end early; see `short_run_share`."),
+            "nodes, in a scenario that has no faults and could end early; see `short_run_share`. "
+            "Dense runs check only safety, so a scenario that names `liveness` gets none."),
       field("write_once_share", &Profile::write_once_share,
             "The share of runs whose clients write each key once, or append to lists if the store "
             "has them, and in the end read all keys from every server. Applies as `dense_share` "

@@ -37,6 +37,7 @@ class World;
 //   finished     a step has paid its processor costs, and its records and effects move on
 //   retransmitted
 //                TCP has sent a packet to the peer again
+//   logged       a real server has written the sentence to its log
 //   held_up      TCP delivers or drops a message otherwise than `sent` has announced. This is part
 //                of no event, so traces and all_occurrences leave it out.
 enum class OccurrenceKind : std::uint8_t {
@@ -62,14 +63,15 @@ enum class OccurrenceKind : std::uint8_t {
   refused,
   finished,
   retransmitted,
+  logged,
   held_up
 };
 constexpr auto enumerators(OccurrenceKind) {
-  return std::array<std::string_view, 23>{
+  return std::array<std::string_view, 24>{
       "booted",        "received",         "fired",   "persisted", "stated",  "sent",    "dropped",
       "flushed",       "assertion_failed", "crashed", "paused",    "resumed", "cut",     "healed",
       "clock_set",     "imposed",          "lifted",  "corrupted", "damaged", "refused", "finished",
-      "retransmitted", "held_up"};
+      "retransmitted", "logged",           "held_up"};
 }
 
 using OccurrenceMask = std::uint32_t;
@@ -97,6 +99,7 @@ struct Occurrence {
   std::string_view evidence;             // assertion_failed: see Effects::evidence
   bool wrong_setting = false;            // assertion_failed: see Effects::wrong_setting
   bool is_kill = false;                  // crashed: the machine goes on
+  bool is_notable = false;               // logged: see LogLine
   Duration step;                         // clock_set
   const LinkSet* links = nullptr;        // cut, healed; imposed, lifted: of links
   const LinkCondition* condition = nullptr;  // imposed, lifted: of links

@@ -29,6 +29,18 @@ Tcp::Connection* Tcp::find(ConnectionId id) {
   return slot == nullptr ? nullptr : &connections_[*slot];
 }
 
+Tcp::Flow* Tcp::find(NodeId self, ConnectionId id) {
+  return by_node_[self.value].contains(id) ? &find(id)->flow_of(self) : nullptr;
+}
+
+std::uint32_t* Tcp::room_for(const Connection& connection) {
+  for (const Port port : {connection.port, Port{0}}) {
+    const auto found = listeners_.find({connection.flows[0].path.to, port});
+    if (found != listeners_.end()) return &found->second;
+  }
+  return nullptr;
+}
+
 // --- Processes -----------------------------------------------------------------------------------
 
 ConnectionId Tcp::connect(NodeId self, NodeId peer, Duration timeout) {
@@ -62,7 +74,39 @@ std::optional<Duration> Tcp::connect_time(ConnectionId connection) const {
   return slot == nullptr ? std::nullopt : connections_[*slot].handshake;
 }
 
+void Tcp::listen(NodeId self, Port port, std::optional<std::uint32_t> room) {
+  listeners_[{self, port}] = room.value_or(0);
+  if (!room) listeners_.erase({self, port});
+}
+
+ConnectionId Tcp::dial(NodeId self, NodeId peer, Port port) {
+  SIM_ASSERT(joins(self, peer) && port != 0, "a process dials a port that TCP can reach");
+  const ConnectionId id = connect(self, peer, {});
+  find(id)->port = port;
+  return id;
+}
+
+void Tcp::close_after(NodeId self, ConnectionId connection, PayloadRef last, bool aborts) {
+  if (Flow* flow = find(self, connection)) {
+    flow->last = last;
+    flow->aborts = aborts;
+  }
+}
+
+void Tcp::set_timeouts(NodeId self, ConnectionId connection, const SocketTimeouts& timeouts) {
+  Flow* flow = find(self, connection);
+  if (flow == nullptr) return;
+  flow->options = timeouts;
+  if (flow->state == State::idle && timeouts.user_timeout > Duration{})
+    find(connection)->connect_timeout = std::min(timeouts.user_timeout, max_connect_time);
+  new_timeouts_.emplace_back(self, connection);
+}
+
 void Tcp::finish_step(Host& host) {
+  for (const auto& [node, id] : new_timeouts_) {
+    if (Flow* flow = find(node, id)) await_keep_alive(host, *flow);
+  }
+  new_timeouts_.clear();
   for (const auto& [node, id] : closings_) {
     if (Connection* connection = find(id)) shut(host, *connection, connection->flow_of(node));
   }
@@ -80,6 +124,12 @@ std::optional<Time> Tcp::write(Host& host, Path path, const Write& write) {
   Flow& flow = connection->flow_of(path.from);
   if (flow.state > State::open || flow.path.from != path.from || flow.path.to != path.to)
     return std::nullopt;
+  const bool is_last =
+      flow.last && flow.last->type == write.payload.type && flow.last->slot == write.payload.slot;
+  if (is_last && (flow.state < State::open || (flow.aborts && !flow.waiting.empty()))) {
+    abort(host, *connection, flow);
+    return std::nullopt;
+  }
   if (!connection->is_shared && &flow == connection->flows.data())
     connection->last_request = host.error_about(write);
   if (flow.state == State::idle) {
@@ -91,6 +141,7 @@ std::optional<Time> Tcp::write(Host& host, Path path, const Write& write) {
     set_timer(host, *connection, flow, host.now());
   }
   append(host, *connection, flow, write);
+  if (is_last) leave(flow, State::closed);
   if (flow.waiting.empty() && connection->flow_of(path.to).state == State::open)
     flow.segments.back().announced = flow.last_arrival;
   return flow.segments.back().announced;
@@ -190,14 +241,15 @@ void Tcp::expire(Host& host, Connection& connection, Flow& flow) {
   const bool connects = flow.state == State::connecting;
   if (host.now() >= flow.gives_up ||
       (flow.state == State::closed && flow.timeouts >= orphan_retries))
-    return fail(host, connection, flow,
-                connects ? ConnectionFailure::unreachable : ConnectionFailure::reset);
+    return fail(host, connection, flow, SocketChange::timed_out);
   flow.due = Time::max();
   // A lone segment first gets a tail loss probe (RFC 8985), which is no timeout.
   if (connects || flow.end() - flow.next != 1 || std::exchange(flow.has_probed, true)) {
     ++flow.timeouts;
     flow.is_held = flow.has_probed = true;
-    if (flow.gives_up == Time::max()) flow.gives_up = saturating_add(host.now(), timeout_);
+    const Duration own = flow.options.user_timeout;
+    if (flow.gives_up == Time::max())
+      flow.gives_up = saturating_add(host.now(), own > Duration{} ? own : timeout_);
   }
   retransmit(host, connection, flow);
   set_timer(host, connection, flow, host.now());
@@ -216,6 +268,35 @@ void Tcp::retransmit(Host& host, Connection& connection, Flow& flow) {
        host.carry(flow.path, nullptr));
 }
 
+// --- Keep-alive (RFC 1122, 4.2.3.6) --------------------------------------------------------------
+
+void Tcp::await_keep_alive(Host& host, Flow& flow) {
+  const SocketTimeouts& options = flow.options;
+  if (!options.keeps_alive || flow.state != State::open) return;
+  const Duration silence = options.idle + options.interval * flow.keep_alives;
+  const Time due = std::max(saturating_add(flow.heard, silence), host.now());
+  if (due < flow.keep_alive_due)
+    host.schedule(flow.keep_alive_due = due, {Kind::keep_alive_timer, flow.path});
+}
+
+void Tcp::keep_alive(Host& host, Connection& connection, Flow& flow) {
+  const SocketTimeouts& options = flow.options;
+  flow.keep_alive_due = Time::max();
+  if (!options.keeps_alive || flow.state != State::open) return;
+  if (flow.due != Time::max()) flow.heard = host.now();  // retransmissions take the place of probes
+  const Duration silence = host.now() - flow.heard;
+  if (silence >= options.idle + options.interval * flow.keep_alives) {
+    if (options.user_timeout > Duration{} ? flow.keep_alives > 0 && silence >= options.user_timeout
+                                          : flow.keep_alives >= options.probes) {
+      signal(host, flow, Kind::reset);
+      return fail(host, connection, flow, SocketChange::timed_out);
+    }
+    if (flow.keep_alives++ == 0) flow.heard = host.now() - options.idle;  // the option may be new
+    signal(host, flow, Kind::keep_alive);
+  }
+  await_keep_alive(host, flow);
+}
+
 // --- Receiving -----------------------------------------------------------------------------------
 
 void Tcp::handle(Host& host, const Packet& packet, bool is_cut) {
@@ -224,18 +305,28 @@ void Tcp::handle(Host& host, const Packet& packet, bool is_cut) {
   Connection& connection = *found;
   Flow& sender = connection.flow_of(packet.path.from);
   Flow& receiver = connection.flow_of(packet.path.to);
-  const Machine machine = host.machine(packet.path.to);
-  if (packet.kind != Kind::timer && (is_cut || machine == Machine::off)) {
+  if (!packet.is_timer() && (is_cut || host.machine(packet.path.to) == Machine::off)) {
     if (packet.kind == Kind::data) lose(host, connection, sender, packet.sequence);
     return;
   }
+  if (!packet.is_timer()) {
+    receiver.heard = host.now();
+    if (std::exchange(receiver.keep_alives, 0) > 0) await_keep_alive(host, receiver);
+  }
   switch (packet.kind) {
+    case Kind::keep_alive_timer:
+      if (sender.keep_alive_due == host.now()) keep_alive(host, connection, sender);
+      break;
+    case Kind::keep_alive:
+      signal(host, receiver, receiver.state == State::gone ? Kind::reset : Kind::alive);
+      break;
+    case Kind::alive:
+      break;
     case Kind::timer:
       if (sender.due == host.now()) expire(host, connection, sender);
       break;
     case Kind::syn:
-      if (sender.state != State::connecting) break;
-      signal(host, receiver, machine == Machine::listening ? Kind::syn_ack : Kind::reset);
+      if (sender.state == State::connecting) answer_syn(host, connection);
       break;
     case Kind::syn_ack:
       if (receiver.state == State::connecting) establish(host, connection);
@@ -248,11 +339,21 @@ void Tcp::handle(Host& host, const Packet& packet, bool is_cut) {
       break;
     case Kind::reset:
       fail(host, connection, receiver,
-           receiver.state == State::connecting ? ConnectionFailure::refused
-                                               : ConnectionFailure::reset);
+           receiver.state == State::connecting ? SocketChange::refused : SocketChange::reset);
       break;
   }
   erase_if_gone(host, connection);
+}
+
+void Tcp::answer_syn(Host& host, Connection& connection) {
+  Flow& acceptor = connection.flows[1];
+  bool listens = host.machine(acceptor.path.from) == Machine::listening;
+  if (connection.port != 0) {
+    const std::uint32_t* room = room_for(connection);
+    listens = room != nullptr;
+    if (listens && *room == 0) return;
+  }
+  signal(host, acceptor, listens ? Kind::syn_ack : Kind::reset);
 }
 
 void Tcp::establish(Host& host, Connection& connection) {
@@ -263,6 +364,8 @@ void Tcp::establish(Host& host, Connection& connection) {
   opener.state = State::open;
   acceptor.state = host.machine(opener.path.to) == Machine::listening ? State::open : State::gone;
   resume(host, connection, opener, 0);
+  if (connection.port != 0) host.notify(opener.path, SocketChange::established);
+  await_keep_alive(host, opener);
   if (!connection.is_shared || acceptor.state != State::open) return;
   // As RPC libraries do, the node drops a connection that its peer has replaced. If both have
   // connected, each keeps its own, and the node now knows that the peer can be reached.
@@ -282,6 +385,9 @@ void Tcp::establish(Host& host, Connection& connection) {
 void Tcp::receive(Host& host, Connection& connection, const Packet& packet) {
   Flow& sender = connection.flow_of(packet.path.from);
   Flow& receiver = connection.flow_of(packet.path.to);
+  // A stream's packet may be a mere window update, which must not cut off the data before a close.
+  if (connection.port != 0 && receiver.state == State::closed && !receiver.waiting.empty())
+    return lose(host, connection, sender, packet.sequence);
   if (receiver.state != State::open) {
     leave(receiver, State::gone);
     signal(host, receiver, Kind::reset);
@@ -292,14 +398,20 @@ void Tcp::receive(Host& host, Connection& connection, const Packet& packet) {
   const std::optional<Time> acknowledged = host.carry(receiver.path, nullptr).arrives;
   if (packet.sequence >= sender.next && packet.sequence < sender.end()) {
     Segment& segment = sender[packet.sequence];
+    if (connection.port != 0 && packet.sequence == 0 && &sender == connection.flows.data()) {
+      if (std::uint32_t* room = room_for(connection); room != nullptr && *room > 0) --*room;
+    }
     segment.has_arrived = true;
     if (acknowledged) {
+      sender.heard = host.now();
       const Duration sample = std::min(*acknowledged - segment.left, max_timeout);
       connection.round_trip += (sample - connection.round_trip) / 8;
     }
     if (!deliver(host, sender)) {
       leave(sender, State::gone);
-      return fail(host, connection, receiver, ConnectionFailure::reset);
+      if (sender.last && sender.next == sender.end())
+        leave(receiver, State::gone);  // it has been told
+      return fail(host, connection, receiver, SocketChange::closed);
     }
   }
   if (!acknowledged) {
@@ -347,13 +459,28 @@ void Tcp::shut(Host& host, Connection& connection, Flow& flow) {
   }
 }
 
+// May erase the connection.
+void Tcp::abort(Host& host, Connection& connection, Flow& flow) {
+  if (flow.state == State::open) signal(host, flow, Kind::reset);
+  leave(flow, State::gone);
+  drop_from(host, flow, flow.next, DropReason::closed);
+  erase_if_gone(host, connection);
+}
+
 // A connection that was never established reports each of its writes, because none has left.
-void Tcp::fail(Host& host, Connection& connection, Flow& flow, ConnectionFailure failure) {
+void Tcp::fail(Host& host, Connection& connection, Flow& flow, SocketChange change) {
+  const bool is_unreachable = change == SocketChange::timed_out && flow.state == State::connecting;
+  const ConnectionFailure failure = change == SocketChange::refused ? ConnectionFailure::refused
+                                    : is_unreachable                ? ConnectionFailure::unreachable
+                                                                    : ConnectionFailure::reset;
   const auto report = [&](const ConnectionError& about) {
     host.report(flow.path.from,
                 {failure, flow.path.to, about.request, about.ticket, flow.path.connection});
   };
-  if (flow.state == State::connecting) {
+  if (connection.port != 0) {
+    if (flow.state == State::connecting || flow.state == State::open)
+      host.notify(flow.path, change);
+  } else if (flow.state == State::connecting) {
     for (const Segment& segment : flow.segments) report(host.error_about(segment.write));
   } else if (flow.state == State::open &&
              (connection.is_shared || &flow == connection.flows.data())) {
@@ -385,13 +512,19 @@ void Tcp::erase_if_gone(Host& host, Connection& connection) {
   connections_.release(*slots_.take(id));
 }
 
+void Tcp::stop_listening(NodeId node) {
+  listeners_.erase(listeners_.lower_bound({node, 0}), listeners_.lower_bound({node.next(), 0}));
+}
+
 void Tcp::kill(Host& host, NodeId node) {
+  stop_listening(node);
   for (const ConnectionId id : by_node_[node.value]) close(node, id);
   finish_step(host);
 }
 
 // The segments that have left the machine still arrive.
 void Tcp::lose_power(Host& host, NodeId node) {
+  stop_listening(node);
   for (const ConnectionId id : std::set(by_node_[node.value])) {
     Connection& connection = *find(id);
     Flow& flow = connection.flow_of(node);
@@ -408,7 +541,7 @@ void Tcp::lose_power(Host& host, NodeId node) {
 
 void Tcp::reset(Host& host, ConnectionId connection) {
   Connection& found = *find(connection);
-  for (Flow& flow : found.flows) fail(host, found, flow, ConnectionFailure::reset);
+  for (Flow& flow : found.flows) fail(host, found, flow, SocketChange::reset);
   erase_if_gone(host, found);
 }
 

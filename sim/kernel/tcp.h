@@ -7,6 +7,7 @@
 #pragma once
 
 #include <array>
+#include <map>
 #include <optional>
 #include <set>
 #include <vector>
@@ -42,11 +43,22 @@ class Tcp final : public Sockets {
   };
   // A packet on its path, or the timer of that path.
   struct Packet {
-    enum class Kind : std::uint8_t { syn, syn_ack, data, ack, reset, timer };
+    enum class Kind : std::uint8_t {
+      syn,
+      syn_ack,
+      data,
+      ack,
+      reset,
+      keep_alive,
+      alive,
+      timer,
+      keep_alive_timer
+    };
     Kind kind = Kind::data;
     Path path;
     std::uint64_t sequence = 0;  // of the segment
     std::uint64_t serial = 0;    // of the segment's transmission; an `ack` repeats it
+    bool is_timer() const { return kind >= Kind::timer; }
   };
   struct Passage {
     Time leaves;                  // the sender's NIC
@@ -68,6 +80,8 @@ class Tcp final : public Sockets {
     virtual void deliver(Path path, const Write& write, bool is_late) = 0;
     virtual void drop(Path path, const Write& write, DropReason reason) = 0;
     virtual void report(NodeId node, const ConnectionError& error) = 0;
+    // Tells the sender of the path, after all that has been delivered to it.
+    virtual void notify(Path path, SocketChange change) = 0;
     virtual void note_retransmission(Path path) = 0;
     // A write that a process still waits for has arrived after a timeout.
     virtual void note_backoff(Path path, const Write& write) = 0;
@@ -92,7 +106,11 @@ class Tcp final : public Sockets {
   void close(NodeId self, ConnectionId connection) override;
   void reconnect(NodeId self, NodeId peer) override;
   std::optional<Duration> connect_time(ConnectionId connection) const override;
-  // Carries out the closings of a step.
+  void listen(NodeId self, Port port, std::optional<std::uint32_t> room) override;
+  ConnectionId dial(NodeId self, NodeId peer, Port port) override;
+  void close_after(NodeId self, ConnectionId connection, PayloadRef last, bool aborts) override;
+  void set_timeouts(NodeId self, ConnectionId connection, const SocketTimeouts& timeouts) override;
+  // Carries out the closings of a step, and starts its keep-alive timers.
   void finish_step(Host& host);
   // Writes to a connection, or to the shared one if the path names none. Returns when the write is
   // due, or Time::max() if that is not known yet. Returns nothing, and does not take the write, if
@@ -124,8 +142,9 @@ class Tcp final : public Sockets {
   std::uint64_t bytes_held() const { return slots_.size() * 800 + segments_ * 128; }
 
  private:
-  //   idle    before the handshake     closed  the process has closed it, and the machine still
-  //   sends gone    the machine has forgotten it
+  //   idle    before the handshake
+  //   closed  the process has closed it, and the machine still sends
+  //   gone    the machine has forgotten it
   enum class State : std::uint8_t { idle, connecting, open, closed, gone };
   struct Segment {
     Write write;
@@ -151,6 +170,13 @@ class Tcp final : public Sockets {
     std::uint32_t timeouts = 0;
     bool has_probed = false;
 
+    SocketTimeouts options;
+    Time heard;  // the last packet of the peer
+    Time keep_alive_due = Time::max();
+    std::uint32_t keep_alives = 0;   // unanswered
+    std::optional<PayloadRef> last;  // see close_after()
+    bool aborts = false;
+
     std::uint64_t end() const { return first + segments.size(); }
     Segment& operator[](std::uint64_t sequence) { return segments[sequence - first]; }
     void stop_timer();
@@ -158,6 +184,7 @@ class Tcp final : public Sockets {
   struct Connection {
     std::array<Flow, 2> flows;  // the first has connected, and the second has accepted
     bool is_shared = false;
+    Port port = 0;  // of dial()
     Duration connect_timeout;
     Time dialled;
     std::optional<Duration> handshake;
@@ -169,6 +196,9 @@ class Tcp final : public Sockets {
   };
 
   Connection* find(ConnectionId id);
+  Flow* find(NodeId self, ConnectionId id);
+  // The room of the listener; null if there is none.
+  std::uint32_t* room_for(const Connection& connection);
   static std::uint64_t key_of(NodeId from, NodeId to) {
     return std::uint64_t{from.value} << 32 | to.value;
   }
@@ -182,12 +212,17 @@ class Tcp final : public Sockets {
   static void resume(Host& host, Connection& connection, Flow& flow, std::uint64_t serial);
   void append(Host& host, Connection& connection, Flow& flow, const Write& write);
   void expire(Host& host, Connection& connection, Flow& flow);
+  static void await_keep_alive(Host& host, Flow& flow);
+  void keep_alive(Host& host, Connection& connection, Flow& flow);
+  void answer_syn(Host& host, Connection& connection);
   void establish(Host& host, Connection& connection);
   void receive(Host& host, Connection& connection, const Packet& packet);
   bool deliver(Host& host, Flow& flow);
 
   void shut(Host& host, Connection& connection, Flow& flow);
-  void fail(Host& host, Connection& connection, Flow& flow, ConnectionFailure failure);
+  void abort(Host& host, Connection& connection, Flow& flow);
+  void fail(Host& host, Connection& connection, Flow& flow, SocketChange change);
+  void stop_listening(NodeId node);
   void leave(Flow& flow, State state);
   void drop_from(Host& host, Flow& flow, std::uint64_t sequence, DropReason reason);
   void erase_if_gone(Host& host, Connection& connection);
@@ -200,6 +235,8 @@ class Tcp final : public Sockets {
   std::vector<std::set<ConnectionId>> by_node_;
   HashMap<std::uint64_t, ConnectionId> shared_;  // by sender and receiver
   std::vector<std::pair<NodeId, ConnectionId>> closings_;
+  std::vector<std::pair<NodeId, ConnectionId>> new_timeouts_;
+  std::map<std::pair<NodeId, Port>, std::uint32_t> listeners_;  // with their room
   std::uint64_t handshakes_ = 0;
   std::uint64_t segments_ = 0;  // that are neither delivered nor dropped
 };

@@ -289,9 +289,11 @@ void World::report_write_error(Node& node, NodeId id, EventId step) {
   effects_.reached = failed.reached;
   discard(failed);
   node.process->write_failed(failed.records, context);
+  if (effects_.log != nullptr) show_log(id, step);
 }
 
 [[gnu::always_inline]] inline void World::finish_step(Node& node, NodeId id, EventId step) {
+  if (effects_.log != nullptr) show_log(id, step);
   if (effects_.records > 0 && node.fault_bits != 0) report_write_error(node, id, step);
   handler_watch_.leave();
   if ((node.fault_bits & tcp_bit) != 0) close_connections();

@@ -509,6 +509,7 @@ class World {
   bool watched(OccurrenceKind s) const { return (watcher_.wanted & mask_of(s)) != 0; }
   Occurrence occurrence(OccurrenceKind what, NodeId node, EventId cause) const;
   void show(const Occurrence& occurrence) { watcher_.observer->see(occurrence, *this); }
+  void show_log(NodeId id, EventId step);
   static void count_goals(Node& node, std::uint64_t reached);
   inline void capture_state(const Node& node);
   void serialise_state(const Node& node);

@@ -80,6 +80,17 @@ void World::crash(NodeId id, CrashStyle style) {
   }
 }
 
+void World::show_log(NodeId id, EventId step) {
+  const std::vector<LogLine>& lines = *std::exchange(effects_.log, nullptr);
+  if (!watched(OccurrenceKind::logged)) return;
+  Occurrence seen = occurrence(OccurrenceKind::logged, id, step);
+  for (const LogLine& line : lines) {
+    seen.sentence = line.text;
+    seen.is_notable = line.is_notable;
+    show(seen);
+  }
+}
+
 // Ends a step that has called Step::restart().
 void World::exit_process(Node& node, NodeId id) {
   const Duration down = std::max(*effects_.restart_after, Duration{});
@@ -152,6 +163,7 @@ void World::resume(NodeId id) {
   if (watched(OccurrenceKind::resumed)) show(occurrence(OccurrenceKind::resumed, id, event));
   if (node.pauses > 0) return;
   node.fault_bits &= ~paused_bit;
+  if (!node.waiting.empty()) node.process->thaw();
   queue_dispatch(node, id);
   std::vector<std::uint32_t> waiting;
   waiting.swap(node.waiting);

@@ -69,6 +69,19 @@ class World::TcpHost final : public Tcp::Host {
     w_.release(node, message, w_.last_event(), {});
   }
 
+  void notify(Tcp::Path path, SocketChange change) override {
+    begin_event(path.from);
+    const std::uint32_t type = w_.pools_.index_of<SocketEvent>();
+    const PayloadRef payload{
+        type, w_.pools_.typed<SocketEvent>(type).put(SocketEvent{change, path.to}, 1)};
+    const Outgoing outgoing{path.from, payload, path.connection};
+    const std::uint64_t message = w_.next_message_++;
+    ++w_.counters_.sent;
+    if (w_.watched(OccurrenceKind::sent))
+      w_.show_sent(path.from, outgoing, message, {1, {}, 0, {now()}, 0}, w_.last_event(), {});
+    hand_over(path.from, outgoing, message, w_.last_event());
+  }
+
   void note_retransmission(Tcp::Path path) override {
     begin_event(path.from);
     ++w_.counters_.retransmitted;
@@ -135,7 +148,7 @@ bool World::handle_packet(std::uint32_t slot) {
   const Tcp::Packet packet = packets_[stored];
   const auto [connection, from, to] = packet.path;
   const bool is_cut = network_.is_cut(from, to);
-  if (packet.kind != Tcp::Packet::Kind::timer && !is_cut && network_.is_clogged(from, to)) {
+  if (!packet.is_timer() && !is_cut && network_.is_clogged(from, to)) {
     network_.hold_back(from, to, slot);
     count_conditions(condition_bit<condition::Clog>());
     return false;

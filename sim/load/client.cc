@@ -289,6 +289,9 @@ void Client::deliver(NodeId from, PayloadRef payload, StepContext& context) {
   for (Connection& each : session.connections) {
     if (each.server == from) each.awaits_answer = false;
   }
+  const bool leaves = settings_.leaves_after_errors && answer.response.outcome != Outcome::ok;
+  const Duration pause = leaves ? reconnect_pause : Duration{};
+  if (leaves) avoid(session);
   switch (answer.response.outcome) {
     case Outcome::ok:
       last_ok_ = context.local_now;
@@ -300,12 +303,12 @@ void Client::deliver(NodeId from, PayloadRef payload, StepContext& context) {
       end(index, Completion::ok, answer.response.value, context);
       return;
     case Outcome::failed:
-      end(index, Completion::fail, 0, context);
+      end(index, Completion::fail, 0, context, pause);
       return;
     case Outcome::unknown:
       if (retries(session)) return;
       session.given_up = session.sequence;
-      end(index, Completion::info, 0, context);
+      end(index, Completion::info, 0, context, pause);
       return;
     case Outcome::overloaded:
       return take_refusal(index, context);

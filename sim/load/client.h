@@ -27,6 +27,8 @@ struct ClientSettings {
   ClonePtr<JobSource> jobs = {};  // null without a job model
   // Replay::service_times(), if the clients share them.
   std::optional<SharedList<Duration>> service_times = {};
+  // Whether the client turns to the next server after an error. Real servers name no leader.
+  bool leaves_after_errors = false;
 };
 
 // States Invoked when an operation begins and Returned when it is over, for the history. An

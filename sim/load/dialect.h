@@ -1,9 +1,7 @@
-// Clients that speak another protocol than Ballast's own, such as Maelstrom's. These clients keep
-// to one server and send each request once. An extension supplies them.
+// Clients that speak another protocol than Ballast's own, such as Maelstrom's or HTTP. These
+// clients send each request once. An extension supplies them.
 #pragma once
 
-#include <any>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -18,18 +16,15 @@ struct ClientMessage {
   Request request;         // the command is known only if the client is the sender
   Response response = {};  // only if the server is the sender
   bool is_final = false;   // asked by a check after the workload has ended
+  NodeId server = {};      // that the client has chosen, if the message goes to another node first
 };
 
 class ClientDialect {
  public:
   // The word that a scenario gives.
   virtual std::string_view name() const = 0;
-
-  // `config` is that of the group of servers.
-  virtual std::unique_ptr<Process> make_server(std::unique_ptr<Process> program,
-                                               std::uint32_t servers) const = 0;
-  virtual std::unique_ptr<Process> make_client(const std::any& config,
-                                               const ClientSettings& settings) const = 0;
+  // Whether each client keeps to one server, whatever the workload says.
+  virtual bool pins_clients() const = 0;
 
   // Nothing if the message that is sent or received is no client's request or reply.
   virtual std::optional<ClientMessage> translate(const Occurrence& message,

@@ -259,7 +259,9 @@ struct Workload {
       field("retry_budget", &Workload::retry_budget,
             "A client's retries as a share of its operations, with bursts of up to ten; null for "
             "no limit."),
-      field("start", &Workload::start, "The time at which requests start."),
+      field("start", &Workload::start,
+            "The time at which requests start. With real servers, the default is the time at which "
+            "they are ready."),
       field("stop", &Workload::stop,
             "The time at which requests stop; null for the end of the run.")};
 };

@@ -58,6 +58,9 @@ struct Traits {
   bool removes_duplicates = false;
   // Whether each node serves requests without the others, so that a health check says it all.
   bool independent_nodes = false;
+  // Whether a real proxy may send the group jobs over HTTP. A health check then arrives as a
+  // `read`.
+  bool answers_http = false;
   // For a group that serves `acquire`: how long it keeps a lock for a holder that stops asking.
   std::optional<Duration> hold_limit = {};
   Forwarding forwarding = Forwarding::none;

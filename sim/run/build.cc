@@ -5,9 +5,9 @@
 
 #include "sim/base/assert.h"
 #include "sim/load/client.h"
-#include "sim/load/dialect.h"
 #include "sim/protocol/host/sidecar.h"
 #include "sim/run/run.h"
+#include "sim/scenario/programs.h"
 
 namespace ballast {
 namespace {
@@ -75,8 +75,7 @@ void add_servers(const Scenario& s, const JobSource* jobs, World& world) {
       settings.nic = s.nic_of(group);
       settings.disk = s.disk_of(group);
       std::unique_ptr<Process> server = make_server(group, connected[g], node);
-      if (s.dialect() != nullptr)
-        server = s.dialect()->make_server(std::move(server), s.server_count());
+      if (s.dialect() != nullptr) server = programs().adapt_server(s, group, std::move(server));
       const auto add = [&](std::unique_ptr<Process> sidecar) {
         if (sidecar) server = with_sidecar(std::move(server), std::move(sidecar), servers);
       };
@@ -94,7 +93,6 @@ void add_clients(const Scenario& s, const std::vector<Group>& groups, const JobS
   const auto target = std::find_if(groups.begin(), groups.end(), [&](const Group& group) {
     return group.name == s.workload->target;
   });
-  const ClientDialect* dialect = s.dialect();
   const auto* replay = std::get_if<Replay>(&s.workload->arrivals);
   const auto service_times = replay != nullptr ? replay->service_times() : SharedList<Duration>{};
   for (std::uint32_t i = 0; i < s.workload->clients; ++i) {
@@ -104,8 +102,8 @@ void add_clients(const Scenario& s, const std::vector<Group>& groups, const JobS
     ClientSettings client{*s.workload, s.seed, i, target->nodes, s.server_count()};
     client.service_times = service_times;
     if (jobs != nullptr) client.jobs = jobs->clone();
-    world.add_node(std::move(settings), dialect != nullptr
-                                            ? dialect->make_client(s.groups.front().config, client)
+    world.add_node(std::move(settings), s.dialect() != nullptr
+                                            ? programs().make_client(s, client)
                                             : std::make_unique<Client>(std::move(client)));
   }
 }

@@ -143,7 +143,7 @@ class CoreLiveness final : public RunCheck {
   void heal_core() {
     heal(core_.nodes, servers_, disrupts_, run_.world);
     // Maelstrom's services live on a client, and nodes call them without a timeout.
-    if (run_.scenario.dialect() != nullptr) connect_clients(servers_, run_.world);
+    if (run_.scenario.has_pinned_clients()) connect_clients(servers_, run_.world);
     reduce_load();
   }
 

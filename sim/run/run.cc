@@ -43,6 +43,7 @@ class Runner final : public RunExtension {
     reseed();
     stopped_ = observer_.has_violation(world_);
     run_duration();
+    if (ends_early_ && !scenario_.has_random_faults) outcome_.ended_early = world_.now();
     std::erase_if(event_checks_,
                   [](RunCheck* each) { return each->watches() != RunCheck::Watch::all_phases; });
     service_metrics_ = measure_service(context());

@@ -91,6 +91,7 @@ struct RunOutcome {
   std::string why_repeated;
   std::optional<RequestId> update;  // that the wrong answer has missed, or shows twice
   Time ended;
+  std::optional<Time> ended_early;  // the duration, in a run that has its own faults only
   std::uint64_t fingerprint = 0;
   PrefixHashes prefixes;
   Counters counters;

@@ -27,13 +27,12 @@ void judge_faults(const Scenario& scenario, RunOutcome& outcome) {
               (fault.why.empty() ? "its trigger or selector never matched" : fault.why),
           outcome);
   }
+  const Time end = std::min(Time{} + scenario.length(), outcome.ended_early.value_or(Time::max()));
   const auto too_late = static_cast<std::uint64_t>(
-      std::count_if(scenario.faults.begin(), scenario.faults.end(), [&](const Fault& fault) {
-        return !fault.optional && fault.at > Time{} + scenario.length();
-      }));
+      std::count_if(scenario.faults.begin(), scenario.faults.end(),
+                    [&](const Fault& fault) { return !fault.optional && fault.at > end; }));
   if (too_late == 0 || !outcome.violations.empty()) return;
-  const std::string text =
-      "the run was cut short at " + to_text(Time{} + scenario.length()) + ", before ";
+  const std::string text = "the run was cut short at " + to_text(end) + ", before ";
   if (any_fired) return outcome.notes.push_back(text + with_commas(too_late) + " of its faults");
   doubt(scenario, text + "its first fault", outcome);
 }
@@ -125,7 +124,7 @@ std::string why_store_is_unjudged(const Scenario& scenario, const RunOutcome& ou
   const CheckSpec& check = scenario.check;
   if (check.linearizable ? !check.linearizable->as_promised
                          : check.excepts(Linearizable::name) || check.selects_safety_checks() ||
-                               scenario.dialect() != nullptr)
+                               scenario.has_pinned_clients())
     return {};
   for (const Store& store : stores_of(scenario)) {
     const NodeGroup& group = *store.groups.front();

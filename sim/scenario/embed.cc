@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <sstream>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -186,6 +187,21 @@ class Embedder {
     }
   }
 
+  // Replaces the name of each of a server's files by the list of its lines.
+  void server_files(Value* files) {
+    if (files == nullptr || !files->is(Value::Kind::object)) return;
+    for (Value& file : files->children) {
+      if (!file.is(Value::Kind::string) || is_comment_key(file.key)) continue;
+      const std::string text = text_of(file).value_or("");
+      Value lines{Value::Kind::array};
+      std::istringstream stream(text);
+      if (utf8(text) != text) problems_.add(file.at, in_quotes(file.text) + " is no text in UTF-8");
+      for (std::string line; std::getline(stream, line);)
+        lines.children.push_back({Value::Kind::string, false, line});
+      put_in_place(file, std::move(lines));
+    }
+  }
+
  private:
   std::string path_of(const std::string& name) const {
     return name.starts_with('/') ? name : folder_ + name;
@@ -323,7 +339,10 @@ std::vector<std::string> embed_recordings(Value& scenario, const std::string& fi
   embedder.round_trips(member(&scenario, "network"));
   embed_everywhere(scenario, embedder);
   if (Value* groups = member(&scenario, "nodes")) {
-    for (Value& group : groups->children) embed_yaml_files(group, embedder);
+    for (Value& group : groups->children) {
+      embed_yaml_files(group, embedder);
+      embedder.server_files(member(&group, "files"));
+    }
   }
   return embedder.notes();
 }

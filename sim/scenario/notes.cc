@@ -219,7 +219,7 @@ void note_workload(const Scenario& s, const Notes& scenario_notes) {
     notes.unused({"write_once"}, "the script lists every request");
   else if (workload.has_fresh_keys())
     notes.unused({"keys", "popularity"}, "write_once and append choose their own keys");
-  if (s.dialect() != nullptr && !workload.script && workload.clients < s.server_count()) {
+  if (s.has_pinned_clients() && !workload.script && workload.clients < s.server_count()) {
     notes.add("clients",
               "is below the number of nodes: a client keeps to one node, so some nodes may get no "
               "requests; set workload.clients to " +
@@ -233,7 +233,7 @@ void note_workload(const Scenario& s, const Notes& scenario_notes) {
     notes.unused({"spread_reads", "read_back"}, "the clients do not read");
   else if (workload.script)
     notes.unused({"read_back"}, "the script lists every request");
-  else if (s.dialect() != nullptr)
+  else if (s.has_pinned_clients())
     notes.unused({"sticky", "read_back"}, "a client of this protocol keeps to one node");
   const bool only_jobs =
       !workload.script && workload.operations.work == workload.operations.total();

@@ -14,12 +14,12 @@ const Programs*& registered_programs() {
   return programs;
 }
 
-bool has_program(const Value& group) { return group.find("program") != nullptr; }
+bool has_program(const Value& group) { return command_of(group) != nullptr; }
 
 }  // namespace
 
 void Programs::read(const Value& value, ObjectReader& object, NodeGroup&, Reader& r) const {
-  r.error(value.find("program")->at,
+  r.error(command_of(value)->at,
           std::string(r.path()) + " has a program" + needs_absent_part("programs"));
   for (const Value& member : value.children) object.take(member.key);  // some belong to the program
   object.fail();
@@ -36,6 +36,10 @@ std::unique_ptr<ProgramLog> Programs::listen(Scenario&) const {
 
 const Programs& programs() { return *registered_programs(); }
 RegisterPrograms::RegisterPrograms(const Programs& programs) { registered_programs() = &programs; }
+
+const Value* command_of(const Value& group) {
+  return group.find(group.find("server") != nullptr ? "server" : "program");
+}
 
 std::vector<Value*> groups_in(Value& scenario) {
   std::vector<Value*> groups;
@@ -66,7 +70,7 @@ void replace_program(Value& scenario, const std::string& command, Problems& prob
     });
   }
   const Position at{problems.add_source("--program")};
-  set_member(group, "program", command, at);
+  set_member(group, group.find("server") != nullptr ? "server" : "program", command, at);
   set_member(group, "directory", std::string(start_directory), at);
 }
 

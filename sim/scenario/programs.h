@@ -10,6 +10,8 @@
 
 namespace ballast {
 
+struct ClientSettings;
+
 // A result names a program's directory from the directory in which Ballast was started, so that the
 // result can move and serves in every checkout.
 constexpr std::string_view start_directory = "$PWD";
@@ -23,8 +25,8 @@ class ProgramLog {
   virtual std::string text() const { return {}; }  // empty if no program ran
 };
 
-// The kind of node that has the key "program". The functions of this class are those of a build
-// that cannot run programs; the extension overrides them all.
+// The kind of node that has the key "program" or "server". The functions of this class are those of
+// a build that cannot run programs; the extension overrides them all.
 class Programs {
  public:
   // Describes "program" and the keys that go with it.
@@ -46,6 +48,21 @@ class Programs {
   // Checks a scenario whose nodes speak a dialect, and keeps its clients from repeating requests.
   // `checks` is the place of "check". Leaves other scenarios alone.
   virtual bool fit_to_dialect(Scenario&, Position /*checks*/, Reader&) const { return true; }
+  // Starts the real servers of a valid scenario once, and reports those that do not become ready.
+  // Returns the time that they take.
+  virtual std::optional<Duration> await_servers(const Scenario&, Reader&) const {
+    return Duration{};
+  }
+  // Whether a group may have fewer nodes. The files of a real server may name some of them.
+  virtual bool may_shrink(const Scenario&, const NodeGroup&) const { return true; }
+  // Both make the processes of a scenario that has a dialect.
+  virtual std::unique_ptr<Process> adapt_server(const Scenario&, const NodeGroup&,
+                                                std::unique_ptr<Process> server) const {
+    return server;
+  }
+  virtual std::unique_ptr<Process> make_client(const Scenario&, const ClientSettings&) const {
+    return nullptr;
+  }
   // The properties that the checks of dialects report.
   virtual std::vector<std::string_view> properties() const { return {}; }
 
@@ -62,6 +79,8 @@ struct RegisterPrograms {
   explicit RegisterPrograms(const Programs& programs);
 };
 
+// The member "program" or "server" of a group that has not been read yet; null if it has neither.
+const Value* command_of(const Value& group);
 // The groups of a scenario that has not been read yet.
 std::vector<Value*> groups_in(Value& scenario);
 // Whether reading this scenario would start a program.

@@ -4,6 +4,7 @@
 
 #include "sim/base/mean.h"
 #include "sim/base/sort.h"
+#include "sim/load/dialect.h"
 
 namespace ballast {
 
@@ -36,7 +37,19 @@ std::any Scenario::default_config(const NodeGroup& group) const {
 }
 
 const ClientDialect* Scenario::dialect() const {
-  return groups.front().program ? groups.front().program->dialect : nullptr;
+  for (const NodeGroup& group : groups) {
+    if (group.program && group.program->dialect != nullptr) return group.program->dialect;
+  }
+  return nullptr;
+}
+
+bool Scenario::has_pinned_clients() const {
+  return dialect() != nullptr && dialect()->pins_clients();
+}
+
+bool Scenario::has_real_servers() const {
+  return std::ranges::any_of(
+      groups, [](const NodeGroup& each) { return each.program && each.program->is_server; });
 }
 
 void Scenario::end_at(Duration end) {

@@ -359,7 +359,6 @@ struct NodeVariant {
   std::any config;  // the group's configuration with the variant's overrides
 };
 
-// Nodes that run the same algorithm.
 // A program that a group runs in place of a built-in algorithm; see programs.h.
 struct ProgramInfo {
   std::string command;
@@ -371,8 +370,10 @@ struct ProgramInfo {
   std::uint64_t digest = 0;                // of its files
   const ClientDialect* dialect = nullptr;  // null for Ballast's own protocol
   std::string_view decided_line = {};      // states the fact `decided`, in the program's language
+  bool is_server = false;                  // an unmodified one, which speaks over sockets
 };
 
+// Nodes that run the same algorithm.
 struct NodeGroup {
   std::string name;
   std::uint32_t count = 1;
@@ -479,6 +480,8 @@ struct Scenario {
   const NodeGroup* repeater(const NodeGroup& asked, const NodeGroup& server) const;
   // The dialect that the servers and clients speak; null for Ballast's own protocol.
   const ClientDialect* dialect() const;
+  bool has_pinned_clients() const;  // see ClientDialect
+  bool has_real_servers() const;
   // The groups of servers as seen from `own`, which is one of `groups`.
   Peers peers_of(const NodeGroup& own) const;
 };

@@ -102,7 +102,7 @@ bool read_group(std::string_view name, const Value& v, Scenario& s, Reader& r) {
   ObjectReader object(v, r);
   object.may_have("count", group.count, {1, max_nodes});
   const Value* algorithm = object.take("algorithm");
-  if (object.take("program") != nullptr) {
+  if (object.take("server") != nullptr || object.take("program") != nullptr) {
     programs().read(v, object, group, r);
   } else if (algorithm == nullptr) {
     object.missing("algorithm");
@@ -326,6 +326,18 @@ bool read_faults(const Value& v, std::vector<Fault>& faults, Reader& r) {
   return good;
 }
 
+// Unless the file says otherwise, the workload begins when the real servers are ready.
+bool await_servers(const Value& file, Scenario& s, Reader& r) {
+  const std::optional<Duration> ready = programs().await_servers(s, r);
+  if (!ready || !s.workload || s.workload->script ||
+      file.find("workload")->find("start") != nullptr)
+    return ready.has_value();
+  s.workload->start = *ready;
+  return *ready < s.duration ||
+         r.error(file.at,
+                 formatted("the servers are ready only after {}; raise the duration", *ready));
+}
+
 Places places_in(const Value& scenario) {
   const auto position = [&](std::string_view key) {
     const Value* member = scenario.find(key);
@@ -400,9 +412,8 @@ std::optional<Scenario> read_scenario(const Value& value, Problems& problems,
     r.error(places.workload, problem);
     return std::nullopt;
   }
-  if (!s.check.safety && !s.check.linearizable) {
-    s.check.linearizable = usual_linearizable(s);
-  }
+  if (!s.check.safety && !s.check.linearizable) s.check.linearizable = usual_linearizable(s);
+  if (s.has_real_servers() && !await_servers(value, s, r)) return std::nullopt;
   find_notes(s);
   return s;
 }

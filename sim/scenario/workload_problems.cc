@@ -37,13 +37,16 @@ class WorkloadValidator {
     for (const NodeGroup* group : serving) check_operations(*group);
     check_script(target);
     check_job_model();
-    if (scenario_.dialect() != nullptr && (workload_.write_once || workload_.final_reads))
+    if (scenario_.has_pinned_clients() && (workload_.write_once || workload_.final_reads))
       wrong("the clients of this protocol have no write_once and no final_reads; remove them");
     if (const std::optional<FinalReads>& reads = workload_.final_reads) {
       for (const NodeGroup* group : serving)
         check_served("workload.final_reads", Operation::read, *group);
-      if (reads->at > Time{} + scenario_.duration)
-        wrong("workload.final_reads begin after the end of the run; raise the duration");
+      // Shrinking cuts the duration after the read that fails.
+      const Time last = scenario_.has_random_faults ? reads->at : reads->turn(target.count);
+      if (last > Time{} + scenario_.duration)
+        wrong("workload.final_reads last until " + to_text(last) +
+              ", after the end of the run; raise the duration");
     }
     const auto rate_is_zero = [](const auto& arrivals) {
       if constexpr (requires { arrivals.rate; }) return arrivals.rate.is_zero();
@@ -62,7 +65,7 @@ class WorkloadValidator {
   void choose_operations(const NodeGroup& group) {
     const OperationMix usual = usual_operations(group);
     if (workload_.operations.total() == 0) {
-      workload_.operations = usual;
+      workload_.operations = workload_.write_once ? OperationMix{.read = 1, .write = 1} : usual;
       if (usual.total() > 0) return;
       wrong("the workload asks " + in_quotes(workload_.target) + ", but " +
             std::string(group.algorithm->name) + " serves no requests");
@@ -120,7 +123,7 @@ class WorkloadValidator {
       if (append != nullptr && appends[append->key]++ == greatest_element)
         wrong("workload.script appends more than nine elements to key " +
               std::to_string(append->key) + "; use further keys");
-      if (each.server && scenario_.dialect() != nullptr) {
+      if (each.server && scenario_.has_pinned_clients()) {
         wrong("workload.script names a server, but a client of this protocol keeps to one node");
       } else if (each.server && std::count(servers.begin(), servers.end(), each.server) == 0) {
         wrong("workload.script names the server " + to_text(each.server) +

@@ -4,6 +4,7 @@
 
 #include "sim/run/run.h"
 #include "sim/scenario/cross_validation.h"
+#include "sim/scenario/programs.h"
 #include "sim/scenario/stores.h"
 
 namespace ballast {
@@ -35,6 +36,7 @@ bool works_with_three(Scenario s) {
   if (s.groups.size() > 1 || s.groups[0].count <= 3 || !s.groups[0].variants.empty()) return false;
   if (!network.zones.empty() || !std::holds_alternative<FullMesh>(network.topology)) return false;
   if (!network.links.empty() || !network.messages.empty()) return false;
+  if (!programs().may_shrink(s, s.groups[0])) return false;
   s.groups[0].count = 3;
   s.faults.emplace_back().action = Crash{Selector::of({NodeId{3}})};
   return works(std::move(s));
@@ -84,7 +86,7 @@ Calm measure_calm(Scenario s, const Profile& profile) {
   calm.first_answer = *first.at;
   calm.fewest_nodes = is_dense && works_with_three(s) ? 3 : store.count;
   const Workload& workload = *s.workload;
-  if (!writes_once || !s.check.linearizable || s.dialect() != nullptr ||
+  if (!writes_once || !s.check.linearizable || s.has_pinned_clients() ||
       !workload.key_names.empty())
     return calm;
   if (workload.operations.read == 0 || workload.operations.write + workload.operations.append == 0)

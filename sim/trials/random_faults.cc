@@ -137,7 +137,7 @@ void disable_client_timeout(Scenario& s) {
 // Ordinary clients leave a server that stops answering writes, and so miss its stale reads. The
 // varied ones may begin at a dead server, so they need the time to try all the others.
 void vary_clients(Scenario& s, Stream& random) {
-  if (!may_end_early(s) || s.dialect() != nullptr) return;
+  if (!may_end_early(s) || s.has_pinned_clients()) return;
   Workload& workload = *s.workload;
   if (!asks_until_answered(workload)) return;
   if (workload.timeout / (2 * s.server_count()) < *workload.retry_after) return;

@@ -53,6 +53,19 @@ class Workloads(simulator.Case):
                   faults=crash)
         self.play(store(1, once), 0, faults=crash)
 
+    def test_final_reads_must_fit_into_the_duration(self):
+        late = LOAD | {"final_reads": {"at": "350ms", "interval": "30ms"}}
+        self.play(store(2, late), 65, "final_reads last until 0.410 s")
+
+    def test_write_once_leaves_out_the_other_operations_of_a_store(self):
+        hello = {"operations": ["read", "write", "delete"]}
+        self.play(store(1, LOAD | {"write_once": True}, hello=hello), 0)
+        self.assertNotIn("delete", (self.folder / "out/history.jsonl").read_text())
+
+    def test_a_run_that_ends_before_its_fault_is_inconclusive(self):
+        self.play(store(), 2, "before its first fault", duration="9s",
+                  budget={"duration_events": 10}, faults=[{"at": "8s", "crash": 1}])
+
     def test_a_sweep_uses_lists_if_the_store_has_them(self):
         self.sweep(store(hello=LISTS), 40, 0)
         self.sweep(store(hello=LISTS, skips=1), 40, 1, "append 1")

@@ -135,6 +135,7 @@ class Log final : public Observer {
       case OccurrenceKind::refused:
         return " " + std::to_string(seen.records);
       case OccurrenceKind::assertion_failed:
+      case OccurrenceKind::logged:
         return " " + std::string(seen.sentence);
       case OccurrenceKind::booted:
       case OccurrenceKind::finished:

@@ -26,6 +26,11 @@ class Dialect : public ClientDialect {
   // Fills in the workload's defaults. Returns why `linearizable` cannot judge it; empty if it can.
   virtual std::string fit(const std::any& config, Workload& workload) const = 0;
 
+  bool pins_clients() const override { return true; }
+  virtual std::unique_ptr<Process> make_server(std::unique_ptr<Process> program,
+                                               std::uint32_t servers) const = 0;
+  virtual std::unique_ptr<Process> make_client(const std::any& config,
+                                               const ClientSettings& settings) const = 0;
   // Throws ProgramError.
   virtual std::unique_ptr<Channel> open(const Launch& launch) const = 0;
 

@@ -216,6 +216,10 @@ class ExternalPrograms final : public Programs {
                     const std::vector<Scenario>& swept) const override;
   bool fit_to_dialect(Scenario& scenario, Position checks, Reader& r) const override;
   std::vector<std::string_view> properties() const override;
+  std::unique_ptr<Process> adapt_server(const Scenario& scenario, const NodeGroup& group,
+                                        std::unique_ptr<Process> server) const override;
+  std::unique_ptr<Process> make_client(const Scenario& scenario,
+                                       const ClientSettings& settings) const override;
   std::unique_ptr<ProgramLog> listen(Scenario& scenario) const override;
   std::string why_not_deterministic(const Scenario& scenario) const override;
 };
@@ -324,6 +328,18 @@ bool ExternalPrograms::fit_to_dialect(Scenario& scenario, Position checks, Reade
     if (scenario.check.linearizable && !unjudged.empty()) good = r.error(checks, unjudged);
   }
   return good;
+}
+
+std::unique_ptr<Process> ExternalPrograms::adapt_server(const Scenario& scenario, const NodeGroup&,
+                                                        std::unique_ptr<Process> server) const {
+  return external::find_dialect(scenario.dialect()->name())
+      ->make_server(std::move(server), scenario.server_count());
+}
+
+std::unique_ptr<Process> ExternalPrograms::make_client(const Scenario& scenario,
+                                                       const ClientSettings& settings) const {
+  return external::find_dialect(scenario.dialect()->name())
+      ->make_client(scenario.groups.front().config, settings);
 }
 
 void ExternalPrograms::write(JsonWriter& w, const NodeGroup& group) const {

@@ -436,6 +436,7 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
   }
   if (const std::string log = exchanges->text(); !log.empty())
     directory.write(prefix + "program.log", log);
+  for (const auto& [node, log] : recording.logs()) directory.write(prefix + node + ".log", log);
   directory.write(prefix + "metrics.csv", recording.metrics_csv());
   write_series(recording.spread(), result.outcome, directory, prefix);
   directory.write(prefix + "scenario.resolved.json", resolved_json(scenario));

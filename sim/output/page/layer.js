@@ -16,7 +16,7 @@ export class Layer {
     this.lanes = lanes.map((name) => (
       { node: run.nodes.find((node) => node.name === name)?.id, facts: [], upper: [], lower: [] }));
     const marked = trace.kinds.map(({ what }) =>
-      ["stated", "assertion_failed", "clock_set", "damaged", "refused"].includes(what));
+      ["stated", "logged", "assertion_failed", "clock_set", "damaged", "refused"].includes(what));
     for (let i = 0; i < trace.count; ++i) {
       if (!marked[trace.kind[i]] || !this.shows(i)) continue;
       this.lanes[this.laneOf[trace.node[i]]].facts.push(trace.time[i]);

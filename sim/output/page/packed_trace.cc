@@ -46,6 +46,7 @@ std::size_t common_prefix(std::string_view a, std::string_view b) {
 }
 
 bool is_outline(const Occurrence& seen) {
+  if (seen.what == OccurrenceKind::logged) return seen.is_notable;
   if (seen.fact == nullptr) return (mask_of(seen.what) & (with_message | PackedTrace::links)) == 0;
   return seen.fact->is<TermStarted>() || seen.fact->is<Campaigned>() || seen.fact->is<Elected>() ||
          seen.fact->is<SteppedDown>();

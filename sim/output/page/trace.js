@@ -246,6 +246,7 @@ export class Trace {
     const node = this.nodes[this.node[record]].name;
     const peer = this.nodes[this.peer[record]]?.name;
     if (what === "fired") return `timer "${this.fields(record).timer}" of ${node} fired`;
+    if (what === "logged") return `${node} logged: ${this.fields(record).line}`;
     const text = {
       sent: `${node} sent ${name} to ${peer}`,
       received: `${node} received ${name} from ${peer}`,

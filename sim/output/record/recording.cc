@@ -44,6 +44,14 @@ void Recording::line(const HistoryLine& line) {
   if (lines_.size() >= buffer_bytes) finish();
 }
 
+void Recording::keep_log_line(const Occurrence& seen, const World& world) {
+  constexpr std::size_t max_bytes = std::size_t{64} << 20;
+  std::string& log = logs_[world.name(seen.node)];
+  if (log.size() > max_bytes) return;
+  log += formatted("{}  {}\n", fixed_point(seen.at.ns / 1000, 6), seen.sentence);
+  if (log.size() > max_bytes) log += "ballast: the rest of this log is left out\n";
+}
+
 void Recording::finish() {
   if (history_ == nullptr) return;
   history_->write(lines_.data(), static_cast<std::streamsize>(lines_.size()));

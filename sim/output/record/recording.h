@@ -29,7 +29,8 @@ class Recording final : public Recorder {
   explicit Recording(const RecordingOptions& options, std::ostream* history = nullptr);
 
   OccurrenceMask wants() const override {
-    return trace_.wants() | EndpointLoad::wants() | packed_occurrences_;
+    return trace_.wants() | EndpointLoad::wants() | packed_occurrences_ |
+           mask_of(OccurrenceKind::logged);
   }
   bool wants_states() const override { return trace_.wants_states(); }
   bool wants_next_state() const override { return trace_.wants_next_state(); }
@@ -40,6 +41,7 @@ class Recording final : public Recorder {
       packed_.see(seen, world, trace_.keeps_next());
     if ((trace_.wants() & mask_of(seen.what)) != 0) trace_.see(seen, world);
     if ((EndpointLoad::wants() & mask_of(seen.what)) != 0) spread_.see(seen);
+    if (seen.what == OccurrenceKind::logged) keep_log_line(seen, world);
   }
   void begin(const Scenario& scenario, const World& world) override;
   void line(const HistoryLine& line) override;
@@ -52,11 +54,16 @@ class Recording final : public Recorder {
   const EndpointLoad& spread() const { return spread_; }
   // EndpointLoad::request_times_json() at the end of each sample, as a JSON array.
   std::string request_times_json() const { return "[" + request_times_ + "]"; }
+  // The logs of real servers by the name of the node, each line after its simulated time.
+  const std::map<std::string, std::string>& logs() const { return logs_; }
   // Flushes the rest of the history.
   void finish();
 
  private:
+  void keep_log_line(const Occurrence& seen, const World& world);
+
   TraceSink trace_;
+  std::map<std::string, std::string> logs_;
   mutable std::map<NodeId, std::size_t> states_to_skip_;
   PackedTrace packed_;
   OccurrenceMask packed_occurrences_ = 0;

@@ -20,9 +20,9 @@ constexpr OccurrenceMask faults =
     mask_of(OccurrenceKind::healed) | mask_of(OccurrenceKind::clock_set) |
     mask_of(OccurrenceKind::imposed) | mask_of(OccurrenceKind::lifted) |
     mask_of(OccurrenceKind::damaged) | mask_of(OccurrenceKind::refused);
-constexpr OccurrenceMask of_facts = faults | mask_of(OccurrenceKind::booted) |
-                                    mask_of(OccurrenceKind::stated) |
-                                    mask_of(OccurrenceKind::assertion_failed);
+constexpr OccurrenceMask of_facts =
+    faults | mask_of(OccurrenceKind::booted) | mask_of(OccurrenceKind::stated) |
+    mask_of(OccurrenceKind::logged) | mask_of(OccurrenceKind::assertion_failed);
 constexpr OccurrenceMask of_messages =
     of_facts | mask_of(OccurrenceKind::sent) | mask_of(OccurrenceKind::received) |
     mask_of(OccurrenceKind::dropped) | mask_of(OccurrenceKind::corrupted) |
@@ -122,11 +122,12 @@ void append_trace_details(std::string& out, const Occurrence& seen, const World&
       return;
     case OccurrenceKind::persisted:
       return append_records(out, world, seen.node, seen.records);
-    case OccurrenceKind::assertion_failed: {
-      JsonWriter w(out += ",\"rule\":");
-      w.value(seen.sentence);
+    case OccurrenceKind::assertion_failed:
+      JsonWriter(out += ",\"rule\":").value(seen.sentence);
       return;
-    }
+    case OccurrenceKind::logged:
+      JsonWriter(out += ",\"line\":").value(seen.sentence);
+      return;
     case OccurrenceKind::crashed:
       append(out, ",\"lost\":", seen.records);
       if (seen.is_kill) out += ",\"killed\":true";
@@ -138,11 +139,9 @@ void append_trace_details(std::string& out, const Occurrence& seen, const World&
     case OccurrenceKind::imposed:
     case OccurrenceKind::lifted:
       return append_condition(out, seen, world);
-    case OccurrenceKind::clock_set: {
-      JsonWriter w(out += ",\"step\":");
-      w.value(seen.step.ns);
+    case OccurrenceKind::clock_set:
+      JsonWriter(out += ",\"step\":").value(seen.step.ns);
       return;
-    }
     case OccurrenceKind::damaged:
       JsonWriter(out += ",\"how\":").value(seen.sentence);
       append(out, ",\"record\":", seen.records);

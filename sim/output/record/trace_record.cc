@@ -57,6 +57,8 @@ std::string occurrence_text(const Occurrence& seen, const World& world, const Na
       return "TCP retransmitted to " + names.of(seen.peer);
     case OccurrenceKind::fired:
       return "timer \"" + std::string(world.process(seen.node).timer_name(seen.timer)) + "\" fired";
+    case OccurrenceKind::logged:
+      return formatted("logged: {}", seen.sentence);
     case OccurrenceKind::stated:
       return names.words(*seen.fact);
     case OccurrenceKind::persisted:
@@ -107,6 +109,7 @@ TraceRecord TraceRecord::of(const Occurrence& seen, const World& world, JsonWrit
   record.reason = seen.reason;
   record.records = seen.records;
   record.is_kill = seen.is_kill;
+  record.is_notable = seen.is_notable;
   if (seen.delivery != nullptr) record.arrivals = seen.delivery->arrivals;
   if (seen.fact != nullptr) {
     record.fact = *seen.fact;

@@ -460,6 +460,8 @@ class StoryDraft {
         return deed(logged);
       case OccurrenceKind::crashed:
         return logged.is_kill ? "was killed" : "crashed (power loss)";
+      case OccurrenceKind::logged:
+        return "logged: " + logged.name;
       case OccurrenceKind::paused:
         return "was frozen";
       case OccurrenceKind::damaged:

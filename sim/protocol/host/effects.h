@@ -43,6 +43,12 @@ struct TimerChange {
   std::uint64_t key = 0;
 };
 
+// A line of a real server's own log.
+struct LogLine {
+  std::string text;
+  bool is_notable = false;  // the scenario has a pattern for it
+};
+
 // The effects of one step. Timers act at once, and messages that are sent ahead leave at once.
 // Facts and messages, in this order, leave when the records of this and all earlier steps of the
 // node are durable.
@@ -72,6 +78,9 @@ struct Effects {
   // Ends the sentence, but does not identify the failure. Must last until the node's next step.
   std::string_view evidence;
   bool wrong_setting = false;  // the scenario broke the rule, and not the algorithm
+  // Observers see these lines at once, and the world then resets the pointer. They are not part of
+  // the fingerprint.
+  const std::vector<LogLine>* log = nullptr;
 
   // Swaps what a step has yet to write and release, once its timers are set and its goals counted.
   void swap_pending(Effects& other) {

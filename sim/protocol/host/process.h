@@ -87,6 +87,9 @@ class Process {
   // Reseeds the process's own random streams. Clients have some; algorithms do not.
   virtual void reseed(std::uint64_t /*seed*/) {}
 
+  // A pause has ended. The events that have waited follow, all at this instant.
+  virtual void thaw() {}
+
   // Crashes: everything volatile is forgotten, and of the journal only the first `durable` records
   // are left.
   virtual void crash(std::uint64_t durable) = 0;

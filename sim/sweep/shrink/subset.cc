@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/scenario/programs.h"
+
 namespace ballast {
 namespace {
 
@@ -53,7 +55,8 @@ std::optional<Scenario> with_nodes(const Scenario& scenario, const std::vector<b
     group.count = 0;
     for (std::uint32_t i = 0; i < before; ++i) group.count += kept[place++];
     if (group.count == 0) return std::nullopt;
-    if (group.count != before && !std::holds_alternative<FullMesh>(s.network.topology)) {
+    if (group.count != before && (!std::holds_alternative<FullMesh>(s.network.topology) ||
+                                  !programs().may_shrink(scenario, group))) {
       return std::nullopt;
     }
   }

@@ -172,7 +172,7 @@ class Mutation {
       widen(*fault);
     } else if ((kind == 4 || kind == 5) && operation != nullptr) {
       operation->at = std::max(operation->at + by, Time{});
-      if (one_in(2) && s_.dialect() == nullptr) operation->server = any_server();
+      if (one_in(2) && !s_.has_pinned_clients()) operation->server = any_server();
     } else if (kind == 6 && message != nullptr) {
       std::optional<Duration>& time = message->copy ? message->copy : message->delay;
       if (time && length < *time) *time -= length;

@@ -33,9 +33,10 @@ class OperationRecorder final : public SendRecorder {
   explicit OperationRecorder(const Scenario& scenario)
       : servers_(scenario.server_count()),
         dialect_(scenario.dialect()),
-        keeps_servers_(dialect_ == nullptr &&
-                       (scenario.workload->final_reads || scenario.workload->spread_reads ||
-                        scenario.workload->sticky || scenario.workload->read_back)) {}
+        keeps_servers_(!scenario.has_pinned_clients() &&
+                       (dialect_ != nullptr || scenario.workload->final_reads ||
+                        scenario.workload->spread_reads || scenario.workload->sticky ||
+                        scenario.workload->read_back)) {}
   void see(const Occurrence& seen, const World& world) override {
     if (seen.node.value <= servers_) return;
     const auto message = client_message(dialect_, seen, world);
@@ -44,7 +45,7 @@ class OperationRecorder final : public SendRecorder {
     if (!known_.insert(request.id).second) return;
     operations.push_back(ScriptedOperation::of(world.local_time(seen.node),
                                                seen.node.value - servers_, request.command));
-    if (keeps_servers_) operations.back().server = seen.peer;
+    if (keeps_servers_) operations.back().server = message->server ? message->server : seen.peer;
   }
   std::vector<ScriptedOperation> operations;
 

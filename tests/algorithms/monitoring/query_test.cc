@@ -6,7 +6,7 @@
 #include <sstream>
 
 #include "algorithms/monitoring/monitor.h"
-#include "algorithms/monitoring/pattern.h"
+#include "sim/base/pattern.h"
 
 namespace ballast::monitoring {
 namespace {

@@ -6,54 +6,24 @@
 #include "sim/extensions/programs/child.h"
 #include "sim/extensions/programs/maelstrom/body.h"
 #include "sim/extensions/programs/maelstrom/services.h"
+#include "sim/protocol/host/wrapper.h"
 
 namespace ballast::maelstrom {
 namespace {
 
 using external::Item;
 
-// Passes everything on to a process without a journal.
-class Wrapper : public Process {
+// The part that the two ends share. Maelstrom reports no failed connections and no failed writes.
+class Wrapper : public ProcessWrapper {
  public:
-  explicit Wrapper(std::unique_ptr<Process> inner) : inner_(std::move(inner)) {}
+  using ProcessWrapper::ProcessWrapper;
 
   void attach(Pools& pools) override {
     item_type_ = pools.index_of<Item>();
     inner_->attach(pools);
   }
-  void start(StepContext& context) override { inner_->start(context); }
-  void fire(std::uint32_t timer, StepContext& context) override { inner_->fire(timer, context); }
-  void crash(std::uint64_t durable) override { inner_->crash(durable); }
-  std::string lose_power(Time monotonic, Stream& draws) override {
-    return inner_->lose_power(monotonic, draws);
-  }
-  void reseed(std::uint64_t seed) override { inner_->reseed(seed); }
-  std::string_view algorithm() const override { return inner_->algorithm(); }
-  std::uint32_t timer_count() const override { return inner_->timer_count(); }
-  std::string_view timer_name(std::uint32_t timer) const override {
-    return inner_->timer_name(timer);
-  }
-  std::uint64_t state_digest() const override { return inner_->state_digest(); }
-  void write_state(JsonWriter& w) const override { inner_->write_state(w); }
-  std::uint64_t journal_size() const override { return inner_->journal_size(); }
-  std::uint64_t journal_bytes() const override { return inner_->journal_bytes(); }
-  bool mutate_record(std::uint64_t index, Stream& draws) override {
-    return inner_->mutate_record(index, draws);
-  }
-  void overwrite_record(std::uint64_t onto, std::uint64_t from) override {
-    inner_->overwrite_record(onto, from);
-  }
-  std::string_view record_name(std::uint64_t index) const override {
-    return inner_->record_name(index);
-  }
-  void write_record(std::uint64_t index, JsonWriter& w) const override {
-    inner_->write_record(index, w);
-  }
-  std::optional<std::uint32_t> stall_thread(ThreadStall stall) override {
-    return inner_->stall_thread(stall);
-  }
-  std::uint64_t bytes_exchanged() const override { return inner_->bytes_exchanged(); }
-  bool log_waits(NodeId self) const override { return inner_->log_waits(self); }
+  bool handles_connection_errors() const override { return false; }
+  bool handles_write_errors() const override { return false; }
 
  protected:
   Pool<Item>& items(const StepContext& context) const {
@@ -64,7 +34,6 @@ class Wrapper : public Process {
     return requests_.insert(draw(items(context).digest(payload.slot), from.value)).second;
   }
 
-  ClonePtr<Process> inner_;
   std::uint32_t item_type_ = 0;
 
  private:

@@ -1,10 +1,10 @@
-#include "algorithms/monitoring/pattern.h"
+#include "sim/base/pattern.h"
 
 #include <algorithm>
 #include <charconv>
 #include <utility>
 
-namespace ballast::monitoring {
+namespace ballast {
 
 namespace {
 
@@ -217,7 +217,7 @@ std::shared_ptr<const Pattern> Pattern::compile(std::string_view source) {
   return compiler.valid ? std::make_shared<const Pattern>(std::move(compiler.pattern)) : nullptr;
 }
 
-std::optional<Pattern::Captures> Pattern::captures(std::string_view text) const {
+std::optional<Pattern::Captures> Pattern::captures(std::string_view text, bool is_whole) const {
   // A choice that remains, or a capture to restore on the way back.
   struct Task {
     int index;  // of an instruction, or of a capture
@@ -226,7 +226,10 @@ std::optional<Pattern::Captures> Pattern::captures(std::string_view text) const 
   };
   Captures found(2 * group_names_.size(), 0);
   std::vector<bool> tried(code_.size() * (text.size() + 1));
-  for (std::vector<Task> tasks{{0, 0}}; !tasks.empty();) {
+  std::vector<Task> tasks;
+  for (std::size_t start = is_whole ? 1 : text.size() + 1; start-- > 0;)
+    tasks.push_back({0, start});
+  while (!tasks.empty()) {
     const auto [next, at, restores] = tasks.back();
     tasks.pop_back();
     const auto index = static_cast<std::size_t>(next);
@@ -234,7 +237,7 @@ std::optional<Pattern::Captures> Pattern::captures(std::string_view text) const 
       found[index] = at;
       continue;
     }
-    if (index == code_.size() && at == text.size()) return found;
+    if (index == code_.size() && (at == text.size() || !is_whole)) return found;
     if (index == code_.size() || tried[at * code_.size() + index]) continue;
     tried[at * code_.size() + index] = true;
     const Instruction& step = code_[index];
@@ -253,6 +256,15 @@ std::optional<Pattern::Captures> Pattern::captures(std::string_view text) const 
     }
   }
   return std::nullopt;
+}
+
+std::optional<std::vector<std::string_view>> Pattern::search(std::string_view text) const {
+  const std::optional<Captures> found = captures(text, false);
+  if (!found) return std::nullopt;
+  std::vector<std::string_view> groups;
+  for (std::size_t i = 0; i < found->size(); i += 2)
+    groups.push_back(text.substr((*found)[i], (*found)[i + 1] - (*found)[i]));
+  return groups;
 }
 
 std::optional<std::string> Pattern::replace(std::string_view text,
@@ -279,4 +291,4 @@ std::optional<std::string> Pattern::replace(std::string_view text,
   return out;
 }
 
-}  // namespace ballast::monitoring
+}  // namespace ballast

@@ -1,4 +1,4 @@
-// The regular expressions of queries: a subset of RE2 that works on bytes.
+// Regular expressions: a subset of RE2 that works on bytes.
 #pragma once
 
 #include <bitset>
@@ -9,10 +9,10 @@
 #include <string_view>
 #include <vector>
 
-namespace ballast::monitoring {
+namespace ballast {
 
-// A pattern always matches a whole text. Matching backtracks, but tries each instruction at each
-// position once, so it takes linear time (Cox, "Regular Expression Matching in the Wild", 2010).
+// Matching backtracks, but tries each instruction at each position once, so it takes linear time
+// (Cox, "Regular Expression Matching in the Wild", 2010).
 class Pattern {
  public:
   // Null unless the pattern uses only literals, `.`, classes, `\d`, `\w`, `\s` and their opposites,
@@ -20,6 +20,12 @@ class Pattern {
   // `(?i:...)`, and `(?i)` at its start.
   static std::shared_ptr<const Pattern> compile(std::string_view source);
 
+  // Finds the leftmost match within the text, and returns its groups. Group 0 is the match itself.
+  std::optional<std::vector<std::string_view>> search(std::string_view text) const;
+  // By group; empty for a group without a name.
+  const std::vector<std::string>& group_names() const { return group_names_; }
+
+  // The other functions match the whole text.
   bool matches(std::string_view text) const { return captures(text).has_value(); }
   // Returns the replacement with the groups of the match in place of $1, ${1} or $name, as Go's
   // Regexp.Expand does. Nothing if the text does not match.
@@ -37,10 +43,10 @@ class Pattern {
   using Code = std::vector<Instruction>;
   using Captures = std::vector<std::size_t>;  // the start and the end of each group
 
-  std::optional<Captures> captures(std::string_view text) const;
+  std::optional<Captures> captures(std::string_view text, bool is_whole = true) const;
 
   Code code_;
   std::vector<std::string> group_names_ = {""};  // group 0 is the whole text
 };
 
-}  // namespace ballast::monitoring
+}  // namespace ballast

@@ -1,0 +1,85 @@
+// A Process that passes every call on to another. A subclass overrides the calls that it changes.
+#pragma once
+
+#include <utility>
+
+#include "sim/base/clone_ptr.h"
+#include "sim/protocol/host/process.h"
+
+namespace ballast {
+
+class ProcessWrapper : public Process {
+ public:
+  explicit ProcessWrapper(std::unique_ptr<Process> inner) : inner_(std::move(inner)) {}
+
+  void attach(Pools& pools) override { inner_->attach(pools); }
+  void start(StepContext& context) override { inner_->start(context); }
+  void deliver(NodeId from, PayloadRef payload, StepContext& context) override {
+    inner_->deliver(from, payload, context);
+  }
+  void fire(std::uint32_t timer, StepContext& context) override { inner_->fire(timer, context); }
+  bool handles_write_errors() const override { return inner_->handles_write_errors(); }
+  void write_failed(std::uint64_t records, StepContext& context) override {
+    inner_->write_failed(records, context);
+  }
+  bool handles_connection_errors() const override { return inner_->handles_connection_errors(); }
+  bool is_overloaded(std::uint64_t queued) const override { return inner_->is_overloaded(queued); }
+  void refuse(PayloadRef request, StepContext& context) override {
+    inner_->refuse(request, context);
+  }
+  bool awaits_value(const RequestId& request) const override {
+    return inner_->awaits_value(request);
+  }
+  std::optional<ReportedState> account() const override { return inner_->account(); }
+  bool holds(const ReportedState& stated) const override { return inner_->holds(stated); }
+  void reseed(std::uint64_t seed) override { inner_->reseed(seed); }
+  void thaw() override { inner_->thaw(); }
+  void crash(std::uint64_t durable) override { inner_->crash(durable); }
+  std::string lose_power(Time monotonic, Stream& draws) override {
+    return inner_->lose_power(monotonic, draws);
+  }
+  std::uint64_t journal_size() const override { return inner_->journal_size(); }
+  void drop_before(std::uint64_t record) override { inner_->drop_before(record); }
+  std::uint64_t first_record() const override { return inner_->first_record(); }
+  std::uint64_t journal_bytes() const override { return inner_->journal_bytes(); }
+  std::uint64_t bytes_held() const override { return inner_->bytes_held(); }
+  bool mutate_record(std::uint64_t index, Stream& draws) override {
+    return inner_->mutate_record(index, draws);
+  }
+  void overwrite_record(std::uint64_t onto, std::uint64_t from) override {
+    inner_->overwrite_record(onto, from);
+  }
+  bool remembers() const override { return inner_->remembers(); }
+  void set_load(const Load& load) override { inner_->set_load(load); }
+  std::optional<std::uint32_t> stall_thread(ThreadStall stall) override {
+    return inner_->stall_thread(stall);
+  }
+  std::uint64_t bytes_exchanged() const override { return inner_->bytes_exchanged(); }
+  bool log_waits(NodeId self) const override { return inner_->log_waits(self); }
+  void see_flush(Duration took) override { inner_->see_flush(took); }
+  std::string_view algorithm() const override { return inner_->algorithm(); }
+  std::uint32_t timer_count() const override { return inner_->timer_count(); }
+  std::string_view timer_name(std::uint32_t timer) const override {
+    return inner_->timer_name(timer);
+  }
+  std::uint64_t state_digest() const override { return inner_->state_digest(); }
+  void write_state(JsonWriter& w) const override { inner_->write_state(w); }
+  Standing standing(std::string_view term_field) const override {
+    return inner_->standing(term_field);
+  }
+  std::vector<NodeMetric> metrics(std::span<const NodeId> members) const override {
+    return inner_->metrics(members);
+  }
+  void add_state_to(NormalisedState& shape) const override { inner_->add_state_to(shape); }
+  std::string_view record_name(std::uint64_t index) const override {
+    return inner_->record_name(index);
+  }
+  void write_record(std::uint64_t index, JsonWriter& w) const override {
+    inner_->write_record(index, w);
+  }
+
+ protected:
+  ClonePtr<Process> inner_;
+};
+
+}  // namespace ballast
