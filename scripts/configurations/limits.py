@@ -19,7 +19,9 @@ EXCLUDED = {
         "check", "expect", "pager.expect"],
     "runs a program, which is not known to be correct": [
         "nodes.program", "nodes.directory", "nodes.protocol", "nodes.timeout",
-        "nodes.check_determinism", "nodes.environment", "nodes.threads"],
+        "nodes.check_determinism", "nodes.environment", "nodes.threads", "nodes.server",
+        *(f"nodes.{key}" for key in """files hosts ready roles facts highlight client patience
+          consistency vary restart handles_write_errors file_system""".split())],
     "needs a command, which a detector beside an algorithm does not get": [
         "failure_detector.swim.spares"],
     "belongs to the file or to this script": [

@@ -43,6 +43,8 @@ ALLOWED = {
         "the executables of commands, as above",
     ("file", "sim/extensions/programs/host/place.cc"): "reads the symbols of a program that spins",
     ("dependencies", "sim/extensions/programs/host/place.cc"): "<elf.h>, for those symbols",
+    ("dependencies", "sim/extensions/programs/host/socket_table.cc"): "the constants of sockets",
+    ("file", "sim/extensions/programs/servers/site.cc"): "normalises the text of a path",
     ("file", "sim/extensions/programs/groups.cc"): "finds the directory of a program",
     ("thread", "sim/base/blob.cc"): "the names of messages, which all runs share",
     ("mutable static", "sim/base/blob.cc"): "the names of messages, as above",

@@ -15,6 +15,7 @@ ALLOWED = {
     "extensions_programs": r"getenv|clock_gettime|std::(chrono|locale)::.*",
     "extensions_programs_host": r"getenv|std::locale::.*",
     "extensions_programs_maelstrom": r"std::locale::.*",
+    "extensions_programs_servers": r"std::locale::.*",
     "output_files": r"gmtime_r|std::(chrono|locale)::.*",  # the manifest
     "replay": r"std::locale::.*",  # the files that a replay compares
     "run": r"std::thread::.*",  # the watchdog

@@ -227,8 +227,12 @@ std::optional<Pattern::Captures> Pattern::captures(std::string_view text, bool i
   Captures found(2 * group_names_.size(), 0);
   std::vector<bool> tried(code_.size() * (text.size() + 1));
   std::vector<Task> tasks;
-  for (std::size_t start = is_whole ? 1 : text.size() + 1; start-- > 0;)
-    tasks.push_back({0, start});
+  for (std::size_t start = is_whole ? 1 : text.size() + 1; start-- > 0;) {
+    const Instruction& first = code_[1];  // the one before it saves the start
+    if (first.kind != Instruction::byte ||
+        (start < text.size() && first.bytes[static_cast<unsigned char>(text[start])]))
+      tasks.push_back({0, start});
+  }
   while (!tasks.empty()) {
     const auto [next, at, restores] = tasks.back();
     tasks.pop_back();

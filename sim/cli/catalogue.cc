@@ -210,6 +210,10 @@ Description describe_setting(const std::string& path) {
       throw UsageError{formatted("the members of {} depend on the {}; see {}{}", field->name,
                                  field->chosen_by, own_command("describe"), field->chosen_by)};
     }
+    // A group may have the name of a key, as in nodes.server.count.
+    if (is_element && !in_element && found != nullptr &&
+        found->type.kind == type_info<std::string>().kind && !path.ends_with(word))
+      found = nullptr;
     const std::string meant = did_you_mean(word, names);
     const bool is_typo = !meant.empty() && path.ends_with(word);
     if (found == nullptr && (in_element || !is_element || is_typo)) {

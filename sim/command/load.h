@@ -58,6 +58,10 @@ class ScenarioLoader {
   virtual ~ScenarioLoader() = default;
   // Like require_scenario().
   virtual Scenario load(ScenarioOptions options, std::vector<std::string>* varied_paths);
+  // Whether the user wants to see the real product beside each model, and the scenario that runs
+  // it.
+  virtual bool has_real() const { return false; }
+  virtual Scenario load_real(const ScenarioOptions& options) { return load(options, nullptr); }
   // For a command that chooses the arrivals itself: removes those that the loader has added.
   virtual void drop_arrivals(Scenario&) const {}
 };

@@ -189,6 +189,10 @@ std::uint64_t RequestCounts::unserved() const {
 
 std::string why_load_is_fixed(const Scenario& scenario) {
   if (!scenario.workload) return "the scenario has no workload; add \"workload\": {}";
+  if (scenario.has_real_servers())
+    return "a real server computes in no simulated time, so its capacity would be false. Measure "
+           "that "
+           "on real machines; `compare` shows what its settings do under faults";
   const Workload& workload = *scenario.workload;
   if (workload.script) return "workload.script fixes every request; remove it";
   if (std::holds_alternative<Replay>(workload.arrivals) || workload.jobs.recorded_count() > 0) {

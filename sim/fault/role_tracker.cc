@@ -51,7 +51,7 @@ void RoleTracker::hear(const StatedFact& heard) {
     state.leading = elected->term;
     state.campaigning = {};
   } else if (const auto* down = heard.fact->get_if<SteppedDown>()) {
-    if (down->term == state.leading) state.leading = {};
+    if (down->term >= state.leading) state.leading = {};
     state.campaigning = {};
   } else if (const auto* campaigned = heard.fact->get_if<Campaigned>()) {
     state.campaigning = campaigned->term;
@@ -96,6 +96,9 @@ void RoleTracker::infer_leader(const World& world) {
     highest = rank;
     best = member;
   }
+  // Nodes that show their roles have no leader during a failover.
+  shows_leader_ = shows_leader_ || highest.first;
+  if (shows_leader_ && !highest.first) best = {};
   changes_ += std::exchange(inferred_, best) != best;
 }
 

@@ -77,6 +77,7 @@ class RoleTracker {
   std::vector<State> states_;  // by node
   std::vector<NodeId> members_;
   bool states_roles_ = false;
+  bool shows_leader_ = false;  // in the role of its state, at some time
   bool has_answered_ = false;
   std::uint64_t messages_ = 0;  // since the traffic was last halved
   NodeId inferred_;

@@ -388,19 +388,31 @@ void Tcp::receive(Host& host, Connection& connection, const Packet& packet) {
   // A stream's packet may be a mere window update, which must not cut off the data before a close.
   if (connection.port != 0 && receiver.state == State::closed && !receiver.waiting.empty())
     return lose(host, connection, sender, packet.sequence);
+  // Both ends have closed at the same time, which is no error.
+  if (sender.last && receiver.last && sender.state != State::open &&
+      receiver.state != State::open && packet.sequence == sender.next &&
+      sender.next + 1 == sender.end()) {
+    sender[packet.sequence].has_arrived = true;
+    deliver(host, sender);
+    return leave(sender, State::gone);
+  }
   if (receiver.state != State::open) {
     leave(receiver, State::gone);
     signal(host, receiver, Kind::reset);
     return lose(host, connection, sender, packet.sequence);
+  }
+  // A burst of handshakes may have filled the backlog meanwhile.
+  const bool opens = connection.port != 0 && packet.sequence == 0 && sender.next == 0 &&
+                     &sender == connection.flows.data();
+  if (std::uint32_t* room = opens ? room_for(connection) : nullptr) {
+    if (*room == 0) return lose(host, connection, sender, 0);
+    --*room;
   }
   // Data carries an acknowledgement too.
   if (receiver.waiting.empty() && !receiver.is_held) receiver.stop_timer();
   const std::optional<Time> acknowledged = host.carry(receiver.path, nullptr).arrives;
   if (packet.sequence >= sender.next && packet.sequence < sender.end()) {
     Segment& segment = sender[packet.sequence];
-    if (connection.port != 0 && packet.sequence == 0 && &sender == connection.flows.data()) {
-      if (std::uint32_t* room = room_for(connection); room != nullptr && *room > 0) --*room;
-    }
     segment.has_arrived = true;
     if (acknowledged) {
       sender.heard = host.now();

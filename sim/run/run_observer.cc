@@ -76,11 +76,11 @@ RunObserver::RunObserver(const Scenario& scenario, const RunOptions& options,
 OccurrenceMask RunObserver::wants() const {
   sees_messages_ = leadership_.awaits();
   for_injector_ = injector_.occurrences();
-  const OccurrenceMask own = mask_of(OccurrenceKind::stated) | mask_of(OccurrenceKind::crashed) |
-                             mask_of(OccurrenceKind::booted) |
-                             mask_of(OccurrenceKind::assertion_failed) | wanted_by(checks_) |
-                             for_injector_ | (watches_links_ ? changing : 0) |
-                             (sees_messages_ ? mask_of(OccurrenceKind::received) : 0);
+  const OccurrenceMask own =
+      mask_of(OccurrenceKind::stated) | mask_of(OccurrenceKind::crashed) |
+      mask_of(OccurrenceKind::booted) | mask_of(OccurrenceKind::assertion_failed) |
+      mask_of(OccurrenceKind::logged) | wanted_by(checks_) | for_injector_ |
+      (watches_links_ ? changing : 0) | (sees_messages_ ? mask_of(OccurrenceKind::received) : 0);
   return recorder_ == nullptr ? own : own | recorder_->wants();
 }
 
@@ -100,7 +100,10 @@ OccurrenceMask RunObserver::wants() const {
   note_speaker(seen.node, group);
   if (injector_.facts().contains(kind)) injector_.hear(heard);
   if (seen.fact->is<Invoked>() || seen.fact->is<Returned>()) {
-    if (group == clients_) record(history_.hear(heard, world.last_sender()));
+    // A program on the client's own node does not say which server has answered.
+    if (group == clients_)
+      record(
+          history_.hear(heard, world.last_sender() == seen.node ? NodeId{} : world.last_sender()));
   } else if (seen.fact->is<Elected>() || seen.fact->is<SteppedDown>()) {
     follow_leader(heard, world);
   } else if (const auto* campaigned = seen.fact->get_if<Campaigned>()) {
@@ -170,6 +173,8 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
     if (const auto down = open_downtimes_.take(seen.node)) downtimes_[*down].to = seen.at;
     note_speaker(seen.node, group_of_[seen.node.value]);
     changes_ += voters_[group_of_[seen.node.value]].forget(seen.node);
+  } else if (seen.what == OccurrenceKind::logged) {
+    read_log(seen);
   } else if (seen.what == OccurrenceKind::assertion_failed) {
     // As a C string, the rule becomes the pattern that identifies the failure.
     Sentence sentence(std::string(seen.sentence).c_str());
@@ -258,7 +263,28 @@ std::uint64_t RunObserver::decisions() const {
   return total;
 }
 
+[[gnu::noinline]] void RunObserver::read_log(const Occurrence& line) {
+  constexpr std::string_view from_host = "ballast: ";
+  constexpr std::size_t max_warnings = 3, max_answers = 100;
+  const std::string text(line.sentence);
+  if (text.starts_with(from_host)) {
+    if (warnings_.size() < max_warnings) warnings_.insert(text.substr(from_host.size()));
+  } else if (group_of_[line.node.value] == clients_ &&
+             (error_answers_.size() < max_answers || error_answers_.contains(text))) {
+    ++error_answers_[text];
+  }
+}
+
+void RunObserver::report_logs(RunOutcome& outcome) const {
+  outcome.notes.insert(outcome.notes.end(), warnings_.begin(), warnings_.end());
+  if (error_answers_.empty()) return;
+  const auto usual =
+      std::ranges::max_element(error_answers_, {}, [](const auto& each) { return each.second; });
+  outcome.notes.push_back("the most common error: " + usual->first);
+}
+
 void RunObserver::report(RunOutcome& outcome) const {
+  report_logs(outcome);
   for (const Violation& violation : checks_.violations().all()) {
     if (violation.property == wrong_setting) {
       outcome.reasons.push_back(violation.sentence.text());

@@ -3,6 +3,8 @@
 #pragma once
 
 #include <deque>
+#include <map>
+#include <set>
 #include <vector>
 
 #include "sim/check/checks.h"
@@ -108,6 +110,8 @@ class RunObserver final : public Observer {
   void settle(const StatedFact& snapshot, std::size_t group);
   void record(const HistoryLine& line);
   void crashed(const Occurrence& seen);
+  void read_log(const Occurrence& line);
+  void report_logs(RunOutcome& outcome) const;
 
   Recorder* recorder_;
   bool has_random_faults_;
@@ -116,6 +120,10 @@ class RunObserver final : public Observer {
   // The nodes that have stated facts or booted since the last comparison: usually one or none.
   NodeId last_speaker_;
   std::vector<NodeId> earlier_speakers_;
+
+  // From the logs of a run with real servers: the errors that clients got, and the host's warnings.
+  std::map<std::string, std::uint64_t> error_answers_;
+  std::set<std::string> warnings_;
 
   HistoryRecorder history_;
   std::vector<Downtime> downtimes_;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <sstream>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -194,10 +193,10 @@ class Embedder {
       if (!file.is(Value::Kind::string) || is_comment_key(file.key)) continue;
       const std::string text = text_of(file).value_or("");
       Value lines{Value::Kind::array};
-      std::istringstream stream(text);
       if (utf8(text) != text) problems_.add(file.at, in_quotes(file.text) + " is no text in UTF-8");
-      for (std::string line; std::getline(stream, line);)
-        lines.children.push_back({Value::Kind::string, false, line});
+      for (std::size_t at = 0; at < text.size(); at += lines.children.back().text.size() + 1)
+        lines.children.push_back(
+            {Value::Kind::string, false, text.substr(at, text.find('\n', at) - at)});
       put_in_place(file, std::move(lines));
     }
   }

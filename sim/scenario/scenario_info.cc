@@ -42,8 +42,9 @@ TypeInfo group_info() {
       "group", "Nodes that run the same algorithm.",
       {FieldInfo::optional("count", type_info<std::uint32_t>({1, max_nodes}),
                            "The number of nodes.", "1"),
-       FieldInfo::optional("algorithm", TypeInfo::word(names),
-                           "The algorithm that the nodes run; required without `program`."),
+       FieldInfo::optional(
+           "algorithm", TypeInfo::word(names),
+           "The algorithm that the nodes run; required without `program` or `server`."),
        config,
        FieldInfo::optional("variants", TypeInfo::list_of(variant),
                            "Nodes of the group with options of their own."),

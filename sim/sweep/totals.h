@@ -185,9 +185,10 @@ struct FailureKind {
   std::uint64_t runs = 0;
   std::uint64_t cell = 0;
   Example first;
-  std::string shrunk;                  // the smallest schedule found, in words
-  std::string signature = {};          // of that schedule; see shrunk_signature()
-  std::vector<std::string> same = {};  // the ids of the kinds that have joined this one
+  std::string shrunk;                   // the smallest schedule found, in words
+  std::string signature = {};           // of that schedule; see shrunk_signature()
+  std::vector<std::string> same = {};   // the ids of the kinds that have joined this one
+  std::vector<std::string> story = {};  // of real servers, in short
 
   static constexpr auto fields = Fields{field("id", &FailureKind::id).needed(),
                                         field("property", &FailureKind::property).needed(),
@@ -197,7 +198,8 @@ struct FailureKind {
                                         field("first", &FailureKind::first).needed(),
                                         field("shrunk", &FailureKind::shrunk).needed(),
                                         field("signature", &FailureKind::signature),
-                                        field("same", &FailureKind::same)};
+                                        field("same", &FailureKind::same),
+                                        field("story", &FailureKind::story)};
 };
 
 // The totals of a sweep. Rows must be added in run order; parts may be added in any order.

@@ -4,7 +4,6 @@
 
 #include "sim/run/run.h"
 #include "sim/scenario/cross_validation.h"
-#include "sim/scenario/programs.h"
 #include "sim/scenario/stores.h"
 
 namespace ballast {
@@ -36,7 +35,6 @@ bool works_with_three(Scenario s) {
   if (s.groups.size() > 1 || s.groups[0].count <= 3 || !s.groups[0].variants.empty()) return false;
   if (!network.zones.empty() || !std::holds_alternative<FullMesh>(network.topology)) return false;
   if (!network.links.empty() || !network.messages.empty()) return false;
-  if (!programs().may_shrink(s, s.groups[0])) return false;
   s.groups[0].count = 3;
   s.faults.emplace_back().action = Crash{Selector::of({NodeId{3}})};
   return works(std::move(s));
@@ -64,7 +62,7 @@ Calm measure_calm(Scenario s, const Profile& profile) {
   constexpr std::uint32_t max_nodes = 9;
   Calm calm;
   if (!may_end_early(s) || !s.faults.empty() || s.until || s.workload->final_reads) return calm;
-  const bool is_dense = !profile.dense_share.is_zero(),
+  const bool is_dense = !profile.dense_share.is_zero() && !s.has_real_servers(),
              writes_once = !profile.write_once_share.is_zero();
   if (!is_dense && !writes_once && profile.event_cap_share.is_zero()) return calm;
   s.seed = 1;

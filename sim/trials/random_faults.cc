@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "sim/base/assert.h"
+#include "sim/base/mean.h"
 #include "sim/run/round_trip.h"
 #include "sim/run/run.h"
 #include "sim/scenario/json.h"
@@ -134,13 +135,11 @@ void disable_client_timeout(Scenario& s) {
   if (s.workload->timeout == Workload{}.timeout) s.workload->timeout = longest_wait;
 }
 
-// Ordinary clients leave a server that stops answering writes, and so miss its stale reads. The
-// varied ones may begin at a dead server, so they need the time to try all the others.
-void vary_clients(Scenario& s, Stream& random) {
-  if (!may_end_early(s) || s.has_pinned_clients()) return;
+// Returns whether the clients have the time to try all servers, if they begin at a dead one.
+bool vary_retries(Scenario& s, Stream& random) {
   Workload& workload = *s.workload;
-  if (!asks_until_answered(workload)) return;
-  if (workload.timeout / (2 * s.server_count()) < *workload.retry_after) return;
+  if (!asks_until_answered(workload)) return false;
+  if (workload.timeout / (2 * s.server_count()) < *workload.retry_after) return false;
   if (random.below(2) == 0) workload.sticky = true;
   // Impatient clients find a new leader while the old one still serves. If they never gave up,
   // their retries would make up most of a run.
@@ -151,6 +150,14 @@ void vary_clients(Scenario& s, Stream& random) {
         log_uniform(random, static_cast<std::uint64_t>(soonest.ns),
                     static_cast<std::uint64_t>(workload.retry_after->ns)))};
   }
+  return true;
+}
+
+// Ordinary clients leave a server that stops answering writes, and so miss its stale reads.
+void vary_clients(Scenario& s, Stream& random) {
+  if (!may_end_early(s) || s.has_pinned_clients()) return;
+  Workload& workload = *s.workload;
+  if (!s.has_real_servers() && !vary_retries(s, random)) return;
   if (workload.operations.read == 0) return;
   if (random.below(2) == 0) workload.spread_reads = true;
   if (random.below(3) != 0) workload.read_back = true;
@@ -208,6 +215,11 @@ NemesisContext context_of(const Scenario& s, const NodeGroup& first) {
   return context;
 }
 
+// A real server refuses connections while it starts, and its clients do not retry.
+Duration restart_time(const Scenario& s) {
+  return s.has_real_servers() ? inactivity_timeout_of(s) : Fault::least_gap;
+}
+
 // A follower sends its readers to the leader, so its own data shows only once it leads. The data on
 // its disk shows only after a restart.
 void expose_each_copy(Scenario& s, const Profile& profile, std::size_t store, Stream& random) {
@@ -222,10 +234,10 @@ void expose_each_copy(Scenario& s, const Profile& profile, std::size_t store, St
     fault.action = std::move(action);
   };
   if (nodes.size() == 1 || random.below(4) == 0) {
-    add(Family::crash, reads.at - Fault::least_gap,
+    add(Family::crash, reads.at - restart_time(s),
         Crash{.nodes = Selector::of(nodes), .keep_memory = s.groups[store].algorithm->forgets});
   }
-  for (std::size_t i = 0; i < nodes.size() && nodes.size() > 1; ++i)
+  for (std::size_t i = 0; i < nodes.size() && nodes.size() > 1 && !s.has_real_servers(); ++i)
     add(Family::leadership, reads.turn(i), FireTimer{Selector::of({nodes[i]})});
 }
 
@@ -246,7 +258,7 @@ void write_once(Scenario& s, const Profile& profile, const Calm& calm, Duration 
     if (!workload.write_once) s.check.linearizable->model = ModelOption::list;
   }
   workload.read_back = false;
-  workload.final_reads = {Time{} + s.duration + turn / 4 + Fault::least_gap, turn};
+  workload.final_reads = {Time{} + s.duration + turn / 4 + restart_time(s), turn};
   end_faults(s, 0);
   s.duration = workload.final_reads->turn(target.count) - Time{};
   expose_each_copy(s, profile, *calm.store, random);
@@ -273,6 +285,7 @@ void add_faults(Scenario& s, std::vector<Fault> drawn, Stream& random) {
       std::ranges::any_of(drawn, [](const Fault& fault) { return fault.action.is<Administer>(); });
   for (Fault& fault : drawn) {
     if (fault.action.is<DoubleSubmit>() && s.workload->has_retries_off()) continue;
+    if (fault.action.is<FireTimer>() && s.has_real_servers()) continue;
     if (s.network.uses(Transport::tcp)) adapt_to_tcp(fault, s.network, random);
     if (!destroys_quorum(fault, s, has_operator)) s.faults.push_back(std::move(fault));
   }
@@ -296,6 +309,32 @@ void draw_dense_run(Scenario& s, const Profile& profile, const Calm& calm, Strea
     write_once(s, profile, calm, s.duration / (2 * s.client_count()) + stage.trip * 10, random);
 }
 
+// Real servers need time to start, and the faults wait for them. But first starts have bugs too, so
+// some runs strike earlier, and crash a server during its first syncs.
+std::vector<Fault> wide_faults(const Scenario& s, const Profile& profile) {
+  NemesisContext context = context_of(s, s.groups.front());
+  if (!s.has_real_servers() || !s.workload || s.workload->start >= context.duration)
+    return nemesis(profile, context, s.seed);
+  Stream random(s.seed, Purpose::swarm, 6);
+  const bool is_early = random.below(6) == 0;
+  const Duration ready = is_early ? Duration{} : s.workload->start;
+  context.duration -= ready;
+  std::vector<Fault> faults = nemesis(profile, context, s.seed);
+  for (Fault& fault : faults) fault.at += ready;
+  if (is_early && std::ranges::count(profile.families, Family::crash) > 0) {
+    const auto syncs =
+        static_cast<std::uint64_t>(mean_of(s.disk_of(s.groups.front()).flush).ns) * 24;
+    Fault& crash = faults.emplace_back();
+    crash.at = std::min(Time{static_cast<std::int64_t>(random.below(syncs + 1'000'000))},
+                        Time{} + context.duration);
+    crash.action = Crash{
+        Selector::of({NodeId{static_cast<std::uint32_t>(1 + random.below(context.servers))}})};
+    crash.lasts = context.inactivity_timeout / 10;
+    crash.optional = true;
+  }
+  return faults;
+}
+
 void draw_wide_run(Scenario& s, const Profile& profile, const Calm& calm, Stream& style) {
   const std::uint64_t seed = s.seed;
   const auto whole = static_cast<std::uint64_t>(s.duration.ns);
@@ -313,7 +352,7 @@ void draw_wide_run(Scenario& s, const Profile& profile, const Calm& calm, Stream
   if (profile.vary_clients.happens(clients.next())) vary_clients(s, clients);
   Stream schedule(seed, Purpose::swarm, 1);
   if (profile.asynchronous_share.happens(schedule.next())) add_heavy_tailed_delays(s);
-  add_faults(s, nemesis(profile, context_of(s, s.groups.front()), seed), schedule);
+  add_faults(s, wide_faults(s, profile), schedule);
   // The final reads must fit into their time.
   constexpr std::uint64_t max_requests = 200;
   const Ratio part{static_cast<std::uint64_t>(s.duration.ns), whole};
@@ -370,8 +409,8 @@ Scenario with_random_faults(const Scenario& scenario, const Profile& profile, st
   s.has_random_faults = true;
   const Calm& calm = calm_runs.of(scenario, profile);
   Stream style(seed, Purpose::swarm, 5);
-  const bool is_dense =
-      profile.dense_share.happens(style.next()) && calm.store && !s.check.liveness;
+  const bool is_dense = profile.dense_share.happens(style.next()) && calm.store &&
+                        !s.check.liveness && !s.has_real_servers();
   is_dense ? draw_dense_run(s, profile, calm, style) : draw_wide_run(s, profile, calm, style);
   if (!s.workload && profile.liveness > 0 && s.groups.front().algorithm->operations.empty()) {
     add_quiet_period(s, scenario.faults.size());

@@ -21,7 +21,8 @@ std::optional<Profile> find_profile(std::string_view name);
 // Returns the scenario with this seed and the faults that the nemesis draws from it. Some seeds
 // also vary the network and the algorithms' options. A scenario with clients gets liveness that
 // heals a core, in place of "scheduled", because random faults need not end. Dense runs get
-// none. For many seeds of one scenario, pass the same `calm_runs`.
+// none. Real servers get no dense runs, because nothing can force their elections. For many seeds
+// of one scenario, pass the same `calm_runs`.
 Scenario with_random_faults(const Scenario& scenario, const Profile& profile, std::uint64_t seed,
                             const CalmRuns& calm_runs = {});
 

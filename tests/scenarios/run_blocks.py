@@ -5,7 +5,7 @@ Every ```json block that is a whole scenario is validated and run. Every ```cons
 lines that begin with "$ " are commands, and what follows must be what they print; a line "..."
 stands for any number of lines. A block may name a file after its language. A shipped file, as in
 ```json scenarios/guide/regions.json, must equal the block. Any other file is saved for the commands
-that follow.
+that follow. A page with "<!-- Needs: PROGRAM... -->" is skipped without those programs.
 
 With --update, the pages get what the commands print now. Each "..." stays where it is.
 """
@@ -15,6 +15,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -162,7 +163,15 @@ def main():
     parser.add_argument("pages", type=pathlib.Path, nargs="+", metavar="FILE.md")
     options = parser.parse_args()
     failures, seen = [], 0
+    os.environ["PATH"] += os.pathsep + str(ROOT / "build/tools")
     for page in options.pages:
+        needs = re.search(r"<!-- Needs: (.*) -->", page.read_text("utf-8"))
+        if needs and not all(map(shutil.which, needs[1].split())):
+            print(f"skipped {page}: it needs {needs[1]}; see scripts/setup")
+            if len(options.pages) == 1 and not options.update:
+                return 77
+            seen += 1
+            continue
         with tempfile.TemporaryDirectory() as top:
             reader = Reader(options.ballast.resolve(), pathlib.Path(top), options.installed,
                             options.update)

@@ -93,18 +93,38 @@ void note_reordering(const std::vector<Scenario>& variants, const GridAxis& axis
   }
 }
 
+// Each model is followed by its real product. The question is then not which one wins.
+std::string agreement(const GridAxis& axis, const PairedComparison& compared) {
+  std::vector<std::string> sentences;
+  for (std::size_t model = 0; model < axis.values.size(); model += 2) {
+    std::vector<std::string> names{"failed", "p50", "p99"};
+    std::erase_if(names, [&](const std::string& name) {
+      const std::vector<Estimate>& values = compared.of(name).values;
+      return std::abs(values[model].mean - values[model + 1].mean) <= values[model + 1].mean / 5;
+    });
+    sentences.push_back(formatted("The model of {} {} the real proxy in {}.", axis.values[model],
+                                  names.empty() ? "is within 20 % of" : "is more than 20 % off",
+                                  names.empty() ? "failed, p50 and p99" : enumerated(names)));
+  }
+  return joined(sentences, " ");
+}
+
 // Loads the values of --vary, or the files. `axis` receives their names.
 std::vector<Scenario> load_values(const Arguments& arguments, GridAxis& axis) {
   const std::vector<std::string>& files = arguments.all("FILES");
-  if ((files.size() > 1) == arguments.has("--vary"))
-    throw UsageError{"give either several files, or one file and --vary PATH=A,B,C"};
   const std::unique_ptr<ScenarioLoader> loader = loader_for(arguments, files);
+  const bool has_sides = files.size() > 1 || loader->has_real();
+  if (has_sides == arguments.has("--vary"))
+    throw UsageError{"give either several files, or one file and --vary PATH=A,B,C"};
   std::vector<Scenario> variants;
-  if (files.size() > 1) {
+  if (has_sides) {
     axis.path = "file";
     for (const std::string& file : files) {
       variants.push_back(loader->load(scenario_options(arguments, file), nullptr));
       axis.values.push_back(visible(utf8(file)));
+      if (!loader->has_real()) continue;
+      variants.push_back(loader->load_real(scenario_options(arguments, file)));
+      axis.values.push_back(axis.values.back() + " (real)");
     }
     return variants;
   }
@@ -149,6 +169,9 @@ ExitCode execute_compare(const Arguments& arguments) {
 
   Result result = comparison_result(axis, compared, asked);
   result.title = base.name;
+  if (axis.path == "file" && variants.size() > files.size()) {
+    result.headline = agreement(axis, compared);
+  }
   result.method = formatted("seeds {}, {} intervals{}", seeds.text(), percent_text(confidence),
                             compared.without_warmup ? ", without the warm-up" : "");
   result.data.push_back({"seeds", seeds.text()});

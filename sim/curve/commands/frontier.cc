@@ -8,6 +8,7 @@
 #include "sim/command/metric_options.h"
 #include "sim/command/show_result.h"
 #include "sim/curve/commands/commands.h"
+#include "sim/curve/load_point.h"
 #include "sim/measure/metric.h"
 #include "sim/output/files/invocation.h"
 #include "sim/trials/interval.h"
@@ -188,6 +189,9 @@ ExitCode execute_frontier(const Arguments& arguments) {
   const Scenario highest =
       require_scenario(with_varied(options, range->path, range->text(range->high)), &paths);
   range->path = paths.front();
+  if (highest.has_real_servers() &&
+      (range->path.starts_with("workload.arrivals") || range->path == "workload.load"))
+    throw InputError{wrap("ballast: ", why_load_is_fixed(highest), 2)};
   const VariedFile axis(options, *range);
   const std::vector<Requirement> required =
       parse_requirements("--require", arguments.all("--require"), metrics_for(highest));

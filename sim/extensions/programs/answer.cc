@@ -446,9 +446,9 @@ Hello read_hello(std::string_view line) {
   return hello;
 }
 
-void apply_answer(std::string_view line, const AnsweringNode& node) {
-  if (line == "{}") return;
-  const Value answer = parse_answer(line);
+Value apply_answer(std::string_view line, const AnsweringNode& node) {
+  if (line == "{}") return {};
+  Value answer = parse_answer(line);
   Problems problems;
   Reader r(problems, "the answer");
   ObjectReader object(answer, r);
@@ -460,6 +460,9 @@ void apply_answer(std::string_view line, const AnsweringNode& node) {
       r.error({}, "state is no object");
     }
   }
+  for (const char* key : {"sockets", "log", "ended"}) {
+    if (node.has_network) object.take(key);
+  }
   object.finish();
   if (!problems.empty()) reject("the program's answer is wrong", problems, line);
 
@@ -469,6 +472,7 @@ void apply_answer(std::string_view line, const AnsweringNode& node) {
     if (!problems.empty())
       reject("the program asked for a wrong effect", problems, quoted_effect(line, i));
   }
+  return answer;
 }
 
 }  // namespace ballast::external

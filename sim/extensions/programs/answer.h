@@ -24,9 +24,10 @@ struct AnsweringNode {
   Step<StepTypes>& step;
   std::span<const std::string_view> timers;
   std::uint32_t node_count = 0;
-  std::string& state;  // compact JSON
+  std::string& state;        // compact JSON
+  bool has_network = false;  // the host then adds the members "sockets", "log" and "ended"
 };
-// Requests the effects of the answer from the step, and updates the state.
-void apply_answer(std::string_view line, const AnsweringNode& node);
+// Requests the effects of the answer from the step, and updates the state. Returns the answer.
+Value apply_answer(std::string_view line, const AnsweringNode& node);
 
 }  // namespace ballast::external

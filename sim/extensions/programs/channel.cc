@@ -2,6 +2,7 @@
 
 #include "sim/extensions/programs/dialect.h"
 #include "sim/extensions/programs/host/threaded.h"
+#include "sim/extensions/programs/servers/server_channel.h"
 
 namespace ballast::external {
 namespace {
@@ -24,6 +25,7 @@ class DirectChannel final : public Channel {
 
 std::unique_ptr<Channel> open_channel(const Launch& launch) {
   if (const Dialect* dialect = find_dialect(launch.protocol)) return dialect->open(launch);
+  if (!launch.server.empty()) return open_server_channel(launch);
   if (launch.threads) return open_threaded_channel(launch);
   return std::unique_ptr<Channel>(new DirectChannel(launch));
 }

@@ -233,6 +233,16 @@ void Child::kill_group() {
     kill(process, SIGKILL);  // the program may have left the group
     while (waitpid(process, nullptr, 0) < 0 && errno == EINTR) continue;
   }
+  // The forks of a server are children of the simulator too.
+  while (waitpid(-guard_, nullptr, 0) >= 0 || errno == EINTR) continue;
+}
+
+void Child::reap_forks() const {
+  for (siginfo_t ended{};; ended = {}) {
+    waitid(P_PGID, static_cast<id_t>(guard_), &ended, WEXITED | WNOHANG | WNOWAIT);
+    if (ended.si_pid == 0 || ended.si_pid == program_ || ended.si_pid == guard_) return;
+    waitpid(ended.si_pid, nullptr, 0);
+  }
 }
 
 void Child::write_line(std::string_view line) {
@@ -291,14 +301,15 @@ std::string_view Child::read_line() {
   return std::string_view(output_).substr(0, end);
 }
 
-std::string Child::read_until(int done) {
-  std::string output;
+void Child::read_until(int done, std::string& output) {
+  if (++waits_ == 0) reap_forks();
   // On a busy machine, a program that computes gets its time in several rounds.
-  const Duration before = processor_time(program_);
+  std::optional<Duration> before;  // is read only for a slow answer, because that is dear
   Duration used;
   for (Deadline deadline(timeout_); output.size() <= longest_line;) {
     if (deadline.has_passed()) {
-      const Duration earlier = std::exchange(used, processor_time(program_) - before);
+      const Duration earlier =
+          std::exchange(used, processor_time(program_) - before.value_or(Duration{}));
       if (used >= timeout_ || used.ns - earlier.ns < timeout_.ns / 100) break;
       deadline = Deadline(std::max(timeout_ - used, Duration{timeout_.ns / 4}));
     }
@@ -306,7 +317,8 @@ std::string Child::read_until(int done) {
     std::array<pollfd, 3> pipes{
         {{done, POLLIN, 0}, {stdout_.get(), POLLIN, 0}, {stderr_.get(), POLLIN, 0}}};
     const int ready = poll(pipes.data(), pipes.size(), stdout_.get() < 0 ? 1 : 50);
-    if (ready == 1 && pipes[0].revents != 0) return output;
+    if (ready == 1 && pipes[0].revents != 0) return;
+    if (!before) before = processor_time(program_);
     if (pipes[1].revents != 0 && !read_pipe(stdout_.get(), output)) stdout_.reset();
     if (pipes[2].revents != 0) read_log();
     if (ready == 0) throw_if_ended();
@@ -318,7 +330,7 @@ std::string Child::read_until(int done) {
 
 void Child::await_end() try {
   stdin_.reset();
-  read_until(-1);
+  read_until(-1, output_);
 } catch (const ProgramError&) {
   return;  // read_until() reports both the end and the timeout in this way
 }
@@ -334,9 +346,8 @@ void Child::throw_if_ended() const {
                               ? " with exit code " + std::to_string(status.si_status)
                               : std::string(" by a signal (") + strsignal(status.si_status) + ")";
   const std::string words = last_words(taken_log_ + log_);
-  throw ProgramError{
-      "the program ended",
-      how + (words.empty() ? ", and wrote nothing to standard error" : ": " + words)};
+  throw ProgramError{program_ended,
+                     how + (words.empty() ? std::string(without_last_words) : ": " + words)};
 }
 
 }  // namespace ballast::external

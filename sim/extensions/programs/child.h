@@ -20,6 +20,9 @@ struct ProgramError {
   std::string text() const { return std::string(rule) + detail + evidence; }
 };
 
+constexpr std::string_view program_ended = "the program ended";
+constexpr std::string_view without_last_words = ", and wrote nothing to standard error";
+
 // Shortens a program's text, and makes it safe for a sentence.
 std::string excerpt(std::string_view text);
 // Removes the first line from the text, and returns it without its newline.
@@ -39,6 +42,8 @@ struct Launch {
   std::string options = "{}";                 // JSON, for `hello`
   std::vector<std::string> environment = {};  // names of variables, besides usual_environment
   bool threads = false;                       // the host runs a program of Ballast's own protocol
+  std::string server = {};                    // for a real server: the JSON of its ServerSpec
+  std::string expanded = {};  // the command without placeholders, if it may have had some
   friend bool operator==(const Launch&, const Launch&) = default;
 };
 
@@ -94,9 +99,9 @@ class Child {
   // The standard error since the last write_line(); of a long text, the beginning and the end.
   const std::string& log() const { return log_; }
 
-  // For a program whose answers are not single lines: returns its standard output until the
+  // For a program whose answers are not single lines: appends its standard output until the
   // descriptor `done` becomes readable. Throws ProgramError.
-  std::string read_until(int done);
+  void read_until(int done, std::string& output);
   // Ends the input, and waits until the program has ended or its time is over.
   void await_end();
   void add_to_log(std::string_view text) { log_ += text; }
@@ -111,12 +116,14 @@ class Child {
   void flush();
   void read_log();
   void throw_if_ended() const;
+  void reap_forks() const;
   void kill_group();
 
   Duration timeout_;
   Descriptor lifeline_, stdin_, stdin_reader_, stdout_, stderr_;
   int guard_ = 0;  // process ids
   int program_ = 0;
+  std::uint8_t waits_ = 0;  // wraps around
   std::string input_;
   std::size_t written_ = 0;
   std::string output_;

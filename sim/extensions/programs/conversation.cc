@@ -27,7 +27,8 @@ void expect_same(std::string_view event, std::string_view first, std::string_vie
 
 Conversation::Conversation(const Settings& settings)
     : program_(*settings.program),
-      listener_(settings.listener),
+      listener_(program_.server() == nullptr ? settings.listener
+                                             : nullptr),  // a server has its own log
       check_determinism_(settings.check_determinism) {}
 
 // Like an observer, the listener stays with the original.

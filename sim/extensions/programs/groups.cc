@@ -9,7 +9,12 @@
 #include "sim/extensions/programs/conversation.h"
 #include "sim/extensions/programs/dialect.h"
 #include "sim/extensions/programs/host/guest.h"
+#include "sim/extensions/programs/item.h"
+#include "sim/extensions/programs/line.h"
 #include "sim/extensions/programs/program_log.h"
+#include "sim/extensions/programs/servers/ends.h"
+#include "sim/extensions/programs/servers/scenario.h"
+#include "sim/extensions/programs/servers/spec.h"
 #include "sim/run/run.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/programs.h"
@@ -22,7 +27,7 @@ namespace fs = std::filesystem;
 // Two attempts at an answer must end before the watchdog of the command line ends the simulator.
 constexpr Limits answer_timeouts{1'000'000, 25'000'000'000};
 
-bool has_program(const Value& group) { return group.find("program") != nullptr; }
+bool has_program(const Value& group) { return command_of(group) != nullptr; }
 
 // The path from the current directory; empty if there is no such directory.
 std::string path_from_here(const fs::path& directory) {
@@ -69,7 +74,7 @@ std::string relocated(std::string path, const std::string& command, const std::s
 std::string directory_of(const Value& group, const std::string& file) {
   const Value* given = group.find("directory");
   const std::string path = given == nullptr ? "." : given->text;
-  const std::string& command = group.find("program")->text;
+  const std::string& command = command_of(group)->text;
   // A typed program, whose position has no line, runs here and never beside a stranger's file.
   if (path == start_directory && given->at.line == 0) return ".";
   if ((path + "/").starts_with(std::string(start_directory) + "/")) {
@@ -99,19 +104,19 @@ void locate_program(Value& group, const std::string& file, Problems& problems) {
 // Writes the keys that say what is started.
 void write_launch(JsonWriter& w, const external::Launch& launch) {
   const external::Launch usual;
-  w.member("program", launch.command).member("directory", recorded_directory(launch));
+  w.member(launch.server.empty() ? "program" : "server", launch.command)
+      .member("directory", recorded_directory(launch));
   if (!launch.environment.empty()) write_json(w.key("environment"), launch.environment);
   if (launch.protocol != usual.protocol) w.member("protocol", launch.protocol);
-  if (launch.threads) w.member("threads", true);
+  if (launch.threads && launch.server.empty()) w.member("threads", true);
   if (launch.timeout != usual.timeout) write_json(w.key("timeout"), launch.timeout);
+  if (!launch.server.empty()) external::write_body(w, launch.server);
 }
 
 void replace_launch(Value& group, const external::Launch& launch) {
-  std::erase_if(group.children, [](const Value& member) {
-    constexpr std::string_view keys[] = {"program",  "directory", "environment",
-                                         "protocol", "threads",   "timeout"};
-    return std::count(std::begin(keys), std::end(keys), member.key) > 0;
-  });
+  for (const FieldInfo& field : programs().fields()) {
+    if (field.name != "check_determinism") external::take(group, field.name);
+  }
   std::string json;
   JsonWriter w(json);
   write_launch(w.begin_object(), launch);
@@ -139,7 +144,7 @@ const external::Launch* counterpart(const Value& group, const std::string& scena
       std::error_code ignored;
       const std::array match{
           scenario.name == scenario_name, fs::equivalent(launch.directory, directory, ignored),
-          candidate.name == group.key, launch.command == group.find("program")->text};
+          candidate.name == group.key, launch.command == command_of(group)->text};
       if (!match[0] && !(match[1] && match[3]) && !directory.empty()) continue;
       if (best != nullptr && match <= best_match) continue;
       best = &launch;
@@ -167,6 +172,22 @@ void read_environment(const Value& group, ObjectReader& object, external::Launch
             "the name of a variable without its value, such as \"PYTHONPATH\"");
     object.fail();
   }
+}
+
+// Reads the keys that say how Ballast talks to the program. Returns false after an error.
+bool read_manner(const Value& group, ObjectReader& object, external::Launch& launch, Reader& r) {
+  if (group.find("server") != nullptr) {
+    launch.threads = true;
+    launch.server = external::read_server(group, object, r).value_or("");
+    return !launch.server.empty();
+  }
+  object.may_have("threads", launch.threads);
+  const Value* protocol = object.take("protocol");
+  if (protocol == nullptr) return true;
+  const Reader::Level level = r.enter("protocol");
+  launch.protocol = protocol->text;
+  std::size_t index = 0;
+  return read_word(*protocol, index, r, external::protocol_names());
 }
 
 std::vector<external::Settings*> all_settings(Scenario& scenario) {
@@ -216,6 +237,12 @@ class ExternalPrograms final : public Programs {
                     const std::vector<Scenario>& swept) const override;
   bool fit_to_dialect(Scenario& scenario, Position checks, Reader& r) const override;
   std::vector<std::string_view> properties() const override;
+  std::optional<Duration> await_servers(const Scenario& scenario, Reader& r) const override {
+    return external::await_servers(scenario, r);
+  }
+  bool may_shrink(const Scenario& scenario, const NodeGroup& group) const override {
+    return !scenario.has_real_servers() || external::may_shrink_beside_servers(scenario, group);
+  }
   std::unique_ptr<Process> adapt_server(const Scenario& scenario, const NodeGroup& group,
                                         std::unique_ptr<Process> server) const override;
   std::unique_ptr<Process> make_client(const Scenario& scenario,
@@ -237,8 +264,8 @@ std::string ExternalPrograms::adopt(Value& recorded, const std::string& file,
     if (!has_program(*group)) continue;
     const external::Launch* launch = counterpart(*group, name, file, swept);
     if (launch == nullptr) {
-      return "no scenario of this sweep has its program, " +
-             in_quotes(group->find("program")->text) + " in " + visible(directory_of(*group, file));
+      return "no scenario of this sweep has its program, " + in_quotes(command_of(*group)->text) +
+             " in " + visible(directory_of(*group, file));
     }
     replace_launch(*group, *launch);
   }
@@ -247,23 +274,18 @@ std::string ExternalPrograms::adopt(Value& recorded, const std::string& file,
 
 void ExternalPrograms::read(const Value& value, ObjectReader& object, NodeGroup& group,
                             Reader& r) const {
-  const Value& command = *value.find("program");
+  const Value& command = *command_of(value);
   external::Launch launch;
   bool check_determinism = false;
-  object.must_have("program", launch.command);
+  object.must_have(command.key, launch.command);
   object.may_have("directory", launch.directory);
   read_environment(value, object, launch, r);
   object.may_have("timeout", launch.timeout, answer_timeouts);
   object.may_have("check_determinism", check_determinism);
-  object.may_have("threads", launch.threads);
-  if (const Value* protocol = object.take("protocol")) {
-    const Reader::Level level = r.enter("protocol");
-    std::size_t index = 0;
-    if (!read_word(*protocol, index, r, external::protocol_names())) return object.fail();
-    launch.protocol = protocol->text;
-  }
+  if (!read_manner(value, object, launch, r)) return object.fail();
   if (const Value* algorithm = value.find("algorithm")) {
-    r.error(algorithm->key_at, std::string(r.path()) + " has an algorithm and a program; keep one");
+    r.error(algorithm->key_at,
+            std::string(r.path()) + " has an algorithm and a " + command.key + "; keep one");
     return object.fail();
   }
   if (!command.is(Value::Kind::string)) return;
@@ -292,14 +314,24 @@ void ExternalPrograms::read(const Value& value, ObjectReader& object, NodeGroup&
                    .has_answered = program->has_answered(),
                    .is_hosted = program->is_hosted(),
                    .digest = program->digest(),
-                   .dialect = external::find_dialect(launch.protocol),
-                   .decided_line = decided_line(launch)};
+                   .dialect = launch.server.empty() ? external::find_dialect(launch.protocol)
+                                                    : &external::socket_dialect(),
+                   .decided_line = decided_line(launch),
+                   .is_server = !launch.server.empty()};
   group.algorithm = &program->algorithm();
   group.config = group.algorithm->config.defaults;
   external::settings_of(group.config)->check_determinism = check_determinism;
 }
 
 bool ExternalPrograms::fit_to_dialect(Scenario& scenario, Position checks, Reader& r) const {
+  if (scenario.dialect() != nullptr && scenario.workload) {
+    const auto given = std::exchange(scenario.workload->retry_after, {});
+    if (given && given != Workload{}.retry_after)
+      scenario.notes.push_back(
+          formatted("workload.retry_after has no effect: a client of {} sends each request once",
+                    scenario.dialect()->name()));
+  }
+  if (scenario.has_real_servers()) return external::fit_to_servers(scenario, r);
   bool good = true;
   for (const NodeGroup& group : scenario.groups) {
     if (!group.program) continue;
@@ -318,26 +350,24 @@ bool ExternalPrograms::fit_to_dialect(Scenario& scenario, Position checks, Reade
       return r.error(group.at, protocol + "needs clients, as in \"workload\": {\"clients\": " +
                                    std::to_string(group.count) + "}");
     }
-    Workload& workload = *scenario.workload;
-    if (workload.retry_after && workload.retry_after != Workload{}.retry_after) {
-      scenario.notes.push_back("workload.retry_after has no effect: a client of " + name +
-                               " sends each request once");
-    }
-    workload.retry_after.reset();
-    const std::string unjudged = dialect->fit(group.config, workload);
+    const std::string unjudged = dialect->fit(group.config, *scenario.workload);
     if (scenario.check.linearizable && !unjudged.empty()) good = r.error(checks, unjudged);
   }
   return good;
 }
 
-std::unique_ptr<Process> ExternalPrograms::adapt_server(const Scenario& scenario, const NodeGroup&,
+std::unique_ptr<Process> ExternalPrograms::adapt_server(const Scenario& scenario,
+                                                        const NodeGroup& group,
                                                         std::unique_ptr<Process> server) const {
+  if (scenario.has_real_servers())
+    return group.traits().answers_http ? external::with_http(std::move(server)) : std::move(server);
   return external::find_dialect(scenario.dialect()->name())
       ->make_server(std::move(server), scenario.server_count());
 }
 
 std::unique_ptr<Process> ExternalPrograms::make_client(const Scenario& scenario,
                                                        const ClientSettings& settings) const {
+  if (scenario.has_real_servers()) return external::make_client_of_servers(scenario, settings);
   return external::find_dialect(scenario.dialect()->name())
       ->make_client(scenario.groups.front().config, settings);
 }
@@ -350,7 +380,7 @@ void ExternalPrograms::write(JsonWriter& w, const NodeGroup& group) const {
 
 std::vector<FieldInfo> ExternalPrograms::fields() const {
   const external::Launch usual;
-  return {
+  std::vector<FieldInfo> all{
       FieldInfo::optional("program", type_info<std::string>(),
                           "In place of an algorithm: the command that starts a program in any "
                           "language; see scenarios/guide/other-languages.md."),
@@ -373,7 +403,12 @@ std::vector<FieldInfo> ExternalPrograms::fields() const {
                           to_json(usual.timeout)),
       FieldInfo::optional("check_determinism", type_info<bool>(),
                           "Whether a second process of the program must give the same answers.",
-                          "false")};
+                          "false"),
+      FieldInfo::optional("server", type_info<std::string>(),
+                          "In place of an algorithm: the command of an unmodified server, such as "
+                          "etcd, Redis, NATS, HAProxy or nginx; see scenarios/guide/servers.md.")};
+  std::ranges::copy(type_info<external::ServerSpec>().fields, std::back_inserter(all));
+  return all;
 }
 
 std::vector<std::string_view> ExternalPrograms::properties() const {

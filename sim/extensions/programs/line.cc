@@ -6,9 +6,12 @@
 
 #include "sim/base/json_parser.h"
 #include "sim/history/values.h"
+#include "sim/kernel/stream.h"
 
 namespace ballast::external {
 namespace {
+
+constexpr std::size_t max_zeros = 65'536;  // a program can forge a record
 
 class LineParser final : public JsonHandler {
  public:
@@ -152,6 +155,38 @@ Value take(Value& object, std::string_view key) {
 void put(Value& object, std::string_view key, std::string_view json) {
   take(object, key);
   object.children.emplace_back(parsed(json)).key = key;
+}
+
+void write_bytes(JsonWriter& w, std::string_view bytes) {
+  if (is_text(bytes)) {
+    w.member("text", bytes);
+    return;
+  }
+  constexpr std::size_t many = 64;
+  if (const std::size_t zeros = bytes.size() - (bytes.find_last_not_of('\0') + 1);
+      zeros >= many && bytes.size() <= max_zeros) {
+    w.member("zeros", zeros);
+    bytes.remove_suffix(zeros);
+  }
+  constexpr std::string_view digits = "0123456789abcdef";
+  std::string hex(2 * bytes.size() + 2, '"');
+  char* next = &hex[1];
+  for (const char c : bytes) {
+    *next++ = digits[static_cast<unsigned char>(c) / 16];
+    *next++ = digits[static_cast<unsigned char>(c) % 16];
+  }
+  w.key("hex").raw(hex);
+}
+
+std::string bytes_in(const Value& object) {
+  const std::string_view hex = get(object, "hex").text;
+  if (object.find("hex") == nullptr) return get(object, "text").text;
+  const auto digit = [](char c) { return (c & 15) + 9 * (c >> 6); };
+  std::string bytes(hex.size() / 2, '\0');
+  for (std::size_t i = 0; i < bytes.size(); ++i)
+    bytes[i] = static_cast<char>(digit(hex[2 * i]) * 16 + digit(hex[2 * i + 1]));
+  return bytes.append(std::min(static_cast<std::size_t>(number_at(object, "zeros")), max_zeros),
+                      '\0');
 }
 
 std::optional<std::int64_t> integer_of(const Value& v) {

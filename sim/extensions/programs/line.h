@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "sim/base/value.h"
+#include "sim/base/read.h"
 
 namespace ballast::external {
 
@@ -28,5 +28,22 @@ Value take(Value& object, std::string_view key);
 void put(Value& object, std::string_view key, std::string_view json);
 // Nothing unless the value is a whole number that a history can hold.
 std::optional<std::int64_t> integer_of(const Value& v);
+// Both read a member that Ballast itself has written. A missing one gives 0, or the default.
+inline std::int64_t number_at(const Value& object, std::string_view key) {
+  return integer_of(get(object, key)).value_or(0);
+}
+template <class T>
+T member_as(const Value& object, std::string_view key) {
+  T out{};
+  Problems none;
+  Reader r(none, key);
+  if (const Value* member = object.find(key)) read(*member, out, r);
+  return out;
+}
+
+// Bytes are the member "text" of an object if they are plain text, and else the member "hex".
+// "zeros" may count further ones at the end, as in a page of a database.
+void write_bytes(JsonWriter& w, std::string_view bytes);
+std::string bytes_in(const Value& object);
 
 }  // namespace ballast::external

@@ -6,7 +6,9 @@
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/conversation.h"
 #include "sim/extensions/programs/host/file_change.h"
+#include "sim/extensions/programs/host/socket_bridge.h"
 #include "sim/extensions/programs/line.h"
+#include "sim/extensions/programs/servers/site.h"
 
 namespace ballast::external {
 namespace {
@@ -59,8 +61,7 @@ class ProgramNode final : public Process {
         handles_write_errors_(settings.program->hello().handles_write_errors),
         handles_connection_errors_(settings.program->hello().handles_connection_errors),
         is_hosted_(settings.program->is_hosted()),
-        options_(to_json(settings.options)),
-        groups_(settings.groups),
+        settings_(settings),
         conversation_(settings) {}
 
   std::unique_ptr<Process> clone() const override {
@@ -73,12 +74,14 @@ class ProgramNode final : public Process {
     JsonWriter w = begin_event("boot", context);
     w.member("self", context.self.value).key("members").begin_array();
     for (const NodeId member : context.members) w.value(member.value);
-    w.end_array().key("groups").raw(groups_);
+    w.end_array().key("groups").raw(settings_.groups);
     w.member("seed", context.choices->below(std::uint64_t{1} << 53));  // exact in JavaScript
-    write_records(w.key("options").raw(options_).key("journal"), journal_);
+    write_records(w.key("options").raw(to_json(settings_.options)).key("journal"), journal_);
     if (is_hosted_) {
       write_changes(w.key("machine").begin_object().member("uptime", booted_.ns).key("cache"),
                     std::exchange(cache_, {}));
+      if (TemplateUse unused; settings_.site)
+        write_json(w.key("setup"), settings_.site->setup_of(context.self, settings_, unused));
       w.end_object();
       running_as_ = context.self;
     }
@@ -87,7 +90,15 @@ class ProgramNode final : public Process {
 
   void deliver(NodeId from, PayloadRef payload, StepContext& context) override {
     Pools& pools = *context.pools;
-    if (payload.type == message_type_) {
+    if (settings_.site && SocketBridge::takes(pools, payload)) {
+      JsonWriter w = begin_event("socket", context);
+      sockets_.write_event(w, from, payload, context);
+      ask(w, context);
+    } else if (server() != nullptr && (from != context.self || payload.type != message_type_)) {
+      context.effects->broken_rule =
+          "the scenario is wrong: a real server takes only bytes over its sockets";
+      context.effects->wrong_setting = true;
+    } else if (payload.type == message_type_) {
       JsonWriter w = begin_event("message", context);
       write_item(w.member("from", from.value), pools.typed<Item>(message_type_)[payload.slot]);
       ask(w, context);
@@ -114,6 +125,12 @@ class ProgramNode final : public Process {
     ask(begin_event("timer", context).member("timer", timer_name(timer)), context);
   }
 
+  // A client's own program is a sidecar, and leaves the answers to the client.
+  bool owns(PayloadRef payload, Pools&) const override {
+    return payload.type != Pools::answer_type;
+  }
+  void thaw() override { is_thawing_ = settings_.site != nullptr; }
+
   bool handles_connection_errors() const override { return handles_connection_errors_; }
   bool handles_write_errors() const override { return handles_write_errors_; }
   void write_failed(std::uint64_t records, StepContext& context) override {
@@ -137,11 +154,15 @@ class ProgramNode final : public Process {
     while (journal_size() > durable) journal_.pop_back();
     state_ = "{}";
     failed_ = false;
+    is_thawing_ = has_ended_ = false;
+    sockets_ = {};
     conversation_.end();
   }
   std::string lose_power(Time monotonic, Stream& draws) override {
     if (cache_.empty()) return {};
-    const PowerLoss loss = after_power_loss(std::exchange(cache_, {}), monotonic, draws);
+    const PowerLoss loss = after_power_loss(
+        std::exchange(cache_, {}), server() != nullptr ? server()->file_system : FileSystem::posix,
+        monotonic, draws);
     for (const FileChange& change : loss.survivors) journal_.push_back(change.record());
     return loss.undone;
   }
@@ -211,6 +232,8 @@ class ProgramNode final : public Process {
   void add_state_to(NormalisedState& shape) const override { shape.add_word(state_digest()); }
 
  private:
+  const ServerSpec* server() const { return settings_.program->server(); }
+
   // The machine keeps the changes of files that are not durable, whether a sync has begun or not.
   void keep_cache(std::uint64_t durable) try {
     const NodeId self = std::exchange(running_as_, {});
@@ -230,6 +253,8 @@ class ProgramNode final : public Process {
     JsonWriter w(event_);
     w.begin_object().member("event", name).member("now", context.local_now.ns);
     w.member("monotonic", (context.monotonic - booted_).ns);
+    if (std::exchange(is_thawing_, false)) thawed_ = context.monotonic;
+    if (thawed_ == context.monotonic) w.member("thaws", true);
     if (stall_.number != 0) {
       w.key("stall")
           .begin_object()
@@ -241,13 +266,16 @@ class ProgramNode final : public Process {
   }
 
   void ask(JsonWriter& event, StepContext& context) {
-    if (failed_) return;
+    if (has_ended_) context.effects->restart_after = server()->restart;
+    if (failed_ || has_ended_) return;
     event.end_object();
     Step<StepTypes> step(context, message_type_, journal_);
     try {
       if (error_of_crash_) throw ProgramError(*error_of_crash_);
-      apply_answer(conversation_.ask(context.self, event_),
-                   {step, algorithm_.timers, context.node_count, state_});
+      const Value answer = apply_answer(
+          conversation_.ask(context.self, event_),
+          {step, algorithm_.timers, context.node_count, state_, settings_.site != nullptr});
+      if (settings_.site) obey_host(answer, context);
       conversation_.expect_silence();
     } catch (const ProgramError& error) {
       conversation_.abandon();
@@ -260,13 +288,26 @@ class ProgramNode final : public Process {
     }
   }
 
+  void obey_host(const Value& answer, StepContext& context) {
+    for (const Value& order : get(answer, "sockets").children) sockets_.carry_out(order, context);
+    log_.clear();
+    for (const Value& line : get(answer, "log").children)
+      log_.push_back({line.children[0].text, line.children[1].truth});
+    context.effects->log = &log_;
+    const Value* ended = answer.find("ended");
+    if (ended == nullptr) return;
+    if (!server()->restart) throw ProgramError{"the server ended", ended->text};
+    // The last writes leave in this step, and the next one ends the process.
+    has_ended_ = true;
+    context.effects->timers.push_back({timer_count() - 1, false, {}, {}});
+  }
+
   const AlgorithmInfo& algorithm_;
   bool handles_write_errors_;
   bool handles_connection_errors_;
   bool is_hosted_;
   ThreadStall stall_;
-  std::string options_;
-  std::string groups_;
+  Settings settings_;
   Conversation conversation_;
   std::vector<Item> journal_;  // from record number dropped_ on
   std::uint64_t dropped_ = 0;
@@ -277,6 +318,11 @@ class ProgramNode final : public Process {
   Time booted_;  // on the monotonic clock
   std::string state_ = "{}";
   std::string event_;
+  SocketBridge sockets_;
+  std::vector<LogLine> log_;  // of the last step
+  bool has_ended_ = false;
+  bool is_thawing_ = false;
+  std::optional<Time> thawed_;
   // A run ends at a mistake, but an experiment on a copy goes on. The node is then silent.
   bool failed_ = false;
   std::string evidence_;

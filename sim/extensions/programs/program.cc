@@ -9,7 +9,9 @@
 
 #include "sim/base/escape.h"
 #include "sim/extensions/programs/answer.h"
+#include "sim/extensions/programs/host/guest.h"
 #include "sim/extensions/programs/node.h"
+#include "sim/extensions/programs/servers/site.h"
 
 namespace ballast::external {
 namespace {
@@ -65,6 +67,10 @@ bool fold_file(Fingerprint& all, const std::filesystem::path& path) {
   return true;
 }
 
+std::shared_ptr<const ServerSpec> spec_if_server(const Launch& launch) {
+  return launch.server.empty() ? nullptr : std::make_shared<ServerSpec>(server_of(launch));
+}
+
 const Hello& hello_of(const std::any& config) { return settings_of(config)->program->hello(); }
 
 bool read_options(const Value& v, std::any& config, Reader& r) {
@@ -104,6 +110,7 @@ Traits Settings::traits() const {
           .tolerates_disruptive_servers = hello.tolerates_disruptive_servers,
           .non_voters_stand = hello.non_voters_stand,
           .removes_duplicates = hello.removes_duplicates,
+          .uses_tcp = program->server() != nullptr,
           .takes_commands = std::ranges::count(hello.operations, Operation::administer) > 0,
           .term_field = hello.term_field};
 }
@@ -125,7 +132,9 @@ void Settings::vary(Stream& random, Duration /*round_trip*/) {
 Support Settings::support(Operation) const {
   return {.linearizable = program->hello().linearizable,
           .consistency = program->hello().consistency,
-          .advice = "a program lists its \"operations\" in its answer to hello"};
+          .advice = program->server() != nullptr
+                        ? "a server serves the \"operations\" of its \"client\""
+                        : "a program lists its \"operations\" in its answer to hello"};
 }
 
 std::string Settings::connect(const Peers& peers) {
@@ -134,6 +143,9 @@ std::string Settings::connect(const Peers& peers) {
   w.begin_object();
   for (const PeerGroup& group : peers.groups) write_json(w.key(group.name), group.nodes);
   w.end_object();
+  const auto is_server = [](const PeerGroup& group) { return server_in(*group.config) != nullptr; };
+  if (program->launch().threads && std::ranges::any_of(peers.groups, is_server))
+    site = std::make_shared<Site>(peers);
   return {};
 }
 
@@ -141,7 +153,7 @@ std::uint64_t digest_of(const Launch& launch) {
   const std::filesystem::path directory = launch.directory;
   const std::vector<std::string> words = words_of(launch.command);
   Fingerprint all;
-  bool found = false;
+  bool found = !launch.server.empty() && fold_file(all, guest_of(launch).file);
   for (const std::string& word : words) found = fold_file(all, directory / word) || found;
   const char* path = std::getenv("PATH");
   for (std::string_view rest = path == nullptr ? "" : path; !found && !rest.empty();) {
@@ -162,10 +174,12 @@ void merge_options(Value& options, const Value& changes) {
   }
 }
 
-Program::Program(const Launch& launch, Listener* listener) : launch_(launch) {
+Program::Program(const Launch& launch, Listener* listener)
+    : launch_(launch), server_(spec_if_server(launch)) {
   std::unique_ptr<Channel> channel = open_within_limit(launch);
   hello_ = read_hello(greet(*channel, launch, listener));
   channel->probe();
+  if (server_) hello_ = hello_of_server(launch, *server_);
   hello_.summary = visible(hello_.summary);
   timers_.assign(hello_.timers.begin(), hello_.timers.end());
   algorithm_ = algorithm_of(*this, timers_);
@@ -173,11 +187,14 @@ Program::Program(const Launch& launch, Listener* listener) : launch_(launch) {
   give_back(std::move(channel));
 }
 
-Program::Program(const Launch& launch) : launch_(launch), has_answered_(false) {
+Program::Program(const Launch& launch)
+    : launch_(launch), server_(spec_if_server(launch)), has_answered_(false) {
   hello_.name = "program";
   for (std::size_t i = 0; i < enumerators(Operation{}).size(); ++i) {
     hello_.operations.push_back(static_cast<Operation>(i));
   }
+  if (server_ && (!server_->client || server_->client->program.empty()))
+    hello_ = hello_of_server(launch, *server_);
   algorithm_ = algorithm_of(*this, timers_);
 }
 
@@ -231,5 +248,9 @@ void Program::give_back(std::unique_ptr<Channel> channel) const {
 
 const Settings* settings_of(const std::any& config) { return std::any_cast<Settings>(&config); }
 Settings* settings_of(std::any& config) { return std::any_cast<Settings>(&config); }
+
+const ServerSpec* server_in(const std::any& config) {
+  return settings_of(config) == nullptr ? nullptr : settings_of(config)->program->server();
+}
 
 }  // namespace ballast::external

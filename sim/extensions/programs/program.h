@@ -13,6 +13,9 @@
 
 namespace ballast::external {
 
+struct ServerSpec;
+class Site;
+
 constexpr std::uint64_t protocol_version = 1;
 
 // The values that a sweep may give to an option of a program.
@@ -78,6 +81,8 @@ class Program {
   const Launch& launch() const { return launch_; }
   // Whether the program gets virtual time, and may have threads.
   bool is_hosted() const { return launch_.threads || launch_.protocol != Launch{}.protocol; }
+  // Null unless the program is an unmodified server.
+  const ServerSpec* server() const { return server_.get(); }
   const Hello& hello() const { return hello_; }
   // The program as scenarios see it. Its configuration is a Settings.
   const AlgorithmInfo& algorithm() const { return algorithm_; }
@@ -93,6 +98,7 @@ class Program {
   Program(const Launch& launch, Listener* listener);
 
   Launch launch_;
+  std::shared_ptr<const ServerSpec> server_;
   Hello hello_;
   std::vector<std::string_view> timers_;
   AlgorithmInfo algorithm_;
@@ -111,7 +117,8 @@ struct Settings : AlgorithmConfig {
   const Program* program;
   Value options{Value::Kind::object};
   bool check_determinism = false;
-  std::string groups = "{}";  // JSON, for `boot`
+  std::string groups = "{}";         // JSON, for `boot`
+  std::shared_ptr<const Site> site;  // null unless the program has a network
   Listener* listener = nullptr;
 };
 
@@ -121,5 +128,7 @@ void merge_options(Value& options, const Value& changes);
 // Null if the configuration is that of a built-in algorithm.
 const Settings* settings_of(const std::any& config);
 Settings* settings_of(std::any& config);
+// Null unless the configuration is that of an unmodified server.
+const ServerSpec* server_in(const std::any& config);
 
 }  // namespace ballast::external

@@ -83,13 +83,6 @@ void read_outcome(Document& document, Repro& out) {
   out.prefixes = prefixes.value_or(PrefixHashes{});
 }
 
-std::optional<Scenario> read_recorded(Value scenario, const std::string& file, Problems& problems,
-                                      const std::string& program) {
-  replace_program(scenario, program, problems);
-  programs().locate(scenario, file, problems);
-  return problems.empty() ? read_scenario(scenario, problems, file) : std::nullopt;
-}
-
 // Writes a repro.json. `describe` adds the members that tell of the failure.
 template <class Describe>
 std::string record_json(const Scenario& scenario, const RunOutcome& outcome,
@@ -139,6 +132,13 @@ std::string fixed_repro_json(const Repro& failure) {
 std::string fixed_command(const std::string& path, std::string_view corpus) {
   return own_command("replay") + shell_quoted(path) + " --fixed --keep " +
          shell_quoted(std::string(corpus));
+}
+
+std::optional<Scenario> read_recorded(Value scenario, const std::string& file, Problems& problems,
+                                      const std::string& program) {
+  replace_program(scenario, program, problems);
+  programs().locate(scenario, file, problems);
+  return problems.empty() ? read_scenario(scenario, problems, file) : std::nullopt;
 }
 
 std::optional<Repro> read_repro(const NamedText& repro, Problems& problems,

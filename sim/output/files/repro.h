@@ -46,6 +46,9 @@ std::optional<Repro> read_repro(const Value& repro, const std::string& file, Pro
                                 const std::string& program = {});
 std::optional<Repro> read_result(const NamedText& scenario, const NamedText& summary,
                                  Problems& problems, const std::string& program = {});
+// Reads only the scenario of such a file.
+std::optional<Scenario> read_recorded(Value scenario, const std::string& file, Problems& problems,
+                                      const std::string& program);
 
 // The files that define a run and its expected outcome: repro.json, or scenario.resolved.json and
 // summary.json.

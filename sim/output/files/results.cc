@@ -7,6 +7,7 @@
 #include <fstream>
 #include <system_error>
 
+#include "sim/base/pattern.h"
 #include "sim/output/files/invocation.h"
 #include "sim/output/files/repro.h"
 #include "sim/output/files/summary.h"
@@ -95,10 +96,11 @@ std::vector<std::string> names_in(const fs::path& folder) {
 // The first of these names in a folder of results that no run, sweep, shrink or plot wrote; empty
 // if there is none.
 std::string foreign_among(const std::vector<std::string>& names, const fs::path& folder) {
+  static const auto log_of_node = Pattern::compile(R"([nc]\d+\.log)");
   std::error_code error;
   for (const std::string& name : names) {
     const fs::path path = folder / name;
-    const bool known = std::find(known_files.begin(), known_files.end(), name) != known_files.end();
+    const bool known = std::ranges::count(known_files, name) > 0 || log_of_node->matches(name);
     const bool is_folder = fs::symlink_status(path, error).type() == fs::file_type::directory;
     if (!known || is_folder != (name == "failures" || name == "plots")) return name;
     if (!is_folder) continue;

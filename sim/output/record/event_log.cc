@@ -10,6 +10,7 @@ namespace ballast {
 
 EventLog::EventLog(const Scenario& scenario)
     : dialect_(scenario.dialect()),
+      knows_answers_(!scenario.has_real_servers()),
       checks_(scenario.node_groups(), scenario.groups.size(), checks()) {
   checks_.follow_faults();
   const std::vector<Group> groups = scenario.node_groups();
@@ -36,7 +37,7 @@ void EventLog::see(const Occurrence& seen, const World& world) {
       logged.response = message->response;
     }
     if (seen.what == OccurrenceKind::sent) sendings_[seen.message] = logged.number;
-    if (seen.payload.type == Pools::answer_type) {
+    if (seen.payload.type == Pools::answer_type || dialect_ != nullptr) {
       logged.state = seen.state;
     }
   } else {

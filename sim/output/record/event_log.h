@@ -35,6 +35,8 @@ class EventLog final : public Recorder {
 
   // The last state that the node showed, as JSON; empty if it showed none.
   const std::string& state(NodeId node) const { return states_[node.value]; }
+  // Whether the `request` of each answer is set. The bytes of a real server do not show it.
+  bool knows_answers() const { return knows_answers_; }
 
   // In order of occurrence, so event numbers never decrease.
   const std::deque<TraceRecord>& all() const { return entries_; }
@@ -76,6 +78,7 @@ class EventLog final : public Recorder {
   std::vector<std::string> states_;                  // by node
   std::map<NodeId, std::uint64_t> last_steps_;       // positions in the log
   const ClientDialect* dialect_;
+  bool knows_answers_;
   Checks checks_;
   std::vector<std::size_t> group_of_;  // by node
   std::vector<Violation> first_violations_;

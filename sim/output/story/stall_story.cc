@@ -48,7 +48,9 @@ class StallStoryBuilder {
     if (!stall_.damaged.empty()) {
       say({"A damaged journal, which cannot be repaired, keeps {} from starting", stall_.damaged});
     }
-    if (const TraceRecord* invoked = oldest_unanswered()) tell_request(*invoked);
+    if (const TraceRecord* invoked = oldest_unanswered();
+        invoked != nullptr && log_.knows_answers())
+      tell_request(*invoked);
     tell_dropped_messages();
     if (outages.empty()) say("All nodes are up and connected");
     for (std::size_t i = 0; i < std::min(outages.size(), max_outages); ++i) say(outages[i]);

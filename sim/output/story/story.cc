@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "sim/base/escape.h"
 #include "sim/base/sort.h"
 #include "sim/check/checks.h"
 #include "sim/output/story/stall_story.h"
@@ -19,6 +20,7 @@ namespace {
 
 constexpr int max_hops = 3;
 constexpr std::size_t max_losses = 4;
+constexpr std::ptrdiff_t max_quotes = 5;
 constexpr std::size_t max_before = 3;
 constexpr std::size_t max_states = 9;
 constexpr std::size_t max_faults = 10;
@@ -38,6 +40,13 @@ Property property_of(const Scenario& scenario, std::string_view name) {
   }
   if (const RunCheckInfo* info = find_run_check(name)) return {info->summary, ""};
   return {"The algorithm's own assertions hold.", "ensure() in its code"};
+}
+
+std::string quote(const std::string& log_line) {
+  constexpr std::size_t longest = 110;
+  return log_line.size() <= longest
+             ? log_line
+             : utf8(log_line.substr(0, std::min(log_line.rfind(' ', longest), longest))) + " ...";
 }
 
 StoryLine line_at(const TraceRecord& logged, std::string text) {
@@ -87,9 +96,14 @@ class StoryDraft {
       tell_deliveries(story);
       tell_answers(story);
       weigh_facts();
-      weigh_steps();
+      if (!scenario_.has_real_servers()) weigh_steps();
     }
+    if (scenario_.has_real_servers()) tell_logs(story);
     weigh_node_faults(story);
+    if (scenario_.has_real_servers() && !outcome_.stall) {
+      std::ranges::move(std::exchange(story.losses, {}), std::back_inserter(story.causes));
+      std::ranges::stable_sort(story.causes, {}, &StoryLine::event);
+    }
     for (const NodeId node : subjects_.nodes) {
       if (story.states.size() == max_states || names_.is_client(node)) continue;
       if (log_.state(node).empty()) continue;
@@ -226,6 +240,48 @@ class StoryDraft {
     }
   }
 
+  // The story of a real server is its log, from the first fact that clashes. Servers repeat
+  // themselves, so of the lines that differ only in their digits, the first stands for all.
+  void tell_logs(Story& story) {
+    Time since = outcome_.stall ? outcome_.stall->since : violation_.at;
+    for (const StoryLine& cause : story.causes) since = std::min(since, cause.at);
+    since = since - inactivity_timeout_of(scenario_);
+    // A stall often begins with a restart.
+    for (auto each = log_.all().rbegin(); each != log_.all().rend() && outcome_.stall; ++each) {
+      if (each->what != OccurrenceKind::booted || names_.is_client(each->node)) continue;
+      since = std::min(since, each->at);
+      break;
+    }
+    std::set<std::pair<NodeId, std::string>> shapes;
+    std::vector<const TraceRecord*> quotes;
+    std::ptrdiff_t last_lines = 0;
+    for (const TraceRecord& logged : log_.all()) {
+      if (logged.at > violation_.at) break;
+      if (logged.what != OccurrenceKind::logged || logged.at < since) continue;
+      // The last words of a server are in the headline; what follows them is its stacks.
+      if (violation_.property == "ensure" && logged.at == violation_.at &&
+          ++last_lines > max_quotes)
+        break;
+      std::string shape = logged.name;
+      std::erase_if(shape, [](char c) { return c >= '0' && c <= '9'; });
+      const bool is_involved = subjects_.nodes.contains(logged.node);
+      const bool is_new = shapes.emplace(is_involved ? logged.node : NodeId{}, shape).second ||
+                          (is_involved && logged.is_notable);
+      if (is_new || logged.is_notable)
+        keep(&logged, !is_new ? 71 : logged.is_notable ? 86 : is_involved ? 72 : 52);
+      if (is_new && (logged.is_notable || (!is_about_history() && is_involved)))
+        quotes.push_back(&logged);
+    }
+    std::ranges::stable_sort(quotes, {}, &TraceRecord::is_notable);
+    quotes.erase(quotes.begin(), quotes.end() - std::min(std::ssize(quotes), max_quotes));
+    std::ranges::stable_sort(quotes, {}, &TraceRecord::number);
+    story.quotes = quotes.size();
+    for (const TraceRecord* each : quotes) {
+      story.causes.push_back(line_at(*each, formatted("{} logged at {}: {}", names_.of(each->node),
+                                                      to_brief_text(each->at), quote(each->name))));
+    }
+  }
+
   // A wrong answer points at no cause: any earlier fault of any node may have led to it.
   bool is_about_history() const { return !outcome_.explanation.empty(); }
 
@@ -275,19 +331,32 @@ class StoryDraft {
     const TraceRecord* answer = log_.sending(arrival->message);
     if (answer == nullptr) return nullptr;
     const RequestId request = end.fact->get<Returned>().request;
-    // A proxy passes on the answer of a server behind it.
+    // A proxy passes on the answer of a server behind it, and so does a client's own program.
     for (const TraceRecord* step = nullptr;
-         (step = log_.start_of(answer->cause)) != nullptr && step->name == Answer::name &&
-         step->request == request && log_.sending(step->message) != nullptr;) {
+         (step = log_.start_of(answer->cause)) != nullptr &&
+         (names_.is_client(answer->node) ||
+          (step->name == Answer::name && step->request == request)) &&
+         log_.sending(step->message) != nullptr;) {
       answer = log_.sending(step->message);
     }
     subjects_.nodes.insert(answer->node);
     last_steps_.push_back(answer->cause);
     story.causes.push_back(
-        line_at(*answer, formatted("{} answered {} at {}{}.", names_.of(answer->node),
-                                   names_.of(Sentence("{}", request)), to_brief_text(answer->at),
-                                   shown(answer->state))));
+        line_at(*answer,
+                formatted("{} answered {} at {}{}.", names_.of(answer->node), request_text(request),
+                          to_brief_text(answer->at), shown(answer->state))));
     return answer;
+  }
+
+  // The bytes of a real server's request say little, so this adds the operation.
+  std::string request_text(RequestId request) const {
+    for (const TraceRecord& logged : log_.all()) {
+      const Invoked* begun = logged.fact ? logged.fact->get_if<Invoked>() : nullptr;
+      if (begun == nullptr || begun->request != request || !scenario_.has_real_servers()) continue;
+      return formatted("{}'s {}{} of key {}", names_.of(request.client), name_of(begun->operation),
+                       begun->value == 0 ? "" : " " + std::to_string(begun->value), begun->key);
+    }
+    return names_.of(Sentence("{}", request));
   }
 
   // Tells who led when the answer was sent, and what that leader knew.
@@ -414,12 +483,12 @@ class StoryDraft {
       }
       keep(&logged, 80);
       // The last crashes before a wrong answer matter most.
-      if (story.losses.size() >= max_losses && shows_steps_)
+      if (story.losses.size() >= max_losses && (shows_steps_ || scenario_.has_real_servers()))
         story.losses.erase(story.losses.begin());
       if (story.losses.size() >= max_losses) continue;
       if (logged.what == OccurrenceKind::crashed)
         story.losses.push_back(line_at(logged, loss(logged)));
-      if (reboot) {
+      if (reboot && !scenario_.has_real_servers()) {
         std::string state = state_text(logged.json, names_, longest_state);
         const TraceRecord* before = shows_steps_ ? log_.shown_before(logged, logged.node) : nullptr;
         if (before != nullptr && !state.empty() && before->state != logged.json)
@@ -436,7 +505,7 @@ class StoryDraft {
                      to_brief_text(crash.at), lost(crash));
   }
   std::string lost(const TraceRecord& crash) const {
-    constexpr std::size_t longest = 400;
+    const std::size_t longest = scenario_.has_real_servers() ? 100 : 400;
     const std::size_t end = crash.name.find("; ", longest);
     if (!crash.name.empty())
       return formatted("{}{}", crash.name.substr(0, end),

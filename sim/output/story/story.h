@@ -45,6 +45,7 @@ struct Story {
   std::vector<StoryLine> losses;    // crashes of the nodes involved, and what they lost
   std::vector<std::string> states;  // of the nodes involved, in the end
   std::vector<StoryRow> rows;       // in the order of time
+  std::size_t quotes = 0;           // the causes that are lines of a server's log
   std::uint64_t left_out = 0;       // rows that seemed to matter less
   std::uint64_t entry = 0;          // the first log index or slot in dispute; 0 for none
 };
@@ -75,7 +76,7 @@ std::optional<Story> story_of(const Scenario& scenario);
 // violation.md. `more` is put below the sentence that says what is violated.
 std::string violation_md(const Scenario& scenario, const Story& story, std::string_view more = {});
 
-// The same in at most `most` lines, for a terminal.
+// The same in at most `most` lines besides its quotes, for a terminal.
 std::vector<std::string> in_short(const Story& story, std::size_t most = 10);
 
 }  // namespace ballast

@@ -65,7 +65,7 @@ std::vector<std::string> in_short(const Story& story, std::size_t most) {
   append_texts(lines, story.before, "before: ");
   append_texts(lines, story.causes);
   append_texts(lines, story.losses);
-  if (lines.size() > most) lines.resize(most);
+  if (lines.size() > most + story.quotes) lines.resize(most + story.quotes);
   return lines;
 }
 

@@ -12,6 +12,7 @@
 #include "sim/replay/commands/commands.h"
 #include "sim/replay/evidence.h"
 #include "sim/replay/fix.h"
+#include "sim/scenario/json.h"
 #include "sim/scenario/programs.h"
 
 namespace ballast {
@@ -99,12 +100,42 @@ Result fix_result(const FixTrial& trial, const Repro& failure, const std::string
         trial.other_seeds == 0 ? "" : formatted(" with seed {}; the recorded seed passes", seed));
     result.explanation = {{"", Names(trial.scenario).brief(first.sentence) + "."}};
     const std::string again = shell_quoted(trial.is_exact ? file : formatted("{}@{}", file, seed));
-    if (!trial.continued)
+    if (!trial.continued && !arguments.has("--servers"))
       result.next = {{"explain", own_command("shrink") + again + consent_arguments(arguments)}};
+    if (failure.scenario.has_real_servers() && !arguments.has("--servers"))
+      result.next.push_back(
+          {"note",
+           "this ran the recorded configuration; --servers SCENARIO runs your present one"});
   }
   if (trial.continued)
     result.notes = {"the recorded run ended too soon to decide, so it went on without its faults"};
   return result;
+}
+
+// Replaces the recorded servers by those of a scenario's file. Their number stays, and so do the
+// values that a sweep has drawn from "vary".
+void take_servers(Scenario& recorded, const Scenario& given) {
+  Problems problems;
+  Value old = *parse_json(resolved_json(recorded), "", problems);
+  Value present = *parse_json(resolved_json(given), "", problems);
+  for (Value* group : groups_in(old)) {
+    if (group->find("server") == nullptr) continue;
+    const Value* same = present.find("nodes")->find(group->key);
+    if (same == nullptr || same->find("server") == nullptr)
+      throw UsageError{"--servers has no server in a group " + in_quotes(group->key)};
+    const Value before = std::exchange(*group, *same), *vary = same->find("vary");
+    for (Value& member : group->children) {
+      if (member.key == "count") member = *before.find("count");
+      if (member.key != "config" || vary == nullptr) continue;
+      for (const Value& drawn : before.find("config")->children) {
+        if (vary->find(drawn.key) != nullptr && member.find(drawn.key) == nullptr)
+          member.children.push_back(drawn);
+      }
+    }
+  }
+  std::optional<Scenario> changed = read_recorded(old, "", problems, {});
+  if (!changed) throw InputError{problems.to_text()};
+  recorded = std::move(*changed);
 }
 
 // `replay --fixed`. The directory of a failure may also hold its shrunk form, which comes first.
@@ -119,6 +150,14 @@ ExitCode confirm_fix(const Repro& given, const std::string& path, const Argument
       records.insert(records.begin(), failing_schedule(*smaller.repro));
       files.insert(files.begin(), shrunk);
     }
+  }
+  if (arguments.has("--servers")) {
+    if (!given.scenario.has_real_servers())
+      throw UsageError{"--servers needs a run of real servers"};
+    ScenarioOptions options;
+    options.file = arguments.text("--servers");
+    const Scenario present = require_scenario(options);
+    for (Repro& each : records) take_servers(each.scenario, present);
   }
   set_replay_command(arguments.command_line().c_str());
   const FixTrial trial = try_fix(records);
@@ -145,6 +184,8 @@ ExitCode execute_replay(const Arguments& arguments) {
   if (arguments.has("--keep") && !arguments.has("--fixed")) {
     throw UsageError{"--keep goes with --fixed, as in --fixed --keep tests/corpus"};
   }
+  if (arguments.has("--servers") && !arguments.has("--fixed"))
+    throw UsageError{"--servers goes with --fixed"};
   const Sources sources = find_sources(path);
   if (!sources.error.empty()) {
     complain("ballast replay: " + sources.error + "\n");
@@ -194,22 +235,24 @@ ExitCode execute_replay(const Arguments& arguments) {
 }  // namespace
 
 CommandSpec replay_spec() {
-  return {"replay",
-          "Repeat a recorded run and compare it, bit for bit",
-          "Examples:\n"
-          "  ballast replay results/raft_leader_crash/seed-7\n"
-          "  ballast replay repro.json\n"
-          "  ballast replay repro.json --fixed --keep tests/corpus\n\n"
-          "Exit code 4 if the run differs, or if its trace or its history was altered.\n"
-          "With --fixed: 0 if the failure is gone, 1 if not, 2 if the run is inconclusive.",
-          {{"PATH", "", "The directory of a run, or a repro.json", Occurs::once},
-           {"--fixed", "", "Confirm that the present code no longer shows the failure"},
-           {"--keep", "DIR", "With --fixed: add the run to this corpus, as a regression test"},
-           program_option,
-           allow_programs_option,
-           json_option,
-           color_option},
-          execute_replay};
+  return {
+      "replay",
+      "Repeat a recorded run and compare it, bit for bit",
+      "Examples:\n"
+      "  ballast replay results/raft_leader_crash/seed-7\n"
+      "  ballast replay repro.json\n"
+      "  ballast replay repro.json --fixed --keep tests/corpus\n\n"
+      "Exit code 4 if the run differs, or if its trace or its history was altered.\n"
+      "With --fixed: 0 if the failure is gone, 1 if not, 2 if the run is inconclusive.",
+      {{"PATH", "", "The directory of a run, or a repro.json", Occurs::once},
+       {"--fixed", "", "Confirm that the present code no longer shows the failure"},
+       {"--keep", "DIR", "With --fixed: add the run to this corpus, as a regression test"},
+       {"--servers", "SCENARIO", "With --fixed: run the real servers as this file configures them"},
+       program_option,
+       allow_programs_option,
+       json_option,
+       color_option},
+      execute_replay};
 }
 
 }  // namespace ballast

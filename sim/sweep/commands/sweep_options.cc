@@ -170,7 +170,9 @@ CommandSpec sweep_spec() {
        jobs_option,
        {"--for", "TIME", "Start no run after this much wall-clock time, as in 10m"},
        {"--min-runs", "N", "A sweep with fewer runs is inconclusive; default 1"},
-       {"--shrink", "TIME", "Time to shrink each distinct failure, 0s for none; default 10s"},
+       {"--shrink", "TIME",
+        "Time to shrink each distinct failure, 0s for none; default 10s. Real servers get three "
+        "times as much"},
        {"--corpus", "DIR|none", "First replay DIR/*.repro.json; default tests/corpus if it exists"},
        {"--fail-fast", "", "Stop at the first violation"},
        {"--until-covered", "", "Stop once all coverage goals are reached; exit with 2 if not"},

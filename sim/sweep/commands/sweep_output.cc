@@ -112,6 +112,9 @@ std::vector<ResultLine> failure_lines(const SweepResult& result, const std::stri
                   plan.single() ? "" : visible(label(plan, cell)) + ", ", kind.first.seed));
     say("  " + kind.first.sentence);
     if (!kind.shrunk.empty()) say("  smallest schedule found: " + kind.shrunk);
+    // Unless the run was shrunk, its story begins with the sentence above.
+    for (std::size_t i = kind.shrunk.empty() ? 1 : 0; i < kind.story.size(); ++i)
+      say("    " + kind.story[i]);
     const std::string folder = formatted("{}/{}", results, failure_folder(kind));
     if (const std::string log = program_log_in(folder); !log.empty())
       say("log: " + visible(log), true);

@@ -16,13 +16,15 @@ namespace {
 void shrink_failure(FailureKind& kind, const Scenario& written, const Scenario& failing,
                     const RecordedRun& recorded, const SweepRecordOptions& options,
                     const ResultDirectory& directory) {
-  const Shrunk shrunk = shrink(failing, recorded.outcome,
-                               {options.engine.jobs, options.shrink_milliseconds,
-                                options.engine.interrupted, /*explain=*/true, &written});
+  const std::uint64_t time = options.shrink_milliseconds * (failing.has_real_servers() ? 3 : 1);
+  const Shrunk shrunk =
+      shrink(failing, recorded.outcome,
+             {options.engine.jobs, time, options.engine.interrupted, /*explain=*/true, &written});
   if (!shrunk.reproduced) return;
   const std::string folder = failure_folder(kind) + "/";
   // A relative path keeps the files identical across directories and shards.
-  record_shrunk(shrunk, recorded.page, directory, folder, ".");
+  const auto story = record_shrunk(shrunk, recorded.page, directory, folder, ".");
+  if (failing.has_real_servers()) kind.story = story;
   kind.shrunk = schedule_text(shrunk.scenario);
   if (failing.has_random_faults && shrunk.complete)
     kind.signature = shrunk_signature(shrunk.scenario, shrunk.outcome);
@@ -43,6 +45,7 @@ void write_failures(const LoadedPlan& loaded, SweepPart& part, const SweepRecord
     // The recorded run must reproduce the failure that the sweep counted.
     const bool same = recorded.outcome.verdict == Verdict::violated && !recorded.diverged &&
                       failure_id(cause_of(failing, recorded.outcome)) == kind.id;
+    if (recorded.story && failing.has_real_servers()) kind.story = in_short(*recorded.story);
     if (!same) totals.note_divergence(kind.first);
     if (same && options.shrink_milliseconds > 0 && *options.engine.interrupted == 0) {
       shrink_failure(kind, loaded.scenarios[kind.cell], failing, recorded, options, directory);

@@ -73,7 +73,11 @@ std::string schedule_text(const Scenario& scenario) {
     add(std::string(name_of(fault.action)) + (options.empty() ? "" : " ") + options + " at " +
         to_brief_text(fault.at) + (fault.lasts ? names.brief({" for {}", *fault.lasts}) : ""));
   }
-  if (scenario.workload && scenario.workload->script) {
+  constexpr std::size_t max_listed = 12;  // a shrink that ran out of time may leave hundreds
+  const bool has_script = scenario.workload && scenario.workload->script;
+  if (has_script && scenario.workload->script->size() > max_listed) {
+    add(counted(scenario.workload->script->size(), "request"));
+  } else if (has_script) {
     for (const ScriptedOperation& each : *scenario.workload->script) {
       const std::string options = std::visit(
           [&](const auto& action) { return members_text(to_json(action), names); }, each.action);
@@ -106,6 +110,7 @@ ShrunkFiles shrunk_files(const Shrunk& shrunk, const std::string& place) {
   const std::optional<Story> story =
       outcome.violations.empty() ? std::nullopt : std::optional(teller.tell(outcome));
   if (story) files.story = violation_md(shrunk.scenario, *story, smallest(shrunk, place));
+  if (story) files.in_short = in_short(*story);
   const Story* told = story ? &*story : nullptr;
   files.page = recording.trace().left_out() > 0
                    ? page_run_around(shrunk.scenario, told)
@@ -114,13 +119,15 @@ ShrunkFiles shrunk_files(const Shrunk& shrunk, const std::string& place) {
   return files;
 }
 
-void record_shrunk(const Shrunk& shrunk, const PageRun& full, const ResultDirectory& directory,
-                   const std::string& prefix, const std::string& path) {
+std::vector<std::string> record_shrunk(const Shrunk& shrunk, const PageRun& full,
+                                       const ResultDirectory& directory, const std::string& prefix,
+                                       const std::string& path) {
   const ShrunkFiles files = shrunk_files(shrunk, path + "/shrunk");
   directory.write(prefix + "shrunk.json", files.scenario);
   directory.write(prefix + "shrunk.repro.json", files.repro);
   directory.write(prefix + "violation.md", files.story);
   directory.write(prefix + "report.html", run_page({&full, &files.page}, invocation()));
+  return files.in_short;
 }
 
 }  // namespace ballast

@@ -306,6 +306,12 @@ void ShrinkSearch::fix_and_reduce() {
   truncate();
   split_swizzles();
   // Final reads and closed loops adapt to a change of the faults, and a script does not.
+  // A run of real servers is dear, so their faults go first, by the cheapest passes.
+  if (written_.has_real_servers()) {
+    drop_fault_families();
+    drop_faults();
+    truncate();
+  }
   if (is_drawn_) cut_time();
   if (result_.scenario.workload && result_.scenario.workload->final_reads) drop_faults();
   script_operations();

@@ -251,6 +251,7 @@ bool is_easy_to_read(const Scenario& s) {
 // Most bugs need only a short part of a long run. A cut changes all later random draws, so each one
 // gets several seeds.
 void ShrinkSearch::cut_time() {
+  if (written_.has_real_servers()) return;  // too dear
   for (std::size_t parts = 2; parts <= 16 && parts * 4 < items();) {
     const Scenario base = result_.scenario;
     const bool has_reads = base.workload && base.workload->final_reads;

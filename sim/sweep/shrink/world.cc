@@ -45,7 +45,8 @@ class OperationRecorder final : public SendRecorder {
     if (!known_.insert(request.id).second) return;
     operations.push_back(ScriptedOperation::of(world.local_time(seen.node),
                                                seen.node.value - servers_, request.command));
-    if (keeps_servers_) operations.back().server = message->server ? message->server : seen.peer;
+    if (keeps_servers_ && seen.peer != seen.node)
+      operations.back().server = message->server ? message->server : seen.peer;
   }
   std::vector<ScriptedOperation> operations;
 

@@ -8,6 +8,7 @@
 #include "sim/extensions/observability/commands/traced.h"
 #include "sim/extensions/observability/exports/formats.h"
 #include "sim/extensions/observability/exports/openmetrics.h"
+#include "sim/extensions/observability/exports/pcap.h"
 #include "sim/extensions/observability/tracing/formats.h"
 #include "sim/output/files/output.h"
 #include "sim/output/record/recording.h"
@@ -65,6 +66,14 @@ Exported export_history(Rerun& rerun, const Arguments& arguments) {
   return {text, static_cast<std::uint64_t>(std::count(text.begin(), text.end(), '\n'))};
 }
 
+Exported export_packets(Rerun& rerun, const Arguments&) {
+  if (!rerun.scenario().has_real_servers())
+    throw UsageError{"--to pcap needs a real server, because other nodes send no bytes"};
+  Pcap capture(rerun.from(), rerun.until());
+  rerun.record(capture);
+  return {capture.file(), capture.packets()};
+}
+
 struct ExportFormat {
   std::string_view name;
   std::string_view file;    // the default name
@@ -84,6 +93,7 @@ constexpr std::array exporters{
                  "promtool tsdb create-blocks-from openmetrics ", export_metrics},
     ExportFormat{"perfetto", "trace.pftrace", perfetto_prefix, "record", "", export_records,
                  "https://ui.perfetto.dev"},
+    ExportFormat{"pcap", "run.pcap", Pcap::prefix, "packet", "wireshark ", export_packets},
     ExportFormat{"edn", "history.edn", edn_prefix, "line", "", export_history,
                  "with ballast check, Knossos or Elle"}};
 
@@ -138,7 +148,7 @@ ExitCode execute_export(const Arguments& arguments) {
 
 CommandSpec export_spec() {
   return {"export",
-          "Write a run for Perfetto, Zipkin, Jaeger, Prometheus or Jepsen",
+          "Write a run for Perfetto, Jaeger, Prometheus, Wireshark or Jepsen",
           "Examples:\n"
           "  ballast export --to perfetto results/latest\n"
           "  ballast export --to perfetto results/latest --from 3s --limit 500\n"

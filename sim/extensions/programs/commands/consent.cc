@@ -11,6 +11,7 @@
 #include "sim/base/describe.h"
 #include "sim/base/json_writer.h"
 #include "sim/command/terminal.h"
+#include "sim/extensions/programs/servers/spec.h"
 
 namespace ballast {
 namespace {
@@ -34,12 +35,21 @@ std::string folder_of(const external::Launch& launch) {
   return fs::weakly_canonical(fs::absolute(launch.directory, ignored), ignored).string();
 }
 
+// A further file could take the place of a library or a script.
+std::vector<std::string> files_of(const external::Launch& launch) {
+  std::vector<std::string> paths;
+  if (launch.server.empty()) return paths;
+  for (const auto& file : external::server_of(launch).files.members) paths.push_back(file.key);
+  return paths;
+}
+
 // The line that allows this launch: all that the user agrees to.
 std::string entry_of(const external::Launch& launch) {
   std::string line;
   JsonWriter w(line);
   w.begin_object().member("folder", folder_of(launch)).member("command", launch.command);
   write_json(w.key("environment"), launch.environment);
+  if (!launch.server.empty()) write_json(w.key("files"), files_of(launch));
   w.end_object();
   return line;
 }
@@ -60,6 +70,8 @@ bool user_agrees(const external::Launch& launch) {
   for (const std::string& name : launch.environment) {
     question += "  environment  " + visible(name) + "\n";
   }
+  for (const std::string& path : files_of(launch))
+    question += "  file         " + visible(path) + "\n";
   complain(question + "Allow this command in this folder, now and later? [y/N] ");
   std::string answer;
   for (int c = std::getchar(); c != EOF && c != '\n'; c = std::getchar()) {

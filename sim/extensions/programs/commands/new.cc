@@ -8,13 +8,18 @@
 #include "sim/cli/new.h"
 #include "sim/extensions/programs/commands/consent.h"
 #include "sim/extensions/programs/dialect.h"
+#include "sim/extensions/programs/servers/spec.h"
 #include "sim/output/files/invocation.h"
+#include "sim/scenario/json.h"
+#include "sim/scenario/programs.h"
 
 namespace ballast {
 namespace {
 
 const std::string starters_folder = "sim/extensions/programs/starters/";
 constexpr std::array<std::string_view, 3> starter_kinds{"scenario", "node", "raft"};
+constexpr std::array<std::string_view, 5> servers{"etcd", "haproxy", "nats", "nginx",
+                                                  "redis-sentinel"};
 
 struct Language {
   std::string_view name;
@@ -41,7 +46,10 @@ constexpr auto language_names = [] {
 
 std::vector<std::string> all_scenario_starters(std::string_view kind) {
   std::vector<std::string> names = scenario_starters(kind);
-  if (!names.empty()) names.insert(std::ranges::upper_bound(names, "maelstrom"), "maelstrom");
+  if (names.empty()) return names;
+  names.emplace_back("maelstrom");
+  names.insert(names.end(), servers.begin(), servers.end());
+  std::ranges::stable_sort(names);
   return names;
 }
 
@@ -75,6 +83,37 @@ ExitCode write_maelstrom_scenario(const Arguments& arguments) {
   const std::string folder = std::filesystem::path(file.path).parent_path().string();
   return write_and_allow(starter, {arguments.text("--program"), folder.empty() ? "." : folder},
                          arguments);
+}
+
+// Allows the servers of the new file, and its client.
+ExitCode write_server_scenario(const Arguments& arguments) {
+  const std::string sources = starters_folder + "servers/";
+  Starter starter = scenario_starter(arguments, sources);
+  const std::filesystem::path path = starter.files.front().path;
+  for (const EmbeddedFile& client : embedded_files(sources + starter.name + "_"))
+    starter.files.push_back(
+        {path.parent_path() / client.path.substr(sources.size()), std::string(client.text), ""});
+  Problems none;
+  Reader r(none, "scenario");
+  Value scenario = *parse_json(starter.files.front().text, starter.name, none);
+  std::vector<external::Launch> launches;
+  for (const Value* group : groups_in(scenario)) {
+    if (command_of(*group) == nullptr) continue;
+    ObjectReader object(*group, r);
+    launches.push_back({.command = command_of(*group)->text,
+                        .directory = path.has_parent_path() ? path.parent_path() : ".",
+                        .server = *external::read_server(*group, object, r)});
+    const auto client = external::server_of(launches.back()).client;
+    if (client && !client->program.empty())
+      launches.push_back(client_launch(launches.back(), *client));
+  }
+  starter.steps.insert(
+      starter.steps.begin(),
+      {"needs", formatted("apt install {}", external::package_of(server_name(launches.front())))});
+  starter.steps.push_back({"sweep", own_command("sweep") + shell_quoted(path.string())});
+  const ExitCode code = write_starter(starter, arguments);
+  for (const external::Launch& each : launches) remember_consent(each);
+  return code;
 }
 
 ExitCode write_program(Starter starter, const Language& language, const std::string& folder,
@@ -146,6 +185,7 @@ ExitCode execute_new_with_programs(const Arguments& arguments) {
   refuse_options(arguments, {"--language", "--threads", "--kit"}, "a node");
   const std::vector<std::string> names = all_scenario_starters(kind);
   parse_choice("NAME", name, std::vector<std::string_view>(names.begin(), names.end()));
+  if (std::ranges::count(servers, name) > 0) return write_server_scenario(arguments);
   return name == "maelstrom" ? write_maelstrom_scenario(arguments) : new_spec().execute(arguments);
 }
 
@@ -157,6 +197,7 @@ CommandSpec new_with_programs_spec() {
       "Write a scenario, or a node in your language, to change",
       "Examples:\n"
       "  ballast new scenario regions\n"
+      "  ballast new scenario redis-sentinel\n"
       "  ballast new scenario maelstrom --workload kafka --program ./node\n"
       "  ballast new node --language go mynode\n"
       "  ballast new raft --language python myraft\n\n"
@@ -165,8 +206,8 @@ CommandSpec new_with_programs_spec() {
         starter_kinds},
        {"NAME",
         "",
-        "For a scenario: raft, regions, balancer, curve, platform or maelstrom. For a node: "
-        "its folder",
+        "For a scenario: raft, regions, balancer, curve, platform, maelstrom, or a real server: "
+        "etcd, redis-sentinel, nats, haproxy, nginx. For a node: its folder",
         Occurs::at_most_once,
         {},
         all_scenario_starters},

@@ -5,6 +5,8 @@
 
 // The descriptors that the program inherits. Shell scripts use the low numbers themselves.
 enum { control_descriptor = 100, library_descriptor = 101, host_descriptor = 102 };
+// The host keeps a copy of standard output, because a daemon closes its own.
+enum { output_descriptor = 103 };
 
 // The host shows a program its working directory under this name, so that a run is the same in any
 // folder. The three folders above it stand for the real ones above.
@@ -31,9 +33,29 @@ enum {
   control_named = -11,       // the first path is new, and the second is gone; one may be empty
   control_copied = -12       // the path is now a private copy of the machine's file
 };
+// Further values of `what`: calls on the socket `number`. Each has the `result` of its system call.
+// An address is the IPv4 address * 65536 + the port.
+enum {
+  socket_open = -100,        // `size` is 1 for a unix socket; gives the number
+  socket_bind = -101,        // to the address `at`
+  socket_listen = -102,      // with the backlog `size`
+  socket_accept = -103,      // gives the number, and the peer's `address`
+  socket_connect = -104,     // to the address `at`; never waits
+  socket_send = -105,        // the bytes that follow the question
+  socket_receive = -106,     // at most `size` bytes, which end the answer; `at` is 1 for a peek
+  socket_unread = -107,      // FIONREAD
+  socket_shutdown = -108,    // `size` is SHUT_RD, SHUT_WR or SHUT_RDWR
+  socket_close = -109,       // the last descriptor of all processes
+  socket_address = -110,     // gives its own `address`, or the peer's if `size` is 1
+  socket_set_option = -111,  // `at` is the level * 65536 + the name, and `size` the value
+  socket_get_option = -112
+};
+enum { max_sockets = 8192, max_transfer = 65536 };
+
 // In place of an inode.
 enum { sync_everything = -1 };
 
+// Two paths may follow a question in its packet, each with a zero byte at its end.
 struct ControlQuestion {
   long long what;
   long long number;
@@ -41,9 +63,6 @@ struct ControlQuestion {
   long long at;
   char text[104];
 };
-
-// Two paths may follow a question in its packet, each with a zero byte at its end.
-enum { max_paths_size = 2048 };
 
 struct ControlAnswer {
   long long wall;       // in nanoseconds
@@ -59,4 +78,14 @@ struct ControlAnswer {
   long long stall_call;   // the call since the fault began whose thread is stalled, from 1
   long long inspect;      // whether to write to standard error where each thread waits
   long long used;         // of disk_size, by the files that have a name
+  long long result;
+  long long address;
+  long long socket_count;  // so many SocketReadiness follow each answer, by the socket's number
+  long long is_server;     // an unmodified one: it may fork, and all its output is its log
+  char host_name[16];      // empty if the program has no network
+};
+
+struct SocketReadiness {
+  unsigned short events;   // as poll() has them
+  unsigned short changes;  // counts the edges for EPOLLET
 };

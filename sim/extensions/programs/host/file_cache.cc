@@ -59,16 +59,36 @@ std::string read_bytes(const Descriptor& file, std::uint64_t at, std::uint64_t s
   return bytes;
 }
 
+// Every life begins with the same changes, so the files keep their numbers.
+std::vector<FileChange> install(const std::vector<InstalledFile>& files) {
+  std::vector<FileChange> changes;
+  for (const InstalledFile& file : files) {
+    if (file.path.ends_with('/')) continue;
+    const std::uint64_t number = changes.size() + 1;
+    changes.push_back({.kind = FileChange::Kind::name, .file = number, .added = file.path});
+    changes.push_back({.file = number, .bytes = file.text});
+  }
+  return changes;
+}
+
 }  // namespace
 
 FileCache::FileCache() : folder_(new_folder_name()) {}
 
 // The constructor delegates, so that an error still runs the destructor.
-FileCache::FileCache(std::vector<FileChange> durable, std::vector<FileChange> cached)
+FileCache::FileCache(const MachineSetup& setup, const std::vector<FileChange>& durable,
+                     std::vector<FileChange> cached)
     : FileCache() {
-  durable.insert(durable.end(), cached.begin(), cached.end());
-  restore_names(durable);
-  for (const FileChange& change : durable) {
+  is_ext4_ = setup.file_system == FileSystem::ext4;
+  std::vector<FileChange> all = install(setup.files);
+  all.insert(all.end(), durable.begin(), durable.end());
+  all.insert(all.end(), cached.begin(), cached.end());
+  restore_names(all);
+  for (const InstalledFile& file : setup.files) {
+    std::error_code ignored;
+    fs::create_directories(folder_ + parent_of(file.path), ignored);
+  }
+  for (const FileChange& change : all) {
     last_number_ = std::max(last_number_, change.file);
     const auto found = files_.find(change.file);
     if (change.kind == FileChange::Kind::name || found == files_.end() || found->second.is_folder ||
@@ -210,7 +230,12 @@ void FileCache::note_name(const std::string& added, const std::string& removed) 
   // A rename between two names of one file does nothing.
   if (!removed.empty() && access((folder_ + removed).c_str(), F_OK) == 0) return;
   if (!added.empty()) {
+    const bool replaces = entries_.contains(change.added);
     change.file = add_entry(change.added, added, last_number_ + 1);
+    // Before a file replaces another, ext4 writes its data (auto_da_alloc).
+    if (is_ext4_ && replaces) {
+      for (FileChange& each : cache_[change.file]) each.made = now_ - writeback_age;
+    }
     change.is_folder = files_[change.file].is_folder;
   }
   if (const auto gone = entries_.extract(change.removed)) {
@@ -258,7 +283,7 @@ void FileCache::note_write(std::int64_t inode, std::uint64_t at, std::uint64_t s
   cache_write(number, at, bytes);
   if (!mapped_.contains(number)) return;
   mapped_[number].resize(files_[number].size);
-  if (size > 0) mapped_[number].replace(at, size, bytes);
+  if (!bytes.empty()) mapped_[number].replace(at, size, bytes);
 }
 
 void FileCache::note_size(std::int64_t inode, std::uint64_t size) {
@@ -323,6 +348,11 @@ void FileCache::sync_folder(const std::string& folder) {
 bool FileCache::sync(std::int64_t inode, const std::string& path) {
   const std::size_t before = synced_.size();
   const std::uint64_t number = number_of(inode);
+  // A sync of any metadata commits ext4's journal, and with it all names.
+  const auto is_own_name = [&](const FileChange& each) { return each.file == number; };
+  if (is_ext4_ && (!path.empty() || std::ranges::any_of(cache_[0], is_own_name) ||
+                   std::ranges::any_of(cache_[number], &FileChange::appends)))
+    sync_changes(0);
   if (inode == sync_everything) {
     for (const auto& each : mapped_) compare_mapping(each.first);
     while (!cache_.empty()) sync_changes(cache_.begin()->first);

@@ -18,8 +18,10 @@ namespace ballast::external {
 // fails, or OutputError if it is full.
 class FileCache {
  public:
-  // Fills a new folder with the durable changes, and then with those that are still cached.
-  FileCache(std::vector<FileChange> durable, std::vector<FileChange> cached);
+  // Fills a new folder with the installed files, the durable changes, and then those that are still
+  // cached.
+  FileCache(const MachineSetup& setup, const std::vector<FileChange>& durable,
+            std::vector<FileChange> cached);
   FileCache(const FileCache&) = delete;
   ~FileCache();
 
@@ -76,6 +78,7 @@ class FileCache {
   void sync_folder(const std::string& folder);
 
   std::string folder_;
+  bool is_ext4_ = false;
   Time now_;
   std::uint64_t last_number_ = 0;
   std::map<std::uint64_t, File> files_;            // by number, because inodes differ between runs

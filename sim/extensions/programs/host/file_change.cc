@@ -13,33 +13,10 @@ namespace ballast::external {
 namespace {
 
 constexpr std::array<std::string_view, 3> record_types{"file_write", "file_size", "file_name"};
-constexpr std::string_view hex_digits = "0123456789abcdef";
 constexpr std::uint64_t sector_size = 512;
 
 std::uint64_t number_in(const Value& body, std::string_view key) {
-  return static_cast<std::uint64_t>(integer_of(get(body, key)).value_or(0));
-}
-
-void write_bytes(JsonWriter& w, std::string_view bytes) {
-  if (std::ranges::all_of(bytes, [](char c) { return c == '\n' || (c >= ' ' && c <= '~'); })) {
-    w.member("text", bytes);
-    return;
-  }
-  std::string hex;
-  for (const char c : bytes) {
-    hex += hex_digits[static_cast<unsigned char>(c) / 16];
-    hex += hex_digits[static_cast<unsigned char>(c) % 16];
-  }
-  w.member("hex", hex);
-}
-
-std::string bytes_in(const Value& body) {
-  std::string bytes = get(body, "text").text;
-  const std::string& hex = get(body, "hex").text;
-  for (std::size_t i = 0; i + 1 < hex.size(); i += 2) {
-    bytes += static_cast<char>(hex_digits.find(hex[i]) * 16 + hex_digits.find(hex[i + 1]));
-  }
-  return bytes;
+  return static_cast<std::uint64_t>(number_at(body, key));
 }
 
 std::optional<FileChange> change_in(std::string_view type, const Value& body) {
@@ -62,7 +39,8 @@ std::optional<FileChange> change_in(std::string_view type, const Value& body) {
 // Decides the fate of each change, and collects the words for those that are lost.
 class Writeback {
  public:
-  Writeback(Time now, Stream& draws) : now_(now), draws_(draws) {}
+  Writeback(FileSystem system, Time now, Stream& draws)
+      : is_ordered_(system == FileSystem::ext4), now_(now), draws_(draws) {}
 
   void add(const FileChange& change) {
     if (change.has_failed) {
@@ -98,7 +76,7 @@ class Writeback {
     const auto [entry, is_new] = files_.try_emplace(file);
     if (is_new) {
       entry->second.eighths = chances[draws_.below(chances.size())];
-      entry->second.keeps_size = draws_.below(2) == 0;
+      entry->second.keeps_size = draws_.below(2) == 0 && !is_ordered_;
     }
     return entry->second;
   }
@@ -120,6 +98,7 @@ class Writeback {
         continue;
       }
       progress.lost_sectors.insert(sector);
+      if (is_ordered_ && change.appends) progress.eighths = 0;
       if (leaves_zeros && to == end) keep(end, end);
       if (range_.file != change.file || range_.to != from || range_.line != undone_.size()) {
         undone_.emplace_back();
@@ -142,7 +121,7 @@ class Writeback {
   void add_name(const FileChange& change) {
     if (survives(progress_of(0)) && !lost_entries_.contains(change.added) &&
         !lost_entries_.contains(change.removed) &&
-        (lost_entries_.empty() || !change.follows_all_names()))
+        (lost_entries_.empty() || (!is_ordered_ && !change.follows_all_names())))
       return survivors_.push_back(change);
     lost_entries_.insert({change.added, change.removed});
     lost_entries_.erase("");
@@ -153,6 +132,7 @@ class Writeback {
                                 change.path));
   }
 
+  bool is_ordered_;
   Time now_;
   Stream& draws_;
   std::map<std::uint64_t, Progress> files_;
@@ -210,8 +190,9 @@ void write_changes(JsonWriter& w, std::span<const FileChange> changes) {
   w.end_array();
 }
 
-PowerLoss after_power_loss(std::span<const FileChange> cache, Time now, Stream& draws) {
-  Writeback writeback(now, draws);
+PowerLoss after_power_loss(std::span<const FileChange> cache, FileSystem system, Time now,
+                           Stream& draws) {
+  Writeback writeback(system, now, draws);
   for (const FileChange& change : cache) writeback.add(change);
   return writeback.take();
 }

@@ -11,6 +11,7 @@
 
 #include "sim/base/random.h"
 #include "sim/base/value.h"
+#include "sim/extensions/programs/host/setup.h"
 #include "sim/extensions/programs/item.h"
 
 namespace ballast::external {
@@ -63,6 +64,10 @@ struct PowerLoss {
 // survive. The changes of one sector, or of one entry, survive in their order. The writes after a
 // lost change of size are lost too. REQUIRES that `cache` has the changes of each file, and those
 // of all names, in their order.
-PowerLoss after_power_loss(std::span<const FileChange> cache, Time now, Stream& draws);
+//
+// With ext4 (data=ordered), the changes of all names survive in their order, and so do the appends
+// to a file.
+PowerLoss after_power_loss(std::span<const FileChange> cache, FileSystem system, Time now,
+                           Stream& draws);
 
 }  // namespace ballast::external

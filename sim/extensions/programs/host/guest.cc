@@ -92,7 +92,9 @@ struct Command {
     for (const std::string& each : variables) {
       if (each.starts_with("PATH=")) folders = std::string_view(each).substr(5);
     }
-    while (!folders.empty()) {
+    // Debian leaves the folder of its servers out of a user's PATH.
+    const std::string all = std::string(folders) + ":/usr/sbin";
+    for (folders = all; !folders.empty();) {
       const fs::path found = fs::path(folders.substr(0, folders.find(':'))) / file;
       folders.remove_prefix(std::min(folders.find(':'), folders.size() - 1) + 1);
       if (!is_executable(directory / found)) continue;
@@ -218,7 +220,8 @@ Guest find_guest(const Launch& launch) {
   const auto refusal = [](const std::string& why) { return ProgramError{not_covered, ": " + why}; };
   constexpr std::string_view shells[] = {"sh", "bash", "dash", "zsh", "ksh"};
   constexpr int max_wrappers = 16;
-  const std::vector<std::string> words = words_of(launch.command);
+  const std::vector<std::string> words =
+      words_of(launch.expanded.empty() ? launch.command : launch.expanded);
   Command command{launch.directory, words[0], words};
   for (int step = 0; step < max_wrappers; ++step) {
     if (!command.locate()) {
@@ -264,6 +267,7 @@ const Guest& guest_of(const Launch& launch) {
   static std::list<std::pair<Launch, Guest>> known;
   Launch key = launch;
   key.options.clear();
+  key.server.clear();
   const std::lock_guard lock(mutex);
   for (const auto& [each, guest] : known) {
     if (each == key) return guest;

@@ -12,8 +12,22 @@ namespace {
 constexpr std::string_view synced_message = "host_synced";
 constexpr Duration longest_sleep{86'400'000'000'000};
 
-std::int64_t number_at(const Value& object, std::string_view key) {
-  return integer_of(get(object, key)).value_or(0);
+std::uint64_t seed_of(const Value& boot) {
+  return mix(static_cast<std::uint64_t>(number_at(boot, "seed")));
+}
+
+// Programs seed their generators from the wall clock. Two that boot at once must not read the same
+// nanosecond, or their "random" election timeouts would collide for ever. The host's own time
+// passes in steps of 20 ns, so the remainder keeps the nodes apart.
+Duration lead_of_wall_clock(const Value& boot, bool is_server) {
+  constexpr std::int64_t step = 20;
+  return {static_cast<std::int64_t>(seed_of(boot) % (is_server ? 5'000 : 50)) * step +
+          number_at(boot, "self") % step};
+}
+
+Launch with_command(Launch launch, const MachineSetup& setup) {
+  launch.expanded = setup.command;
+  return launch;
 }
 
 }  // namespace
@@ -21,18 +35,23 @@ std::int64_t number_at(const Value& object, std::string_view key) {
 HostedLife::HostedLife(const Launch& launch, const Value& boot)
     : self_(number_at(boot, "self")),
       uptime_{number_at(get(boot, "machine"), "uptime")},
-      files_(read_changes(get(boot, "journal")), read_changes(get(get(boot, "machine"), "cache"))),
-      program_(launch, mix(static_cast<std::uint64_t>(number_at(boot, "seed"))), files_) {}
+      lead_(lead_of_wall_clock(boot, !launch.server.empty())),
+      setup_(member_as<MachineSetup>(get(boot, "machine"), "setup")),
+      files_(setup_, read_changes(get(boot, "journal")),
+             read_changes(get(get(boot, "machine"), "cache"))),
+      sockets_({static_cast<std::uint32_t>(self_)}, setup_.addresses, seed_of(boot)),
+      program_(with_command(launch, setup_), seed_of(boot), setup_.host_name, files_, sockets_) {}
 
 bool HostedLife::absorbs(const Value& event) {
-  wall_ = {number_at(event, "now")};
+  wall_ = saturating_add(Time{number_at(event, "now")}, lead_);
   monotonic_ = {number_at(event, "monotonic")};
   files_.set_time(monotonic_ + uptime_);
   const Value& stall = get(event, "stall");
   is_stalled_ = stall.is(Value::Kind::object);
   was_stalled_ |= is_stalled_;
-  wakes_ = program_.set_stall({static_cast<std::uint64_t>(number_at(stall, "number")),
-                               static_cast<std::uint64_t>(number_at(stall, "call"))});
+  is_thawing_ = get(event, "thaws").truth;
+  wakes_ |= program_.set_stall({static_cast<std::uint64_t>(number_at(stall, "number")),
+                                static_cast<std::uint64_t>(number_at(stall, "call"))});
 
   const std::string& kind = get(event, "event").text;
   bool is_own = kind == "timer" && get(event, "timer").text == sleep_timer;
@@ -48,12 +67,13 @@ bool HostedLife::absorbs(const Value& event) {
     });
     wakes_ = true;
   }
-  wakes_ |= is_own;
+  wakes_ |= kind == "socket" ? sockets_.hear(event) : is_own;
   first_ticket_ = program_.last_ticket();
-  return is_own;
+  return is_own || kind == "socket";
 }
 
 std::string HostedLife::run() {
+  if (is_thawing_) return {};
   return program_.run(wall_, monotonic_, std::exchange(wakes_, false));
 }
 
@@ -71,11 +91,15 @@ void HostedLife::write_effects(JsonWriter& effects) {
     effects.end_object();
   }
   // The end of a stall fires the timer, so the timer must be set.
-  const std::optional<Duration> sleep = program_.sleep();
+  const std::optional<Duration> sleep = is_thawing_ ? Duration{1'000} : program_.sleep();
   effects.begin_object().member("do", "timer").member("timer", sleep_timer);
   if (sleep || is_stalled_)
     effects.member("after", std::min(sleep.value_or(longest_sleep), longest_sleep).ns);
   effects.end_object();
+}
+
+void HostedLife::write_orders(JsonWriter& answer) {
+  if (!setup_.host_name.empty()) answer.key("sockets").raw(sockets_.take_orders());
 }
 
 std::string HostedLife::cache() {

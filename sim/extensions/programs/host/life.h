@@ -1,7 +1,7 @@
 // One life of a program in virtual time, from `boot` to a crash, for a channel that translates
-// between the program's lines and Ballast's events. The life keeps three things to itself: a timer
-// for the program's sleeps, the records of its files, and a message that tells when they are
-// durable.
+// between the program's lines and Ballast's events. The life keeps four things to itself: a timer
+// for the program's sleeps, the records of its files, a message that tells when they are durable,
+// and the events of its sockets.
 #pragma once
 
 #include <string>
@@ -25,13 +25,17 @@ class HostedLife {
   std::string run();
   // Ends the step: writes the life's own effects into an open array.
   void write_effects(JsonWriter& effects);
+  // Writes the member "sockets" of the answer, if the program has a network.
+  void write_orders(JsonWriter& answer);
 
+  SocketTable& sockets() { return sockets_; }
+  std::string take_output() { return program_.take_output(); }
   std::optional<Duration> sleep() const { return program_.sleep(); }
   // Whether the program has synced a file in this life.
   bool has_synced() const { return program_.last_ticket() > 0; }
   // Whether a fault or the disk may be the reason why the program is silent.
   bool is_held_up() const { return was_stalled_ || has_synced(); }
-  std::string take_log() { return program_.take_log(); }
+  std::string take_log() { return sockets_.take_warnings() + program_.take_log(); }
   // Returns where the threads wait. The life is of no use afterwards.
   std::string inspect();
   // Answers the event `crash` with the changes that no sync has taken, and ends the life.
@@ -40,10 +44,15 @@ class HostedLife {
  private:
   std::int64_t self_;
   Duration uptime_;  // of the machine, at the boot
+  Duration lead_;
+  MachineSetup setup_;
   FileCache files_;
+  SocketTable sockets_;
   Stepper program_;
   Time wall_, monotonic_;
   bool wakes_ = false;
+  bool is_thawing_ =
+      false;  // more input comes at this instant, and the program gets it all at once
   bool is_stalled_ = false;
   bool was_stalled_ = false;       // in this life
   bool has_written_ = false;       // in the last step

@@ -59,8 +59,9 @@ std::string text_of(const ControlQuestion& question) {
 
 }  // namespace
 
-Stepper::Stepper(const Launch& launch, std::uint64_t seed, FileCache& files)
-    : files_(files), why_no_host_(why_host_cannot_run()) {
+Stepper::Stepper(const Launch& launch, std::uint64_t seed, std::string_view host_name,
+                 FileCache& files, SocketTable& sockets)
+    : files_(files), sockets_(sockets), why_no_host_(why_host_cannot_run()) {
   int ends[2];
   require_success(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) == 0);
   control_.reset(ends[0]);
@@ -70,6 +71,8 @@ Stepper::Stepper(const Launch& launch, std::uint64_t seed, FileCache& files)
   require_success(fstat(child_->input(), &pipe) == 0);
   now_.input = pipe.st_ino;
   now_.seed = seed;
+  now_.is_server = !launch.server.empty();
+  host_name.copy(now_.host_name, sizeof now_.host_name - 1);
 }
 
 void Stepper::start_host(const Launch& launch) {
@@ -172,21 +175,31 @@ bool Stepper::set_stall(ThreadStall stall) {
   return std::exchange(now_.stall, number) != number;
 }
 
-void Stepper::answer() {
-  send(control_.get(), &now_, sizeof now_, MSG_NOSIGNAL | MSG_DONTWAIT);
+void Stepper::answer(std::string_view bytes) {
+  const std::span<const SocketReadiness> readiness = sockets_.readiness();
+  now_.socket_count = std::ssize(readiness);
+  iovec parts[] = {{&now_, sizeof now_},
+                   {const_cast<SocketReadiness*>(readiness.data()), readiness.size_bytes()},
+                   {const_cast<char*>(bytes.data()), bytes.size()}};
+  msghdr packet{};
+  packet.msg_iov = parts;
+  packet.msg_iovlen = std::size(parts);
+  sendmsg(control_.get(), &packet, MSG_NOSIGNAL | MSG_DONTWAIT);
   now_.failed_from = now_.inspect = 0;
 }
 
 ControlQuestion Stepper::next_question() {
-  output_ += child_->read_until(control_.get());
+  child_->read_until(control_.get(), output_);
   ControlQuestion question{};
-  paths_.assign(max_paths_size + 2, '\0');
-  const iovec parts[] = {{&question, sizeof question}, {paths_.data(), max_paths_size}};
-  return readv(control_.get(), parts, 2) < 0 ? ControlQuestion{} : question;
+  const iovec parts[] = {{&question, sizeof question}, {buffer_.data(), buffer_.size()}};
+  const auto size =
+      static_cast<std::size_t>(std::max<ssize_t>(readv(control_.get(), parts, 2), sizeof question));
+  attached_ = {buffer_.data(), size - sizeof question};
+  return question;
 }
 
 void Stepper::serve_files(const ControlQuestion& question) {
-  const std::string path(paths_, 0, paths_.find('\0'));
+  const std::string paths = std::string(attached_) + '\0', path = paths.substr(0, paths.find('\0'));
   const auto size = static_cast<std::uint64_t>(question.size);
   switch (question.what) {
     case control_sync:
@@ -199,7 +212,7 @@ void Stepper::serve_files(const ControlQuestion& question) {
     case control_mapped:
       return files_.note_mapping(question.number);
     case control_named:
-      return files_.note_name(path, &paths_[path.size() + 1]);
+      return files_.note_name(path, &paths[path.size() + 1]);
     case control_copied:
       return files_.note_copy(path);
     case control_usage:
@@ -215,6 +228,10 @@ void Stepper::serve_files(const ControlQuestion& question) {
 void Stepper::await_wait() try {
   ControlQuestion question = next_question();
   for (; question.what < control_no_deadline; question = next_question()) {
+    if (question.what <= socket_open && now_.host_name[0] != 0) {
+      answer(sockets_.serve(question, attached_, now_));
+      continue;
+    }
     serve_files(question);
     if (question.what == control_spinning) {
       throw ProgramError{"the program has spun for more than a second", {}, explain_spin(question)};
@@ -276,7 +293,9 @@ void Stepper::collect_last_output() {
     for (const long long end = now_.monotonic + patience; now_.monotonic < end;) {
       answer();
       const long long what = next_question().what;
-      if (what == control_no_deadline || what == control_refused || what == control_no_space) break;
+      if (what <= socket_open || what == control_no_deadline || what == control_refused ||
+          what == control_no_space)
+        break;
       now_.monotonic = std::max(now_.monotonic, what);
     }
   } catch (const ProgramError&) {

@@ -7,14 +7,16 @@
 #include "sim/extensions/programs/child.h"
 #include "sim/extensions/programs/host/control.h"
 #include "sim/extensions/programs/host/file_cache.h"
+#include "sim/extensions/programs/host/socket_table.h"
 #include "sim/protocol/host/process.h"
 
 namespace ballast::external {
 
 class Stepper {
  public:
-  // The constructor and run() throw ProgramError. The files must outlive this object.
-  Stepper(const Launch& launch, std::uint64_t seed, FileCache& files);
+  // The constructor and run() throw ProgramError. The files and sockets must outlive this object.
+  Stepper(const Launch& launch, std::uint64_t seed, std::string_view host_name, FileCache& files,
+          SocketTable& sockets);
 
   void queue_line(std::string_view line) { input_.append(line) += '\n'; }
   // Runs the program until it waits for a later time or for more input. Returns the whole lines
@@ -23,6 +25,8 @@ class Stepper {
   // How long the program sleeps unless input comes; nothing if only input wakes it.
   std::optional<Duration> sleep() const;
   std::string take_log();
+  // After an error of run(): all that it would have returned.
+  std::string take_output() { return std::exchange(output_, {}); }
 
   // Each sync that writes something gets the next ticket, and its thread waits for one of these
   // two.
@@ -40,7 +44,7 @@ class Stepper {
   void start_with_library(const Launch& launch);
   bool feed();
   void count_lines(std::string_view lines);
-  void answer();
+  void answer(std::string_view bytes = {});
   ControlQuestion next_question();
   void await_wait();
   void serve_files(const ControlQuestion& question);
@@ -49,6 +53,7 @@ class Stepper {
   void collect_last_output();
 
   FileCache& files_;
+  SocketTable& sockets_;
   std::string why_no_host_;  // empty under the host
   Descriptor control_, their_control_;
   std::optional<Child> child_;
@@ -61,7 +66,8 @@ class Stepper {
   std::int64_t busy_lines_ = 0;
   long long counted_since_ = 0;
   long long logged_at_ = 0;
-  std::string paths_;  // of the last question
+  std::string buffer_ = std::string(max_transfer, '\0');
+  std::string_view attached_;  // the bytes after the last question
   std::string input_;
   std::string output_;
 };

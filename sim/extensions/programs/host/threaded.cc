@@ -129,6 +129,7 @@ class ThreadedChannel final : public Channel {
     }
     life_->write_effects(w);
     w.end_array();
+    life_->write_orders(w);
     if (!state.is(Value::Kind::null)) write_json(w.key("state"), state);
     w.end_object();
   }

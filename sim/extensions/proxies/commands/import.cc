@@ -106,10 +106,11 @@ std::string imported_json(const Imported& imported, const importing::Words& note
 
 // Also lets `options` read the log.
 Imported import_text(const Arguments& arguments, const std::string& file, std::string_view text,
-                     ScenarioOptions& options,
-                     std::optional<importing::Words> logged_servers = {}) {
+                     ScenarioOptions& options, std::optional<importing::Words> logged_servers = {},
+                     bool is_real = false) {
   importing::Answers answers = answers_of(arguments, options);
   answers.logged_servers = std::move(logged_servers);
+  answers.is_real = is_real;
   Problems problems;
   try {
     std::optional<Imported> imported = importing::import_proxy(file, text, answers, problems);
@@ -185,6 +186,8 @@ class ProxyLoader final : public ScenarioLoader {
   // The notes of an imported scenario list the directives that were not taken, and the assumptions.
   Scenario load(ScenarioOptions options, std::vector<std::string>* varied_paths) override;
   void drop_arrivals(Scenario& scenario) const override;
+  bool has_real() const override { return arguments_.has("--real"); }
+  Scenario load_real(const ScenarioOptions& given) override;
 
  private:
   const Arguments& arguments_;
@@ -219,6 +222,16 @@ Scenario ProxyLoader::load(ScenarioOptions options, std::vector<std::string>* va
   }
   for (const std::string& each : imported.assumed) scenario.notes.push_back("assumed: " + each);
   return scenario;
+}
+
+Scenario ProxyLoader::load_real(const ScenarioOptions& given) {
+  const std::optional<std::string> text = proxy_configuration(given.file);
+  if (!text) throw UsageError{"--real is for a configuration of HAProxy or nginx"};
+  ScenarioOptions options = given;
+  const Imported imported =
+      import_text(arguments_, given.file, *text, options, logged_servers_, true);
+  options.file += " (real)";
+  return load_imported(options, imported);
 }
 
 void ProxyLoader::drop_arrivals(Scenario& scenario) const {
@@ -256,6 +269,8 @@ void take_proxies(CommandSpec& command) {
   if (command.name != "curve" && command.name != "compare") return;
   command.options.front().help = "Scenarios, or configurations of HAProxy, nginx or Envoy";
   command.options = with_import_options(std::move(command.options));
+  if (command.name == "compare")
+    command.options.push_back({"--real", "", "Run your own HAProxy or nginx beside the model"});
 }
 
 const RegisterCommand registered_import{CommandGroup::search, import_spec};

@@ -70,6 +70,8 @@ struct Draft {
 void read_haproxy(std::string_view text, std::uint32_t source, Draft& draft);
 void read_nginx(std::string_view text, std::uint32_t source, Draft& draft);
 void read_envoy(Value root, Draft& draft);
+// The JSON of a group that runs the real product with this configuration. Throws UsageError.
+std::string real_proxy(std::string_view text, Draft& draft);
 
 std::string json_of(std::string_view text);
 std::string json_of(Duration duration);

@@ -165,7 +165,16 @@ std::string fault_text(ServerFault fault) {
          line + "\n";
 }
 
-std::string scenario_text(const std::string& file, Draft& draft) {
+std::string modelled_proxy(const Draft& draft) {
+  std::string text = R"({ "algorithm": "balancer", "members": ["server"], "config": {)";
+  for (const Setting& each : draft.config.parts) {
+    text += "\n      " + setting_json(each) + (&each == &draft.config.parts.back() ? "" : ",") +
+            (each.line == 0 ? "" : "  // line " + std::to_string(each.line));
+  }
+  return text + "\n    } }";
+}
+
+std::string scenario_text(const std::string& file, const std::string& proxy, Draft& draft) {
   Imported& result = draft.result;
   const Load load = load_of(draft);
   std::string text =
@@ -180,18 +189,14 @@ std::string scenario_text(const std::string& file, Draft& draft) {
   if (draft.answers.log.empty()) text += "  \"duration\": \"60s\",\n";
   text += R"(  "network": { "latency": "100us" },
   "nodes": {
-    "balancer": { "algorithm": "balancer", "members": ["server"], "config": {
-)";
-  for (const Setting& each : draft.config.parts) {
-    text += "      " + setting_json(each) + (&each == &draft.config.parts.back() ? "" : ",") +
-            (each.line == 0 ? "" : "  // line " + std::to_string(each.line)) + "\n";
-  }
-  return text + R"(    } },
+    "balancer": )";
+  return text + proxy + R"(,
     "server": { "count": )" +
          std::to_string(result.servers) + R"(, "algorithm": "endpoint",
                 "config": { )" +
          load.server + " } }\n  },\n" + fault_text(draft.answers.fault) + "  \"workload\": { " +
-         load.workload + R"(, "clients": 100, "timeout": "300s" }
+         load.workload + (draft.answers.is_real ? R"(, "start": "0s")" : "") +
+         R"(, "clients": 100, "timeout": "300s" }
 }
 )";
 }
@@ -229,7 +234,8 @@ std::optional<Imported> import_proxy(const std::string& file, std::string_view t
   if (problems.empty() && draft.servers.empty())
     problems.add({source}, in_quotes(draft.result.backend) + " has no server that gets requests");
   if (!problems.empty()) return {};
-  draft.result.scenario = scenario_text(file, draft);
+  draft.result.scenario =
+      scenario_text(file, answers.is_real ? real_proxy(text, draft) : modelled_proxy(draft), draft);
   return std::move(draft.result);
 }
 

@@ -32,6 +32,7 @@ struct Answers {
   std::optional<Words> logged_servers = {};  // replaces Imported::logged_servers
   ServerFault fault = ServerFault::none;
   std::map<std::string, std::string> variables = {};  // only those that the user has named
+  bool is_real = false;  // the product's own binary takes the place of the model
 };
 
 enum class Fate : std::uint8_t { taken, approximated, ignored };

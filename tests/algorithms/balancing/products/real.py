@@ -17,7 +17,7 @@ import traceback
 from cases import CASES, PORT
 from packet_filter import drop_packets
 
-TOOLS = pathlib.Path(__file__).resolve().parents[4] / "build/tools/proxies"
+TOOLS = pathlib.Path(__file__).resolve().parents[4] / "build/tools/servers"
 ENVIRONMENT = {"LD_LIBRARY_PATH": str(TOOLS)}
 FORK = multiprocessing.get_context("fork")
 STARTING = FORK.Lock()  # One proxy starts at a time, so that the start of its checks is known.

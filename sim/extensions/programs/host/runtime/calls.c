@@ -54,9 +54,10 @@ static const Call calls[512] = {
     QUIET(gettid), QUIET(set_tid_address), QUIET(prctl), PASSES(arch_prctl),
     ANSWERS(set_robust_list, 0), ANSWERS(membarrier, 0), ANSWERS(clone3, -ENOSYS),
     ANSWERS(rseq, -ENOSYS),
-    // Other processes would run in real time, so starting one ends the run.
-    QUIET(fork), BY(quiet, vfork, do_fork), BY(quiet, execve, do_fork), ANSWERS(wait4, -ECHILD),
-    ANSWERS(waitid, -ECHILD), ANSWERS(pidfd_open, -ENOSYS),
+    // Processes (processes.c). Another program would run outside the host.
+    SWITCHES(fork), BY(quiet, vfork, refuse_process), BY(quiet, execve, refuse_process),
+    QUIET(wait4), BY(quiet, setsid, do_getpid), ANSWERS(setpgid, 0),
+    QUIET(waitid), ANSWERS(pidfd_open, -ENOSYS),
 
     // Time (clocks.c). Libraries that find no timerfd give their timeouts to epoll.
     SWITCHES(clock_gettime), SWITCHES(gettimeofday), SWITCHES(time), SWITCHES(times),
@@ -80,24 +81,27 @@ static const Call calls[512] = {
     BY(quiet, geteuid, do_getuid), BY(quiet, getgid, do_getuid), BY(quiet, getegid, do_getuid),
     QUIET(getresuid), BY(quiet, getresgid, do_getresuid), ANSWERS(getgroups, 0), QUIET(umask),
     QUIET(uname), QUIET(sysinfo), QUIET(getrusage), QUIET(getrlimit), QUIET(prlimit64),
-    ANSWERS(setrlimit, 0), QUIET(sched_getaffinity), ANSWERS(sched_setaffinity, 0),
+    QUIET(setrlimit), QUIET(sched_getaffinity), ANSWERS(sched_setaffinity, 0),
     QUIET(sched_getparam), ANSWERS(sched_getscheduler, 0), ANSWERS(sched_setscheduler, 0),
     ANSWERS(sched_get_priority_min, 0), ANSWERS(sched_get_priority_max, 0),
     ANSWERS(getpriority, 20), ANSWERS(setpriority, 0), QUIET(getcpu), ANSWERS(capget, -ENOSYS),
     ANSWERS(personality, 0),
+    // A server gives up its privileges, and stays the same user.
+    ANSWERS(setuid, 0), ANSWERS(setgid, 0), ANSWERS(setgroups, 0), ANSWERS(chroot, 0),
 
     // Descriptors (descriptors.c). Libraries fall back from the calls that are missing.
     BY(reads, read, do_read), BY(reads, readv, do_readv), SWITCHES(write), SWITCHES(writev),
     QUIET(close), QUIET(dup), QUIET(dup2), QUIET(dup3), QUIET(fcntl), QUIET(ioctl), PASSES(pipe),
-    PASSES(pipe2), PASSES(eventfd), PASSES(eventfd2), PASSES(epoll_create), PASSES(epoll_create1),
-    BY(quiet, epoll_ctl, change_descriptor), SWITCHES(poll), SWITCHES(ppoll), SWITCHES(select),
-    SWITCHES(pselect6), SWITCHES(epoll_wait), BY(switches, epoll_pwait, do_epoll_wait),
+    PASSES(pipe2), PASSES(eventfd), PASSES(eventfd2), QUIET(epoll_create), QUIET(epoll_ctl),
+    BY(quiet, epoll_create1, do_epoll_create), SWITCHES(poll), SWITCHES(ppoll), SWITCHES(select),
+    SWITCHES(pselect6), SWITCHES(epoll_wait), SWITCHES(epoll_pwait),
     SWITCHES(epoll_pwait2), ANSWERS(close_range, -ENOSYS), ANSWERS(io_uring_setup, -ENOSYS),
-    ANSWERS(sendfile, -ENOSYS), ANSWERS(splice, -ENOSYS), ANSWERS(copy_file_range, -ENOSYS),
-    // There is no simulated TCP, and the real network is out of bounds. A pair of sockets is a pipe.
-    ANSWERS(socket, -EAFNOSUPPORT), PASSES(socketpair), SWITCHES(recvfrom), SWITCHES(recvmsg),
-    SWITCHES(sendto), SWITCHES(sendmsg), BY(quiet, shutdown, change_descriptor),
-    PASSES(getsockname), PASSES(getpeername), PASSES(getsockopt), PASSES(setsockopt),
+    ANSWERS(splice, -ENOSYS), ANSWERS(copy_file_range, -ENOSYS),
+    // Sockets (sockets.c). The real network is out of bounds. A pair of sockets is a pipe.
+    QUIET(socket), QUIET(bind), QUIET(listen), SWITCHES(accept), SWITCHES(accept4),
+    SWITCHES(connect), PASSES(socketpair), SWITCHES(recvfrom), SWITCHES(recvmsg), SWITCHES(sendto),
+    SWITCHES(sendmsg), QUIET(sendfile), QUIET(shutdown), QUIET(getsockname), QUIET(getpeername),
+    QUIET(getsockopt), QUIET(setsockopt),
 
     // Files (paths.c, files.c, listing.c, space.c).
     QUIET(open), QUIET(openat), QUIET(creat), QUIET(memfd_create), ANSWERS(openat2, -ENOSYS),
@@ -149,7 +153,7 @@ long perform_call(void) {
 }
 
 static bool may_switch(Treatment treatment, int descriptor) {
-  return treatment == switches || (treatment == reads && kind_of(descriptor) == stream);
+  return treatment == switches || (treatment == reads && kind_of(descriptor) <= simulated_socket);
 }
 
 static void on_call(int signal, siginfo_t* info, ucontext_t* context) {
@@ -159,6 +163,7 @@ static void on_call(int signal, siginfo_t* info, ucontext_t* context) {
   }
   note_progress(context);
   call_context = context;
+  has_made_call = true;
   memcpy(current->registers, context->uc_mcontext.gregs, sizeof current->registers);
   current->call = number;
   current->time_left = NULL;

@@ -131,6 +131,11 @@ Nanoseconds ring_timers(void) {
   return earliest;
 }
 
+void forget_timers(void) {
+  timers->is_set = false;
+  timer_count = 1;
+}
+
 static Nanoseconds time_left(const Timer* timer) { return timer->is_set ? timer->due - now : 0; }
 
 // Computing takes no time, so the timer of a profiler never rings.

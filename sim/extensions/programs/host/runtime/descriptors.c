@@ -6,10 +6,11 @@
 #include "sim/extensions/programs/host/runtime/handlers.h"
 
 Descriptor descriptors[max_descriptors];
+int descriptor_count;
 
 static bool is_valid(int descriptor) { return descriptor >= 0 && descriptor < max_descriptors; }
 static bool is_hosts(int descriptor) {
-  return descriptor >= control_descriptor && descriptor <= host_descriptor;
+  return descriptor >= control_descriptor && descriptor <= output_descriptor;
 }
 
 Kind kind_of(int descriptor) {
@@ -20,7 +21,8 @@ Kind kind_of(int descriptor) {
 // until the monitor notices.
 void start_descriptors(void) {
   adopt(1, output);
-  adopt(2, log_stream);
+  adopt(2, simulator.is_server ? output : log_stream);
+  KERNEL(dup2, 1, output_descriptor);
   if (is_go) KERNEL(fcntl, 0, F_SETFL, O_NONBLOCK);
 }
 
@@ -31,7 +33,12 @@ long adopt(long descriptor, Kind kind) {
     return -EMFILE;
   }
   Descriptor* const known = &descriptors[descriptor];
+  if (descriptor >= descriptor_count) descriptor_count = (int)descriptor + 1;
+  stop_watching((int)descriptor);
+  release_socket((int)descriptor);
   known->kind = kind;
+  known->number = 0;
+  known->timeouts[0] = known->timeouts[1] = 0;
   known->syncs = false;
   known->path[0] = known->listed[0] = 0;
   return descriptor;
@@ -43,6 +50,7 @@ static long adopt_copy(int original, long copy) {
   if (copy < 0 || copy == original || !is_valid(original)) return copy;
   copy = adopt(copy, stream);
   if (copy >= 0) descriptors[copy] = descriptors[original];
+  hold_socket((int)copy);
   has_changed = true;
   return copy;
 }
@@ -82,11 +90,15 @@ long do_flock(int descriptor, int operation) {
 }
 
 long do_fcntl(int descriptor, int command, long argument) {
-  if (command == F_OFD_SETLK || command == F_OFD_SETLKW) {
-    const long result = KERNEL(fcntl, descriptor, F_OFD_SETLK, argument);
+  const int attempt = command == F_OFD_SETLKW ? F_OFD_SETLK
+                      : command == F_SETLKW   ? F_SETLK
+                                              : command;
+  if (attempt == F_OFD_SETLK || attempt == F_SETLK) {
+    const long result = KERNEL(fcntl, descriptor, attempt, argument);
     has_changed |= result == 0;
-    return result == -EAGAIN && command == F_OFD_SETLKW ? poll_for(never, 0) : result;
+    return result == -EAGAIN && command != attempt ? poll_for(never, 0) : result;
   }
+  if (command == F_SETOWN) return 0;  // nginx asks for SIGIO, and does not need it
   if (command == F_SETFL && leads_to_simulator(descriptor)) return 0;
   const long result = KERNEL(fcntl, descriptor, command, argument);
   return command == F_DUPFD || command == F_DUPFD_CLOEXEC ? adopt_copy(descriptor, result) : result;
@@ -94,24 +106,30 @@ long do_fcntl(int descriptor, int command, long argument) {
 
 long do_ioctl(int descriptor, unsigned request, long argument) {
   if (request == FIONBIO && leads_to_simulator(descriptor)) return 0;
+  if (request == FIOASYNC) return 0;
+  if (request == FIONREAD && kind_of(descriptor) == simulated_socket) {
+    *(int*)argument = (int)ask_socket(descriptor, socket_unread, 0, 0);
+    return 0;
+  }
   const bool is_known =
       request == FIONBIO || request == FIONREAD || request == FIOCLEX || request == FIONCLEX;
   return is_known ? KERNEL(ioctl, descriptor, request, argument) : -ENOTTY;
 }
 
 long change_descriptor(void) {
-  has_changed = true;
+  has_changed = has_made_call = true;
   return pass_to_kernel();
 }
 
 // --- Reading and writing -------------------------------------------------------------------------
 
-static bool blocks(int descriptor, int flags) {
+bool blocks(int descriptor, int flags) {
   return (flags & MSG_DONTWAIT) == 0 && (KERNEL(fcntl, descriptor, F_GETFL) & O_NONBLOCK) == 0;
 }
 
 // Runs the current call, which reads a stream, or waits until the stream has something.
-static long read_stream(int descriptor, int flags) {
+static long read_stream(int descriptor, const struct iovec* parts, int count, int flags) {
+  if (kind_of(descriptor) == simulated_socket) return read_socket(descriptor, parts, count, flags);
   if (KERNEL(poll, (&(struct pollfd){descriptor, POLLIN, 0}), 1, 0) != 0) {
     current->idle_polls = 0;
     return change_descriptor();
@@ -122,6 +140,7 @@ static long read_stream(int descriptor, int flags) {
 // Runs the current call, which writes these parts. The only kernel thread must not block, so a call
 // that blocks writes what fits, and goes on whenever it is tried again.
 static long write_stream(int descriptor, const struct iovec* parts, int count, int flags) {
+  if (kind_of(descriptor) == simulated_socket) return write_socket(descriptor, parts, count, flags);
   if (!blocks(descriptor, flags)) return change_descriptor();
   size_t total = 0;
   struct iovec rest = {0};
@@ -136,7 +155,7 @@ static long write_stream(int descriptor, const struct iovec* parts, int count, i
   const long got = current->written == 0 ? pass_to_kernel() : KERNEL(writev, descriptor, &rest, 1);
   KERNEL(fcntl, descriptor, F_SETFL, status);
   if (got < 0) return got == -EAGAIN ? poll_for(never, 0) : got;
-  has_changed = true;
+  has_changed = has_made_call = true;
   current->written += got;
   return current->written == total ? (long)total : poll_for(never, 0);
 }
@@ -145,28 +164,47 @@ long do_pread64(int descriptor, char* bytes, size_t size) {
   return kind_of(descriptor) == entropy ? fill_random(bytes, size) : pass_to_kernel();
 }
 
-long do_read(int descriptor, char* bytes, size_t size) {
-  if (kind_of(descriptor) == stream) return read_stream(descriptor, 0);
-  return do_pread64(descriptor, bytes, size);
-}
-
 long do_readv(int descriptor, const struct iovec* parts, int count) {
-  return do_read(descriptor, count > 0 ? parts->iov_base : NULL, count > 0 ? parts->iov_len : 0);
+  if (kind_of(descriptor) <= simulated_socket) return read_stream(descriptor, parts, count, 0);
+  return do_pread64(descriptor, count > 0 ? parts->iov_base : NULL, count > 0 ? parts->iov_len : 0);
 }
 
-long do_recvfrom(int descriptor, char* bytes, size_t size, int flags) {
-  return read_stream(descriptor, flags);
+long do_read(int descriptor, char* bytes, size_t size) {
+  return do_readv(descriptor, &(struct iovec){bytes, size}, 1);
 }
-long do_recvmsg(int descriptor, void* message, int flags) { return read_stream(descriptor, flags); }
-long do_sendto(int descriptor, char* bytes, size_t size, int flags) {
+
+long do_recvfrom(int descriptor, char* bytes, size_t size, int flags, void* peer,
+                 socklen_t* peer_size) {
+  if (kind_of(descriptor) == simulated_socket && peer_size != NULL) *peer_size = 0;
+  return read_stream(descriptor, &(struct iovec){bytes, size}, 1, flags);
+}
+long do_recvmsg(int descriptor, struct msghdr* message, int flags) {
+  if (kind_of(descriptor) == simulated_socket)
+    message->msg_controllen = message->msg_namelen = message->msg_flags = 0;
+  return read_stream(descriptor, message->msg_iov, (int)message->msg_iovlen, flags);
+}
+
+// With an address, a pair of datagram sockets could reach a real one.
+long do_sendto(int descriptor, char* bytes, size_t size, int flags, const void* peer) {
+  if (simulator.is_server && kind_of(descriptor) == output)
+    return write_syslog(&(struct iovec){bytes, size}, 1, peer);
+  if (peer != NULL && kind_of(descriptor) != simulated_socket) return -EISCONN;
   return write_stream(descriptor, &(struct iovec){bytes, size}, 1, flags);
 }
 long do_sendmsg(int descriptor, const struct msghdr* message, int flags) {
+  if (simulator.is_server && kind_of(descriptor) == output)
+    return write_syslog(message->msg_iov, (int)message->msg_iovlen, message->msg_name);
+  if (message->msg_namelen != 0 && kind_of(descriptor) != simulated_socket) return -EISCONN;
+  const struct cmsghdr* const rights = CMSG_FIRSTHDR(message);
+  for (size_t i = 0; rights != NULL && CMSG_LEN(i * sizeof(int)) < rights->cmsg_len; ++i) {
+    if (kind_of(((const int*)CMSG_DATA(rights))[i]) == simulated_socket)
+      refuse("it passes a TCP socket to another process", "");
+  }
   return write_stream(descriptor, message->msg_iov, (int)message->msg_iovlen, flags);
 }
 
 long do_writev(int descriptor, const struct iovec* parts, int count) {
-  if (kind_of(descriptor) == stream) return write_stream(descriptor, parts, count, 0);
+  if (kind_of(descriptor) <= simulated_socket) return write_stream(descriptor, parts, count, 0);
   if (kind_of(descriptor) != output) return do_pwritev(descriptor, parts, count, -1);
   long written = 0;
   for (int i = 0; i < count; ++i) written += write_output(parts[i].iov_base, parts[i].iov_len);
@@ -189,20 +227,41 @@ static long unless_empty(long ready, Nanoseconds timeout) {
   return ready;
 }
 
-long do_poll(struct pollfd* wanted, long count, int timeout) {
-  return unless_empty(KERNEL(poll, wanted, count, 0), span_of_milliseconds(timeout));
+// The kernel sees only the stand-in of a socket.
+static long ready_descriptors(struct pollfd* wanted, long count) {
+  long ready = KERNEL(poll, wanted, count, 0);
+  for (struct pollfd* each = wanted; ready >= 0 && each < wanted + count; ++each) {
+    refuse_nested_epoll(each->fd);
+    if (kind_of(each->fd) != simulated_socket) continue;
+    ready -= each->revents != 0;
+    each->revents = readiness_of(each->fd).events & (each->events | POLLERR | POLLHUP);
+    ready += each->revents != 0;
+  }
+  return ready;
 }
 
-long do_ppoll(struct pollfd* wanted, long count, const struct timespec* timeout) {
-  return unless_empty(KERNEL(poll, wanted, count, 0), span_of(timeout));
+long do_poll(struct pollfd* wanted, long count, int timeout) {
+  return unless_empty(ready_descriptors(wanted, count), span_of_milliseconds(timeout));
+}
+
+long do_ppoll(struct pollfd* wanted, long count, const struct timespec* timeout,
+              const uint64_t* mask) {
+  if (!wait_with_mask(mask)) return -EINTR;
+  return unless_empty(ready_descriptors(wanted, count), span_of(timeout));
 }
 
 long do_epoll_wait(int epoll, void* events, int most, int timeout) {
-  return unless_empty(KERNEL(epoll_wait, epoll, events, most, 0), span_of_milliseconds(timeout));
+  return unless_empty(ready_events(epoll, events, most), span_of_milliseconds(timeout));
 }
 
-long do_epoll_pwait2(int epoll, void* events, int most, const struct timespec* timeout) {
-  return unless_empty(KERNEL(epoll_wait, epoll, events, most, 0), span_of(timeout));
+long do_epoll_pwait(int epoll, void* events, int most, int timeout, const uint64_t* mask) {
+  return wait_with_mask(mask) ? do_epoll_wait(epoll, events, most, timeout) : -EINTR;
+}
+
+long do_epoll_pwait2(int epoll, void* events, int most, const struct timespec* timeout,
+                     const uint64_t* mask) {
+  if (!wait_with_mask(mask)) return -EINTR;
+  return unless_empty(ready_events(epoll, events, most), span_of(timeout));
 }
 
 // The kernel overwrites the sets, so it gets copies until the wait is over.
@@ -214,8 +273,18 @@ static long select_within(int count, fd_set* given[3], Nanoseconds timeout) {
   for (int i = 0; i < 3; ++i) {
     if (given[i] != NULL) memcpy(&sets[i], given[i], size);
   }
-  const long result = unless_empty(
-      KERNEL(select, count, &sets[0], &sets[1], &sets[2], &(struct timeval){0}), timeout);
+  long ready = KERNEL(select, count, &sets[0], &sets[1], &sets[2], &(struct timeval){0});
+  static const int events[] = {POLLIN | POLLHUP | POLLERR, POLLOUT | POLLERR};
+  for (int each = 0; ready >= 0 && each < count; ++each) {
+    if (given[0] != NULL && FD_ISSET(each, given[0])) refuse_nested_epoll(each);
+    for (int i = 0; i < COUNT(events) && kind_of(each) == simulated_socket; ++i) {
+      if (given[i] == NULL || !FD_ISSET(each, given[i])) continue;
+      ready -= FD_ISSET(each, &sets[i]);
+      readiness_of(each).events& events[i] ? FD_SET(each, &sets[i]) : FD_CLR(each, &sets[i]);
+      ready += FD_ISSET(each, &sets[i]);
+    }
+  }
+  const long result = unless_empty(ready, timeout);
   for (int i = 0; i < 3; ++i) {
     if (given[i] != NULL && result >= 0) memcpy(given[i], &sets[i], size);
   }
@@ -230,7 +299,9 @@ long do_select(int count, fd_set* in, fd_set* out, fd_set* errors, struct timeva
   return result;
 }
 
-long do_pselect6(int count, fd_set* in, fd_set* out, fd_set* errors, struct timespec* timeout) {
+long do_pselect6(int count, fd_set* in, fd_set* out, fd_set* errors, struct timespec* timeout,
+                 const uint64_t** mask) {
+  if (mask != NULL && !wait_with_mask(*mask)) return -EINTR;
   const bool has_waited = current->state == polling;
   const long result = select_within(count, (fd_set*[]){in, out, errors}, span_of(timeout));
   if (timeout != NULL && has_waited && result >= 0) *timeout = timespec_of(current->deadline - now);

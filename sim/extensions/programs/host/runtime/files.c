@@ -87,13 +87,13 @@ static void note_size(int descriptor, long size) {
 static long open_own(const Path* path, int flags) {
   const bool is_new = own_type(path) == 0;
   if (is_new) {
-    const int shared = shared_type(path);
-    if (shared == S_IFDIR) return -EISDIR;
-    if (shared != 0 && (flags & O_CREAT) && (flags & O_EXCL)) return -EEXIST;
-    if (shared == 0 && (flags & O_CREAT) == 0) return -ENOENT;
+    const int type = shared_type(path);
+    if (type == S_IFDIR) return -EISDIR;
+    if (type != 0 && (flags & O_CREAT) && (flags & O_EXCL)) return -EEXIST;
+    if (type == 0 && (flags & O_CREAT) == 0) return -ENOENT;
     const long error = prepare_own(path);
     if (error != 0) return error;
-    if (shared == S_IFREG && (flags & O_TRUNC) == 0 && !copy_to_own(path)) return -ENOSPC;
+    if (type == S_IFREG && (flags & O_TRUNC) == 0 && !copy_to_own(path)) return -ENOSPC;
     flags |= O_CREAT;
   }
   const long file =
@@ -114,6 +114,9 @@ long do_openat(int directory_descriptor, const char* name, int flags) {
   if (compare(path.guest.chars, "/proc/self/maps") == 0) return open_memory_map();
   if (starts_with(path.guest.chars, "/dev/") && path.shared.size > 0)
     return open_device(&path, flags);
+  if (simulator.is_server && starts_with(path.guest.chars, "/var/log/") &&
+      (flags & O_ACCMODE) != O_RDONLY)
+    return adopt(KERNEL(dup, output_descriptor), output);
   const int own = own_type(&path);
   if ((flags & (O_ACCMODE | O_CREAT | O_TRUNC)) != 0 || own == S_IFREG)
     return open_own(&path, flags);
@@ -154,6 +157,7 @@ static void disguise(struct stat* status, bool is_machines) {
 long do_fstat(int descriptor, struct stat* status) {
   const long error = KERNEL(fstat, descriptor, status);
   if (error == 0) disguise(status, kind_of(descriptor) == shared_file);
+  if (kind_of(descriptor) == simulated_socket) status->st_mode = S_IFSOCK | 0755;
   return error;
 }
 
@@ -323,7 +327,9 @@ long sync_file(int descriptor, long result) {
     // The inode of a machine's folder may equal that of a private file on another file system.
     return await_disk(shared_type(&path) == 0 ? inode_of(descriptor) : 0, path.guest.chars, result);
   }
-  return kind == shared_file || kind == project_file ? result : -EINVAL;
+  return kind == shared_file || kind == project_file || (kind == output && simulator.is_server)
+             ? result
+             : -EINVAL;
 }
 
 long do_fsync(int descriptor) { return sync_file(descriptor, 0); }

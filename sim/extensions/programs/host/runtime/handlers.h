@@ -7,6 +7,7 @@
 
 // The types of the arguments.
 #include <poll.h>
+#include <sys/epoll.h>
 #include <sys/resource.h>
 #include <sys/select.h>
 #include <sys/socket.h>
@@ -32,7 +33,6 @@ long pass_to_kernel(void);
 
 // threads.c
 long do_clone(long flags, long stack, int* parent_id, int* child_id, uint64_t thread_pointer);
-long do_fork(void);
 long do_exit_group(int code);
 long do_exit(int code);
 long do_futex(int* futex, int operation, int value, const struct timespec* timeout);
@@ -40,6 +40,14 @@ long do_sched_yield(void);
 long do_gettid(void);
 long do_set_tid_address(int* cleared_at_exit);
 long do_prctl(int option, char* name);
+
+// processes.c
+long fork_guest(long flags, int* child_id);
+long do_fork(void);
+long refuse_process(void);
+long do_getppid(void);
+long do_waitid(void);
+long do_wait4(int id, int* status, int options, struct rusage* usage);
 
 // clocks.c
 Nanoseconds span_of_timeval(const struct timeval* span);
@@ -80,7 +88,6 @@ long do_brk(long end);
 
 // machine.c
 long do_getpid(void);
-long do_getppid(void);
 long do_getuid(void);
 long do_getresuid(uid_t* real, uid_t* effective, uid_t* saved);
 long do_umask(void);
@@ -89,6 +96,7 @@ long do_sysinfo(struct sysinfo* info);
 long do_getrusage(int who, struct rusage* usage);
 long do_prlimit64(int process, int resource, const struct rlimit* wanted, struct rlimit* old);
 long do_getrlimit(int resource, struct rlimit* limit);
+long do_setrlimit(int resource, const struct rlimit* limit);
 long do_sched_getaffinity(int thread, size_t size, uint64_t* processors);
 long do_sched_getparam(int thread, int* priority);
 long do_getcpu(unsigned* processor, unsigned* memory_node);
@@ -105,20 +113,43 @@ long change_descriptor(void);
 long do_pread64(int descriptor, char* bytes, size_t size);
 long do_read(int descriptor, char* bytes, size_t size);
 long do_readv(int descriptor, const struct iovec* parts, int count);
-long do_recvfrom(int descriptor, char* bytes, size_t size, int flags);
-long do_recvmsg(int descriptor, void* message, int flags);
-long do_sendto(int descriptor, char* bytes, size_t size, int flags);
+long do_recvfrom(int descriptor, char* bytes, size_t size, int flags, void* peer,
+                 socklen_t* peer_size);
+long do_recvmsg(int descriptor, struct msghdr* message, int flags);
+long do_sendto(int descriptor, char* bytes, size_t size, int flags, const void* peer);
 long do_sendmsg(int descriptor, const struct msghdr* message, int flags);
 long do_pwrite64(int descriptor, char* bytes, size_t size, long offset);
 long do_pwritev(int descriptor, const struct iovec* parts, int count, long offset);
 long do_writev(int descriptor, const struct iovec* parts, int count);
 long do_write(int descriptor, char* bytes, size_t size);
 long do_poll(struct pollfd* wanted, long count, int timeout);
-long do_ppoll(struct pollfd* wanted, long count, const struct timespec* timeout);
+long do_ppoll(struct pollfd* wanted, long count, const struct timespec* timeout,
+              const uint64_t* mask);
 long do_epoll_wait(int epoll, void* events, int most, int timeout);
-long do_epoll_pwait2(int epoll, void* events, int most, const struct timespec* timeout);
+long do_epoll_pwait(int epoll, void* events, int most, int timeout, const uint64_t* mask);
+long do_epoll_pwait2(int epoll, void* events, int most, const struct timespec* timeout,
+                     const uint64_t* mask);
 long do_select(int count, fd_set* in, fd_set* out, fd_set* errors, struct timeval* timeout);
-long do_pselect6(int count, fd_set* in, fd_set* out, fd_set* errors, struct timespec* timeout);
+long do_pselect6(int count, fd_set* in, fd_set* out, fd_set* errors, struct timespec* timeout,
+                 const uint64_t** mask);
+
+// sockets.c
+long do_socket(int family, int type, int protocol);
+long do_bind(int descriptor, const struct sockaddr* address, socklen_t size);
+long do_listen(int descriptor, int backlog);
+long do_accept4(int listener, void* peer, socklen_t* size, int flags);
+long do_accept(int listener, void* peer, socklen_t* size);
+long do_connect(int descriptor, const struct sockaddr* address, socklen_t size);
+long do_shutdown(int descriptor, int how);
+long do_getsockname(int descriptor, void* address, socklen_t* size);
+long do_getpeername(int descriptor, void* address, socklen_t* size);
+long do_setsockopt(int descriptor, int level, int name, const int* value, socklen_t size);
+long do_getsockopt(int descriptor, int level, int name, void* value, socklen_t* size);
+long do_sendfile(int descriptor, int file, off_t* offset, size_t size);
+
+// epoll.c
+long do_epoll_create(void);
+long do_epoll_ctl(int epoll, int operation, int descriptor, const struct epoll_event* wanted);
 
 // paths.c
 long do_getcwd(char* path, size_t room);

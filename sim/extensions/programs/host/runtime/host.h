@@ -14,6 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
 #include <time.h>
 #include <ucontext.h>
 
@@ -54,6 +55,8 @@ uint64_t next_random(uint64_t* state);
 extern struct ControlAnswer simulator;  // its last answer
 void ask(struct ControlQuestion question);
 void ask_about(struct ControlQuestion question, const char* path, const char* second_path);
+// Returns the bytes that end the answer.
+const char* ask_with(struct ControlQuestion question, struct iovec first, struct iovec second);
 void tell(long long what, long long number, const char* text);
 // Ends the run with "Ballast cannot simulate this program: " and both texts.
 _Noreturn void refuse(const char* what, const char* detail);
@@ -125,6 +128,27 @@ size_t vector_size(const ucontext_t* context);
 Thread* new_thread(void);
 void describe_thread(const Thread* thread, Text* text);
 
+// --- processes.c ---------------------------------------------------------------------------------
+
+// A guest that stays busy for this long lets the rest of the world catch up.
+static const Nanoseconds longest_turn = 1000000;
+
+// The memory that all processes of a server have in common. The simulator has no access to it.
+typedef struct __attribute__((aligned(page_size))) {
+  // The rest of the simulator's last answer.
+  struct SocketReadiness readiness[max_sockets + max_transfer / sizeof(struct SocketReadiness)];
+  int holders[max_sockets];  // the descriptors of each socket
+} Shared;
+extern Shared shared;
+extern bool has_made_call;  // since this process got its turn
+void start_processes(void);
+// Lets the other processes and the simulator go on, until this one has something to look at.
+void await_turn(Nanoseconds deadline, long busy_calls);
+// Takes a status as wait() gives it. Returns if the caller must end the whole program with the
+// status that is returned.
+int end_process(int status);
+long signal_process(int id, int signal);
+
 // --- clocks.c ------------------------------------------------------------------------------------
 
 static const Nanoseconds never = INT64_MAX;
@@ -141,10 +165,17 @@ void start_clocks(void);
 void charge_time(Thread* thread);
 // Sends the signals of the timers that are due, and returns the time of the next one.
 Nanoseconds ring_timers(void);
+void forget_timers(void);
 
 // --- signals.c -----------------------------------------------------------------------------------
 
 bool has_handler(int signal);
+bool keeps_zombies(void);
+// Sets the mask, unless it is null, until the current call returns. Returns false if that lets a
+// signal in.
+bool wait_with_mask(const uint64_t* mask);
+// Ends this process with a status as wait() gives it.
+void die(int status);
 // A null thread stands for the process.
 void send_signal(Thread* thread, int signal);
 // Lets the current thread enter the handler of a pending signal.
@@ -183,6 +214,7 @@ _Noreturn void start_guest(const char* path, char** arguments, char** environmen
 
 typedef enum {
   stream,  // a pipe, an eventfd, an epoll or a pair of sockets
+  simulated_socket,
   output,
   log_stream,
   entropy,
@@ -192,18 +224,23 @@ typedef enum {
   directory,
 } Kind;
 
-enum { max_descriptors = 1024, max_path = 512 };
+enum { max_descriptors = 8192, max_path = 512 };
 typedef struct {
   Kind kind;
-  bool syncs;           // O_SYNC
-  char path[max_path];  // of a directory
-  char listed[256];     // the last name that getdents has returned
+  bool syncs;  // O_SYNC
+  int number;  // of a socket or an epoll
+  bool is_unix;
+  Nanoseconds timeouts[2];  // SO_RCVTIMEO and SO_SNDTIMEO
+  char path[max_path];      // of a directory
+  char listed[256];         // the last name that getdents has returned
 } Descriptor;
 extern Descriptor descriptors[max_descriptors];
+extern int descriptor_count;  // the slots that were ever used
 // Notes the kind of a descriptor that the kernel has returned, and returns the same result.
 long adopt(long descriptor, Kind kind);
 Kind kind_of(int descriptor);
 void start_descriptors(void);
+bool blocks(int descriptor, int flags);
 
 // A path of the guest, and what stands for it.
 typedef struct {
@@ -223,11 +260,28 @@ const char* visible_file(const Path* path);
 // Makes the folders of a new private file. Returns an error if the guest has no such folder.
 long prepare_own(const Path* path);
 
-// Makes the current thread wait for the disk, and returns `result`.
 long inode_of(int descriptor);
 // Tells the simulator of a change, if the file is private.
 void note_change(int descriptor, struct ControlQuestion change);
+// Makes the current thread wait for the disk, and returns `result`.
 long sync_file(int descriptor, long result);
+
+// --- sockets.c and epoll.c -----------------------------------------------------------------------
+
+// Counts a new descriptor of a socket, or the end of one. Both ignore other descriptors.
+void hold_socket(int descriptor);
+void release_socket(int descriptor);
+struct SocketReadiness readiness_of(int descriptor);
+long ask_socket(int descriptor, long what, long size, long at);
+long read_socket(int descriptor, const struct iovec* parts, int count, int flags);
+long write_socket(int descriptor, const struct iovec* parts, int count, int flags);
+long write_syslog(const struct iovec* parts, int count, const void* peer);
+// Like epoll_wait() without waiting.
+long ready_events(int epoll, void* events, int most);
+// Takes a descriptor of any kind that is being closed.
+void stop_watching(int descriptor);
+// The kernel cannot tell whether an epoll with simulated sockets is ready.
+void refuse_nested_epoll(int descriptor);
 
 // --- space.c -------------------------------------------------------------------------------------
 

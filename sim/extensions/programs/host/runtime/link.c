@@ -1,6 +1,4 @@
 // The host's side of control.h, and the guest's standard output.
-#include <sys/uio.h>
-
 #include "sim/extensions/programs/host/runtime/host.h"
 
 struct ControlAnswer simulator;
@@ -10,7 +8,7 @@ static size_t gathered_size;
 
 void flush_output(void) {
   for (size_t done = 0; done < gathered_size;) {
-    const long written = KERNEL(write, 1, gathered + done, gathered_size - done);
+    const long written = KERNEL(write, output_descriptor, gathered + done, gathered_size - done);
     if (written < 0) break;
     done += written;
   }
@@ -32,14 +30,20 @@ long write_output(const char* bytes, size_t size) {
 void ask(struct ControlQuestion question) { ask_about(question, "", ""); }
 
 void ask_about(struct ControlQuestion question, const char* path, const char* second_path) {
-  const struct iovec parts[] = {{&question, sizeof question},
-                                {(char*)path, length_of(path) + 1},
-                                {(char*)second_path, length_of(second_path) + 1}};
+  ask_with(question, (struct iovec){(char*)path, length_of(path) + 1},
+           (struct iovec){(char*)second_path, length_of(second_path) + 1});
+}
+
+const char* ask_with(struct ControlQuestion question, struct iovec first, struct iovec second) {
+  const struct iovec parts[] = {{&question, sizeof question}, first, second};
+  const struct iovec answer[] = {{&simulator, sizeof simulator},
+                                 {shared.readiness, sizeof shared.readiness}};
   flush_output();
   if (KERNEL(writev, control_descriptor, parts, COUNT(parts)) < 0 ||
-      KERNEL(read, control_descriptor, &simulator, sizeof simulator) != sizeof simulator) {
+      KERNEL(readv, control_descriptor, answer, COUNT(answer)) < (long)sizeof simulator) {
     KERNEL(exit_group, 0);  // the simulator is gone
   }
+  return (const char*)(shared.readiness + simulator.socket_count);
 }
 
 void tell(long long what, long long number, const char* text) {

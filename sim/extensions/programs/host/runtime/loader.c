@@ -178,6 +178,7 @@ __attribute__((used)) void start_host(long* stack) {
   start_python();
   ask((struct ControlQuestion){.what = control_loaded});
   start_memory();
+  start_processes();
   start_clocks();
   uint64_t seed = simulator.seed;
   start_machine(next_random(&seed));

@@ -8,7 +8,8 @@ int guest_pid;
 // ids of all threads must stay below 2^28, or they do not fit into the ids of their clocks.
 void start_machine(uint64_t seed) {
   randomness = seed;
-  guest_pid = (int)(100000000 + next_random(&randomness) % 100000000);
+  const int least = simulator.is_server ? 1000 : 100000000;
+  guest_pid = (int)(least + next_random(&randomness) % least);
 }
 
 long fill_random(char* bytes, size_t size) {
@@ -17,7 +18,6 @@ long fill_random(char* bytes, size_t size) {
 }
 
 long do_getpid(void) { return guest_pid; }
-long do_getppid(void) { return 1; }
 long do_getuid(void) { return guest_user; }
 
 long do_getresuid(uid_t* real, uid_t* effective, uid_t* saved) {
@@ -29,6 +29,8 @@ long do_umask(void) { return 022; }
 
 long do_uname(struct utsname* names) {
   *names = (struct utsname){"Linux", "node", "6.1.0", "#1", "x86_64", "(none)"};
+  if (simulator.host_name[0] != 0)
+    memcpy(names->nodename, simulator.host_name, sizeof simulator.host_name);
   return 0;
 }
 
@@ -42,13 +44,20 @@ long do_getrusage(int who, struct rusage* usage) {
   return 0;
 }
 
-// A new limit has no effect.
+// A new limit has no effect, but HAProxy insists on reading back that of the descriptors.
 long do_prlimit64(int process, int resource, const struct rlimit* wanted, struct rlimit* old) {
-  const rlim_t limit = resource == RLIMIT_STACK    ? stack_size
-                       : resource == RLIMIT_NOFILE ? max_descriptors
-                                                   : RLIM_INFINITY;
-  if (old != NULL) *old = (struct rlimit){limit, limit};
+  static struct rlimit files;
+  if (files.rlim_max == 0)
+    files.rlim_cur = files.rlim_max = simulator.is_server ? max_descriptors : FD_SETSIZE;
+  const rlim_t other = resource == RLIMIT_STACK ? stack_size : RLIM_INFINITY;
+  const struct rlimit before = resource == RLIMIT_NOFILE ? files : (struct rlimit){other, other};
+  if (wanted != NULL && resource == RLIMIT_NOFILE) files = *wanted;
+  if (old != NULL) *old = before;
   return 0;
+}
+
+long do_setrlimit(int resource, const struct rlimit* limit) {
+  return do_prlimit64(0, resource, limit, NULL);
 }
 
 long do_getrlimit(int resource, struct rlimit* limit) {

@@ -51,6 +51,8 @@ static bool is_hidden(const char* path) {
   for (int i = 0; i < COUNT(shown); ++i) {
     if (compare(path, shown[i]) == 0) return false;
   }
+  // The same server may really run on this machine.
+  if (simulator.is_server && (lies_in(path, "/var") || lies_in(path, "/run"))) return true;
   return lies_in(path, "/proc") || lies_in(path, "/sys") || starts_with(path, "/dev/") ||
          starts_with(path, "/tmp/hsperfdata_");  // the running JVMs
 }

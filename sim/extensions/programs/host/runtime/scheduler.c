@@ -9,8 +9,6 @@ bool has_changed;
 
 // The guest serves sleeps of this length by itself: its clock runs ahead, and no event is needed.
 static const Nanoseconds short_sleep = 200000;
-// A guest that stays busy for this long lets the rest of the world catch up.
-static const Nanoseconds longest_turn = 1000000;
 // Calls take time, so that a loop that polls ends. After so many, the guest counts as busy.
 enum { cost_of_call = 100, cost_of_busy_call = 50000, calls_until_busy = 20000 };
 enum { calls_per_switch = 4, max_free_readings = 64, free_polls = 64, longest_idle_poll_ms = 8 };
@@ -72,6 +70,8 @@ bool is_held_up(void) {
 // The second thread of a Go program naps for 20 us around every event, and would cause half of the
 // cost. Its task is to take processors from threads that block or compute, so it sleeps otherwise.
 
+static const Nanoseconds shortest_nap = 20000, longest_nap = 10000000;  // Go's own
+
 static bool needs_monitor(void) {
   for (const Thread* each = threads; each < threads + thread_count; ++each) {
     if (each->state == spinning || (each->state == polling && each->call == SYS_read)) return true;
@@ -81,12 +81,21 @@ static bool needs_monitor(void) {
 
 static void manage_monitor(void) {
   static bool is_put_to_sleep;
+  static Nanoseconds needed_since;
+  if (current->state == on_disk) needed_since = now;
   Thread* const monitor = &threads[1];
   if (!is_go || monitor->state != sleeping || monitor->call != SYS_nanosleep) return;
   if (current == monitor) {
     is_put_to_sleep = !needs_monitor();
     if (is_put_to_sleep) monitor->deadline = now + second;
-  } else if (is_put_to_sleep && needs_monitor()) {
+    // A server syncs all the time. The monitor has done its work soon after a sync has begun.
+    if (simulator.is_server && !is_put_to_sleep) {
+      const Nanoseconds nap = now - needed_since < 3 * shortest_nap ? 0 : longest_nap;
+      if (monitor->deadline < now + nap) monitor->deadline = now + nap;
+    }
+  } else if ((is_put_to_sleep && needs_monitor()) ||
+             (simulator.is_server && current->state == on_disk)) {
+    needed_since = now;
     monitor->state = runnable;
   }
 }
@@ -127,9 +136,7 @@ static void inspect(void) {
 }
 
 static void await_simulator(Nanoseconds deadline) {
-  ask((struct ControlQuestion){.what = deadline == never ? control_no_deadline : deadline,
-                               .number = busy_calls});
-  if (now < simulator.monotonic) now = simulator.monotonic;
+  await_turn(deadline, busy_calls);
   woke = now;
   CLOCK_PAGE->wall_offset = simulator.wall - simulator.monotonic;
   has_changed = true;

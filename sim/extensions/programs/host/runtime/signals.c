@@ -15,13 +15,20 @@ static uint64_t* mask_in(ucontext_t* context) { return (uint64_t*)&context->uc_s
 
 bool has_handler(int signal) { return actions[signal].handler > (long)SIG_IGN; }
 
+bool keeps_zombies(void) {
+  return actions[SIGCHLD].handler != (long)SIG_IGN && (actions[SIGCHLD].flags & SA_NOCLDWAIT) == 0;
+}
+
 static bool is_ignored(int signal) {
   if (actions[signal].handler != (long)SIG_DFL) return !has_handler(signal);
   return signal == SIGCHLD || signal == SIGURG || signal == SIGWINCH || signal == SIGCONT;
 }
 
-static void die_of(int signal) {
+void die(int status) {
   flush_output();
+  status = end_process(status);
+  const int signal = status & 127;
+  if (signal == 0) KERNEL(exit_group, status >> 8);
   KERNEL(rt_sigaction, signal, &(Action){0}, 0, sizeof(uint64_t));
   KERNEL(rt_sigprocmask, SIG_SETMASK, &(uint64_t){0}, 0, sizeof(uint64_t));
   KERNEL(kill, KERNEL(getpid, 0), signal);
@@ -38,7 +45,7 @@ static bool is_on_signal_stack(const Thread* thread) {
 static void enter_handler(const siginfo_t* info, ucontext_t* context) {
   enum { red_zone = 128, direction_flag = 0x400 };
   const int signal = info->si_signo;
-  if (!has_handler(signal)) return die_of(signal);
+  if (!has_handler(signal)) return die(signal);
   const Action action = actions[signal];
   if (action.flags & SA_RESETHAND) actions[signal].handler = (long)SIG_DFL;
 
@@ -96,6 +103,8 @@ void deliver_pending(ucontext_t* context) {
   siginfo_t info;
   const int signal = take_pending(~current->mask, &info);
   if (signal != 0 && !is_ignored(signal)) enter_handler(&info, context);
+  if (current->is_suspended) current->mask = current->mask_before_suspend;
+  current->is_suspended = false;
 }
 
 // rdtsc and rdtscp fault, because the host has asked the kernel for that.
@@ -116,7 +125,7 @@ void on_fault(int signal, siginfo_t* info, ucontext_t* context) {
   if (signal == SIGTRAP && info->si_code == TRAP_TRACE) return on_step(context);
   stop_following(context);
   greg_t* const registers = context->uc_mcontext.gregs;
-  if (is_host_address(registers[REG_RIP])) return die_of(signal);  // a bad argument of a call
+  if (is_host_address(registers[REG_RIP])) return die(signal);  // a bad argument of a call
   if (signal == SIGSEGV && info->si_code == SI_KERNEL && emulate_time_stamp(registers)) return;
   memcpy(current->registers, registers, sizeof current->registers);
   enter_handler(info, context);
@@ -139,12 +148,18 @@ void on_timeout(int signal, siginfo_t* info, ucontext_t* context) { report_spin(
 
 // --- Sending -------------------------------------------------------------------------------------
 
-// Ends a wait with EINTR, or lets the call begin again after the handler.
+// Ends a wait with the bytes so far or with EINTR, or lets the call begin again after the handler.
 static void interrupt(Thread* thread, int signal) {
   enum { size_of_syscall_instruction = 2 };
-  const bool can_restart =
-      thread->call == SYS_read || (thread->state == on_futex && thread->deadline == never);
-  if (can_restart && (actions[signal].flags & SA_RESTART)) {
+  static const long restarted[] = {SYS_read,   SYS_readv,   SYS_recvfrom, SYS_recvmsg,
+                                   SYS_write,  SYS_writev,  SYS_sendto,   SYS_sendmsg,
+                                   SYS_accept, SYS_accept4, SYS_wait4,    SYS_futex};
+  bool can_restart = false;
+  for (int i = 0; i < COUNT(restarted); ++i)
+    can_restart |= thread->call == restarted[i] && thread->deadline == never;
+  if (thread->written > 0) {
+    thread->registers[REG_RAX] = thread->written;
+  } else if (can_restart && (actions[signal].flags & SA_RESTART)) {
     thread->registers[REG_RIP] -= size_of_syscall_instruction;
     thread->registers[REG_RAX] = thread->call;
   } else {
@@ -167,10 +182,11 @@ static Thread* receiver_of(int signal) {
 }
 
 void send_signal(Thread* thread, int signal) {
+  if (signal == SIGSTOP) refuse("it stops a process with SIGSTOP", "");
   if (thread == NULL) thread = receiver_of(signal);
   const bool is_blocked = thread->mask & bit_of(signal);
   if (!is_blocked && is_ignored(signal)) return;
-  if (signal == SIGKILL || (!is_blocked && !has_handler(signal))) return die_of(signal);
+  if (signal == SIGKILL || (!is_blocked && !has_handler(signal))) return die(signal);
   thread->pending |= bit_of(signal);
   has_changed = true;
   if (is_blocked || thread->state == runnable || thread->state == on_disk) return;
@@ -185,7 +201,8 @@ long do_tgkill(int process, int id, int signal) {
   for (Thread* each = threads; each < threads + thread_count; ++each) {
     if (each->state != unused && each->id == id) thread = each;
   }
-  if (process != guest_pid || (id != 0 && thread == NULL)) return -ESRCH;
+  if (process != guest_pid) return signal_process(process, signal);
+  if (id != 0 && thread == NULL) return -ESRCH;
   if (signal != 0) send_signal(thread, signal);
   return 0;
 }
@@ -228,12 +245,15 @@ long do_sigaltstack(const stack_t* wanted, stack_t* old) {
 
 long do_pause(void) { return wait_until(sleeping, never, -EINTR); }
 
-long do_rt_sigsuspend(const uint64_t* mask) {
+bool wait_with_mask(const uint64_t* mask) {
+  if (mask == NULL || current->is_suspended) return true;
   current->mask_before_suspend = current->mask;
   current->is_suspended = true;
   current->mask = *mask;
-  return current->pending & ~*mask ? -EINTR : do_pause();
+  return (current->pending & ~*mask) == 0;
 }
+
+long do_rt_sigsuspend(const uint64_t* mask) { return wait_with_mask(mask) ? do_pause() : -EINTR; }
 
 long do_rt_sigtimedwait(const uint64_t* wanted, siginfo_t* info, const struct timespec* timeout) {
   const int signal = take_pending(*wanted, info);

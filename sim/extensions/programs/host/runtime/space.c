@@ -8,7 +8,7 @@ static long room;
 long free_space(void) {
   ask((struct ControlQuestion){.what = control_usage});
   room = disk_size - simulator.used;
-  for (int each = 0; each < max_descriptors; ++each) {
+  for (int each = 0; each < descriptor_count; ++each) {
     struct stat status;
     if (kind_of(each) == private_file && KERNEL(fstat, each, &status) == 0 && status.st_nlink == 0)
       room -= status.st_size;

@@ -46,7 +46,8 @@ void describe_thread(const Thread* thread, Text* text) {
 }
 
 long do_clone(long flags, long stack, int* parent_id, int* child_id, uint64_t thread_pointer) {
-  if ((flags & CLONE_THREAD) == 0) return do_fork();
+  if ((flags & CLONE_THREAD) == 0)
+    return stack == 0 ? fork_guest(flags, child_id) : refuse_process();
   Thread* const child = new_thread();
   memcpy(child->registers, current->registers, sizeof child->registers);
   memcpy(child->vectors, call_context->uc_mcontext.fpregs, vector_size(call_context));
@@ -59,10 +60,6 @@ long do_clone(long flags, long stack, int* parent_id, int* child_id, uint64_t th
   if (flags & CLONE_CHILD_SETTID) *child_id = child->id;
   if (flags & CLONE_CHILD_CLEARTID) child->cleared_at_exit = child_id;
   return child->id;
-}
-
-long do_fork(void) {
-  refuse("it starts a process; a script must end with a line such as: exec python3 node.py", "");
 }
 
 // The seed decides which of several waiting threads wake.
@@ -80,8 +77,8 @@ static long wake(const int* futex, int most) {
 }
 
 long do_exit_group(int code) {
-  flush_output();
-  return KERNEL(exit_group, code);
+  die((code & 255) << 8);
+  return 0;
 }
 
 long do_exit(int code) {
@@ -129,7 +126,7 @@ long do_prctl(int option, char* name) {
     const size_t length = length_of(name);
     memset(current->name, 0, sizeof current->name);
     memcpy(current->name, name, length < sizeof current->name ? length : sizeof current->name - 1);
-  } else {
+  } else if (option != PR_SET_DUMPABLE && option != PR_SET_NO_NEW_PRIVS) {
     return -EINVAL;
   }
   return 0;

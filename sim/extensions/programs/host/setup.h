@@ -1,0 +1,48 @@
+// The machine of a program that has a network, as the event `boot` describes it to the host.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "sim/kernel/stream.h"
+
+namespace ballast::external {
+
+// The guarantees of a power loss; see file_change.h.
+BALLAST_ENUM(FileSystem, posix, ext4);
+
+// Node N has the address 10.0.0.N, and those of its aliases. If 10.0.0.N is another node's alias,
+// it has 198.18.0.N.
+struct AddressBook {
+  struct Alias {
+    SocketAddress address;  // with the port 0 for all ports
+    NodeId node;
+    BALLAST_DESCRIBE(Alias, address, node);
+  };
+  std::uint32_t servers = 0;
+  std::vector<Alias> aliases;
+  BALLAST_DESCRIBE(AddressBook, servers, aliases);
+
+  // The address from which the node connects: its first alias for all ports, if it has one.
+  std::uint32_t ip_of(NodeId node) const;
+  // None if the address is unknown, or one of the loopback interface without an alias.
+  NodeId node_at(SocketAddress address) const;
+};
+
+// A file that the machine has had on its disk all along.
+struct InstalledFile {
+  std::string path;  // absolute; that of a folder ends with a slash
+  std::string text;
+  BALLAST_DESCRIBE(InstalledFile, path, text);
+};
+
+struct MachineSetup {
+  std::string host_name;  // empty if the program has no network
+  std::string command;
+  AddressBook addresses;
+  std::vector<InstalledFile> files;
+  FileSystem file_system = FileSystem::posix;
+  BALLAST_DESCRIBE(MachineSetup, host_name, command, addresses, files, file_system);
+};
+
+}  // namespace ballast::external

@@ -1,0 +1,239 @@
+#include "sim/extensions/programs/servers/scenario.h"
+
+#include <deque>
+
+#include "sim/base/text.h"
+#include "sim/extensions/programs/line.h"
+#include "sim/extensions/programs/servers/ends.h"
+#include "sim/extensions/programs/servers/site.h"
+#include "sim/run/run.h"
+#include "sim/scenario/programs.h"
+
+namespace ballast::external {
+namespace {
+
+class SocketDialect final : public ClientDialect {
+  std::string_view name() const override { return "a real server"; }
+  bool pins_clients() const override { return false; }
+  std::optional<ClientMessage> translate(const Occurrence& message,
+                                         const World& world) const override {
+    const auto* segment = payload_as<StreamSegment>(world.pools(), message.payload);
+    if (segment == nullptr || !segment->server || segment->kind > SegmentKind::Data)
+      return std::nullopt;
+    return ClientMessage{.request = segment->request, .server = segment->server};
+  }
+  std::string history_members(const World&, const RequestId&, bool) const override { return {}; }
+};
+
+// Null if the workload names a group that does not exist.
+const NodeGroup* target_of(const Scenario& scenario) {
+  const std::string& name = scenario.workload->target;
+  const auto found = name.empty() ? scenario.groups.begin()
+                                  : std::ranges::find(scenario.groups, name, &NodeGroup::name);
+  return found == scenario.groups.end() ? nullptr : &*found;
+}
+
+void check_templates(Scenario& scenario, const NodeGroup& group,
+                     std::vector<std::string>& problems) {
+  const Site site(scenario.peers_of(group));
+  const ServerSpec& spec = *server_in(group.config);
+  TemplateUse use;
+  use.wants_placeholders = true;
+  std::set<std::string> variables;
+  for (const auto& each : spec.vary.members) variables.insert(each.key);
+  for (const NodeId node : site.nodes_of(group.name)) {
+    const Settings& settings = *settings_of(group.config_of(node));
+    site.setup_of(node, settings, use);
+    use.wants_placeholders = false;
+    for (const Value& option : settings.options.children) variables.insert(option.key);
+  }
+  for (const std::string& problem : site.problems()) problems.push_back("." + problem);
+  problems.insert(problems.end(), use.problems.begin(), use.problems.end());
+  if (spec.client && spec.client->sentinel && site.nodes_of(spec.client->sentinel->group).empty())
+    problems.push_back(".client.sentinel.group is no group of nodes");
+  for (const std::string& name : variables) {
+    if (name == "name" || name == "address" || name == "number")
+      problems.push_back(" sets {" + name + "}, which Ballast fills in; choose another name");
+    if (use.placeholders.erase(name) == 0)
+      problems.push_back(" sets " + in_quotes(name) +
+                         ", but neither its command nor its files have that placeholder");
+  }
+  std::vector<std::string_view> known{"name", "address", "number"};
+  known.insert(known.end(), variables.begin(), variables.end());
+  // The servers' own formats have braces too.
+  for (const std::string& name : use.placeholders) {
+    if (const std::string_view meant = closest(name, known);
+        !meant.empty() && std::ranges::count(known, name) == 0)
+      scenario.notes.push_back("nodes." + group.name + ": {" + name +
+                               "} stays as it is; did you mean {" + std::string(meant) + "}?");
+  }
+}
+
+bool strikes_by_role(const Scenario& scenario) {
+  bool asks = false;
+  for (Fault fault : scenario.faults)
+    for_each_selector(fault.action, [&](const Selector& each) { asks |= each.asks_for_leader(); });
+  return asks && !scenario.has_random_faults;
+}
+
+// Each result continues a sentence about the group.
+std::vector<std::string> problems_of(Scenario& scenario, const NodeGroup& group) {
+  std::vector<std::string> problems;
+  const ServerSpec* spec = server_in(group.config);
+  const bool is_asked = scenario.workload && &group == target_of(scenario);
+  if (is_asked && (spec == nullptr || !spec->client))
+    problems.emplace_back(
+        R"( gets the workload, so it must be a server with a "client", such as "redis")");
+  if (spec != nullptr) {
+    check_templates(scenario, group, problems);
+    if (scenario.network.uses(Transport::datagram))
+      problems.emplace_back(" is a real server, so all links need the transport tcp");
+    if (&group == &scenario.groups.front() && group.count > 1 && spec->roles.members.empty() &&
+        spec->facts.find("elected") == nullptr && strikes_by_role(scenario))
+      problems.emplace_back(R"( needs "roles", as in {"leader": "became leader"}, )"
+                            "because a fault names its leader or a follower");
+    if (is_asked && scenario.workload->value_size != 0)
+      problems.emplace_back(
+          " gets only the bytes that its client sends; remove workload.value_size");
+    if (spec->client && !is_asked)
+      scenario.notes.push_back("nodes." + group.name +
+                               ".client has no effect: no workload asks this group");
+  } else if (group.program ? group.program->dialect != nullptr
+                           : group.forwards() || (!group.algorithm->operations.empty() &&
+                                                  !group.traits().answers_http)) {
+    problems.push_back(
+        formatted(" runs {}, which cannot talk to a real server; only endpoints, monitors and "
+                  "programs can run beside one",
+                  group.algorithm->name));
+  }
+  return problems;
+}
+
+std::string awaited(const ServerSpec& spec) {
+  const Port port = spec.awaited_port();
+  const std::string listens = formatted("it must listen on {}, and not only on 127.0.0.1",
+                                        port == 0 ? "a port" : formatted("port {}", port));
+  if (!spec.ready.log.pattern) return listens;
+  return "a line must match ready.log" + (port == 0 ? "" : ", and " + listens);
+}
+
+// Runs the servers without requests and faults until all are ready.
+class FirstStart final : public Observer {
+ public:
+  FirstStart(const Scenario& scenario, Reader& r)
+      : scenario_(scenario), r_(r), world_(build_world(scenario)) {}
+
+  std::optional<Duration> run() {
+    constexpr std::uint64_t max_events = 2'000'000;
+    world_.observe(this);
+    world_.boot();
+    for (NodeId node{1}; good_ && node.value <= scenario_.server_count(); node = node.next()) {
+      const ServerSpec* spec = server_in(group_of(node).config);
+      while (good_ && spec != nullptr && is_starting(node)) {
+        if (world_.step(Time{} + spec->ready.within) && world_.counters().events < max_events)
+          continue;
+        report(node, formatted("it is not ready after {}; {}", spec->ready.within, awaited(*spec)));
+      }
+    }
+    return good_ ? std::optional(world_.now() - Time{}) : std::nullopt;
+  }
+
+ private:
+  OccurrenceMask wants() const override {
+    return mask_of(OccurrenceKind::logged) | mask_of(OccurrenceKind::assertion_failed);
+  }
+  void see(const Occurrence& seen, const World&) override {
+    constexpr std::size_t max_lines = 5;
+    if (seen.what == OccurrenceKind::assertion_failed)
+      return report(seen.node, formatted("{}{}", seen.sentence, seen.evidence));
+    std::deque<std::string>& log = logs_[seen.node];
+    log.emplace_back(seen.sentence);
+    if (log.size() > max_lines) log.pop_front();
+  }
+
+  const NodeGroup& group_of(NodeId node) const {
+    if (node.value > scenario_.server_count()) return *target_of(scenario_);
+    std::uint32_t last = 0;
+    return *std::ranges::find_if(scenario_.groups, [&](const NodeGroup& each) {
+      return (last += each.count) >= node.value;
+    });
+  }
+  bool is_starting(NodeId node) const {
+    std::string state;
+    write_state(node, world_.process(node), state);
+    return !world_.is_up(node) || get(parsed(state), "starting").truth;
+  }
+  void report(NodeId node, std::string why) {
+    const NodeGroup& group = group_of(node);
+    if (!reported_.insert(group.name).second) return;
+    if (!logs_[node].empty())
+      why += "; its log ends with: " + joined({logs_[node].begin(), logs_[node].end()}, " | ");
+    if (lower(why).find("address family not supported") != std::string::npos)
+      why += "; the simulated network has no IPv6, so remove such addresses";
+    good_ = r_.error(group.at, formatted("nodes.{}: {} does not start on {}: {}", group.name,
+                                         world_.process(node).algorithm(), world_.name(node), why));
+  }
+
+  const Scenario& scenario_;
+  Reader& r_;
+  World world_;
+  std::map<NodeId, std::deque<std::string>> logs_;
+  std::set<std::string> reported_;
+  bool good_ = true;
+};
+
+}  // namespace
+
+const ClientDialect& socket_dialect() {
+  static const SocketDialect dialect;
+  return dialect;
+}
+
+bool fit_to_servers(Scenario& scenario, Reader& r) {
+  bool good = true;
+  for (const NodeGroup& group : scenario.groups) {
+    for (const std::string& problem : problems_of(scenario, group))
+      good = r.error(group.at, "nodes." + group.name + problem);
+  }
+  return good;
+}
+
+// The seed is fixed, so that all runs of a scenario get the same answer.
+std::optional<Duration> await_servers(const Scenario& scenario, Reader& r) {
+  if (std::ranges::any_of(scenario.groups, is_unstarted)) return Duration{};
+  Scenario idle = scenario;
+  idle.seed = 1;
+  idle.faults.clear();
+  if (idle.workload) idle.workload->script.emplace();
+  if (idle.workload) idle.workload->final_reads.reset();
+  const std::optional<Duration> ready = FirstStart(idle, r).run();
+  constexpr Duration unit{100'000'000};
+  return ready ? std::optional(unit * (ready->ns / unit.ns + 1)) : std::nullopt;
+}
+
+// Removing a node moves the numbers of the later ones, so no text may name any node itself.
+bool may_shrink_beside_servers(const Scenario& scenario, const NodeGroup& group) {
+  static const auto literal = Pattern::compile(R"(10\.0\.\d+\.\d|(^|[^\w\\])n\d+(\W|$))");
+  TemplateUse use;
+  for (const NodeGroup& each : scenario.groups) {
+    const ServerSpec* spec = server_in(each.config);
+    if (spec == nullptr) continue;
+    const Settings& settings = *settings_of(each.config);
+    const Launch& launch = settings.program->launch();
+    if (!spec->hosts.members.empty() || !each.variants.empty() ||
+        literal->search(launch.command + launch.server + launch.options))
+      return false;
+    Site(scenario.peers_of(each)).setup_of({1}, settings, use);
+  }
+  return use.listed_groups.contains(group.name);
+}
+
+std::unique_ptr<Process> make_client_of_servers(const Scenario& scenario,
+                                                const ClientSettings& settings) {
+  const NodeGroup& target = *target_of(scenario);
+  return make_wire_client(
+      *settings_of(target.algorithm->connected(target.config, scenario.peers_of(target))),
+      settings);
+}
+
+}  // namespace ballast::external

@@ -1,0 +1,153 @@
+#include "sim/extensions/programs/servers/server_channel.h"
+
+#include "sim/base/escape.h"
+#include "sim/extensions/programs/cannot_start.h"
+#include "sim/extensions/programs/host/guest.h"
+#include "sim/extensions/programs/host/life.h"
+#include "sim/extensions/programs/last_words.h"
+#include "sim/extensions/programs/line.h"
+#include "sim/extensions/programs/servers/spec.h"
+
+namespace ballast::external {
+namespace {
+
+constexpr std::size_t longest_log_line = 2000;
+
+// A group of digits is a number, and any other a text.
+void write_group(JsonWriter& w, std::string_view text) {
+  const auto number = integer_of({.kind = Value::Kind::number, .text = std::string(text)});
+  number ? w.value(*number) : w.value(utf8(text));
+}
+
+class ServerChannel final : public Channel {
+ public:
+  explicit ServerChannel(const Launch& launch) : launch_(launch), spec_(server_of(launch)) {
+    spec_.ready.port = spec_.awaited_port();
+  }
+
+  void probe() override {
+    if (const std::string why = why_host_cannot_run(); !why.empty())
+      throw ProgramError{cannot_start, ": a server needs the host, which cannot run: " + why};
+    try {
+      guest_of(launch_);
+    } catch (ProgramError& error) {
+      if (const std::string_view package = package_of(server_name(launch_));
+          error.rule == cannot_start && !package.empty())
+        error.evidence = formatted("; on Debian and Ubuntu: apt install {}", package);
+      throw;
+    }
+  }
+
+  std::string_view ask(std::string_view line) override {
+    const Value event = parsed(line);
+    const std::string& kind = get(event, "event").text;
+    answer_.clear();
+    if (kind == "hello") return answer_ = R"({"protocol":1,"name":"server"})";
+    if (kind == "crash") {
+      answer_ = life_->cache();
+      life_.reset();
+      return answer_;
+    }
+    if (kind == "boot") {
+      life_.emplace(launch_, event);
+      seen_ = {};
+    }
+    life_->absorbs(event);
+    JsonWriter w(answer_);
+    w.begin_object();
+    const std::string output = run(w);
+    write_answer(w, life_->take_log() + output);
+    w.end_object();
+    return answer_;
+  }
+
+  std::string_view log() const override { return {}; }
+
+ private:
+  // Returns the server's output, also if it ends.
+  std::string run(JsonWriter& w) try {
+    std::string output = life_->run();
+    std::string& last = seen_.last_output += output;
+    if (last.size() > 64 * longest_log_line) last.erase(0, last.size() / 2);
+    return output;
+  } catch (const ProgramError& error) {
+    if (error.rule != program_ended) throw;
+    std::string output = life_->take_output();
+    const std::string words = last_words(seen_.last_output + output);
+    w.member("ended", error.detail.substr(0, error.detail.find(without_last_words)) +
+                          (words.empty() ? "" : ": " + words));
+    return output;
+  }
+
+  void write_answer(JsonWriter& w, std::string_view output) {
+    std::string log;
+    JsonWriter lines(log);
+    lines.begin_array();
+    w.key("effects").begin_array();
+    while (!output.empty()) {
+      std::string line = utf8(take_line(output).substr(0, longest_log_line));
+      std::ranges::replace(line, '\t', ' ');
+      if (!line.empty())
+        lines.begin_array().value(visible(line)).value(read_line(line, w)).end_array();
+    }
+    lines.end_array();
+    life_->write_effects(w);
+    life_->write_orders(w.end_array().key("log").raw(log));
+    const ReadySpec& ready = spec_.ready;
+    if (!seen_.is_ready && (seen_.has_ready_line || !ready.log.pattern))
+      seen_.is_ready =
+          (seen_.has_ready_line && ready.port == 0) || life_->sockets().listens_on(ready.port);
+    w.key("state").begin_object();
+    if (!seen_.is_ready) w.member("starting", true);
+    if (!seen_.role.empty()) w.member("role", seen_.role);
+    if (!seen_.term.empty()) write_group(w.key("term"), seen_.term);
+    w.end_object();
+  }
+
+  // Returns whether the line is notable.
+  bool read_line(std::string_view line, JsonWriter& effects) {
+    bool is_notable = spec_.highlight.search(line).has_value();
+    seen_.has_ready_line = seen_.has_ready_line || spec_.ready.log.search(line);
+    for (const auto& [role, regex, at] : spec_.roles.members) {
+      const auto groups = regex.search(line);
+      if (!groups) continue;
+      is_notable |= std::exchange(seen_.role, role) != role;
+      seen_.term.clear();
+      for (std::size_t i = 0; i < groups->size(); ++i) {
+        if (regex.pattern->group_names()[i] == "term") seen_.term = (*groups)[i];
+      }
+    }
+    for (const auto& [fact, regex, at] : spec_.facts.members) {
+      const auto groups = regex.search(line);
+      if (!groups) continue;
+      is_notable = true;
+      effects.begin_object().member("do", "observe").member("ahead", true);
+      effects.key("fact").begin_object().key(fact).begin_object();
+      for (std::size_t i = 0; i < groups->size(); ++i) {
+        const std::string& field = regex.pattern->group_names()[i];
+        if (!field.empty()) write_group(effects.key(field), (*groups)[i]);
+      }
+      effects.end_object().end_object().end_object();
+    }
+    return is_notable;
+  }
+
+  Launch launch_;
+  ServerSpec spec_;
+  std::optional<HostedLife> life_;
+  // In this life.
+  struct {
+    std::string role, term;
+    bool has_ready_line = false, is_ready = false;
+    std::string last_output;  // Go sleeps between the reason for a panic and its stacks
+  } seen_;
+  std::string answer_;
+};
+
+}  // namespace
+
+std::unique_ptr<Channel> open_server_channel(const Launch& launch) {
+  return std::make_unique<ServerChannel>(launch);
+}
+
+}  // namespace ballast::external

@@ -1,0 +1,191 @@
+#include "sim/extensions/programs/servers/site.h"
+
+#include <filesystem>
+
+#include "sim/base/text.h"
+#include "sim/extensions/programs/host/control.h"
+#include "sim/extensions/programs/line.h"
+
+namespace ballast::external {
+namespace {
+
+constexpr std::size_t none = std::string_view::npos;
+
+// The place of the brace that closes the text's first; npos if there is none.
+std::size_t closing_brace(std::string_view text) {
+  for (std::size_t i = 0, depth = 0; i < text.size(); ++i) {
+    depth += text[i] == '{';
+    if (text[i] == '}' && --depth == 0) return i;
+  }
+  return none;
+}
+
+void collect_placeholders(std::string_view text, std::set<std::string>& names) {
+  static const auto placeholder = Pattern::compile(R"((?:^|[^$%])\{([A-Za-z_]\w*)\})");
+  while (!text.empty()) {
+    for (std::string_view line = take_line(text); const auto found = placeholder->search(line);) {
+      names.emplace((*found)[1]);
+      line = {(*found)[0].end(), line.end()};
+    }
+  }
+}
+
+}  // namespace
+
+std::string filled_in(std::string_view text, const std::map<std::string, std::string>& values) {
+  std::string out;
+  for (std::size_t open = 0; (open = text.find('{')) != none;) {
+    const std::size_t close = text.find_first_of("{}", open + 1);
+    const auto known = values.find(std::string(text.substr(open + 1, close - open - 1)));
+    out += text.substr(0, open);
+    const bool fits =
+        close != none && text[close] == '}' && known != values.end() && !out.ends_with('$');
+    out += fits ? known->second : "{";
+    text.remove_prefix((fits ? close : open) + 1);
+  }
+  return out.append(text);
+}
+
+Site::Site(const Peers& peers) {
+  for (const PeerGroup& group : peers.groups) {
+    groups_[std::string(group.name)] = group.nodes;
+    addresses_.servers += static_cast<std::uint32_t>(group.nodes.size());
+    for (const NodeId node : group.nodes) names_.emplace_back(to_text(node), node);
+  }
+  for (const PeerGroup& group : peers.groups) {
+    const ServerSpec* spec = server_in(*group.config);
+    if (spec == nullptr) continue;
+    for (const auto& [host, owner, at] : spec->hosts.members) {
+      const std::string problem = add_host(host, owner);
+      if (!problem.empty() && &group == &peers.own())
+        problems_.push_back(
+            formatted("hosts gives {} to {}, but {}", in_quotes(host), in_quotes(owner), problem));
+    }
+  }
+}
+
+std::string Site::add_host(const std::string& host, const std::string& owner) {
+  static const auto host_name = Pattern::compile(R"([\w.-]*[A-Za-z][\w.-]*)");
+  const std::vector<NodeId> nodes = nodes_of(owner);
+  const std::optional<SocketAddress> address = parse_address(host);
+  if (nodes.empty()) return "that is neither a group nor a server such as \"n2\"";
+  if (!address) {
+    if (!host_name->matches(host))
+      return "the key must be a name, an IPv4 address, or such an address with a port";
+    for (const NodeId node : nodes) names_.emplace_back(host, node);
+    return {};
+  }
+  if (nodes.size() > 1) return "an address belongs to one node";
+  if (*address == SocketAddress{0x7f000001} || address->ip == 0)
+    return "every node has that address; add a port, as in \"127.0.0.1:8001\"";
+  const auto old = std::ranges::find(addresses_.aliases, *address, &AddressBook::Alias::address);
+  if (old != addresses_.aliases.end() && old->node != nodes[0])
+    return to_text(old->node) + " has that address";
+  addresses_.aliases.push_back({*address, nodes[0]});
+  return {};
+}
+
+std::vector<NodeId> Site::nodes_of(const std::string& name) const {
+  if (groups_.contains(name)) return groups_.at(name);
+  const NodeId node = resolve(name, 0);
+  return node && to_text(node) == name ? std::vector{node} : std::vector<NodeId>{};
+}
+
+NodeId Site::resolve(const std::string& host, Port port) const {
+  if (const auto address = parse_address(host)) return addresses_.node_at({address->ip, port});
+  const auto found = std::ranges::find(names_, host, &std::pair<std::string, NodeId>::first);
+  return found == names_.end() ? NodeId{} : found->second;
+}
+
+std::string Site::name_of_node(NodeId node) const {
+  return node.value <= addresses_.servers ? to_text(node)
+                                          : "c" + std::to_string(node.value - addresses_.servers);
+}
+
+// {each GROUP, "SEPARATOR": TEXT} repeats the text for each node of the group, by default on lines
+// of their own. `first` in place of `each` takes only the first node, and `rest` all others.
+std::string Site::expand(std::string_view text, NodeId node, TemplateUse& use) const {
+  static const auto head = Pattern::compile(R"j(^\{(each|first|rest) ([^,:]+)(, *"([^"]*)")?: ?)j");
+  const auto values_of = [&](NodeId of) -> std::map<std::string, std::string> {
+    return {{"name", name_of_node(of)},
+            {"number", std::to_string(of.value)},
+            {"address", to_text(SocketAddress{addresses_.ip_of(of)})}};
+  };
+  std::string out;
+  for (std::size_t at = 0;
+       (at = std::min({text.find("{each "), text.find("{first "), text.find("{rest ")})) != none;) {
+    out += text.substr(0, at);
+    text.remove_prefix(at);
+    const std::size_t end = closing_brace(text);
+    const auto parts = end == none ? std::nullopt : head->search(text.substr(0, end));
+    std::vector<NodeId> nodes = parts ? nodes_of(std::string((*parts)[2])) : std::vector<NodeId>{};
+    if (nodes.empty()) {
+      use.problems.insert(" has the template " + in_quotes(take_line(text)) +
+                          "; expected a group, as in {each " + groups_.begin()->first +
+                          ", \",\": {address}:2380}");
+      break;
+    }
+    if ((*parts)[1] == "first") nodes.resize(1);
+    if ((*parts)[1] == "rest") nodes.erase(nodes.begin());
+    if ((*parts)[1] != "first") use.listed_groups.emplace((*parts)[2]);
+    std::vector<std::string> items;
+    for (const NodeId each : nodes)
+      items.push_back(filled_in(text.substr(0, end).substr((*parts)[0].size()), values_of(each)));
+    out += joined(items, (*parts)[3].empty() ? "\n" : (*parts)[4]);
+    text.remove_prefix(end + 1);
+  }
+  return filled_in(out.append(text), values_of(node));
+}
+
+// Names, and the user and folders that the server's package would make. All users are the same.
+std::vector<InstalledFile> Site::system_files(NodeId node, const std::string& user) const {
+  const auto line = [&](const std::string& name, NodeId of) {
+    return to_text(SocketAddress{addresses_.ip_of(of)}) + ' ' + name + '\n';
+  };
+  std::string hosts = "127.0.0.1 localhost\n", users, groups;
+  for (const auto& [name, each] : names_) hosts += line(name, each);
+  if (node.value > addresses_.servers) hosts += line(name_of_node(node), node);
+  for (const std::string name : {user.c_str(), "www-data", "nobody", "nogroup", "root"}) {
+    users += name + ":x:1000:1000::/tmp:/bin/false\n";
+    groups += name + ":x:1000:\n";
+  }
+  std::vector<InstalledFile> files{
+      {"/etc/hosts", hosts},
+      {"/etc/host.conf", "multi on\n"},
+      {"/etc/resolv.conf", ""},
+      {"/etc/nsswitch.conf", "hosts: files\npasswd: files\ngroup: files\n"},
+      {"/etc/passwd", users},
+      {"/etc/group", groups}};
+  for (const char* folder : {"/var/lib/", "/var/log/", "/var/cache/", "/var/run/", "/run/"})
+    files.push_back({folder + user + '/', ""});
+  return files;
+}
+
+MachineSetup Site::setup_of(NodeId node, const Settings& settings, TemplateUse& use) const {
+  const Launch& launch = settings.program->launch();
+  const ServerSpec* spec = settings.program->server();
+  std::map<std::string, std::string> variables;
+  for (const OptionRange& range : settings.program->hello().vary) {
+    if (spec != nullptr) variables[range.option] = range.values.front().text;
+  }
+  for (const Value& option : settings.options.children) {
+    if (spec != nullptr)
+      variables[option.key] = option.is(Value::Kind::string) ? option.text : to_json(option);
+  }
+  const auto fill = [&](std::string_view text) {
+    if (use.wants_placeholders) collect_placeholders(text, use.placeholders);
+    return expand(filled_in(text, variables), node, use);
+  };
+  const std::string name = server_name(launch);
+  MachineSetup setup{name_of_node(node), fill(launch.command), addresses_,
+                     system_files(node, name.substr(0, name.find('-')))};
+  if (spec == nullptr) return setup;
+  setup.file_system = spec->file_system;
+  for (const auto& [path, lines, at] : spec->files.members)
+    setup.files.push_back(
+        {(std::filesystem::path(BALLAST_GUEST_DIRECTORY) / path).lexically_normal(),
+         fill(lines.text)});
+  return setup;
+}
+
+}  // namespace ballast::external

@@ -1,0 +1,52 @@
+// The names and addresses of a scenario with real servers, and the templates that use them.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "sim/extensions/programs/servers/spec.h"
+
+namespace ballast::external {
+
+// Replaces each {NAME} that `values` has. All other braces stay, and so does ${NAME}.
+std::string filled_in(std::string_view text, const std::map<std::string, std::string>& values);
+
+// Collects what the templates of some nodes have used.
+struct TemplateUse {
+  bool wants_placeholders = false;
+  std::set<std::string> problems;       // continue a sentence about the group
+  std::set<std::string> listed_groups;  // by {each ...}
+  std::set<std::string> placeholders;   // all that occur, known or not
+};
+
+class Site {
+ public:
+  // Takes the `hosts` of all groups.
+  explicit Site(const Peers& peers);
+
+  // The mistakes in the `hosts` of the own group.
+  const std::vector<std::string>& problems() const { return problems_; }
+  const AddressBook& addresses() const { return addresses_; }
+  // Takes the name of a group or a server; empty for any other.
+  std::vector<NodeId> nodes_of(const std::string& name) const;
+  // Takes the name or the address of a server; none for any other.
+  NodeId resolve(const std::string& host, Port port) const;
+
+  // The machine of a node, with its command and files filled in.
+  MachineSetup setup_of(NodeId node, const Settings& settings, TemplateUse& use) const;
+
+ private:
+  std::string add_host(const std::string& host, const std::string& owner);
+  std::string name_of_node(NodeId node) const;
+  std::string expand(std::string_view text, NodeId node, TemplateUse& use) const;
+  std::vector<InstalledFile> system_files(NodeId node, const std::string& user) const;
+
+  std::map<std::string, std::vector<NodeId>> groups_;
+  std::vector<std::pair<std::string, NodeId>> names_;
+  AddressBook addresses_;
+  std::vector<std::string> problems_;
+};
+
+}  // namespace ballast::external

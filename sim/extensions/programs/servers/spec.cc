@@ -1,0 +1,234 @@
+#include "sim/extensions/programs/servers/spec.h"
+
+#include "sim/extensions/programs/item.h"
+#include "sim/extensions/programs/line.h"
+#include "sim/history/history.h"
+#include "sim/scenario/programs.h"
+
+namespace ballast::external {
+namespace {
+
+// No revision is negative, so etcd's inner transaction applies only if the key is expected to be
+// missing. A replica of Redis refuses GETEX, so a read never returns its stale copy.
+constexpr std::string_view presets[] = {
+    R"j({"port": 2379, "base64": true, "operations": {
+      "read": {"send": "POST /v3/kv/range", "body": "{\"key\":\"{key}\"}",
+               "value": "\"value\": ?\"([^\"]*)\"", "absent": "^200 "},
+      "write": {"send": "POST /v3/kv/put", "body": "{\"key\":\"{key}\",\"value\":\"{value}\"}"},
+      "cas": {"send": "POST /v3/kv/txn", "value": "\"succeeded\": ?true", "absent": "^200 ",
+              "body": "{\"compare\":[{\"key\":\"{key}\",\"target\":\"VALUE\",)j"
+    R"j(\"value\":\"{expected}\"}],\"success\":[{\"request_put\":{\"key\":\"{key}\",)j"
+    R"j(\"value\":\"{value}\"}}],\"failure\":[{\"request_txn\":{\"compare\":[{\"key\":\"{key}\",)j"
+    R"j(\"target\":\"CREATE\",\"create_revision\":-{raw_expected}}],\"success\":)j"
+    R"j([{\"request_put\":{\"key\":\"{key}\",\"value\":\"{value}\"}}]}}]}"}}})j",
+    R"j({"protocol": "resp", "port": 6379,
+      "failed": "^-(READONLY|LOADING|MASTERDOWN|NOREPLICAS|MISCONF) ", "operations": {
+      "read": {"send": "GETEX k{key}", "value": "^(-?\\d+)$", "absent": "^$"},
+      "write": {"send": "SET k{key} {value}"},
+      "cas": {"value": "^(\\d)$", "send": "EVAL \"if (redis.call('GETEX', KEYS[1]) or '0'))j"
+    R"j( ~= ARGV[1] then return 0 end redis.call('SET', KEYS[1], ARGV[2]) return 1\")j"
+    R"j( 1 k{key} {expected} {value}"}}})j",
+    R"j({"operations": {"work": {"send": "GET /{key}"}}})j"};
+
+constexpr auto operation_names = enumerators(Operation{});
+
+template <class Spec>
+void read_members(ObjectReader& object, Spec& spec) {
+  Spec::fields.each([&]<class T>(const Field<Spec, T>& field) {
+    object.read_member(field, &(spec.*field.member), &read_erased<T>);
+  });
+}
+
+bool has_words(const std::string& command) try {
+  return !words_of(command).empty();
+} catch (const ProgramError&) {
+  return false;
+}
+
+// Returns what is wrong; empty if nothing is.
+std::string_view problem_of(const ClientSpec& client, std::string_view name,
+                            const OperationSpec& operation) {
+  const bool is_http = client.protocol == WireProtocol::http;
+  if (is_http && operation.send.find(' ') == std::string::npos)
+    return R"(needs "send" with a method and a path, as in "GET /kv/{key}")";
+  if (!is_http && (!has_words(operation.send) || !operation.body.empty()))
+    return R"(needs "send" with a command, as in "GET k{key}", and no "body")";
+  const bool has_result =
+      name != "write" && name != "work" && name != "append" && name != "enqueue";
+  if (has_result == operation.value.source.empty())
+    return has_result ? R"j(needs "value", the pattern of its result, as in "(\\d+)$")j"
+                      : R"(has no result; remove "value")";
+  return {};
+}
+
+bool check_client(const Value& v, const ClientSpec& client, Reader& r) {
+  bool good = true;
+  const auto wrong = [&](Position at, std::string_view rest) {
+    good = r.error(at.line == 0 ? v.at : at, formatted("{} {}", r.path(), rest));
+  };
+  const auto is_other = [](const Value& each) {
+    return each.key != "program" && !is_comment_key(each.key);
+  };
+  if (!client.program.empty()) {
+    if (std::ranges::any_of(v.children, is_other))
+      wrong(v.at, "has a program, which takes the place of all other keys");
+    return good;
+  }
+  if (client.operations.members.empty()) wrong(v.at, R"(needs "like", "operations" or "program")");
+  if (client.protocol == WireProtocol::http ? client.sentinel || !client.on_connect.empty()
+                                            : !client.headers.empty())
+    wrong(
+        v.at,
+        R"(mixes protocols: "headers" is for http, and "sentinel" and "on_connect" are for resp)");
+  if (!std::ranges::all_of(client.on_connect, has_words))
+    wrong(v.at, "has an empty command, or one without its closing quote");
+  const Reader::Level operations = r.enter("operations");
+  for (const auto& [name, operation, at] : client.operations.members) {
+    const Reader::Level level = r.enter(name);
+    if (std::ranges::count(operation_names, name) == 0 || name == "administer") {
+      good = r.unknown(at, name, operation_names);
+    } else if (const std::string_view problem = problem_of(client, name, operation);
+               !problem.empty()) {
+      wrong(at, problem);
+    }
+  }
+  return good;
+}
+
+bool check_facts(const ServerSpec& spec, Reader& r) {
+  const Reader::Level level = r.enter("facts");
+  std::vector<std::string_view> names;
+  for (const FactKind* kind : fact_kinds()) names.push_back(kind->name);
+  bool good = true;
+  for (const auto& [name, regex, at] : spec.facts.members) {
+    const auto kind = std::ranges::find(fact_kinds(), name, &FactKind::name);
+    if (kind == fact_kinds().end()) {
+      good = r.unknown(at, name, names);
+    } else if (regex.pattern) {
+      std::vector<std::string> groups = regex.pattern->group_names(), wanted;
+      std::erase(groups, "");
+      for (const std::string_view field : (*kind)->field_names())
+        wanted.push_back(formatted("(?P<{}>...)", field));
+      if (!std::ranges::is_permutation(groups, (*kind)->field_names()))
+        good = r.error(at, formatted("{}.{} needs exactly these named groups: {}", r.path(), name,
+                                     joined(wanted)));
+    }
+  }
+  return good;
+}
+
+}  // namespace
+
+bool read(const Value& v, Regex& out, Reader& r, const Limits&) {
+  if (!read(v, out.source, r)) return false;
+  out.pattern = out.source.empty() ? nullptr : Pattern::compile(out.source);
+  return out.source.empty() || out.pattern || r.wrong(v, "a regular expression of RE2");
+}
+
+bool read(const Value& v, FileLines& out, Reader& r, const Limits&) {
+  std::vector<std::string> lines;
+  if (!read(v, lines, r)) return false;
+  for (const std::string& line : lines) out.text += line + '\n';
+  return true;
+}
+
+TypeInfo make_type_info(Type<FileLines>, const Limits&) {
+  return TypeInfo::one_of({type_info<std::string>(), type_info<std::vector<std::string>>()});
+}
+
+bool read(const Value& v, ClientSpec& out, Reader& r, const Limits&) {
+  const bool is_name = v.is(Value::Kind::string);
+  if (const Value* like = is_name ? &v : v.find("like");
+      like != nullptr && !read(*like, out.like, r))
+    return false;
+  if (out.like) {
+    const Value preset = parsed(presets[static_cast<std::size_t>(*out.like)]);
+    ObjectReader object(preset, r);
+    read_members(object, out);
+  }
+  if (is_name) return true;
+  ObjectReader object(v, r);
+  read_members(object, out);
+  return object.finish() && check_client(v, out, r);
+}
+
+TypeInfo make_type_info(Type<ClientSpec>, const Limits&) {
+  return TypeInfo::one_of(
+      {type_info<ClientPreset>(), object_info(ClientSpec{}, ClientSpec::fields)});
+}
+
+std::optional<std::string> read_server(const Value& group, ObjectReader& object, Reader& r) {
+  Value given{.kind = Value::Kind::object, .at = group.at};
+  ServerSpec::fields.each([&](const FieldSpec& field) {
+    if (const Value* member = object.take(field.name)) given.children.push_back(*member);
+  });
+  ServerSpec spec;
+  bool good = read(given, spec, r);
+  good = check_facts(spec, r) && good;
+  if (!history::parse_consistency(spec.consistency)) {
+    const Reader::Level level = r.enter("consistency");
+    good = r.wrong(get(given, "consistency"), "a model of `ballast list consistency`");
+  }
+  for (const auto& [name, values, at] : spec.vary.members) {
+    if (values.empty())
+      good = r.error(at, formatted("{}.vary.{} needs at least one value", r.path(), name));
+  }
+  for (const auto& [path, lines, at] : spec.files.members) {
+    if (path.empty() || !is_text(path) || ("/" + path + "/").find("/../") != std::string::npos ||
+        (path.ends_with('/') && !lines.text.empty()))
+      good = r.error(
+          at, formatted("{}.files has {}; expected a path without \"..\", and [] for a folder",
+                        r.path(), in_quotes(path)));
+  }
+  return good ? std::optional(to_json(given)) : std::nullopt;
+}
+
+ServerSpec server_of(const Launch& launch) {
+  return member_as<ServerSpec>(parsed("{\"server\":" + launch.server + "}"), "server");
+}
+
+std::string server_name(const Launch& launch) {
+  for (const std::string& word : words_of(launch.command)) {
+    const std::string name = word.substr(word.rfind('/') + 1);
+    if (name != "env" && word.find('=') == std::string::npos && is_plain_name(name)) return name;
+  }
+  return "server";
+}
+
+Launch client_launch(const Launch& server, const ClientSpec& client) {
+  return {.command = client.program,
+          .directory = server.directory,
+          .timeout = server.timeout,
+          .environment = server.environment,
+          .threads = true};
+}
+
+std::string_view package_of(std::string_view name) {
+  for (const std::string_view package :
+       {"haproxy", "nats-server", "nginx", "redis-sentinel", "redis-server"}) {
+    if (name == package) return package;
+  }
+  return name == "etcd" ? "etcd-server" : "";
+}
+
+Hello hello_of_server(const Launch& launch, const ServerSpec& spec) {
+  Hello hello;
+  hello.name = server_name(launch);
+  hello.timers = {std::string(sleep_timer)};
+  hello.patience = spec.patience;
+  hello.handles_write_errors = spec.handles_write_errors;
+  hello.linearizable = spec.consistency == ServerSpec{}.consistency;
+  if (!hello.linearizable) hello.consistency = spec.consistency;
+  for (const auto& [name, values, at] : spec.vary.members)
+    hello.vary.push_back({name, parsed(to_json(values)).children});
+  if (!spec.client) return hello;
+  if (!spec.client->program.empty())
+    hello.operations = Program::of(client_launch(launch, *spec.client)).hello().operations;
+  for (std::size_t i = 0; i < operation_names.size(); ++i) {
+    if (spec.client->operations.find(operation_names[i]) != nullptr)
+      hello.operations.push_back(static_cast<Operation>(i));
+  }
+  return hello;
+}
+
+}  // namespace ballast::external

@@ -1,0 +1,226 @@
+// The keys of a group that runs an unmodified server; see scenarios/guide/servers.md.
+#pragma once
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sim/base/pattern.h"
+#include "sim/base/type_info.h"
+#include "sim/extensions/programs/host/setup.h"
+#include "sim/extensions/programs/program.h"
+
+namespace ballast::external {
+
+// A regular expression of the scenario. The empty one matches nothing.
+struct Regex {
+  std::string source;
+  std::shared_ptr<const Pattern> pattern;
+  std::optional<std::vector<std::string_view>> search(std::string_view text) const {
+    return pattern ? pattern->search(text) : std::nullopt;
+  }
+};
+bool read(const Value& v, Regex& out, Reader& r, const Limits& = {});
+inline void write_json(JsonWriter& w, const Regex& v) { w.value(v.source); }
+inline TypeInfo make_type_info(Type<Regex>, const Limits&) { return type_info<std::string>(); }
+
+// A list of lines. Reading the scenario's file puts one in the place of a file's name.
+struct FileLines {
+  std::string text;
+};
+bool read(const Value& v, FileLines& out, Reader& r, const Limits& = {});
+TypeInfo make_type_info(Type<FileLines>, const Limits&);
+
+// An object whose keys the user chooses. Reading changes the members that exist already.
+template <class T>
+struct Named {
+  struct Member {
+    std::string key;
+    T value;
+    Position at;
+  };
+  std::vector<Member> members;
+
+  const T* find(std::string_view key) const {
+    const auto found = std::ranges::find(members, key, &Member::key);
+    return found == members.end() ? nullptr : &found->value;
+  }
+  friend bool read(const Value& v, Named& out, Reader& r, const Limits& = {}) {
+    bool good = true;
+    const auto read_one = [&](std::string_view key, const Value& value) {
+      auto found = std::ranges::find(out.members, key, &Member::key);
+      if (found == out.members.end()) found = out.members.insert(found, {std::string(key), {}, {}});
+      found->at = value.key_at;
+      good = read(value, found->value, r) && good;
+    };
+    return for_each_member(v, r, read_one) && good;
+  }
+  // Only the default is ever written, for the help. A result keeps the JSON that the user wrote.
+  friend void write_json(JsonWriter& w, const Named&) { w.begin_object().end_object(); }
+  friend TypeInfo make_type_info(Type<Named>, const Limits&) {
+    return TypeInfo::map_of(type_info<T>());
+  }
+};
+
+struct OperationSpec {
+  std::string send;
+  std::string body;
+  Regex value;
+  Regex absent;
+  static constexpr std::string_view name = "operation";
+  static constexpr auto fields = Fields{
+      field("send", &OperationSpec::send,
+            "The method and path of HTTP, or the command of RESP, with {key}, {value} and "
+            "{expected}."),
+      field("body", &OperationSpec::body,
+            "The body of an HTTP request, with the same placeholders."),
+      field("value", &OperationSpec::value,
+            "Finds the result in a successful answer: the number in its first group, or 1 if it "
+            "has no group."),
+      field(
+          "absent", &OperationSpec::absent,
+          "Matches the other answers that mean success with the result 0, as for a missing key.")};
+};
+
+struct SentinelSpec {
+  std::string group;
+  std::string master;
+  Port port = 26379;
+  static constexpr std::string_view name = "sentinel";
+  static constexpr auto fields =
+      Fields{field("group", &SentinelSpec::group, "The group of the Sentinels.").needed(),
+             field("master", &SentinelSpec::master, "The name under which they monitor the master.")
+                 .needed(),
+             field("port", &SentinelSpec::port, "Their port.").at_least(1)};
+};
+
+BALLAST_ENUM(WireProtocol, http, resp);
+BALLAST_ENUM(ClientPreset, etcd, redis, http);
+
+struct ClientSpec {
+  std::optional<ClientPreset> like;
+  WireProtocol protocol = WireProtocol::http;
+  Port port = 80;
+  Named<OperationSpec> operations;
+  Regex failed;
+  bool base64 = false;
+  std::vector<std::string> headers;
+  std::vector<std::string> on_connect;
+  std::optional<Duration> max_age;
+  std::string source;
+  std::optional<SentinelSpec> sentinel;
+  std::string program;
+  static constexpr std::string_view name = "client";
+  static constexpr auto fields =
+      Fields{field("like", &ClientSpec::like,
+                   "A preset, which the other keys change. http sends jobs to a proxy."),
+             field("protocol", &ClientSpec::protocol, "HTTP/1.1, or the protocol of Redis."),
+             field("port", &ClientSpec::port, "The server's port.").at_least(1),
+             field("operations", &ClientSpec::operations,
+                   "The operations that the server serves, by name."),
+             field("failed", &ClientSpec::failed,
+                   "Matches the errors after which an update has certainly not happened. After any "
+                   "other error, its outcome is unknown."),
+             field("base64", &ClientSpec::base64,
+                   "Whether keys and values travel in base64. {raw_expected} is never encoded."),
+             field("headers", &ClientSpec::headers, "Further lines of each HTTP request."),
+             field("on_connect", &ClientSpec::on_connect,
+                   "Commands of RESP for each new connection, such as AUTH."),
+             field("max_age", &ClientSpec::max_age,
+                   "The age up to which a connection takes a further request; 0s for a connection "
+                   "of its own each time."),
+             field("source", &ClientSpec::source,
+                   "The address from which a request seems to come, such as \"10.9.0.{key}\"."),
+             field("sentinel", &ClientSpec::sentinel,
+                   "Asks a Sentinel for the master before each new connection."),
+             field("program", &ClientSpec::program,
+                   "In place of all other keys: the command of your own client. Each client's node "
+                   "runs it, with threads and sockets.")};
+};
+// The name of a preset stands for {"like": NAME}.
+bool read(const Value& v, ClientSpec& out, Reader& r, const Limits& = {});
+TypeInfo make_type_info(Type<ClientSpec>, const Limits&);
+
+struct ReadySpec {
+  Regex log;
+  Port port = 0;
+  Duration within{60'000'000'000};
+  static constexpr std::string_view name = "ready";
+  static constexpr auto fields =
+      Fields{field("log", &ReadySpec::log, "A line of the log must match this."),
+             field("port", &ReadySpec::port,
+                   "This port must be open. With 0: that of the built-in client, or else any."),
+             field("within", &ReadySpec::within,
+                   "The simulated time after which a server that is not ready is an error.")
+                 .at_least(1)};
+};
+
+struct ServerSpec {
+  Named<FileLines> files;
+  Named<std::string> hosts;
+  ReadySpec ready;
+  Named<Regex> roles;
+  Named<Regex> facts;
+  Regex highlight;
+  std::optional<ClientSpec> client;
+  Duration patience{2'000'000'000};
+  std::string consistency = "linearizable";
+  Named<std::vector<std::string>> vary;
+  std::optional<Duration> restart;
+  bool handles_write_errors = false;
+  FileSystem file_system = FileSystem::ext4;
+  // 0 for any port.
+  Port awaited_port() const {
+    return ready.port == 0 && client && client->program.empty() ? client->port : ready.port;
+  }
+  static constexpr std::string_view name = "server";
+  static constexpr auto fields = Fields{
+      field("files", &ServerSpec::files,
+            "For a server: its files by path, each as a list of lines or as the name of a "
+            "template. A path that ends with / is a folder."),
+      field("hosts", &ServerSpec::hosts,
+            "For a server: further names and addresses, each with the node or the group that has "
+            "it: {\"db1\": \"n1\", \"127.0.0.1:8001\": \"n2\"}. All nodes know them."),
+      field("ready", &ServerSpec::ready, "For a server: the sign that it is ready."),
+      field("roles", &ServerSpec::roles,
+            "For a server: the pattern of the log line with which it takes each role. A group "
+            "named term gives the term."),
+      field("facts", &ServerSpec::facts,
+            "For a server: the pattern of the log line that states each fact, with a named group "
+            "for each field."),
+      field("highlight", &ServerSpec::highlight,
+            "For a server: the pattern of further log lines that a story should quote."),
+      field("client", &ServerSpec::client, "For a server: how the workload's requests reach it."),
+      field("patience", &ServerSpec::patience,
+            "For a server: its longest timeout for a silent peer. Random faults scale with it.")
+          .at_least(1'000'000)
+          .at_most(86'400'000'000'000),
+      field("consistency", &ServerSpec::consistency, "For a server: the model that it promises."),
+      field("vary", &ServerSpec::vary,
+            "For a server: the values that a sweep may give to placeholders. Other runs get the "
+            "first."),
+      field("restart", &ServerSpec::restart,
+            "For a server: the time after which it is started again if it ends by itself. With "
+            "null, that is a violation.")
+          .at_least(1'000'000),
+      field("handles_write_errors", &ServerSpec::handles_write_errors,
+            "For a server: whether a disk error makes its fsync fail. Otherwise the node crashes."),
+      field("file_system", &ServerSpec::file_system,
+            "For a server: the guarantees in a power loss. posix promises only what was synced.")};
+};
+
+// Reads these keys of a group, and returns them as JSON for Launch::server. Nothing after an error.
+std::optional<std::string> read_server(const Value& group, ObjectReader& object, Reader& r);
+// Both REQUIRE the launch of a server. The name is that of its executable.
+ServerSpec server_of(const Launch& launch);
+std::string server_name(const Launch& launch);
+// The launch of the user's own client.
+Launch client_launch(const Launch& server, const ClientSpec& client);
+// Debian's package of one of the servers that Ballast is tested with; empty for any other.
+std::string_view package_of(std::string_view name);
+// Stands for the answer that a server cannot give. Throws ProgramError.
+Hello hello_of_server(const Launch& launch, const ServerSpec& spec);
+
+}  // namespace ballast::external

@@ -1,0 +1,51 @@
+// The framing of HTTP/1.1 (RFC 9112) and RESP, for the built-in clients and endpoints.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sim/extensions/programs/host/socket_bridge.h"
+
+namespace ballast::external {
+
+// An end of a connection that Ballast itself reads and writes.
+struct WireEnd {
+  ConnectionId id;
+  NodeId peer;
+  StreamSegment header;  // of the segments that it sends
+  std::string unread = {};
+  std::uint64_t received = 0;
+
+  void send(StepContext& context, SegmentKind kind, std::string bytes = {}) const;
+  void receive(StepContext& context, std::string_view bytes);
+};
+
+struct HttpMessage {
+  std::string head;  // in lower case
+  std::string body;
+  std::uint64_t status = 0;  // 0 for a request
+  // Takes a name in lower case. Empty if there is no such header.
+  std::string_view header(std::string_view name) const;
+  bool keeps_alive() const;
+};
+
+// Both remove the first message from the bytes; nothing while it is incomplete. `has_ended` tells
+// that no more bytes will come.
+std::optional<HttpMessage> take_http(std::string& bytes, bool has_ended);
+// An error keeps its minus sign, null is empty, and the elements of a list have spaces between
+// them.
+struct RespReply {
+  std::string text;
+  bool is_error = false;
+};
+std::optional<RespReply> take_resp(std::string& bytes);
+std::string resp_command(const std::vector<std::string>& words);
+
+// Carries a job through a proxy: client, session, sequence number, key and size.
+constexpr std::string_view job_header = "ballast-job";
+
+std::string to_base64(std::string_view bytes);
+std::string from_base64(std::string_view text);
+
+}  // namespace ballast::external

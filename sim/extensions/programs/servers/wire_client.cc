@@ -1,0 +1,316 @@
+// The clients of real servers; see ends.h. Arrivals, timeouts and the history remain those of
+// Client.
+#include <map>
+
+#include "sim/base/text.h"
+#include "sim/extensions/programs/line.h"
+#include "sim/extensions/programs/node.h"
+#include "sim/extensions/programs/servers/ends.h"
+#include "sim/extensions/programs/servers/site.h"
+#include "sim/extensions/programs/servers/wire.h"
+#include "sim/protocol/host/sidecar.h"
+#include "sim/protocol/host/wrapper.h"
+
+namespace ballast::external {
+namespace {
+
+// Runs a Client without connections of its own, and looks at the requests after each of its steps.
+class DivertedClient : public ProcessWrapper {
+ public:
+  explicit DivertedClient(const ClientSettings& settings)
+      : ProcessWrapper(std::make_unique<Client>(settings)) {}
+  std::unique_ptr<Process> clone() const override {
+    return std::make_unique<DivertedClient>(*this);
+  }
+
+  void set_load(const Load& load) override { inner_->set_load({load.pace, {}, false}); }
+  void start(StepContext& context) override {
+    step(context, [&](StepContext& own) { inner_->start(own); });
+  }
+  void fire(std::uint32_t timer, StepContext& context) override {
+    step(context, [&](StepContext& own) { inner_->fire(timer, own); });
+  }
+  void deliver(NodeId from, PayloadRef payload, StepContext& context) override {
+    step(context, [&](StepContext& own) { inner_->deliver(from, payload, own); });
+  }
+
+ protected:
+  // By default, the requests go to a program on the same node.
+  virtual void divert(StepContext& context) {
+    for (Outgoing& each : context.effects->sends) each.to = context.self;
+  }
+
+ private:
+  void step(StepContext& context, const auto& handler) try {
+    StepContext own = context;
+    own.sockets = nullptr;
+    handler(own);
+    divert(context);
+  } catch (const WrongSetting&) {
+    context.record_exception({});
+  }
+};
+
+// Keeps a pool of connections, each with at most one open request.
+class WireClient final : public DivertedClient {
+ public:
+  WireClient(const Settings& servers, const ClientSettings& settings)
+      : DivertedClient(settings),
+        spec_(*servers.program->server()->client),
+        site_(servers.site),
+        key_names_(settings.workload.key_names),
+        next_sentinel_(settings.number) {}
+  std::unique_ptr<Process> clone() const override { return std::make_unique<WireClient>(*this); }
+
+  void crash(std::uint64_t durable) override {
+    inner_->crash(durable);
+    connections_.clear();
+  }
+
+  void deliver(NodeId, PayloadRef payload, StepContext& context) override try {
+    const auto found = connections_.find(context.connection);
+    if (found == connections_.end()) return;
+    Connection& connection = found->second;
+    const auto* event = payload_as<SocketEvent>(*context.pools, payload);
+    if (event != nullptr && event->change == SocketChange::established)
+      return write_request(connection, context);
+    const auto* segment = payload_as<StreamSegment>(*context.pools, payload);
+    const SegmentKind kind = segment == nullptr ? SegmentKind::Reset : segment->kind;
+    if (kind == SegmentKind::Data) connection.end.receive(context, segment->bytes);
+    connection.has_ended = kind == SegmentKind::Close || kind == SegmentKind::Reset;
+    if (kind != SegmentKind::Window) read_answer(connection, kind, context);
+    divert(context);
+  } catch (const WrongSetting&) {
+    context.record_exception({});
+  }
+
+ private:
+  struct Connection {
+    WireEnd end;  // its header has the request
+    Time opened;
+    bool is_to_sentinel = false;
+    Time used = {};
+    bool is_busy = true;
+    bool has_written = false;
+    bool has_ended = false;
+    std::size_t replies_to_skip = 0;
+  };
+  // The text of HTTP is the status, a space and the body.
+  struct Reply {
+    std::string text;
+    bool is_error = false;
+    bool keeps_alive = true;
+  };
+
+  const OperationSpec& operation_of(const Command& command) const {
+    return *spec_.operations.find(name_of(command.operation));
+  }
+
+  std::string filled(std::string_view text, const Command& command) const {
+    const auto coded = [&](const std::string& plain) {
+      return spec_.base64 ? to_base64(plain) : plain;
+    };
+    return filled_in(text,
+                     {{"key", coded(command.key < key_names_.size() ? key_names_[command.key]
+                                                                    : std::to_string(command.key))},
+                      {"value", coded(std::to_string(command.value))},
+                      {"expected", coded(std::to_string(command.expected))},
+                      {"raw_expected", std::to_string(command.expected)}});
+  }
+
+  // Closes the connections of requests that have timed out, and begins the new requests.
+  void divert(StepContext& context) override {
+    for (const Fact& fact : context.effects->facts) {
+      const auto* over = fact.get_if<Returned>();
+      if (over == nullptr) continue;
+      close_if(context, [&](const Connection& each) {
+        // After an error, the idle ones may be dead too, or lead to a former master.
+        return each.is_busy ? each.end.header.request.id == over->request
+                            : over->outcome != Completion::ok;
+      });
+    }
+    for (const Outgoing& each : std::exchange(context.effects->sends, {})) {
+      const Request request = context.pools->requests()[each.payload.slot];
+      context.pools->requests().release(each.payload.slot);
+      begin(request, each.to, context);
+    }
+  }
+
+  void close_if(StepContext& context, const auto& is_meant) {
+    std::erase_if(connections_, [&](const auto& entry) {
+      const bool closes = is_meant(entry.second);
+      if (closes && !entry.second.has_ended) entry.second.end.send(context, SegmentKind::Close);
+      return closes;
+    });
+  }
+
+  bool is_too_old(const Connection& connection, Time now) const {
+    return spec_.max_age && now - connection.opened >= *spec_.max_age;
+  }
+
+  void begin(const Request& request, NodeId server, StepContext& context) {
+    // A connection that has lain idle may have died unnoticed. A job keeps it, since a proxy may
+    // pin it to a server.
+    constexpr Duration max_idle{1'000'000'000};
+    const Time stale =
+        request.command.operation == Operation::work ? Time{} : context.monotonic - max_idle;
+    close_if(context, [&](const Connection& each) {
+      return !each.is_busy && (each.used < stale || is_too_old(each, context.monotonic));
+    });
+    const auto source = spec_.source.empty() ? SocketAddress{site_->addresses().ip_of(context.self)}
+                                             : parse_address(filled(spec_.source, request.command));
+    if (!source)
+      throw WrongSetting{"client.source gives " + in_quotes(filled(spec_.source, request.command)) +
+                         ", which is no IPv4 address"};
+    for (auto& [id, each] : connections_) {
+      if (each.is_busy || each.end.header.from.ip != source->ip ||
+          (each.end.peer != server && !spec_.sentinel))
+        continue;
+      each.end.header.request = request;
+      return write_request(each, context);
+    }
+    const StreamSegment header{.from = *source, .request = request, .server = server};
+    if (!spec_.sentinel) return connect(server, spec_.port, header, false, context);
+    const std::vector<NodeId> sentinels = site_->nodes_of(spec_.sentinel->group);
+    connect(sentinels[next_sentinel_++ % sentinels.size()], spec_.sentinel->port, header, true,
+            context);
+  }
+
+  void connect(NodeId peer, Port port, StreamSegment header, bool is_to_sentinel,
+               StepContext& context) {
+    constexpr std::uint32_t first_port = 32'768;
+    const ConnectionId id = context.sockets->dial(context.self, peer, port);
+    header.from.port = static_cast<Port>(first_port + ports_used_++ % first_port);
+    header.to = {site_->addresses().ip_of(peer), header.port = port};
+    connections_[id] = {{id, peer, header}, context.monotonic, is_to_sentinel};
+    connections_[id].end.send(context, SegmentKind::Connect);
+  }
+
+  std::string http_request(const WireEnd& end) const {
+    const auto& [id, command] = end.header.request;
+    std::string head = filled(operation_of(command).send, command) + " HTTP/1.1\r\n";
+    for (const std::string& line : spec_.headers) head += filled(line, command) + "\r\n";
+    if (lower(head).find("\nhost:") == std::string::npos)
+      head += "host: " + to_text(end.peer) + "\r\n";
+    if (command.operation == Operation::work) {
+      head.append(job_header) += ':';
+      for (const std::uint64_t each : {std::uint64_t{id.client.value}, std::uint64_t{id.session},
+                                       id.sequence, command.key, command.work})
+        head += ' ' + std::to_string(each);
+      head += "\r\n";
+    }
+    const std::string body = filled(operation_of(command).body, command);
+    if (!body.empty() || !head.starts_with("GET "))
+      head += "content-length: " + std::to_string(body.size()) + "\r\n";
+    return head + "\r\n" + body;
+  }
+
+  void write_request(Connection& connection, StepContext& context) {
+    const Command& command = connection.end.header.request.command;
+    std::string bytes;
+    if (connection.is_to_sentinel) {
+      bytes = resp_command({"SENTINEL", "get-master-addr-by-name", spec_.sentinel->master});
+    } else if (spec_.protocol == WireProtocol::http) {
+      bytes = http_request(connection.end);
+    } else {
+      for (; !connection.has_written && connection.replies_to_skip < spec_.on_connect.size();
+           ++connection.replies_to_skip)
+        bytes += resp_command(words_of(spec_.on_connect[connection.replies_to_skip]));
+      std::vector<std::string> words = words_of(operation_of(command).send);
+      for (std::string& word : words) word = filled(word, command);
+      bytes += resp_command(words);
+    }
+    connection.is_busy = true;
+    connection.has_written = !connection.is_to_sentinel;
+    connection.end.send(context, SegmentKind::Data, std::move(bytes));
+  }
+
+  std::optional<Reply> take_reply(Connection& connection, SegmentKind last) const {
+    if (spec_.protocol == WireProtocol::http) {
+      const auto message = take_http(connection.end.unread,
+                                     last == SegmentKind::Shutdown || last == SegmentKind::Close);
+      if (!message) return std::nullopt;
+      return Reply{std::to_string(message->status) + ' ' + message->body,
+                   message->status / 100 != 2, message->keeps_alive()};
+    }
+    for (; const auto reply = take_resp(connection.end.unread); --connection.replies_to_skip) {
+      if (connection.replies_to_skip == 0) return Reply{reply->text, reply->is_error};
+      if (reply->is_error && !spec_.failed.search(reply->text))
+        throw WrongSetting{"client.on_connect gets the answer " + excerpt(reply->text)};
+    }
+    return std::nullopt;
+  }
+
+  void read_answer(Connection& connection, SegmentKind last, StepContext& context) {
+    const std::optional<Reply> reply = take_reply(connection, last);
+    if (!reply && last == SegmentKind::Data && connection.is_busy) return;
+    const Connection done = connection;
+    connection.is_busy = false;
+    connection.used = context.monotonic;
+    if (last != SegmentKind::Data || !done.is_busy || !reply->keeps_alive || done.is_to_sentinel ||
+        !done.end.unread.empty() || is_too_old(done, context.monotonic))
+      close_if(context, [&](const Connection& each) { return each.end.id == done.end.id; });
+    if (!done.is_busy) return;
+    const Request& request = done.end.header.request;
+    if (done.is_to_sentinel && reply) {
+      const std::size_t space = reply->text.find(' ');
+      const Port port =
+          parse_address("0.0.0.0:" + reply->text.substr(space + 1)).value_or(SocketAddress{}).port;
+      const NodeId master = site_->resolve(reply->text.substr(0, space), port);
+      if (master && port != 0) return connect(master, port, done.end.header, false, context);
+    }
+    const Response response =
+        done.has_written ? judge(request.command, reply) : Response{Outcome::failed, 0, {}};
+    if (reply && response.outcome != Outcome::ok) {
+      log_ = {{formatted("{} answered {}", to_text(done.end.peer),
+                         reply->text.empty() ? "with null" : excerpt(reply->text))}};
+      context.effects->log = &log_;
+    }
+    hand_in(*inner_, done.end.peer, Answer{request.id, response}, {}, context);
+  }
+
+  Response judge(const Command& command, const std::optional<Reply>& reply) const {
+    const OperationSpec& operation = operation_of(command);
+    const bool is_absent = reply && operation.absent.search(reply->text);
+    if (!reply || (reply->is_error && !is_absent)) {
+      const bool has_no_effect = command.operation == Operation::read ||
+                                 command.operation == Operation::work ||
+                                 (reply && spec_.failed.search(reply->text));
+      return {has_no_effect ? Outcome::failed : Outcome::unknown, 0, {}};
+    }
+    const auto groups = reply->is_error ? std::nullopt : operation.value.search(reply->text);
+    if (!groups && (is_absent || !operation.value.pattern)) return {};
+    const std::string text = !groups               ? ""
+                             : groups->size() == 1 ? "1"
+                             : spec_.base64        ? from_base64((*groups)[1])
+                                                   : std::string((*groups)[1]);
+    if (const auto number = integer_of({.kind = Value::Kind::number, .text = text}))
+      return {Outcome::ok, *number, {}};
+    throw WrongSetting{
+        formatted("client.operations.{} finds no number in the answer \"{}\"; correct its "
+                  "\"value\" or \"absent\"",
+                  name_of(command.operation), excerpt(reply->text))};
+  }
+
+  const ClientSpec& spec_;
+  std::shared_ptr<const Site> site_;
+  SharedList<std::string> key_names_;
+  std::map<ConnectionId, Connection> connections_;
+  std::uint32_t next_sentinel_;
+  std::uint32_t ports_used_ = 0;
+  std::vector<LogLine> log_;
+};
+
+}  // namespace
+
+std::unique_ptr<Process> make_wire_client(const Settings& servers, ClientSettings settings) {
+  const ClientSpec& spec = *servers.program->server()->client;
+  settings.leaves_after_errors = true;
+  if (spec.program.empty()) return std::make_unique<WireClient>(servers, settings);
+  Settings own = servers;
+  own.program = &Program::of(client_launch(servers.program->launch(), spec));
+  return with_sidecar(std::make_unique<DivertedClient>(settings), make_node(own),
+                      std::make_shared<std::vector<NodeId>>(settings.targets));
+}
+
+}  // namespace ballast::external

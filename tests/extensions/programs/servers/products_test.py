@@ -1,0 +1,147 @@
+"""The real etcd, Redis, NATS, HAProxy and nginx inside Ballast. Takes the simulator."""
+# Test: long needs=balancing needs=observability needs=proxies
+import json
+import os
+import pathlib
+import re
+import shlex
+import shutil
+import subprocess
+
+import simulator
+from python_server import ServerCase
+
+HERE = pathlib.Path(__file__).resolve().parent
+TOOLS = simulator.ROOT / "build/tools"
+NOBODY = 65534
+FAULTS = [{"at": "3s", "loss": "5%", "for": "2s"}, {"at": "3200ms", "isolate": 2, "for": "1s"},
+          {"at": "3500ms", "crash": 1, "for": "300ms"}, {"at": "4s", "pause": 3, "for": "400ms"},
+          {"at": "4500ms", "crash": {"nodes": 2, "refuse": True}, "for": "100ms"}]
+
+
+@simulator.needs_tool("nginx", "--servers")
+@simulator.needs_tool("nats-server", "--servers")
+class Products(ServerCase):
+    def starter(self, name, **more):
+        self.ballast(f"new scenario {name}", 0, "apt install")
+        text = (self.folder / f"{name}.json").read_text()
+        return json.loads(re.sub(r"(?m)^\s*//.*", "", text)) | more
+
+    def repeats(self, name):
+        """The other user may have no access to the source, so the programs are copied."""
+        scenario = self.starter(name, duration="6s", faults=FAULTS)
+        for group in scenario["nodes"].values():
+            group |= {"timeout": "25s"} if "server" in group else {}
+        (self.folder / "s.json").write_text(json.dumps(scenario))
+        files = list(self.folder.iterdir())
+        folders = [self.folder / "a", self.folder / "another/longer name"]
+        for folder in folders:
+            folder.mkdir(parents=True)
+            for file in files:
+                shutil.copy(file, folder)
+        tools = shutil.copytree(TOOLS, self.folder / "tools", symlinks=True,
+                                ignore=shutil.ignore_patterns("otel", "actionlint", "promtool"))
+        ballast = shutil.copy(simulator.BALLAST, tools)
+        self.folder.chmod(0o777)
+        seen = set()
+        for number in range(20):
+            out = self.folder / f"out{number}"
+            user = {"user": NOBODY, "group": NOBODY} if os.getuid() == 0 and number % 4 < 2 else {}
+            done = subprocess.run([ballast, "run", "s.json", "--allow-programs", "--out", out],
+                                  cwd=folders[number % 2], env={"PATH": f"{tools}:{os.defpath}"},
+                                  text=True, capture_output=True, check=False, **user)
+            self.assertIn(done.returncode, (0, 1), done.stdout + done.stderr)
+            seen.add((re.search(r"fingerprint +(\w+)", done.stdout)[1],
+                      hash((out / "trace.jsonl").read_text())))
+        self.assertEqual(len(seen), 1, seen)
+
+    def test_etcd_repeats(self):
+        self.repeats("etcd")
+
+    def test_redis_repeats(self):
+        self.repeats("redis-sentinel")
+
+    def test_nats_repeats(self):
+        self.repeats("nats")
+
+    def test_haproxy_repeats(self):
+        self.repeats("haproxy")
+
+    def test_nginx_repeats(self):
+        self.repeats("nginx")
+
+    @simulator.needs_tool("strace", "--servers")
+    def test_no_socket_of_the_kernel_is_opened(self):
+        """strace also shows a call that the host has trapped, but then with its SIGSYS."""
+        if subprocess.run(["strace", "true"], capture_output=True, check=False).returncode:
+            self.skipTest("strace may not trace here")
+        (self.folder / "s.json").write_text(json.dumps(self.starter("nginx", duration="1s",
+                                                                    faults=[])))
+        subprocess.run(["strace", "-f", "-o", "calls", "-e", "trace=socket,bind,connect",
+                        simulator.BALLAST, "run", "s.json"], cwd=self.folder, check=True,
+                       stdout=subprocess.DEVNULL)
+        calls = (self.folder / "calls").read_text()
+        for name in "socket", "bind", "connect":
+            self.assertIn(f" {name}(", calls)
+            self.assertEqual(calls.count(f" {name}("), calls.count(f"si_syscall=__NR_{name},"))
+
+    def test_the_presets_compare_and_set(self):
+        for name in "etcd", "redis-sentinel":
+            scenario = self.starter(name, duration="6s")
+            scenario["workload"] |= {"operations": {"read": 1, "cas": 2}}
+            self.play(scenario, 0, " 0 % failed")
+            self.assertRegex((self.folder / "out/history.jsonl").read_text(),
+                             r'"type":"ok","f":"cas"')
+
+    def test_a_command_for_each_connection_must_succeed(self):
+        for command, code, part in ("AUTH secret", 0, " 0 % failed"), ("AUTH x", 2, "WRONGPASS"):
+            group = {"server": "redis-server --requirepass secret",
+                     "client": {"like": "redis", "on_connect": [command]}}
+            self.play({"nodes": {"r": group}, "workload": {}}, code, part)
+
+    def test_correct_servers_are_not_accused(self):
+        redis = "redis-server --protected-mode no --appendonly yes --appendfsync always"
+        self.sweep({"duration": "6s", "nodes": {"r": {"server": redis, "client": "redis"}},
+                    "disk": {"flush": "1ms"}, "workload": {"clients": 3, "keys": 3}}, 60, 0)
+        self.play(self.starter("etcd"), 0, faults=[{"at": "5s", "crash": "leader", "for": "2s"}])
+
+    def test_a_sweep_finds_the_broken_first_start_of_etcd(self):
+        scenario = self.starter("etcd", duration="4s")
+        scenario["nodes"]["etcd"]["count"] = 1
+        self.sweep(scenario, 200, 1, "liveness", "restarting member", options="--fail-fast")
+
+    def test_the_stale_read_of_etcd_needs_a_repeated_request(self):
+        if "3.4.23" not in subprocess.check_output(["etcd", "--version"], text=True):
+            self.skipTest("the bugs are those of etcd 3.4.23")
+        sweep = f"sweep --allow-programs --shrink 0s {shlex.quote(str(HERE))}/etcd_"
+        self.ballast(sweep + "20418.json --seeds 1..60 --fail-fast", 1, "Stale read")
+        self.ballast(sweep + "20418.json --seeds 1..10 --set faults.0.for=400ms", 0)
+        self.ballast(sweep + "14370.json --seeds 1..10", 0)
+
+    def test_nats_loses_writes_if_all_lose_power(self):
+        scenario = self.starter("nats", duration="30s")
+        self.play(scenario, 0)
+        self.sweep(scenario, 6, 1, "linearizable", options="--fail-fast",
+                   faults=[{"at": "10s", "crash": "nats", "for": "1s"}])
+
+    @simulator.needs_tool("tcpdump", "--servers")
+    def test_tcpdump_reads_the_capture(self):
+        self.play(self.starter("haproxy", duration="1s", faults=[]), 0)
+        self.ballast("export --to pcap out --out run.pcap", 0)
+        with open(self.folder / "run.pcap", "rb") as capture:
+            packets = subprocess.run(["tcpdump", "-nvv", "-r", "-"], stdin=capture, text=True,
+                                     capture_output=True, check=True).stdout
+        for part in "> 10.0.0.1.80: Flags [S]", "GET /health", "HTTP/1.1 200 OK", "(correct)":
+            self.assertIn(part, packets)
+        self.assertNotRegex(packets, "incorrect|bad cksum")
+
+    def test_compare_shows_the_real_nginx(self):
+        (self.folder / "nginx.conf").write_text("""events {}
+http { upstream app { server localhost:8001; server app.example:80; server app.example:81; }
+       server { listen 8080; server_name shop; location /api/ { proxy_pass http://app; } } }""")
+        self.ballast("compare nginx.conf --real --seeds 1..2 --until 5s --allow-programs", 0,
+                     "is within 20 % of the real proxy")
+
+
+if __name__ == "__main__":
+    simulator.main()

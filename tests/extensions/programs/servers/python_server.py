@@ -1,0 +1,27 @@
+"""Small servers in Python, for the tests that need none of the real ones."""
+import os
+import platform
+import shlex
+import sys
+import unittest
+
+import simulator
+
+PYTHON = shlex.join([os.path.realpath(sys.executable), "-Su"])
+
+
+def server(code, **keys):
+    """A group that listens on port 80 as `own`, runs the code, and then sleeps."""
+    lines = ["import errno, os, select, time", "from socket import *",
+             "own = create_server(('', 80))", *code.splitlines(), "time.sleep(9999)"]
+    return {"server": f"{PYTHON} main.py", **keys,
+            "files": {"main.py": lines, **keys.get("files", {})}}
+
+
+@unittest.skipUnless(platform.machine() == "x86_64", "the host needs x86-64")
+class ServerCase(simulator.Case):
+    def log(self, node):
+        """Without the times."""
+        path = self.folder / f"out/n{node}.log"
+        lines = path.read_text().splitlines() if path.exists() else []
+        return "\n".join(line.split("  ", 1)[1] for line in lines)

@@ -1,0 +1,196 @@
+"""Templates, readiness, roles, clients and stories of servers. Takes the simulator."""
+# Test: repetitive
+import json
+import re
+
+import simulator
+from python_server import PYTHON, ServerCase, server
+
+# A store in memory, which answers each request on a connection of its own.
+STORE = """values = dict()
+print('starting empty')
+while True:
+    with own.accept()[0] as peer:
+        words = peer.recv(999).decode().split()
+        if not words: continue
+        print(*words[:2])
+        key, _, value = words[1].partition('=')
+        if value: values[key] = value
+        peer.sendall(('HTTP/1.0 ' + ANSWER).encode())"""
+USUAL = r"('200 OK\r\n\r\n' + values[key] if key in values else '404 No\r\n\r\n')"
+CLIENT = {"operations": {"write": {"send": "PUT /{key}={value}"}, "read": {
+    "send": "GET /{key}", "value": r"^200 (\d+)", "absent": "^404"}}}
+OWN_CLIENT = """import json, socket, sys
+for event in map(json.loads, sys.stdin):
+    if event["event"] == "hello":
+        print(json.dumps({"protocol": 1, "name": "mine", "operations": ["read", "write"]}))
+    elif event["event"] == "request":
+        with socket.create_connection((sys.argv[1], 80)) as peer:
+            peer.send(b"X /0=%d" % event["value"] if event["value"] else b"X /0")
+            body = peer.makefile().read().partition("\\n\\n")[2]
+        print(json.dumps({"do": "reply", "request": event["request"], "value": int(body or 0)}))
+"""
+SCRIPT = {"script": [{"at": "100ms", "write": 7}, {"at": "900ms", "read": 0}]}
+RESTART = [{"at": "500ms", "crash": 1, "for": "10ms"}]
+
+
+def store(answer=USUAL, before="", **keys):
+    group = server(before + "\n" + STORE.replace("ANSWER", answer), **{"client": CLIENT, **keys})
+    return {"duration": "3s", "nodes": {"s": group}, "workload": {}}
+
+
+class Templates(ServerCase):
+    def test_placeholders_and_hosts(self):
+        (self.folder / "t").write_text('{name} {number} {address} {a} {b} ${name} { {nmae}\n'
+                                       '{each s, "+": {name}={address}} {first s: {name}}\n'
+                                       '{rest s: <{name}>}')
+        group = server("print(open('/etc/t').read(), gethostbyname('db.example'), gethostname())",
+                       count=3, files={"/etc/t": "t"}, vary={"b": ["one", "two"]},
+                       config={"a": 1}, variants=[{"nodes": [2], "config": {"a": "at {name}"}}],
+                       hosts={"db.example": "n3", "192.168.0.9": "n3", "10.0.0.1": "n2"})
+        self.play({"nodes": {"s": group}}, 2, "{nmae} stays as it is; did you mean {name}?")
+        self.assertEqual(self.log(2).splitlines(), [
+            "n2 2 10.0.0.1 at n2 one ${name} { {nmae}",
+            "n1=198.18.0.1+n2=10.0.0.1+n3=192.168.0.9 n1",
+            "<n2>", "<n3>", " 192.168.0.9 n2"])
+        (self.folder / "t").unlink()
+        self.ballast("replay out --allow-programs", 0, "bit for bit")
+
+    def test_every_mistake_has_its_error(self):
+        self.play(store(roles={"a": "("}, facts={"elected": "x", "electd": "x"}, vary={"v": []},
+                        consistency="firm", files={"../x": []},
+                        client={"protocol": "resp", "headers": ["x"],
+                                "operations": {"read": {"send": "GET"}, "put": {}}}), 65,
+                  "regular expression", "(?P<term>...)", '"electd"', "at least one value", '"firm"',
+                  '"../x"', "mixes protocols", 'read needs "value"', '"put"')
+        self.play(store(hosts={"a": "n9", "a b": "n1", "127.0.0.1": "n1"}, config={"unused": 1},
+                        files={"f": ["{each t: x}"]}), 65, '"n9"', "IPv4", "add a port", '"unused"',
+                  "expected a group", "transport tcp", network={"transport": "datagram"})
+        self.play(store(files={"f": "/etc/passwd"}), 65, "outside of the scenario's folder")
+        self.play(store(client=None), 65, 'a server with a "client"')
+        self.play(store(count=2), 65, 'needs "roles"', "remove workload.value_size",
+                  workload={"value_size": 100}, faults=[{"at": "1s", "crash": "leader"}])
+
+    def test_a_server_that_does_not_start_is_invalid_input(self):
+        self.play(store(before="raise SystemExit('bad line 3')"), 65, "does not start", "line 3")
+        self.play(store(ready={"log": "never", "within": "2s"}), 65, "not ready after 2s", "empty")
+        self.play(store(ready={"port": 81}), 65, "not ready", "listen on port 81")
+        self.play(store(before="socket(AF_INET6)"), 65, "has no IPv6")
+        self.play({"nodes": {"s": {"server": "./etcd"}}}, 65, "apt install etcd-server")
+
+    def test_the_workload_waits_for_the_servers(self):
+        late = store(before="time.sleep(1.55)", ready={"log": "starting"})
+        self.play(late, 0, "0 % failed")
+        resolved = json.loads((self.folder / "out/scenario.resolved.json").read_text())
+        self.assertEqual(resolved["workload"]["start"], "1.6s")
+        self.play(late, 65, "ready only after 1.6s", duration="1s")
+
+    def test_a_server_needs_consent_and_has_no_curve(self):
+        self.play(store(), 65, "computes in no simulated time", verb="curve")
+        self.ballast("frontier s.json --allow-programs --vary workload.arrivals.poisson=1/s:9/s",
+                     65, "computes in no simulated time")
+        self.ballast("run s.json", 65, "not allowed")
+        self.ballast("validate s.json", 0, "was not started")
+
+
+class Logs(ServerCase):
+    def test_a_role_names_the_leader(self):
+        self.play(store(before="print('I am {name}')", count=3, roles={"primary": "am n2"}),
+                  (0, 1), "crash of n2", faults=[{"at": "1s", "crash": "leader"}])
+
+    def test_nobody_leads_once_the_only_primary_is_down(self):
+        self.play(store(before="print('I am {name}')", count=3, roles={"primary": "am n2"}), 2,
+                  "crash of n2", workload={"operations": {"read": 1}},
+                  faults=[{"at": at, "crash": "leader"} for at in ("1s", "2s")])
+        self.assertEqual((self.folder / "out/trace.jsonl").read_text().count('"crashed"'), 1)
+
+    def test_no_two_servers_take_the_same_seed_from_the_clock(self):
+        self.play(store(before="print(time.time_ns() % 20)", count=3), (0, 1))
+        self.assertEqual(len({self.log(node).split()[0] for node in (1, 2, 3)}), 3)
+
+    def test_syslog_is_part_of_the_log(self):
+        self.play(store(before="import syslog; syslog.syslog('one')\n"
+                        "socket(AF_UNIX, SOCK_DGRAM).sendto(b'two', '/dev/log')"), 0)
+        self.assertRegex(self.log(1), "one\ntwo\nstarting")
+
+    def test_notes_repeat_the_hosts_warning_and_the_usual_error(self):
+        self.play(store(r"'401 X\r\n\r\nwho?'", "socket().connect_ex(('8.8.8.8', 1))"), 2,
+                  "no node has the address 8.8.8.8", "most common error: n1 answered 401 who?")
+
+    def test_a_fix_in_the_configuration_is_confirmed(self):
+        def scenario(kept):
+            return store(f"[values.update({kept}), {USUAL}][1]", "'{v}'", vary={"v": ["a"]})
+        self.play(scenario(""), 1, workload=SCRIPT, faults=RESTART)
+        (self.folder / "s.json").write_text(json.dumps(scenario("[(key, '7')]")))
+        self.ballast("replay out --fixed --allow-programs", 1, "ran the recorded configuration")
+        self.ballast("replay out --fixed --allow-programs --servers s.json", 0, "FIXED")
+
+    def test_a_term_has_one_leader(self):
+        for keys in {"roles": {"leader": r"won (?P<term>\d)"}}, {
+                "facts": {"elected": r"won (?P<term>\d)"}}:
+            self.play(store(before="time.sleep(0.5); print('won 4')", count=2, **keys), 1,
+                      "election_safety", "term 4")
+
+    def test_the_story_quotes_the_log(self):
+        scenario = store(highlight="empty") | {"workload": SCRIPT, "faults": RESTART}
+        self.play(scenario, 1, "n1 answered c1's write 7", "n1 logged at 0.510 s: starting empty")
+        trace = (self.folder / "out/trace.jsonl").read_text()
+        self.assertIn('"what":"logged","line":"PUT /0=7"', trace)
+        self.assertRegex(trace, r'"name":"Data","fields":{"port":80,"length":\d+,"text":"PUT /0=7')
+        self.sweep(scenario, 1, 1, "n1 logged at 0.510 s: starting empty")
+
+    def test_shrinking_keeps_the_nodes_that_a_text_names(self):
+        for text, left in ("{each s: {name}}", "1 of 3"), ("{each s: {name}} n3", "3 of 3"), (
+                "", "3 of 3"):
+            self.play(store(count=3, files={"f": [text]}), 1, workload=SCRIPT, faults=RESTART)
+            self.ballast("shrink out --allow-programs", (0, 1), left + " nodes")
+
+
+class Clients(ServerCase):
+    def outcomes(self):
+        lines = map(json.loads, (self.folder / "out/history.jsonl").read_text().splitlines())
+        return [line["type"] for line in lines if line["type"] != "invoke"]
+
+    def test_only_a_certain_failure_is_one(self):
+        for answer, failed, outcomes in [(r"'500 X\r\n\r\n'", "", ["info", "fail"]),
+                                         (r"'500 X\r\n\r\n'", "^500", ["fail", "fail"]),
+                                         (r"'200 X\r\ncontent-length: 9\r\n\r\n1'", "",
+                                          ["info", "fail"])]:
+            self.play(store(answer, client=CLIENT | {"failed": failed}), 2, workload=SCRIPT)
+            self.assertEqual(self.outcomes(), outcomes)
+        self.play(store(), 2, workload=SCRIPT | {"timeout": "200ms"}, faults=[
+            {"at": "50ms", "pause": 1}, {"at": "800ms", "crash": {"nodes": 1, "refuse": True}}])
+        self.assertEqual(self.outcomes(), ["info", "fail"])
+
+    def test_a_request_becomes_bytes_once(self):
+        self.play(store(), 0, "sends each request once", network={"loss": "20%"}, duration="20s",
+                  workload={"retry_after": "10ms"}, faults=[{"at": "0s", "double_submit": {}}])
+        writes = re.findall("PUT .*", self.log(1))
+        self.assertEqual(len(writes), len(set(writes)))
+        self.assertGreater(len(writes), 20)
+
+    def test_an_answer_that_no_pattern_knows_accuses_nobody(self):
+        self.play(store(r"'200 OK\r\n\r\nseven'"), 2, 'no number in the answer "200 seven"')
+
+    def test_a_program_can_be_the_client(self):
+        (self.folder / "client.py").write_text(OWN_CLIENT)
+        scenario = store(client={"program": PYTHON + " client.py n1"})
+        self.play(scenario, 0, workload=SCRIPT)
+        said = self.play(scenario, 1, "n1 answered c1's write 7", workload=SCRIPT, faults=RESTART)
+        self.assertNotIn("from c1", said)
+
+    @simulator.needs("balancing", "monitoring", "detection")
+    def test_the_seams(self):
+        scenario = store()
+        self.play(scenario, 0, failure_detector="swim", cpu={"send": "100us"}, ties="shuffled")
+        self.play(scenario, 0, options="--until 2s")
+        self.play(scenario, 0, expect={"failed": "< 1%"})  # copies the world
+        self.play(store(check_determinism=True, handles_write_errors=True, patience="1s"), 0)
+        scenario["nodes"]["m"] = {"algorithm": "monitor"}
+        self.play(scenario, 0, duration="40s")
+        scenario["nodes"]["m"] = {"algorithm": "balancer", "members": ["s"]}
+        self.play(scenario, 65, "cannot talk to a real server")
+
+
+if __name__ == "__main__":
+    simulator.main()
