@@ -25,10 +25,13 @@ std::size_t counted_as(RetryOn failure) {
 }
 }  // namespace
 
-Balancer::Balancer(Config config)
-    : config_(std::move(config)),
+Balancer::Balancer(Config config) : Balancer(std::make_shared<const Config>(std::move(config))) {}
+
+Balancer::Balancer(const std::shared_ptr<const Config>& config)
+    : config_(*config),
       policy_(balancing::make_policy(config_.policy)),
-      budget_(config_.retry_budget) {
+      health_(config),
+      retries_(config) {
   SIM_ASSERT(policy_, "the name of a policy is checked when it is read");
   // Each step of a ramp is a change, which would disturb a policy that cannot follow it.
   if (policy_->weighing() != balancing::Weighing::current) config_.slow_start.reset();
@@ -41,9 +44,9 @@ Balancer::Balancer(Config config)
 void Balancer::on_message(NodeId from, const Message& message, Step<Balancer>& step) {
   now_ = step.monotonic();
   if (const auto* reply = std::get_if<ProbeReply>(&message)) {
-    answered(from, reply->round, false, step);
+    health_.answered(index_of(from), reply->round, false, step);
   } else if (const auto* draining = std::get_if<Draining>(&message)) {
-    answered(from, draining->round, true, step);
+    health_.answered(index_of(from), draining->round, true, step);
   } else if (const auto* report = std::get_if<LoadReport>(&message)) {
     policy_->reported(index_of(from), *report, now_);
   } else if (const auto* first = std::get_if<FirstToken>(&message)) {
@@ -76,9 +79,7 @@ void Balancer::on_connection_error(const ConnectionError& error, Step<Balancer>&
     const bool is_refused = error.failure == ConnectionFailure::refused;
     fail(*pending, *attempt, is_refused ? RetryOn::refused : RetryOn::connect_timeout, step);
   }
-  const Member& member = members_[endpoint];
-  if (!error.request.client && member.awaited != 0 && member.probe_connection == error.connection)
-    end_check(endpoint, false, step);
+  if (!error.request.client) health_.connection_failed(endpoint, error.connection, step);
   settle(step);
 }
 
@@ -124,22 +125,22 @@ void Balancer::on_timer(Timer timer, Step<Balancer>& step) {
       }
       break;
     case Timer::sweep:
-      sweep(step);
+      health_.sweep(step);
       break;
     case Timer::scale:
       scale(step);
       break;
     case Timer::started:
-      follow_autoscaler(step);
+      refresh(step);
       break;
     case Timer::poll:
       poll(step);
       break;
     case Timer::check:
-      check(endpoint, step);
+      health_.check(endpoint, step);
       break;
     case Timer::skip:
-      update_skipped(endpoint, step);
+      health_.update_skipped(endpoint, step);
       break;
   }
   settle(step);
@@ -168,7 +169,7 @@ void Balancer::on_request(const Request& request, Step<Balancer>& step) {
   } else if (is_direct || !request.id.client) {
     forward(pending, step);  // the operator waits for no answer
   } else {
-    budget_.requested(now_);
+    retries_.budget().requested(now_);
     route(pending, step);
   }
   drop_ended();
@@ -214,7 +215,7 @@ void Balancer::on_answer(NodeId from, const Answer& answer, Step<Balancer>& step
       ++members_[attempt->endpoint].counts.successes;
       finish_attempt(*attempt, /*good=*/true, /*cancelled=*/false, step);
     }
-    budget_.succeeded();
+    retries_.budget().succeeded();
     pending->response = response;
     end(*pending, Ending::completed, step);
   } else if (response.outcome == Outcome::redirect) {
@@ -309,7 +310,7 @@ void Balancer::end(PendingRequest& pending, Ending ending, Step<Balancer>& step)
       breaker_->ended(good || ending == Ending::cancelled || ending == Ending::redirected, now_);
     if (throttle_ && good) throttle_->accepted(now_);
   }
-  retried_ -= pending.picks > 1 || pending.retries > 0;
+  retries_.ended(pending);
   release(pending, step);
   step.observe(Ended{pending.ticket, pending.request.id, ending});
   if (ending == Ending::forwarded || ending == Ending::cancelled) return;
@@ -346,6 +347,8 @@ void Balancer::release(PendingRequest& pending, Step<Balancer>& step) {
 
 // Ends each step in which an endpoint may have got room.
 void Balancer::settle(Step<Balancer>& step) {
+  follow_health(step);
+  while (health_.take_marked_down()) lose_requests(no_endpoint, step);
   if (!queue_.empty()) serve_queue(step);
   drop_ended();
 }
@@ -410,10 +413,11 @@ void Balancer::send(PendingRequest& pending, const Request& request, std::uint32
 }
 
 void Balancer::expire_attempt(Attempt& attempt, Step<Balancer>& step) {
-  if (attempt.opens_connection && config_.connect_timeout > Duration{} &&
-      extends(Timer::per_try, attempt.slot + 1, config_.per_try_timeout, attempt.connection,
-              attempt.sent, step))
-    return;
+  if (attempt.opens_connection && config_.connect_timeout > Duration{}) {
+    const Duration left =
+        balancing::time_left(config_.per_try_timeout, attempt.connection, attempt.sent, step);
+    if (left > Duration{}) return step.set_timer({Timer::per_try, attempt.slot + 1}, left);
+  }
   PendingRequest& pending = pending_[attempt.ticket.value - first_.value];
   if (config_.cancel) {
     step.send(members_[attempt.endpoint].node, Cancel{pending.ticket, pending.request.id});
@@ -423,8 +427,7 @@ void Balancer::expire_attempt(Attempt& attempt, Step<Balancer>& step) {
 
 bool Balancer::send_hedge(PendingRequest& pending, Step<Balancer>& step) {
   if (!config_.hedge || pending.picks >= config_.hedge->max_attempts) return false;
-  if (candidates_.empty() || !budget_.take(now_, in_flight_, retried_)) return false;
-  retried_ += pending.picks == 1 && pending.retries == 0;
+  if (candidates_.empty() || !retries_.charge(pending, now_, in_flight_)) return false;
   route(pending, step);
   return true;
 }
@@ -436,7 +439,7 @@ void Balancer::fail(PendingRequest& pending, Attempt& attempt, RetryOn failure,
   if (config_.connections && !is_status) close_connection(pending, attempt.endpoint, step);
   ++members_[attempt.endpoint].counts.failed_attempts[counted_as(failure)];
   finish_attempt(attempt, /*good=*/false, /*cancelled=*/false, step);
-  budget_.failed();
+  retries_.budget().failed();
   const Ending ending = is_status                     ? Ending::rejected
                         : failure == RetryOn::timeout ? Ending::timed_out
                                                       : Ending::lost;
@@ -451,25 +454,23 @@ void Balancer::try_again(PendingRequest& pending, Ending ending, std::optional<R
   if (failure && failure != RetryOn::status) pending.response.outcome = Outcome::unknown;
   if (send_hedge(pending, step) || has_outstanding_attempt(pending)) return;
   const bool is_hopeless =
-      candidates_.empty() || (failure && !config_.retries_on(*failure)) ||
+      candidates_.empty() || !retries_.allows(pending, failure) ||
       (config_.retry_to == balancing::RetryTo::untried && !exclude(pending, false));
-  if (pending.retries == config_.retries || is_hopeless ||
-      !budget_.take(now_, in_flight_, retried_)) {
-    return end(pending, ending, step);
-  }
-  retried_ += pending.picks == 1 && pending.retries == 0;
+  if (is_hopeless || !retries_.charge(pending, now_, in_flight_)) return end(pending, ending, step);
+  const Attempt& last = attempts_[pending.latest];
+  const bool stays =
+      failure && retries_.stays(pending, {members_[last.endpoint].up, candidates_.size() == 1,
+                                          policy_->hashes()});
   ++pending.retries;
   step.reach(Goal::request_retried);
-  const Attempt& last = attempts_[pending.latest];
   if (failure) ++members_[last.endpoint].counts.retried_attempts[counted_as(*failure)];
-  const bool stays = failure && retries_at_same_endpoint(pending);
   pending.bound_to = stays ? last.endpoint : no_endpoint;
   if (!config_.backoff && !(stays && failure == RetryOn::refused)) return retry(pending, step);
   // As in HAProxy, the request keeps its place, so a server that refuses does not look idle.
   pending.holds_place = stays && !config_.connections;
   if (pending.holds_place) ++load_of(pending.bound_to);
   step.set_timer({Timer::retry, pending.ticket.value},
-                 config_.backoff ? delay_of(pending.retries, step) : config_.turnaround);
+                 config_.backoff ? retries_.backoff(pending.retries, step) : config_.turnaround);
 }
 
 // A wait is over. If no endpoint is left, the fate of the last attempt is no longer known.
@@ -489,33 +490,6 @@ void Balancer::retry(PendingRequest& pending, Step<Balancer>& step) {
   } else {
     send_unpicked(pending, same, step);
   }
-}
-
-Duration Balancer::delay_of(std::uint32_t retry, Step<Balancer>& step) const {
-  const balancing::BackOff& options = *config_.backoff;
-  Wide delay = static_cast<Wide>(static_cast<std::uint64_t>(options.base.ns));
-  const auto most = static_cast<std::uint64_t>(std::max(options.max, options.base).ns);
-  for (std::uint32_t i = 1; i < retry && delay < most; ++i) delay *= options.multiplier;
-  const auto whole = static_cast<std::uint64_t>(std::min<Wide>(delay, most));
-  std::uint64_t least = whole;
-  std::uint64_t range = 1;
-  switch (options.jitter) {
-    case balancing::Jitter::none:
-      break;
-    case balancing::Jitter::full:
-      least = 0;
-      range = whole + 1;
-      break;
-    case balancing::Jitter::equal:
-      least = whole / 2;
-      range = whole - least + 1;
-      break;
-    case balancing::Jitter::proportional:
-      least = whole / 5 * 4;
-      range = whole / 5 * 2 + 1;
-      break;
-  }
-  return {static_cast<std::int64_t>(least + (range > 1 ? step.choose(range) : 0))};
 }
 
 // Ends the outstanding attempts of a request that ends. They count as failures unless an answer has
@@ -552,8 +526,9 @@ void Balancer::finish_attempt(Attempt& attempt, bool good, bool cancelled, Step<
     policy_->finished(
         {attempt.endpoint, now_, now_ - attempt.sent, good, cancelled, is_fail ? max_fails : 0});
   }
-  if (max_fails > 0) count_outcome(attempt.endpoint, is_fail, step);
-  if (outlier_ && !cancelled && outlier_->ended(attempt.endpoint, good, now_)) refresh(step);
+  if (max_fails > 0) health_.count_outcome(attempt.endpoint, is_fail, step);
+  if (!cancelled) health_.sample(attempt.endpoint, good, now_);
+  follow_health(step);
 }
 
 // -------------------------------------------------------------------------------------------------
@@ -562,7 +537,7 @@ Balancer::State Balancer::state() const {
   State state;
   state.admitted = first_.value - 1 + pending_.size();
   state.in_flight = in_flight_;
-  state.round = round_;
+  state.round = health_.round();
   for (const Member& member : members_) {
     const std::uint32_t active = member.up ? candidates_[member.place].active : member.active;
     state.endpoints.push_back({member.node, member.up, active});

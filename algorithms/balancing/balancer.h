@@ -16,9 +16,7 @@
 // Every arriving request gets a ticket of its own, even if the network has duplicated it. A
 // balancer that crashes forgets its pending requests.
 //
-// Health: the balancer probes every endpoint once in each probe interval. An endpoint that misses
-// `probe_failures` probes in a row is down until it answers `probe_successes`. All endpoints start
-// as up. If the scenario has a "failure_detector", its verdict replaces the count of missed probes.
+// health.h has the rules of probes, and retries.h those of retries.
 // Endpoints that are down, draining, ejected or scaled down get no new requests, but may finish
 // those they have. The commands `disable` and `enable` of an operator or a controller drain an
 // endpoint and take it back, until the balancer restarts.
@@ -39,11 +37,11 @@
 
 #include "algorithms/balancing/admission.h"
 #include "algorithms/balancing/autoscaler.h"
-#include "algorithms/balancing/budget.h"
 #include "algorithms/balancing/config.h"
+#include "algorithms/balancing/health.h"
 #include "algorithms/balancing/messages.h"
-#include "algorithms/balancing/outlier.h"
 #include "algorithms/balancing/policy.h"
+#include "algorithms/balancing/retries.h"
 #include "sim/base/clone_ptr.h"
 #include "sim/base/hash_map.h"
 #include "sim/base/ring.h"
@@ -158,32 +156,16 @@ class Balancer : public WithMutants<Balancer> {
     std::uint64_t successes = 0;
     std::array<std::uint64_t, 4> failed_attempts = {};
     std::array<std::uint64_t, 4> retried_attempts = {};
-    std::uint64_t missed_probes = 0;  // while it was not down
-    std::uint64_t marked_down = 0;
   };
   struct Member {
     NodeId node;
     bool up = false;        // offered to the policy
-    bool down = false;      // has missed its probes
-    bool draining = false;  // has asked for no new requests
     bool disabled = false;  // by the options or by a command
-    bool off = false;       // disabled, or switched off by the autoscaler
     std::uint64_t weight = 1;
-    std::uint64_t answered = 0;  // the last round of probes that it has answered
-    std::uint64_t ejected = 0;   // the round in which it was last marked down
-    std::size_t place = 0;       // index in candidates_, while it is up
-    std::uint32_t active = 0;    // its load, while it is not in candidates_
+    std::size_t place = 0;     // index in candidates_, while it is up
+    std::uint32_t active = 0;  // its load, while it is not in candidates_
     Time up_since;
-    std::uint64_t streak = 0;   // probes in a row that speak for a change of `down`
-    std::uint64_t awaited = 0;  // after_each: the number of the probe under way
-    Time probed;                // when that probe was sent
-    ConnectionId probe_connection;
     std::vector<ConnectionId> idle;  // see the option keepalive
-    // For max_fails, with the names of nginx:
-    bool skipped = false;
-    std::uint32_t fails = 0;
-    Time accessed;  // the last failure
-    Time checked;   // the last failure, or the last trial
     Counts counts;
   };
   static constexpr std::uint32_t no_endpoint = ~std::uint32_t{0};
@@ -205,15 +187,12 @@ class Balancer : public WithMutants<Balancer> {
     bool is_out() const { return static_cast<bool>(call); }
   };
   // A request in flight. An ended request stays in the ring until all older ones have ended.
-  struct PendingRequest {
+  struct PendingRequest : balancing::Tries {
     Ticket ticket;
     Request request;
     ReturnPath path;                            // to the balancer before this one, if any
     Response response{Outcome::failed, 0, {}};  // the success, or else the latest outcome
-    Time begun;
-    std::uint32_t latest = no_attempt;  // the slot of its last attempt
-    std::uint32_t picks = 0;            // the attempts so far, without those after redirects
-    std::uint32_t retries = 0;
+    std::uint32_t latest = no_attempt;          // the slot of its last attempt
     std::uint32_t redirects = 0;
     std::uint32_t bound_to = no_endpoint;  // while it waits
     std::uint32_t connection = 0;          // among those of its client
@@ -274,7 +253,6 @@ class Balancer : public WithMutants<Balancer> {
   void try_again(PendingRequest& pending, Ending ending, std::optional<balancing::RetryOn> failure,
                  Step<Balancer>& step);
   void retry(PendingRequest& pending, Step<Balancer>& step);
-  Duration delay_of(std::uint32_t retry, Step<Balancer>& step) const;
   void cancel_attempts(PendingRequest& pending, Ending ending, Step<Balancer>& step);
   void hang_up(Attempt& attempt, Step<Balancer>& step);
   virtual void finish_attempt(Attempt& attempt, bool good, bool cancelled, Step<Balancer>& step);
@@ -301,7 +279,6 @@ class Balancer : public WithMutants<Balancer> {
   bool is_full(std::uint32_t endpoint);
   bool has_tried(const PendingRequest& pending, std::uint32_t endpoint);
   bool exclude(const PendingRequest& pending, bool full_ones);
-  bool retries_at_same_endpoint(const PendingRequest& pending) const;
   void send_unpicked(PendingRequest& pending, std::uint32_t endpoint, Step<Balancer>& step);
   void enqueue(PendingRequest& pending, std::uint32_t endpoint, Step<Balancer>& step);
   void serve_queue(Step<Balancer>& step);
@@ -314,24 +291,15 @@ class Balancer : public WithMutants<Balancer> {
                Step<Balancer>& step);
   void forget(std::uint32_t endpoint, ConnectionId failed, Step<Balancer>& step);
   void disconnect(const Attempt& attempt, Step<Balancer>& step);
-  bool extends(Timer timer, std::uint64_t key, Duration timeout, ConnectionId connection,
-               Time begun, Step<Balancer>& step) const;
 
-  // balancer_health.cc: the endpoints that get requests.
+  // balancer_members.cc: the endpoints that get requests.
   const Member* find_member(NodeId node) const;  // null for other nodes
   std::uint32_t index_of(NodeId node) const;
   void probe(Step<Balancer>& step);
-  void answered(NodeId from, std::uint64_t round, bool draining, Step<Balancer>& step);
   void poll(Step<Balancer>& step);
-  void begin_checks(Step<Balancer>& step);
-  void check(std::uint32_t endpoint, Step<Balancer>& step);
-  void end_check(std::uint32_t endpoint, bool passed, Step<Balancer>& step);
-  void mark_down(Member& member, Step<Balancer>& step);
-  void mark_up(Member& member, Step<Balancer>& step);
-  Time fail_clock() const;
-  void count_outcome(std::uint32_t endpoint, bool failed, Step<Balancer>& step);
-  void note_trial(std::uint32_t endpoint, Step<Balancer>& step);
-  void update_skipped(std::uint32_t endpoint, Step<Balancer>& step);
+  void follow_health(Step<Balancer>& step) {
+    if (health_.take_change()) refresh(step);
+  }
   void lose_requests(std::uint32_t killed, Step<Balancer>& step);
   void lose_attempts(PendingRequest& pending, std::uint32_t killed, ConnectionId only,
                      Step<Balancer>& step);
@@ -341,14 +309,16 @@ class Balancer : public WithMutants<Balancer> {
   void refresh(Step<Balancer>& step);
   void renew_candidates(Step<Balancer>& step);
   std::uint64_t weight_of(Member& member);
-  void sweep(Step<Balancer>& step);
   void scale(Step<Balancer>& step);
-  void follow_autoscaler(Step<Balancer>& step);
   bool obeys(const Request& request, Step<Balancer>& step);
   bool is_off(std::size_t i) const;
 
+  explicit Balancer(const std::shared_ptr<const Config>& config);
+
   Config config_;
   ClonePtr<balancing::Policy> policy_;
+  balancing::Health health_;
+  balancing::Retries retries_;
   Time now_;  // the monotonic time of this step
 
   // Requests in the order of their tickets, which is also the order of their deadlines.
@@ -356,9 +326,7 @@ class Balancer : public WithMutants<Balancer> {
   Slab<Attempt> attempts_;
   Ticket first_{1};  // the ticket of pending_.front()
   std::uint64_t in_flight_ = 0;
-  std::uint64_t retried_ = 0;  // requests in flight that have been sent more than once
   bool timeout_is_set_ = false;
-  balancing::RetryBudget budget_;
   std::optional<balancing::TokenBucket> rate_limit_;
   std::optional<balancing::Breaker> breaker_;
   std::optional<balancing::Throttle> throttle_;
@@ -375,9 +343,7 @@ class Balancer : public WithMutants<Balancer> {
   std::vector<balancing::Host> hosts_;            // the policy's view of the members
   std::vector<balancing::Candidate> candidates_;  // the members that are up
   std::vector<std::uint32_t> to_probe_;           // load probes that the last pick requested
-  std::uint64_t round_ = 0;                       // of probes
   bool ramping_ = false;                          // some endpoint is in slow start
-  std::optional<balancing::OutlierDetector> outlier_;
   std::optional<balancing::Autoscaler> autoscaler_;
 
   balancing::InferenceView inference_;

@@ -22,8 +22,8 @@ std::vector<NodeMetric> Balancer::metrics(std::span<const NodeId>) const {
     backups_up += is_up && i + config_.backups >= members_.size();
     add("endpoint_up", is_up);
     add("endpoint_active_requests", member.up ? candidates_[member.place].active : member.active);
-    add("endpoint_probe_failures_total", counts.missed_probes);
-    add("endpoint_marked_down_total", counts.marked_down);
+    add("endpoint_probe_failures_total", health_.missed_probes(i));
+    add("endpoint_marked_down_total", health_.times_down(i));
     add("endpoint_attempts_total", counts.successes, "ok");
     for (std::size_t k = 0; k < counts.failed_attempts.size(); ++k) {
       const std::uint64_t failed = counts.failed_attempts[k], retried = counts.retried_attempts[k];

@@ -38,7 +38,8 @@ void Balancer::route(PendingRequest& pending, Step<Balancer>& step) {
   step.observe(Routed{pending.ticket, request.id, members_[picked].node});
   send(pending, request, picked, members_[picked].node, step);
   if (config_.connections) open_connection(pending, picked);
-  if (config_.max_fails > 0) note_trial(picked, step);
+  if (config_.max_fails > 0) health_.note_trial(picked, step);
+  follow_health(step);
   send_load_probes(step);
   if (config_.hedge && pending.picks < config_.hedge->max_attempts) {
     step.set_timer({Timer::hedge, pending.ticket.value}, config_.hedge->delay);
@@ -126,13 +127,6 @@ bool Balancer::exclude(const PendingRequest& pending, bool full_ones) {
     any_regular |= !is_out && each.endpoint < regular;
   }
   return any_left;
-}
-
-// HAProxy's stream_choose_redispatch: a hash keeps its server until the last retry.
-bool Balancer::retries_at_same_endpoint(const PendingRequest& pending) const {
-  if (config_.retry_to != RetryTo::redispatch) return config_.retry_to == RetryTo::same;
-  if (!members_[attempts_[pending.latest].endpoint].up) return false;
-  return candidates_.size() == 1 || (policy_->hashes() && pending.retries < config_.retries);
 }
 
 // Sends a request to an endpoint that the policy has not picked for this attempt.
@@ -223,15 +217,6 @@ void Balancer::forget(std::uint32_t endpoint, ConnectionId failed, Step<Balancer
   for (auto at = connections_.begin(); !failed && at != connections_.end();) {
     if (const auto each = at++; each->second.endpoint == endpoint) close(each, step);
   }
-}
-
-// For a timeout that counts from the end of a handshake: sets its timer again if time is left.
-bool Balancer::extends(Timer timer, std::uint64_t key, Duration timeout, ConnectionId connection,
-                       Time begun, Step<Balancer>& step) const {
-  const std::optional<Duration> handshake = step.connect_time(connection);
-  const Duration left = handshake ? timeout - (now_ - begun - *handshake) : timeout;
-  if (left > Duration{}) step.set_timer({timer, key}, left);
-  return left > Duration{};
 }
 
 // --- Long-lived connections ----------------------------------------------------------------------

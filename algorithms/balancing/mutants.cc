@@ -54,7 +54,7 @@ struct LaterEjectionsAreLate final : Mutant<LaterEjectionsAreLate, Balancer> {
     const std::uint32_t endpoint = attempt.endpoint;
     const bool ignored = !good && ejected_.contains(endpoint) && ++ejected_[endpoint] % 2 == 1;
     Balancer::finish_attempt(attempt, good, cancelled || ignored, step);
-    if (outlier_ && outlier_->ejected(endpoint)) ejected_[endpoint] = 0;
+    if (health_.is_ejected(endpoint)) ejected_[endpoint] = 0;
   }
   std::map<std::uint32_t, std::uint32_t> ejected_;  // the failures since the last ejection
 };

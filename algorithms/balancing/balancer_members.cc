@@ -1,4 +1,4 @@
-// The balancer's set of usable endpoints: probes, draining, outliers, slow start, autoscaling.
+// The balancer's set of usable endpoints: health, backups, slow start, autoscaling.
 #include <algorithm>
 #include <utility>
 
@@ -17,11 +17,9 @@ constexpr std::uint64_t slow_start_scale = 256;
 
 void Balancer::on_start(Step<Balancer>& step) {
   now_ = step.monotonic();
-  for (const NodeId node : step.members()) {
-    if (node == step.self()) continue;
-    members_.push_back({});
-    members_.back().node = node;
-  }
+  std::vector<NodeId> nodes(step.members().begin(), step.members().end());
+  std::erase(nodes, step.self());
+  for (const NodeId node : nodes) members_.emplace_back().node = node;
   ensure(config_.weights.empty() || config_.weights.size() == members_.size(),
          "a balancer that is given weights is given one for each of its endpoints");
   ensure(policy_->validate(members_.size(), members_.size()).empty(),
@@ -39,14 +37,13 @@ void Balancer::on_start(Step<Balancer>& step) {
                             (config_.retries > 0 && (config_.reselections > 0 || config_.backoff ||
                                                      config_.retry_to != balancing::RetryTo::any));
   step.observe(PolicySet{is_unchecked ? PickRule::nothing : policy_->rule()});
-  for (std::size_t i = 0; i < members_.size(); ++i) {
-    members_[i].disabled = std::ranges::count(config_.disabled, members_[i].node) > 0;
-    members_[i].off = is_off(i);
-  }
+  health_.start(nodes, step);
+  for (Member& member : members_)
+    member.disabled = std::ranges::count(config_.disabled, member.node) > 0;
   const std::size_t in_use = members_in_use();
   for (std::size_t i = 0; i < members_.size(); ++i) {
     Member& member = members_[i];
-    member.up = !member.off && i < in_use;
+    member.up = !is_off(i) && i < in_use;
     if (!config_.weights.empty()) member.weight = config_.weights[i];
     step.observe(WeightSet{member.node, member.weight});
     step.observe(HealthSet{member.node, member.up});
@@ -56,19 +53,18 @@ void Balancer::on_start(Step<Balancer>& step) {
     ramping_ = ramping_ || ramps;
   }
   if (config_.outlier) {
-    outlier_.emplace(*config_.outlier, members_.size());
-    step.set_timer(Timer::sweep, config_.outlier->interval);
     // Checks cannot verify the rule if a request has several attempts, because only its end is a
     // fact, or if panic keeps ejected endpoints up.
     const bool is_checked =
         config_.retries == 0 && !config_.hedge && config_.panic_threshold.is_zero();
-    if (is_checked && config_.outlier->consecutive > 0 && outlier_->may_eject()) {
+    if (is_checked && config_.outlier->consecutive > 0 && health_.may_eject()) {
       step.observe(EjectionRuleSet{config_.outlier->consecutive});
     }
   }
   renew_candidates(step);
   probe(step);
-  if (config_.probe_interval > Duration{} && !config_.probes_in_rounds()) begin_checks(step);
+  if (config_.probe_interval > Duration{} && !config_.probes_in_rounds())
+    health_.begin_checks(step);
   if (!config_.prompts) return;
   inference_.engines.resize(members_.size());
   if (poll_interval_.ns > 0) poll(step);
@@ -95,110 +91,15 @@ void Balancer::probe(Step<Balancer>& step) {
     if (config_.slow_start) step.set_timer(Timer::probe, Duration{balancing::second_ns});
     return;
   }
-  const std::uint64_t sent = round_;
-  ++round_;
-  bool any_down = false;
-  for (Member& member : members_) {
-    const bool has_failed = step.has_detector() ? step.suspects(member.node)
-                                                : sent - member.answered >= config_.probe_failures;
-    member.counts.missed_probes += member.answered < sent && !member.down;
-    const std::uint64_t missed = sent - member.answered;
-    if (missed > 0 && missed % config_.probe_failures == 0) step.reconnect(member.node);
-    if (member.down || !has_failed) continue;
-    mark_down(member, step);
-    any_down = true;
-  }
-  if (any_down) {
-    refresh(step);
+  health_.end_round(step);
+  if (health_.take_marked_down()) {
+    follow_health(step);
     lose_requests(no_endpoint, step);
   } else if (ramping_) {
     renew_candidates(step);
   }
-  step.broadcast(Probe{round_});
+  step.broadcast(Probe{health_.round()});
   step.set_timer(Timer::probe, config_.probe_interval);
-}
-
-void Balancer::answered(NodeId from, std::uint64_t round, bool draining, Step<Balancer>& step) {
-  if (round > round_) return;  // the probe was sent before a crash of this balancer
-  Member& member = members_[index_of(from)];
-  if (!config_.probes_in_rounds()) {
-    if (round == 0 || round != member.awaited) return;
-    if (std::exchange(member.draining, draining) != draining) refresh(step);
-    return end_check(index_of(from), true, step);
-  }
-  // A late answer to an old probe does not show that the endpoint is back.
-  const bool speaks_for_return = member.down && round >= member.ejected && !step.suspects(from);
-  if (speaks_for_return && round > member.answered) {
-    member.streak = round == member.answered + 1 ? member.streak + 1 : 1;
-  }
-  member.answered = std::max(member.answered, round);
-  const bool returns =
-      speaks_for_return && std::max<std::uint64_t>(member.streak, 1) >= config_.probe_successes;
-  if (!returns && member.draining == draining) return;
-  if (returns) mark_up(member, step);
-  member.draining = draining;
-  refresh(step);
-}
-
-// HAProxy spreads the first probes over the interval.
-void Balancer::begin_checks(Step<Balancer>& step) {
-  const Duration interval = config_.probe_interval;
-  Duration at;
-  if (config_.probe_phase == balancing::ProbePhase::random)
-    at.ns = static_cast<std::int64_t>(step.choose(static_cast<std::uint64_t>(interval.ns)));
-  for (std::size_t i = 0; i < members_.size(); ++i) {
-    step.set_timer({Timer::check, i + 1}, at);
-    at.ns = (at.ns + interval.ns / std::ssize(members_)) % interval.ns;
-  }
-}
-
-// Begins the probe of one endpoint, or ends the one that is overdue.
-void Balancer::check(std::uint32_t endpoint, Step<Balancer>& step) {
-  Member& member = members_[endpoint];
-  const Duration timeout = config_.probe_timeout.value_or(config_.probe_interval);
-  if (member.awaited != 0) {
-    if (!config_.probe_connect_timeout ||
-        !extends(Timer::check, endpoint + 1, timeout, member.probe_connection, member.probed, step))
-      end_check(endpoint, false, step);
-    return;
-  }
-  member.awaited = ++round_;
-  member.probed = now_;
-  member.probe_connection =
-      step.connect(member.node, config_.probe_connect_timeout.value_or(Duration{}));
-  step.send(member.node, Probe{round_}, member.probe_connection);
-  step.set_timer({Timer::check, endpoint + 1}, timeout);
-}
-
-void Balancer::end_check(std::uint32_t endpoint, bool passed, Step<Balancer>& step) {
-  Member& member = members_[endpoint];
-  member.awaited = 0;
-  step.close(member.probe_connection);
-  member.counts.missed_probes += !passed && !member.down;
-  member.streak = passed == member.down ? member.streak + 1 : 0;
-  if (member.streak >= (member.down ? config_.probe_successes : config_.probe_failures)) {
-    member.down ? mark_up(member, step) : mark_down(member, step);
-    refresh(step);
-    if (member.down) lose_requests(no_endpoint, step);
-  }
-  const std::optional<Duration> other = member.streak > 0 ? config_.probe_fast_interval
-                                        : member.down     ? config_.probe_down_interval
-                                                          : std::nullopt;
-  step.set_timer({Timer::check, endpoint + 1}, other.value_or(config_.probe_interval));
-}
-
-void Balancer::mark_down(Member& member, Step<Balancer>& step) {
-  member.down = true;
-  ++member.counts.marked_down;
-  member.ejected = round_;
-  member.streak = 0;
-  step.reach(Goal::endpoint_ejected);
-}
-
-void Balancer::mark_up(Member& member, Step<Balancer>& step) {
-  member.down = false;
-  member.streak = 0;
-  step.reach(Goal::endpoint_returned);
 }
 
 void Balancer::poll(Step<Balancer>& step) {
@@ -222,7 +123,7 @@ void Balancer::lose_attempts(PendingRequest& pending, std::uint32_t killed, Conn
   each_attempt(pending, [&](Attempt& attempt) {
     Member& member = members_[attempt.endpoint];
     const bool is_hit = killed == no_endpoint
-                            ? member.down && !member.up
+                            ? health_.is_down(attempt.endpoint) && !member.up
                             : attempt.endpoint == killed && attempt.connection == only;
     if (!attempt.is_out() || !is_hit) return;
     ++member.counts.failed_attempts[static_cast<std::size_t>(balancing::RetryOn::reset)];
@@ -235,62 +136,15 @@ void Balancer::lose_attempts(PendingRequest& pending, std::uint32_t killed, Conn
 // Every admitted request ends: one that has lost its last attempt is retried or reported as lost.
 void Balancer::on_attempt_lost(PendingRequest& pending, Step<Balancer>& step) {
   step.reach(Goal::request_lost);
-  budget_.failed();
+  retries_.budget().failed();
   if (!has_outstanding_attempt(pending))
     try_again(pending, Ending::lost, balancing::RetryOn::reset, step);
-}
-
-// --- Passive marking, after ngx_http_upstream_round_robin.c --------------------------------------
-
-// nginx counts whole seconds.
-Time Balancer::fail_clock() const {
-  const bool is_whole = config_.fail_timeout.ns % balancing::second_ns == 0;
-  return is_whole ? Time{now_.ns - now_.ns % balancing::second_ns} : now_;
-}
-
-// A success forgives the failures only if it follows a trial.
-void Balancer::count_outcome(std::uint32_t endpoint, bool failed, Step<Balancer>& step) {
-  Member& member = members_[endpoint];
-  if (failed) {
-    ++member.fails;
-    member.accessed = member.checked = fail_clock();
-  } else if (member.fails > 0 && member.accessed < member.checked) {
-    member.fails = 0;
-  } else {
-    return;
-  }
-  update_skipped(endpoint, step);
-}
-
-void Balancer::note_trial(std::uint32_t endpoint, Step<Balancer>& step) {
-  Member& member = members_[endpoint];
-  if (fail_clock() - member.checked <= config_.fail_timeout) return;
-  member.checked = fail_clock();
-  update_skipped(endpoint, step);
-}
-
-void Balancer::update_skipped(std::uint32_t endpoint, Step<Balancer>& step) {
-  Member& member = members_[endpoint];
-  const bool skipped =
-      member.fails >= config_.max_fails && fail_clock() - member.checked <= config_.fail_timeout;
-  if (skipped) {
-    const Duration tick{config_.fail_timeout.ns % balancing::second_ns == 0 ? balancing::second_ns
-                                                                            : 1};
-    step.set_timer(
-        {Timer::skip, endpoint + 1},
-        saturating_add(saturating_add(member.checked, config_.fail_timeout), tick) - now_);
-  }
-  if (std::exchange(member.skipped, skipped) != skipped) refresh(step);
 }
 
 // --- Candidates ----------------------------------------------------------------------------------
 
 // Whether member i may receive new requests.
-bool Balancer::is_available(std::size_t i) const {
-  const Member& member = members_[i];
-  if (member.down || member.draining || member.off || member.skipped) return false;
-  return !outlier_ || !outlier_->ejected(static_cast<std::uint32_t>(i));
-}
+bool Balancer::is_available(std::size_t i) const { return !is_off(i) && health_.is_healthy(i); }
 
 // The members before this one may get requests. Backups count only while no other is available,
 // unless exclude() decides that for each request.
@@ -313,7 +167,7 @@ void Balancer::refresh(Step<Balancer>& step) {
   bool changed = false;
   for (std::size_t i = 0; i < members_.size(); ++i) {
     Member& member = members_[i];
-    const bool up = (panic && !member.off) || (i < in_use && is_available(i));
+    const bool up = (panic && !is_off(i)) || (i < in_use && is_available(i));
     if (up == member.up) continue;
     changed = true;
     // The endpoint keeps its load. `place` still refers to the old candidates.
@@ -372,29 +226,19 @@ std::uint64_t Balancer::weight_of(Member& member) {
   return std::max({ramp, options.min_weight.of(full), std::uint64_t{1}});
 }
 
-void Balancer::sweep(Step<Balancer>& step) {
-  if (outlier_->sweep(now_)) refresh(step);
-  step.set_timer(Timer::sweep, config_.outlier->interval);
-}
-
 // --- Autoscaling ---------------------------------------------------------------------------------
 
 void Balancer::scale(Step<Balancer>& step) {
   const std::uint64_t before = autoscaler_->in_use();
   std::uint64_t down = 0;
-  for (std::size_t i = 0; i < before; ++i) down += members_[i].down;
+  for (std::size_t i = 0; i < before; ++i) down += health_.is_down(i);
   autoscaler_->measure(in_flight_, now_);
   autoscaler_->scale(down, now_);
   for (std::uint64_t i = before; i < autoscaler_->in_use(); ++i) {
     step.set_timer({Timer::started, i + 1}, config_.autoscale->startup_time);
   }
-  follow_autoscaler(step);
-  step.set_timer(Timer::scale, config_.autoscale->interval);
-}
-
-void Balancer::follow_autoscaler(Step<Balancer>& step) {
-  for (std::size_t i = 0; i < members_.size(); ++i) members_[i].off = is_off(i);
   refresh(step);
+  step.set_timer(Timer::scale, config_.autoscale->interval);
 }
 
 bool Balancer::is_off(std::size_t i) const {
@@ -412,7 +256,6 @@ bool Balancer::obeys(const Request& request, Step<Balancer>& step) {
   if (find_member(node) == nullptr) return false;
   const std::uint32_t i = index_of(node);
   members_[i].disabled = what == Administration::disable;
-  members_[i].off = is_off(i);
   refresh(step);
   step.reply(request.id, {}, step.return_path());
   settle(step);
