@@ -109,7 +109,7 @@ class Texts(Case):
 TYPED = ["swe|ep", "--vers|ion", "help diag|nose", "run sma|ll.json", "run -q sma|ll.json",
          "run --trace fu|ll", "run --trace=fu|ll", "run --set a=b sma|ll.json",
          "run --profile de|fault", "run --out s|ub", "run --out=s|ub", "run --seed sma|",
-         "sweep -j 2 bug.json sma|ll.json", "diff bug.json@7 sma|ll.json", "export --to p|erfetto",
+         "sweep -j 2 bug.json sma|ll.json", "diff bug.json@7 sma|ll.json", "export --to pe|rfetto",
          "list fau|lts", "describe raf|t", "describe fault isol|ate", "describe scenario ne|twork"]
 
 
