@@ -47,6 +47,8 @@ void Balancer::on_message(NodeId from, const Message& message, Step<Balancer>& s
     health_.answered(index_of(from), reply->round, false, step);
   } else if (const auto* draining = std::get_if<Draining>(&message)) {
     health_.answered(index_of(from), draining->round, true, step);
+  } else if (const auto* failed = std::get_if<balancing::ProbeFailed>(&message)) {
+    health_.probe_failed(index_of(from), failed->round, step);
   } else if (const auto* report = std::get_if<LoadReport>(&message)) {
     policy_->reported(index_of(from), *report, now_);
   } else if (const auto* first = std::get_if<FirstToken>(&message)) {
@@ -86,8 +88,9 @@ void Balancer::on_connection_error(const ConnectionError& error, Step<Balancer>&
 // Handles the messages of a balancer that has this one as a member. Without endpoints of its own,
 // this one asks for no new requests.
 void Balancer::serve_balancer(NodeId from, const Message& message, Step<Balancer>& step) {
-  if (const auto* probe = std::get_if<balancing::Probe>(&message)) {
-    if (candidates_.empty()) return step.send(from, Draining{probe->round}, step.connection());
+  if (const auto probe = probe_in(message)) {
+    if (candidates_.empty() && probe->type != balancing::ProbeType::connect)
+      return step.send(from, Draining{probe->round}, step.connection());
     step.send(from, ProbeReply{probe->round}, step.connection());
   } else if (std::holds_alternative<AskLoad>(message)) {
     LoadReport report;
@@ -213,6 +216,7 @@ void Balancer::on_answer(NodeId from, const Answer& answer, Step<Balancer>& step
   if (succeeds) {
     if (attempt != nullptr) {
       ++members_[attempt->endpoint].counts.successes;
+      if (config_.observe) health_.observe(attempt->endpoint, {}, step);
       finish_attempt(*attempt, /*good=*/true, /*cancelled=*/false, step);
     }
     retries_.budget().succeeded();
@@ -338,10 +342,10 @@ void Balancer::release(PendingRequest& pending, Step<Balancer>& step) {
     attempts_.release(slot);
   }
   pending.latest = no_attempt;
-  if (std::exchange(pending.holds_place, false)) --load_of(pending.bound_to);
   if (config_.hedge) step.cancel_timer({Timer::hedge, pending.ticket.value});
   if (config_.backoff || pending.is_queued || pending.bound_to != no_endpoint) {
     step.cancel_timer({Timer::retry, pending.ticket.value});
+    stop_waiting(pending);
   }
 }
 
@@ -397,7 +401,9 @@ Request Balancer::copy_for_attempt(const PendingRequest& pending) const {
 
 void Balancer::send(PendingRequest& pending, const Request& request, std::uint32_t endpoint,
                     NodeId server, Step<Balancer>& step) {
-  if (!config_.connections) ++candidates_[members_[endpoint].place].active;
+  if (!config_.connections) ++load_of(endpoint);
+  ++outstanding_;
+  members_[endpoint].noticed = {members_[endpoint].queued, now_};
   const std::uint32_t slot = attempts_.acquire();
   Attempt& attempt = attempts_[slot] = {.ticket = pending.ticket,
                                         .sent = now_,
@@ -427,7 +433,9 @@ void Balancer::expire_attempt(Attempt& attempt, Step<Balancer>& step) {
 
 bool Balancer::send_hedge(PendingRequest& pending, Step<Balancer>& step) {
   if (!config_.hedge || pending.picks >= config_.hedge->max_attempts) return false;
-  if (candidates_.empty() || !retries_.charge(pending, now_, in_flight_)) return false;
+  if (candidates_.empty() || !retries_.is_idempotent(pending.request) ||
+      !retries_.charge(pending, now_, in_flight_))
+    return false;
   route(pending, step);
   return true;
 }
@@ -435,9 +443,15 @@ bool Balancer::send_hedge(PendingRequest& pending, Step<Balancer>& step) {
 void Balancer::fail(PendingRequest& pending, Attempt& attempt, RetryOn failure,
                     Step<Balancer>& step) {
   const bool is_status = failure == RetryOn::status;
-  attempt.counts_as_fail = !is_status || config_.retries_on(failure);
+  // nginx holds a status against the endpoint only if it goes on to the next.
+  attempt.counts_as_fail =
+      !is_status || (config_.retry_to == balancing::RetryTo::untried
+                         ? pending.picks < members_.size() &&
+                               retries_.allows(pending.request, pending, failure, now_)
+                         : config_.retries_on(failure));
   if (config_.connections && !is_status) close_connection(pending, attempt.endpoint, step);
   ++members_[attempt.endpoint].counts.failed_attempts[counted_as(failure)];
+  if (config_.observe) health_.observe(attempt.endpoint, failure, step);
   finish_attempt(attempt, /*good=*/false, /*cancelled=*/false, step);
   retries_.budget().failed();
   const Ending ending = is_status                     ? Ending::rejected
@@ -453,14 +467,15 @@ void Balancer::try_again(PendingRequest& pending, Ending ending, std::optional<R
   // The endpoint may have executed a request that it did not answer.
   if (failure && failure != RetryOn::status) pending.response.outcome = Outcome::unknown;
   if (send_hedge(pending, step) || has_outstanding_attempt(pending)) return;
-  const bool is_hopeless =
-      candidates_.empty() || !retries_.allows(pending, failure) ||
-      (config_.retry_to == balancing::RetryTo::untried && !exclude(pending, false));
-  if (is_hopeless || !retries_.charge(pending, now_, in_flight_)) return end(pending, ending, step);
   const Attempt& last = attempts_[pending.latest];
   const bool stays =
       failure && retries_.stays(pending, {members_[last.endpoint].up, candidates_.size() == 1,
                                           policy_->hashes()});
+  const bool is_hopeless =
+      (candidates_.empty() && !stays) ||
+      !retries_.allows(pending.request, pending, failure, now_) ||
+      (config_.retry_to == balancing::RetryTo::untried && !exclude(pending, false));
+  if (is_hopeless || !retries_.charge(pending, now_, in_flight_)) return end(pending, ending, step);
   ++pending.retries;
   step.reach(Goal::request_retried);
   if (failure) ++members_[last.endpoint].counts.retried_attempts[counted_as(*failure)];
@@ -476,14 +491,13 @@ void Balancer::try_again(PendingRequest& pending, Ending ending, std::optional<R
 // A wait is over. If no endpoint is left, the fate of the last attempt is no longer known.
 void Balancer::retry(PendingRequest& pending, Step<Balancer>& step) {
   const std::uint32_t same = pending.bound_to;
-  if (std::exchange(pending.holds_place, false)) --load_of(same);
-  const bool is_bound = same != no_endpoint && members_[same].up;
-  if (pending.is_queued || candidates_.empty() ||
-      (same != no_endpoint && !is_bound && config_.retry_to == balancing::RetryTo::same)) {
+  const bool was_queued = pending.is_queued;
+  stop_waiting(pending);
+  if (was_queued || (candidates_.empty() && same == no_endpoint)) {
     if (same != no_endpoint) ++members_[same].counts.failed_attempts[counted_as(RetryOn::connect)];
     pending.response.outcome = Outcome::unknown;
     end(pending, Ending::rejected, step);
-  } else if (!is_bound) {
+  } else if (same == no_endpoint) {
     route(pending, step);
   } else if (is_full(same)) {
     enqueue(pending, same, step);
@@ -507,6 +521,7 @@ void Balancer::cancel_attempts(PendingRequest& pending, Ending ending, Step<Bala
 
 void Balancer::hang_up(Attempt& attempt, Step<Balancer>& step) {
   SIM_ASSERT(attempt.is_out(), "an attempt ends once");
+  --outstanding_;
   step.hang_up(std::exchange(attempt.call, {}));
   if (attempt.connection) disconnect(attempt, step);
   if (config_.per_try_timeout > Duration{}) step.cancel_timer({Timer::per_try, attempt.slot + 1});

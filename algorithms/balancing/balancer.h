@@ -165,7 +165,9 @@ class Balancer : public WithMutants<Balancer> {
     std::size_t place = 0;     // index in candidates_, while it is up
     std::uint32_t active = 0;  // its load, while it is not in candidates_
     Time up_since;
-    std::vector<ConnectionId> idle;  // see the option keepalive
+    std::uint32_t queued = 0;                         // requests that wait for this endpoint
+    std::vector<std::pair<ConnectionId, Time>> idle;  // since when; see the option keepalive
+    std::pair<std::uint32_t, Time> noticed;           // `queued` at its last attempt
     Counts counts;
   };
   static constexpr std::uint32_t no_endpoint = ~std::uint32_t{0};
@@ -183,6 +185,7 @@ class Balancer : public WithMutants<Balancer> {
     bool is_picked = true;               // the policy has picked it, and hears of its end
     bool is_answered = false;
     bool opens_connection = false;
+    bool was_idle = false;       // its connection
     bool counts_as_fail = true;  // for max_fails, if it fails
     bool is_out() const { return static_cast<bool>(call); }
   };
@@ -280,7 +283,10 @@ class Balancer : public WithMutants<Balancer> {
   bool has_tried(const PendingRequest& pending, std::uint32_t endpoint);
   bool exclude(const PendingRequest& pending, bool full_ones);
   void send_unpicked(PendingRequest& pending, std::uint32_t endpoint, Step<Balancer>& step);
+  std::uint32_t shortest_queue() const;
   void enqueue(PendingRequest& pending, std::uint32_t endpoint, Step<Balancer>& step);
+  void stop_waiting(PendingRequest& pending);
+  bool is_bound(const PendingRequest& pending) const;
   void serve_queue(Step<Balancer>& step);
   bool use_connection(PendingRequest& pending, Step<Balancer>& step);
   void open_connection(const PendingRequest& pending, std::uint32_t endpoint);
@@ -332,7 +338,9 @@ class Balancer : public WithMutants<Balancer> {
   std::optional<balancing::Throttle> throttle_;
   std::optional<balancing::Limiter> limiter_;
 
-  std::deque<Ticket> queue_;  // may still hold requests that have ended
+  std::deque<Ticket> queue_;       // may still hold requests that have ended
+  std::uint64_t queued_ = 0;       // without those
+  std::uint64_t outstanding_ = 0;  // attempts
   Connections connections_;
   HashMap<ConnectionId, Users> users_;     // of the TCP connections that are not idle
   std::map<NodeId, std::uint32_t> turns_;  // by client: its requests so far

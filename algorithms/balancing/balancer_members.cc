@@ -7,7 +7,6 @@
 
 namespace ballast {
 
-using balancing::Probe;
 using Goal = balancing::BalancerGoal;
 
 namespace {
@@ -31,9 +30,8 @@ void Balancer::on_start(Step<Balancer>& step) {
   // Checks cannot verify the policy's rule if a hedged request is at two endpoints, if slow start
   // changes the weights, if reselection uses up a turn without a request, or if a request waits for
   // its retry at no endpoint. The same holds wherever the policy is not asked, or not free.
-  const bool is_unchecked = config_.hedge || config_.slow_start ||
-                            !config_.max_connections.empty() || config_.connections ||
-                            config_.max_fails > 0 || config_.falls_back() ||
+  const bool is_unchecked = config_.hedge || config_.slow_start || config_.limits_connections() ||
+                            config_.connections || config_.max_fails > 0 || config_.falls_back() ||
                             (config_.retries > 0 && (config_.reselections > 0 || config_.backoff ||
                                                      config_.retry_to != balancing::RetryTo::any));
   step.observe(PolicySet{is_unchecked ? PickRule::nothing : policy_->rule()});
@@ -98,7 +96,7 @@ void Balancer::probe(Step<Balancer>& step) {
   } else if (ramping_) {
     renew_candidates(step);
   }
-  step.broadcast(Probe{health_.round()});
+  step.broadcast(make_probe(health_.round(), config_.probe_type));
   step.set_timer(Timer::probe, config_.probe_interval);
 }
 
@@ -119,6 +117,9 @@ void Balancer::lose_requests(std::uint32_t killed, Step<Balancer>& step) {
 
 void Balancer::lose_attempts(PendingRequest& pending, std::uint32_t killed, ConnectionId only,
                              Step<Balancer>& step) {
+  using balancing::RetryTo;
+  if (killed == no_endpoint && pending.holds_place && health_.is_down(pending.bound_to))
+    return end(pending, Ending::lost, step);
   bool lost = false;
   each_attempt(pending, [&](Attempt& attempt) {
     Member& member = members_[attempt.endpoint];
@@ -128,6 +129,12 @@ void Balancer::lose_attempts(PendingRequest& pending, std::uint32_t killed, Conn
     if (!attempt.is_out() || !is_hit) return;
     ++member.counts.failed_attempts[static_cast<std::size_t>(balancing::RetryOn::reset)];
     finish_attempt(attempt, /*good=*/false, /*cancelled=*/false, step);
+    if (config_.observe && killed != no_endpoint)
+      health_.observe(killed, balancing::RetryOn::reset, step);
+    pending.spare +=
+        attempt.was_idle && config_.retry_to == RetryTo::untried && config_.retries > 0;
+    pending.is_shut_down = killed == no_endpoint && (config_.retry_to == RetryTo::same ||
+                                                     config_.retry_to == RetryTo::redispatch);
     lost = true;
   });
   if (lost) on_attempt_lost(pending, step);

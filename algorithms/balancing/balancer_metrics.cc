@@ -32,11 +32,8 @@ std::vector<NodeMetric> Balancer::metrics(std::span<const NodeId>) const {
       add("endpoint_failures_total", failed - std::min(retried, failed), results[k]);
     }
   }
-  std::uint64_t queued = 0;
-  for (std::size_t i = 0; i < pending_.size(); ++i)
-    queued += pending_[i].is_queued && !pending_[i].ended;
   all.insert(all.end(),
-             {{"endpoints_up", up}, {"backups_up", backups_up}, {"queued_requests", queued}});
+             {{"endpoints_up", up}, {"backups_up", backups_up}, {"queued_requests", queued_}});
   return all;
 }
 

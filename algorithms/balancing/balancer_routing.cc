@@ -18,14 +18,14 @@ constexpr std::size_t max_picks = 20;
 // hashed request waits for its own endpoint.
 void Balancer::route(PendingRequest& pending, Step<Balancer>& step) {
   if (config_.connections && use_connection(pending, step)) return;
-  const bool has_limits = !config_.max_connections.empty();
+  const bool has_limits = config_.limits_connections();
   excluded_.clear();
   if (has_limits || config_.falls_back() ||
       (pending.picks > 0 && config_.retry_to != RetryTo::any)) {
     if (!exclude(pending, false)) return end(pending, Ending::rejected, step);
     const bool waits_for_own = policy_->hashes() && config_.queue_timeout != Duration{};
     if (has_limits && !waits_for_own && !exclude(pending, true)) {
-      return enqueue(pending, no_endpoint, step);
+      return enqueue(pending, config_.queues_at_endpoints() ? shortest_queue() : no_endpoint, step);
     }
   }
   const Request request = copy_for_attempt(pending);
@@ -100,9 +100,12 @@ std::uint32_t Balancer::pick(PendingRequest& pending, const Request& request,
 
 bool Balancer::is_full(std::uint32_t endpoint) {
   const std::vector<std::uint32_t>& limits = config_.max_connections;
+  const std::uint32_t load = load_of(endpoint);
+  if (config_.total_connections > 0 && outstanding_ >= config_.total_connections && load > 0)
+    return true;
   if (limits.empty()) return false;
   const std::uint32_t limit = limits[limits.size() == 1 ? 0 : endpoint];
-  return limit > 0 && load_of(endpoint) >= limit;
+  return limit > 0 && load >= limit;
 }
 
 bool Balancer::has_tried(const PendingRequest& pending, std::uint32_t endpoint) {
@@ -115,13 +118,14 @@ bool Balancer::exclude(const PendingRequest& pending, bool full_ones) {
   const bool avoids_last = config_.retry_to == RetryTo::redispatch && candidates_.size() > 1 &&
                            pending.latest != no_attempt;
   const std::size_t regular = members_.size() - (config_.falls_back() ? config_.backups : 0);
+  const bool may_repeat = members_.size() == 1 && pending.picks <= pending.spare;
   bool any_left = false;
   bool any_regular = false;
   for (const balancing::Candidate& each : candidates_) {
-    const bool is_out = (each.endpoint >= regular && any_regular) ||
-                        (full_ones && is_full(each.endpoint)) ||
-                        (avoids_last && attempts_[pending.latest].endpoint == each.endpoint) ||
-                        (config_.retry_to == RetryTo::untried && has_tried(pending, each.endpoint));
+    const bool is_out =
+        (each.endpoint >= regular && any_regular) || (full_ones && is_full(each.endpoint)) ||
+        (avoids_last && attempts_[pending.latest].endpoint == each.endpoint) ||
+        (config_.retry_to == RetryTo::untried && !may_repeat && has_tried(pending, each.endpoint));
     excluded_[each.endpoint] = is_out;
     any_left |= !is_out;
     any_regular |= !is_out && each.endpoint < regular;
@@ -134,6 +138,7 @@ void Balancer::send_unpicked(PendingRequest& pending, std::uint32_t endpoint,
                              Step<Balancer>& step) {
   const Request request = copy_for_attempt(pending);
   ++pending.picks;
+  if (!members_[endpoint].up) step.observe(StayedBound{pending.ticket});
   step.observe(Routed{pending.ticket, request.id, members_[endpoint].node});
   send(pending, request, endpoint, members_[endpoint].node, step);
   attempts_[pending.latest].is_picked = false;
@@ -141,8 +146,27 @@ void Balancer::send_unpicked(PendingRequest& pending, std::uint32_t endpoint,
 
 // --- The queue -----------------------------------------------------------------------------------
 
+// HAProxy's leastconn notices the length of a queue only when its server takes a request, so a
+// frozen server's keeps looking short.
+std::uint32_t Balancer::shortest_queue() const {
+  std::uint32_t best = no_endpoint;
+  for (const balancing::Candidate& each : candidates_) {
+    const Member& member = members_[each.endpoint];
+    if (member.queued < config_.max_queue &&
+        (best == no_endpoint || member.noticed < members_[best].noticed))
+      best = each.endpoint;
+  }
+  return best;
+}
+
 void Balancer::enqueue(PendingRequest& pending, std::uint32_t endpoint, Step<Balancer>& step) {
-  if (config_.queue_timeout == Duration{}) return end(pending, Ending::rejected, step);
+  const bool has_endpoint = endpoint != no_endpoint;
+  if (config_.queue_timeout == Duration{} ||
+      (config_.max_pending && queued_ >= *config_.max_pending) ||
+      (has_endpoint && config_.max_queue > 0 && members_[endpoint].queued >= config_.max_queue))
+    return end(pending, Ending::rejected, step);
+  ++queued_;
+  if (has_endpoint) ++members_[endpoint].queued;
   pending.is_queued = true;
   pending.bound_to = endpoint;
   queue_.push_back(pending.ticket);
@@ -150,27 +174,41 @@ void Balancer::enqueue(PendingRequest& pending, std::uint32_t endpoint, Step<Bal
     step.set_timer({Timer::retry, pending.ticket.value}, *config_.queue_timeout);
 }
 
+void Balancer::stop_waiting(PendingRequest& pending) {
+  if (std::exchange(pending.holds_place, false)) --load_of(pending.bound_to);
+  if (!std::exchange(pending.is_queued, false)) return;
+  --queued_;
+  if (pending.bound_to != no_endpoint) --members_[pending.bound_to].queued;
+}
+
+// Without redispatch, HAProxy leaves a request in the queue of a server that has gone down.
+bool Balancer::is_bound(const PendingRequest& pending) const {
+  return pending.bound_to != no_endpoint &&
+         (members_[pending.bound_to].up || config_.retry_to == RetryTo::same);
+}
+
 // An endpoint with room takes the oldest request that is not bound to another one.
 void Balancer::serve_queue(Step<Balancer>& step) {
   const auto has_room = [&](const balancing::Candidate& each) { return !is_full(each.endpoint); };
   auto free = std::ranges::find_if(candidates_, has_room);
+  const bool waits_for_down =
+      std::ranges::any_of(members_, [](const Member& each) { return !each.up && each.queued > 0; });
   for (auto at = queue_.begin(); at != queue_.end();) {
     const std::uint64_t place = at->value - first_.value;
     if (place >= pending_.size() || pending_[place].ended) {
       at = queue_.erase(at);
       continue;
     }
-    if (free == candidates_.end()) return;
+    if (free == candidates_.end() && !waits_for_down) return;
     PendingRequest& pending = pending_[place];
-    const bool is_bound = pending.bound_to != no_endpoint && members_[pending.bound_to].up;
-    if (is_bound && is_full(pending.bound_to)) {
+    if (is_bound(pending) ? is_full(pending.bound_to) : free == candidates_.end()) {
       ++at;
       continue;
     }
     at = queue_.erase(at);
-    pending.is_queued = false;
+    stop_waiting(pending);
     step.cancel_timer({Timer::retry, pending.ticket.value});
-    send_unpicked(pending, is_bound ? pending.bound_to : free->endpoint, step);
+    send_unpicked(pending, is_bound(pending) ? pending.bound_to : free->endpoint, step);
     free = std::ranges::find_if(candidates_, has_room);
   }
 }
@@ -183,13 +221,19 @@ void Balancer::connect(const PendingRequest& pending, Attempt& attempt, NodeId s
                        Step<Balancer>& step) {
   Member& member = members_[attempt.endpoint];
   const auto own = connections_.find({pending.request.id.client, pending.connection});
+  while (config_.keepalive_timeout && !member.idle.empty() &&
+         now_ - member.idle.front().second >= *config_.keepalive_timeout) {
+    step.close(member.idle.front().first);
+    member.idle.erase(member.idle.begin());
+  }
   if (server != member.node) {
     attempt.connection = step.connect(server);
   } else if (own != connections_.end() && own->second.endpoint == attempt.endpoint) {
     attempt.connection = own->second.id;
   } else if (!member.idle.empty()) {
-    attempt.connection = member.idle.back();
+    attempt.connection = member.idle.back().first;
     member.idle.pop_back();
+    attempt.was_idle = true;
   } else {
     attempt.connection = step.connect(server, config_.connect_timeout);
     attempt.opens_connection = static_cast<bool>(attempt.connection);
@@ -203,15 +247,15 @@ void Balancer::disconnect(const Attempt& attempt, Step<Balancer>& step) {
   users.attempts.erase(std::ranges::find(users.attempts, attempt.ticket));
   if (users.client || !users.attempts.empty()) return;
   users_.take(attempt.connection);
-  std::vector<ConnectionId>& idle = members_[attempt.endpoint].idle;
+  auto& idle = members_[attempt.endpoint].idle;
   const bool is_kept =
       attempt.is_answered && !config_.connections && idle.size() < config_.keepalive;
-  is_kept ? idle.push_back(attempt.connection) : step.close(attempt.connection);
+  is_kept ? idle.push_back({attempt.connection, now_}) : step.close(attempt.connection);
 }
 
 // No later attempt uses a connection that has failed.
 void Balancer::forget(std::uint32_t endpoint, ConnectionId failed, Step<Balancer>& step) {
-  std::erase(members_[endpoint].idle, failed);
+  std::erase_if(members_[endpoint].idle, [&](const auto& each) { return each.first == failed; });
   if (const Users* users = users_.find(failed); users != nullptr && users->client)
     close(connections_.find(*users->client), step);
   for (auto at = connections_.begin(); !failed && at != connections_.end();) {

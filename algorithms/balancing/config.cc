@@ -27,14 +27,14 @@ void note_weights(const BalancerConfig& config, const Notes& notes) {
 
 void note_retries(const BalancerConfig& config, const Notes& notes) {
   if (config.retries == 0) {
-    notes.unused({"backoff"}, "retries is 0");
+    notes.unused({"backoff", "retry_timeout"}, "retries is 0");
   } else if (const std::optional<BackOff>& backoff = config.backoff;
              backoff && config.retries == 1) {
     notes.within("backoff", *backoff)
         .unused({"multiplier", "max"}, "retries is 1, and the first retry waits for base");
   }
   if (config.retries == 0 && !config.hedge) {
-    notes.unused({"retry_budget", "independent_attempts", "reselections"},
+    notes.unused({"retry_budget", "independent_attempts", "reselections", "non_idempotent"},
                  "a request has only one attempt; set retries or hedge");
   }
   if (config.per_try_timeout > config.timeout)
@@ -92,6 +92,8 @@ std::string_view option_of_proxies(const BalancerConfig& config) {
       {"connect_timeout", config.connect_timeout > Duration{}},
       {"max_fails", config.max_fails > 0},
       {"max_connections", !config.max_connections.empty()},
+      {"total_connections", config.total_connections > 0},
+      {"observe", config.observe.has_value()},
       {"connections", config.connections.has_value()},
       {"max_in_flight", config.max_in_flight > 0},
       {"breaker", config.breaker.has_value()},
@@ -177,15 +179,16 @@ Traits BalancerConfig::traits() const {
         std::max(timeout, autoscale->interval / 10 + autoscale->startup_time / 10);
   }
   if (per_try_timeout > Duration{}) traits.longest_round_trip = std::min(timeout, per_try_timeout);
-  traits.uses_tcp = is_product || connect_timeout > Duration{} || probe_connect_timeout ||
-                    connections || keepalive > 0;
+  traits.uses_tcp = product || probe_type == ProbeType::connect || connect_timeout > Duration{} ||
+                    probe_connect_timeout || connections || keepalive > 0;
   // A high threshold means panic even while most members are up.
-  traits.ignores_health = probe_interval == Duration{} || Ratio{1, 2} < panic_threshold;
+  traits.ignores_health = probe_type == ProbeType::connect || probe_interval == Duration{} ||
+                          Ratio{1, 2} < panic_threshold;
   // HAProxy and nginx have no timeout for a whole request.
   if (retry_to != RetryTo::any && !autoscale) {
     traits.inactivity_timeout = std::min(traits.longest_round_trip, Duration{10 * second_ns});
     traits.holds_places = traits.longest_round_trip > traits.inactivity_timeout &&
-                          (!max_connections.empty() || max_in_flight > 0 || limiter || breaker);
+                          (limits_connections() || max_in_flight > 0 || limiter || breaker);
   }
   const Wide probes = probes_in_rounds()
                           ? static_cast<Wide>(probe_interval.ns) * probe_failures
@@ -199,9 +202,13 @@ Traits BalancerConfig::traits() const {
 std::string BalancerConfig::problem() const {
   if (probe_interval > Duration{} && probe_interval < Duration{1'000})
     return "probe_interval must be at least 1us, or 0s for no probes";
-  if (connections && !max_connections.empty())
-    return "max_connections cannot be combined with connections";
-  if (hedge && (connections || !max_connections.empty() || retry_to != RetryTo::any)) {
+  if (probes_in_rounds() && (observe || probe_type == ProbeType::connect))
+    return "observe and the probe_type connect need the probe_schedule after_each";
+  if (observe && probe_interval == Duration{}) return "observe needs a probe_interval";
+  if (connections && limits_connections())
+    return std::string(total_connections > 0 ? "total" : "max") +
+           "_connections cannot be combined with connections";
+  if (hedge && (connections || limits_connections() || retry_to != RetryTo::any)) {
     return "hedge needs a free choice for each copy: no connections, no max_connections, and "
            "retry_to any";
   }
@@ -221,9 +228,11 @@ std::string BalancerConfig::validate(const Peers& peers) const {
                             : disabled.empty() ? ""
                                                : "disabled";
   for (const PeerGroup& group : peers.groups) {
-    if (idles.empty() || !group.is_member || &group == &peers.own() ||
-        group.serves(Operation::work))
-      continue;
+    if (!group.is_member || &group == &peers.own()) continue;
+    if (probe_type >= ProbeType::primary &&
+        group.algorithm->has_messages_of(*peers.own().algorithm))
+      return "probe_type asks for a role, but the nodes of " + in_quotes(group.name) + " have none";
+    if (idles.empty() || group.serves(Operation::work)) continue;
     return idles +
            " needs members that serve jobs, each on its own; it could switch off the node of " +
            in_quotes(group.name) + " that has the data or leads";
@@ -334,6 +343,10 @@ void BalancerConfig::notes(const Peers& peers, Notes notes) const {
   note_retries(*this, notes);
   note_health(*this, notes);
   note_unused_rules(*this, notes);
+  if (!limits_connections())
+    notes.unused({"max_pending", "max_queue"}, "no request waits without max_connections");
+  if (limits_connections() && !queues_at_endpoints() && !make_policy(policy)->hashes())
+    notes.unused({"max_queue"}, "under this policy, requests wait for any endpoint");
   note_inputs(*this, notes);
   note_short_timeout(*this, peers, notes);
   if (outlier) note_outlier(*outlier, notes.within("outlier", *outlier));

@@ -14,6 +14,7 @@
 #include "algorithms/balancing/admission.h"
 #include "algorithms/balancing/autoscaler.h"
 #include "algorithms/balancing/budget.h"
+#include "algorithms/balancing/messages.h"
 #include "algorithms/balancing/options.h"
 #include "algorithms/balancing/outlier.h"
 #include "algorithms/balancing/policy.h"
@@ -87,8 +88,21 @@ struct BalancerConfig : AlgorithmConfig {
   std::optional<Duration> queue_timeout;
   std::optional<ConnectionOptions> connections;
   std::uint32_t keepalive = 0;
-  bool is_product = false;  // `like` was given
+  std::optional<Duration> keepalive_timeout;
+  ProbeType probe_type = ProbeType::status;
+  std::optional<ObserveOptions> observe;
+  std::optional<Duration> retry_timeout;
+  Ratio non_idempotent;
+  std::uint32_t max_queue = 0;
+  std::uint32_t total_connections = 0;
+  std::optional<std::uint32_t> max_pending;
+  std::optional<Product> product;  // of `like`
 
+  bool limits_connections() const { return !max_connections.empty() || total_connections > 0; }
+  // HAProxy's leastconn fills the queues of the endpoints before its own.
+  bool queues_at_endpoints() const {
+    return max_queue > 0 && (policy.text == "leastconn" || policy.text == "least_connections");
+  }
   bool retries_on(RetryOn failure) const;
   // As in nginx: whether a request goes to the backups once it has found no other endpoint.
   bool falls_back() const { return backups > 0 && all_backups && retry_to == RetryTo::untried; }
@@ -209,6 +223,12 @@ struct BalancerConfig : AlgorithmConfig {
             "Whether all backups then serve, or only the first that is up."),
       field("disabled", &BalancerConfig::disabled,
             "The nodes that get no requests, but keep their places in a hash (disabled, down)."),
+      field("probe_type", &BalancerConfig::probe_type,
+            "status: the endpoint must answer with success (option httpchk). connect: its machine "
+            "must accept a connection, so a frozen process passes (HAProxy's plain check). "
+            "primary, replica: a store's node must have that role, as with Patroni."),
+      field("observe", &BalancerConfig::observe,
+            "For after_each: failed requests count against an endpoint's probes, as in HAProxy."),
       field("probe_successes", &BalancerConfig::probe_successes,
             "How many probes in a row an endpoint that is down must answer to return (rise).")
           .at_least(1)
@@ -254,6 +274,12 @@ struct BalancerConfig : AlgorithmConfig {
             "any: the policy picks again. same: the same endpoint (HAProxy). redispatch: another "
             "one than the last, under a hash only at the last retry (HAProxy's option). untried: "
             "never the same endpoint twice (nginx)."),
+      field("retry_timeout", &BalancerConfig::retry_timeout,
+            "A request that is this old is not retried (proxy_next_upstream_timeout).")
+          .at_least(1),
+      field("non_idempotent", &BalancerConfig::non_idempotent,
+            "The share of requests, other than a store's reads, that are not repeated once they "
+            "have been sent. nginx treats a POST so."),
       field("turnaround", &BalancerConfig::turnaround,
             "How long a retry at the same endpoint waits after a refusal.")
           .at_least(0),
@@ -261,6 +287,16 @@ struct BalancerConfig : AlgorithmConfig {
             "The most requests at an endpoint (maxconn, max_conns): one number for all, or one for "
             "each; 0: no limit. Further requests wait in the balancer.")
           .limits_capacity(),
+      field("total_connections", &BalancerConfig::total_connections,
+            "The most requests at all endpoints together, but each may have one (Envoy's "
+            "max_connections); 0: no limit. Further requests wait in the balancer.")
+          .limits_capacity(),
+      field("max_pending", &BalancerConfig::max_pending,
+            "The most requests that wait in the balancer; more are rejected (Envoy's "
+            "max_pending_requests)."),
+      field("max_queue", &BalancerConfig::max_queue,
+            "The most requests that wait for one endpoint (maxqueue); 0: no limit. A hash rejects "
+            "further ones. With leastconn, only these wait for any endpoint."),
       field("queue_timeout", &BalancerConfig::queue_timeout,
             "How long a request may wait in the balancer (timeout queue); 0: not at all; null: "
             "until its timeout.")
@@ -268,6 +304,10 @@ struct BalancerConfig : AlgorithmConfig {
       field("keepalive", &BalancerConfig::keepalive,
             "Over TCP: how many idle connections to each endpoint are kept for later requests. "
             "With 0, each attempt opens a connection, which takes a round trip."),
+      field("keepalive_timeout", &BalancerConfig::keepalive_timeout,
+            "A connection that has been idle for this long is not used again. Keep it below the "
+            "endpoints' own.")
+          .at_least(0),
       field("connections", &BalancerConfig::connections,
             "The policy picks an endpoint for each long-lived connection of a client, as with "
             "HAProxy's mode tcp or gRPC, and counts connections as load; null: for each request.")};

@@ -13,7 +13,6 @@ using balancing::Discipline;
 using balancing::Draining;
 using balancing::GrayFailure;
 using balancing::GrayFailureOptions;
-using balancing::Probe;
 using balancing::ProbeReply;
 using balancing::ReportWhen;
 
@@ -32,6 +31,12 @@ Duration at_speed(Duration service, const Ratio& speed, std::uint32_t slowdown) 
 bool is_during(Time now, Duration from, Duration lasts) {
   const Time begins = Time{} + from;
   return begins <= now && now < saturating_add(begins, lasts);
+}
+
+bool strikes(const GrayFailureOptions& failure, Time now, Step<Endpoint>& step) {
+  const Ratio& share = failure.share;
+  return is_during(now, failure.from, failure.lasts) && !share.is_zero() &&
+         (!(share < Ratio{1, 1}) || step.choose(share.denominator) < share.numerator);
 }
 
 constexpr int share_bits = 4;  // fraction bits of processor sharing's virtual time
@@ -96,8 +101,10 @@ void Endpoint::on_start(Step<Endpoint>& step) {
 
 void Endpoint::on_message(NodeId from, const Message& message, Step<Endpoint>& step) {
   now_ = step.monotonic();
-  if (const auto* probe = std::get_if<Probe>(&message)) {
+  if (const auto probe = probe_in(message)) {
     if (config_.reports) remember(from);
+    if (probe->type == balancing::ProbeType::connect)
+      return step.send(from, ProbeReply{probe->round}, step.connection());
     Job job;
     job.path.proxy = from;
     job.work = probe->round;
@@ -118,6 +125,10 @@ void Endpoint::on_request(const Request& request, Step<Endpoint>& step) {
   job.request = request.id;
   job.priority = request.command.key % config_.priority_levels;
   job.work = request.command.work;
+  job.connection = step.connection();
+  if (config_.keepalive_timeout && job.connection && request.command.operation == Operation::work &&
+      open_requests_[job.connection]++ == 0)
+    step.cancel_timer({Timer::idle, job.connection.value});
   request.command.operation == Operation::read ? take_probe(job, step) : take(job, step);
 }
 
@@ -129,6 +140,7 @@ void Endpoint::on_timer(Timer timer, Step<Endpoint>& step) {
     return;
   }
   if (timer == Timer::expire) return expire(step);
+  if (timer == Timer::idle) return step.close({static_cast<std::uint32_t>(step.timer_key())});
   timer_set_for_ = Time::max();
   while (!in_progress_.empty() && in_progress_.front().end <= progress()) {
     std::pop_heap(in_progress_.begin(), in_progress_.end());
@@ -182,9 +194,15 @@ void Endpoint::take_probe(Job& probe, Step<Endpoint>& step) {
 }
 
 void Endpoint::answer_probe(const Job& probe, Step<Endpoint>& step) const {
+  const bool fails =
+      std::ranges::any_of(config_.gray_failures, [&](const GrayFailureOptions& each) {
+        return each.kind == GrayFailure::unavailable && strikes(each, now_, step);
+      });
   if (probe.request.client)
-    return step.reply(probe.request, {draining() ? Outcome::failed : Outcome::ok, 0, {}},
+    return step.reply(probe.request, {fails || draining() ? Outcome::failed : Outcome::ok, 0, {}},
                       probe.path);
+  if (fails)
+    return step.send(probe.path.proxy, balancing::ProbeFailed{probe.work}, probe.connection);
   if (draining()) return step.send(probe.path.proxy, Draining{probe.work}, probe.connection);
   step.send(probe.path.proxy, ProbeReply{probe.work}, probe.connection);
 }
@@ -192,12 +210,10 @@ void Endpoint::answer_probe(const Job& probe, Step<Endpoint>& step) const {
 // A slowdown of 0 stands for no work at all.
 void Endpoint::apply_gray_failure(Job& job, Step<Endpoint>& step) const {
   for (const GrayFailureOptions& failure : config_.gray_failures) {
-    if (!is_during(now_, failure.from, failure.lasts)) continue;
-    const Ratio& share = failure.share;
-    if (share.is_zero()) continue;
-    if (share < Ratio{1, 1} && step.choose(share.denominator) >= share.numerator) continue;
+    if (!strikes(failure, now_, step)) continue;
     switch (failure.kind) {
       case GrayFailure::black_hole:
+      case GrayFailure::unavailable:
         job.will_fail = true;
         job.slowdown = 0;
         return;
@@ -275,7 +291,7 @@ void Endpoint::expire(Step<Endpoint>& step) {
 }
 
 void Endpoint::refuse(const Job& job, Step<Endpoint>& step) {
-  if (!job.is_probe) step.reply(job.request, {Outcome::failed, 0, {}}, job.path);
+  if (!job.is_probe) reply(job, false, step);
 }
 
 // A queued job is only marked, and skipped later. A job in service frees its server at once.
@@ -393,7 +409,14 @@ void Endpoint::answer(const Job& job, bool good, Step<Endpoint>& step) {
       report_to(balancers_[step.choose(balancers_.size())], step);
     }
   }
+  reply(job, good, step);
+}
+
+void Endpoint::reply(const Job& job, bool good, Step<Endpoint>& step) {
   step.reply(job.request, {good ? Outcome::ok : Outcome::failed, 0, {}}, job.path);
+  if (!config_.keepalive_timeout || !job.connection || --open_requests_[job.connection] > 0) return;
+  open_requests_.erase(job.connection);
+  step.set_timer({Timer::idle, job.connection.value}, *config_.keepalive_timeout);
 }
 
 // The time by which tasks end. With processor sharing this is virtual time, which advances at the

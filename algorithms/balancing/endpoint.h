@@ -11,6 +11,7 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -34,11 +35,12 @@ namespace balancing {
 // evenly.
 BALLAST_ENUM(Discipline, fifo, lifo, priority, processor_sharing);
 
-// Gray failures: the endpoint misbehaves but still answers probes.
+// Gray failures: the endpoint misbehaves although it runs. Only the last kind fails probes.
 //   black_hole  fails every request at once, so that it looks idle and attracts more
 //   zombie      works on every request, and then fails it
 //   slow        takes `factor` times as long for new requests
-BALLAST_ENUM(GrayFailure, black_hole, zombie, slow);
+//   unavailable  like black_hole, but answers probes with an error too
+BALLAST_ENUM(GrayFailure, black_hole, zombie, slow, unavailable);
 
 struct GrayFailureOptions {
   GrayFailure kind = GrayFailure::black_hole;
@@ -50,7 +52,8 @@ struct GrayFailureOptions {
   static constexpr auto fields = Fields{
       field("kind", &GrayFailureOptions::kind,
             "black_hole: fails requests at once. zombie: works on them and fails them. slow: takes "
-            "longer for them. All answer probes.")
+            "longer for them. These three pass probes. unavailable: answers requests and probes "
+            "with 503.")
           .needed(),
       field("from", &GrayFailureOptions::from,
             "When it begins, by the endpoint's monotonic clock."),
@@ -131,6 +134,7 @@ struct EndpointConfig : AlgorithmConfig {
   std::optional<SharedResourceOptions> shared_resource;
   std::uint32_t priority_levels = 1;
   bool queue_probes = false;
+  std::optional<Duration> keepalive_timeout;
 
   std::string problem() const override;
   Traits traits() const override { return {.independent_nodes = true, .answers_http = true}; }
@@ -160,7 +164,7 @@ struct EndpointConfig : AlgorithmConfig {
             "The order of service: fifo, lifo, priority (see priority_levels), or "
             "processor_sharing, where all requests share the servers."),
       field("gray_failures", &EndpointConfig::gray_failures,
-            "Failures that probes do not detect; the first that applies to a request counts."),
+            "Failures of a running endpoint; the first that applies to a request counts."),
       field("drain", &EndpointConfig::drain,
             "A period in which the endpoint asks for no new requests and finishes those it has."),
       field("reports", &EndpointConfig::reports,
@@ -183,12 +187,16 @@ struct EndpointConfig : AlgorithmConfig {
           .at_most(1'000'000),
       field("queue_probes", &EndpointConfig::queue_probes,
             "Whether probes wait in the queue like requests, so that overload can make a balancer "
-            "take the endpoint out.")};
+            "take the endpoint out."),
+      field("keepalive_timeout", &EndpointConfig::keepalive_timeout,
+            "Over TCP: the endpoint closes a connection that has been idle for this long, as "
+            "Node.js does after 5s. A request that is on its way just then fails. Null: never.")
+          .at_least(1)};
 };
 
 // done: the earliest task ends. report: a periodic report is due. expire: the oldest queued request
-// may have exceeded max_wait.
-BALLAST_ENUM(EndpointTimer, done, report, expire);
+// may have exceeded max_wait. idle, by connection: its keepalive_timeout is over.
+BALLAST_ENUM(EndpointTimer, done, report, expire, idle);
 
 struct EndpointState {
   std::uint64_t waiting = 0;
@@ -243,9 +251,9 @@ class Endpoint : public Algorithm {
     Time arrived;                 // for load reports
     std::uint32_t in_flight = 0;  // at arrival, including this job; for load reports
     bool will_fail = false;
-    bool is_probe = false;    // `work` is then its round, unless it has come as a request
-    ConnectionId connection;  // of a probe
-    bool cancelled = false;   // while it waits
+    bool is_probe = false;  // `work` is then its round, unless it has come as a request
+    ConnectionId connection;
+    bool cancelled = false;  // while it waits
     std::uint32_t slowdown = 1;
     Stage stage = Stage::whole;
     Time expires = Time::max();  // while it waits
@@ -286,6 +294,7 @@ class Endpoint : public Algorithm {
   void expire(Step<Endpoint>& step);
   void finish(const Job& job, Step<Endpoint>& step);
   void answer(const Job& job, bool good, Step<Endpoint>& step);
+  void reply(const Job& job, bool good, Step<Endpoint>& step);
   void report_to(NodeId balancer, Step<Endpoint>& step);
   void set_timer(Step<Endpoint>& step);
   Time progress();
@@ -315,6 +324,7 @@ class Endpoint : public Algorithm {
 
   Time now_;                       // the monotonic time of this step
   std::vector<NodeId> balancers_;  // balancers that have contacted this endpoint
+  std::map<ConnectionId, std::uint32_t> open_requests_;  // only with keepalive_timeout
   balancing::LoadMeter meter_;
   bool metered_ = false;  // reports are configured or were requested
 };

@@ -21,6 +21,14 @@ const RegisterFact<HealthSet> health_set_fact({
         },
 });
 
+const RegisterFact<StayedBound> stayed_bound_fact({
+    .summary = "A request stays with its endpoint, although the balancer considers that down.",
+    .words =
+        [](const StayedBound& f) {
+          return Sentence("kept ticket {} at an endpoint that is down", f.ticket);
+        },
+});
+
 const RegisterFact<EjectionRuleSet> ejection_rule_set_fact({
     .summary = "The balancer ejects an endpoint whose requests fail this often in a row.",
     .words =

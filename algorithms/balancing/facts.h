@@ -25,6 +25,12 @@ struct HealthSet {
   BALLAST_DESCRIBE_AS("health_set", HealthSet, endpoint, up);
 };
 
+// The request is bound to its endpoint, and goes there although the balancer considers it down.
+struct StayedBound {
+  Ticket ticket;
+  BALLAST_DESCRIBE_AS("stayed_bound", StayedBound, ticket);
+};
+
 // While all endpoints are up, the balancer ejects one whose requests fail this often in a row.
 struct EjectionRuleSet {
   std::uint32_t consecutive = 0;

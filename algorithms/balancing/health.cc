@@ -35,8 +35,9 @@ void Health::end_round(Step<Balancer>& step) {
   const std::uint64_t sent = round_;
   ++round_;
   for (Record& record : all_) {
-    const bool has_failed = step.has_detector() ? step.suspects(record.node)
-                                                : sent - record.answered >= config_->probe_failures;
+    const bool has_failed =
+        step.has_detector() ? step.suspects(record.node) || record.errors >= config_->probe_failures
+                            : sent - record.answered >= config_->probe_failures;
     record.missed_probes += record.answered < sent && !record.down;
     const std::uint64_t missed = sent - record.answered;
     if (missed > 0 && missed % config_->probe_failures == 0) step.reconnect(record.node);
@@ -53,6 +54,7 @@ void Health::answered(std::uint32_t endpoint, std::uint64_t round, bool draining
     has_changed_ |= std::exchange(record.draining, draining) != draining;
     return end_check(endpoint, true, step);
   }
+  record.errors = 0;
   // A late answer to an old probe does not show that the endpoint is back.
   const bool speaks_for_return =
       record.down && round >= record.ejected && !step.suspects(record.node);
@@ -66,15 +68,18 @@ void Health::answered(std::uint32_t endpoint, std::uint64_t round, bool draining
   has_changed_ |= std::exchange(record.draining, draining) != draining;
 }
 
-// HAProxy spreads the first probes over the interval.
+// HAProxy spreads the first probes over the interval, or over the fast one.
 void Health::begin_checks(Step<Balancer>& step) {
   const Duration interval = config_->probe_interval;
   Duration at;
   if (config_->probe_phase == ProbePhase::random)
     at.ns = static_cast<std::int64_t>(step.choose(static_cast<std::uint64_t>(interval.ns)));
+  const Duration spread =
+      config_->probe_failures > 1 ? config_->probe_fast_interval.value_or(interval) : interval;
   for (std::size_t i = 0; i < all_.size(); ++i) {
-    step.set_timer({BalancerTimer::check, i + 1}, at);
-    at.ns = (at.ns + interval.ns / std::ssize(all_)) % interval.ns;
+    all_[i].streak = config_->probe_failures - 1;
+    plan_check(static_cast<std::uint32_t>(i), at, step);
+    at.ns = (at.ns + spread.ns / std::ssize(all_)) % interval.ns;
   }
 }
 
@@ -83,6 +88,11 @@ void Health::check(std::uint32_t endpoint, Step<Balancer>& step) {
   Record& record = all_[endpoint];
   const Duration timeout = config_->probe_timeout.value_or(config_->probe_interval);
   if (record.awaited != 0) {
+    // Only a running process confirms the handshake, so a frozen one's has gone unnoticed.
+    if (config_->probe_type == ProbeType::connect && record.connection) {
+      if (const std::optional<Duration> handshake = step.connect_time(record.connection))
+        return end_check(endpoint, true, step, step.monotonic() - record.probed - *handshake);
+    }
     const Duration left = config_->probe_connect_timeout
                               ? time_left(timeout, record.connection, record.probed, step)
                               : Duration{};
@@ -93,22 +103,56 @@ void Health::check(std::uint32_t endpoint, Step<Balancer>& step) {
   record.probed = step.monotonic();
   record.connection =
       step.connect(record.node, config_->probe_connect_timeout.value_or(Duration{}));
-  step.send(record.node, Probe{round_}, record.connection);
+  step.send(record.node, make_probe(round_, config_->probe_type), record.connection);
   step.set_timer({BalancerTimer::check, endpoint + 1}, timeout);
 }
 
-void Health::end_check(std::uint32_t endpoint, bool passed, Step<Balancer>& step) {
+// The result has been certain for the time `ago`.
+void Health::end_check(std::uint32_t endpoint, bool passed, Step<Balancer>& step, Duration ago) {
   Record& record = all_[endpoint];
   record.awaited = 0;
   step.close(record.connection);
+  count_check(record, passed, step);
+  const std::optional<Duration> other = record.streak > 0 ? config_->probe_fast_interval
+                                        : record.down     ? config_->probe_down_interval
+                                                          : std::nullopt;
+  plan_check(endpoint, std::max(other.value_or(config_->probe_interval) - ago, Duration{}), step);
+}
+
+void Health::plan_check(std::uint32_t endpoint, Duration wait, Step<Balancer>& step) {
+  all_[endpoint].next_probe = saturating_add(step.monotonic(), wait);
+  step.set_timer({BalancerTimer::check, endpoint + 1}, wait);
+}
+
+void Health::count_check(Record& record, bool passed, Step<Balancer>& step) {
+  if (passed) record.errors = 0;
   record.missed_probes += !passed && !record.down;
   record.streak = passed == record.down ? record.streak + 1 : 0;
   if (record.streak >= (record.down ? config_->probe_successes : config_->probe_failures))
     flip(record, step);
-  const std::optional<Duration> other = record.streak > 0 ? config_->probe_fast_interval
-                                        : record.down     ? config_->probe_down_interval
-                                                          : std::nullopt;
-  step.set_timer({BalancerTimer::check, endpoint + 1}, other.value_or(config_->probe_interval));
+}
+
+// In rounds, such an answer counts as none, and also against the verdict of a failure detector.
+void Health::probe_failed(std::uint32_t endpoint, std::uint64_t round, Step<Balancer>& step) {
+  all_[endpoint].errors += config_->probes_in_rounds();
+  if (round != 0 && round == all_[endpoint].awaited) end_check(endpoint, false, step);
+}
+
+// HAProxy's health_adjust.
+void Health::observe(std::uint32_t endpoint, std::optional<RetryOn> failure, Step<Balancer>& step) {
+  const ObserveOptions& options = *config_->observe;
+  Record& record = all_[endpoint];
+  const bool is_error = failure && (options.layer == ObservedLayer::layer7 || !was_sent(*failure));
+  record.errors = is_error ? record.errors + 1 : 0;
+  if (record.errors < options.error_limit) return;
+  record.errors = 0;
+  const std::uint64_t left = options.on_error == OnError::mark_down ? 1 : 2;
+  if (!record.down && options.on_error >= OnError::sudden_death)
+    record.streak = std::max(record.streak + left, config_->probe_failures) - left;
+  if (options.on_error != OnError::fast_interval) count_check(record, false, step);
+  const std::optional<Duration> sooner = config_->probe_fast_interval;
+  if (sooner && record.awaited == 0 && *sooner < record.next_probe - step.monotonic())
+    plan_check(endpoint, *sooner, step);
 }
 
 void Health::connection_failed(std::uint32_t endpoint, ConnectionId connection,

@@ -3,6 +3,7 @@
 // Every endpoint is probed once in each probe interval. One that misses `probe_failures` probes in
 // a row is down until it answers `probe_successes`. All endpoints start as up. If the scenario has
 // a "failure_detector", its verdict replaces the count of missed probes.
+// Under the schedule after_each, the first probe alone can mark an endpoint down, as in HAProxy.
 #pragma once
 
 #include <memory>
@@ -46,9 +47,12 @@ class Health {
   void begin_checks(Step<Balancer>& step);
   void check(std::uint32_t endpoint, Step<Balancer>& step);
   void connection_failed(std::uint32_t endpoint, ConnectionId connection, Step<Balancer>& step);
+  void probe_failed(std::uint32_t endpoint, std::uint64_t round, Step<Balancer>& step);
   void answered(std::uint32_t endpoint, std::uint64_t round, bool draining, Step<Balancer>& step);
 
   // --- Requests ---
+  // For the option observe. Nothing stands for a success.
+  void observe(std::uint32_t endpoint, std::optional<RetryOn> failure, Step<Balancer>& step);
   // For max_fails.
   void note_trial(std::uint32_t endpoint, Step<Balancer>& step);
   void count_outcome(std::uint32_t endpoint, bool failed, Step<Balancer>& step);
@@ -74,6 +78,8 @@ class Health {
     std::uint64_t awaited = 0;   // after_each: the number of the probe under way
     Time probed;                 // when that probe was sent
     ConnectionId connection;
+    Time next_probe;
+    std::uint32_t errors = 0;  // observed, in a row
     // For max_fails, with the names of nginx:
     bool skipped = false;
     std::uint32_t fails = 0;
@@ -83,7 +89,9 @@ class Health {
     std::uint64_t times_down = 0;
   };
 
-  void end_check(std::uint32_t endpoint, bool passed, Step<Balancer>& step);
+  void end_check(std::uint32_t endpoint, bool passed, Step<Balancer>& step, Duration ago = {});
+  void count_check(Record& record, bool passed, Step<Balancer>& step);
+  void plan_check(std::uint32_t endpoint, Duration wait, Step<Balancer>& step);
   void flip(Record& record, Step<Balancer>& step);
   Time fail_clock(Time now) const;
 

@@ -7,7 +7,7 @@
 //      |<-- answer ---|<-- answer -------------|
 //                     |--- Cancel ------------>|
 //                     |--- Probe ------------->|
-//                     |<-- ProbeReply or Draining
+//                     |<-- ProbeReply, ProbeFailed or Draining
 //                     |--- AskLoad ----------->|
 //                     |<-- LoadReport ---------|  also unasked, with the option `reports`
 #pragma once
@@ -67,9 +67,39 @@ struct AskEngine {
   BALLAST_DESCRIBE(AskEngine);
 };
 
+// The question of a probe:
+//   status   whether the server answers with success, as with HAProxy's option httpchk
+//   connect  only whether it accepts a connection, as the machine of a frozen process does too
+//   primary  whether it leads, as with Patroni's /primary
+//   replica  whether it does not
+BALLAST_ENUM(ProbeType, status, connect, primary, replica);
+
+// A probe of any type. A plain Probe asks for the status.
+struct TypedProbe {
+  std::uint64_t round = 0;
+  ProbeType type = ProbeType::status;
+  friend constexpr auto operator<=>(const TypedProbe&, const TypedProbe&) = default;
+  BALLAST_DESCRIBE(TypedProbe, round, type);
+};
+
+struct ProbeFailed {  // such as a 503
+  std::uint64_t round = 0;
+  friend constexpr auto operator<=>(const ProbeFailed&, const ProbeFailed&) = default;
+  BALLAST_DESCRIBE(ProbeFailed, round);
+};
+
 // Balancers and endpoints share one message type, as nodes that talk to each other must.
 using Message = std::variant<Probe, ProbeReply, Cancel, Draining, AskLoad, LoadReport, FirstToken,
-                             AskEngine, EngineReport>;
+                             AskEngine, EngineReport, TypedProbe, ProbeFailed>;
+
+inline Message make_probe(std::uint64_t round, ProbeType type) {
+  return type == ProbeType::status ? Message{Probe{round}} : TypedProbe{round, type};
+}
+inline std::optional<TypedProbe> probe_in(const Message& message) {
+  if (const auto* plain = std::get_if<Probe>(&message)) return TypedProbe{plain->round};
+  const auto* typed = std::get_if<TypedProbe>(&message);
+  return typed == nullptr ? std::nullopt : std::optional(*typed);
+}
 
 // Passes the first token of an answer on, to the client or to the balancer that waits for it.
 template <class P>

@@ -112,6 +112,10 @@ struct HedgeOptions {
 //   refused          the endpoint's machine refused the connection
 //   connect_timeout  that option's time passed
 BALLAST_ENUM(RetryOn, connect, reset, timeout, status, refused, connect_timeout);
+// Whether the endpoint may have got the request.
+constexpr bool was_sent(RetryOn failure) {
+  return failure >= RetryOn::reset && failure <= RetryOn::status;
+}
 BALLAST_ENUM(RetryTo, any, same, redispatch, untried);
 
 // --- Connections --------------------------------------------------------------------------------
@@ -251,6 +255,24 @@ struct Gradient {
 using LimiterOptions = std::variant<limit::Aimd, limit::Vegas, limit::Gradient>;
 
 // --- Endpoints ----------------------------------------------------------------------------------
+
+BALLAST_ENUM(ObservedLayer, layer4, layer7);
+BALLAST_ENUM(OnError, fast_interval, fail_check, sudden_death, mark_down);
+struct ObserveOptions {
+  ObservedLayer layer = ObservedLayer::layer7;
+  std::uint32_t error_limit = 10;
+  OnError on_error = OnError::fail_check;
+  static constexpr std::string_view name = "observe";
+  static constexpr auto fields = Fields{
+      field("layer", &ObserveOptions::layer,
+            "layer4: only failures to connect are errors. layer7: all failures are."),
+      field("error_limit", &ObserveOptions::error_limit,
+            "The errors in a row that trigger on_error. A probe that passes resets the count.")
+          .at_least(1),
+      field("on_error", &ObserveOptions::on_error,
+            "fast_interval: only probes sooner. fail_check: counts as a missed probe. "
+            "sudden_death: as all but the last. mark_down: as all of them.")};
+};
 
 // Decides whether one more endpoint may be ejected:
 //   below_share   fewer than max_share are out already, so that the first one always may be: Envoy

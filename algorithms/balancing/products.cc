@@ -10,7 +10,7 @@ namespace {
 constexpr Duration second{second_ns};
 
 void take_defaults(Product product, BalancerConfig& config) {
-  config.is_product = true;
+  config.product = product;
   config.probe_interval = {};
   config.probe_schedule = ProbeSchedule::after_each;
   config.probe_phase = ProbePhase::random;
@@ -21,6 +21,7 @@ void take_defaults(Product product, BalancerConfig& config) {
     case Product::haproxy_3_4:
       config.policy = {product == Product::haproxy_3_4 ? "random_draws" : "haproxy_round_robin"};
       config.probe_successes = 2;
+      config.probe_type = ProbeType::connect;
       config.retries = 3;
       config.retry_on = {RetryOn::connect};
       config.retry_to = RetryTo::same;
@@ -28,6 +29,7 @@ void take_defaults(Product product, BalancerConfig& config) {
     case Product::nginx:
       config.policy = {"smooth_weighted_round_robin"};
       config.max_fails = 1;
+      config.keepalive_timeout = second * 60;
       config.retries = 1'000;
       config.retry_on = {RetryOn::connect, RetryOn::reset, RetryOn::timeout};
       config.retry_to = RetryTo::untried;
@@ -76,6 +78,11 @@ void derive_defaults(Product product, const Value& given, BalancerConfig& config
       config.queue_timeout = config.connect_timeout;
     if (limits_probes)
       config.probe_connect_timeout = std::min(config.connect_timeout, config.probe_interval);
+    if (policy == "random" && product != Product::haproxy_3_4)
+      set_policy("random_draws",
+                 {.kind = Value::Kind::object,
+                  .children = {{.kind = Value::Kind::boolean, .key = "by_rate"}}},
+                 config, r);
     // Only max_connections fills a server. Since 3.2, ties of leastconn go at random.
     if (policy == "first") set_policy(policy, {Value::Kind::number, false, "1000000"}, config, r);
     if (policy == "leastconn" && product == Product::haproxy_3_4)
@@ -86,7 +93,7 @@ void derive_defaults(Product product, const Value& given, BalancerConfig& config
   constexpr Duration most = second * 3'600;
   const Duration answer = config.per_try_timeout > Duration{} ? config.per_try_timeout : most;
   const Duration queue =
-      config.max_connections.empty() ? Duration{} : config.queue_timeout.value_or(most);
+      !config.limits_connections() ? Duration{} : config.queue_timeout.value_or(most);
   Duration attempt;
   for (const Duration part : {answer, queue, config.connect_timeout, config.turnaround}) {
     attempt += std::min(part, most);
@@ -102,9 +109,13 @@ void each_unused_rule(const BalancerConfig& config, Visit visit) {
   if (config.retries == 0 && config.backups == 0) visit("retry_to", &C::retry_to, "retries is 0");
   if (config.retries == 0 || config.retry_to == RetryTo::any || config.retry_to == RetryTo::untried)
     visit("turnaround", &C::turnaround, "no retry goes to the same endpoint; see retry_to");
-  if (config.max_connections.empty())
+  if (!config.limits_connections())
     visit("queue_timeout", &C::queue_timeout, "no request waits without max_connections");
   if (config.connections) visit("keepalive", &C::keepalive, "each client has its own connections");
+  if (config.keepalive == 0) visit("keepalive_timeout", &C::keepalive_timeout, "keepalive is 0");
+  if (config.probe_interval == Duration{} ||
+      (config.probes_in_rounds() && config.probe_type == ProbeType::connect))
+    visit("probe_type", &C::probe_type, "probe_interval is 0");
   if (config.backups == 0) visit("all_backups", &C::all_backups, "backups is 0");
   if (config.probe_interval == Duration{})
     visit("probe_successes", &C::probe_successes, "probe_interval is 0");
@@ -122,6 +133,8 @@ void note_unused_rules(const BalancerConfig& config, const Notes& notes) {
   each_unused_rule(config, [&](std::string_view option, auto, std::string_view why) {
     notes.unused({option}, why);
   });
+  if (config.product == Product::envoy)
+    notes.add("like", "follows Envoy's manual and source; no real Envoy has been run beside it");
 }
 
 // The options that `like` has set stand for themselves, so a written scenario needs no `like`.

@@ -1,5 +1,5 @@
-// A sidecar on each member that does not know a balancer's messages, such as a Raft server. Like
-// the kernel of a real server, it passes health checks for as long as the node runs.
+// A sidecar on each member that does not know a balancer's messages, such as a Raft server. It
+// passes health checks for as long as the node runs, unless they ask for another role.
 #include <map>
 
 #include "algorithms/balancing/balancer.h"
@@ -23,8 +23,11 @@ class Responder : public Algorithm {
 
   // The main process cannot cancel a request, so a Cancel is dropped.
   void on_message(NodeId from, const Message& message, Step<Responder>& step) {
-    if (const auto* probe = std::get_if<Probe>(&message)) {
-      step.send(from, ProbeReply{probe->round}, step.connection());
+    if (const auto probe = probe_in(message)) {
+      step.send(
+          from,
+          passes(probe->type, step) ? Message{ProbeReply{probe->round}} : ProbeFailed{probe->round},
+          step.connection());
       std::erase_if(open_, [&](const auto& open) {
         return step.monotonic() - open.second.arrived >= timeout_;
       });
@@ -50,6 +53,14 @@ class Responder : public Algorithm {
   }
 
  private:
+  static bool passes(ProbeType type, Step<Responder>& step) {
+    if (type < ProbeType::primary) return true;
+    const std::optional<bool> leads = step.main_leads();
+    if (!leads)
+      throw WrongSetting{"the balancer's probe_type needs members whose state has a \"role\""};
+    return *leads == (type == ProbeType::primary);
+  }
+
   struct Open {
     Time arrived;
     std::uint32_t in_flight = 0;  // at its arrival, with itself

@@ -6,8 +6,18 @@
 
 namespace ballast::balancing {
 
-bool Retries::allows(const Tries& tries, std::optional<RetryOn> failure) const {
-  return tries.retries < config_->retries && (!failure || config_->retries_on(*failure));
+bool Retries::allows(const Request& request, const Tries& tries, std::optional<RetryOn> failure,
+                     Time now) const {
+  if (tries.is_shut_down || tries.retries >= config_->retries + tries.spare ||
+      (config_->retry_timeout && now - tries.begun >= *config_->retry_timeout))
+    return false;
+  return !failure ||
+         (config_->retries_on(*failure) && (!was_sent(*failure) || is_idempotent(request)));
+}
+
+bool Retries::is_idempotent(const Request& request) const {
+  return config_->non_idempotent.is_zero() || request.command.operation == Operation::read ||
+         !config_->non_idempotent.happens(mix(digest(request.id)));
 }
 
 bool Retries::charge(const Tries& tries, Time now, std::uint64_t in_flight) {

@@ -19,6 +19,8 @@ struct Tries {
   Time begun;
   std::uint32_t picks = 0;  // without the attempts after redirects
   std::uint32_t retries = 0;
+  std::uint32_t spare = 0;    // nginx grants a further retry if an idle connection was dead
+  bool is_shut_down = false;  // with its endpoint, after which HAProxy retries nothing
   bool is_repeated() const { return picks > 1 || retries > 0; }
 };
 
@@ -28,7 +30,9 @@ class Retries {
       : config_(std::move(config)), budget_(config_->retry_budget) {}
 
   // Whether the rules allow a retry after this failure. Nothing stands for a redirect.
-  bool allows(const Tries& tries, std::optional<RetryOn> failure) const;
+  bool allows(const Request& request, const Tries& tries, std::optional<RetryOn> failure,
+              Time now) const;
+  bool is_idempotent(const Request& request) const;
   // Whether the budget allows a retry or a hedged copy, for which it is then charged.
   bool charge(const Tries& tries, Time now, std::uint64_t in_flight);
   void ended(const Tries& tries) { repeated_ -= tries.is_repeated(); }

@@ -90,6 +90,12 @@ std::string first_few(const std::vector<std::string>& items, std::size_t most) {
   return items.size() <= most ? text : text + " and " + with_commas(items.size() - most) + " more";
 }
 
+std::string_view take_until(std::string_view& text, char separator) {
+  const std::string_view taken = text.substr(0, text.find(separator));
+  text.remove_prefix(std::min(taken.size() + 1, text.size()));
+  return taken;
+}
+
 std::string lower(std::string_view word) {
   std::string out(word);
   for (char& c : out) {

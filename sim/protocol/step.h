@@ -48,6 +48,7 @@ struct StepContext {
     if (open) sockets->close(self, open);
   }
   std::string main_state() const;
+  std::optional<bool> main_leads() const;
   std::vector<NodeMetric> main_metrics() const;
   void begin_reply(RequestId request);
   void forward(NodeId to, const Request& request);
@@ -107,6 +108,8 @@ class Step {
   bool suspects(NodeId node) const { return context_.suspects(node); }
   // For a sidecar: the visible state of the node's main process, as a JSON object.
   std::string main_state() const { return context_.main_state(); }
+  // For a sidecar: whether that state has a leading role; nothing if it has no `role`.
+  std::optional<bool> main_leads() const { return context_.main_leads(); }
   // For a sidecar: the metrics of that process (metric.h).
   std::vector<NodeMetric> main_metrics() const { return context_.main_metrics(); }
 

@@ -194,9 +194,8 @@ class Embedder {
       const std::string text = text_of(file).value_or("");
       Value lines{Value::Kind::array};
       if (utf8(text) != text) problems_.add(file.at, in_quotes(file.text) + " is no text in UTF-8");
-      for (std::size_t at = 0; at < text.size(); at += lines.children.back().text.size() + 1)
-        lines.children.push_back(
-            {Value::Kind::string, false, text.substr(at, text.find('\n', at) - at)});
+      for (std::string_view rest = text; !rest.empty();)
+        lines.children.push_back({Value::Kind::string, false, std::string(take_line(rest))});
       put_in_place(file, std::move(lines));
     }
   }

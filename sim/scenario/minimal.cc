@@ -348,6 +348,7 @@ std::string minimal_json(const Scenario& scenario, const std::vector<std::string
   Page page(remarks);
   page.member("name", to_json(s.name));
   page.member_unless_usual("description", s.description, usual.description);
+  page.member_unless_usual("caveats", s.caveats, usual.caveats);
   page.member("seed", to_json(s.seed));
   page.member("duration", to_json(s.duration));
   page.member_unless_usual("until", s.until, usual.until);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/base/escape.h"
 #include "sim/base/text.h"
 #include "sim/load/dialect.h"
 #include "sim/scenario/mentions.h"
@@ -552,6 +553,7 @@ void find_notes(Scenario& scenario) {
 
 std::vector<std::string> notes_of(const Scenario& scenario) {
   std::vector<std::string> all = scenario.notes;
+  for (const std::string& each : scenario.caveats) all.push_back(visible(each));
   for (const std::string& note : {unplayed_requests(scenario), overload_warning(scenario)}) {
     if (!note.empty()) all.push_back(note);
   }

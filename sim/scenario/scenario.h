@@ -414,6 +414,7 @@ struct DetectorSpec {
 struct Scenario {
   std::string name;
   std::string description;
+  std::vector<std::string> caveats;
   std::uint64_t seed = 1;
   Duration duration{10'000'000'000};
   // Cuts the run short, also in a check that goes on after the duration.

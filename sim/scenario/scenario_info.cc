@@ -119,6 +119,9 @@ TypeInfo scenario_info() {
        FieldInfo::optional("name", TypeInfo::of(Kind::text),
                            "The title in reports; by default the name of the file."),
        FieldInfo::optional("description", TypeInfo::of(Kind::text), "The purpose of the scenario."),
+       FieldInfo::optional(
+           "caveats", type_info<std::vector<std::string>>(),
+           "Known differences from the real system. Each run repeats them as notes."),
        field_info("seed", usual.seed, "The seed of all random choices."),
        FieldInfo::optional("duration", type_info<Duration>({1, Limits{}.max}),
                            "How long the run lasts, in simulated time. If it is left out, a longer "

@@ -359,6 +359,7 @@ std::optional<Scenario> read_scenario(const Value& value, Problems& problems,
   object.take("$schema");
   object.may_have("name", s.name);
   object.may_have("description", s.description);
+  object.may_have("caveats", s.caveats);
   object.may_have("seed", s.seed);
   object.may_have("duration", s.duration, any_duration);
   object.may_have("until", s.until, any_duration);
@@ -498,6 +499,7 @@ std::string resolved_json(const Scenario& scenario) {
   w.begin_object();
   w.member("name", std::string_view(s.name));
   w.member("description", std::string_view(s.description));
+  if (!s.caveats.empty()) write_json(w.key("caveats"), s.caveats);
   w.member("seed", s.seed);
   write_member(w, "duration", s.duration);
   if (s.until) write_member(w, "until", *s.until);

@@ -14,15 +14,29 @@ namespace ballast {
 namespace {
 
 // The keys of a scenario. A test compares this list with scenario_info(), which is slow to build.
-constexpr std::array<std::string_view, 22> top_level_keys{
-    "$schema",  "name",     "description",
-    "seed",     "duration", "until",
-    "ties",     "nodes",    "failure_detector",
-    "hardware", "network",  "cpu",
-    "nic",      "disk",     "clock",
-    "workload", "faults",   "has_random_faults",
-    "check",    "expect",   "statistics",
-    "budget"};
+constexpr std::array<std::string_view, 23> top_level_keys{"$schema",
+                                                          "name",
+                                                          "description",
+                                                          "caveats",
+                                                          "seed",
+                                                          "duration",
+                                                          "until",
+                                                          "ties",
+                                                          "nodes",
+                                                          "failure_detector",
+                                                          "hardware",
+                                                          "network",
+                                                          "cpu",
+                                                          "nic",
+                                                          "disk",
+                                                          "clock",
+                                                          "workload",
+                                                          "faults",
+                                                          "has_random_faults",
+                                                          "check",
+                                                          "expect",
+                                                          "statistics",
+                                                          "budget"};
 
 constexpr std::size_t max_listed_paths = 10;
 

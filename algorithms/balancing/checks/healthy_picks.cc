@@ -7,17 +7,20 @@ namespace {
 
 class HealthyPicks final : public Checker {
  public:
-  void subscribe(Subscriptions& to) override { to.subscribe<HealthSet, Routed>(this); }
+  void subscribe(Subscriptions& to) override { to.subscribe<HealthSet, StayedBound, Routed>(this); }
 
   void on(const HealthSet& health, const StatedFact& heard) {
     down_[heard.node][health.endpoint] = health.up ? Down{} : Down{heard.event, heard.at};
   }
   void crashed(NodeId node, Time /*at*/) override { down_[node] = {}; }
 
+  void on(const StayedBound& stayed, const StatedFact& heard) {
+    bound_[heard.node] = stayed.ticket;
+  }
   void on(const Routed& routed, const StatedFact& heard) {
     decided();
     const Down& down = down_[heard.node][routed.endpoint];
-    if (!down.event) return;
+    if (!down.event || std::exchange(bound_[heard.node], {}) == routed.ticket) return;
     raise(heard,
           Sentence("{} sent {} to {} at {}, which it has held to be down since {}", heard.node,
                    routed.request, routed.endpoint, heard.at, down.since),
@@ -30,6 +33,7 @@ class HealthyPicks final : public Checker {
     Time since;
   };
   PerNode<PerNode<Down>> down_;  // by balancer and endpoint
+  PerNode<Ticket> bound_;
 };
 
 const RegisterCheck<HealthyPicks> healthy_picks_check({

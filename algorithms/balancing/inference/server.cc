@@ -21,7 +21,7 @@ void InferenceServer::on_start(Io& io) {
 
 void InferenceServer::on_message(NodeId from, const Message& message, Io& io) {
   advance(io.monotonic(), io);
-  if (const auto* probe = std::get_if<Probe>(&message)) {
+  if (const auto probe = probe_in(message)) {
     if (std::count(balancers_.begin(), balancers_.end(), from) == 0) balancers_.push_back(from);
     io.send(from, ProbeReply{probe->round}, io.connection());
   } else if (const auto* unwanted = std::get_if<Cancel>(&message)) {

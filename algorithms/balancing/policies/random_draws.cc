@@ -5,11 +5,14 @@ namespace {
 
 struct Options {
   std::uint32_t draws = 2;
+  bool by_rate = true;
   static constexpr std::string_view name = "random_draws";
   static constexpr auto fields =
       Fields{field("draws", &Options::draws, "The number of draws, with replacement.")
                  .at_least(1)
-                 .at_most(1'000)};
+                 .at_most(1'000),
+             field("by_rate", &Options::by_rate,
+                   "Whether the request rate breaks ties. In HAProxy 2.6 the last draw wins.")};
 };
 
 struct RandomDraws final : PolicyOf<RandomDraws, Options> {
@@ -71,7 +74,7 @@ struct RandomDraws final : PolicyOf<RandomDraws, Options> {
   bool loses(const Candidate& drawn, const Candidate& best, Time now) {
     const std::uint64_t mine = drawn.active * best.weight;
     const std::uint64_t least = best.active * drawn.weight;
-    if (mine != least) return mine > least;
+    if (mine != least || !options.by_rate) return mine > least;
     return rates[drawn.endpoint].per_second(now) * best.weight >
            rates[best.endpoint].per_second(now) * drawn.weight;
   }

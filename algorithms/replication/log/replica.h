@@ -33,11 +33,14 @@ struct Truncation {
   BALLAST_DESCRIBE(Truncation, last_kept);
 };
 
+// A primary whose lock has lapsed shows itself as a backup.
+BALLAST_ENUM(ReplicaRole, backup, primary);
 struct ReplicaState {
   View view;
   Position end;
   LogIndex commit;
-  BALLAST_DESCRIBE_AS("State", ReplicaState, view, end, commit);
+  ReplicaRole role = ReplicaRole::backup;
+  BALLAST_DESCRIBE_AS("State", ReplicaState, role, view, end, commit);
 };
 
 BALLAST_ENUM(LogTimer, tick);
@@ -78,7 +81,10 @@ class Replica : public WithMutants<Replica> {
   void on_request(const Request& request, Step<Replica>& step);
   void on_answer(NodeId from, const Answer& answer, Step<Replica>& step);
   bool is_overloaded(std::uint64_t queued) const;
-  State state() const { return {view_, end(), commit_}; }
+  State state() const {
+    const bool leads = view_.primary() == self_ && !resigned_ && !has_lapsed_;
+    return {view_, end(), commit_, leads ? ReplicaRole::primary : ReplicaRole::backup};
+  }
 
  protected:
   // A replica that copies the log from this one in the present epoch.
@@ -107,6 +113,8 @@ class Replica : public WithMutants<Replica> {
   void send_heartbeat(Step<Replica>& step);
   virtual Position reported_end() const { return end(); }
   void poll_lock(Step<Replica>& step);
+  void leave_lock(Step<Replica>& step);
+  NodeId lock_client() const;
   virtual bool holds_lock(Time now) const { return now < lock_lapses_; }
   void move_primary(const Request& request, Step<Replica>& step);
 
@@ -181,6 +189,7 @@ class Replica : public WithMutants<Replica> {
   RequestId lock_call_;
   Duration lock_pause_;  // the time for which this backup still leaves the lock to a new primary
   bool has_lock_ = false;
+  bool has_lapsed_ = false;         // at the last tick; a lock that was never held has not
   std::optional<Time> lock_asked_;  // when lock_call_ was first sent, on the monotonic clock
   Time lock_lapses_;                // at the earliest
   NodeId successor_;                // that an operator has asked for in this epoch

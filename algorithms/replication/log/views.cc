@@ -32,7 +32,8 @@ void Replica::enter(const View& view, Step<Replica>& step) {
   if (view_.primary() && !view_.has(self_) && view.has(self_)) step.reach(ReplicaGoal::rejoined);
   if (view.primary() && view.primary() != view_.primary()) {
     has_lock_ = false;
-    lock_pause_ = view.primary() == self_ ? Duration{} : config_.lock_hold_limit * 2;
+    lock_pause_ = {};
+    if (view.primary() != self_ && !config_.lock_clients.empty()) leave_lock(step);
   }
   view_ = view;
   step.persist(view);
@@ -165,15 +166,32 @@ void Replica::send_heartbeat(Step<Replica>& step) {
 }
 
 // As in Patroni, the primary renews a lock, and the backups try to take it. A primary without the
-// lock serves no client, but only epochs fence it. A backup with a more recent log may be promoted
-// in place of the holder, so all backups then pause until the lock has expired and changed hands.
+// lock serves no client, but only epochs fence it.
 void Replica::poll_lock(Step<Replica>& step) {
-  const std::vector<NodeId>& clients = config_.lock_clients;
   lock_pause_ = std::max(lock_pause_ - config_.detector.interval, Duration{});
-  if (clients.empty() || !view_.has(self_) || ineligible_ || lock_pause_ > Duration{}) return;
-  const std::size_t rank = self_.value - config_.replicas.front().value;
+  has_lapsed_ |= lock_lapses_ != Time{} && !holds_lock(step.monotonic());
+  if (config_.lock_clients.empty() || !view_.has(self_) || ineligible_ || lock_pause_ > Duration{})
+    return;
   if (!lock_asked_) lock_asked_ = step.monotonic();
-  step.call(clients[rank % clients.size()], {lock_call_, {Operation::acquire, config_.lock_key}});
+  step.call(lock_client(), {lock_call_, {Operation::acquire, config_.lock_key}});
+}
+
+NodeId Replica::lock_client() const {
+  const std::size_t rank = self_.value - config_.replicas.front().value;
+  return config_.lock_clients[rank % config_.lock_clients.size()];
+}
+
+// A new primary need not be the holder: it may be the first, or have a more recent log. The others
+// leave the lock to it for about as long as it would keep it after a crash. The new session keeps a
+// late copy of the release from freeing a later lock.
+void Replica::leave_lock(Step<Replica>& step) {
+  constexpr Duration grace{500'000'000};
+  lock_pause_ = config_.lock_hold_limit + std::max(grace, config_.detector.interval * 2);
+  ++lock_call_.sequence;
+  if (view_.epoch) step.call(lock_client(), {lock_call_, {Operation::release, config_.lock_key}});
+  lock_call_ = {self_, lock_call_.session + 1, 1};
+  lock_asked_.reset();
+  lock_lapses_ = {};
 }
 
 // The lock is held for the hold limit from the arrival of some copy of the call.
@@ -182,7 +200,8 @@ void Replica::on_answer(NodeId, const Answer& answer, Step<Replica>& step) {
   ++lock_call_.sequence;
   const Time asked = *std::exchange(lock_asked_, std::nullopt);
   const bool is_held = answer.response.outcome == Outcome::ok && answer.response.value != 0;
-  has_lock_ = is_held && lock_pause_ == Duration{};
+  has_lock_ = is_held;
+  has_lapsed_ = !is_held;
   lock_lapses_ = is_held ? asked + config_.lock_hold_limit : Time{};
   if (is_held) step.observe(LockRenewed{asked, config_.lock_hold_limit});
 }

@@ -138,12 +138,6 @@ std::string excerpt(std::string_view text) {
   return visible(utf8(text.substr(0, longest))) + (text.size() > longest ? "..." : "");
 }
 
-std::string_view take_line(std::string_view& text) {
-  const std::string_view line = text.substr(0, text.find('\n'));
-  text.remove_prefix(std::min(line.size() + 1, text.size()));
-  return line;
-}
-
 std::vector<std::string> words_of(std::string_view command) {
   std::vector<std::string> words;
   bool in_word = false;

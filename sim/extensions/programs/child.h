@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "sim/base/text.h"
 #include "sim/base/time.h"
 
 namespace ballast::external {
@@ -25,8 +26,6 @@ constexpr std::string_view without_last_words = ", and wrote nothing to standard
 
 // Shortens a program's text, and makes it safe for a sentence.
 std::string excerpt(std::string_view text);
-// Removes the first line from the text, and returns it without its newline.
-std::string_view take_line(std::string_view& text);
 
 // The variables of the simulator's environment that every program gets. Others may hold secrets,
 // and would make a run depend on the machine.

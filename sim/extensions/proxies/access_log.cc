@@ -8,16 +8,10 @@
 #include <string>
 
 #include "sim/base/csv.h"
+#include "sim/base/text.h"
 
 namespace ballast {
 namespace {
-
-// Removes the text up to the separator, and the separator. Returns that text.
-std::string_view take_until(std::string_view& text, char separator) {
-  const std::string_view taken = text.substr(0, text.find(separator));
-  text.remove_prefix(std::min(taken.size() + 1, text.size()));
-  return taken;
-}
 
 // 32 bits keep all sums of times far from overflow.
 std::optional<std::int64_t> logged_number(std::string_view text) {

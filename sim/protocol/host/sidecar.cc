@@ -107,6 +107,11 @@ bool StepContext::suspects(NodeId node) const {
   return detector != nullptr && detector->suspects(node);
 }
 
+std::optional<bool> StepContext::main_leads() const {
+  ensure(main != nullptr, "only a sidecar asks for the role of its main process");
+  return main->standing({}).leads;
+}
+
 std::string StepContext::main_state() const {
   ensure(main != nullptr, "only a sidecar asks for the state of its main process");
   std::string state;

@@ -83,6 +83,7 @@ TEST_CASE("the interval of probes follows the endpoint's state") {
     const std::uint64_t round = balancer.fire(BalancerTimer::check, 1).message<Probe>().round;
     return balancer.receive(n2, ProbeReply{round}).timer(BalancerTimer::check)->min;
   };
+  CHECK(pass() == 2_s);  // the first probe alone would decide
   CHECK(miss() == 300_ms);
   CHECK(miss() == 5_s);
   CHECK(pass() == 300_ms);

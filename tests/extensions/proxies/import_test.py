@@ -210,7 +210,7 @@ class Import(Case):
         self.refused("static_resources:\n", "", 65, "as JSON")
 
     def write_two_files(self, policy="balance roundrobin", change="option redispatch"):
-        text = (f"backend b\n mode http\n timeout client 9s\n {policy}\n" +
+        text = (f"backend b\n mode http\n cookie SERVERID\n {policy}\n" +
                 "".join(f" server s{n} 10.0.0.{n}:80 check\n" for n in (1, 2, 3, 4)))
         (self.folder / "old.cfg").write_text(text)
         (self.folder / "new.cfg").write_text(f"{text} {change}\n")
@@ -220,7 +220,7 @@ class Import(Case):
         self.ballast("import new.cfg --fault kill --rate 20 --out new.json", 0)
         for other in ("new.cfg", "new.json"):
             self.ballast(f"compare old.cfg {other} --fault kill --rate 20", 0,
-                         "ignored: timeout client 9s", f"{other} wins")
+                         "ignored: cookie SERVERID", f"{other} wins")
         self.ballast("compare old.cfg new.json --rate 30", 0, "workloads differ", "their faults")
         told = json.loads(self.ballast("compare old.cfg new.cfg --fault kill --rate 20 --json", 0))
         failed, = (each for each in told["differences"] if each["metric"] == "failed")

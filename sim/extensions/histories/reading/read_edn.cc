@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "sim/base/text.h"
 #include "sim/extensions/histories/reading/operation_reader.h"
 
 namespace ballast::history {
@@ -295,13 +296,6 @@ bool is_columns(std::string_view line) {
   const std::string_view rest = trimmed(line.substr(end));
   const std::string_view type = rest.substr(0, rest.find_first_of(blanks));
   return type == ":invoke" || type == ":ok" || type == ":fail" || type == ":info";
-}
-
-std::string_view take_line(std::string_view& text) {
-  const std::size_t end = std::min(text.find('\n'), text.size());
-  const std::string_view line = text.substr(0, end);
-  text.remove_prefix(std::min(end + 1, text.size()));
-  return line;
 }
 
 }  // namespace

@@ -59,8 +59,7 @@ class NodeLife {
     if (!program_.absorbs(event) && get(event, "event").text == "message") receive(event);
     // An answer to the setup releases further input, hence the loop.
     for (std::string output; !(output = program_.run()).empty();) {
-      for (std::string_view rest = output; !rest.empty();)
-        pass_on(external::take_line(rest), effects);
+      for (std::string_view rest = output; !rest.empty();) pass_on(take_line(rest), effects);
     }
     const bool may_wake = program_.sleep() && number(event, "monotonic") <= longest_setup;
     if (!awaited_.empty() && !has_sent_ && !may_wake && !program_.is_held_up()) {

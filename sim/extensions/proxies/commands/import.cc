@@ -25,6 +25,7 @@ constexpr std::array import_options{
     OptionSpec{"--service", "TIME", "Mean time that a server works on a request; default 50ms"},
     OptionSpec{"--concurrency", "N", "Number of requests that a server works on at once"},
     OptionSpec{"--rate", "RATE", "Rate of requests to the proxy; default 100/s"},
+    OptionSpec{"--posts", "SHARE", "Share of requests that are POSTs, which nginx does not repeat"},
     OptionSpec{"--log", "FILE", "Take arrivals and service times from this access log or CSV"},
     OptionSpec{"--env", "NAME[=VALUE]",
                "Expand this variable in a haproxy.cfg; by default to your environment's value",
@@ -49,6 +50,9 @@ importing::Answers answers_of(const Arguments& arguments, ScenarioOptions& scena
   if (arguments.has("--rate") && answers.rate.find('/') == std::string::npos) answers.rate += "/s";
   if (arguments.has("--rate") && !parse_rate(answers.rate).value)
     reject_value("--rate", arguments.text("--rate"), "a rate such as 200/s");
+  answers.posts = parse_ratio(arguments.text("--posts")).value;
+  if (arguments.has("--posts") && (!answers.posts || Ratio{1, 1} < *answers.posts))
+    reject_value("--posts", arguments.text("--posts"), "a share such as 20%");
   if (!arguments.has("--log")) return answers;
   if (arguments.has("--rate")) throw UsageError{"--log gives the arrivals; leave out --rate"};
   std::error_code ignored;
@@ -74,10 +78,19 @@ std::string imported_text(const Imported& imported, const importing::Words& note
     label.resize(14, ' ');
     text += "  " + label + rest + "\n";
   };
-  for (const auto& [at, remark] : imported.remarks) {
-    row(std::string(to_text(remark.fate)),
-        formatted("line {}, {}: {}", at.line, remark.directive, joined(remark.reasons, "; ")));
+  importing::Words harmless;
+  for (const bool warnings : {true, false}) {
+    for (const auto& [at, remark] : imported.remarks) {
+      if (remark.is_warning != warnings) continue;
+      if (warnings || remark.fate == importing::Fate::taken) {
+        row(std::string(to_text(remark.fate)),
+            formatted("line {}, {}: {}", at.line, remark.directive, joined(remark.reasons, "; ")));
+      } else {
+        harmless.push_back(formatted("{} (line {})", remark.directive, at.line));
+      }
+    }
   }
+  if (!harmless.empty()) row("harmless", "not modelled exactly: " + first_few(harmless));
   for (const std::string& each : imported.assumed) row("assumed", each);
   for (const std::string& each : notes) row("note", each);
   row("wrote", visible(path));
@@ -94,7 +107,7 @@ std::string imported_json(const Imported& imported, const importing::Words& note
   for (const auto& [at, remark] : imported.remarks) {
     w.begin_object().member("line", at.line).member("text", remark.directive);
     w.member("fate", to_text(remark.fate)).member("reason", joined(remark.reasons, "; "));
-    w.end_object();
+    w.member("matters", remark.is_warning).end_object();
   }
   w.end_array().key("assumed").begin_array();
   for (const std::string& each : imported.assumed) w.value(utf8(each));
@@ -215,11 +228,6 @@ Scenario ProxyLoader::load(ScenarioOptions options, std::vector<std::string>* va
   if (!logged_servers_) logged_servers_ = imported.logged_servers;
   options.file += " (imported)";  // the places of errors are not those of the file
   Scenario scenario = load_imported(options, imported, varied_paths);
-  for (const auto& [at, remark] : imported.remarks) {
-    if (remark.fate == importing::Fate::taken) continue;
-    scenario.notes.push_back(std::string(to_text(remark.fate)) + ": " + remark.directive + " (" +
-                             joined(remark.reasons, "; ") + ")");
-  }
   for (const std::string& each : imported.assumed) scenario.notes.push_back("assumed: " + each);
   return scenario;
 }

@@ -138,6 +138,7 @@ ExitCode execute_route(const Arguments& arguments) {
                                     .until = {},
                                     .recordings = arguments.text("--recordings")},
                                    nullptr);
+    for (const std::string& caveat : loaded.caveats) notes.insert(visible(caveat));
     for (const std::string& note : loaded.notes) {
       if (!note.starts_with("assumed")) notes.insert(note);
     }

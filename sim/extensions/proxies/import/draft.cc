@@ -52,7 +52,7 @@ std::optional<std::size_t> Draft::choose(const Words& names, Position file,
   throw UsageError{"choose with --backend one of: " + visible(utf8(joined(shown, ", ")))};
 }
 
-void Draft::note(const Directive& from, Fate fate, const std::string& reason) {
+void Draft::note(const Directive& from, Fate fate, const std::string& reason, Matters matters) {
   auto found = result.remarks.find(from.at);
   if (found == result.remarks.end()) {
     std::string text = joined(from.words, " ");
@@ -60,6 +60,9 @@ void Draft::note(const Directive& from, Fate fate, const std::string& reason) {
     found = result.remarks.emplace(from.at, Remark{visible(utf8(text)), fate}).first;
   }
   Remark& remark = found->second;
+  remark.is_warning |= fate != Fate::taken &&
+                       (matters == Matters::always ||
+                        (matters == Matters::under_faults && answers.fault != ServerFault::none));
   if (remark.fate != fate) remark.fate = Fate::approximated;
   if (std::ranges::count(remark.reasons, reason) == 0) remark.reasons.push_back(reason);
 }
@@ -90,13 +93,19 @@ void Draft::take_conditions(const Directive& from, const Words& conditions) {
   }
   take(from, "retry_on", "[" + joined(list, ", ") + "]");
   if (std::ranges::count(conditions, "status") > 0)
-    note(from, Fate::approximated, "every error status is retried");
+    note(from, Fate::approximated, "every error status is retried",
+         answers.fault == ServerFault::error ? Matters::always : Matters::never);
 }
 
 void Draft::pin_connections() {
   set("connections", R"({"per_client": 1, "max_age": null})");
   result.assumed.push_back(
       "each client keeps one TCP connection; delete \"connections\" if each request opens one");
+}
+
+void Draft::spare_posts() {
+  if (answers.posts) return set("non_idempotent", json_of(to_text(*answers.posts)));
+  result.assumed.push_back("requests may be repeated, as a GET may and a POST may not (--posts)");
 }
 
 void Draft::hash_by(const Directive& from, const std::string& key, const char* form) {

@@ -43,18 +43,22 @@ struct Draft {
   Setting config = {};
   std::vector<Server> servers = {};
   std::string logged_key = "none";  // the replay's option `key`
+  bool is_patroni = false;          // the servers are a primary and its standbys
 
   // Returns the index of the backend that the user means. `noun` is the product's word for one.
   std::optional<std::size_t> choose(const Words& names, Position file, const std::string& noun);
 
   // A directive that gets different fates for its parts counts as approximated.
-  void note(const Directive& from, Fate fate, const std::string& reason);
+  void note(const Directive& from, Fate fate, const std::string& reason,
+            Matters matters = Matters::always);
   // The dots in `path` lead into objects.
   void set(const std::string& path, const std::string& json, std::uint32_t line = 0);
   bool has(std::string_view option) const;
   void take(const Directive& from, const std::string& path, const std::string& json);
   void take_conditions(const Directive& from, const Words& conditions);
   void pin_connections();
+  // The proxy does not repeat a POST that it has sent.
+  void spare_posts();
   // The policy hashes the "client", the "path" or the "uri"; with an empty `key`, something else.
   void hash_by(const Directive& from, const std::string& key, const char* form = nullptr);
   // Notes an unknown word, if it resembles one of the list. Returns whether it does.
@@ -86,6 +90,7 @@ bool is_host_name(std::string_view address);
 struct Unmodelled {
   std::string_view names;
   const char* reason;
+  Matters matters = Matters::always;
 };
 
 }  // namespace ballast::importing

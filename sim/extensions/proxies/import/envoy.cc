@@ -32,6 +32,8 @@ constexpr std::array fields{
     Field{"outlier_detection.success_rate_minimum_hosts", "outlier.min_endpoints", Type::number},
     Field{"outlier_detection.success_rate_request_volume", "outlier.min_requests", Type::number},
     Field{"circuit_breakers.thresholds.max_requests", "max_in_flight", Type::number},
+    Field{"circuit_breakers.thresholds.max_connections", "total_connections", Type::number},
+    Field{"circuit_breakers.thresholds.max_pending_requests", "max_pending", Type::number},
     Field{"circuit_breakers.thresholds.max_retries", "retry_budget.share.min_concurrency",
           Type::number},
     Field{"common_lb_config.healthy_panic_threshold.value", "panic_threshold", Type::percent},
@@ -113,10 +115,15 @@ void read_fields(const Value& value, const std::string& path, Draft& draft) {
       draft.reject(line, value.text, "a percentage");
     if (path.ends_with("max_requests") && value.text == "0")
       return draft.note(line, Fate::ignored, "would reject every request");
+    if (is_among(value.key, "max_connections max_pending_requests") && draft.has("connections"))
+      return draft.note(line, Fate::ignored, "no limit of long-lived connections");
     draft.take(line, field->option,
                field->type == Type::time     ? json_of(time_of(line, draft).value_or(Duration{}))
                : field->type == Type::number ? std::to_string(draft.number(line, value.text, ~0U))
                                              : json_of(value.text + "%"));
+  } else if (is_among(value.key, "http_health_check grpc_health_check tcp_health_check")) {
+    draft.take(line, "probe_type",
+               json_of(value.key[0] == 't' && !has(value, "receive") ? "connect" : "status"));
   } else if (value.is(Value::Kind::array) && !value.children.empty()) {
     for (const Value& each : value.children) {
       const bool is_high = at(each, "priority").text == "HIGH";
@@ -212,6 +219,31 @@ void read_servers(const Value& cluster, Resources& resources, Draft& draft) {
                     draft.result.backend + ":80", 1, 0, false, true}};
 }
 
+bool mentions(const Value& value, std::string_view key) {
+  return value.key == key || std::ranges::any_of(value.children, [&](const Value& each) {
+           return mentions(each, key);
+         });
+}
+
+// Each limit is 1,024 by default. Over HTTP/1.1, each request needs a connection of its own.
+void complete_limits(const Value& cluster, Draft& draft) {
+  if (!draft.has("total_connections") && !draft.has("max_pending")) return;
+  const auto limit = [&](const char* option) {
+    if (!draft.has(option)) draft.set(option, "1024");
+    return std::stoull(std::ranges::find(draft.config.parts, option, &Setting::key)->json);
+  };
+  if (mentions(cluster, "http2_protocol_options")) {
+    std::erase_if(draft.config.parts, [](const Setting& each) {
+      return is_among(each.key, "total_connections max_pending");
+    });
+    return draft.result.assumed.push_back("over HTTP/2, no request waits for a connection");
+  }
+  limit("max_pending");
+  const std::uint64_t connections = limit("total_connections");
+  if (connections <= limit("max_in_flight"))
+    draft.set("max_in_flight", "0");  // it omits those that wait
+}
+
 }  // namespace
 
 void read_envoy(Value root, Draft& draft) {
@@ -259,6 +291,7 @@ void read_envoy(Value root, Draft& draft) {
       read_fields(field, field.key, draft);
   }
   if (draft.has("retry_budget")) draft.set("retry_budget.share.percent", "\"0%\"");
+  complete_limits(cluster, draft);
   read_servers(cluster, resources, draft);
 }
 

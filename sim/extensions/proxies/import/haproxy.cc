@@ -1,8 +1,10 @@
 // Reads a haproxy.cfg, by sections 2, 4 and 5 of HAProxy's configuration manual.
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
 #include "sim/base/escape.h"
+#include "sim/base/parse.h"
 #include "sim/extensions/proxies/import/draft.h"
 
 namespace ballast::importing {
@@ -17,13 +19,15 @@ constexpr std::array unmodelled{
     Unmodelled{"cookie stick stick-table appsession use-server force-persist option:persist "
                "option:prefer-last-server",
                "the policy picks the server for every request"},
-    Unmodelled{"maxconn fullconn rate-limit", "only the limits of servers are modelled"},
-    Unmodelled{"http-reuse option:http-server-close option:httpclose option:http-keep-alive",
+    Unmodelled{"fullconn rate-limit", "only the limits of servers are modelled"},
+    Unmodelled{"http-reuse option:http-keep-alive",
                "each request opens a connection to its server, unless you set keepalive"},
-    Unmodelled{"timeout:client timeout:tunnel option:abortonclose", "clients never go idle"},
-    Unmodelled{"option:httpchk option:tcp-check option:mysql-check option:pgsql-check "
-               "option:redis-check option:external-check",
-               "a check passes whenever the server answers"}};
+    Unmodelled{"timeout:client timeout:tunnel option:abortonclose", "clients never go idle",
+               Matters::never}};
+
+constexpr std::string_view check_options =
+    "httpchk tcp-check mysql-check pgsql-check redis-check external-check ldap-check smtpchk "
+    "ssl-hello-chk spop-check";
 
 struct Section {
   Directive head;
@@ -97,8 +101,7 @@ std::vector<Section> sections_of(std::string_view text, std::uint32_t source, Dr
   std::optional<std::size_t> last_defaults;
   std::vector<bool> conditions;
   for (std::uint32_t number = 1; !text.empty(); ++number) {
-    const std::string_view raw = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(text.size(), raw.size() + 1));
+    const std::string_view raw = take_line(text);
     const Position at{source, number, static_cast<std::uint32_t>(raw.find_first_not_of(" \t") + 1)};
     const Directive line{at, words_of(raw, at, draft)};
     if (line.words.empty()) continue;
@@ -143,15 +146,22 @@ class Backend {
     if (name == "option" || name == "timeout") name += ":" + line.word(skip + 1);
     if (name == "contimeout") name = "timeout:connect";
     if (name == "srvtimeout") name = "timeout:server";
-    for (const auto& [names, reason] : unmodelled) {
-      if (is_among(name, names)) return draft_.note(line, Fate::ignored, reason);
+    if (name == "maxconn") return read_frontend_limit(line);
+    if (is_among(name, "http-check tcp-check")) return check_steps_.push_back(&line);
+    if (name.starts_with("option:") && is_among(name.substr(7), check_options)) name = "check";
+    if (name == "http-request" && line.word(1) == "disable-l7-retry") name = line.word(1);
+    if (is_among(name, "option:http-server-close option:httpclose"))
+      return draft_.note(line, Fate::taken, "a connection for each request");
+    for (const auto& [names, reason, matters] : unmodelled) {
+      if (is_among(name, names)) return draft_.note(line, Fate::ignored, reason, matters);
     }
     if (is_among(name,
                  "mode balance hash-type hash-balance-factor retries retry-on timeout:connect "
                  "timeout:server timeout:queue timeout:check option:redispatch "
-                 "option:allbackups")) {
+                 "option:allbackups check disable-l7-retry")) {
       if (const Directive* earlier = std::exchange(last_[name], &line))
-        draft_.note(*earlier, Fate::ignored, "line " + std::to_string(line.at.line) + " holds");
+        draft_.note(*earlier, Fate::ignored, "line " + std::to_string(line.at.line) + " holds",
+                    Matters::never);
       return;
     }
     if (line.word(skip) == "option")
@@ -168,7 +178,7 @@ class Backend {
     if (const Directive* line = last_["balance"]) read_policy(*line);
     for (const char* name : {"hash-type", "hash-balance-factor"}) {
       if (last_[name] != nullptr && !draft_.result.remarks.contains(last_[name]->at))
-        draft_.note(*last_[name], Fate::ignored, "has no effect on this policy");
+        draft_.note(*last_[name], Fate::ignored, "has no effect on this policy", Matters::never);
     }
     const Directive* mode = last_["mode"];
     if (mode == nullptr || mode->word(1) == "tcp") draft_.pin_connections();
@@ -187,30 +197,90 @@ class Backend {
       if (time.ns == 0) {
         draft_.note(*line, Fate::taken, "0 leaves it unset");
       } else if (line->word(1) == "check" && longest_interval_.ns == 0) {
-        draft_.note(*line, Fate::ignored, "no server is checked");
+        draft_.note(*line, Fate::ignored, "no server is checked", Matters::never);
       } else {
         draft_.take(*line, key, json_of(time));
-        if (line->word(1) == "check" && time < longest_interval_)
-          draft_.note(*line, Fate::approximated, "before 3.2.1, HAProxy may wait as long as inter");
+        if (line->word(1) == "check" && time < longest_interval_ && last_["check"] != nullptr)
+          draft_.note(*line, Fate::approximated, "before 3.2.1, HAProxy may wait as long as inter",
+                      Matters::under_faults);
       }
     }
     read_retries();
+    if (const Directive* line = last_["check"]; line != nullptr && line->words[0] != "no")
+      read_check(*line);
+    if (const Directive* line = last_["disable-l7-retry"]) {
+      draft_.spare_posts();
+      const bool is_post = line->word(2) == "if" && line->word(3) == "METH_POST";
+      draft_.note(*line, is_post ? Fate::taken : Fate::approximated, "for POST",
+                  Matters::under_faults);
+    }
     if (const Directive* line = last_["option:allbackups"])
       draft_.take(*line, "all_backups", line->words[0] == "no" ? "false" : "true");
   }
 
  private:
+  // Few requests stay open for longer than the 20 s of a fault.
+  void read_frontend_limit(const Directive& line) {
+    const Answers& answers = draft_.answers;
+    const Rate rate = *parse_rate(answers.rate.empty() ? "100/s" : answers.rate).value;
+    std::uint64_t limit = 0;
+    const std::string word = line.word(1);
+    std::from_chars(word.data(), word.data() + word.size(), limit);
+    const bool is_ample = answers.log.empty() && Wide{limit} * static_cast<Wide>(rate.per.ns) >=
+                                                     Wide{rate.count} * 20'000'000'000;
+    draft_.note(line, Fate::ignored, "only the limits of servers are modelled",
+                is_ample ? Matters::never : Matters::always);
+  }
+
+  // Patroni answers on port 8008, where only the primary passes "/".
+  void read_check(const Directive& option) {
+    if (longest_interval_.ns == 0)
+      return draft_.note(option, Fate::ignored, "no server is checked", Matters::never);
+    Words words = option.words;
+    for (const Directive* step : check_steps_)
+      words.insert(words.end(), step->words.begin(), step->words.end());
+    const auto mentions = [&](std::string_view list) {
+      return std::ranges::any_of(words, [&](const std::string& each) {
+        return is_among(each.substr(0, each.find('?')), list);
+      });
+    };
+    const bool has_path = std::ranges::any_of(
+        words, [](const std::string& each) { return each.size() > 1 && each[0] == '/'; });
+    const bool wants_primary =
+        option.word(1) == "httpchk" &&
+        (mentions("/primary /master /leader /read-write") || (has_patroni_port_ && !has_path));
+    const Answers& answers = draft_.answers;
+    draft_.is_patroni = wants_primary && !answers.is_real && answers.log.empty() &&
+                        answers.fault != ServerFault::error && draft_.servers.size() > 1 &&
+                        std::ranges::none_of(draft_.servers, [](const Server& each) {
+                          return each.is_backup || each.is_disabled || each.weight == 0;
+                        });
+    const bool only_connects = option.word(1) == "tcp-check" && !mentions("expect");
+    draft_.take(option, "probe_type",
+                json_of(draft_.is_patroni ? "primary"
+                        : only_connects   ? "connect"
+                                          : "status"));
+    if (!draft_.is_patroni &&
+        (wants_primary || mentions("/replica /sync /async role:master role:slave")))
+      draft_.note(
+          option, Fate::approximated,
+          "these servers have no roles, so all pass; a store and probe_type can model them");
+    if (option.word(1) == "external-check")
+      draft_.note(option, Fate::approximated, "as if it asked the server", Matters::under_faults);
+  }
+
   void read_retries() {
     if (const Directive* line = last_["retries"]) {
       const std::uint64_t count = draft_.number(*line, line->word(1));
       draft_.take(*line, "retries", std::to_string(std::min<std::uint64_t>(count, 1'000)));
-      if (count > 1'000) draft_.note(*line, Fate::approximated, "at most 1,000");
+      if (count > 1'000)
+        draft_.note(*line, Fate::approximated, "at most 1,000", Matters::under_faults);
     }
     if (const Directive* line = last_["option:redispatch"]) {
       const bool is_off = line->words[0] == "no" || line->word(2) == "0";
       draft_.take(*line, "retry_to", json_of(is_off ? "same" : "redispatch"));
       if (!is_off && !line->word(2).empty() && line->word(2) != "-1")
-        draft_.note(*line, Fate::approximated, "as without an interval");
+        draft_.note(*line, Fate::approximated, "as without an interval", Matters::under_faults);
     }
     const Directive* line = last_["retry-on"];
     if (line == nullptr) return;
@@ -240,6 +310,7 @@ class Backend {
     } else if (name == "random") {
       const std::uint64_t draws = parts.size() > 1 ? draft_.number(line, parts[1], 1'000) : 2;
       draft_.take(line, "policy.random_draws.draws", std::to_string(draws));
+      draft_.set("policy.random_draws.by_rate", "false");
     } else if (is_among(name, "source uri url_param hdr rdp-cookie hash")) {
       read_hash(line, name == "source");
       if (name == "source") {
@@ -294,9 +365,14 @@ class Backend {
   };
 
   void read_parameters(const Directive& line, std::size_t first, Parameters& into) {
-    const Options keys{{"inter", "probe_interval"},          {"fall", "probe_failures"},
-                       {"fastinter", "probe_fast_interval"}, {"rise", "probe_successes"},
-                       {"downinter", "probe_down_interval"}, {"slowstart", "slow_start.window"}};
+    const Options keys{{"inter", "probe_interval"},
+                       {"fall", "probe_failures"},
+                       {"fastinter", "probe_fast_interval"},
+                       {"rise", "probe_successes"},
+                       {"downinter", "probe_down_interval"},
+                       {"slowstart", "slow_start.window"},
+                       {"maxqueue", "max_queue"},
+                       {"error-limit", "observe.error_limit"}};
     Server& server = into.server;
     for (std::size_t i = first; i < line.words.size(); ++i) {
       const std::string& word = line.words[i];
@@ -310,19 +386,32 @@ class Backend {
         server.weight = draft_.number(line, line.word(++i), 256);
       } else if (word == "maxconn") {
         server.max_connections = draft_.number(line, line.word(++i));
-      } else if (word == "fall" || word == "rise") {
+      } else if (is_among(word, "fall rise maxqueue error-limit")) {
         server.shared[keys.at(word)] = std::to_string(draft_.number(line, line.word(++i)));
       } else if (keys.contains(word)) {
         const Duration time = draft_.duration(line, line.word(++i), millisecond);
         server.shared[keys.at(word)] = json_of(time);
         if (word == "inter") into.interval = time;
         if (time.ns == 0) server.shared.erase(keys.at(word));
+      } else if (word == "port") {
+        has_patroni_port_ |= line.word(++i) == "8008";
+      } else if (word == "observe") {
+        if (!is_among(line.word(++i), "layer4 layer7 none"))
+          draft_.reject(line, line.word(i), "layer4 or layer7");
+        server.shared["observe.layer"] = json_of(line.word(i));
+      } else if (word == "on-error") {
+        std::string action = line.word(++i);
+        if (!is_among(action, "fastinter fail-check sudden-death mark-down"))
+          draft_.reject(line, action, "fastinter, fail-check, sudden-death or mark-down");
+        std::ranges::replace(action, '-', '_');
+        server.shared["observe.on_error"] =
+            json_of(action == "fastinter" ? "fast_interval" : action);
       } else if (word == "on-marked-down") {
         if (line.word(++i) != "shutdown-sessions")
           draft_.reject(line, line.word(i), "shutdown-sessions");
         server.shared["on_marked_down"] = json_of("end_requests");
       } else if (is_among(word,
-                          "cookie id minconn maxqueue observe on-error error-limit track "
+                          "cookie id minconn track "
                           "on-marked-up hash-key agent-check")) {
         draft_.note(line, Fate::ignored, "without " + word);
         if (word != "agent-check") ++i;
@@ -344,7 +433,11 @@ class Backend {
     server.directive = line;
     server.address = line.words[address];
     if (parameters.is_checked) longest_interval_ = std::max(longest_interval_, parameters.interval);
-    if (!parameters.is_checked) server.shared.clear();
+    const bool observes = server.shared["observe.layer"].starts_with("\"layer");
+    std::erase_if(server.shared, [&](const auto& each) {
+      return (!parameters.is_checked && each.first != "max_queue") ||
+             (!observes && each.first.starts_with("observe."));
+    });
     if (is_template) {
       const std::string& range = line.words[2];
       const std::size_t dash = range.find('-');
@@ -359,6 +452,8 @@ class Backend {
 
   Draft& draft_;
   std::map<std::string, const Directive*> last_;
+  std::vector<const Directive*> check_steps_;
+  bool has_patroni_port_ = false;
   Parameters default_server_;
   Duration longest_interval_;  // 0 if no server is checked
 };
@@ -393,10 +488,14 @@ void read_haproxy(std::string_view text, std::uint32_t source, Draft& draft) {
     for (const Directive& line : section.lines) {
       if (line.words[0] == "maxconn") backend.add(line);
       if (line.words[0] == "use_backend" && line.word(1) == names[*chosen])
-        draft.note(line, Fate::ignored, "the workload is what reaches this backend");
+        draft.note(line, Fate::ignored, "the workload is what reaches this backend",
+                   Matters::never);
     }
   }
   draft.result.logged_servers = {names[*chosen]};
+  if (!draft.has("connections"))
+    draft.result.assumed.push_back(
+        "each request comes on a new connection, and so opens one to its server");
   draft.result.assumed.push_back("the version is 2.6; the other is \"like\": \"haproxy 3.4\"");
 }
 

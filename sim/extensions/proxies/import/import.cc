@@ -48,7 +48,8 @@ void share_options(Draft& draft) {
   for (const Server& server : draft.servers) {
     if (server.shared == model->shared) continue;
     draft.note(server.directive, Fate::approximated,
-               "all servers have the health rules of line " + std::to_string(line));
+               "all servers have the health rules of line " + std::to_string(line),
+               Matters::under_faults);
   }
 }
 
@@ -84,8 +85,12 @@ void list_servers(Draft& draft) {
                count == 1 ? first : first + " to n" + std::to_string(addresses.size() + 1));
     if (server.is_disabled) draft.note(server.directive, Fate::taken, "gets no requests");
     if (is_pinned && server.max_connections > 0)
-      draft.note(server.directive, Fate::approximated, "no limit of long-lived connections");
-    if (count > 1) draft.note(server.directive, Fate::approximated, "the addresses are made up");
+      draft.note(server.directive, Fate::approximated, "no limit of long-lived connections",
+                 server.max_connections < 100 ? Matters::always : Matters::never);
+    if (count > 1)
+      draft.note(server.directive, Fate::approximated, "the addresses are made up",
+                 draft.logged_key == "none" && draft.result.product != "envoy" ? Matters::never
+                                                                               : Matters::always);
   }
   share_options(draft);
   draft.set("addresses", "[" + joined(addresses, ", ") + "]");
@@ -125,6 +130,15 @@ std::string replay_text(const Draft& draft) {
 Load load_of(Draft& draft) {
   const Answers& answers = draft.answers;
   Words& assumed = draft.result.assumed;
+  const std::string poisson =
+      "\"poisson\": " + json_of(answers.rate.empty() ? "100/s" : answers.rate);
+  if (draft.is_patroni) {
+    if (answers.service || answers.concurrency)
+      throw UsageError{"--service and --concurrency have no effect on Patroni's servers"};
+    assumed.push_back("Patroni runs the servers with its defaults, and the first is the primary");
+    return {"", "\"arrivals\": { " + poisson +
+                    R"( }, "start": "9s", "keys": 1000, "retry_after": null)"};
+  }
   const bool has_log = !answers.log.empty();
   const bool is_recorded = has_log && !answers.service;
   if (!answers.service && !has_log)
@@ -146,20 +160,42 @@ Load load_of(Draft& draft) {
   const std::string service =
       is_recorded ? "\"recorded\": " + log
                   : "\"exponential\": " + json_of(answers.service.value_or(Duration{50'000'000}));
-  std::string arrivals = "\"poisson\": " + json_of(answers.rate.empty() ? "100/s" : answers.rate);
-  if (has_log) arrivals = replay_text(draft);
+  const std::string arrivals = has_log ? replay_text(draft) : poisson;
   return {"\"service\": { " + service + " }, \"concurrency\": " + workers,
           "\"arrivals\": { " + arrivals + " }" + (has_log ? "" : ", \"keys\": 1000")};
 }
 
-std::string fault_text(ServerFault fault) {
+// The groups after the proxy. Patroni's ttl is 30 s, and its replication asynchronous.
+std::string servers_text(const Draft& draft, const Load& load) {
+  const std::string head = R"("server": { "count": )" + std::to_string(draft.result.servers);
+  if (draft.is_patroni)
+    return head + R"(, "algorithm": "replica",
+      "config": { "scheme": "asynchronous", "local_reads": true, "lock": "patroni",
+                  "detector": { "interval": "1s", "timeout": "3s" } } },
+    "monitor": { "count": 3, "algorithm": "replica_monitor" },
+    "store": { "count": 3, "algorithm": "raft" },
+    "cell": { "count": 2, "algorithm": "lock_service", "config": { "lock_delay": "0s" } },
+    "patroni": { "algorithm": "lock_client", "config": { "hold_limit": "30s" } })";
+  const std::string variant = R"(,
+      "variants": [{ "nodes": [2], "config": { "gray_failures": [
+        { "kind": "unavailable", "from": )" +
+                              json_of(draft.answers.fault_at) + R"(, "for": "20s" }] } }])";
+  return head + R"(, "algorithm": "endpoint",
+                "config": { )" +
+         load.server + " }" + (draft.answers.fault == ServerFault::error ? variant : "") + " }";
+}
+
+std::string fault_text(const Draft& draft) {
+  const ServerFault fault = draft.answers.fault;
+  if (fault == ServerFault::error) return "";
   const std::string action = fault == ServerFault::freeze ? R"("pause": { "nodes": 2 })"
                              : fault == ServerFault::lose
                                  ? R"("crash": { "nodes": 2 })"
                                  : R"("crash": { "nodes": 2, "refuse": true })";
-  const std::string line = R"("faults": [{ "at": "10s", )" + action + R"(, "for": "20s" }],)";
+  const std::string line = R"("faults": [{ "at": )" + json_of(draft.answers.fault_at) + ", " +
+                           action + (draft.is_patroni ? " }]," : R"(, "for": "20s" }],)");
   if (fault != ServerFault::none) return "  " + line + "\n";
-  return "  // The next line kills the first server, n2, for 20 s. Without \"refuse\" its machine "
+  return "  // The next line kills the first server, n2. Without \"refuse\" its machine "
          "is "
          "lost.\n  // " +
          line + "\n";
@@ -180,22 +216,24 @@ std::string scenario_text(const std::string& file, const std::string& proxy, Dra
   std::string text =
       "// Imported from " + in_quotes(utf8(file)) + ", whose lines the comments name.\n";
   for (const std::string& each : result.assumed) text += "// Assumed: " + each + ".\n";
+  Words caveats;
   for (const auto& [at, remark] : result.remarks) {
     if (remark.fate == Fate::taken) continue;
-    text += "// Line " + std::to_string(at.line) + " is " + std::string(to_text(remark.fate)) +
-            ": " + remark.directive + " (" + joined(remark.reasons, "; ") + ")\n";
+    const std::string what = formatted("{}: {} ({})", to_text(remark.fate), remark.directive,
+                                       joined(remark.reasons, "; "));
+    if (remark.is_warning) caveats.push_back("\n    " + json_of(what));
+    if (!remark.is_warning) text += formatted("// Line {} is {}\n", at.line, what);
   }
   text += "{\n  \"name\": " + json_of(result.backend) + ",\n";
+  if (!caveats.empty() && !draft.answers.is_real)
+    text += "  \"caveats\": [" + joined(caveats, ",") + "\n  ],\n";
   if (draft.answers.log.empty()) text += "  \"duration\": \"60s\",\n";
   text += R"(  "network": { "latency": "100us" },
   "nodes": {
     "balancer": )";
-  return text + proxy + R"(,
-    "server": { "count": )" +
-         std::to_string(result.servers) + R"(, "algorithm": "endpoint",
-                "config": { )" +
-         load.server + " } }\n  },\n" + fault_text(draft.answers.fault) + "  \"workload\": { " +
-         load.workload + (draft.answers.is_real ? R"(, "start": "0s")" : "") +
+  return text + proxy + ",\n    " + servers_text(draft, load) + "\n  },\n" + fault_text(draft) +
+         "  \"workload\": { " + load.workload +
+         (draft.answers.is_real ? R"(, "start": "0s")" : "") +
          R"(, "clients": 100, "timeout": "300s" }
 }
 )";

@@ -18,8 +18,9 @@ namespace ballast::importing {
 using Words = std::vector<std::string>;
 constexpr std::uint64_t max_servers = 1'000;
 
-// The fate of the first server: its process is killed or frozen, or its machine is lost.
-BALLAST_ENUM(ServerFault, none, kill, freeze, lose);
+// The fate of the first server: its process is killed or frozen, its machine is lost, or it
+// answers requests and checks with 503.
+BALLAST_ENUM(ServerFault, none, kill, freeze, lose, error);
 
 // The user's answers to what no configuration says. An empty answer is assumed or asked for.
 struct Answers {
@@ -31,8 +32,10 @@ struct Answers {
   std::string log = {};                      // as the scenario names it
   std::optional<Words> logged_servers = {};  // replaces Imported::logged_servers
   ServerFault fault = ServerFault::none;
+  Duration fault_at{10'000'000'000};
   std::map<std::string, std::string> variables = {};  // only those that the user has named
-  bool is_real = false;  // the product's own binary takes the place of the model
+  std::optional<Ratio> posts = {};  // the share of requests that are not idempotent
+  bool is_real = false;             // the product's own binary takes the place of the model
 };
 
 enum class Fate : std::uint8_t { taken, approximated, ignored };
@@ -40,10 +43,14 @@ constexpr std::string_view to_text(Fate fate) {
   return std::array{"taken", "approximated", "ignored"}[static_cast<std::size_t>(fate)];
 }
 
+// When a directive that is not taken can change the answer.
+enum class Matters : std::uint8_t { always, under_faults, never };
+
 struct Remark {
   std::string directive;
   Fate fate = Fate::taken;
   Words reasons = {};
+  bool is_warning = false;  // it can change the answer of this scenario
 };
 
 struct Imported {

@@ -175,12 +175,14 @@ struct Survey {
     for (const Block* line : lines) {
       const std::string& name = line->words[0];
       const std::size_t bar = name.find('_');
-      if (is_among(name, "worker_processes limit_req limit_conn health_check") ||
+      if (is_among(name, "worker_processes limit_req limit_conn health_check proxy_http_version") ||
           (is_module(name.substr(0, bar)) &&
            is_among(name.substr(bar + 1),
                     "connect_timeout read_timeout timeout next_upstream "
                     "next_upstream_tries next_upstream_timeout")))
         settings[name] = line;
+      if (name == "proxy_set_header" && lower(line->word(1)) == "connection")
+        settings["connection"] = line;
     }
     for (const Block* line : lines) {
       const std::string& name = line->words[0];
@@ -227,7 +229,7 @@ Server server_of(const Directive& line, Draft& draft) {
   }
   if (server.shared["fail_timeout"] == json_of(Duration{})) {
     server.shared = {{"max_fails", "0"}};
-    draft.note(line, Fate::approximated, "never skipped");
+    draft.note(line, Fate::approximated, "never skipped", Matters::under_faults);
   }
   return server;
 }
@@ -244,7 +246,16 @@ Words logged_addresses(const std::vector<Server>& servers) {
   return all;
 }
 
-void read_upstream_line(const Directive& line, Draft& draft) {
+// Whether the location lets nginx keep its connections to the servers.
+bool reuses_connections(const Pass& pass) {
+  const auto value = [&](const char* name) {
+    return pass.settings.contains(name) ? pass.settings.at(name)->words.back() : "close";
+  };
+  return pass.line->words[0] != "proxy_pass" || lower(value("connection")) == "keep-alive" ||
+         (value("proxy_http_version") == "1.1" && value("connection") != "close");
+}
+
+void read_upstream_line(const Directive& line, bool reuses, Draft& draft) {
   const std::string& name = line.words[0];
   if (name == "server") {
     draft.servers.push_back(server_of(line, draft));
@@ -271,17 +282,22 @@ void read_upstream_line(const Directive& line, Draft& draft) {
                   key == "$binary_remote_addr" ? "address"
                   : key == "$uri"              ? "path"
                                                : nullptr);
+  } else if (name == "keepalive" && !reuses) {
+    draft.note(
+        line, Fate::ignored,
+        "before nginx 1.29.7, it needs proxy_http_version 1.1 and an empty header Connection");
   } else if (name == "keepalive") {
     draft.take(
-        line, "keepalive",
+        line, name,
         std::to_string(std::min<std::uint64_t>(draft.number(line, line.word(1)), 1'000'000)));
-    draft.note(line, Fate::approximated,
-               "for each server, and as if the location asked for HTTP/1.1");
+    draft.note(line, Fate::approximated, "for each server", Matters::under_faults);
+  } else if (name == "keepalive_timeout") {
+    draft.take(line, name, json_of(draft.duration(line, line.word(1), second)));
   } else if (name == "zone") {
     draft.note(line, Fate::taken, "the workers share their counts");
   } else if (!draft.note_typo(line, name, "server least_conn random hash ip_hash")) {
-    draft.note(line, Fate::ignored,
-               name.starts_with("keepalive") ? "an idle connection stays open" : "not modelled");
+    draft.note(line, Fate::ignored, "not modelled",
+               name.starts_with("keepalive") ? Matters::never : Matters::always);
   }
 }
 
@@ -308,8 +324,10 @@ void read_pass(const Pass& pass, bool has_zone, Draft& draft) {
     draft.pin_connections();
     draft.set("retry_on", "[\"connect\"]");
     draft.set("per_try_timeout", "\"600s\"");
-  } else {
-    draft.result.assumed.push_back("requests may be repeated, as a GET may and a POST may not");
+  } else if (const auto found = pass.settings.find(module + "next_upstream");
+             found == pass.settings.end() ||
+             std::ranges::count(found->second->words, "non_idempotent") == 0) {
+    draft.spare_posts();
   }
   // Backwards, so that "next_upstream off" comes after next_upstream_tries.
   for (auto each = pass.settings.rbegin(); each != pass.settings.rend(); ++each) {
@@ -327,7 +345,10 @@ void read_pass(const Pass& pass, bool has_zone, Draft& draft) {
     } else if (name == "worker_processes") {
       if (!has_zone && line->word(1) != "1")
         draft.note(*line, Fate::approximated, "one worker; without a zone each counts for itself");
-    } else if (is_among(name, "next_upstream_timeout limit_req limit_conn health_check")) {
+    } else if (name == "next_upstream_timeout") {
+      const Duration time = draft.duration(*line, line->word(1), second);
+      draft.take(*line, "retry_timeout", time.ns == 0 ? "null" : json_of(time));
+    } else if (is_among(name, "limit_req limit_conn health_check")) {
       draft.note(*line, Fate::ignored, "not modelled");
     }
   }
@@ -354,8 +375,13 @@ void read_nginx(std::string_view text, std::uint32_t source, Draft& draft) {
 
   const Upstream* upstream = targets[draft.result.backend];
   bool has_zone = false;
+  const auto leads_there = [&](const Pass& pass) { return pass.target == draft.result.backend; };
+  const bool reuses = std::ranges::none_of(survey.passes, leads_there) ||
+                      std::ranges::any_of(survey.passes, [&](const Pass& pass) {
+                        return leads_there(pass) && reuses_connections(pass);
+                      });
   for (const Block* line : upstream != nullptr ? upstream->lines : std::vector<const Block*>{}) {
-    read_upstream_line(*line, draft);
+    read_upstream_line(*line, reuses, draft);
     has_zone = has_zone || line->words[0] == "zone";
   }
   draft.result.logged_servers = logged_addresses(draft.servers);
@@ -364,7 +390,7 @@ void read_nginx(std::string_view text, std::uint32_t source, Draft& draft) {
            (upstream != nullptr && pass.is_stream != upstream->is_stream);
   });
   if (survey.passes.empty()) {
-    if (upstream->is_stream) draft.pin_connections();
+    upstream->is_stream ? draft.pin_connections() : draft.spare_posts();
     return draft.result.assumed.push_back("default timeouts: no proxy_pass names the upstream");
   }
   const auto root = std::ranges::find(survey.passes, true, &Pass::is_root);

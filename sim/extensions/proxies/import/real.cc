@@ -59,8 +59,7 @@ std::string files_json(std::string_view text, std::string& main) {
   constexpr std::string_view heading = "# configuration file /";
   std::map<std::string, Words> files;
   for (std::string path = main; !text.empty();) {
-    const std::string_view line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(line.size() + 1, text.size()));
+    const std::string_view line = take_line(text);
     if (!line.starts_with(heading) || !line.ends_with(':')) {
       files[path].push_back(json_of((listens_on_ipv6(line) ? "# " : "") + std::string(line)));
       continue;
@@ -110,9 +109,14 @@ std::string real_proxy(std::string_view text, Draft& draft) {
   command += (product == "nginx" ? "nginx -p . -c " : "haproxy -dr -f ") + shell_quoted(main);
   const std::string key = draft.answers.log.empty() ? "" : draft.logged_key;
   const std::string path = is_among(key, "path uri") ? "" : entrance.path;
+  const Ratio posts = draft.answers.posts.value_or(Ratio{});
+  if (!posts.is_zero() && posts < Ratio{1, 1})
+    throw UsageError{"--real sends one method: give --posts 0% or 100%"};
   Words client{
       R"("like": "http", "port": )" + entrance.address.substr(entrance.address.rfind(':') + 1),
-      R"("operations": {"work": {"send": )" + json_of("GET " + path + "{key}") + "}}"};
+      R"("operations": {"work": {"send": )" +
+          json_of((posts.is_zero() ? "GET " : "POST ") + path + "{key}") + "}}"};
+  if (!draft.has("connections")) client.emplace_back(R"("max_age": "0s")");
   if (key == "client") client.emplace_back(R"("source": "{key}")");
   if (!entrance.host.empty())
     client.push_back(R"("headers": [)" + json_of("host: " + entrance.host) + "]");

@@ -8,12 +8,13 @@ SLOW = 0.9  # Seconds after which an answer counts as slow.
 FIRST = 1.0  # When a sequence of picks begins.
 
 
-def poisson(rate, until, service=0.05):
+def poisson(rate, until, service=0.05, key="user"):
     """Requests at random times, each (time, service time, key)."""
     def draw(seed):
         chance, at, requests = random.Random(seed), 3.0, []
         while (at := at + chance.expovariate(rate)) < until:
-            requests.append((at, chance.expovariate(1 / service), f"user{chance.randrange(1000)}"))
+            requests.append((at, chance.expovariate(1 / service),
+                             f"{key}{chance.randrange(1000)}"))
         return requests
     return draw
 
@@ -58,6 +59,10 @@ class Case:
     clients: int = 0  # Clients that keep a connection each; with 0, each request opens its own.
     max_age: float = 0.0
     checks_wait: bool = False  # For a worker, as requests do.
+    # Only inside Ballast, which also has the fault "unavailable": 503 for checks too.
+    posts: bool = False
+    idle: float = 0.0  # After this time a back end closes an idle connection.
+    latency: float = 100e-6
 
     def requests(self, trial):
         return [(round(at, 6), max(round(service, 6), 1e-6), key)

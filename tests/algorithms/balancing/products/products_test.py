@@ -35,7 +35,7 @@ def seconds(value):
 def call(ballast, folder, *words):
     done = subprocess.run([ballast, *words], cwd=folder, text=True, capture_output=True,
                           check=False)
-    if done.returncode:
+    if done.returncode not in (0, 2):  # too few requests may succeed for a verdict
         raise RuntimeError(done.stdout + done.stderr)
 
 
@@ -43,7 +43,8 @@ def imported_options(ballast, case, trial, folder):
     """The balancer's options, from the very file that the real proxy reads."""
     (folder / "proxy.conf").write_text(real.configuration(case, trial))
     (folder / "imported.json").unlink(missing_ok=True)
-    call(ballast, folder, "import", "proxy.conf", "--log", "requests.csv", "--out", "imported.json")
+    call(ballast, folder, "import", "proxy.conf", "--log", "requests.csv", "--out", "imported.json",
+         *["--posts=100%"] * case.posts)
     imported = json.loads(re.sub("//.*", "", (folder / "imported.json").read_text()))
     options = imported["nodes"]["balancer"]["config"]
     if "probe_interval" in options:
@@ -57,6 +58,8 @@ def real_proxy(case, trial):
     """The group that runs the product itself inside Ballast."""
     command = {"haproxy": "haproxy -db -f conf", "nginx": "nginx -e stderr -p . -c conf"}
     client = {"like": "http", "port": PORT, "headers": ["key: {key}"]}
+    path = "{key}" if case.requests(trial)[0][2].startswith("/") else "/{key}"
+    client["operations"] = {"work": {"send": ("POST " if case.posts else "GET ") + path}}
     if case.max_age or not case.clients:
         client["max_age"] = seconds(case.max_age)
     if case.requests(trial)[0][2].startswith("127."):
@@ -73,15 +76,18 @@ def scenario(case, trial, proxy):
     for n in case.servers():
         config = {"service": {"recorded": "requests.csv"}, "concurrency": case.workers,
                   "queue_probes": case.checks_wait}
-        if case.fault == "503" and n in case.victims:
-            config["gray_failures"] = [{"kind": "black_hole", "from": seconds(begin), **period}]
+        if case.idle:
+            config["keepalive_timeout"] = seconds(case.idle)
+        if case.fault in ("503", "unavailable") and n in case.victims:
+            kind = case.fault.replace("503", "black_hole")
+            config["gray_failures"] = [{"kind": kind, "from": seconds(begin), **period}]
         nodes[f"s{n}"] = {"algorithm": "endpoint", "config": config}
     victims = {"nodes": [n + 1 for n in case.victims]}
     fault = {"kill": {"crash": {**victims, "refuse": True}}, "freeze": {"pause": victims},
              "lose": {"crash": victims}}
     if case.fault.endswith("%"):
         fault[case.fault] = {"loss": {"rate": case.fault, "to": victims["nodes"]}}
-    return {"name": "products", "seed": 1 + trial, "network": {"latency": "100us"},
+    return {"name": "products", "seed": 1 + trial, "network": {"latency": seconds(case.latency)},
             "duration": seconds(case.requests(trial)[-1][0] + 20), "nodes": nodes,
             "faults": [{"at": seconds(begin), **fault[case.fault], **period}]
             if case.fault in fault else [],

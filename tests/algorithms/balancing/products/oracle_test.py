@@ -1,0 +1,146 @@
+#!/usr/bin/env python3
+"""Holds the model to the real HAProxy and nginx, which run inside Ballast: first with a case for
+each rule, and then with random configurations under random faults."""
+# Test: long
+import argparse
+import concurrent.futures
+import pathlib
+import random
+import sys
+import tempfile
+
+sys.dont_write_bytecode = True
+from products_test import SKIPPED, figures, misses, real, row, simulate  # noqa: E402
+from cases import Case, poisson  # noqa: E402
+
+CHECK = "default-server check inter 1s"
+HTTP_CHECK = f"option httpchk GET /health; {CHECK}"
+HASH = "balance hdr(key)"
+REUSE = 'keepalive 8; proxy_http_version 1.1; proxy_set_header Connection ""'
+
+
+def case_of(name, directives, fault="", rate=20, service=0.05, **rest):
+    return Case(name, name.partition(":")[0], directives, poisson(rate, 20, service, "/page"),
+                ("failed", "slow"), **{"fault": fault, "lasts": 8, "trials": 3, "step": 0.37,
+                                       "begins": 4.13, **rest})
+
+
+RULES = [
+    case_of("haproxy: a plain check keeps a frozen server", f"{CHECK}; timeout server 1s",
+            "freeze"),
+    case_of("haproxy: a plain check keeps a 503", CHECK, "unavailable"),
+    case_of("haproxy: httpchk sees a 503", HTTP_CHECK, "unavailable"),
+    case_of("haproxy: the first check decides", f"{CHECK} fall 9; retries 0", "kill", begins=0,
+            step=0),
+    case_of("haproxy: retries outlast a restart", f"{CHECK} fall 2", "kill", lasts=3),
+    case_of("haproxy: shutdown-sessions ends the retries",
+            f"{CHECK} fall 2 on-marked-down shutdown-sessions", "kill", lasts=3),
+    case_of("haproxy: observe layer7", f"{CHECK} observe layer7 error-limit 2 on-error mark-down",
+            "503"),
+    case_of("haproxy: observe layer4", f"{CHECK} fall 6 observe layer4 error-limit 1; retries 0",
+            "kill"),
+    case_of("haproxy: maxqueue, hash", f"{HASH}; default-server maxconn 1 maxqueue 2", service=0.2),
+    case_of("haproxy: maxqueue, leastconn",
+            "balance leastconn; default-server maxconn 1 maxqueue 5; timeout queue 1s", "freeze",
+            service=0.12),
+    case_of("haproxy: disable-l7-retry",
+            "retry-on 503; option redispatch; http-request disable-l7-retry if METH_POST", "503",
+            posts=True),
+    case_of("nginx: proxy_next_upstream_timeout",
+            "default-server max_fails=0; proxy_read_timeout 1s; proxy_next_upstream_timeout 500ms",
+            "freeze"),
+    case_of("nginx: a POST is sent once", "proxy_read_timeout 2s", "freeze", posts=True),
+    case_of("nginx: a 503 that is passed on is no failure", "proxy_next_upstream http_503", "503",
+            posts=True),
+    case_of("nginx: non_idempotent",
+            "proxy_read_timeout 2s; proxy_next_upstream timeout non_idempotent", "freeze",
+            posts=True),
+    *(case_of(f"nginx: the server closes idle connections, {name}",
+              f"{REUSE}; default-server max_fails=0; {more}", idle=0.1, latency=0.01, **rest)
+      for name, more, rest in [("POST", "", {"posts": True}), ("GET", "", {"weights": (1,)}),
+                               ("but later", "keepalive_timeout 50ms", {"posts": True})]),
+]
+
+
+def haproxy_directives(one, maybe):
+    check = " ".join([
+        "default-server check inter", one("500ms", "1s", "2s"), maybe("fall 1", "fall 2", "fall 5"),
+        maybe("rise 1", "rise 3"), maybe("fastinter 200ms"), maybe("downinter 3s"),
+        maybe("on-marked-down shutdown-sessions"), maybe("slowstart 4s"),
+        maybe(f"observe layer{one(4, 7)} error-limit {one(1, 3, 10)} on-error "
+              + one("fastinter", "fail-check", "sudden-death", "mark-down"))])
+    return [one("balance roundrobin", "balance leastconn", "balance static-rr", "balance first",
+                "balance random", "balance uri", "balance uri; hash-type consistent"),
+            one("", check, check, *[f"option httpchk GET /health; {check}"] * 2),
+            maybe(f"default-server maxconn {one(1, 2, 5)} {maybe('maxqueue 1', 'maxqueue 4')}"),
+            f"timeout connect {one('300ms', '1500ms', '4s')}",
+            f"timeout server {one('700ms', '2s', '10s')}", maybe("timeout queue 1s"),
+            maybe("retries 0", "retries 1", "retries 5"), one("", "option redispatch"),
+            maybe("option allbackups"),
+            maybe("retry-on all-retryable-errors", "retry-on conn-failure response-timeout",
+                  "retry-on empty-response 503")]
+
+
+def nginx_directives(one, maybe):
+    return [one("", "", "least_conn", "random", "random two", "hash $uri", "hash $uri consistent"),
+            " ".join(["default-server", one("max_fails=0", "max_fails=1", "max_fails=3"),
+                      maybe("fail_timeout=2s", "fail_timeout=5s"),
+                      maybe("max_conns=2", "max_conns=5")]),
+            f"proxy_connect_timeout {one('300ms', '1500ms', '60s')}",
+            f"proxy_read_timeout {one('700ms', '2s', '60s')}",
+            maybe(*(f"proxy_next_upstream {each}" for each in
+                    ["off", "error", "error timeout http_503", "error timeout non_idempotent"])),
+            maybe("proxy_next_upstream_tries 2"), maybe("proxy_next_upstream_timeout 1s"),
+            maybe(REUSE)]
+
+
+def random_case(seed):
+    chance = random.Random(seed)
+
+    def one(*choices):
+        return choices[int(chance.random() * len(choices))]
+
+    def maybe(*choices):
+        return one("", "", one(*choices))
+
+    product = one("haproxy", "haproxy", "nginx")
+    lines = (haproxy_directives if product == "haproxy" else nginx_directives)(one, maybe)
+    takes_backups = not lines[0].startswith(("hash", "random"))
+    weights = one((1, 1), (1, 1, 1), (1, 1, 1, 1), (3, 2, 1), (10, 10, 20, 5))
+    return case_of(f"{product}: seed {seed}", "; ".join(filter(None, lines)),
+                   one("kill", "freeze", "lose", "503", "unavailable"),
+                   service=one(0.02, 0.05, 0.1), weights=weights, lasts=one(1.45, 3.2, 8.1),
+                   backups=one(0, 0, 1, len(weights) // 2) * takes_backups,
+                   victims=one((1,), (1,), (2,), (1, 2)), posts=one(False, False, True))
+
+
+def measure(ballast, case, inside):
+    with tempfile.TemporaryDirectory() as folder:
+        return figures(case, [simulate(ballast, case, trial, pathlib.Path(folder), inside)
+                              for trial in range(case.trials)])
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("ballast", type=lambda path: pathlib.Path(path).resolve())
+    parser.add_argument("--random", type=int, nargs=2, metavar=("FIRST", "LAST"),
+                        help="the random cases of these seeds, in place of the rules")
+    given = parser.parse_args()
+    if not all((real.TOOLS / name).exists() for name in ("haproxy", "nginx")):
+        print("skipped: HAProxy or nginx is missing; scripts/setup --servers unpacks them")
+        return SKIPPED
+    cases = [*map(random_case, range(given.random[0], given.random[1] + 1))
+             ] if given.random else RULES
+    wrong = 0
+    with concurrent.futures.ThreadPoolExecutor(2) as pool:
+        for case, sides in zip(cases, pool.map(lambda case: [
+                measure(given.ballast, case, inside) for inside in (True, False)], cases)):
+            wrong += bool(misses(case, *sides))
+            if misses(case, *sides) or not given.random:
+                print(row(case, *sides), f"{case.fault}: {case.directives}" * bool(given.random))
+    print(f"{len(cases) - wrong} of {len(cases)} cases agree")
+    return 1 if wrong else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,96 @@
+"""The products' own rules, from their files to the answer. oracle_test.py has the real proxies."""
+import json
+import re
+
+import simulator
+
+SERVERS = "".join(f" server s{n} 10.0.0.{n}:80\n" for n in (1, 2, 3, 4))
+BACKEND = "backend b\n mode http\n timeout connect 1s\n timeout server 1s\n{}\n" + SERVERS
+UPSTREAM = ("upstream u {{ server 10.0.0.1 max_fails=0; server 10.0.0.2 max_fails=0; {} }}\n"
+            "server {{ location / {{ proxy_pass http://u; proxy_read_timeout 1s; {} }} }}")
+CHECK = "default-server check inter 1s"
+
+
+class Rules(simulator.Case):
+    def imported(self, text, options=""):
+        (self.folder / "p").write_text(text)
+        (self.folder / "i.json").unlink(missing_ok=True)
+        self.said = self.ballast(f"import p --out i.json --rate 20/s {options}", 0)
+        return json.loads(re.sub(r"// .*", "", (self.folder / "i.json").read_text()))
+
+    def config(self, text):
+        return self.imported(text)["nodes"]["balancer"]["config"]
+
+    def fails(self, scenario, least, most):
+        said = self.play(scenario, 0, options="--trace none")
+        self.assertTrue(least <= float(re.search(r"([\d.]+) % failed", said)[1]) <= most, said)
+
+    def test_only_a_check_that_asks_finds_a_frozen_or_failing_server(self):
+        for fault in "--fault freeze", "--fault error":  # a quarter of a third is 8.3 %
+            self.fails(self.imported(BACKEND.format(CHECK), fault), 7, 9.5)
+            self.fails(self.imported(BACKEND.format(CHECK + "\noption httpchk"), fault), 0.5, 3)
+
+    def test_retries_outlast_a_restart_even_of_all_servers(self):
+        scenario = self.imported(BACKEND.format(CHECK + " fall 1"), "--fault kill")
+        scenario["faults"][0] |= {"for": "2.5s", "crash": {"nodes": "server", "refuse": True}}
+        scenario["workload"] = {"script": [{"at": "10.001s", "work": {}}], "retry_after": None}
+        self.fails(scenario, 0, 0)
+
+    def test_directives_become_options(self):
+        config = self.config(BACKEND.format(
+            f"balance random\n{CHECK} maxqueue 3 observe layer4 error-limit 2 on-error mark-down"))
+        self.assertEqual(config, config | {
+            "observe": {"layer": "layer4", "error_limit": 2, "on_error": "mark_down"},
+            "max_queue": 3, "policy": {"random_draws": {"draws": 2, "by_rate": False}}})
+        config = self.config(UPSTREAM.format("keepalive 4;", "proxy_next_upstream_timeout 2s;"))
+        self.assertEqual((config["retry_timeout"], config.get("keepalive")), ("2s", None))
+
+    def test_nginx_repeats_no_post(self):
+        for posts, least, most in (0, 0, 0), (50, 6, 12), (100, 14, 18):
+            self.fails(self.imported(UPSTREAM.format("", ""), f"--fault freeze --posts {posts}%"),
+                       least, most)
+
+    def test_envoy_rejects_what_exceeds_its_connections_and_its_queue(self):
+        cluster = {"name": "c", "hosts": [{"socket_address": {"address": "10.0.0.1"}}],
+                   "circuit_breakers": {"thresholds": [{"max_connections": 2,
+                                                        "max_pending_requests": 3}]}}
+        scenario = self.imported(json.dumps(cluster))
+        self.assertIn("no real Envoy has been run", self.said)
+        scenario["workload"] = {"clients": 10, "script": [
+            {"at": "1s", "client": n + 1, "work": {}} for n in range(10)]}
+        self.fails(scenario, 50, 50)
+        self.assertNotIn("total_connections",
+                         self.config(json.dumps(cluster | {"http2_protocol_options": {}})))
+
+    @simulator.needs("replication", "locks", "raft")
+    def test_patronis_primary_gets_all_and_a_failover_costs_the_lock_and_rise(self):
+        for rise, least, most in (1, 29, 36), (4, 38, 45):
+            scenario = self.imported(BACKEND.format(
+                f"option httpchk\ndefault-server check port 8008 inter 3s rise {rise}"),
+                "--fault kill")
+            for bound in f">{least}s", f"<{most}s":
+                self.play(scenario, 0, expect={"longest_outage": bound})
+        self.play(scenario, 0, faults=[], expect={"failed": "0%"})
+        trace = (self.folder / "out/trace.jsonl").read_text()
+        self.assertEqual(set(re.findall(r'"routed".*?"endpoint":(\d+)', trace)), {"2"})
+
+    @simulator.needs("raft", "detection")
+    def test_a_probe_asks_any_store_for_its_role(self):
+        nodes = {"b": {"algorithm": "balancer", "members": ["s"], "config": {
+            "probe_type": "primary"}}, "s": {"count": 3, "algorithm": "raft"}}
+        for detector in None, "swim":
+            self.play({"nodes": nodes, "workload": {"start": "2s"}}, 0, failure_detector=detector)
+            self.assertNotIn('"redirected":true', (self.folder / "out/trace.jsonl").read_text())
+        nodes["s"]["algorithm"] = "endpoint"
+        self.play({"nodes": nodes}, 65, "asks for a role")
+
+    def test_warnings_come_first_and_the_run_repeats_them(self):
+        text = BACKEND.format("timeout client 5s\nmaxconn 9000\ncookie S\noption redispatch 2")
+        said = self.play(self.imported(text), 0, "note: ignored: cookie S")
+        self.assertNotIn("timeout client", said)
+        self.assertRegex(self.said, "haproxy ignored line 7.* harmless .*client.*9000.*redispatch")
+        self.play(self.imported(text, "--fault kill"), 0, "approximated: option redispatch 2")
+
+
+if __name__ == "__main__":
+    simulator.main()
