@@ -85,6 +85,7 @@ ALLOWED = {
     ("mutable static", "sim/run/run_check.cc"): "the register of run checks, likewise",
     ("mutable static", "sim/extensions/programs/dialect.cc"): "the register of dialects, likewise",
     ("mutable static", "sim/scenario/recording_file.cc"): "the parser of access logs, likewise",
+    ("mutable static", "sim/extensions/histories/reading/workload.cc"): "a judge, likewise",
     ("mutable static", "sim/command/load.cc"): "the foreign format, likewise",
     ("mutable static", "sim/cli/commands.cc"): "the register of commands, likewise",
     ("mutable static", "sim/cli/catalogue_entries.cc"): "the register of kinds, likewise",

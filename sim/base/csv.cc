@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "sim/base/text.h"
+
 namespace ballast {
 namespace {
 
@@ -15,6 +17,15 @@ std::string_view trimmed_cell(std::string_view text) {
 }
 
 }  // namespace
+
+std::optional<std::size_t> CsvRow::find(std::initializer_list<std::string_view> names) const {
+  for (const std::string_view name : names) {
+    for (std::size_t i = 0; i < cells.size(); ++i) {
+      if (lower(cells[i]) == name) return i;
+    }
+  }
+  return {};
+}
 
 bool CsvRow::has_cells(std::size_t count, Problems& problems) const {
   if (cells.size() == count) return true;

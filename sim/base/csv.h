@@ -18,6 +18,8 @@ struct CsvRow {
   std::uint32_t line = 0;
   std::vector<std::string_view> cells;
 
+  // In a header: the place of the first of these names that a cell has, in any case.
+  std::optional<std::size_t> find(std::initializer_list<std::string_view> names) const;
   // Reports a row that has another number of cells, and returns false.
   bool has_cells(std::size_t count, Problems& problems) const;
   // The cell as the member `key` of an object, with its place: a number if it has only digits,

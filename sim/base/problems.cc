@@ -196,6 +196,17 @@ std::string_view closest(std::string_view word, std::span<const std::string_view
     best = candidate;
     allowed = distance;
   }
+  if (!best.empty() || plain.size() < 4) return best;
+  // The shortest name of which the word is a part, as weighted_round_robin is of a longer one.
+  const auto as_words = [](std::string_view name) {
+    std::string words = "_" + lower(name) + "_";
+    std::ranges::replace(words, '-', '_');
+    return words;
+  };
+  for (const std::string_view candidate : candidates) {
+    if (as_words(candidate).find(as_words(word)) == std::string::npos) continue;
+    if (best.empty() || candidate.size() < best.size()) best = candidate;
+  }
   return best;
 }
 

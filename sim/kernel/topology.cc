@@ -136,13 +136,13 @@ void lay_out(const TopologySpec& spec, std::uint32_t nodes, std::uint64_t seed, 
 // router.
 void lay_out(const RouterGraph& graph, const std::vector<std::string>& places, Network& network,
              std::optional<Duration> convergence) {
-  const auto plain = [&](const Distribution& latency) {
-    return network.add_profile({latency, {}, {}, /*fifo=*/true});
+  const auto plain = [&](const Distribution& latency, Ratio loss = {}) {
+    return network.add_profile({latency, loss, {}, /*fifo=*/true});
   };
   for (const RouterLink& link : graph.links) {
     const NodeId a = network.router(link.between.front());
     const NodeId b = network.router(link.between.back());
-    const std::uint16_t profile = plain(link.latency);
+    const std::uint16_t profile = plain(link.latency, link.loss);
     network.use_profile(a, b, profile);
     network.use_profile(b, a, profile);
     network.add_edge(a, b);

@@ -85,10 +85,12 @@ struct EdgeList {
 struct RouterLink {
   std::vector<std::string> between;
   Distribution latency;
+  Ratio loss = {};
   static constexpr std::string_view name = "router_link";
-  static constexpr auto fields =
-      Fields{field("between", &RouterLink::between, "The names of two routers.").needed(),
-             field("latency", &RouterLink::latency, "The one-way delay.").needed()};
+  static constexpr auto fields = Fields{
+      field("between", &RouterLink::between, "The names of two routers.").needed(),
+      field("latency", &RouterLink::latency, "The one-way delay.").needed(),
+      field("loss", &RouterLink::loss, "The share of messages that the link loses.").at_most(1)};
 };
 
 struct RouterGraph {

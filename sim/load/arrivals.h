@@ -122,14 +122,15 @@ constexpr auto enumerators(LoggedKey) {
 
 struct Replay {
   SharedList<ReplayedRequest> requests;
-  // These three act when a file is read; see embed_recordings().
+  // These four act when a file is read; see embed_recordings().
   LoggedKey key = LoggedKey::path;
   std::optional<std::uint32_t> workers = {};
   std::vector<std::string> servers = {};
+  std::vector<std::string> formats = {};
   static constexpr std::string_view name = "replay";
   static constexpr std::string_view doc =
       "Recorded requests, assigned to the clients round-robin. May be the name of an access log of "
-      "HAProxy or nginx, or of a CSV file with "
+      "HAProxy, nginx or Envoy, or of a CSV file with "
       "a header and these columns: at or at_ns; optionally service or "
       "service_ns, key and server.";
   static constexpr auto fields = Fields{
@@ -145,7 +146,10 @@ struct Replay {
           .at_least(1),
       field("servers", &Replay::servers,
             "Only the lines of an access log that name one of these count: backends of HAProxy, or "
-            "addresses as nginx logs them. By default all lines count.")};
+            "addresses as nginx logs them. By default all lines count."),
+      field("formats", &Replay::formats,
+            "The formats of an access log, as in nginx's log_format, HAProxy's log-format or "
+            "Envoy's format strings. JSON and the standard formats need none.")};
   std::string problem() const;
   // The service times that are given, ascending.
   SharedList<Duration> service_times() const;

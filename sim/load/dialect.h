@@ -3,11 +3,13 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
 #include "sim/kernel/observer.h"
 #include "sim/load/client.h"
+#include "sim/protocol/checking/meter.h"
 
 namespace ballast {
 
@@ -25,6 +27,10 @@ class ClientDialect {
   virtual std::string_view name() const = 0;
   // Whether each client keeps to one server, whatever the workload says.
   virtual bool pins_clients() const = 0;
+  // The delay of a client's messages, if network.latency applies only between servers.
+  virtual std::optional<Duration> client_latency() const { return {}; }
+  // The further metrics of a run.
+  virtual std::span<const MetricInfo> metrics() const { return {}; }
 
   // Nothing if the message that is sent or received is no client's request or reply.
   virtual std::optional<ClientMessage> translate(const Occurrence& message,

@@ -5,6 +5,7 @@
 
 #include "sim/base/assert.h"
 #include "sim/load/client.h"
+#include "sim/load/dialect.h"
 #include "sim/protocol/host/sidecar.h"
 #include "sim/run/run.h"
 #include "sim/scenario/programs.h"
@@ -172,6 +173,21 @@ void apply_links(const NetworkSpec& spec, const std::vector<Group>& groups, Netw
   }
 }
 
+void bring_clients_close(const Scenario& s, std::uint32_t nodes, LinkProfile profile,
+                         Network& network) {
+  const std::optional<Duration> latency =
+      s.dialect() ? s.dialect()->client_latency() : std::nullopt;
+  if (!latency) return;
+  profile.latency = Distribution::constant(*latency);
+  const std::uint16_t close = network.add_profile(std::move(profile));
+  for (NodeId server{1}; server.value <= s.server_count(); ++server.value) {
+    for (NodeId client{s.server_count() + 1}; client.value <= nodes; ++client.value) {
+      network.use_profile(server, client, close);
+      network.use_profile(client, server, close);
+    }
+  }
+}
+
 Network network_of(const Scenario& s, const std::vector<Group>& groups, std::uint32_t nodes) {
   const NetworkSpec& spec = s.network;
   const LinkProfile usual{spec.latency, spec.loss, spec.duplicate, spec.fifo};
@@ -185,6 +201,7 @@ Network network_of(const Scenario& s, const std::vector<Group>& groups, std::uin
     return network;
   }
   Network network(s.seed, nodes, usual);
+  bring_clients_close(s, nodes, usual, network);
   apply_zones(spec, groups, network);
   lay_out(spec.topology, s.server_count(), s.seed, network, spec.convergence);
   apply_links(spec, groups, network);

@@ -28,7 +28,10 @@ NetworkSpec at_its_slowest(NetworkSpec network) {
     }
   }
   if (auto* graph = std::get_if<RouterGraph>(&network.topology)) {
-    for (RouterLink& each : graph->links) slow(each.latency);
+    for (RouterLink& each : graph->links) {
+      slow(each.latency);
+      each.loss = {};
+    }
   }
   network.loss = {};
   network.messages.clear();

@@ -1,14 +1,17 @@
 // A request in a recording, and the parser of access logs, which an extension supplies.
 #pragma once
 
+#include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "sim/base/time.h"
 
 namespace ballast {
 
-// A request as a file gives it. The texts refer to its line.
+// A request as a file gives it. The texts last until the next line is read.
 struct LoggedRequest {
   Duration stamp;
   bool has_fraction = true;          // false if the stamp is only a whole second
@@ -16,15 +19,31 @@ struct LoggedRequest {
   Duration forwarded;                // to the server that answered, counted from the stamp
   std::optional<Duration> response;  // of that server, with its waiting
   bool is_whole_request = false;     // `response` is the proxy's time, for want of the server's
+  bool is_own_answer = false;        // the proxy asked no server
+  bool is_error = false;             // the status is 5xx
+  bool has_unit = true;              // false if the unit of `response` is a guess
+  std::string_view backend;
   std::string_view server;
+  std::string_view method;
   std::string_view client;
   std::string_view uri;
 };
 
-// Returns nothing if the line is no request. At most one parser is registered, at namespace scope.
-using LogParser = std::optional<LoggedRequest> (*)(std::string_view line);
+// Whether the text is HOST:PORT or a unix socket, as nginx and Envoy name a server.
+bool is_server_address(std::string_view text);
+
+// Without the extension, no line is a request.
+class LogParser {
+ public:
+  virtual ~LogParser() = default;
+  // Returns nothing if the line is no request.
+  virtual std::optional<LoggedRequest> read(std::string_view /*line*/) { return {}; }
+};
+
+// See Replay::formats. At most one factory is registered, at namespace scope.
+using LogParserFactory = std::unique_ptr<LogParser> (*)(const std::vector<std::string>& formats);
 struct RegisterLogParser {
-  explicit RegisterLogParser(LogParser parser);
+  explicit RegisterLogParser(LogParserFactory factory);
 };
 
 }  // namespace ballast

@@ -93,6 +93,7 @@ class Embedder {
     ObjectReader object(*body, reader);
     object.may_have("key", options.key);
     object.may_have("servers", options.servers);
+    object.may_have("formats", options.formats);
     object.may_have("workers", options.workers, {1, Limits{}.max});
     RecordedFile file = requests(*name, options, "at");
     replayed_name_ = name->text;
@@ -148,7 +149,7 @@ class Embedder {
     const std::optional<std::string> text = preset ? std::string(*preset) : text_of(*name);
     const std::string file = preset ? name->text : path_of(name->text);
     const std::optional<RoundTrips> matrix =
-        text ? read_round_trips(*text, file, problems_) : std::nullopt;
+        text ? read_round_trips(*text, file, problems_, notes_) : std::nullopt;
     const Value named = *name;
     name->text.clear();
     if (!matrix) return;

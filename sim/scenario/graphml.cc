@@ -21,10 +21,12 @@ std::optional<std::vector<RouterLink>> read_graphml(std::string_view, const std:
 #include <boost/property_tree/detail/xml_parser_error.hpp>
 #include <charconv>
 #include <map>
+#include <set>
 #include <sstream>
 #include <utility>
 
 #include "sim/base/escape.h"
+#include "sim/base/parse.h"
 #include "sim/base/text.h"
 #include "sim/scenario/round_trips.h"
 
@@ -234,37 +236,73 @@ std::vector<std::string> router_names(const std::vector<GraphElement>& nodes) {
   return names;
 }
 
+std::optional<Duration> time_of(const GraphElement& edge, std::initializer_list<std::string> names,
+                                Problems& problems) {
+  const std::string* text = edge.find(names);
+  if (text == nullptr) return {};
+  const std::optional<Duration> time = parse_delay(*text);
+  if (!time)
+    problems.add(edge.at, "the " + *std::rbegin(names) + " is " + in_quotes(*text) +
+                              "; expected milliseconds, as in 2.5, or a time with a unit");
+  return time;
+}
+
+Ratio loss_of(const GraphElement& edge, Problems& problems) {
+  const std::string* text = edge.find({"packetloss", "packet_loss", "loss"});
+  if (text == nullptr) return {};
+  std::optional<Ratio> loss = parse_ratio(*text).value;
+  // Floating-point numbers such as 1e-05 are read like milliseconds: in millionths.
+  if (const auto millionths = parse_delay(*text); millionths && !text->ends_with('s'))
+    loss = parse_ratio(fixed_point(millionths->ns, 6)).value;
+  if (loss && !(Ratio{1, 1} < *loss)) return *loss;
+  problems.add(edge.at, "the loss is " + in_quotes(*text) + "; expected a share, as in 0.01 or 1%");
+  return {};
+}
+
+// "asn and ip of nodes", or nothing if all are among the `used`.
+std::string unused_attributes(const std::vector<GraphElement>& all, std::string_view kind,
+                              std::initializer_list<std::string> used) {
+  std::set<std::string> names;
+  for (const GraphElement& each : all) {
+    for (const auto& [name, value] : each.attributes) names.insert(name);
+  }
+  for (const std::string& name : used) names.erase(name);
+  return names.empty() ? ""
+                       : visible(utf8(first_few({names.begin(), names.end()}, 12)))
+                             .append(" of ")
+                             .append(kind);
+}
+
 std::vector<RouterLink> links_in(const GraphContent& graph, std::size_t& guessed,
                                  Problems& problems) {
   std::vector<std::optional<Location>> locations;
   for (const GraphElement& node : graph.nodes) locations.push_back(location_of(node, problems));
-  std::map<std::pair<std::size_t, std::size_t>, Duration> fastest;
+  std::map<std::pair<std::size_t, std::size_t>, std::pair<Duration, RouterLink>> fastest;
   for (const GraphElement& edge : graph.edges) {
     if (std::max(edge.source, edge.target) >= graph.nodes.size()) {
       problems.add(edge.at, "the source or the target of this edge is the id of no node");
       continue;
     }
-    std::optional<Duration> delay;
-    if (const std::string* text = edge.find({"latency", "delay"})) {
-      delay = parse_delay(*text);
-      if (!delay) {
-        problems.add(edge.at, "the delay is " + in_quotes(*text) +
-                                  "; expected milliseconds, as in 2.5, or a time with a unit");
-      }
-    } else if (locations[edge.source] && locations[edge.target]) {
+    std::optional<Duration> delay = time_of(edge, {"latency", "delay"}, problems);
+    if (!delay && locations[edge.source] && locations[edge.target])
       delay = time_in_fibre(*locations[edge.source], *locations[edge.target]);
-    } else {
-      delay = Duration{1'000'000};
-      ++guessed;
-    }
-    if (!delay || edge.source == edge.target) continue;
-    Duration& known = fastest.emplace(std::minmax(edge.source, edge.target), *delay).first->second;
-    known = std::min(known, *delay);
+    guessed += !delay;
+    const Duration mean = delay.value_or(Duration{1'000'000});
+    const Duration jitter =
+        std::min(time_of(edge, {"jitter"}, problems).value_or(Duration{}), mean);
+    const RouterLink link{{},
+                          jitter.ns == 0 ? Distribution::constant(mean)
+                                         : Distribution::uniform(mean - jitter, mean + jitter),
+                          loss_of(edge, problems)};
+    if (edge.source == edge.target) continue;
+    auto& known =
+        fastest.try_emplace(std::minmax(edge.source, edge.target), mean, link).first->second;
+    if (mean < known.first) known = {mean, link};
   }
   const std::vector<std::string> names = router_names(graph.nodes);
   std::vector<RouterLink> links;
-  for (const auto& [ends, delay] : fastest)
-    links.push_back({{names[ends.first], names[ends.second]}, Distribution::constant(delay)});
+  for (const auto& [ends, best] : fastest)
+    links.emplace_back(best.second).between = {names[ends.first], names[ends.second]};
   return links;
 }
 
@@ -299,6 +337,12 @@ std::optional<std::vector<RouterLink>> read_graphml(std::string_view text, const
       problems.add({source, 0, 0}, "expected one <graph> in the file, without nested graphs");
     } else {
       links = links_in(graph, guessed, problems);
+      const std::string unused = joined(
+          {unused_attributes(graph.edges, "edges",
+                             {"latency", "delay", "jitter", "packetloss", "packet_loss", "loss"}),
+           unused_attributes(graph.nodes, "nodes", {"label", "name", "latitude", "longitude"})},
+          "; ");
+      if (!unused.empty()) notes.push_back(file + ": these attributes have no effect: " + unused);
     }
   } catch (const boost::property_tree::xml_parser::xml_parser_error& error) {
     problems.add({source, static_cast<std::uint32_t>(error.line()), 1},

@@ -4,6 +4,7 @@
 
 #include "sim/base/parse.h"
 #include "sim/base/text.h"
+#include "sim/load/dialect.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast {
@@ -25,6 +26,7 @@ std::vector<Metric> metrics_for(const Scenario& scenario) {
   add(request_metrics, true);
   add(service_metrics, false);
   add(meter_metrics(scenario.node_groups()), false);
+  if (const ClientDialect* dialect = scenario.dialect()) add(dialect->metrics(), false);
   add_metrics(all, scenario.asked_metrics);
   return all;
 }

@@ -41,6 +41,15 @@ const Peers& peers_for_notes(const Scenario& s, const NodeGroup& group, bool is_
   peers.never_asked.clear();
   peers.duration = s.duration;
   if (s.workload) peers.job_model = s.workload->jobs.name();
+  peers.gets_retried_updates =
+      peers.own().gets_workload && !s.workload->has_retries_off() &&
+      std::ranges::any_of(group.algorithm->operations, [&](Operation each) {
+        return each != Operation::read && asks_for(*s.workload, each);
+      });
+  peers.has_link_faults = std::ranges::any_of(s.faults, [](const Fault& each) {
+    return each.action.is<Partition>() || each.action.is<Isolate>() || each.action.is<Cut>();
+  });
+  peers.has_slow_disk = s.disk_of(group).flush.min() > s.network.latency.max();
   if (!peers.own().gets_workload || is_named) return peers;
   for (const Operation operation : group.algorithm->operations) {
     // A fault may send administer.

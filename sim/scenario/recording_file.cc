@@ -22,9 +22,11 @@ namespace {
 constexpr std::size_t max_notes = 20;
 // A later time, three years, counts from 1970.
 constexpr Duration latest_relative_time{100'000'000'000'000'000};
-LogParser& log_parser() {
-  static LogParser parser = [](std::string_view) { return std::optional<LoggedRequest>(); };
-  return parser;
+LogParserFactory& log_parser() {
+  static LogParserFactory factory = [](const std::vector<std::string>&) {
+    return std::make_unique<LogParser>();
+  };
+  return factory;
 }
 
 constexpr std::string_view log_format_advice =
@@ -111,13 +113,16 @@ class RequestReader {
     std::uint32_t server;
     bool has_fraction;
     bool is_whole_request;
+    bool is_post;
   };
 
   void add(const LoggedRequest& each, std::string_view key) {
     if (keys_.size() > Workload::max_keys) return;
     rows_.push_back({each.stamp.ns, each.arrival.ns, each.forwarded.ns,
                      each.response ? each.response->ns : -1, keys_.of(key),
-                     servers_.of(each.server), each.has_fraction, each.is_whole_request});
+                     servers_.of(std::string(each.backend).append(each.server)), each.has_fraction,
+                     each.is_whole_request,
+                     each.method == "POST" || each.method == "PATCH" || each.method == "LOCK"});
   }
 
   static constexpr std::array<std::string_view, 6> headings{"at",         "at_ns", "service",
@@ -137,7 +142,7 @@ class RequestReader {
       return std::any_of(columns.begin(), columns.end(),
                          [&](std::string_view c) { return !c.empty() && c.starts_with(name); });
     };
-    if (!has("") || log_parser()(file_.line())) return false;
+    if (!has("") || parser_->read(file_.line())) return false;
     if (const std::string name(needed); !has(name)) {
       file_.problems().add(file_.at(),
                            "no column is called \"" + name + "\" or \"" + name + "_ns\"");
@@ -190,13 +195,13 @@ class RequestReader {
     return options_.key == LoggedKey::uri ? each.uri : each.uri.substr(0, each.uri.find('?'));
   }
 
-  // HAProxy logs BACKEND/SERVER. A line without a server counts only if no line has one.
-  bool is_chosen(std::string_view server) {
+  // A line without a server counts only if no line has one.
+  bool is_chosen(const LoggedRequest& each) {
     const std::string_view name =
-        server.starts_with("unix:") ? server : server.substr(0, server.find('/'));
+        each.backend.empty() && is_server_address(each.server) ? each.server : each.backend;
     if (!name.empty() && logged_.size() == 0 && !options_.servers.empty()) rows_.clear();
     logged_.of(name);
-    has_backends_ = has_backends_ || name != server;
+    has_backends_ = has_backends_ || !each.backend.empty();
     return options_.servers.empty() || logged_.size() == 0 ||
            std::ranges::count(options_.servers, name) > 0;
   }
@@ -213,7 +218,7 @@ class RequestReader {
     } else if (rows_.size() < lines) {
       file_.note("left out " + with_commas(lines - rows_.size()) + " of the " + with_commas(lines) +
                      " requests in ",
-                 ", which went to other servers");
+                 ", which went to other servers or to none");
     } else if (names.empty() && !options_.servers.empty()) {
       file_.note("", " names no servers, so all its requests count");
     } else if (has_backends_ && names.size() > 1 && options_.servers.empty()) {
@@ -226,18 +231,25 @@ class RequestReader {
   void read_log(std::string_view needed) {
     std::size_t good = 0;
     std::size_t bad = 0;
+    std::size_t own = 0;
+    std::size_t shed = 0;
+    bool has_units = true;
     Position first_bad;
     if (file_.line().starts_with("\x1F\x8B"))
       return file_.problems().add(whole_, "the file is compressed; unpack it with gunzip");
     do {
-      if (const std::optional<LoggedRequest> each = log_parser()(file_.line())) {
+      if (const std::optional<LoggedRequest> each = parser_->read(file_.line())) {
         ++good;
-        if (is_chosen(each->server)) add(*each, key_of(*each));
+        own += each->is_own_answer;
+        shed += each->is_own_answer && each->is_error;
+        has_units &= each->has_unit || each->is_own_answer || !each->response;
+        if (!each->is_own_answer && is_chosen(*each)) add(*each, key_of(*each));
       } else if (bad++ == 0) {
         first_bad = file_.at();
       }
     } while (file_.next());
-    const std::string formats = "HAProxy's httplog or tcplog, or nginx's combined format";
+    const std::string formats =
+        "JSON, a standard format of HAProxy, nginx or Envoy, or one of the replay's formats";
     if (good == 0) {
       return file_.problems().add(first_bad, "the first line names no known column; expected " +
                                                  one_of(headings) + ", or a log in " + formats +
@@ -249,13 +261,28 @@ class RequestReader {
     if (bad > 0)
       file_.note("skipped " + share + " of ",
                  " as no requests; the first is line " + std::to_string(first_bad.line));
-    if (!account_for_servers(good)) return;
+    if (own == good)
+      return file_.problems().add(whole_, "the proxy has answered every request itself");
+    if (!account_for_servers(good - own)) return;
     // Where the log has the servers' times, a request without one was answered by the proxy.
     if (any_row([](const Row& row) { return row.service >= 0 && !row.is_whole_request; })) {
+      own += std::erase_if(rows_, [](const Row& row) {
+        return row.is_whole_request && row.service >= 0 && row.server == TextNumbers::none;
+      });
       for (Row& row : rows_) {
         if (row.is_whole_request) row.service = -1;
       }
     }
+    if (own > 0)
+      file_.note(
+          "left out " + counted(own, "request") + " in ",
+          " that the proxy answered itself" +
+              (shed == 0 ? ""
+                         : ", " + with_commas(shed) +
+                               " with a 5xx status; if it shed those, the true demand was higher"));
+    if (!has_units)
+      file_.note("the times of ",
+                 " have no unit, so whole numbers count as milliseconds and decimals as seconds");
     if (!any_row([](const Row& row) { return row.service >= 0; })) {
       const std::string advice(log_format_advice);
       if (needed == "service")
@@ -350,6 +377,7 @@ class RequestReader {
     all.reserve(rows_.size());
     for (const Row& row : std::exchange(rows_, {})) {
       ReplayedRequest& each = all.emplace_back();
+      out.posts += row.is_post;
       each.at = {row.stamp + row.arrival};
       if (row.service >= 0) each.service = Duration{row.service};
       if (row.key != TextNumbers::none)
@@ -371,6 +399,7 @@ class RequestReader {
 
   RecordingLines& file_;
   const Replay& options_;
+  std::unique_ptr<LogParser> parser_ = log_parser()(options_.formats);
   Position whole_;  // the file as a whole
   std::vector<Row> rows_;
   TextNumbers keys_;
@@ -388,7 +417,13 @@ void place_on_line(Value& v, Position line) {
 
 }  // namespace
 
-RegisterLogParser::RegisterLogParser(LogParser parser) { log_parser() = parser; }
+RegisterLogParser::RegisterLogParser(LogParserFactory factory) { log_parser() = factory; }
+
+bool is_server_address(std::string_view text) {
+  const std::size_t colon = text.find_last_not_of("0123456789");
+  return text.starts_with("unix:") ||
+         (colon != text.npos && text[colon] == ':' && colon + 1 < text.size());
+}
 
 RecordingLines::RecordingLines(const std::string& path, Problems& problems,
                                std::vector<std::string>& notes)

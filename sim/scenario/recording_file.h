@@ -45,9 +45,10 @@ class RecordingLines final : public RecordingFile {
 struct RecordedFile {
   SharedList<ReplayedRequest> requests;  // in time order
   std::vector<std::string> key_names;    // empty if the keys are numbers
+  std::uint64_t posts = 0;               // the requests whose method is not idempotent
 };
 
-// Reads from the current line on, with the `key`, `workers` and `servers` of `options`. A CSV file
+// Reads from the current line on, with all `options` but `requests`. A CSV file
 // must have the column `needed`: "at" or "service".
 RecordedFile read_requests(RecordingLines& file, const Replay& options, std::string_view needed);
 

@@ -2,10 +2,13 @@
 
 #include <algorithm>
 #include <charconv>
+#include <set>
+#include <span>
 
 #include "sim/base/csv.h"
 #include "sim/base/embedded.h"
 #include "sim/base/read.h"
+#include "sim/base/text.h"
 
 namespace ballast {
 namespace {
@@ -41,6 +44,49 @@ std::string with_unit(std::string_view text) {
   return (digits.empty() ? "0" : digits) + "ns";
 }
 
+// Nothing if the time was not measured, or is wrong.
+std::optional<Duration> round_trip_in(const CsvRow& row, std::size_t place, Problems& problems) {
+  const std::string cell = lower(row.cells[place]);
+  if (cell.empty() || cell == "-" || cell == "-1" || cell == "null" || cell == "nan") return {};
+  const std::optional<Duration> time = parse_delay(cell);
+  if (!time)
+    problems.add(row.cell(place, {}).at,
+                 "the round trip is " + in_quotes(row.cells[place]) +
+                     "; expected milliseconds, as in 62.5, or a time with a unit, as in 300us");
+  return time;
+}
+
+// Nothing if the header is that of a matrix.
+std::optional<RoundTrips> read_pings(const std::vector<CsvRow>& rows, Problems& problems,
+                                     std::string& column) {
+  const CsvRow& header = rows.front();
+  const auto from =
+      header.find({"from", "source", "src", "origin", "from_region", "source_region"});
+  const auto to = header.find(
+      {"to", "destination", "dst", "dest", "target", "to_region", "destination_region"});
+  if (!from || !to) return {};
+  const std::size_t time = header
+                               .find({"rtt", "rtt_ms", "round_trip", "median", "p50", "avg", "mean",
+                                      "latency", "latency_ms", "ping", "ms"})
+                               .value_or(header.cells.size() - 1);
+  column = header.cells[time];
+  std::map<std::pair<std::string, std::string>, std::vector<Duration>> pings;
+  for (const CsvRow& row : std::span(rows).subspan(1)) {
+    if (!row.has_cells(header.cells.size(), problems)) continue;
+    if (const std::optional<Duration> ping = round_trip_in(row, time, problems))
+      pings[{std::string(row.cells[*from]), std::string(row.cells[*to])}].push_back(*ping);
+  }
+  RoundTrips matrix;
+  std::set<std::string> places;
+  for (auto& [ends, all] : pings) {
+    std::ranges::stable_sort(all);
+    matrix.times[ends] = (all[(all.size() - 1) / 2] + all[all.size() / 2]) / 2;
+    places.insert({ends.first, ends.second});
+  }
+  matrix.places.assign(places.begin(), places.end());
+  return matrix;
+}
+
 }  // namespace
 
 std::optional<Duration> parse_delay(std::string_view text) {
@@ -63,7 +109,7 @@ std::optional<Duration> RoundTrips::one_way(const std::string& a, const std::str
 }
 
 std::optional<RoundTrips> read_round_trips(std::string_view text, const std::string& file,
-                                           Problems& problems) {
+                                           Problems& problems, std::vector<std::string>& notes) {
   const std::uint32_t source = problems.add_source(file, text);
   const std::vector<CsvRow> rows = csv_rows(text, source);
   if (rows.size() < 2 || rows.front().cells.size() < 2) {
@@ -72,6 +118,12 @@ std::optional<RoundTrips> read_round_trips(std::string_view text, const std::str
     return std::nullopt;
   }
   const std::size_t problems_before = problems.count();
+  if (std::string column; const auto pings = read_pings(rows, problems, column)) {
+    notes.push_back(file +
+                    ": the round trip of each pair is the median of its rows in the column " +
+                    in_quotes(column));
+    return problems.count() > problems_before ? std::nullopt : pings;
+  }
   RoundTrips matrix;
   const CsvRow& header = rows.front();
   for (std::size_t i = 1; i < header.cells.size(); ++i)
@@ -81,14 +133,8 @@ std::optional<RoundTrips> read_round_trips(std::string_view text, const std::str
     if (!row->has_cells(header.cells.size(), problems)) continue;
     add_name(*row, 0, senders, problems);
     for (std::size_t i = 1; i < header.cells.size(); ++i) {
-      if (row->cells[i].empty() || row->cells[i] == "-") continue;
-      if (const std::optional<Duration> time = parse_delay(row->cells[i])) {
+      if (const std::optional<Duration> time = round_trip_in(*row, i, problems))
         matrix.times[{senders.back(), matrix.places[i - 1]}] = *time;
-      } else {
-        problems.add(row->cell(i, {}).at,
-                     "the round trip is " + in_quotes(row->cells[i]) +
-                         "; expected milliseconds, as in 62.5, or a time with a unit, as in 300us");
-      }
     }
   }
   for (std::string& sender : senders) {

@@ -3,6 +3,9 @@
 //   from,east,west        The first cell is ignored. A time is a number of milliseconds, or has a
 //   east,0.3,62           unit. An empty cell or "-" stands for a time that was not measured.
 //   west,61.5,            Lines that begin with # are comments.
+//
+// The file may also have a row for each ping, under a header such as source,destination,rtt. The
+// median of each pair then counts.
 #pragma once
 
 #include <map>
@@ -27,7 +30,7 @@ struct RoundTrips {
 
 // Reports every error with its place in `file`, and returns nothing if there is any.
 std::optional<RoundTrips> read_round_trips(std::string_view text, const std::string& file,
-                                           Problems& problems);
+                                           Problems& problems, std::vector<std::string>& notes);
 
 // The text of a matrix that comes with the tool, from the folder regions/.
 std::optional<std::string_view> preset_round_trips(std::string_view name);

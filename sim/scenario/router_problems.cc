@@ -11,7 +11,7 @@ namespace ballast {
 namespace {
 
 constexpr std::size_t max_routers = 2'000;
-constexpr std::size_t max_router_links = 20'000;
+constexpr std::size_t max_router_links = 60'000;  // each needs one of the network's profiles
 
 class RouterCheck {
  public:

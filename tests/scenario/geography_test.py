@@ -51,6 +51,15 @@ class Routes(Case):
         self.beats(5, {"topology": "ring", "convergence": None}, cut)
         self.assertEqual(self.fates("n1", "n3"), [2, "cut", "cut", "cut", 2, 2, 2])
 
+    def test_round_trips_may_have_a_row_for_each_ping(self):
+        pings = [("a", "b", 10), ("a", "b", 900), ("a", "b", 12), ("a", "b", ""), ("c", "a", 4),
+                 ("b", "c", 8)]
+        (self.folder / "p.csv").write_text('"source","when","destination","avg","max"\n' + "".join(
+            f"{a},today,{b},{time},999\n" for a, b, time in pings))
+        self.go({"round_trips": "p.csv"}, 0, 'in the column "avg"')
+        self.assertEqual([each["latency"] for each in self.resolved()["zone_latency"]],
+                         ["6ms", "2ms", "4ms"])
+
     def test_routers_lead_around_a_link_that_is_down(self):
         zones = [{"name": name, "nodes": f"n{k}"} for k, name in enumerate("abc", 1)]
         self.beats(3, {"topology": TRIANGLE, "zones": zones, "convergence": "2s"},
@@ -171,6 +180,23 @@ class Graphml(Case):
             self.read([nested * 200_000], 65, "g.graphml:2:")
         self.read([*self.NODES, '<edge source="a" target="b"/>',
                    '<edge source="a" target="c" directed="true"/>'], 65, "some edges are directed")
+
+    def test_loss_and_jitter_count_and_other_attributes_are_noted(self):
+        def write(loss):
+            data = {"latency": 5, "jitter": 2, "packetloss": loss, "colour": 1}
+            keys = "".join(f'<key id="{k}" attr.name="{k}" for="edge"/>' for k in data)
+            values = "".join(f'<data key="{k}">{v}</data>' for k, v in data.items())
+            (self.folder / "g.graphml").write_text(
+                f'<graphml>{keys}<graph edgedefault="undirected">'
+                + "".join(f'<node id="{name}"/>' for name in "abc")
+                + "".join(f'<edge source="a" target="{to}">{values}</edge>' for to in "bc")
+                + "</graph></graphml>")
+            return {"topology": {"routers": "g.graphml"}}
+        self.go(write("5e-02"), 0, "no effect: colour of edges", "dropped")
+        link = self.resolved()["topology"]["routers"]["links"][0]
+        self.assertEqual(link["loss"], "1/20")
+        self.assertRegex(str(link["latency"]), "3ms.*7ms")
+        self.go(write(30), 65, 'the loss is "30"')
 
 
 if __name__ == "__main__":

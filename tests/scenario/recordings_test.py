@@ -118,7 +118,7 @@ class Logs(RecordingCase):
                 '::1:6 [31/Jan/2025:12:00:00.050] in b/s2 0/0/0/5/+5 200 +27 - - ---- 1/1/1/1/0 '
                 '0/0 "GET https://host/b HTTP/2.0"\n'
                 '[WARNING] (7) : Server b/s2 is DOWN\n'
-                '10.0.0.3:7 [31/Jan/2025:12:00:01.050] in b/<NOSRV> 0/-1/-1/-1/0 503 2 - - SC-- '
+                '10.0.0.3:7 [31/Jan/2025:12:00:01.050] in b/s1 0/0/-1/-1/0 503 2 - - SC-- '
                 '1/1/0/0/0 0/0 "GET /a HTTP/1.1"\n')
         self.assertEqual(self.play(http), [(0, 5, "/b"), (60, 69, "/a"), (1000, None, "/a")])
         self.assertIn('skipped 1 of the 4 lines of "r.log" as no requests; the first is line 3',
@@ -142,8 +142,7 @@ class Logs(RecordingCase):
                                ("/e", 502, ".160", "0.001", "0.001", "10.1.0.3:80")])
             with self.subTest(form=form):
                 self.assertEqual(self.play(text, workers=1), [
-                    (0, 100, "/a"), (10, 30, "/b"), (20, 120, "/c"), (150, None, "/d"),
-                    (159, None, "/e")])
+                    (0, 100, "/a"), (10, 30, "/b"), (20, 120, "/c"), (159, None, "/e")])
 
     def test_nginx_with_whole_seconds(self):
         text = "".join(NGINX.format(1, second, "/", 200, "") for second in (1, 1, 1, 1, 3, 3))
@@ -195,6 +194,17 @@ class Others(RecordingCase):
         self.ballast("run", "s.json", "--out", "out")
         self.assertEqual([(each["time"], each["fields"]["value"]) for each in self.invoked()],
                          [(0, 8), (400 * MS, 7)])
+
+    def test_the_columns_of_a_csv_trace_come_in_any_order(self):
+        self.write("s.json", json.dumps({"nodes": {"gpu": {"algorithm": "inference_server"}},
+                                         "workload": {"inference": {"trace": "t.csv"}}}))
+        for text in ("TIMESTAMP,Model,GeneratedTokens,ContextTokens\n"
+                     "2024-10-15T12:00:05Z,a,1,8\n2024-10-15T12:00:05.4Z,a,1,7",
+                     "Model,Timestamp,Request tokens,Response tokens\na,5,8,1\na,5.4,7,1"):
+            self.write("t.csv", text)
+            self.assertIn('"Model"', self.ballast("run", "s.json", "--out", "out").stdout)
+            self.assertEqual([(each["time"], each["fields"]["value"]) for each in self.invoked()],
+                             [(0, 8), (400 * MS, 7)])
 
     def test_a_histogram_is_scaled_to_its_mean(self):
         def history(service):

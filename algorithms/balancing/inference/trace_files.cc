@@ -1,10 +1,11 @@
-// Reads the published traces of Mooncake (JSON Lines) and Azure (CSV).
+// Reads the published traces of Mooncake (JSON Lines) and of Azure and BurstGPT (CSV).
 #include <algorithm>
 #include <utility>
 
 #include "algorithms/balancing/inference/workload.h"
 #include "sim/base/csv.h"
 #include "sim/base/packed_list.h"
+#include "sim/base/parse.h"
 
 namespace ballast {
 
@@ -58,23 +59,36 @@ std::vector<TracedPrompt> import_mooncake(RecordingFile& file) {
   return all;
 }
 
-std::vector<TracedPrompt> import_azure(RecordingFile& file) {
-  std::vector<TracedPrompt> all;
-  Reader reader(file.problems(), "a number of tokens");
+// Nothing if the header lacks a column. Times are dates or seconds, and count from the first.
+std::optional<std::vector<TracedPrompt>> import_csv(RecordingFile& file) {
   CsvRow row{file.at().source, 0, {}};
   split_cells(file.line(), row);
+  const auto time = row.find({"timestamp", "arrived_at"});
+  const auto input = row.find(
+      {"contexttokens", "request tokens", "input_tokens", "prompt_tokens", "num_prefill_tokens"});
+  const auto output = row.find({"generatedtokens", "response tokens", "output_tokens",
+                                "completion_tokens", "num_decode_tokens"});
+  if (!time || !input || !output) return {};
   const std::size_t columns = row.cells.size();
-  for (std::size_t i = 3; i < columns; ++i) file.skip_column(row.cells[i]);
+  for (std::size_t i = 0; i < columns; ++i) {
+    if (i != time && i != input && i != output) file.skip_column(row.cells[i]);
+  }
+  std::vector<TracedPrompt> all;
+  Reader reader(file.problems(), "a number of tokens");
   while (file.next()) {
     row.line = file.at().line;
     split_cells(file.line(), row);
     if (!row.has_cells(columns, file.problems())) continue;
     TracedPrompt& each = all.emplace_back();
-    const std::optional<std::int64_t> ns = parse_instant(row.cells[0]);
-    if (!ns) file.problems().add(file.at(), "expected a time such as 2023-11-16 18:15:46.680");
+    const std::string_view cell = row.cells[*time];
+    const std::string seconds(cell.substr(0, std::min(cell.find('.'), cell.size()) + 4));
+    const std::optional<Duration> since = parse_duration(seconds + "s").value;
+    const std::optional<std::int64_t> ns = since >= Duration{} ? since->ns : parse_instant(cell);
+    if (!ns)
+      file.problems().add(file.at(), "expected a time such as 2023-11-16 18:15:46.680, or seconds");
     each.timestamp = static_cast<std::uint64_t>(ns.value_or(0) / 1'000'000);
-    read(row.cell(1, {}), each.input_length, reader, token_limits);
-    read(row.cell(2, {}), each.output_length, reader, token_limits);
+    read(row.cell(*input, {}), each.input_length, reader, token_limits);
+    read(row.cell(*output, {}), each.output_length, reader, token_limits);
   }
   if (all.empty()) file.problems().add(file.at(), "the trace has no requests");
   return all;
@@ -84,22 +98,22 @@ std::vector<TracedPrompt> import_azure(RecordingFile& file) {
 
 Value InferenceWorkload::import(RecordingFile& file) {
   std::vector<TracedPrompt> all;
-  const bool is_azure = file.line().starts_with(azure_header);
-  if (is_azure) {
-    all = import_azure(file);
+  std::optional<std::vector<TracedPrompt>> rows = import_csv(file);
+  if (rows) {
+    all = std::move(*rows);
   } else if (file.line().find("\"input_length\"") != std::string_view::npos) {
     all = import_mooncake(file);
   } else {
     file.problems().add(
         file.at(),
         "the file is not a trace; expected JSON Lines with timestamp, input_length and "
-        "output_length, or CSV with the header " +
+        "output_length, or CSV with the columns " +
             std::string(azure_header));
   }
   std::stable_sort(all.begin(), all.end(),
                    [](const auto& a, const auto& b) { return a.timestamp < b.timestamp; });
   // Times since 1970 count from the first.
-  if (!all.empty() && (is_azure || all[0].timestamp > Packing<TracedPrompt>::latest)) {
+  if (!all.empty() && (rows || all[0].timestamp > Packing<TracedPrompt>::latest)) {
     const std::uint64_t first = all[0].timestamp;
     for (TracedPrompt& each : all) each.timestamp -= first;
   }

@@ -57,6 +57,7 @@ void Raft::on_request(const Request& request, Step<Raft>& step) {
     read({request, NodeId{}, LogIndex{}, 0}, *leader, step);
     return;
   }
+  if (!config_.deduplicate) return propose(Entry{term_, request}, *leader, step);
   // 8: "If it receives a command whose serial number has already been executed, it responds
   // immediately without re-executing the request."
   if (answered_again(machine_, request, Goal::retry_answered_from_session, step)) return;
@@ -102,6 +103,7 @@ void Raft::apply(LogIndex index, Step<Raft>& step) {
     return;
   }
   const std::optional<Response> response = machine_.apply(*entry.request);
+  if (!config_.deduplicate) machine_.forget_sessions();
   if (!response || !owes_reply(entry)) return;
   // Dissertation 10.2.1: "The leader may even commit an entry before it has been written to its own
   // disk, if a majority of followers have written it to their disks; this is still safe." The reply

@@ -36,7 +36,7 @@ Traits Config::traits() const {
           .election_timeout = election_timeout,
           .tolerates_disruptive_servers = pre_vote && check_quorum && !heartbeats_are_independent(),
           .quorums = quorums,
-          .removes_duplicates = true,
+          .removes_duplicates = deduplicate,
           .uses_tcp = is_product,
           .takes_commands = quorums == QuorumSystem{},
           .states_voters = true};
@@ -95,6 +95,8 @@ bool Config::can_reach(std::size_t goal) const {
       return voters > 0;
     case Goal::committed_before_own_write:
       return parallel_writes;
+    case Goal::retry_answered_from_session:
+      return deduplicate;
     case Goal::pipelined:
     case Goal::pipeline_broken:
       return max_in_flight > 1;
@@ -138,6 +140,18 @@ void Config::notes(const Peers& peers, Notes notes) const {
   if (quorums == QuorumSystem{}) notes.unused({"unsafe_quorums"}, "majorities always intersect");
   if (!peers.may_be_asked(Operation::read))
     notes.unused({"follower_reads"}, "the clients do not read");
+  if (!deduplicate && peers.gets_retried_updates)
+    notes.add("deduplicate",
+              "is off, so a write that a client retries may take effect twice; with "
+              "workload.retry_after: null, clients send each write once, as etcd's Go client does");
+  if (is_product && peers.has_link_faults && peers.own().gets_workload)
+    notes.add("like",
+              "differs from etcd when a client cannot reach the leader: etcd's followers forward "
+              "requests, and these redirect them");
+  if (is_product && peers.has_slow_disk && !parallel_writes)
+    notes.add("like",
+              "differs from etcd on a slow disk: etcd's leader sends entries while it flushes "
+              "them; set parallel_writes for that");
   if (reads != Reads::lease) notes.unused({"clock_drift"}, "only reads: lease relies on clocks");
   if (snapshot_after == 0)
     notes.unused({"snapshot_chunk", "snapshot_size", "chunk_size"},

@@ -182,6 +182,8 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
   std::uint64_t snapshot_after = 0;
   std::uint64_t snapshot_chunk = 64;
   std::uint32_t voters = 0;
+  bool strict_reconfig = false;
+  bool deduplicate = true;
   bool parallel_writes = false;
   QuorumSystem quorums;
   bool unsafe_quorums = false;
@@ -240,9 +242,11 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
                 "election_timeout, and is drawn anew only when the node's term or role changes."),
           field("like", &Config::like,
                 "Gives the other options the defaults of this product; etcd is version 3.7. All "
-                "versions have ticks, a heartbeat of 100ms, timeouts from 1s to 2s, check_quorum "
-                "and reads: read_index; 3.5 and later have pre_vote. A single election_timeout "
-                "stands for up to twice as much. Unlike etcd's, followers redirect clients."),
+                "versions have ticks, a heartbeat of 100ms, timeouts from 1s to 2s, check_quorum, "
+                "strict_reconfig, no deduplicate, and reads: read_index; 3.5 and later have "
+                "pre_vote. "
+                "A single election_timeout "
+                "stands for up to twice as much."),
           field(
               "empty_heartbeats", &Config::empty_heartbeats,
               "Whether heartbeats carry no entries and start upon election (Figure 2). The leader "
@@ -288,6 +292,14 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
                 "members wait to be added (dissertation 4).")
               .group_wide()
               .at_most(63),
+          field("strict_reconfig", &Config::strict_reconfig,
+                "Whether the leader refuses a change that endangers the quorum, like etcd's "
+                "--strict-reconfig-check. It adds a member only if all voters have been connected "
+                "for 5s, and removes a live one only if a quorum of such voters remains."),
+          field("deduplicate", &Config::deduplicate,
+                "Whether the state machine recognises a client's retry (8). Without sessions, a "
+                "retried write may take effect twice.")
+              .group_wide(),
           field(
               "parallel_writes", &Config::parallel_writes,
               "Whether a leader sends entries while its own disk is still writing them. The leader "

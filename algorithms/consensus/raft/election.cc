@@ -184,8 +184,12 @@ void Raft::recognize_leader(NodeId leader, Step<Raft>& step) {
 
 // Records that a member has answered this leader.
 void Raft::hear_from(NodeId member, Step<Raft>& step) {
-  auto& heard = std::get<Leader>(role_).heard;
-  if (!heard.empty()) heard[position_of(member, step.members())] = true;
+  Leader& leader = std::get<Leader>(role_);
+  if (!leader.heard.empty()) leader.heard[position_of(member, step.members())] = true;
+  if (leader.contacts.empty()) return;
+  Leader::Contact& contact = leader.contacts[position_of(member, step.members())];
+  const Time now = step.monotonic();
+  contact = {now - contact.latest > config_.election_timeout.min ? now : contact.since, now, true};
 }
 
 // "A leader in Raft steps down if an election timeout elapses without a successful round of

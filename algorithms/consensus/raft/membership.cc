@@ -82,7 +82,7 @@ void Raft::change_configuration(const Request& request, Leader& leader, Step<Raf
   const auto refuse = [&] { step.reply(request.id, Response{Outcome::failed, 0, {}}); };
   const std::optional<Configuration> next =
       configuration_after(request.command, leader, step.members());
-  if (!next || leader.transfer.target) {
+  if (!next || leader.transfer.target || endangers_quorum(*next, leader, step)) {
     refuse();
   } else if (*next == configuration() && configured_at() <= commit_index_) {
     step.reply(request.id, Response{Outcome::ok, 0, {}});  // a retry of a finished change
@@ -95,6 +95,32 @@ void Raft::change_configuration(const Request& request, Leader& leader, Step<Raf
   } else {
     propose(Entry{term_, raft::to_request(request.id, *next)}, leader, step);
   }
+}
+
+// Not in the paper: etcd's strict reconfiguration check. etcd watches its connections; here a
+// member is connected if it has answered within an election timeout.
+bool Raft::endangers_quorum(const Configuration& next, const Leader& leader,
+                            const Step<Raft>& step) const {
+  constexpr Duration steady_after{5'000'000'000};
+  const Time now = step.monotonic();
+  bool adds = false;
+  std::size_t voters = 0, steady = 0, removed = 0;
+  for (std::size_t i = 0; i < leader.contacts.size(); ++i) {
+    const NodeId member = step.members()[i];
+    if (!configuration().is_voter(member)) {
+      adds |= Configuration::has((next.voters | next.learners) & ~configuration().learners, member);
+      continue;
+    }
+    const Leader::Contact& contact = leader.contacts[i];
+    const bool is_self = member == step.self();
+    const bool is_live =
+        is_self || (contact.has_answered && now - contact.latest <= config_.election_timeout.min);
+    ++voters;
+    steady += is_self || (is_live && now - contact.since >= steady_after);
+    removed += is_live && !Configuration::has(next.voters, member);
+  }
+  return (adds && steady < voters) ||
+         (removed > 0 && steady < removed + majority(voters - removed));
 }
 
 // 4.1: "a leader may not begin a new change until the previous one has been committed". Majorities

@@ -49,6 +49,7 @@ void Raft::on_recover(const Record& record) {
 
 // 5.2: "When servers start up, they begin as followers."
 void Raft::on_start(Step<Raft>& step) {
+  started_at_ = step.monotonic();
   if (config_.voters > 0 && !log_.base_index()) {
     for (const NodeId node :
          step.members().first(std::min<std::size_t>(config_.voters, step.members().size()))) {
@@ -312,6 +313,8 @@ void Raft::start_replication(Step<Raft>& step) {
   if (elected_by_others) leader.progress[self].match_index = log_.last_index();
   leader.noop_index = log_.last_index().next();
   expect_retries(leader);
+  if (config_.strict_reconfig)
+    leader.contacts.assign(step.members().size(), {started_at_, step.monotonic()});
   if (config_.check_quorum) {
     leader.heard.assign(step.members().size(), false);
     step.set_timer(Timer::election, config_.election_timeout.min);

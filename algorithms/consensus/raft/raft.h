@@ -87,6 +87,13 @@ struct Leader {
   // The index of this term's no-op. All entries committed in earlier terms precede it.
   LogIndex noop_index;
   std::vector<bool> heard;  // CheckQuorum: replies since the last check, by position
+  // With strict_reconfig, by position. Times are on the monotonic clock.
+  struct Contact {
+    Time since;  // the member has answered without a gap since then
+    Time latest;
+    bool has_answered = false;  // in this term
+  };
+  std::vector<Contact> contacts;
   Transfer transfer;
   ReadQueue reads;
   // The latest request of each session in the log. The leader does not append retries of that
@@ -339,6 +346,8 @@ class Raft : public WithMutants<Raft> {
   virtual void ask_voters(const Message& message, Step<Raft>& step) const;
   virtual void change_configuration(const Request& request, raft::Leader& leader, Step<Raft>& step);
   virtual bool is_changing() const;
+  bool endangers_quorum(const raft::Configuration& next, const raft::Leader& leader,
+                        const Step<Raft>& step) const;
   virtual bool has_committed_in_term(const raft::Leader& leader) const;
   virtual std::optional<raft::Configuration> configuration_after(
       const Command& command, const raft::Leader& leader, std::span<const NodeId> members) const;
@@ -401,6 +410,7 @@ class Raft : public WithMutants<Raft> {
   Download<Message> download_;
   std::vector<std::uint64_t> image_;  // the snapshot up to log_.base_index()
   raft::Incoming incoming_;
+  Time started_at_;                 // on the monotonic clock
   std::optional<Time> heard_at_;    // when the leader was last heard, on this node's clock
   std::int64_t elapsed_ticks_ = 0;  // since the election timer was reset
   std::int64_t timeout_ticks_ = 0;

@@ -12,4 +12,5 @@
 #include "sim/extensions/histories/reading/initial.h"         // parse_initial, guess_initial
 #include "sim/extensions/histories/reading/read.h"            // read_history, read_transactions
 #include "sim/extensions/histories/reading/vocabulary.h"      // model_info, spellings
+#include "sim/extensions/histories/reading/workload.h"        // read_history, read_transactions
 #include "sim/extensions/histories/transactions/isolation.h"  // judge_transactions

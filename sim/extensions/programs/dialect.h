@@ -10,6 +10,7 @@
 
 #include "sim/extensions/programs/channel.h"
 #include "sim/load/dialect.h"
+#include "sim/scenario/scenario.h"
 
 namespace ballast::external {
 
@@ -29,7 +30,7 @@ class Dialect : public ClientDialect {
   bool pins_clients() const override { return true; }
   virtual std::unique_ptr<Process> make_server(std::unique_ptr<Process> program,
                                                std::uint32_t servers) const = 0;
-  virtual std::unique_ptr<Process> make_client(const std::any& config,
+  virtual std::unique_ptr<Process> make_client(const Scenario& scenario,
                                                const ClientSettings& settings) const = 0;
   // Throws ProgramError.
   virtual std::unique_ptr<Channel> open(const Launch& launch) const = 0;

@@ -368,8 +368,7 @@ std::unique_ptr<Process> ExternalPrograms::adapt_server(const Scenario& scenario
 std::unique_ptr<Process> ExternalPrograms::make_client(const Scenario& scenario,
                                                        const ClientSettings& settings) const {
   if (scenario.has_real_servers()) return external::make_client_of_servers(scenario, settings);
-  return external::find_dialect(scenario.dialect()->name())
-      ->make_client(scenario.groups.front().config, settings);
+  return external::find_dialect(scenario.dialect()->name())->make_client(scenario, settings);
 }
 
 void ExternalPrograms::write(JsonWriter& w, const NodeGroup& group) const {

@@ -207,7 +207,7 @@ class Import(Case):
                      65, "proxy:2:", "proxy:4:", "proxy:5:", "proxy:6:")
         self.refused('{"name": "a",\n"connect_timeout": 5,\n"lb_policy": "BEST"}', "", 65,
                      "proxy:2:", "proxy:3:")
-        self.refused("static_resources:\n", "", 65, "as JSON")
+        self.refused("other:\n", "", 65, "HAProxy, nginx or Envoy")
 
     def write_two_files(self, policy="balance roundrobin", change="option redispatch"):
         text = (f"backend b\n mode http\n cookie SERVERID\n {policy}\n" +

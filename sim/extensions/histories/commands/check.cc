@@ -2,8 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <filesystem>
-#include <limits>
 
 #include "sim/command/terminal.h"
 #include "sim/extensions/histories/commands/bands.h"
@@ -11,7 +9,6 @@
 #include "sim/extensions/histories/workers.h"
 #include "sim/output/files/output.h"
 #include "sim/output/page/page.h"
-#include "sim/scenario/read_file.h"
 
 namespace ballast {
 namespace {
@@ -229,22 +226,30 @@ ExitCode check_transactions(const CheckCommand& command, const std::string& text
 
 }  // namespace
 
-ExitCode execute(const CheckCommand& command, const std::string&) {
-  namespace fs = std::filesystem;
-  std::error_code ignored;
-  const bool is_result = fs::is_directory(command.file, ignored);
-  const std::string file =
-      is_result ? (fs::path(command.file) / "history.jsonl").string() : command.file;
-  const FileText found = read_file(file, std::numeric_limits<std::size_t>::max());
-  if (found.status != FileStatus::complete) {
-    complain("ballast check: " + found.why + "\n");
-    return ExitCode::no_input;
+ExitCode report(const history::WorkloadVerdict& verdict, std::size_t operations, Format format) {
+  const std::string_view word = verdict.answer == history::Holds::yes  ? "valid"
+                                : verdict.answer == history::Holds::no ? "invalid"
+                                                                       : "unknown";
+  std::string shown;
+  if (format == Format::json) {
+    JsonWriter w(shown, JsonWriter::Style::indented);
+    w.begin_object().member("verdict", word).member("workload", verdict.workload);
+    w.member("operations", operations).member("why", utf8(verdict.why)).end_object();
+  } else {
+    shown = formatted("{}: {} of the workload {}", word, counted(operations, "operation"),
+                      verdict.workload);
+    if (!verdict.why.empty()) shown += "\n  " + visible(verdict.why);
   }
+  return print(shown + "\n") ? code_of(verdict.answer) : ExitCode::io_error;
+}
+
+ExitCode execute(const CheckCommand& command, const std::string& text) {
+  const std::string& file = command.file;
   if (!command.html.empty()) check_output(page_file(command, {}), {file});
-  if (command.transactions) return check_transactions(command, found.text, file);
+  if (command.transactions) return check_transactions(command, text, file);
   Problems problems;
   const std::optional<history::History> read =
-      history::read_history(found.text, file, command.read, problems);
+      history::read_history(text, file, command.read, problems);
   if (!read) {
     complain(problems.to_text());
     return ExitCode::invalid_scenario;

@@ -7,11 +7,12 @@
 
 #include "sim/command/options.h"
 #include "sim/extensions/histories/histories.h"
+#include "sim/extensions/histories/reading/workload.h"
 
 namespace ballast {
 
 struct CheckCommand {
-  std::string file;  // a history, or the directory of a run
+  std::string file;  // the history
   history::ReadOptions read;
   std::vector<history::WantedConsistency> consistency;  // each has a verdict of its own
   // Set if the operations are transactions; `isolation` then replaces `consistency`.
@@ -24,6 +25,8 @@ struct CheckCommand {
   Format format = Format::text;
 };
 
-ExitCode execute(const CheckCommand& command, const std::string& command_line);
+// `text` is the content of the file.
+ExitCode execute(const CheckCommand& command, const std::string& text);
+ExitCode report(const history::WorkloadVerdict& verdict, std::size_t operations, Format format);
 
 }  // namespace ballast

@@ -1,9 +1,12 @@
 // Declares and reads the options of `ballast check`.
 #include <algorithm>
+#include <filesystem>
+#include <limits>
 
 #include "sim/cli/commands.h"
 #include "sim/extensions/histories/commands/check.h"
 #include "sim/extensions/histories/histories.h"
+#include "sim/scenario/read_file.h"
 
 namespace ballast {
 namespace {
@@ -52,8 +55,8 @@ constexpr auto model_words = [] {
 }();
 
 // Transactions have an isolation level; all other histories have a consistency model.
-void read_model(const Arguments& arguments, CheckCommand& c) {
-  const std::size_t index = parse_choice("--model", arguments.text("--model"), model_words);
+void read_model(const Arguments& arguments, const std::string& model, CheckCommand& c) {
+  const std::size_t index = parse_choice("--model", model, model_words);
   if (index < object_models) {
     c.read.model = static_cast<history::Model>(index);
     if (!arguments.has("--isolation")) return;
@@ -65,10 +68,91 @@ void read_model(const Arguments& arguments, CheckCommand& c) {
   }
 }
 
+// The history in the result folder of Ballast, Jepsen or Maelstrom, or else the path itself.
+std::string history_at(const std::filesystem::path& path) {
+  std::error_code ignored;
+  if (!is_directory(path, ignored)) return path.string();
+  for (const char* name : {"history.jsonl", "history.edn", "history.txt", "latest/history.edn"}) {
+    if (exists(path / name, ignored)) return (path / name).string();
+  }
+  throw InputError{formatted("ballast check: {} has no history.jsonl, history.edn or history.txt\n",
+                             visible(path.string())),
+                   ExitCode::no_input};
+}
+
+// The level that the test asked for, according to the start of the jepsen.log beside its history.
+std::optional<history::Isolation> logged_isolation(std::filesystem::path file) {
+  LineReader log(file.replace_filename("jepsen.log").string());
+  std::string start;
+  for (std::string_view line; start.size() < 100'000 && log.next(line);) start.append(line) += ' ';
+  constexpr std::string_view option = "consistency-models";
+  const std::size_t found = start.find(option);
+  if (found == start.npos) return {};
+  start.erase(0, start.find_first_not_of(" =", found + option.size()));
+  start = start.substr(0, start.find_first_of(start.find_first_of("[(") == 0 ? "])" : " "));
+  std::erase_if(
+      start, [](char c) { return std::string_view("[(:\"'").find(c) != std::string_view::npos; });
+  const auto& levels = choices_of<history::Isolation>;
+  const auto level = std::ranges::find(levels, start);
+  if (level == levels.end())
+    throw UsageError{"jepsen.log asks for " + in_quotes(start) +
+                     "; choose one level with --isolation"};
+  return static_cast<history::Isolation>(level - levels.begin());
+}
+
+std::string text_of(const std::string& file) {
+  FileText found = read_file(file, std::numeric_limits<std::size_t>::max());
+  if (found.status == FileStatus::complete) return std::move(found.text);
+  throw InputError{"ballast check: " + found.why + "\n", ExitCode::no_input};
+}
+
+// Chooses the model by the operations. Returns an exit code if the workload has its own judge.
+std::optional<ExitCode> recognise(const Arguments& arguments, const std::string& text,
+                                  CheckCommand& c) {
+  Problems problems;
+  const history::PlainHistory plain = history::read_plain(text, c.file, problems);
+  if (!problems.empty()) throw InputError{problems.to_text()};
+  const history::WorkloadJudge judge = history::workload_judge();
+  if (const auto verdict = judge != nullptr ? judge(plain) : std::nullopt) {
+    for (const std::string option : {"--consistency", "--isolation", "--write-order", "--partition",
+                                     "--initial", "--fail", "--html"}) {
+      if (arguments.has(option))
+        throw UsageError{
+            formatted("{} does not apply to the workload {}", option, verdict->workload)};
+    }
+    return report(*verdict, plain.operations.size(), format_of(arguments));
+  }
+  const history::GuessedModel guess = guess_model(plain);
+  if (guess.name.empty())
+    throw UsageError{
+        "no model has all operations of this history; --model NAME shows which lines do not fit"};
+  if (guess.name == "counter")
+    throw UsageError{
+        "this history of a counter marks no final reads, as Maelstrom's history.edn does; --model "
+        "counter checks whether it is linearizable"};
+  read_model(arguments, std::string(guess.name), c);
+  c.read.partition = guess.partition;
+  std::string chosen = guess.partition == history::Partition::value && !arguments.has("--partition")
+                           ? " --partition value"
+                           : "";
+  if (c.transactions && !arguments.has("--isolation")) {
+    c.isolation = logged_isolation(c.file).value_or(c.isolation);
+    chosen = formatted(" --isolation {}", name_of(c.isolation));
+  }
+  complain(
+      formatted("ballast check: note: the history looks like --model {}{}\n", guess.name, chosen));
+  return {};
+}
+
 ExitCode execute_check(const Arguments& arguments) {
   CheckCommand c;
-  c.file = arguments.text("HISTORY");
-  read_model(arguments, c);
+  c.file = history_at(arguments.text("HISTORY"));
+  std::optional<std::string> text;
+  if (arguments.has("--model")) {
+    read_model(arguments, arguments.text("--model"), c);
+  } else if (const auto code = recognise(arguments, text.emplace(text_of(c.file)), c)) {
+    return *code;
+  }
   c.isolation = arguments.choice("--isolation", c.isolation);
   c.read.partition = arguments.choice("--partition", c.read.partition);
   c.read.fail = arguments.choice("--fail", c.read.fail);
@@ -88,7 +172,7 @@ ExitCode execute_check(const Arguments& arguments) {
   c.jobs = jobs_of(arguments);
   c.html = arguments.text("--html");
   c.format = format_of(arguments);
-  return execute(c, arguments.command_line());
+  return execute(c, text ? std::move(*text) : text_of(c.file));
 }
 
 CommandSpec check_spec() {
@@ -96,6 +180,7 @@ CommandSpec check_spec() {
       "check",
       "Check a client history from any tool, and explain a violation",
       "Examples:\n"
+      "  ballast check store/latest\n"
       "  ballast check results/raft_leader_crash/seed-7 --model cas-register\n"
       "  ballast check history.edn --model register --partition value --html why.html\n"
       "  ballast check history.jsonl --model register --consistency sequential \\\n"
@@ -103,9 +188,11 @@ CommandSpec check_spec() {
       "  ballast check txns.edn --model list-append --isolation snapshot-isolation\n\n"
       "Reads JSON Lines in Jepsen's convention, EDN of Jepsen and Knossos, and history.jsonl.\n"
       "Exit code 0 if the history satisfies the model, 1 if not, 2 if that is unknown.",
-      {{"HISTORY", "", "A history file, or the directory of a run", Occurs::once},
-       {"--model", "", "Type of the objects; ballast describe model NAME shows its operations",
-        Occurs::once, model_words},
+      {{"HISTORY", "", "A history file, or a result folder of Ballast, Jepsen or Maelstrom",
+        Occurs::once},
+       {"--model", "",
+        "Type of the objects; by default the operations decide. See ballast describe model NAME",
+        Occurs::at_most_once, model_words},
        choice_option<history::Consistency>(
            "--consistency",
            "Consistency model; may be repeated; default linearizable, or Jepsen's model for its "

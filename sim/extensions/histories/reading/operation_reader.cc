@@ -75,6 +75,7 @@ void OperationReader::fill(ParsedLine& line, const Datum& map) {
   };
   line.type = text("type");
   line.f = text("f");
+  line.is_final = map.find("final?") != nullptr;
   if (const Datum* process = map.find("process"); process != nullptr) {
     const bool is_text = process->kind == Datum::Kind::text && !process->text.empty();
     line.by_nemesis = is_text && process->text == "nemesis";

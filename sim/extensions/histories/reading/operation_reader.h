@@ -42,6 +42,7 @@ struct ParsedLine {
   bool has_applied = false;
   bool has_sum = false;
   bool applied = true;
+  bool is_final = false;  // see PlainOperation
   Word process = 0;
   std::int64_t time = 0;
   Word key = nil;

@@ -32,6 +32,7 @@ constexpr Spelling counter[] = {
     {"read", Action::read, "null; returns the sum"}};
 constexpr Spelling set[] = {{"add", Action::add, "the element"},
                             {"read", Action::read, "null; returns all elements"}};
+constexpr Spelling full_set[] = {set[0], set[1], {"broadcast", Action::add, "as add"}};
 constexpr Spelling append[] = {{"append", Action::append, "the element"},
                                {"read", Action::read, "null; returns the list"}};
 constexpr Spelling propose[] = {
@@ -80,7 +81,7 @@ std::span<const Spelling> spellings(Model model) {
     case Model::bank:
       return words::bank;
     case Model::set_full:
-      return words::set;
+      return words::full_set;
   }
   return {};
 }

@@ -1,6 +1,7 @@
 // The promise of a Maelstrom workload; see scenarios/guide/other-languages.md.
 #include <set>
 
+#include "sim/base/rounded.h"
 #include "sim/base/text.h"
 #include "sim/extensions/programs/maelstrom/body.h"
 #include "sim/extensions/programs/maelstrom/harness.h"
@@ -78,12 +79,36 @@ class MaelstromCheck final : public RunCheck {
 
   void report() override {
     if (options_.workload != maelstrom::WorkloadKind::lin_kv) tally(succeeded_);
+    if (!calls_.empty()) measure();
     if (options_.first_id == 0 && !run_.observer.violations().empty()) {
       run_.outcome.notes.push_back("Ballast counts the nodes from n1, so its n1 is Maelstrom's n0");
     }
   }
 
  private:
+  void measure() const {
+    const auto& [per_operation, median, longest] = maelstrom::metrics;
+    std::uint64_t messages = run_.world.counters().sent;
+    for (const maelstrom::Call& call : calls_)
+      messages -= std::min<std::uint64_t>(messages, call.reply.is(Value::Kind::null) ? 1 : 2);
+    MetricValues& values = run_.outcome.metrics;
+    values.set(per_operation, messages, calls_.size());
+    const std::uint64_t tenths = (messages * 10 + calls_.size() / 2) / calls_.size();
+    std::string finding =
+        formatted("the servers exchanged {}.{} messages per operation", tenths / 10, tenths % 10);
+    using enum maelstrom::WorkloadKind;
+    const bool is_set = options_.workload == broadcast || options_.workload == g_set;
+    const auto stable =
+        is_set ? stable_latencies(options_.workload, calls_) : std::vector<Duration>();
+    if (!stable.empty()) {
+      values.set(median, stable[stable.size() / 2]);
+      values.set(longest, stable.back());
+      finding += formatted("; the stable latency has a median of {} and a maximum of {}",
+                           rounded(stable[stable.size() / 2]), rounded(stable.back()));
+    }
+    if (run_.options.recorder != nullptr) run_.outcome.findings.push_back(finding);
+  }
+
   bool has_logs() const { return options_.workload == maelstrom::WorkloadKind::kafka; }
 
   // Executes events until `end`, or until the call with this number has returned.

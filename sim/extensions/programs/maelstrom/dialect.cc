@@ -15,6 +15,8 @@ class MaelstromDialect final : external::Dialect {
  private:
   std::string_view name() const override { return dialect; }
   std::string_view property() const override { return maelstrom::property; }
+  std::optional<Duration> client_latency() const override { return maelstrom::client_latency; }
+  std::span<const MetricInfo> metrics() const override { return maelstrom::metrics; }
 
   std::span<const std::string_view> workloads() const override {
     static constexpr auto names = enumerators(WorkloadKind{});
@@ -41,9 +43,10 @@ class MaelstromDialect final : external::Dialect {
                                        std::uint32_t servers) const override {
     return without_repeated_requests(std::move(program), servers);
   }
-  std::unique_ptr<Process> make_client(const std::any& config,
+  std::unique_ptr<Process> make_client(const Scenario& scenario,
                                        const ClientSettings& settings) const override {
-    return maelstrom::make_client(*options_of(config), settings);
+    return maelstrom::make_client(*options_of(scenario.groups.front().config), settings,
+                                  scenario.network.latency);
   }
 
   std::optional<ClientMessage> translate(const Occurrence& message,

@@ -62,12 +62,14 @@ class RequestFilter final : public Wrapper {
 
 class MaelstromClient final : public Wrapper {
  public:
-  MaelstromClient(WorkloadKind workload, const ClientSettings& settings)
+  MaelstromClient(WorkloadKind workload, const ClientSettings& settings,
+                  const Distribution& latency)
       : Wrapper(std::unique_ptr<Process>(new Client(settings))),
         workload_(workload),
         keys_(settings.workload.keys),
         servers_(settings.servers),
-        scripted_(settings.workload.script.has_value()) {}
+        scripted_(settings.workload.script.has_value()),
+        latency_(latency) {}
   std::unique_ptr<Process> clone() const override {
     return std::unique_ptr<Process>(new MaelstromClient(*this));
   }
@@ -79,7 +81,13 @@ class MaelstromClient final : public Wrapper {
     translate_requests(context);
   }
 
+  std::uint32_t timer_count() const override { return service_timer() + 1; }
+  std::string_view timer_name(std::uint32_t timer) const override {
+    return timer == service_timer() ? "service" : inner_->timer_name(timer);
+  }
+
   void fire(std::uint32_t timer, StepContext& context) override {
+    if (timer == service_timer()) return end_delay(context);
     if (stopped_ && timer_name(timer) != "deadline") return;
     inner_->fire(timer, context);
     translate_requests(context);
@@ -89,13 +97,8 @@ class MaelstromClient final : public Wrapper {
     if (payload.type == Pools::request_type)
       return obey(context.pools->requests()[payload.slot].command, context);
     Value body = body_of(items(context)[payload.slot]);
-    const std::string service = take(body, other_destination).text;
-    if (service.empty()) return take_reply(from, std::move(body), context);
-    if (!is_new(from, payload, context)) return;
-    Value reply = parsed(services_.serve(service, from, body, *context.choices));
-    put(reply, "in_reply_to", to_json(get(body, "msg_id")));
-    put(reply, other_source, to_json(service));
-    append(context.effects->sends, from, store(std::move(reply), context));
+    if (body.find(other_destination) == nullptr) return take_reply(from, std::move(body), context);
+    if (is_new(from, payload, context)) delay(from, std::move(body), context);
   }
 
   WorkloadKind workload() const { return workload_; }
@@ -112,6 +115,26 @@ class MaelstromClient final : public Wrapper {
   }
 
  private:
+  std::uint32_t service_timer() const { return inner_->timer_count(); }
+
+  // A call of a service and its reply each wait here for the latency that the client's link lacks.
+  void delay(NodeId caller, Value body, StepContext& context) {
+    const Duration rest =
+        std::max(latency_.at(context.choices->next()) - client_latency, Duration{});
+    delayed_[++delays_] = {caller, std::move(body)};
+    context.effects->timers.push_back({service_timer(), false, rest, rest, delays_});
+  }
+  void end_delay(StepContext& context) {
+    auto [caller, body] = std::move(delayed_.extract(context.timer_key).mapped());
+    const std::string service = take(body, other_destination).text;
+    if (service.empty())
+      return append(context.effects->sends, caller, store(std::move(body), context));
+    Value reply = parsed(services_.serve(service, caller, body, *context.choices));
+    put(reply, "in_reply_to", to_json(get(body, "msg_id")));
+    put(reply, other_source, to_json(service));
+    delay(caller, std::move(reply), context);
+  }
+
   PayloadRef store(Value body, StepContext& context) {
     return {item_type_, items(context).put(item_of(std::move(body)), 1)};
   }
@@ -220,6 +243,9 @@ class MaelstromClient final : public Wrapper {
   std::uint64_t keys_;
   std::uint32_t servers_;
   bool scripted_;
+  Distribution latency_;
+  std::map<std::uint64_t, std::pair<NodeId, Value>> delayed_;  // by the key of the timer
+  std::uint64_t delays_ = 0;
   std::vector<Call> calls_;                        // by msg_id, from 1
   bool stopped_ = false;                           // only final reads follow
   std::uint32_t sessions_ = 0;                     // in use
@@ -236,8 +262,9 @@ const MaelstromClient* client_of(const World& world, const RequestId& id) {
 
 }  // namespace
 
-std::unique_ptr<Process> make_client(const Options& options, const ClientSettings& settings) {
-  return std::unique_ptr<Process>(new MaelstromClient(options.workload, settings));
+std::unique_ptr<Process> make_client(const Options& options, const ClientSettings& settings,
+                                     const Distribution& latency) {
+  return std::unique_ptr<Process>(new MaelstromClient(options.workload, settings, latency));
 }
 
 std::unique_ptr<Process> without_repeated_requests(std::unique_ptr<Process> node,

@@ -7,8 +7,13 @@
 
 namespace ballast::maelstrom {
 
-// A Client whose requests travel as Maelstrom's messages. The first client also holds the services.
-std::unique_ptr<Process> make_client(const Options& options, const ClientSettings& settings);
+// Maelstrom's --latency spares the clients, because slow clients hide anomalies.
+constexpr Duration client_latency{100'000};
+
+// A Client whose requests travel as Maelstrom's messages. The first client also holds the services,
+// which are `latency` away from the nodes.
+std::unique_ptr<Process> make_client(const Options& options, const ClientSettings& settings,
+                                     const Distribution& latency);
 // Drops the duplicates of clients' requests, which Maelstrom's nodes need not expect.
 std::unique_ptr<Process> without_repeated_requests(std::unique_ptr<Process> node,
                                                    std::uint32_t servers);

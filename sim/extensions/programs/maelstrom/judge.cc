@@ -19,6 +19,9 @@ bool is(const RecordedCall& call, std::string_view type) {
 
 // "n2's reply to c1's poll at 1.204 s"
 Sentence reply_to(const RecordedCall& call) {
+  if (!call.server)
+    return {"the reply to the {}{} in line {}", call.is_final ? "final " : "",
+            get(call.request, "type").text, call.operation.number};
   return Sentence("{}'s reply to {}'s {}{} at {}", call.server, call.id.client,
                   call.is_final ? "final " : "", get(call.request, "type").text,
                   call.operation.returned)
@@ -302,6 +305,36 @@ Finding judge_isolation(const Calls& calls, history::TransactionModel model,
 }
 
 }  // namespace
+
+std::vector<Duration> stable_latencies(WorkloadKind workload, const Calls& calls) {
+  struct Element {
+    Time known = Time::max();
+    Time absent = {};
+    const RecordedCall* last_seen_by = nullptr;
+  };
+  std::map<std::int64_t, Element> elements;
+  for (const RecordedCall& call : calls) {
+    if (call.command.operation == Operation::add)
+      elements[call.command.value] = {succeeded(call) ? call.operation.returned : Time::max()};
+    if (call.command.operation != Operation::read || !succeeded(call)) continue;
+    for (const Value& each : result_of(workload, call).children)
+      elements[*integer_of(each)].last_seen_by = &call;
+    for (auto& [value, element] : elements) {
+      if (element.last_seen_by == &call) {
+        element.known = std::min(element.known, call.operation.returned);
+      } else {
+        element = {element.known, call.operation.invoked};
+      }
+    }
+  }
+  std::vector<Duration> all;
+  for (const auto& [value, element] : elements) {
+    if (element.last_seen_by != nullptr)
+      all.push_back(std::max(element.absent - element.known, Duration{}));
+  }
+  std::ranges::stable_sort(all);
+  return all;
+}
 
 Finding judge_calls(const Options& options, const Calls& calls, bool read_all) {
   switch (options.workload) {

@@ -3,6 +3,7 @@
 
 #include "sim/check/client_operation.h"
 #include "sim/extensions/programs/maelstrom/workload.h"
+#include "sim/protocol/checking/meter.h"
 #include "sim/protocol/checking/sentence.h"
 
 namespace ballast::maelstrom {
@@ -11,6 +12,14 @@ constexpr std::string_view property = "workload";
 constexpr std::string_view property_summary =
     "The replies keep the promise of their Maelstrom workload.";
 
+inline constexpr MetricInfo metrics[] = {
+    {"server_messages_per_operation", MetricUnit::number,
+     "The messages among nodes and services per request: Maelstrom's msgs-per-op of the servers."},
+    {"stable_latency_median", MetricUnit::duration,
+     "The median time until every read returns a broadcast message."},
+    {"stable_latency_max", MetricUnit::duration, "The longest such time."}};
+
+// A call from a file has no server, and the number of its operation is its line.
 struct RecordedCall : Call {
   ClientOperation operation;  // has the outcome and the true times
 };
@@ -22,5 +31,10 @@ struct Finding {
 
 // `calls` are in the order of their invocations. `read_all` tells that every final read succeeded.
 Finding judge_calls(const Options& options, const std::vector<RecordedCall>& calls, bool read_all);
+
+// For each element of a set that was not lost, as in Jepsen's set-full: the time from its first
+// confirmation to the start of the last read without it. Ascending.
+std::vector<Duration> stable_latencies(WorkloadKind workload,
+                                       const std::vector<RecordedCall>& calls);
 
 }  // namespace ballast::maelstrom

@@ -13,6 +13,7 @@
 #include "sim/extensions/proxies/import/import.h"
 #include "sim/output/files/invocation.h"
 #include "sim/output/files/output.h"
+#include "sim/scenario/recording_file.h"
 
 namespace ballast {
 namespace {
@@ -30,8 +31,9 @@ constexpr std::array import_options{
     OptionSpec{"--env", "NAME[=VALUE]",
                "Expand this variable in a haproxy.cfg; by default to your environment's value",
                Occurs::any_number},
-    choice_option<importing::ServerFault>("--fault",
-                                          "The fault of the first server from 10s to 30s")};
+    choice_option<importing::ServerFault>("--fault", "A fault of the first server, for 20s"),
+    OptionSpec{"--fault-at", "TIME",
+               "Start of that fault; default 10s, or the log's busiest time"}};
 
 // Also lets the scenario read a log that lies outside its folder.
 importing::Answers answers_of(const Arguments& arguments, ScenarioOptions& scenario) {
@@ -50,6 +52,11 @@ importing::Answers answers_of(const Arguments& arguments, ScenarioOptions& scena
   if (arguments.has("--rate") && answers.rate.find('/') == std::string::npos) answers.rate += "/s";
   if (arguments.has("--rate") && !parse_rate(answers.rate).value)
     reject_value("--rate", arguments.text("--rate"), "a rate such as 200/s");
+  answers.fault_at = arguments.duration("--fault-at", Duration{}).value_or(answers.fault_at);
+  if (answers.fault_at > Duration::max() / 2)
+    reject_value("--fault-at", arguments.text("--fault-at"), "a time within the run");
+  if (arguments.has("--fault-at") && !arguments.has("--fault"))
+    throw UsageError{"--fault-at needs --fault"};
   answers.posts = parse_ratio(arguments.text("--posts")).value;
   if (arguments.has("--posts") && (!answers.posts || Ratio{1, 1} < *answers.posts))
     reject_value("--posts", arguments.text("--posts"), "a share such as 20%");
@@ -117,16 +124,53 @@ std::string imported_json(const Imported& imported, const importing::Words& note
   return json + "\n";
 }
 
+// Answers the open questions that the log can answer, and returns what it has chosen. Errors in the
+// log are reported when the scenario is loaded.
+importing::Words answer_from_log(const Arguments& arguments, const Imported& draft,
+                                 importing::Answers& answers) {
+  const bool needs_time =
+      answers.fault != importing::ServerFault::none && !arguments.has("--fault-at");
+  if (answers.log.empty() || !(needs_time || draft.needs_posts)) return {};
+  Problems later;
+  importing::Words notes, chosen;
+  RecordingLines lines(arguments.text("--log"), later, notes);
+  if (!lines.next()) return {};
+  const auto [servers, formats] = answers.logged.value_or(draft.logged);
+  const auto [all, keys, posts] =
+      read_requests(lines, {{}, LoggedKey::none, {}, servers, formats}, "at");
+  if (draft.needs_posts && posts > 0) {
+    answers.posts = Ratio{posts, all.size()};
+    chosen.push_back(formatted("{} of {} are POSTs, as in the log, but at random (--posts)",
+                               with_commas(posts), counted(all.size(), "request")));
+  }
+  if (!needs_time || all.empty()) return chosen;
+  // The proxy gets some time to start.
+  const Duration earliest = std::min(answers.fault_at, all[all.size() / 3].at);
+  std::size_t most = 0;
+  for (std::size_t first = 0, end = 0; first < all.size(); ++first) {
+    while (end < all.size() && all[end].at - all[first].at < importing::fault_length) ++end;
+    if (all[first].at < earliest || end - first <= most) continue;
+    most = end - first;
+    answers.fault_at = {all[first].at.ns / 1'000'000 * 1'000'000};
+  }
+  chosen.push_back(
+      formatted("the fault starts at {}, when the log is busiest, and meets {} (--fault-at)",
+                to_text(answers.fault_at), counted(most, "request")));
+  return chosen;
+}
+
 // Also lets `options` read the log.
 Imported import_text(const Arguments& arguments, const std::string& file, std::string_view text,
-                     ScenarioOptions& options, std::optional<importing::Words> logged_servers = {},
+                     ScenarioOptions& options, std::optional<importing::LogOptions> logged = {},
                      bool is_real = false) {
   importing::Answers answers = answers_of(arguments, options);
-  answers.logged_servers = std::move(logged_servers);
+  answers.logged = std::move(logged);
   answers.is_real = is_real;
   Problems problems;
   try {
     std::optional<Imported> imported = importing::import_proxy(file, text, answers, problems);
+    if (imported) answers.assumed = answer_from_log(arguments, *imported, answers);
+    if (!answers.assumed.empty()) imported = importing::import_proxy(file, text, answers, problems);
     if (imported) return std::move(*imported);
   } catch (const UsageError& question) {
     throw UsageError{visible(file) + ": " + question.text};
@@ -204,7 +248,7 @@ class ProxyLoader final : public ScenarioLoader {
 
  private:
   const Arguments& arguments_;
-  std::optional<std::vector<std::string>> logged_servers_;
+  std::optional<importing::LogOptions> logged_;
 };
 
 ProxyLoader::ProxyLoader(const Arguments& arguments, const std::vector<std::string>& files)
@@ -224,8 +268,8 @@ Scenario ProxyLoader::load(ScenarioOptions options, std::vector<std::string>* va
   const std::optional<std::string> text = proxy_configuration(options.file);
   if (!text) return require_scenario(options, varied_paths);
   const std::string file = options.file;
-  const Imported imported = import_text(arguments_, file, *text, options, logged_servers_);
-  if (!logged_servers_) logged_servers_ = imported.logged_servers;
+  const Imported imported = import_text(arguments_, file, *text, options, logged_);
+  if (!logged_) logged_ = imported.logged;
   options.file += " (imported)";  // the places of errors are not those of the file
   Scenario scenario = load_imported(options, imported, varied_paths);
   for (const std::string& each : imported.assumed) scenario.notes.push_back("assumed: " + each);
@@ -236,8 +280,7 @@ Scenario ProxyLoader::load_real(const ScenarioOptions& given) {
   const std::optional<std::string> text = proxy_configuration(given.file);
   if (!text) throw UsageError{"--real is for a configuration of HAProxy or nginx"};
   ScenarioOptions options = given;
-  const Imported imported =
-      import_text(arguments_, given.file, *text, options, logged_servers_, true);
+  const Imported imported = import_text(arguments_, given.file, *text, options, logged_, true);
   options.file += " (real)";
   return load_imported(options, imported);
 }
@@ -258,11 +301,12 @@ CommandSpec import_spec() {
           "Examples:\n"
           "  ballast import haproxy.cfg --backend web --service 20ms --rate 300/s\n"
           "  ballast import <(nginx -T) --log access.log --concurrency 4 --fault kill\n"
-          "  ballast import config_dump.json --backend api --servers 6 --out api.json\n\n"
+          "  ballast import envoy.yaml --backend api --servers 6 --out api.json\n\n"
           "Each directive that bears on balancing is listed as taken, approximated or ignored.\n"
           "No file is overwritten.",
           with_import_options(
-              {{"FILE", "", "A haproxy.cfg, the output of nginx -T, or Envoy's JSON", Occurs::once},
+              {{"FILE", "", "A haproxy.cfg, the output of nginx -T, or Envoy's YAML or JSON",
+                Occurs::once},
                {"--out", "FILE", "The scenario to write; default scenario.json"},
                json_option}),
           execute_import};

@@ -105,6 +105,7 @@ void Draft::pin_connections() {
 
 void Draft::spare_posts() {
   if (answers.posts) return set("non_idempotent", json_of(to_text(*answers.posts)));
+  result.needs_posts = true;
   result.assumed.push_back("requests may be repeated, as a GET may and a POST may not (--posts)");
 }
 

@@ -79,6 +79,8 @@ std::string real_proxy(std::string_view text, Draft& draft);
 
 std::string json_of(std::string_view text);
 std::string json_of(Duration duration);
+// The character that follows a backslash stands for this one.
+constexpr char unescaped(char c) { return c == 't' ? '\t' : c; }
 // Splits at any of the separators, and drops empty parts.
 Words split(std::string_view text, std::string_view separators);
 // `list` has words between blanks.

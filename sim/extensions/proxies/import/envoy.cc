@@ -1,5 +1,6 @@
-// Reads a cluster of Envoy's API v2 or v3 as JSON: alone, in a bootstrap or in a config dump.
+// Reads a cluster of Envoy's API v2 or v3: alone, in a bootstrap or in a config dump.
 #include <algorithm>
+#include <utility>
 
 #include "sim/base/parse.h"
 #include "sim/base/text.h"
@@ -47,7 +48,8 @@ constexpr std::array fields{
     Field{"retry_policy.retry_back_off.max_interval", "backoff.max", Type::time},
     Field{"retry_policy.host_selection_retry_max_attempts", "reselections", Type::number}};
 
-// Protobuf's JSON may spell lb_policy as lbPolicy, and may write null for an absent field.
+// Protobuf's JSON may spell lb_policy as lbPolicy, and may write null for an absent field. A
+// duration may be {seconds: 1, nanos: 500}.
 void normalise(Value& value) {
   std::string key;
   for (const char c : value.key)
@@ -55,6 +57,16 @@ void normalise(Value& value) {
   value.key = key;
   std::erase_if(value.children, [](const Value& child) { return child.is(Value::Kind::null); });
   for (Value& child : value.children) normalise(child);
+  if (value.find("seconds") == nullptr && value.find("nanos") == nullptr) return;
+  std::string seconds = "0", nanos;
+  for (const Value& part : std::exchange(value.children, {}))
+    (part.key == "nanos" ? nanos : seconds) = part.text;
+  value.kind = Value::Kind::string;
+  value.text =
+      seconds +
+      (nanos.empty() ? ""
+                     : "." + std::string(9 - std::min<std::size_t>(nanos.size(), 9), '0') + nanos) +
+      "s";
 }
 
 // Follows keys between dots. Returns a null value if one is missing.
@@ -82,8 +94,10 @@ struct Resources {
   std::map<std::string, const Value*> clusters;
   std::map<std::string, const Value*> assignments;
   std::multimap<std::string, Route> routes;
+  Words log_formats;
 
   void walk(const Value& value, const Value* host) {
+    if (value.text.find("%START_TIME") != std::string::npos) log_formats.push_back(value.text);
     if (has(value, "routes")) host = &value;
     const Route route{&value, host != nullptr ? host : &value};
     for (const char* key :
@@ -252,6 +266,7 @@ void read_envoy(Value root, Draft& draft) {
     return draft.problems.add({root.at.source}, "expected Envoy's API v2 or v3, found v1");
   Resources resources;
   resources.walk(root, nullptr);
+  draft.result.logged.formats = resources.log_formats;
   Words names;
   for (const auto& cluster : resources.clusters) names.push_back(cluster.first);
   if (!draft.choose(names, {root.at.source}, "cluster of Envoy")) return;

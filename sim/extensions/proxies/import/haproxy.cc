@@ -71,7 +71,7 @@ Words words_of(std::string_view line, Position at, Draft& draft) {
     if (quote == 0 ? c == '"' || c == '\'' : c == quote) {
       quote = quote == 0 ? c : '\0';
     } else if (c == '\\' && quote != '\'' && i + 1 < line.size()) {
-      words.back() += line[++i];
+      words.back() += unescaped(line[++i]);
     } else if (c == '$' && quote != '\'') {
       words.back() += expanded(line, i, draft);
     } else {
@@ -465,6 +465,9 @@ void read_haproxy(std::string_view text, std::uint32_t source, Draft& draft) {
   Words names;
   std::vector<const Section*> backends;
   for (const Section& section : sections) {
+    for (const Directive& line : section.lines) {
+      if (line.words[0] == "log-format") draft.result.logged.formats.push_back(line.word(1));
+    }
     const auto is_server = [](const Directive& line) {
       return is_among(line.words[0], "server server-template");
     };
@@ -492,7 +495,7 @@ void read_haproxy(std::string_view text, std::uint32_t source, Draft& draft) {
                    Matters::never);
     }
   }
-  draft.result.logged_servers = {names[*chosen]};
+  draft.result.logged.servers = {names[*chosen]};
   if (!draft.has("connections"))
     draft.result.assumed.push_back(
         "each request comes on a new connection, and so opens one to its server");

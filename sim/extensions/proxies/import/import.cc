@@ -6,20 +6,31 @@
 #include "sim/base/text.h"
 #include "sim/extensions/proxies/import/draft.h"
 #include "sim/scenario/json.h"
+#include "sim/scenario/yaml.h"
 
 namespace ballast::importing {
 namespace {
 
+bool is_json(std::string_view text) {
+  const std::size_t first = text.find_first_not_of(" \t\r\n");
+  return first != text.npos && (text[first] == '{' || text[first] == '[');
+}
+
+constexpr std::string_view envoy_keys =
+    "static_resources staticResources dynamic_resources configs resources clusters lb_policy "
+    "load_assignment eds_cluster_config";
+
 // The first line that begins with a word of one product decides.
 std::string product_of(std::string_view text) {
-  const std::size_t first = text.find_first_not_of(" \t\r\n");
-  if (first != text.npos && (text[first] == '{' || text[first] == '[')) return "envoy";
+  if (is_json(text)) return "envoy";
   for (const std::string& line : split(text, "\n")) {
     const Words words = split(line, " \t\r{");
     if (words.empty()) continue;
     if (is_among(words[0], "global defaults frontend backend listen peers resolvers userlist"))
       return "haproxy";
     if (is_among(words[0], "events http stream upstream server location")) return "nginx";
+    if (words[0].ends_with(':') && is_among(words[0].substr(0, words[0].size() - 1), envoy_keys))
+      return "envoy";
   }
   return "";
 }
@@ -121,9 +132,13 @@ std::string replay_text(const Draft& draft) {
       "\"requests\": " + json_of(answers.log) + ", \"key\": " + json_of(draft.logged_key);
   if (answers.concurrency && !answers.service)
     text += ", \"workers\": " + std::to_string(*answers.concurrency);
-  Words servers = answers.logged_servers.value_or(draft.result.logged_servers);
-  for (std::string& each : servers) each = json_of(each);
-  if (!servers.empty()) text += ", \"servers\": [" + joined(servers, ", ") + "]";
+  const auto add = [&](std::string_view key, Words list) {
+    for (std::string& each : list) each = json_of(each);
+    if (!list.empty()) text += formatted(", {}: [{}]", json_of(key), joined(list));
+  };
+  const LogOptions logged = answers.logged.value_or(draft.result.logged);
+  add("servers", logged.servers);
+  add("formats", logged.formats);
   return "\"replay\": { " + text + " }";
 }
 
@@ -149,7 +164,7 @@ Load load_of(Draft& draft) {
   }
   if (answers.rate.empty() && !has_log)
     assumed.push_back("100 requests arrive each second, at random (--rate, --log)");
-  if (has_log && answers.logged_servers.value_or(draft.result.logged_servers).empty())
+  if (has_log && answers.logged.value_or(draft.result.logged).servers.empty())
     assumed.push_back("every request of the log went to this backend");
   assumed.push_back(
       "servers are equally fast and 100us away; clients wait 5 minutes and do not retry");
@@ -179,7 +194,8 @@ std::string servers_text(const Draft& draft, const Load& load) {
   const std::string variant = R"(,
       "variants": [{ "nodes": [2], "config": { "gray_failures": [
         { "kind": "unavailable", "from": )" +
-                              json_of(draft.answers.fault_at) + R"(, "for": "20s" }] } }])";
+                              json_of(draft.answers.fault_at) +
+                              ", \"for\": " + json_of(fault_length) + " }] } }]";
   return head + R"(, "algorithm": "endpoint",
                 "config": { )" +
          load.server + " }" + (draft.answers.fault == ServerFault::error ? variant : "") + " }";
@@ -192,8 +208,9 @@ std::string fault_text(const Draft& draft) {
                              : fault == ServerFault::lose
                                  ? R"("crash": { "nodes": 2 })"
                                  : R"("crash": { "nodes": 2, "refuse": true })";
-  const std::string line = R"("faults": [{ "at": )" + json_of(draft.answers.fault_at) + ", " +
-                           action + (draft.is_patroni ? " }]," : R"(, "for": "20s" }],)");
+  const std::string line =
+      R"("faults": [{ "at": )" + json_of(draft.answers.fault_at) + ", " + action +
+      (draft.is_patroni ? " }]," : ", \"for\": " + json_of(fault_length) + " }],");
   if (fault != ServerFault::none) return "  " + line + "\n";
   return "  // The next line kills the first server, n2. Without \"refuse\" its machine "
          "is "
@@ -227,7 +244,8 @@ std::string scenario_text(const std::string& file, const std::string& proxy, Dra
   text += "{\n  \"name\": " + json_of(result.backend) + ",\n";
   if (!caveats.empty() && !draft.answers.is_real)
     text += "  \"caveats\": [" + joined(caveats, ",") + "\n  ],\n";
-  if (draft.answers.log.empty()) text += "  \"duration\": \"60s\",\n";
+  if (draft.answers.log.empty())
+    text += "  \"duration\": " + json_of(draft.answers.fault_at + Duration{50'000'000'000}) + ",\n";
   text += R"(  "network": { "latency": "100us" },
   "nodes": {
     "balancer": )";
@@ -244,12 +262,9 @@ std::string scenario_text(const std::string& file, const std::string& proxy, Dra
 bool is_proxy_configuration(std::string_view text) {
   Problems ignored;
   const std::optional<Value> root = parse_limited_json(text, "", ignored);
-  if (!root) return is_among(product_of(text), "haproxy nginx");
-  return std::ranges::any_of(root->children, [](const Value& each) {
-    return is_among(each.key,
-                    "static_resources configs resources clusters lb_policy load_assignment "
-                    "eds_cluster_config");
-  });
+  if (!root) return !is_json(text) && !product_of(text).empty();
+  return std::ranges::any_of(root->children,
+                             [](const Value& each) { return is_among(each.key, envoy_keys); });
 }
 
 std::optional<Imported> import_proxy(const std::string& file, std::string_view text,
@@ -257,6 +272,7 @@ std::optional<Imported> import_proxy(const std::string& file, std::string_view t
   if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
   const std::uint32_t source = problems.add_source(file, text);
   Draft draft{answers, problems};
+  draft.result.assumed = answers.assumed;
   const std::string product = draft.result.product = product_of(text);
   draft.set("like", json_of(product));
   if (product == "haproxy") {
@@ -264,8 +280,10 @@ std::optional<Imported> import_proxy(const std::string& file, std::string_view t
   } else if (product == "nginx") {
     read_nginx(text, source, draft);
   } else if (product.empty()) {
-    problems.add({source}, "expected a configuration of HAProxy or nginx, or Envoy's as JSON");
-  } else if (std::optional<Value> root = parse_limited_json(text, file, problems)) {
+    problems.add({source}, "expected a configuration of HAProxy, nginx or Envoy");
+  } else if (std::size_t bytes = 0; auto root = is_json(text)
+                                                    ? parse_limited_json(text, file, problems)
+                                                    : parse_yaml(text, file, problems, bytes)) {
     read_envoy(std::move(*root), draft);
   }
   if (problems.empty()) list_servers(draft);

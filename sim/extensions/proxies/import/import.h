@@ -22,6 +22,14 @@ constexpr std::uint64_t max_servers = 1'000;
 // answers requests and checks with 503.
 BALLAST_ENUM(ServerFault, none, kill, freeze, lose, error);
 
+constexpr Duration fault_length{20'000'000'000};
+
+// The options of the replay that a configuration gives.
+struct LogOptions {
+  Words servers;  // how a log names the backend or its servers; empty if that is unknown
+  Words formats;
+};
+
 // The user's answers to what no configuration says. An empty answer is assumed or asked for.
 struct Answers {
   std::string backend = {};
@@ -29,13 +37,14 @@ struct Answers {
   std::optional<Duration> service = {};
   std::optional<std::uint64_t> concurrency = {};
   std::string rate = {};
-  std::string log = {};                      // as the scenario names it
-  std::optional<Words> logged_servers = {};  // replaces Imported::logged_servers
+  std::string log = {};                   // as the scenario names it
+  std::optional<LogOptions> logged = {};  // replaces Imported::logged
   ServerFault fault = ServerFault::none;
   Duration fault_at{10'000'000'000};
   std::map<std::string, std::string> variables = {};  // only those that the user has named
   std::optional<Ratio> posts = {};  // the share of requests that are not idempotent
   bool is_real = false;             // the product's own binary takes the place of the model
+  Words assumed = {};               // tells which of these answers come from the log
 };
 
 enum class Fate : std::uint8_t { taken, approximated, ignored };
@@ -59,7 +68,8 @@ struct Imported {
   std::size_t servers = 0;
   std::map<Position, Remark> remarks;
   Words assumed;
-  Words logged_servers;  // how a log names the backend or its servers; empty if that is unknown
+  LogOptions logged;
+  bool needs_posts = false;  // Answers::posts matters, and is missing
   std::string scenario;
 };
 

@@ -64,7 +64,7 @@ class Parser {
       if (quote == 0 && (is_blank(c) || c == ';' || (c == '{' && !word.ends_with('$')))) return;
       next();
       if (quote != 0 && c == quote) return;
-      word += c == '\\' && !rest_.empty() ? next() : c;
+      word += c == '\\' && !rest_.empty() ? unescaped(next()) : c;
     }
     if (quote != 0) problems_.add(start, "a quote is not closed");
   }
@@ -354,10 +354,21 @@ void read_pass(const Pass& pass, bool has_zone, Draft& draft) {
   }
 }
 
+// log_format NAME [escape=json] TEXT...
+void add_log_formats(const std::vector<Block>& blocks, Words& formats) {
+  for (const Block& block : blocks) {
+    add_log_formats(block.inside, formats);
+    if (block.word(0) != "log_format" || block.words.size() < 3) continue;
+    const auto texts = block.words.begin() + (block.words[2].starts_with("escape=") ? 3 : 2);
+    formats.push_back(joined({texts, block.words.end()}, ""));
+  }
+}
+
 }  // namespace
 
 void read_nginx(std::string_view text, std::uint32_t source, Draft& draft) {
   const std::vector<Block> files = Parser(text, source, draft.problems).files();
+  add_log_formats(files, draft.result.logged.formats);
   Survey survey{files, draft};
   if (!files.empty()) survey.walk(files[0], 0, {}, false);
   if (survey.steps > max_steps)
@@ -384,7 +395,7 @@ void read_nginx(std::string_view text, std::uint32_t source, Draft& draft) {
     read_upstream_line(*line, reuses, draft);
     has_zone = has_zone || line->words[0] == "zone";
   }
-  draft.result.logged_servers = logged_addresses(draft.servers);
+  draft.result.logged.servers = logged_addresses(draft.servers);
   std::erase_if(survey.passes, [&](const Pass& pass) {
     return pass.target != draft.result.backend ||
            (upstream != nullptr && pass.is_stream != upstream->is_stream);

@@ -117,6 +117,21 @@ class Runs(Case):
                 self.write(kind, node(kind, "memory"), 2)
                 self.assertIn(sentence or "HELD", self.play(1 if sentence else 0))
 
+    def test_latency_delays_services_but_no_client(self):
+        workload = {"script": [{"at": "1s", "read": 0}]}
+        for store, least, most, messages in ("memory", 0, 1, 0), ("lin-kv", 200, 402, ">=2"):
+            self.write("unique-ids", node("unique-ids", store), network={"latency": "100ms"},
+                       workload=workload, expect={"p50": f">{least}ms", "p99": f"<{most}ms",
+                                                  "server_messages_per_operation": messages})
+            self.play(0)
+
+    def test_the_stable_latency_ends_with_the_last_read_that_lacks_an_element(self):
+        reads = [{"at": f"{ms}ms", "client": 2, "read": 0} for ms in (500, 900, 1500)]
+        self.write("g-set", python(str(HERE / "gossip.py"), "select"), 2,
+                   workload={"clients": 2, "script": [{"at": "200ms", "add": 1}, *reads]},
+                   expect={"stable_latency_median": ">699ms", "stable_latency_max": "<700ms"})
+        self.assertIn("the stable latency has a median of 700 ms", self.play(0))
+
     def test_time_and_randomness_are_virtual(self):
         self.expect_virtual(node("unique-ids", "memory", """import os, time; time.sleep(1)
 reply["id"] = [os.urandom(8).hex() + open("/dev/urandom", "rb").read(8).hex(), time.time()]"""))

@@ -1,0 +1,66 @@
+// The values in a line of an access log, whatever its format.
+#pragma once
+
+#include <array>
+#include <optional>
+#include <string_view>
+
+#include "sim/scenario/access_log.h"
+
+namespace ballast::logs {
+
+enum class Role : std::uint8_t {
+  none,
+  start,  // of the request: a date, or seconds since 1970
+  end,
+  total,     // the proxy's time for the request
+  upstream,  // the server's time
+  reading,   // HAProxy's steps before the server gets the request
+  queued,
+  connecting,
+  milliseconds,  // belong to `start`
+  port,          // of the client
+  status,
+  request,  // as in GET /a?b HTTP/1.1
+  method,
+  uri,
+  client,
+  backend,
+  server,
+  count
+};
+
+struct Field {
+  Role role = Role::none;
+  // Of a duration. If it is empty, decimals mean seconds, and whole numbers milliseconds.
+  std::string_view unit = {};
+};
+
+// Takes a variable of nginx or Envoy in lower case, an alias of HAProxy with its %, or a usual key
+// of JSON.
+Field field_named(std::string_view name);
+
+class LineFields {
+ public:
+  // Returns false if the text cannot be such a value. "-" stands for no value. Of the list that
+  // several tries leave, such as "0.001, 0.020", the last counts.
+  bool set(Field field, std::string_view text);
+  bool has(Role role) const { return !text(role).empty(); }
+
+  // Nothing if the values describe no request.
+  std::optional<LoggedRequest> request() const;
+
+ private:
+  struct Entry {
+    std::string_view text;
+    std::optional<Duration> time = {};
+    bool has_unit = true;
+  };
+  const Entry& at(Role role) const { return entries_[static_cast<std::size_t>(role)]; }
+  std::string_view text(Role role) const { return at(role).text; }
+  void add_times(LoggedRequest& out) const;
+
+  std::array<Entry, static_cast<std::size_t>(Role::count)> entries_ = {};
+};
+
+}  // namespace ballast::logs

@@ -1,0 +1,105 @@
+"""Access logs and Envoy's YAML, as people have them."""
+# Test: needs=yaml
+import json
+
+import simulator
+
+NGINX = """http {{ {} upstream web {{ server app1:80; server app2:80; }}
+                  server {{ location / {{ proxy_pass http://web; }} }} }}"""
+HAPROXY = "defaults\n mode http\n {}\nbackend web\n server a 10.0.0.1:80\n server b 10.0.0.2:80\n"
+ENVOY = """# front proxy
+admin:
+  access_log: [{{format: "{}"}}]
+static_resources:
+  clusters:
+  - name: web
+    connect_timeout: {{seconds: 1, nanos: 50000000}}
+    load_assignment:
+      endpoints:
+      - lb_endpoints:
+        - endpoint: {{address: {{socket_address: {{address: 10.0.0.1, port_value: 80}}}}}}
+"""
+GET = '"GET /x HTTP/1.1"'
+DATE, ISO = "01/Mar/2025:10:00:0#", "2025-03-01T10:00:0#.250Z"
+# A configuration, its format, and a line in which # is a digit. The last two texts replace @: for
+# a request that took its server 40 ms, and for one that the proxy answered.
+FORMATS = [
+    (NGINX, "", f'::1 - - [{DATE} +0000] {GET} 200 1 "-" "a b" 0.090 @', "0.040", "-"),
+    (NGINX, "", f'{{"time_iso8601":"{ISO}","request_time":0.090,"status":200,@}}',
+     '"upstream_addr":"a:1, b:2","upstream_response_time":"0.050, 0.040"', '"upstream_addr":""'),
+    (NGINX, "", '{"msec":"174082320#.100","uri":"/","upstream":{@}}',
+     '"response_time":"0.040"', '"addr":"-"'),
+    (NGINX, r"log_format a escape=json '$time_local $request\t$uri$args '"
+     "'$upstream_addr ${upstream_response_time} $request_time';",
+     f"lb nginx: {DATE} +0000 GET /x HTTP/1.1\t/x @ 0.090", "a:1, b:2 0.050, 0.040", "- -"),
+    (NGINX, "log_format a '$msec $upstream_addr $upstream_bytes_sent $urt $upstream_status';",
+     "174082320#.100 @", "a:1, b:2 : - 0, 612 : 0 0.001, 0.040 : - 502, 200 : -", "- - - -"),
+    (HAPROXY, 'log-format "%{+json}o %(t)Ts %(request_time)Ta %(all:sint)Tt %(to)s"',
+     '{"t": 174082320#, "request_time": 40, "all": 5040, "to": "@"}', "a", "<NOSRV>"),
+    (HAPROXY, "", f"::1:50 [{DATE}.100] f web/@ 200 1 - - ---- 1/1/0/0/0 0/0 {GET}",
+     "a 0/0/0/40/90", "<NOSRV> 0/-1/-1/-1/0"),
+    (HAPROXY, 'log-format "%Ts.%ms %[src] %Ta|%b|%s|%Tr %hr %hs %{+Q}r"',
+     f"haproxy[1]: 174082320#.007 ::1 90|web|@ {GET}", "a|40", "<STATS>|0"),
+    (ENVOY, "", f"stdout F [{ISO}] {GET} 200 - 0 5 90 @", '40 "-" "a b" "1" "h" "10.0.0.1:80"',
+     '- "-" "a b" "1" "h" "-"'),
+    (ENVOY, "", f'[{ISO}] {GET} 200 - via_upstream - "-" 0 5 90 @ outbound|80||web - default',
+     '40 "-" "a" "1" "h" "10.0.0.1:80"', '- "-" "a" "1" "h" "-"'),
+    (ENVOY, "", f'stdout F {{"start_time":"{ISO}","duration":90,@}}',
+     '"upstream_service_time":"40"', '"upstream_host":null'),
+    (ENVOY, r"%START_TIME%;%UPSTREAM_HOST%;%RESP(X-ENVOY-UPSTREAM-SERVICE-TIME)%\n",
+     f"{ISO};@", "10.0.0.1:80;40", "-;-")]
+
+
+class Logs(simulator.Case):
+    def imported(self, config, lines, *parts, options="", code=0):
+        (self.folder / "p").write_text(config)
+        (self.folder / "log").write_text("\n".join(lines))
+        (self.folder / "s.json").unlink(missing_ok=True)
+        self.ballast(f"import p --log log --out s.json {options}", code, *parts)
+
+    def expect(self, **bounds):
+        self.ballast(f"run s.json --out out --trace none --set 'expect={json.dumps(bounds)}'", 0)
+
+    def test_each_format_gives_the_servers_time_without_the_proxys_own_answers(self):
+        for config, form, line, served, own in FORMATS:
+            with self.subTest(line):
+                lines = [line.replace("#", str(i)).replace("@", own if i in (2, 3) else served)
+                         for i in range(7)]
+                self.imported(config.format(form), lines, "gives 5 requests in 6",
+                              "left out 2 requests")
+                self.expect(p50=">40ms", p99="<42ms")
+
+    def test_a_log_of_own_answers_or_of_another_format_is_an_error(self):
+        config, _, line, _, own = FORMATS[1]
+        self.imported(config.format(""), [line.replace("#", "0").replace("@", own)],
+                      "answered every request itself", code=65)
+        self.imported(NGINX.format("log_format a '" + "$a " * 40 + "$msec';"), ["x " * 5000],
+                      "the replay's formats", code=65)
+
+    def test_guessed_units_and_shed_requests_are_noted(self):
+        lines = ['{"ts": 1740823200.5, "duration": 0.04}',
+                 '{"ts": 1740823201.5, "status": 503, "upstream_addr": "-"}']
+        self.imported(NGINX.format(""), lines, "have no unit", "1 with a 5xx status")
+
+    def test_the_fault_meets_the_busiest_time_and_the_posts_of_the_log(self):
+        times = [0, 60, *(100 + i for i in range(30)), *(200 + i / 8 for i in range(160)), 300]
+        lines = [json.dumps({"msec": 1740823200 + at, "status": 200, "request_time": 0.0,
+                             "method": "POST" if at >= 200 else "GET"}) for at in times]
+        self.imported(NGINX.format(""), lines, "starts at 200s", "meets 160 requests",
+                      "161 of 193 requests are POSTs", options="--fault kill")
+        self.imported(HAPROXY.format(""), lines, options="--fault kill")
+        self.expect(failed=">30%")
+        self.imported(HAPROXY.format(""), lines, options="--fault kill --fault-at 140s")
+        self.assertIn('"at": "140s"', (self.folder / "s.json").read_text())
+        self.imported(HAPROXY.format(""), lines, "needs --fault", options="--fault-at 1s", code=64)
+
+    def test_envoys_yaml_stands_for_a_scenario(self):
+        (self.folder / "e.yaml").write_text(ENVOY.format(""))
+        self.ballast("import e.yaml", 0, "1.050000000s")
+        self.ballast("compare e.yaml --vary retries=0,1 --seeds 1..2 --until 1s", 0)
+        self.ballast("run scenario.json --set policy=weighted_round_robin", 65,
+                     'did you mean "edf_weighted_round_robin"')
+
+
+if __name__ == "__main__":
+    simulator.main()
