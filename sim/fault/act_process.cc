@@ -89,7 +89,7 @@ Wake begin(const CrashLoop& loop, FaultContext& context) { return wake(loop, con
 
 Wake wake(const CrashLoop& loop, FaultContext& context) {
   AppliedFault& applied = context.applied();
-  if (applied.down.empty()) {
+  if (applied.down.empty() && applied.turns < loop.times) {
     ++applied.turns;
     for (const NodeId node : nodes_of(loop.nodes)) hold_down(context, node, loop.keep_memory);
     return loop.down;

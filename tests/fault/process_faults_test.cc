@@ -125,6 +125,13 @@ TEST_CASE("a staggered crash hits the nodes one by one, and records the offsets"
   CHECK(crash_times(at_once, 2_s) == std::vector<Duration>(5, 1_s));
 }
 
+TEST_CASE("a crash loop ends after its last crash, also if it holds no node down by then") {
+  FaultFixture fixture({fault(1_s, CrashLoop{only({n1}), 1, 20_ms, 5_ms}, 2_s),
+                        fault(1010_ms, Restart{only({n1})})});
+  fixture.run_until(5_s);
+  CHECK(fixture.world().life(n1) == Life{2});
+}
+
 TEST_CASE("a crash loop crashes a node the given number of times, and then leaves it up") {
   FaultFixture fixture(
       {fault(1_s, CrashLoop{only({n1, n2}), 3, 20_ms, 5_ms}), fault(2_s, Crash{only({n3})}, 1_s)});
