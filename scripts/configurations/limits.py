@@ -67,6 +67,9 @@ def waived(scenario, plain_run):
     if any("lease" in config or config.get("reads") == "lease" for config in logs):
         if plain_run or re.search("clock|drift", json.dumps(scenario)):
             yield "linearizable"
+    # Without sessions, as in etcd, a retried write takes effect twice.
+    if any(not config.get("deduplicate", not config.get("like")) for config in logs):
+        yield "linearizable"
     # Healing ends no gray failure and no drain of an endpoint. A service that fails without random
     # faults, because it is overloaded or its timeouts are too short, fails after healing too.
     if plain_run:
