@@ -196,6 +196,10 @@ Traits BalancerConfig::traits() const {
   if (probes > 0 && probes < static_cast<Wide>(traits.longest_round_trip.ns)) {
     traits.longest_round_trip = {static_cast<std::int64_t>(probes)};
   }
+  for (const Duration handshake : {connect_timeout, probe_connect_timeout.value_or(Duration{})}) {
+    if (handshake.ns > 0)
+      traits.longest_round_trip = std::min(traits.longest_round_trip, handshake);
+  }
   return traits;
 }
 

@@ -285,6 +285,7 @@ BY_HAND = {
     "workload.speed": lambda d, *_: 2 if "speed" in d.focus else None,
     "workload.key_names": choice(["/a", "/b?c", "10.0.0.1"]),
     "workload.arrivals.replay.servers": choice(["web"]),
+    "workload.arrivals.replay.formats": choice(["$msec $status"]),
     "*.spares": choice(1, 1, 2),
     "cluster_store.rolling_restarts": lambda d, *_: d.several(d.moment, 1, 2),
     "balancer.backups": choice(1),

@@ -25,7 +25,7 @@ EXCLUDED = {
     "needs a command, which a detector beside an algorithm does not get": [
         "failure_detector.swim.spares"],
     "belongs to the file or to this script": [
-        "$schema", "description", "monitor.rule_files.*",
+        "$schema", "description", "caveats", "monitor.rule_files.*",
         "budget.megabytes", "budget.duration_events", "has_random_faults", "network.round_trips",
         "network.topology.routers.graphml"],
     "no built-in store has lists; tests/run/no_facts_test.py sweeps them": [

@@ -36,6 +36,13 @@ class Rules(simulator.Case):
         scenario["workload"] = {"script": [{"at": "10.001s", "work": {}}], "retry_after": None}
         self.fails(scenario, 0, 0)
 
+    def test_a_sweep_keeps_the_network_faster_than_a_connect_timeout(self):
+        for option in "connect_timeout", "probe_connect_timeout":
+            nodes = {"b": {"algorithm": "balancer", "members": ["e"], "config": {option: "1ms"}},
+                     "e": {"count": 3, "algorithm": "endpoint"}}
+            self.sweep({"nodes": nodes, "duration": "2s", "workload": {}}, 20, (0, 2),
+                       "0 violations", options="--profile default")
+
     def test_directives_become_options(self):
         config = self.config(BACKEND.format(
             f"balance random\n{CHECK} maxqueue 3 observe layer4 error-limit 2 on-error mark-down"))
