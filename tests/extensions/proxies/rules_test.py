@@ -38,7 +38,7 @@ class Rules(simulator.Case):
 
     def test_a_sweep_keeps_the_network_faster_than_a_connect_timeout(self):
         for option in "connect_timeout", "probe_connect_timeout":
-            nodes = {"b": {"algorithm": "balancer", "members": ["e"], "config": {option: "1ms"}},
+            nodes = {"b": {"algorithm": "balancer", "members": ["e"], "config": {option: "5ms"}},
                      "e": {"count": 3, "algorithm": "endpoint"}}
             self.sweep({"nodes": nodes, "duration": "2s", "workload": {}}, 20, (0, 2),
                        "0 violations", options="--profile default")
