@@ -134,7 +134,7 @@ std::optional<history::WorkloadVerdict> judge_history(const PlainHistory& read) 
     return history::WorkloadVerdict{name_of(*workload), answer, std::move(why)};
   };
   CallReader reader(*workload, read.values);
-  bool read_all = false, succeeded = false;
+  bool read_all = false, succeeded = false, polled = false;
   for (const PlainOperation& op : read.operations) {
     reader.take(op);
     read_all |= op.is_final && op.outcome == "ok";
@@ -142,6 +142,7 @@ std::optional<history::WorkloadVerdict> judge_history(const PlainHistory& read) 
   for (const RecordedCall& call : reader.calls) {
     if (!call.operation.succeeded()) continue;
     succeeded |= !call.is_final;
+    polled |= call.command.operation == Operation::dequeue;
     if (const std::string form = missed_form(*workload, call); !form.empty())
       return verdict(Holds::unknown, formatted("line {} is not as Maelstrom writes it: expected {}",
                                                call.operation.number, form));
@@ -153,6 +154,8 @@ std::optional<history::WorkloadVerdict> judge_history(const PlainHistory& read) 
   if (has_logs) found = judge_calls({*workload}, reader.calls, true);
   if (found.call != nullptr) return verdict(Holds::no, found.sentence.text());
   if (!succeeded) return verdict(Holds::unknown, "no operation succeeded");
+  if (has_logs && !polled)
+    return verdict(Holds::unknown, "no poll returned a message, so a loss would not show");
   if (workload == WorkloadKind::pn_counter && !read_all)
     return verdict(Holds::unknown, "no final read succeeded, so a loss would not show");
   if (workload == WorkloadKind::pn_counter)

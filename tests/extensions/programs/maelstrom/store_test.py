@@ -52,7 +52,9 @@ class Store(simulator.Case):
         self.check([SENDS[0], ("txn", "nil", '[[:poll] [:send "1" [0 9]]]')], 1, "two messages")
         self.check([("fly", 1, 1)], 64, "no model has")
         self.check(SENDS, 64, "does not apply", options="--html a.html")
-        self.check(SENDS, 0, "the last 4 messages", options="--json")
+        self.check([*SENDS, ("poll", "[[:poll]]", "[[:poll {}]]")], 2, "no poll returned")
+        self.check([*SENDS, ("poll", "[[:poll]]", '[[:poll {"1" [[0 7]]}]]')], 0,
+                   "the last 3 messages", options="--json")
 
 
 if __name__ == "__main__":
