@@ -92,6 +92,8 @@ class Logs(simulator.Case):
         self.imported(HAPROXY.format(""), lines, options="--fault kill --fault-at 140s")
         self.assertIn('"at": "140s"', (self.folder / "s.json").read_text())
         self.imported(HAPROXY.format(""), lines, "needs --fault", options="--fault-at 1s", code=64)
+        self.imported(HAPROXY.format(""), lines, options="--fault none --fault-at 1s", code=64)
+        self.imported(HAPROXY.format(""), lines, "--posts has no effect", options="--posts 5%")
 
     def test_envoys_yaml_stands_for_a_scenario(self):
         (self.folder / "e.yaml").write_text(ENVOY.format(""))

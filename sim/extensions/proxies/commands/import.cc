@@ -55,7 +55,7 @@ importing::Answers answers_of(const Arguments& arguments, ScenarioOptions& scena
   answers.fault_at = arguments.duration("--fault-at", Duration{}).value_or(answers.fault_at);
   if (answers.fault_at > Duration::max() / 2)
     reject_value("--fault-at", arguments.text("--fault-at"), "a time within the run");
-  if (arguments.has("--fault-at") && !arguments.has("--fault"))
+  if (arguments.has("--fault-at") && answers.fault == importing::ServerFault::none)
     throw UsageError{"--fault-at needs --fault"};
   answers.posts = parse_ratio(arguments.text("--posts")).value;
   if (arguments.has("--posts") && (!answers.posts || Ratio{1, 1} < *answers.posts))

@@ -287,6 +287,9 @@ std::optional<Imported> import_proxy(const std::string& file, std::string_view t
                                                     : parse_yaml(text, file, problems, bytes)) {
     read_envoy(std::move(*root), draft);
   }
+  if (answers.posts && !draft.has("non_idempotent"))
+    draft.result.assumed.push_back(
+        "this proxy retries all methods alike, so --posts has no effect");
   if (problems.empty()) list_servers(draft);
   if (problems.empty() && draft.servers.empty())
     problems.add({source}, in_quotes(draft.result.backend) + " has no server that gets requests");
