@@ -42,7 +42,7 @@ jobs:
           mkdir ../published
           mv -- *.tar.gz *.deb SHA256SUMS ../../notes.md ../published
       - name: Write the site
-        run: scripts/site build/site
+        run: mkdocs build -f scripts/site/mkdocs.yml
       - uses: actions/upload-artifact@v4
         with:
           name: packages

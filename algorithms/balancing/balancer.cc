@@ -557,7 +557,7 @@ Balancer::State Balancer::state() const {
     const std::uint32_t active = member.up ? candidates_[member.place].active : member.active;
     state.endpoints.push_back({member.node, member.up, active});
   }
-  state.policy = policy_->digest();
+  state.policy_digest = policy_->digest();
   state.limit = limiter_ ? limiter_->limit() : 0;
   state.broken = breaker_ && breaker_->state() != balancing::Breaker::State::closed;
   return state;

@@ -90,15 +90,15 @@ struct EndpointView {
   BALLAST_DESCRIBE(EndpointView, node, up, active);
 };
 struct BalancerState {
-  std::uint64_t admitted = 0;  // in this life
+  std::uint64_t admitted = 0;  // in this incarnation
   std::uint64_t in_flight = 0;
   std::uint64_t round = 0;  // of probes
   std::vector<EndpointView> endpoints;
-  std::uint64_t policy = 0;  // digest of its state
-  std::uint64_t limit = 0;   // the concurrency limit, if there is a limiter
-  bool broken = false;       // the circuit breaker is not closed
-  BALLAST_DESCRIBE_AS("balancer", BalancerState, admitted, in_flight, round, endpoints, policy,
-                      limit, broken);
+  std::uint64_t policy_digest = 0;  // of its state
+  std::uint64_t limit = 0;          // the concurrency limit, if there is a limiter
+  bool broken = false;              // the circuit breaker is not closed
+  BALLAST_DESCRIBE_AS("balancer", BalancerState, admitted, in_flight, round, endpoints,
+                      policy_digest, limit, broken);
 };
 
 }  // namespace balancing

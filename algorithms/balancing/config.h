@@ -159,158 +159,208 @@ struct BalancerConfig : AlgorithmConfig {
             "failure_detector in the scenario replaces this rule.")
           .at_least(1)
           .at_most(1'000'000),
-      field("bug", &BalancerConfig::bug, "The mutant to run; none for the correct balancer."),
+      field("bug", &BalancerConfig::bug, "The mutant to run; none for the correct balancer.")
+          .under("Testing"),
       field("backoff", &BalancerConfig::backoff,
-            "How long to wait before each retry; null: not at all."),
+            "How long to wait before each retry; null: not at all.")
+          .under("Retries"),
       field("per_try_timeout", &BalancerConfig::per_try_timeout,
-            "After how long an attempt counts as failed and may be retried; 0: never."),
+            "After how long an attempt counts as failed and may be retried; 0: never.")
+          .under("Retries"),
       field("retry_budget", &BalancerConfig::retry_budget,
-            "How many retries, and hedged copies, are allowed; null: any number."),
+            "How many retries, and hedged copies, are allowed; null: any number.")
+          .under("Retries"),
       field("hedge", &BalancerConfig::hedge,
-            "Sends a request a second time when the answer is late; null: never."),
+            "Sends a request a second time when the answer is late; null: never.")
+          .under("Retries"),
       field("cancel", &BalancerConfig::cancel,
-            "Whether attempts that time out are cancelled at their endpoints."),
+            "Whether attempts that time out are cancelled at their endpoints.")
+          .under("Retries"),
       field("independent_attempts", &BalancerConfig::independent_attempts,
             "Whether each retry or hedge draws a new service time, as when endpoints are slow at "
-            "random. Otherwise all attempts of a request need the same work."),
+            "random. Otherwise all attempts of a request need the same work.")
+          .under("Retries"),
       field("reselections", &BalancerConfig::reselections,
             "How often the policy may pick again if a retry or hedge would go to an endpoint that "
             "has had this request (Envoy's previous_hosts with host_selection_retry_max_attempts); "
             "0: never.")
+          .under("Retries")
           .at_most(1'000),
       field("max_in_flight", &BalancerConfig::max_in_flight,
             "The most concurrent requests; more are rejected (Envoy's max_requests). 0: no limit.")
+          .under("Overload")
           .limits_capacity(),
       field("rate_limit", &BalancerConfig::rate_limit,
-            "A token bucket; requests beyond it are rejected."),
+            "A token bucket; requests beyond it are rejected.")
+          .under("Overload"),
       field("breaker", &BalancerConfig::breaker,
             "A circuit breaker like resilience4j's: rejects all requests for a while when too many "
-            "fail."),
+            "fail.")
+          .under("Overload"),
       field("throttle", &BalancerConfig::throttle,
-            "Adaptive throttling as in Google's SRE book: rejects a share when too many fail."),
+            "Adaptive throttling as in Google's SRE book: rejects a share when too many fail.")
+          .under("Overload"),
       field("limiter", &BalancerConfig::limiter,
-            "An adaptive limit on concurrent requests; more are rejected."),
+            "An adaptive limit on concurrent requests; more are rejected.")
+          .under("Overload"),
       field("outlier", &BalancerConfig::outlier,
-            "Ejects endpoints that fail, as Envoy does; null: only probes count."),
+            "Ejects endpoints that fail, as Envoy does; null: only probes count.")
+          .under("Health checks"),
       field("slow_start", &BalancerConfig::slow_start,
-            "Endpoints that come up have less weight at first. Only weighted policies notice."),
+            "Endpoints that come up have less weight at first. Only weighted policies notice.")
+          .under("Health checks"),
       field("panic_threshold", &BalancerConfig::panic_threshold,
             "While less than this share of the endpoints is up, health is ignored and all count as "
-            "up. Envoy's default is 50 %; 0: never."),
+            "up. Envoy's default is 50 %; 0: never.")
+          .under("Health checks"),
       field("autoscale", &BalancerConfig::autoscale,
-            "Uses only as many endpoints as the load needs, lowest first; null: uses all."),
+            "Uses only as many endpoints as the load needs, lowest first; null: uses all.")
+          .under("Overload"),
       field("mode", &BalancerConfig::mode,
             "proxy: the balancer waits for the endpoint's answer. direct: the endpoint answers the "
             "client itself, as in the direct routing of LVS, and the balancer sees no outcome.")
+          .under("Routing")
           .group_wide(),
       field("hash_on", &BalancerConfig::hash_on,
             "The input of a hash policy: the request's key, or its client (nginx's ip_hash, "
-            "HAProxy's balance source)."),
+            "HAProxy's balance source).")
+          .under("Routing"),
       field("like", &BalancerConfig::like,
             "Gives the other options the defaults of this product; haproxy is version 2.6."),
       field("addresses", &BalancerConfig::addresses,
             "One address for each endpoint, as the product's configuration has it, such as "
-            "\"10.0.0.1:80\". nginx and Envoy lay their rings from them."),
+            "\"10.0.0.1:80\". nginx and Envoy lay their rings from them.")
+          .under("Routing"),
       field("key_form", &BalancerConfig::key_form,
             "The bytes that a hash reads. binary: a number as eight bytes. text: as its digits. "
             "path: the text before a \"?\" (balance uri). address: an IPv4 address as four bytes "
-            "(balance source, $binary_remote_addr)."),
+            "(balance source, $binary_remote_addr).")
+          .under("Routing"),
       field("backups", &BalancerConfig::backups,
             "This many endpoints, the last ones, serve only while no other is up. With "
             "all_backups and retry_to untried, they also take what finds the others full or "
-            "failing."),
+            "failing.")
+          .under("Routing"),
       field("all_backups", &BalancerConfig::all_backups,
-            "Whether all backups then serve, or only the first that is up."),
+            "Whether all backups then serve, or only the first that is up.")
+          .under("Routing"),
       field("disabled", &BalancerConfig::disabled,
-            "The nodes that get no requests, but keep their places in a hash (disabled, down)."),
+            "The nodes that get no requests, but keep their places in a hash (disabled, down).")
+          .under("Routing"),
       field("probe_type", &BalancerConfig::probe_type,
             "status: the endpoint must answer with success (option httpchk). connect: its machine "
             "must accept a connection, so a frozen process passes (HAProxy's plain check). "
-            "primary, replica: a store's node must have that role, as with Patroni."),
+            "primary, replica: a store's node must have that role, as with Patroni.")
+          .under("Health checks"),
       field("observe", &BalancerConfig::observe,
-            "For after_each: failed requests count against an endpoint's probes, as in HAProxy."),
+            "For after_each: failed requests count against an endpoint's probes, as in HAProxy.")
+          .under("Health checks"),
       field("probe_successes", &BalancerConfig::probe_successes,
             "How many probes in a row an endpoint that is down must answer to return (rise).")
+          .under("Health checks")
           .at_least(1)
           .at_most(1'000'000),
       field("probe_schedule", &BalancerConfig::probe_schedule,
             "rounds: all endpoints at once, in each interval. after_each: the next probe of an "
-            "endpoint begins an interval after its last has ended, as in HAProxy and Envoy."),
+            "endpoint begins an interval after its last has ended, as in HAProxy and Envoy.")
+          .under("Health checks"),
       field("probe_phase", &BalancerConfig::probe_phase,
             "For after_each: whether the probes begin with the run, or at a random moment of the "
-            "first interval, so that the seeds meet a fault at every phase."),
+            "first interval, so that the seeds meet a fault at every phase.")
+          .under("Health checks"),
       field("probe_timeout", &BalancerConfig::probe_timeout,
             "For after_each: how long a probe waits (timeout check); null: the interval.")
+          .under("Health checks")
           .at_least(1'000),
       field("probe_connect_timeout", &BalancerConfig::probe_connect_timeout,
             "For after_each: the time for the TCP handshake of a probe, after which probe_timeout "
             "begins; null: the probe_timeout covers both.")
+          .under("Health checks")
           .at_least(1'000),
       field("probe_fast_interval", &BalancerConfig::probe_fast_interval,
             "For after_each: the interval while an endpoint is going down or up (fastinter).")
+          .under("Health checks")
           .at_least(1'000),
       field("probe_down_interval", &BalancerConfig::probe_down_interval,
             "For after_each: the interval while an endpoint is down (downinter).")
+          .under("Health checks")
           .at_least(1'000),
       field("on_marked_down", &BalancerConfig::on_marked_down,
             "Whether the requests at an endpoint that has missed its probes go on, or fail at once "
-            "(HAProxy's shutdown-sessions)."),
+            "(HAProxy's shutdown-sessions).")
+          .under("Health checks"),
       field("max_fails", &BalancerConfig::max_fails,
             "As in nginx: after this many failures an endpoint is skipped for fail_timeout, and "
             "then gets one request as a trial. An error status counts only if retry_on has it. 0: "
-            "never."),
+            "never.")
+          .under("Health checks"),
       field("fail_timeout", &BalancerConfig::fail_timeout,
             "See max_fails. Whole seconds count as in nginx, and so last up to a second longer.")
+          .under("Health checks")
           .at_least(1'000'000),
       field("connect_timeout", &BalancerConfig::connect_timeout,
             "The time for the TCP handshake of an attempt, after which per_try_timeout begins; 0: "
             "per_try_timeout covers both. A frozen process still accepts connections.")
+          .under("Connections")
           .at_least(0),
       field("retry_on", &BalancerConfig::retry_on,
             "The failures that are retried. connect: both refused and connect_timeout. reset: the "
             "endpoint was killed or marked down during the request. timeout: per_try_timeout. "
-            "status: an error, such as 503."),
+            "status: an error, such as 503.")
+          .under("Retries"),
       field("retry_to", &BalancerConfig::retry_to,
             "any: the policy picks again. same: the same endpoint (HAProxy). redispatch: another "
             "one than the last, under a hash only at the last retry (HAProxy's option). untried: "
-            "never the same endpoint twice (nginx)."),
+            "never the same endpoint twice (nginx).")
+          .under("Retries"),
       field("retry_timeout", &BalancerConfig::retry_timeout,
             "A request that is this old is not retried (proxy_next_upstream_timeout).")
+          .under("Retries")
           .at_least(1),
       field("non_idempotent", &BalancerConfig::non_idempotent,
             "The share of requests, other than a store's reads, that are not repeated once they "
-            "have been sent. nginx treats a POST so."),
+            "have been sent. nginx treats a POST so.")
+          .under("Retries"),
       field("turnaround", &BalancerConfig::turnaround,
             "How long a retry at the same endpoint waits after a refusal.")
+          .under("Retries")
           .at_least(0),
       field("max_connections", &BalancerConfig::max_connections,
             "The most requests at an endpoint (maxconn, max_conns): one number for all, or one for "
             "each; 0: no limit. Further requests wait in the balancer.")
+          .under("Connections")
           .limits_capacity(),
       field("total_connections", &BalancerConfig::total_connections,
             "The most requests at all endpoints together, but each may have one (Envoy's "
             "max_connections); 0: no limit. Further requests wait in the balancer.")
+          .under("Connections")
           .limits_capacity(),
       field("max_pending", &BalancerConfig::max_pending,
             "The most requests that wait in the balancer; more are rejected (Envoy's "
-            "max_pending_requests)."),
+            "max_pending_requests).")
+          .under("Overload"),
       field("max_queue", &BalancerConfig::max_queue,
             "The most requests that wait for one endpoint (maxqueue); 0: no limit. A hash rejects "
-            "further ones. With leastconn, only these wait for any endpoint."),
+            "further ones. With leastconn, only these wait for any endpoint.")
+          .under("Overload"),
       field("queue_timeout", &BalancerConfig::queue_timeout,
             "How long a request may wait in the balancer (timeout queue); 0: not at all; null: "
             "until its timeout.")
+          .under("Overload")
           .at_least(0),
       field("keepalive", &BalancerConfig::keepalive,
             "Over TCP: how many idle connections to each endpoint are kept for later requests. "
-            "With 0, each attempt opens a connection, which takes a round trip."),
+            "With 0, each attempt opens a connection, which takes a round trip.")
+          .under("Connections"),
       field("keepalive_timeout", &BalancerConfig::keepalive_timeout,
             "A connection that has been idle for this long is not used again. Keep it below the "
             "endpoints' own.")
+          .under("Connections")
           .at_least(0),
       field("connections", &BalancerConfig::connections,
             "The policy picks an endpoint for each long-lived connection of a client, as with "
-            "HAProxy's mode tcp or gRPC, and counts connections as load; null: for each request.")};
+            "HAProxy's mode tcp or gRPC, and counts connections as load; null: for each request.")
+          .under("Connections")};
 };
 // Notes the options, among those that `like` sets, that have no effect.
 void note_unused_rules(const BalancerConfig& config, const Notes& notes);

@@ -19,6 +19,7 @@ const RegisterFact<HealthSet> health_set_fact({
         [](const HealthSet& f) {
           return Sentence("marked {} as {}", f.endpoint, f.up ? "up" : "down");
         },
+    .is_milestone = true,
 });
 
 const RegisterFact<StayedBound> stayed_bound_fact({

@@ -57,8 +57,8 @@ Weighing Policy::weighing() const { return Weighing::current; }
 void Policy::notes(Notes) const {}
 
 void register_policy(const PolicyEntry& entry) {
-  register_entry(
-      {"policy", entry.name, entry.summary, entry.source, entry.options, entry.products});
+  register_entry({"policy", entry.name, entry.summary, entry.source, entry.options, entry.products,
+                  entry.topic});
   std::vector<PolicyEntry>& all = policy_entries();
   const auto place = std::find_if(
       all.begin(), all.end(), [&](const PolicyEntry& other) { return entry.name < other.name; });

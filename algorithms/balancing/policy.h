@@ -229,6 +229,7 @@ struct PolicyEntry {
   ConfigSpec (*options)() = nullptr;
   std::unique_ptr<Policy> (*make)(const std::any& options) = nullptr;
   std::string_view products = {};  // see CatalogueEntry; a policy may declare this member
+  std::string_view topic = {};     // likewise
 };
 void register_policy(const PolicyEntry& entry);
 
@@ -239,6 +240,7 @@ struct RegisterPolicy {
   RegisterPolicy() {
     PolicyEntry entry{P::name, P::summary, P::source, &config_spec<Options>, &make};
     if constexpr (requires { P::products; }) entry.products = P::products;
+    if constexpr (requires { P::topic; }) entry.topic = P::topic;
     register_policy(entry);
   }
 

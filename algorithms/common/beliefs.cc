@@ -16,6 +16,7 @@ const RegisterFact<Believes> believes_fact({
     .summary = "A failure detector considers a member alive, suspected, failed or gone.",
     .words = [](const Believes& f) { return Sentence("marked {} as {}", f.member, f.belief); },
     .topics = [](const Believes& f) { return Topics{beliefs_about(f.member)}; },
+    .is_milestone = true,
 });
 
 const RegisterFact<Lists> lists_fact({

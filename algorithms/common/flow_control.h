@@ -34,8 +34,9 @@ struct AdmissionControl {
   static constexpr auto admission_fields = Fields{
       field("max_pending", &AdmissionControl::max_pending,
             "Admission control: a node refuses new requests while this many are unfinished or "
-            "wait for its processor; null for no limit. On a slow CPU the default is lower: about "
+            "wait for its CPU; null for no limit. On a slow CPU the default is lower: about "
             "125 ms of work, and at least 16.")
+          .under("Throughput")
           .limits_capacity()
           .at_least(1)};
 };
@@ -66,12 +67,14 @@ struct FlowControl : AdmissionControl {
       Fields{field("max_batch", &FlowControl::max_batch,
                    "The most commands in one message. Commands accumulate only while max_in_flight "
                    "batches are unacknowledged.")
+                 .under("Throughput")
                  .limits_capacity()
                  .at_least(1)
                  .at_most(1'000'000),
              field("max_in_flight", &FlowControl::max_in_flight,
                    "How many batches may be unacknowledged. 1 waits for "
                    "each reply, which makes batches large; more shortens the wait on slow links.")
+                 .under("Throughput")
                  .limits_capacity()
                  .at_least(1)
                  .at_most(1'000'000)} +

@@ -49,7 +49,7 @@ class StoreCall {
   // Of the latest call.
   const Command& command() const { return request_.command; }
 
-  // Abandons an open call. A random session keeps the calls of a node's lives apart.
+  // Abandons an open call. A random session keeps the calls of a node's incarnations apart.
   template <class P>
   void begin(const Command& command, Step<P>& step) {
     if (!request_.id.client)

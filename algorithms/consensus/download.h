@@ -29,10 +29,12 @@ struct SnapshotData {
       Fields{field("snapshot_size", &SnapshotData::snapshot_size,
                    "The bytes of data in a snapshot or checkpoint, which take the time of NIC and "
                    "disk; null: workload.value_size for each value in it.")
+                 .under("Snapshots")
                  .at_most(1'000'000'000'000'000),
              field("chunk_size", &SnapshotData::chunk_size,
                    "The bytes of that data in one message. One chunk is on its way at a time, and "
                    "heartbeats wait behind it.")
+                 .under("Snapshots")
                  .at_least(1'024)};
 };
 

@@ -153,7 +153,7 @@ void LockClient::renew(const Lease& lease, Step<LockClient>& step) {
   set_lease_timer(step);
 }
 
-// 2.9: after a fail-over, any other event may have been lost.
+// 2.9: after a failover, any other event may have been lost.
 void LockClient::handle_event(const Event& event, Step<LockClient>& step) {
   for (auto& [key, handle] : handles_) {
     const auto concerns = [&, same_key = key == event.key](EventKind kind) {

@@ -67,6 +67,7 @@ const RegisterFact<SessionChanged> session_changed_fact({
           const char* in = f.state == SessionState::jeopardy ? "in " : "";
           return Sentence("considered session {} {}{}", f.session, in, f.state);
         },
+    .is_milestone = true,
 });
 
 const RegisterFact<LockUsed> lock_used_fact({

@@ -1,4 +1,4 @@
-// The master's rules for sessions (2.8), fail-overs (2.9), locks (2.4) and cached files (2.7).
+// The master's rules for sessions (2.8), failovers (2.9), locks (2.4) and cached files (2.7).
 #include <algorithm>
 #include <utility>
 
@@ -13,7 +13,7 @@ constexpr std::int64_t whole_lifetime = 1000;  // in a checkpoint
 // --- Sessions -----------------------------------------------------------------------------------
 
 // 2.9: leases are extended to the maximum that the previous master may have been using, and each
-// session gets a fail-over event.
+// session gets a failover event.
 void Service::take_over(Step<Service>& step) {
   master_ = Master();
   master_->draft = database_;
@@ -192,7 +192,7 @@ bool Service::must_acknowledge(SessionId, const Event&) const {
 // --- Calls --------------------------------------------------------------------------------------
 
 // 2.9: a new master refuses calls of older epochs, and serves none until each session has
-// acknowledged the fail-over or has expired. Clients repeat the calls that get no answer.
+// acknowledged the failover or has expired. Clients repeat the calls that get no answer.
 void Service::receive(const Call& call, Step<Service>& step) {
   if (call.epoch != database_.epoch) return step.reach(ServiceGoal::old_epoch_refused);
   if (!master_->draft.is_alive(call.session) || awaits(EventKind::master_failed_over, {})) return;

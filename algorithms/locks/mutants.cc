@@ -53,7 +53,7 @@ const RegisterMutant<CheckpointOutlivesRenewal> checkpoint_outlives_renewal(
     "checkpoint_outlives_renewal");
 
 // Sessions are written down only with their first lock. A new master neither tells the others of
-// the fail-over nor waits for them, until they send a KeepAlive (Burrows 2006, 4.4).
+// the failover nor waits for them, until they send a KeepAlive (Burrows 2006, 4.4).
 struct ReadersForgotten final : Mutant<ReadersForgotten, Service> {
   using Mutant::Mutant;
   bool knows(SessionId id) const {
@@ -242,7 +242,7 @@ struct OvertakenReadCached final : Mutant<OvertakenReadCached, LockClient> {
 };
 const RegisterMutant<OvertakenReadCached> overtaken_read_cached("overtaken_read_cached");
 
-// The client keeps its cache after a fail-over, though the new master knows none of its watches
+// The client keeps its cache after a failover, though the new master knows none of its watches
 // (Burrows 2006, 2.9).
 struct WatchesLostAtFailover final : Mutant<WatchesLostAtFailover, LockClient> {
   using Mutant::Mutant;

@@ -1,6 +1,6 @@
 // The lock that most users of Redis run: one key on one primary, with a time to live that a
 // watchdog extends while the job runs, as in Redisson. The key lives in a store of the scenario, so
-// the store decides how safe the lock is. A fail-over to an asynchronous replica can lose the key,
+// the store decides how safe the lock is. A failover to an asynchronous replica can lose the key,
 // and a second client then takes the lock. The lock provides no fencing token.
 //
 // A store's registers do not expire. A waiter therefore takes a lock whose value it has seen
@@ -73,7 +73,7 @@ class RedisLock : public WithMutants<RedisLock> {
  public:
   static constexpr std::string_view name = "redis_lock";
   static constexpr std::string_view summary =
-      "Runs jobs under a lock on one Redis primary, with a watchdog. A fail-over can lose the "
+      "Runs jobs under a lock on one Redis primary, with a watchdog. A failover can lose the "
       "lock.";
   static constexpr std::array operations = {Operation::work};
   using Config = RedisLockConfig;

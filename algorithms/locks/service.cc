@@ -21,7 +21,7 @@ void Service::on_recover(const Record& record) {
   database_.apply(logged.word);
 }
 
-// A random session keeps the node's requests apart from those of its earlier lives.
+// A random session keeps the node's requests apart from those of its earlier incarnations.
 void Service::on_start(Step<Service>& step) {
   request_.id = {step.self(), static_cast<std::uint32_t>(step.choose(std::uint64_t{1} << 32)), 0};
   wait_for_master(step);
@@ -69,7 +69,7 @@ Heartbeat Service::words_after(Revision revision) const {
   return {revision, {log_.begin() + static_cast<std::ptrdiff_t>(revision), log_.end()}};
 }
 
-// Heartbeats keep the standbys up to date, so a fail-over reads only the end of the log.
+// Heartbeats keep the standbys up to date, so a failover reads only the end of the log.
 void Service::receive(NodeId from, const Heartbeat& heartbeat, Step<Service>& step) {
   const Revision end = heartbeat.after + heartbeat.words.size();
   // A master or a claimant learns its fate from the store.

@@ -170,8 +170,10 @@ struct MonitorConfig : AlgorithmConfig {
       period("interval", &MonitorConfig::interval, "The time between scrapes and evaluations."),
       period("scrape_timeout", &MonitorConfig::scrape_timeout,
              "The wait for a target; at most half of the interval is used."),
-      field("dialect", &MonitorConfig::dialect, "The version of Prometheus that queries follow."),
-      field("rules", &MonitorConfig::rules, "Alerting and recording rules, evaluated in order."),
+      field("dialect", &MonitorConfig::dialect, "The version of Prometheus that queries follow.")
+          .under("Rules"),
+      field("rules", &MonitorConfig::rules, "Alerting and recording rules, evaluated in order.")
+          .under("Rules"),
       field("rule_files", &MonitorConfig::rule_files,
             "The names of Prometheus' rule files, in YAML, such as \"rules/*.yml\". Their rules "
             "follow \"rules\". Those that read nothing are listed and left out."),
@@ -181,14 +183,20 @@ struct MonitorConfig : AlgorithmConfig {
       field("metric_names", &MonitorConfig::metric_names,
             "Gives metrics your names: {\"calls_total{code='200'}\": "
             "\"responses_total{outcome='ok'}\"}. Each value is a query."),
-      field("receiver", &MonitorConfig::receiver, "The pager's group; by default the first one."),
-      field("route", &MonitorConfig::route, "How alerts are grouped into pages."),
-      field("silences", &MonitorConfig::silences, "Periods in which some alerts are muted."),
-      field("inhibit_rules", &MonitorConfig::inhibit_rules, "Alerts that mute other alerts."),
+      field("receiver", &MonitorConfig::receiver, "The pager's group; by default the first one.")
+          .under("Notifications"),
+      field("route", &MonitorConfig::route, "How alerts are grouped into pages.")
+          .under("Notifications"),
+      field("silences", &MonitorConfig::silences, "Periods in which some alerts are muted.")
+          .under("Notifications"),
+      field("inhibit_rules", &MonitorConfig::inhibit_rules, "Alerts that mute other alerts.")
+          .under("Notifications"),
       period("peer_timeout", &MonitorConfig::peer_timeout,
-             "How long a monitor waits for each monitor before it.", 0_s),
+             "How long a monitor waits for each monitor before it.", 0_s)
+          .under("Notifications"),
       period("retry_interval", &MonitorConfig::retry_interval,
-             "The longest wait before an unacknowledged page is sent again."),
+             "The longest wait before an unacknowledged page is sent again.")
+          .under("Notifications"),
       field("bug", &MonitorConfig::bug, "Runs a mutant with this bug.")};
 };
 

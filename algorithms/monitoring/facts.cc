@@ -38,7 +38,8 @@ const RegisterFact<AlertChanged> alert_changed(
          [](const AlertChanged& f) {
            return Sentence(f.firing ? "fired {}" : "resolved {}", f.alert);
          },
-     .topics = its_alert});
+     .topics = its_alert,
+     .is_milestone = true});
 const RegisterFact<RulesEvaluated> rules_evaluated(
     {.summary = "A monitor has evaluated all its rules.", .in_stories = InStories::never});
 const RegisterFact<AlertActive> alert_active(
@@ -76,6 +77,7 @@ const RegisterFact<Paged> paged_fact(
     {.summary = "The pager has told the operator about an alert.",
      .words = [](const Paged& f) { return Sentence("paged {} as {}", f.alert, f.news); },
      .topics = its_alert,
+     .is_milestone = true,
      .alert = [](const Paged& f) -> std::optional<RaisedAlert> {
        if (f.news != News::firing) return std::nullopt;
        return RaisedAlert{f.alert.alertname, f.alert.instance};

@@ -94,7 +94,7 @@ struct Paged {
   BALLAST_DESCRIBE_AS("paged", Paged, alert, news, opens_page);
 };
 
-// `link` is any fault of a link; `node` is a fault of the processor, the disk or the clock.
+// `link` is any fault of a link; `node` is a fault of the CPU, the disk or the clock.
 BALLAST_ENUM(FaultClass, crash, pause, link, node);
 
 // Hands an Expectation of the scenario to the check fault_alerted.

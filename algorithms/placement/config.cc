@@ -64,9 +64,9 @@ std::string DirectoryConfig::connect(const Peers& peers) {
   return {};
 }
 
-Location ServerConfig::location_of(NodeId server, Life life) const {
+Location ServerConfig::location_of(NodeId server, Incarnation incarnation) const {
   const std::uint32_t index = server.value - first_server.value;
-  const bool moved = life.value > 1 && !zones_after_restart.empty();
+  const bool moved = incarnation.value > 1 && !zones_after_restart.empty();
   return location_in(moved ? zones_after_restart : zones, machines, index);
 }
 

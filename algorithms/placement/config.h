@@ -149,7 +149,7 @@ struct ServerConfig : AlgorithmConfig {
   NodeId first_server;
   DirectoryConfig cluster;
 
-  Location location_of(NodeId server, Life life) const;
+  Location location_of(NodeId server, Incarnation incarnation) const;
   // In the first map.
   std::optional<std::size_t> shard_of(std::uint64_t key) const override;
 

@@ -105,11 +105,11 @@ void Directory::on_request(const Request& request, Step<Directory>& step) {
 void Directory::on_heartbeat(NodeId from, const Heartbeat& heartbeat, Step<Directory>& step) {
   if (!journal_.is_active()) return health_.heard(from, step);
   const Member known = member(from);
-  if (heartbeat.life < known.life) return;
-  if (heartbeat.life > known.life) health_.watch(from, step);
+  if (heartbeat.incarnation < known.incarnation) return;
+  if (heartbeat.incarnation > known.incarnation) health_.watch(from, step);
   health_.heard(from, step);
-  if ((heartbeat.life > known.life || !known.up) && !health_.suspects(from)) {
-    mark({from, heartbeat.life, heartbeat.location, true, known.in}, step);
+  if ((heartbeat.incarnation > known.incarnation || !known.up) && !health_.suspects(from)) {
+    mark({from, heartbeat.incarnation, heartbeat.location, true, known.in}, step);
   }
   subscribers_[index_of(from)].epoch = heartbeat.epoch;
   if (heartbeat.epoch < map_.epoch() && journal_.is_committed()) send_map(from, step);

@@ -1,7 +1,7 @@
 // The directory owns the shard map, like the placement driver of TiKV or the master of HBase. It
 // watches the servers, asks the planner where replicas belong, and changes the map step by step:
 //
-//   fail-over  a server that is down leaves its shards, unless no other replica is up
+//   failover  a server that is down leaves its shards, unless no other replica is up
 //   move       a server becomes a learner, gets a copy, and only then replaces a replica
 //   split      two shards replace one, on the same servers
 //

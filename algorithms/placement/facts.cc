@@ -25,6 +25,7 @@ const RegisterFact<ServerMarked> server_marked_fact({
           return Sentence("marked {} as {}{}", f.server, f.up ? "up" : "down",
                           f.in ? "" : " and out");
         },
+    .is_milestone = true,
 });
 
 const RegisterFact<ShardPlaced> shard_placed_fact({
@@ -55,6 +56,7 @@ const RegisterFact<MapPublished> map_published_fact({
 const RegisterFact<PlacementSettled> placement_settled_fact({
     .summary = "The directory has no replica left to move.",
     .words = [](const PlacementSettled&) { return Sentence("had no replica left to move"); },
+    .is_milestone = true,
 });
 
 const RegisterFact<ServerLocated> server_located_fact({

@@ -24,10 +24,10 @@ Subject edit_numbered(std::uint64_t number);
 
 struct ServerMarked {
   NodeId server;
-  Life life;
+  Incarnation incarnation;
   bool up = false;
   bool in = false;
-  BALLAST_DESCRIBE_AS("server_marked", ServerMarked, server, life, up, in);
+  BALLAST_DESCRIBE_AS("server_marked", ServerMarked, server, incarnation, up, in);
 };
 
 struct ShardPlaced {
@@ -56,9 +56,9 @@ struct PlacementSettled {
 // --- A server -----------------------------------------------------------------------------------
 
 struct ServerLocated {
-  Life life;
+  Incarnation incarnation;
   Location location;
-  BALLAST_DESCRIBE_AS("server_located", ServerLocated, life, location);
+  BALLAST_DESCRIBE_AS("server_located", ServerLocated, incarnation, location);
 };
 
 struct ShardCopied {

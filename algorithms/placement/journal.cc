@@ -29,7 +29,8 @@ void Journal::activate_alone() {
   stored_.assign(1, committed_);
 }
 
-// The ballot is durable before the fences leave, so no later life of this node uses it again.
+// The ballot is durable before the fences leave, so no later incarnation of this node uses it
+// again.
 void Journal::take_over(std::uint64_t token, std::size_t quorum, Step<Directory>& step) {
   const Ballot ballot{token, step.self()};
   if (ballot <= promised_) return;
@@ -121,7 +122,7 @@ void Journal::state_facts(const Edit& edit, Step<Directory>& step) const {
   if (latest_holder())
     step.observe(EditCommitted{committed_, promised_.round, digest(edit), edit.is_takeover()});
   if (const Member& m = edit.member; m.server)
-    step.observe(ServerMarked{m.server, m.life, m.up, m.in});
+    step.observe(ServerMarked{m.server, m.incarnation, m.up, m.in});
   for (const Shard& s : edit.shards) {
     step.observe(ShardPlaced{s.first, s.last, s.epoch, s.replicas, s.learner, s.weight});
   }

@@ -13,10 +13,10 @@ namespace ballast::placement {
 // --- Between a server and the directory ---------------------------------------------------------
 
 struct Heartbeat {
-  Life life;
+  Incarnation incarnation;
   Location location;
   Epoch epoch;  // of the server's map
-  BALLAST_DESCRIBE(Heartbeat, life, location, epoch);
+  BALLAST_DESCRIBE(Heartbeat, incarnation, location, epoch);
 };
 
 // All shards that have changed after an epoch. Also a journal record of the servers.
@@ -75,10 +75,10 @@ inline void fold(Fingerprint& f, const Row& row) {
 
 // Matches an Ack with its Replicate or Copy, across restarts of the sender.
 struct CallId {
-  Life life;
+  Incarnation incarnation;
   std::uint64_t number = 0;
   friend bool operator==(const CallId&, const CallId&) = default;
-  BALLAST_DESCRIBE(CallId, life, number);
+  BALLAST_DESCRIBE(CallId, incarnation, number);
 };
 
 // Asks a replica to store the row, and to confirm that the row's epoch is still current.

@@ -70,7 +70,7 @@ struct LocationCached final : Mutant<LocationCached, Directory> {
   using Mutant::Mutant;
   void mark(Member changed, Step<Directory>& step) override {
     const Member& known = member(changed.server);
-    if (known.life) changed.location = known.location;
+    if (known.incarnation) changed.location = known.location;
     Directory::mark(changed, step);
   }
 };

@@ -50,7 +50,7 @@ ServerState Server::state() const {
 void Server::on_recover(const Record& record) {
   if (const auto* booted = std::get_if<Booted>(&record)) {
     self_ = booted->self;
-    life_ = booted->life;
+    incarnation_ = booted->incarnation;
   } else if (const auto* row = std::get_if<Row>(&record)) {
     rows_[address_of(row->key)].row = *row;
   } else {
@@ -60,9 +60,9 @@ void Server::on_recover(const Record& record) {
 
 void Server::on_start(Step<Server>& step) {
   self_ = step.self();
-  life_ = life_.next();
-  step.persist(Booted{self_, life_});
-  step.observe(ServerLocated{life_, config_.location_of(self_, life_)});
+  incarnation_ = incarnation_.next();
+  step.persist(Booted{self_, incarnation_});
+  step.observe(ServerLocated{incarnation_, config_.location_of(self_, incarnation_)});
   on_timer(Timer::heartbeat, step);
   on_timer(Timer::report_load, step);
   start_transfers({}, step);
@@ -86,7 +86,7 @@ void Server::on_timer(Timer timer, Step<Server>& step) {
   const DirectoryConfig& cluster = config_.cluster;
   switch (timer) {
     case Timer::heartbeat:
-      report(Heartbeat{life_, config_.location_of(self_, life_), map_.epoch()}, step);
+      report(Heartbeat{incarnation_, config_.location_of(self_, incarnation_), map_.epoch()}, step);
       step.set_timer(timer, cluster.detector.interval);
       return;
     case Timer::retransmit:

@@ -30,8 +30,8 @@ namespace ballast::placement {
 
 struct Booted {
   NodeId self;
-  Life life;
-  BALLAST_DESCRIBE(Booted, self, life);
+  Incarnation incarnation;
+  BALLAST_DESCRIBE(Booted, self, incarnation);
 };
 
 struct ServerState {
@@ -137,7 +137,7 @@ class Server : public WithMutants<Server> {
   void transmit(const Transfer& transfer, Step<Server>& step);
   void on_copy(NodeId from, const Copy& copy, Step<Server>& step);
 
-  CallId new_call() { return {life_, ++calls_}; }
+  CallId new_call() { return {incarnation_, ++calls_}; }
   void arm_retransmit(Step<Server>& step);
   void retransmit(Step<Server>& step);
   void report_load(const Shard& shard, Step<Server>& step);
@@ -145,7 +145,7 @@ class Server : public WithMutants<Server> {
   Token load_median(const Shard& shard, std::uint64_t requests);
 
   Config config_;
-  Life life_;  // durable
+  Incarnation incarnation_;  // durable
   Table rows_;
   std::uint64_t calls_ = 0;
   std::vector<Pending> pending_;  // at most one for each session

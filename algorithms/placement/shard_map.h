@@ -89,13 +89,13 @@ class ShardMap {
 // The directory's entry for a server. "Up" and "in" are used as in Ceph.
 struct Member {
   NodeId server;
-  Life life = {};
+  Incarnation incarnation = {};
   Location location = {};
   bool up = false;  // its heartbeats arrive
   bool in = false;  // the operator wants it to hold data
 
   bool is_eligible() const { return up && in; }
-  BALLAST_DESCRIBE(Member, server, life, location, up, in);
+  BALLAST_DESCRIBE(Member, server, incarnation, location, up, in);
 };
 
 }  // namespace ballast::placement

@@ -36,7 +36,7 @@ class Agent : public Algorithm {
     step.set_timer(timer, config_.renewal);
   }
 
-  // The order names the life that must end, so an old assignment restarts no later one.
+  // The order names the incarnation that must end, so an old assignment restarts no later one.
   void on_message(NodeId, const Message& message, Step<Agent>& step) {
     const auto* assignment = std::get_if<Assignment>(&message);
     if (assignment == nullptr) return;

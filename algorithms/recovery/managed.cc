@@ -7,7 +7,7 @@
 
 namespace ballast::recovery {
 
-// A call's number follows from the state, so a repetition is the same request in every life.
+// A call's number follows from the state, so a repetition is the same request in every incarnation.
 Request Controller::request_for(const Machine& machine, Purpose purpose, Administration what,
                                 NodeId self) {
   return {{self, machine.node.value * purposes + purpose, machine.placed},

@@ -6,7 +6,7 @@
 namespace ballast::recovery {
 
 void Worker::on_start(Step<Worker>& step) {
-  ++progress_.life;
+  ++progress_.incarnation;
   step.persist(progress_);
   step.set_timer(Timer::renew, {}, config_.renewal());
 }
@@ -165,7 +165,7 @@ void Worker::send_effect(const Container& container, Step<Worker>& step) const {
 void Worker::end_step(Step<Worker>& step) {
   if (!must_renew_) return;
   must_renew_ = false;
-  Renew renew{(progress_.life << 32) + ++renewals_};
+  Renew renew{(progress_.incarnation << 32) + ++renewals_};
   for (const Container& container : containers_) renew.attempts.push_back(container);
   step.send(config_.store, std::move(renew));
 }

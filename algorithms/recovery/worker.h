@@ -31,9 +31,9 @@ class Worker : public WithMutants<Worker> {
       "re-replicates their data.";
   // The revision is durable, so that an old Assignment cannot revive a stopped attempt.
   struct Progress {
-    std::uint64_t life = 0;
+    std::uint64_t incarnation = 0;
     Revision revision = 0;
-    BALLAST_DESCRIBE(Progress, life, revision);
+    BALLAST_DESCRIBE(Progress, incarnation, revision);
   };
   using Config = WorkerConfig;
   using Message = recovery::Message;

@@ -35,6 +35,7 @@ const RegisterFact<ViewChosen> view_chosen_fact({
           return words;
         },
     .topics = [](const ViewChosen&) { return Topics{}; },
+    .is_milestone = true,
 });
 
 const RegisterFact<LockRenewed> lock_renewed_fact({
@@ -91,6 +92,7 @@ const RegisterFact<SemiSyncSwitched> semi_sync_switched_fact({
         [](const SemiSyncSwitched& f) {
           return Sentence("switched to {} replication", f.on ? "semi-synchronous" : "asynchronous");
         },
+    .is_milestone = true,
 });
 
 const RegisterFact<VersionStored> version_stored_fact({
@@ -134,6 +136,7 @@ const RegisterFact<MemberChanged> member_changed_fact({
           return Sentence("learnt that {} has {} the ring", f.member, f.joined ? "joined" : "left");
         },
     .topics = [](const MemberChanged&) { return Topics{}; },
+    .is_milestone = true,
 });
 
 const RegisterFact<AntiEntropy> anti_entropy_fact({

@@ -1,6 +1,6 @@
 """The options that are never drawn, and the checks that some options cannot pass by design.
 
-A false accusation does not belong here: mend the check that makes it.
+A false accusation does not belong here: fix the check that makes it.
 """
 import fnmatch
 import functools
@@ -20,7 +20,7 @@ EXCLUDED = {
     "runs a program, which is not known to be correct": [
         "nodes.program", "nodes.directory", "nodes.protocol", "nodes.timeout",
         "nodes.check_determinism", "nodes.environment", "nodes.threads", "nodes.server",
-        *(f"nodes.{key}" for key in """files hosts ready roles facts highlight client patience
+        *(f"nodes.{key}" for key in """files hosts ready roles facts highlight client max_timeout
           consistency vary restart handles_write_errors file_system""".split())],
     "needs a command, which a detector beside an algorithm does not get": [
         "failure_detector.swim.spares"],

@@ -4,9 +4,7 @@ A path names an option, as in network.links.loss, or one of its values, as in ra
 options of an algorithm begin with its name.
 """
 import dataclasses
-import itertools
 import json
-import re
 import subprocess
 
 
@@ -63,37 +61,6 @@ def option(path, schema):
                   parts=(option(path, schema["items"]),) if "items" in schema else ())
 
 
-def schema_of(words):
-    """The schema of a type as `describe` words it, such as "whole number from 1 to 9"."""
-    if words.startswith("list of: "):
-        return {"type": "array", "items": schema_of(words.removeprefix("list of: "))}
-    if words.startswith('"'):
-        return {"enum": re.findall(r'"(.*?)"', words)}
-    if words.startswith(("whole number", "ratio")):
-        bounds = dict(zip(("minimum", "maximum"), map(int, re.findall(r"\d+", words))))
-        return {"type": "integer" if words.startswith("whole") else "number", **bounds}
-    first = words.split()[0]
-    types = {"true": "boolean", "text": "string"}
-    return {"type": types[first]} if first in types else {"$ref": first}
-
-
-def policy_schema(description):
-    """The schema of a policy's options, from the table of `describe policy NAME`."""
-    lines = list(itertools.dropwhile(lambda line: not re.match(r"option +type", line),
-                                     description.splitlines()))
-    starts = [word.start() for word in re.finditer(r"\w+", lines[0])] if lines else []
-    rows = []
-    for line in itertools.takewhile(bool, lines[1:]):
-        name, words, default = (line[a:b].strip() for a, b in itertools.pairwise(starts))
-        if name:
-            rows.append([name, "", ""])
-        rows[-1][1:] = f"{rows[-1][1]} {words}".strip(), rows[-1][2] + default
-    return {"type": "object", "required": [row[0] for row in rows if row[2] == "required"],
-            "properties": {name: {**schema_of(words),
-                                  "default": None if default == "required" else json.loads(default)}
-                           for name, words, default in rows}}
-
-
 class Options:
     """All options of one build of Ballast."""
 
@@ -118,9 +85,9 @@ class Options:
             self.algorithms[name] = option(name, case["then"]["properties"]["config"])
         self.group = option("nodes", group)
         self.policy = option("balancer.policy", {"anyOf": [
-            {"type": "object", "required": [name],
-             "properties": {name: policy_schema(ask("describe", "policy", name))}}
-            for name in re.findall(r"^  (\w+)", ask("list", "policies"), re.M)]})
+            {"type": "object", "required": [each["name"]],
+             "properties": {each["name"]: each["schema"]}}
+            for each in json.loads(ask("describe", "policies", "--json"))["items"]]})
         self.algorithms["balancer"].fields["policy"] = self.policy
 
     def paths(self):

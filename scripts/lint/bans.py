@@ -45,7 +45,7 @@ BANS = [
     Ban("thread_local", r"\bthread_local\b", "state that belongs to the run",
         "thread_local int depth = 0;"),
     Ban("libm", include(r"cmath|math\.h|complex|numbers|valarray"),
-        "integers: libm differs between processors", "#include <cmath>"),
+        "integers: libm differs between CPUs", "#include <cmath>"),
     Ban("floating point", r"\b(float|double)\b", "Ratio, Rate or integers (sim/base)",
         "double loss = 0;"),
     Ban("std::hash", r"\bstd::hash\b", "Fingerprint: std::hash differs between libraries",

@@ -24,7 +24,7 @@ ALLOWED = {
 LIBM = ("log log2 log10 log1p exp exp2 expm1 pow sin cos sincos tan asin acos atan atan2 sinh cosh "
         "tanh asinh acosh atanh cbrt hypot lgamma tgamma erf erfc fma")
 FORBIDDEN = [
-    (rf"({LIBM.replace(' ', '|')})[fl]?", "libm differs between processors and libraries"),
+    (rf"({LIBM.replace(' ', '|')})[fl]?", "libm differs between CPUs and libraries"),
     (r"s?rand(_r)?|s?random(_r)?|[dlm]rand48|getrandom|std::random_device::.*",
      "draw from a Stream"),
     (r"time|clock|gettimeofday|clock_gettime|localtime(_r)?|gmtime(_r)?|std::chrono::.*",

@@ -53,7 +53,7 @@ def install(job, tools):
 
 def misses_goals(summary):
     return "--profile" in summary["cells"][0]["arguments"] and any(
-        goal["open"] and goal["demanded"] and not goal["count"] for goal in summary["goals"])
+        goal["open"] and goal["demanded"] and not goal["count"] for goal in summary["coverage"])
 
 
 def was_too_short(summary):

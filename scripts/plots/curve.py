@@ -21,7 +21,9 @@ def draw_line(ax, line, name, look):
     x = [point["offered"] or point["clients"] if name in AGAINST_LOAD else own["throughput"].value
          for point, own in points]
     values = [own[name] for _, own in points]
-    ax.plot(x, [m.value for m in values], label=as_label(line["label"]), **look)
+    rate = style.amount(line["capacity"], "number")
+    capacity = f", up to {rate}/s" if line["saturated"] else ""
+    ax.plot(x, [m.value for m in values], label=as_label(line["label"]) + capacity, **look)
     # Few seeds can give a huge interval. The values set the scale, and the frame cuts it off.
     bars = [[(at, m.value - m.half), (at, m.value + m.half)] for at, m in zip(x, values)]
     ax.add_collection(LineCollection(bars, color=look["color"], linewidth=0.9, alpha=0.55),
@@ -46,6 +48,7 @@ def draw_panel(ax, summary, lines, name):
     if unit == "duration" and all(m.value > 0 for m in values):
         ax.set_yscale("log")
         style.log_time(ax.yaxis)
+        ax.set_ylabel("log scale")
     else:
         ax.set_ylim(0, 1.06 * ax.get_ylim()[1])
         ax.yaxis.set_major_formatter(lambda v, _: style.amount(v, unit) if v else "0")

@@ -39,7 +39,7 @@ def read(folder):
         if name == "invoked":
             requests[key] = Prompt(at, fields["value"], fields["expected"])
         elif name in ("routed", "ended"):
-            ticket = fact["node"], fact["life"], fields["ticket"]
+            ticket = fact["node"], fact["incarnation"], fields["ticket"]
             if ticket in holder:
                 changes[holder.pop(ticket)].append((at, -1))
             if name == "routed":

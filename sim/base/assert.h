@@ -10,14 +10,14 @@ namespace ballast {
 
 // The exception that ensure() throws from a handler to its host. The sentence must have static
 // storage, as a literal does.
-struct BrokenRule {
+struct FailedAssertion {
   std::string_view sentence;
 };
 
 // Asserts an invariant of the algorithm; `sentence` states it for the report. If `condition` is
-// false, the run ends as a violation of "ensure".
+// false, the run ends as a violation of "assertion".
 inline void ensure(bool condition, std::string_view sentence) {
-  if (!condition) throw BrokenRule{sentence};
+  if (!condition) throw FailedAssertion{sentence};
 }
 
 // The exception that a handler throws when a setting turns out to be wrong, and no validation could

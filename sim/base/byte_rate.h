@@ -1,4 +1,4 @@
-// A bandwidth, as people write it for cards and disks: "1Gbit/s", "400MB/s".
+// A bandwidth, as people write it for NICs and disks: "1Gbit/s", "400MB/s".
 #pragma once
 
 #include <cstdint>

@@ -28,7 +28,7 @@ class Corruptible {
       add_leaf(&v, sizeof v, 2);
     } else if constexpr (std::is_integral_v<T>) {
       static_assert(sizeof v == 8 || !std::is_same_v<std::make_signed_t<T>, long>,
-                    "a field has a fixed width: std::size_t differs between processors");
+                    "a field has a fixed width: std::size_t differs between CPUs");
       add_leaf(&v, sizeof v, 0);
     } else if constexpr (NamedEnum<T>) {
       add_leaf(&v, sizeof v, enumerators(T{}).size());

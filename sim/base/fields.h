@@ -19,11 +19,13 @@ struct Limits {
 // The part of a field's description that does not depend on its type.
 struct FieldSpec {
   std::string_view name;
-  std::string_view doc;
+  std::string_view doc = {};
   Limits limits = {};
   bool required = false;
   bool is_group_wide = false;
   bool is_capacity_limit = false;
+  std::string_view topic = {};
+  std::string_view former_name = {};
 };
 
 // Describes a member of type T in struct S.
@@ -61,6 +63,18 @@ struct Field : FieldSpec {
   constexpr Field limits_capacity() const {
     Field f = *this;
     f.is_capacity_limit = true;
+    return f;
+  }
+  // `ballast describe` shows the option under this heading, after the common ones, which have none.
+  constexpr Field under(std::string_view heading) const {
+    Field f = *this;
+    f.topic = heading;
+    return f;
+  }
+  // The input may still use this old name.
+  constexpr Field formerly(std::string_view old) const {
+    Field f = *this;
+    f.former_name = old;
     return f;
   }
 };

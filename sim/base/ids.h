@@ -23,7 +23,7 @@ struct Id {
 using NodeId = Id<struct NodeTag, std::uint32_t>;
 
 // The incarnation of a node: 1 at the first boot, one more at each restart.
-using Life = Id<struct LifeTag, std::uint32_t>;
+using Incarnation = Id<struct IncarnationTag, std::uint32_t>;
 
 // The number of an event in the order of execution, from 1. A trace record, a message and a
 // violation name their cause by it.

@@ -33,7 +33,7 @@ enum class Purpose : std::uint64_t {
   condition = 30,       // node conditions: service times, timer delays
   damage = 31,          // the effect of a crash or of disk damage on a journal
   submit = 32,          // which requests a client sends twice
-  cpu = 33,             // the costs of a processor
+  cpu = 33,             // the costs of a CPU
   nemesis = 40,         // the random faults of a sweep
   swarm = 41,           // the random options and network of a sweep
   core = 42,            // which nodes are healed for the liveness phase

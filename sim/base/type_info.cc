@@ -159,6 +159,7 @@ TypeInfo object_info(std::string_view name, std::string_view doc,
     f.doc = each.spec->doc;
     if (each.spec->is_group_wide) f.doc += " The same for the whole group.";
     f.is_required = each.spec->required;
+    f.topic = each.spec->topic;
     f.is_capacity_limit = each.spec->is_capacity_limit;
     f.type = each.describe(each.default_value, each.spec->limits);
     JsonWriter w(f.default_json);
@@ -317,20 +318,6 @@ void add_rows(std::vector<OptionRow>& rows, const std::string& path, const TypeI
   }
 }
 
-// Text in lines of at most `width` bytes, broken at spaces where possible.
-std::vector<std::string> wrapped(std::string_view text, std::size_t width) {
-  std::vector<std::string> lines;
-  while (text.size() > width) {
-    std::size_t end = text.rfind(' ', width);
-    if (end == std::string_view::npos || end == 0) end = width;
-    lines.emplace_back(text.substr(0, end));
-    text.remove_prefix(end);
-    if (text[0] == ' ') text.remove_prefix(1);
-  }
-  lines.emplace_back(text);
-  return lines;
-}
-
 }  // namespace
 
 std::string to_text(const TypeInfo& info) {
@@ -340,47 +327,12 @@ std::string to_text(const TypeInfo& info) {
 std::vector<OptionRow> option_rows(const TypeInfo& object) {
   std::vector<OptionRow> rows;
   add_rows(rows, "", object);
+  for (OptionRow& row : rows) {
+    const std::string outermost = row.path.substr(0, row.path.find_first_of(".["));
+    const auto field = std::ranges::find(object.fields, outermost, &FieldInfo::name);
+    if (field != object.fields.end()) row.topic = field->topic;
+  }
   return rows;
-}
-
-std::string options_table(const TypeInfo& object) {
-  const std::vector<OptionRow> options = option_rows(object);
-  using Row = std::array<std::string_view, 4>;
-  constexpr std::size_t page = 100;
-  constexpr std::size_t gap = 2;
-  std::vector<Row> rows = {{"option", "type", "default", "meaning"}};
-  for (const auto& [path, type, usual, meaning] : options)
-    rows.push_back({path, type, usual, meaning});
-  std::array<std::size_t, 4> widths = {40, 26, 20, page};
-  std::size_t left = page;
-  for (std::size_t c = 0; c < 3; ++c) {
-    std::size_t widest = 0;
-    for (const Row& row : rows) widest = std::max(widest, row[c].size());
-    widths[c] = std::min(widths[c], widest);
-    left -= widths[c] + gap;
-  }
-  widths[3] = left;
-  std::string out;
-  for (const Row& row : rows) {
-    std::array<std::vector<std::string>, 4> cells;
-    std::size_t height = 0;
-    for (std::size_t c = 0; c < 4; ++c) {
-      cells[c] = wrapped(row[c], widths[c]);
-      height = std::max(height, cells[c].size());
-    }
-    for (std::size_t i = 0; i < height; ++i) {
-      std::string line;
-      std::size_t column = 0;
-      for (std::size_t c = 0; c < 4; ++c) {
-        line.resize(column, ' ');
-        if (i < cells[c].size()) line += cells[c][i];
-        column += widths[c] + gap;
-      }
-      line.erase(line.find_last_not_of(' ') + 1);
-      out += line + "\n";
-    }
-  }
-  return out;
 }
 
 }  // namespace ballast

@@ -92,6 +92,7 @@ struct FieldInfo {
   // "raft", "config": {...}}.
   std::string chosen_by = {};
   bool is_capacity_limit = false;  // see Field::limits_capacity()
+  std::string_view topic = {};     // see Field::under()
 
   static FieldInfo required(std::string_view name, TypeInfo type, std::string_view doc);
   static FieldInfo optional(std::string_view name, TypeInfo type, std::string_view doc,
@@ -195,7 +196,7 @@ TypeInfo make_type_info(Type<std::variant<Ts...>> type, const Limits&) {
   return variant_info(alternatives_of(type));
 }
 
-// --- Help tables and JSON Schema ---------------------------------------------------------------
+// --- Help texts and JSON Schema ----------------------------------------------------------------
 
 // A type in a few words: "duration of at least 1ms", "one of "random" or "round_robin"".
 std::string to_text(const TypeInfo& info);
@@ -205,15 +206,13 @@ struct OptionRow {
   std::string type;
   std::string usual;  // the default in JSON, "required", or nothing
   std::string meaning;
+  std::string_view topic = {};  // that of the outermost option in the path
 
   std::string_view key() const { return std::string_view(path).substr(path.rfind('.') + 1); }
 };
 
 // The options of an object, each followed by the options within it.
 std::vector<OptionRow> option_rows(const TypeInfo& object);
-
-// Those rows as a table 100 columns wide that ends in a newline.
-std::string options_table(const TypeInfo& object);
 
 // A whole JSON Schema (draft-07) for documents of this type.
 std::string json_schema(const TypeInfo& root, std::string_view title);

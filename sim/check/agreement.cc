@@ -4,7 +4,7 @@
 namespace ballast {
 namespace {
 
-// Holds over all times and all lives of the nodes.
+// Holds over all times and all incarnations of the nodes.
 class Agreement final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
@@ -21,7 +21,7 @@ class Agreement final : public Checker {
 
   [[gnu::cold]] void report(const Decided& decided, const StatedFact& heard) const {
     const Decision& first = decisions_->current();
-    const Decision second{decided.value, heard.event, heard.at, heard.node, heard.life};
+    const Decision second{decided.value, heard.event, heard.at, heard.node, heard.incarnation};
     const bool same_node = first.node == second.node;
     raise(heard,
           Sentence("two values are decided for slot {}: {}, {}", decided.slot,
@@ -29,9 +29,9 @@ class Agreement final : public Checker {
           {first.event});
   }
 
-  static Sentence claim(const Decision& decision, bool with_life) {
+  static Sentence claim(const Decision& decision, bool with_incarnation) {
     Sentence words("{} decided {} at {}", decision.node, decision.value, decision.at);
-    if (with_life) words += Sentence(" in its life {}", decision.life);
+    if (with_incarnation) words += Sentence(" in its incarnation {}", decision.incarnation);
     return words;
   }
 

@@ -258,14 +258,14 @@ void Checks::report_exception(const StatedFact& place, const char* culprit) {
     throw;
   } catch (const std::bad_alloc&) {
     throw;
-  } catch (const BrokenRule& broken) {
+  } catch (const FailedAssertion& broken) {
     rule = broken.sentence;
   } catch (...) {
     rule = std::string(culprit) + " throws no exception, but threw " + exception_text();
   }
   if (place.fact != nullptr) rule += ", on the fact " + std::string(place.fact->kind().name);
   // As a C string, the rule becomes the pattern that identifies the failure.
-  violations_->raise({"ensure", rule.c_str(), place.event, place.at, place.node, {place.event}});
+  violations_->raise({"assertion", rule.c_str(), place.event, place.at, place.node, {place.event}});
 }
 
 void Checks::report_exception(const StatedFact& heard, const FactListener* culprit) {

@@ -13,7 +13,7 @@ class FirstDecisions final : public FactListener {
     EventId event;  // 0 while the slot is undecided
     Time at;
     NodeId node;
-    Life life;
+    Incarnation incarnation;
   };
 
   void subscribe(Subscriptions& to) override { to.subscribe<Decided>(this); }
@@ -24,7 +24,7 @@ class FirstDecisions final : public FactListener {
     current_ = &first;
     conflicts_ = first.event && first.value != decided.value;
     if (first.event) return Notable{conflicts_};
-    first = {decided.value, heard.event, heard.at, heard.node, heard.life};
+    first = {decided.value, heard.event, heard.at, heard.node, heard.incarnation};
     return Notable::yes;
   }
 

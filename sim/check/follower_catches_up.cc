@@ -84,7 +84,7 @@ class FollowerCatchesUp final : public Duty {
   Commitments* commitments_ = nullptr;
   Memberships* memberships_ = nullptr;
   PerNode<LogIndex> installed_;
-  PerNode<Slot> executed_;  // the highest of any life
+  PerNode<Slot> executed_;  // the highest of any incarnation
   // The followers must reach these.
   LogIndex entry_;
   Slot slot_;

@@ -36,8 +36,8 @@ class GapFreeApply final : public Checker {
 
  private:
   struct Node {
-    Slot last;      // executed in this life
-    Slot furthest;  // in any life
+    Slot last;      // executed in this incarnation
+    Slot furthest;  // in any incarnation
   };
 
   // A restarted node may resume from a checkpoint, but not beyond what it had executed.

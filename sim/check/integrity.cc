@@ -6,7 +6,8 @@
 namespace ballast {
 namespace {
 
-// A node decides a slot at most once per life, and decides the same value in every life.
+// A node decides a slot at most once per incarnation, and decides the same value in every
+// incarnation.
 class Integrity final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
@@ -37,38 +38,41 @@ class Integrity final : public Checker {
 
   // The latest decision of each node for each slot would take more memory than all other checks
   // together. Most decisions closely follow the first one for their slot, and fit into one word:
-  // from the top, the life, the distance in events, and the distance in nanoseconds.
+  // from the top, the incarnation, the distance in events, and the distance in nanoseconds.
   using Packed = std::uint64_t;
   static constexpr Packed none = 0;
   static constexpr Packed in_full = 1;  // see full_
-  static constexpr Packed lives = Packed{1} << 8;
+  static constexpr Packed incarnations = Packed{1} << 8;
   static constexpr Packed events = Packed{1} << 20;
   static constexpr Packed nanoseconds = Packed{1} << 36;
 
   static Packed pack(const StatedFact& heard, const Decision& first) {
-    const Packed life = heard.life.value;
+    const Packed incarnation = heard.incarnation.value;
     const Packed distance = heard.event.value - first.event.value;
     const auto delay = static_cast<Packed>((heard.at - first.at).ns);
-    if (life == 0 || life >= lives || distance >= events || delay >= nanoseconds) return in_full;
-    return (life * events + distance) * nanoseconds + delay;
+    if (incarnation == 0 || incarnation >= incarnations || distance >= events ||
+        delay >= nanoseconds)
+      return in_full;
+    return (incarnation * events + distance) * nanoseconds + delay;
   }
   static Decision unpack(Packed packed, Decision first) {
     first.at += Duration{static_cast<std::int64_t>(packed % nanoseconds)};
     first.event.value += packed / nanoseconds % events;
-    first.life = {static_cast<std::uint32_t>(packed / nanoseconds / events)};
+    first.incarnation = {static_cast<std::uint32_t>(packed / nanoseconds / events)};
     return first;
   }
   [[gnu::noinline]] void keep_in_full(const Decided& decided, const StatedFact& heard) {
     full_[heard.node][decided.slot] = {decided.value, heard.event, heard.at, heard.node,
-                                       heard.life};
+                                       heard.incarnation};
   }
 
   [[gnu::noinline]] void compare_with(Packed packed, const Decided& decided,
                                       const StatedFact& heard) {
     const Decision last =
         packed == in_full ? full_[heard.node][decided.slot] : unpack(packed, decisions_->current());
-    if (last.life != heard.life && last.value == decided.value) return;
-    const char* how = last.life == heard.life ? "twice in one life" : "differently in two lives";
+    if (last.incarnation != heard.incarnation && last.value == decided.value) return;
+    const char* how = last.incarnation == heard.incarnation ? "twice in one incarnation"
+                                                            : "differently in two incarnations";
     raise(heard,
           Sentence("{} decided slot {} {}: {} at {}, {} at {}", heard.node, decided.slot, how,
                    last.value, last.at, decided.value, heard.at),

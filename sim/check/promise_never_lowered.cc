@@ -24,11 +24,11 @@ class PromiseNeverLowered final : public Checker {
     std::optional<ValueDigest> accepted;
     EventId event;
     Time at;
-    Life life;
+    Incarnation incarnation;
   };
 
   void judge(const Ballot& ballot, std::optional<ValueDigest> accepted, const StatedFact& heard) {
-    const Action action{ballot, accepted, heard.event, heard.at, heard.life};
+    const Action action{ballot, accepted, heard.event, heard.at, heard.incarnation};
     Action& highest = highest_[heard.node];
     if (action.ballot >= highest.ballot) {
       highest = action;
@@ -36,7 +36,7 @@ class PromiseNeverLowered final : public Checker {
     }
     raise(heard,
           Sentence("{} {}, although it had {}{}", heard.node, claim(action), claim(highest),
-                   highest.life == action.life ? "" : ", before a crash"),
+                   highest.incarnation == action.incarnation ? "" : ", before a crash"),
           {highest.event});
   }
   static Sentence claim(const Action& action) {

@@ -40,9 +40,9 @@ class StateMachineSafety final : public Checker {
 
  private:
   struct Node {
-    std::uint64_t committed = 0;  // in this life
-    std::uint64_t applied = 0;    // last in this life
-    std::uint64_t furthest = 0;   // in any life
+    std::uint64_t committed = 0;  // in this incarnation
+    std::uint64_t applied = 0;    // last in this incarnation
+    std::uint64_t furthest = 0;   // in any incarnation
   };
 
   // A restarted node may resume from saved state, but not beyond what it had applied.
@@ -77,8 +77,8 @@ class StateMachineSafety final : public Checker {
     } else if (node.applied > 0) {
       sentence += Sentence("the last entry it applied is {}", node.applied);
     } else {
-      sentence +=
-          Sentence("it has applied none in this life and none beyond {} before", node.furthest);
+      sentence += Sentence("it has applied none in this incarnation and none beyond {} before",
+                           node.furthest);
     }
     raise(heard, sentence);
   }

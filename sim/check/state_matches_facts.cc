@@ -147,11 +147,11 @@ void StateMatchesFacts::crashed(NodeId node, Time /*at*/) {
 
 void StateMatchesFacts::compare(const ReportedState& held, const StatedFact& here) {
   Known& known = nodes_[here.node];
-  const Life earlier = std::exchange(known.life, here.life);
+  const Incarnation earlier = std::exchange(known.incarnation, here.incarnation);
   const ReportedPart part = first_difference(held, known.stated);
   if (part == ReportedPart::none) return;
   const Said& said = known.said[static_cast<std::size_t>(part)];
-  const bool restarted = earlier < here.life && here.life > Life{1};
+  const bool restarted = earlier < here.incarnation && here.incarnation > Incarnation{1};
   Sentence sentence(restarted ? "{} restarted with {} at {}, although it had stated {}"
                               : "{} has {} at {}, but has stated {}",
                     here.node, part_words(part, held), here.at, part_words(part, known.stated));

@@ -22,14 +22,14 @@ class StateMatchesFacts final : public Checker {
   // heard.
 
   // Returns whether the node holds what it has stated.
-  bool confirm(const Process& process, NodeId node, Life life) {
+  bool confirm(const Process& process, NodeId node, Incarnation incarnation) {
     Known& known = nodes_[node];
     try {
       if (!process.holds(known.stated)) return false;
     } catch (...) {
       return false;  // the caller then asks for the account, and reports the exception
     }
-    known.life = life;
+    known.incarnation = incarnation;
     return true;
   }
   // Raises a violation unless the node holds what it has stated. `here` has no fact.
@@ -40,8 +40,8 @@ class StateMatchesFacts final : public Checker {
     Time at;
   };
   struct Known : StatedAccount {
-    Life life;          // of the last comparison
-    LogIndex snapshot;  // the commit index that survives a crash
+    Incarnation incarnation;  // of the last comparison
+    LogIndex snapshot;        // the commit index that survives a crash
     std::array<Said, static_cast<std::size_t>(ReportedPart::none)> said;  // each part's last change
   };
 

@@ -4,7 +4,7 @@
 namespace ballast {
 namespace {
 
-// Holds across all lives of a node (Raft, 5.1).
+// Holds across all incarnations of a node (Raft, 5.1).
 class TermMonotonic final : public Checker {
  public:
   void subscribe(Subscriptions& to) override {
@@ -22,20 +22,21 @@ class TermMonotonic final : public Checker {
     Term term;
     EventId event;
     Time at;
-    Life life;
+    Incarnation incarnation;
   };
 
   [[gnu::noinline]] void changed(Term term, const StatedFact& heard) {
     Highest& highest = highest_[heard.node];
     if (term > highest.term) {
-      highest = {term, heard.event, heard.at, heard.life};
+      highest = {term, heard.event, heard.at, heard.incarnation};
       return;
     }
-    const Sentence life =
-        heard.life == highest.life ? "" : Sentence(" of its life {}", highest.life);
+    const Sentence incarnation = heard.incarnation == highest.incarnation
+                                     ? ""
+                                     : Sentence(" of its incarnation {}", highest.incarnation);
     raise(heard,
           Sentence("{} was in term {} at {}{}, and is in term {} at {}", heard.node, highest.term,
-                   highest.at, life, term, heard.at),
+                   highest.at, incarnation, term, heard.at),
           {highest.event});
   }
 

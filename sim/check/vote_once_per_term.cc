@@ -13,9 +13,9 @@ class VoteOncePerTerm final : public Checker {
   void on(const VoteGranted& granted, const StatedFact& heard) {
     Vote& vote = votes_[heard.node];
     if (granted.term > vote.term || vote.event == EventId{}) {
-      vote = {granted.term, granted.candidate, heard.event, heard.at, heard.life};
+      vote = {granted.term, granted.candidate, heard.event, heard.at, heard.incarnation};
     } else if (granted.term == vote.term && granted.candidate != vote.candidate) {
-      const char* restarted = heard.life == vote.life ? "" : ", after a restart,";
+      const char* restarted = heard.incarnation == vote.incarnation ? "" : ", after a restart,";
       raise(heard,
             Sentence("{} voted twice in term {}: for {} at {} and{} for {} at {}", heard.node,
                      granted.term, vote.candidate, vote.at, restarted, granted.candidate, heard.at),
@@ -29,7 +29,7 @@ class VoteOncePerTerm final : public Checker {
     NodeId candidate;
     EventId event;
     Time at;
-    Life life;
+    Incarnation incarnation;
   };
   PerNode<Vote> votes_;
 };

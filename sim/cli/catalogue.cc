@@ -13,6 +13,7 @@ namespace ballast {
 namespace {
 
 using reference::add_listed;
+using reference::by_topic;
 using reference::Entry;
 using reference::Kind;
 using reference::kinds;
@@ -31,49 +32,38 @@ const Kind* find_kind(std::string_view word) {
                              did_you_mean(word, words), one_of(words))};
 }
 
-// Whether a type has members that deserve a table of their own.
-bool has_members(const TypeInfo& info) {
-  if (!info.definition.empty()) return false;
-  if (info.kind == TypeInfo::Kind::object) return !info.fields.empty();
-  return std::any_of(info.parts.begin(), info.parts.end(), has_members);
+std::string paragraph(const OptionRow& row) {
+  const bool is_bare = row.usual.empty() || row.usual == "required";
+  const std::string usual = is_bare ? row.usual : "default " + row.usual;
+  return wrap(row.path + ": ", row.type + (usual.empty() ? "" : "; ") + usual, 8) +
+         (row.meaning.empty() ? "" : wrap("    ", row.meaning, 4));
 }
 
-// Removes the members of a type but keeps the names of its alternatives: {"ring": ...}.
-TypeInfo surface(TypeInfo info) {
-  const bool is_alternative = info.name.empty() && info.fields.size() == 1;
-  if (is_alternative) {
-    info.fields[0].type = surface(std::move(info.fields[0].type));
-  } else {
-    info.fields.clear();
+// Gives each option a paragraph. Unless `all` is set, a long list has only the common options,
+// which have no topic and lie within no other option, and the names under each topic.
+std::string options_text(const std::vector<OptionRow>& options, bool all) {
+  constexpr std::size_t short_list = 20;
+  all |= options.size() <= short_list;
+  std::string text;
+  std::string topics;
+  std::size_t left_out = 0;
+  for (const auto& [topic, rows] : by_topic(options)) {
+    if (topic.empty() || all) text += topic.empty() ? "\n" : formatted("\n{}:\n\n", topic);
+    std::string names;
+    for (const OptionRow& row : rows) {
+      const bool is_outer = row.path == row.key();
+      if (all || (is_outer && topic.empty())) {
+        text += paragraph(row);
+        continue;
+      }
+      ++left_out;
+      if (is_outer) add_listed(names, row.path);
+    }
+    if (!names.empty()) topics += wrap(formatted("{}: ", topic), names, 4);
   }
-  for (TypeInfo& part : info.parts) part = surface(std::move(part));
-  return info;
-}
-
-// Appends a table of the type's members, then one table for each nested type.
-void describe_members(const std::string& path, const TypeInfo& type, const std::string& doc,
-                      std::vector<std::string>& done, std::string& text) {
-  TypeInfo shown = type;
-  std::vector<const FieldInfo*> deeper;
-  for (std::size_t i = 0; i < type.fields.size(); ++i) {
-    const FieldInfo& field = type.fields[i];
-    if (!field.chosen_by.empty() || !has_members(field.type)) continue;
-    shown.fields[i].type = surface(field.type);
-    const bool told = std::find(done.begin(), done.end(), field.name) != done.end();
-    // Each kind of fault has a page of its own: ballast describe fault NAME.
-    if (!told && path != "faults") deeper.push_back(&field);
-    if (path.empty()) done.push_back(field.name);
-  }
-  text += wrap(path.empty() ? "" : path + ": ", doc, 2) + "\n" + options_table(shown);
-  for (const FieldInfo* field : deeper) {
-    const bool of_parts =
-        field->type.kind == TypeInfo::Kind::map || field->type.kind == TypeInfo::Kind::list;
-    const TypeInfo& member = of_parts ? field->type.parts[0] : field->type;
-    if (member.kind == TypeInfo::Kind::one_of && !member.name.empty()) continue;
-    text += "\n";
-    describe_members(path.empty() ? field->name : path + "." + field->name, member,
-                     member.doc.empty() ? field->doc : member.doc, done, text);
-  }
+  if (left_out == 0) return text;
+  return formatted("{}\n{}Add --all for {}, or ask for one with {}NAME.\n", text, topics,
+                   counted(left_out, "more option"), own_command("describe"));
 }
 
 std::string first_sentence(const std::string& text) {
@@ -95,6 +85,9 @@ struct Description {
   std::string_view kind;
   Entry entry;
   std::string text;
+  std::vector<OptionRow> options = {};
+
+  std::string shown(bool all) const { return text + options_text(options, all) + entry.appendix; }
 };
 using Descriptions = std::vector<Description>;
 
@@ -121,8 +114,10 @@ std::string list_of(const Kind& kind) {
   std::size_t widest = 0;
   for (const Entry& entry : entries) widest = std::max(widest, entry.name.size());
   std::string text;
-  for (const Entry& entry : entries) {
-    text += named_line(entry.name, widest, first_sentence(entry.summary));
+  for (const auto& [topic, group] : by_topic(entries)) {
+    if (!topic.empty()) text += formatted("{}{}:\n", text.empty() ? "" : "\n", topic);
+    for (const Entry& entry : group)
+      text += named_line(entry.name, widest, first_sentence(entry.summary));
   }
   return text;
 }
@@ -180,7 +175,8 @@ Description describe_entry(std::string_view kind, const Entry& entry) {
   const std::string more =
       (entry.source.empty() ? "" : wrap("Source: ", entry.source, 2)) + entry.details;
   return {kind, entry,
-          wrap(entry.name + ": ", entry.summary, 2) + (more.empty() ? "" : "\n") + more};
+          wrap(entry.name + ": ", entry.summary, 2) + (more.empty() ? "" : "\n") + more,
+          option_rows(entry.options)};
 }
 
 // Collects the members that a path can name below a type, through lists, maps and alternatives.
@@ -223,14 +219,20 @@ Description describe_setting(const std::string& path) {
     in_element = found == nullptr;
     if (found != nullptr) field = found;
   }
-  const TypeInfo& type = field->type.parts.size() == 1 ? field->type.parts[0] : field->type;
+  const TypeInfo& type = field->type.parts.size() == 1 && field->type.fields.empty()
+                             ? field->type.parts[0]
+                             : field->type;
   const Entry entry{path, type.doc.empty() ? field->doc : type.doc, "", field->type};
-  if (type.fields.empty())
-    return {"scenario", entry, options_table(TypeInfo::object("", "", {*field}))};
-  std::string text;
-  std::vector<std::string> done;
-  describe_members(path, type, entry.summary, done, text);
-  return {"scenario", entry, text};
+  // Faults, checks and algorithms have entries of their own.
+  std::vector<OptionRow> rows = option_rows(type);
+  std::erase_if(rows, [&](const OptionRow& row) {
+    return path == "faults" || path == "check" ? row.path != row.key()
+                                               : row.path.find("config.") != std::string::npos;
+  });
+  const std::string head = type.fields.empty()
+                               ? paragraph(option_rows(TypeInfo::object("", "", {*field})).front())
+                               : wrap(path + ": ", entry.summary, 2);
+  return {"scenario", entry, head, std::move(rows)};
 }
 
 // The words that may follow `describe KIND`.
@@ -291,7 +293,7 @@ bool is_called(const Entry& entry, const std::string& word) {
 std::vector<OptionRow> all_keys() {
   std::vector<OptionRow> rows = scenario_keys();
   for (const std::string_view kind :
-       {"algorithm", "policy", "fault", "check", "distribution", "profile"}) {
+       {"algorithm", "policy", "fault", "trigger", "check", "distribution", "profile"}) {
     for (const Entry& entry : find_kind(kind)->entries()) {
       for (OptionRow& row : option_rows(entry.options)) {
         row.path = (kind == "profile" ? "profile" : entry.name) + "." + row.path;
@@ -302,7 +304,8 @@ std::vector<OptionRow> all_keys() {
   return rows;
 }
 
-// Describes every key with this name. A key of the scenario itself is shown with its members.
+// Describes every key whose path ends with this name. A key of the scenario itself is shown with
+// its members.
 Descriptions describe_keys(const std::string& name, std::vector<OptionRow> rows) {
   const auto fields = scenario_info().fields;
   if (std::ranges::find(fields, name, &FieldInfo::name) != fields.end()) {
@@ -311,18 +314,16 @@ Descriptions describe_keys(const std::string& name, std::vector<OptionRow> rows)
   std::vector<OptionRow> found;
   std::string below;  // the path of the last key with this name
   for (OptionRow& row : rows) {
-    if (row.key() == name) below = row.path;
+    const bool is_named = row.path == name || row.path.ends_with("." + name);
+    if (is_named) below = row.path;
     const bool is_member = !below.empty() && row.path.starts_with(below) &&
                            row.path.find_first_of(".[", below.size()) == below.size();
     const bool is_new = std::ranges::find(found, row.path, &OptionRow::path) == found.end();
-    if ((row.key() == name || is_member) && is_new) found.push_back(std::move(row));
+    if ((is_named || is_member) && is_new) found.push_back(std::move(row));
   }
   if (found.empty()) return {};
   std::string text;
-  for (const auto& [path, type, usual, meaning] : found) {
-    const std::string more = usual.empty() || usual == "required" ? usual : "default " + usual;
-    text += wrap(path + ": ", type + (more.empty() ? "" : "; ") + more, 4) + wrap("  ", meaning, 2);
-  }
+  for (const OptionRow& row : found) text += paragraph(row);
   return {{"key", {name, found.front().meaning, ""}, text}};
 }
 
@@ -336,32 +337,36 @@ Descriptions describe_any_item(const std::string& name) {
   const auto add = [&](Description each, const std::string& words) {
     if (each.kind == "term") {
       terms.push_back(std::move(each));
-    } else if (found.empty() || std::ranges::count(each.text, '\n') <= 24) {
+    } else if (found.empty() || std::ranges::count(each.shown(false), '\n') <= 24) {
       found.push_back(std::move(each));
     } else {
       see_also += formatted("See also: {}{}\n", own_command("describe"), words);
     }
   };
+  const std::vector<OptionRow> keys = all_keys();
+  const Descriptions of_keys = describe_keys(name, keys);
+  const bool is_top_key = !of_keys.empty() && of_keys.front().kind == "scenario";
+  if (is_top_key) found = of_keys;
   for (const Kind& kind : kinds()) {
-    if (kind.one == "scenario") continue;
+    if (kind.one == "scenario" || (is_top_key && kind.one == "resource")) continue;
     for (const Entry& entry : kind.entries()) {
       known.push_back(entry.name);
       if (!is_called(entry, name)) continue;
       add(describe_entry(kind.one, entry), std::string(kind.one) + " " + shell_quoted(entry.name));
     }
   }
-  const std::vector<OptionRow> keys = all_keys();
-  for (const OptionRow& row : keys) known.emplace_back(row.key());
-  for (Description& each : describe_keys(name, keys)) add(std::move(each), "key " + name);
+  for (const OptionRow& row : keys) known.insert(known.end(), {std::string(row.key()), row.path});
+  if (!is_top_key && !of_keys.empty()) add(of_keys.front(), "key " + name);
   found.insert(found.begin(), terms.begin(), terms.end());
-  if (found.empty() && name.find('.') != std::string::npos) {
+  const bool is_option = find_algorithm(name.substr(0, name.find('.'))) != nullptr;
+  if (found.empty() && name.find('.') != std::string::npos && !is_option) {
     return describe_items(*find_kind("scenario"), name);
   }
   if (found.empty()) {
     throw UsageError{"nothing is called " + in_quotes(name) +
                      did_you_mean(name, std::vector<std::string_view>(known.begin(), known.end()))};
   }
-  if (!see_also.empty()) found.back().text += "\n" + see_also;
+  if (!see_also.empty()) found.back().entry.appendix += "\n" + see_also;
   return found;
 }
 
@@ -392,12 +397,16 @@ std::string descriptions_as_json(const Descriptions& found) {
   std::string text;
   JsonWriter w(text, JsonWriter::Style::indented);
   w.begin_object().key("items").begin_array();
-  for (const auto& [kind, entry, shown] : found) {
+  for (const Description& each : found) {
+    const Entry& entry = each.entry;
     w.begin_object()
-        .member("kind", kind)
+        .member("kind", each.kind)
         .member("name", entry.name)
         .member("summary", entry.summary);
-    w.member("text", shown).key("schema").raw(json_schema(entry.options, entry.name)).end_object();
+    w.member("text", each.shown(true))
+        .key("schema")
+        .raw(json_schema(entry.options, entry.name))
+        .end_object();
   }
   w.end_array().end_object();
   return text + "\n";
@@ -416,7 +425,8 @@ ExitCode execute_describe(const Arguments& arguments) {
   Descriptions found;
   if (name.empty() && (word.empty() || word == "scenario")) {
     found = {describe_scenario()};
-  } else if (const reference::Lookup* lookup = reference::find_lookup(word)) {
+  } else if (const reference::Lookup* lookup = reference::find_lookup(word);
+             lookup && !name.empty()) {
     found = {describe_entry(lookup->kind, lookup->entry(name))};
   } else if (word == "key" && !name.empty()) {
     found = describe_key(name);
@@ -432,7 +442,8 @@ ExitCode execute_describe(const Arguments& arguments) {
   if (format_of(arguments) == Format::json) {
     text = descriptions_as_json(found);
   } else {
-    for (const Description& each : found) text += (text.empty() ? "" : "\n") + each.text;
+    for (const Description& each : found)
+      text += (text.empty() ? "" : "\n") + each.shown(arguments.has("--all"));
   }
   return print_text(text);
 }
@@ -463,6 +474,7 @@ CommandSpec describe_spec() {
           "Explain a key, an algorithm, a metric or a word of the output",
           "Examples:\n"
           "  ballast describe raft\n"
+          "  ballast describe raft.max_batch\n"
           "  ballast describe zones\n"
           "  ballast describe fault partition\n"
           "  ballast describe program 'python3 mynode.py'\n"
@@ -480,6 +492,7 @@ CommandSpec describe_spec() {
             Occurs::at_most_once,
             {},
             item_names},
+           {"--all", "", "Explain every option, and not only the common ones"},
            markdown_option,
            json_option},
           execute_describe,

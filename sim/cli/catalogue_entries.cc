@@ -23,10 +23,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-std::string options(const TypeInfo& info) {
-  return info.fields.empty() ? "No options.\n" : options_table(info);
-}
-
 // Lists coverage goals, one per line.
 std::string goals(std::span<const GoalInfo> all) {
   std::string text;
@@ -53,11 +49,12 @@ std::vector<Entry> algorithm_entries() {
     for (const Operation operation : info.operations) {
       details += (details.empty() ? "Serves: " : ", ") + std::string(name_of(operation));
     }
-    details += details.empty() ? "Serves no requests.\n\n" : ".\n\n";
-    entries.push_back(
-        {std::string(info.name), std::string(info.summary),
-         details + options(info.config.info()) + metric_list(info.name) + goals(info.goals),
-         info.config.info()});
+    details += details.empty() ? "Serves no requests." : ".";
+    entries.push_back({.name = std::string(info.name),
+                       .summary = std::string(info.summary),
+                       .details = wrap("", details, 2),
+                       .options = info.config.info(),
+                       .appendix = metric_list(info.name) + goals(info.goals)});
   }
   return entries;
 }
@@ -69,16 +66,16 @@ std::vector<Entry> policy_entries() {
     Entry& entry =
         entries.emplace_back(Entry{std::string(each.name), std::string(each.summary), ""});
     entry.source = each.source;
-    if (!each.products.empty()) entry.details = wrap("As in: ", each.products, 2) + "\n";
+    if (!each.products.empty()) entry.details = wrap("As in: ", each.products, 2);
     if (each.options != nullptr) entry.options = each.options().info();
-    entry.details += options(entry.options);
+    entry.topic = each.topic;
   }
   return entries;
 }
 
 std::vector<Entry> typed_entries(const std::vector<TypeInfo>& types) {
   std::vector<Entry> entries;
-  for (const TypeInfo& type : types) entries.push_back({type.name, type.doc, options(type), type});
+  for (const TypeInfo& type : types) entries.push_back({type.name, type.doc, "", type});
   return entries;
 }
 
@@ -111,8 +108,8 @@ std::vector<Entry> check_entries() {
     for (const FactKind* kind : fact_kinds()) {
       if (check.facts.contains(*kind)) add_listed(names, kind->name);
     }
-    entries.push_back({std::string(info.name), std::string(info.summary),
-                       wrap("Facts: ", names, 2) + "\nNo options.\n"});
+    entries.push_back(
+        {std::string(info.name), std::string(info.summary), wrap("Facts: ", names, 2)});
     entries.back().source = info.source;
   }
   for (Entry& entry : typed_entries(run_check_infos())) entries.push_back(std::move(entry));
@@ -182,8 +179,7 @@ std::vector<Entry> profile_entries() {
   std::vector<Entry> entries;
   for (const NamedProfile& each : built_in_profiles()) {
     const Profile profile = *find_profile(each.name);
-    entries.push_back({std::string(each.name), profile.description,
-                       std::string(each.text) + "\n" + options(type_info<Profile>()),
+    entries.push_back({std::string(each.name), profile.description, std::string(each.text),
                        type_info<Profile>()});
   }
   return entries;
@@ -243,7 +239,7 @@ constexpr std::array core_kinds{
     Kind{"profile", "profiles", profile_entries},
     Kind{"check", "checks", check_entries},
     Kind{"metric", "metrics", metric_entries},
-    Kind{"goal", "goals", goal_entries},
+    Kind{"goal", "coverage", goal_entries},
     Kind{"fact", "facts", fact_entries},
     Kind{"distribution", "distributions", distribution_entries},
     Kind{"resource", "resources", resource_entries},

@@ -1,6 +1,7 @@
 // The items that `ballast list` and `ballast describe` show, by kind.
 #pragma once
 
+#include <map>
 #include <span>
 #include <string>
 #include <string_view>
@@ -13,10 +14,12 @@ namespace ballast::reference {
 struct Entry {
   std::string name;
   std::string summary;
-  std::string details;  // the options, and more
+  std::string details;  // shown before the options
   TypeInfo options = TypeInfo::object("", "", {});
   std::string source = {};
   std::vector<std::string> aliases = {};  // other names under which `describe` finds it
+  std::string appendix = {};              // shown after the options
+  std::string_view topic = {};            // the heading in a list
 };
 
 struct Kind {
@@ -41,6 +44,14 @@ struct RegisterKind {
   explicit RegisterKind(const Kind& kind);
   explicit RegisterKind(const Lookup& lookup);
 };
+
+// Groups rows or entries by their topic. Those without one come first, and all keep their order.
+template <class T>
+std::map<std::string_view, std::vector<T>> by_topic(std::vector<T> items) {
+  std::map<std::string_view, std::vector<T>> groups;
+  for (T& item : items) groups[item.topic].push_back(std::move(item));
+  return groups;
+}
 
 // The kind's page of the guide's reference. For "scenario", the page has the keys.
 std::string markdown_page(const Kind& kind);

@@ -13,13 +13,17 @@
 namespace ballast::reference {
 namespace {
 
-std::string keys_table(std::span<const OptionRow> rows) {
-  if (rows.empty()) return {};
-  std::string text = "\n" + markdown_head({"key", "type", "default", "meaning"});
-  for (const auto& [path, type, usual, meaning] : rows) {
-    text += markdown_row({markdown_code(path), markdown(type),
-                          usual.empty() || usual == "required" ? usual : markdown_code(usual),
-                          markdown(meaning)});
+std::string keys_list(const std::vector<OptionRow>& all) {
+  std::string text;
+  for (const auto& [topic, rows] : by_topic(all)) {
+    text += topic.empty() ? "\n" : formatted("\n### {}\n\n", topic);
+    for (const OptionRow& row : rows) {
+      const std::string usual = row.usual.empty()         ? ""
+                                : row.usual == "required" ? "; required"
+                                                          : "; default " + markdown_code(row.usual);
+      text += formatted("- **{}** ({}{}){}\n", markdown_code(row.path), markdown(row.type), usual,
+                        row.meaning.empty() ? "" : ": " + markdown(row.meaning));
+    }
   }
   return text;
 }
@@ -39,9 +43,9 @@ std::string keys_page() {
   std::string text = reference_opening("Scenario keys", "describe scenario") +
                      "[Faults](faults.md), [checks](checks.md) and the `config` of "
                      "[algorithms](algorithms.md) have pages of their own.\n" +
-                     keys_table(top);
+                     keys_list(top);
   for (std::size_t i = 0; i < top.size(); ++i) {
-    if (!below[i].empty()) text += "\n## " + top[i].path + "\n" + keys_table(below[i]);
+    if (!below[i].empty()) text += "\n## " + top[i].path + "\n" + keys_list(below[i]);
   }
   return text;
 }
@@ -100,7 +104,7 @@ std::string markdown_page(const Kind& kind) {
   for (const Entry& entry : kind.entries()) {
     text += "## " + entry.name + "\n\n" + markdown(entry.summary) +
             (entry.source.empty() ? "" : " Source: " + markdown(entry.source) + ".") + "\n" +
-            keys_table(option_rows(entry.options)) + "\n";
+            keys_list(option_rows(entry.options)) + "\n";
   }
   text.pop_back();
   return text;

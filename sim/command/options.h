@@ -65,7 +65,7 @@ inline constexpr OptionSpec expect_option{"--expect", "violation",
                                           "Exit with 0 only if a property is violated"};
 inline constexpr OptionSpec quiet_option{"-q,--quiet", "", "Show only the verdict"};
 inline constexpr OptionSpec jobs_option{"-j,--jobs", "N",
-                                        "Number of parallel runs; default one per processor"};
+                                        "Number of parallel runs; default one per CPU"};
 inline constexpr OptionSpec json_option{"--json", "", "Print the result as JSON"};
 inline constexpr OptionSpec markdown_option{"--markdown", "",
                                             "Print a page of the guide's reference"};
@@ -78,7 +78,7 @@ ScenarioOptions scenario_options(const Arguments& arguments, std::string file);
 // printed command that runs the same programs. Such a command never goes into a file.
 std::string consent_arguments(const Arguments& arguments);
 SeedList seeds_of(const Arguments& arguments, std::string_view fallback = {});
-std::uint32_t jobs_of(const Arguments& arguments);  // 0 means one per processor
+std::uint32_t jobs_of(const Arguments& arguments);  // 0 means one per CPU
 TraceLevel trace_of(const Arguments& arguments);
 std::uint64_t trace_cap_of(const Arguments& arguments);
 bool expects_violation(const Arguments& arguments);

@@ -23,9 +23,10 @@ struct AppliedFault {
   LinkSet links;                         // flap
   std::vector<LinkFaultId> link_faults;  // a swizzle has one for each span
   std::vector<NodeId> nodes;
-  std::vector<Life> lives;              // pause: the life of each node; 0 if the node was down
-  std::vector<Time> clocks;             // pause: each node's clock when the pause began
-  std::vector<NodeId> down;             // the nodes that the fault keeps down now
+  std::vector<Incarnation>
+      incarnations;          // pause: the incarnation of each node; 0 if the node was down
+  std::vector<Time> clocks;  // pause: each node's clock when the pause began
+  std::vector<NodeId> down;  // the nodes that the fault keeps down now
   std::vector<ConditionId> conditions;  // the node conditions that the fault imposed
   Time since;
   std::uint64_t turns = 0;  // how often a repeating fault has acted

@@ -118,7 +118,8 @@ Wake begin(const Pause& pause, FaultContext& context) {
   AppliedFault& applied = context.applied();
   applied.nodes = nodes_of(pause.nodes);
   for (const NodeId node : applied.nodes) {
-    applied.lives.push_back(context.world.is_up(node) ? context.world.life(node) : Life{});
+    applied.incarnations.push_back(context.world.is_up(node) ? context.world.incarnation(node)
+                                                             : Incarnation{});
     applied.clocks.push_back(context.world.local_time(node));
     context.world.pause(node);
   }
@@ -130,7 +131,7 @@ void end(const Pause& pause, FaultContext& context) {
   const AppliedFault& applied = context.applied();
   for (std::size_t i = 0; i < applied.nodes.size(); ++i) {
     const NodeId node = applied.nodes[i];
-    if (context.world.life(node) != applied.lives[i]) continue;
+    if (context.world.incarnation(node) != applied.incarnations[i]) continue;
     context.world.resume(node);
     if (pause.clock_jump || !context.world.is_up(node)) continue;
     context.world.jump_clock(node, applied.clocks[i] - context.world.local_time(node));

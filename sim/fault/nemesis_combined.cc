@@ -1,5 +1,5 @@
 // The family `combined`: a node loses its office without knowing, while a second fault undermines
-// the promises that should protect its successor. Leases and fail-overs survive each fault alone.
+// the promises that should protect its successor. Leases and failovers survive each fault alone.
 #include <algorithm>
 
 #include "sim/fault/fault_draws.h"

@@ -155,7 +155,8 @@ class DenseGenerator : FaultDraws {
     add(at, one_in(2) ? FaultAction(delay) : replay, lasts);
   }
 
-  // Each life ends one write later than the last. For a program with files, a write is a sync.
+  // Each incarnation ends one write later than the last. For a program with files, a write is a
+  // sync.
   void crash_at_each_write() {
     CrashAtWrite crash = on<CrashAtWrite>(Selector::of(one_in(2) ? stage_.nodes : Nodes{any()}));
     crash.down = stage_.trip / 2;

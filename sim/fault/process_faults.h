@@ -136,7 +136,7 @@ struct StallThread {
   static constexpr FaultProperties properties{.needs = FaultNeeds::nothing};
   static constexpr std::string_view doc =
       "One thread of each node's program stops after a system call, as if the kernel had taken its "
-      "processor. The other threads go on. Needs a program that runs under the host.";
+      "CPU. The other threads go on. Needs a program that runs under the host.";
   static constexpr auto fields =
       Fields{field("nodes", &StallThread::nodes, "The affected nodes.").needed(),
              field("call", &StallThread::call,

@@ -179,7 +179,7 @@ struct Profile {
             "clients that retry, and "
             "to runs that could end early; see `short_run_share`."),
       field("cpu_share", &Profile::cpu_share,
-            "The share of runs in which messages have small random processor costs, so that "
+            "The share of runs in which messages have small random CPU costs, so that "
             "timers and messages queue. Applies only if the scenario has no `cpu`."),
       field("asynchronous_share", &Profile::asynchronous_share,
             "The share of runs in which each message has a log-uniform delay of up to the "

@@ -58,11 +58,11 @@ struct CrashOnWrite {
   std::optional<Duration> down;  // until it restarts by itself
 };
 
-// Each step waits for a service time, one step after the other, and the processor's costs grow by
+// Each step waits for a service time, one step after the other, and the CPU's costs grow by
 // a factor. The disk is not affected.
 struct SlowSteps {
   static constexpr std::string_view name = "slow_steps";
-  static constexpr FaultTarget target = FaultTarget::processor;
+  static constexpr FaultTarget target = FaultTarget::cpu;
   Distribution service;
   Ratio factor{1, 1};
 };
@@ -70,7 +70,7 @@ struct SlowSteps {
 // Timers that are set while this holds fire late, never early.
 struct LateTimers {
   static constexpr std::string_view name = "late_timers";
-  static constexpr FaultTarget target = FaultTarget::processor;
+  static constexpr FaultTarget target = FaultTarget::cpu;
   Distribution late;
 };
 
@@ -108,7 +108,7 @@ struct DoubleSubmit {
 // One thread of a program stops after a system call.
 struct StalledThread {
   static constexpr std::string_view name = "stalled_thread";
-  static constexpr FaultTarget target = FaultTarget::processor;
+  static constexpr FaultTarget target = FaultTarget::cpu;
   std::uint64_t call = 1;  // see ThreadStall
 };
 

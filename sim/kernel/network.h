@@ -23,7 +23,7 @@ namespace ballast {
 //   down         the receiver was down when it arrived
 //   unreachable  the topology has no path
 //   corrupted    it was damaged on the link, and a checksum detected it
-//   overflow     the queue before a slow link, or of a processor, had no room for it
+//   overflow     the queue before a slow link, or of a CPU, had no room for it
 //   closed       its TCP connection was closed or reset, or timed out
 BALLAST_ENUM(DropReason, lost, cut, down, unreachable, corrupted, overflow, closed);
 

@@ -34,7 +34,7 @@ class World;
 //   corrupted  a message was damaged on its link, undetectably
 //   damaged      durable records of a node, in the way that the sentence says
 //   refused      a node found its journal unreadable and did not start
-//   finished     a step has paid its processor costs, and its records and effects move on
+//   finished     a step has paid its CPU costs, and its records and effects move on
 //   retransmitted
 //                TCP has sent a packet to the peer again
 //   logged       a real server has written the sentence to its log
@@ -86,7 +86,7 @@ struct Occurrence {
   EventId cause;  // the event that sent the message, set the timer or ran the step
   Time at;
   NodeId node;  // for links: the first sender
-  Life life;
+  Incarnation incarnation;
   NodeId peer;                           // received: the sender; else the receiver
   PayloadRef payload;                    // received, sent, dropped, corrupted: the current content
   std::uint64_t message = 0;             // the message's number, shared by its duplicates
@@ -112,7 +112,7 @@ struct Occurrence {
   std::string_view state;
 };
 
-// The condition of a processor from the moment at which a step has waited for `overload_wait`,
+// The condition of a CPU from the moment at which a step has waited for `overload_wait`,
 // until no step waits. Checks treat the node as they treat one that a fault has slowed down.
 inline constexpr std::string_view cpu_overloaded = "cpu_overloaded";
 inline constexpr Duration overload_wait{250'000'000};

@@ -1,4 +1,4 @@
-// The finite resources of a node: processor, network card and disk. A resource without a cost
+// The finite resources of a node: CPU, NIC and disk. A resource without a cost
 // schedules no event. sim/decisions/0015-resources.md gives the reasons for this model.
 #pragma once
 
@@ -30,7 +30,7 @@ struct CpuSpec {
   bool has_costs() const;
   static constexpr std::string_view name = "cpu";
   static constexpr std::string_view doc =
-      "The processor of each server. Messages and timers wait in one queue. A step occupies a core "
+      "The CPU of each server. Messages and timers wait in one queue. A step occupies a core "
       "for the sum of its costs, and its records and messages leave when it ends.";
   static constexpr auto fields = Fields{
       field("receive", &CpuSpec::receive, "The cost of each message from another node."),
@@ -49,7 +49,7 @@ struct CpuSpec {
             "batch share system calls; null for the same cost."),
       field("refuse", &CpuSpec::refuse,
             "The whole cost of a request that is refused before the queue; null for a tenth of "
-            "`receive`. A busy processor pays for at most ten refusals between two steps."),
+            "`receive`. A busy CPU pays for at most ten refusals between two steps."),
       field("cores", &CpuSpec::cores,
             "How many steps can run at once. Steps still begin and end in order. Most consensus "
             "libraries are one loop.")
@@ -69,13 +69,13 @@ struct NicSpec {
   std::optional<Duration> backlog = Duration{50'000'000};
   static constexpr std::string_view name = "nic";
   static constexpr std::string_view doc =
-      "The network card of each server. Its messages leave one after the other, whatever their "
+      "The NIC of each server. Its messages leave one after the other, whatever their "
       "receivers. A message has 8 bytes for each number in it, and the workload's value_size for "
       "each value.";
   static constexpr auto fields =
       Fields{field("bandwidth", &NicSpec::bandwidth, "The outgoing bandwidth; null for no limit."),
              field("backlog", &NicSpec::backlog,
-                   "Admission control: the node refuses requests while the card needs longer than "
+                   "Admission control: the node refuses requests while the NIC needs longer than "
                    "this to send what it holds; null for no limit.")};
 };
 
@@ -127,7 +127,7 @@ struct Usage {
   // only the time for its bytes counts.
   Duration disk;
   std::uint64_t requests = 0;  // that have reached the algorithm
-  std::uint64_t refused = 0;   // requests, before the processor's queue
+  std::uint64_t refused = 0;   // requests, before the CPU's queue
 
   void add(const Usage& other, std::int64_t sign = 1);
 };

@@ -1,4 +1,4 @@
-// A winner tree: the fastest pending-event set as long as it fits into the processor's caches.
+// A winner tree: the fastest pending-event set as long as it fits into the CPU's caches.
 #pragma once
 
 #include <cstddef>

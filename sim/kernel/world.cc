@@ -28,7 +28,7 @@ bool World::step(Time limit) {
   return false;
 }
 
-// Begins the next step that waits for a processor. Returns whether an event was executed.
+// Begins the next step that waits for a CPU. Returns whether an event was executed.
 [[gnu::noinline]] bool World::dispatch(NodeId id, std::uint64_t sequence) {
   Node& node = at(id);
   if (node.dispatch != sequence) return false;  // it was queued again, or the node crashed
@@ -90,26 +90,26 @@ void World::advance(Time at) {
 [[gnu::always_inline]] inline bool World::execute(std::uint32_t slot, bool admitted) {
   // Copy field by field to avoid a store-forwarding stall.
   const Event& queued = events_[slot];
-  const Event event{queued.kind,    queued.node,    queued.from,  queued.life,
+  const Event event{queued.kind,    queued.node,    queued.from,  queued.incarnation,
                     queued.payload, queued.message, queued.cause, queued.connection};
   Node& node = at(event.node);
   switch (event.kind) {
     case Kind::deliver: {
       // A message that waits at a paused or busy node has already left the link.
       const bool cut =
-          !event.life && event.from != event.node && network_.is_cut(event.from, event.node);
-      if (!cut && !event.life && network_.is_clogged(event.from, event.node)) {
+          !event.incarnation && event.from != event.node && network_.is_cut(event.from, event.node);
+      if (!cut && !event.incarnation && network_.is_clogged(event.from, event.node)) {
         network_.hold_back(event.from, event.node, slot);
         count_conditions(condition_bit<condition::Clog>());
         return false;
       }
       Arrival arrival = cut ? Arrival::cut : admitted ? Arrival::handled : admit(node, event);
-      if (has_cards_ && event.from != event.node && !event.connection &&
+      if (has_nics_ && event.from != event.node && !event.connection &&
           at(event.from).nic.has_lost(event.message))
         arrival = Arrival::unsent;
       if (node.fault_bits != 0 && arrival == Arrival::handled && !admitted &&
           hold_back(node, event.node, slot)) {
-        if (!event.life) events_[slot].life = node.life;
+        if (!event.incarnation) events_[slot].incarnation = node.incarnation;
         return false;
       }
       events_.release(slot);
@@ -117,7 +117,8 @@ void World::advance(Time at) {
       break;
     }
     case Kind::flushed:
-      if (!node.up || node.life != event.life || node.flush_generation != event.message) {
+      if (!node.up || node.incarnation != event.incarnation ||
+          node.flush_generation != event.message) {
         events_.release(slot);  // stale: the node crashed, or the flush was rescheduled
         return false;
       }
@@ -130,17 +131,17 @@ void World::advance(Time at) {
       flush_completed(event);
       break;
     case Kind::finished:
-      if (node.up && node.life == event.life && node.pauses > 0) {
+      if (node.up && node.incarnation == event.incarnation && node.pauses > 0) {
         node.waiting.push_back(slot);
         return false;
       }
       events_.release(slot);
-      if (!node.up || node.life != event.life) return false;
+      if (!node.up || node.incarnation != event.incarnation) return false;
       write_ahead(node, event.node, resume_step(node, event.node));
       break;
     case Kind::restart:
       events_.release(slot);
-      if (node.up || node.life != event.life || !node.restarts_itself) return false;
+      if (node.up || node.incarnation != event.incarnation || !node.restarts_itself) return false;
       restart(event.node);
       break;
     case Kind::packet:
@@ -169,13 +170,13 @@ void World::advance(Time at) {
   const NodeId id = event.node;
   Node& node = at(id);
   const EventId number = begin_event(OccurrenceKind::received, id, event.message);
-  const bool gone =
-      arrival == Arrival::unsent || !node.up || (event.life && event.life != node.life);
+  const bool gone = arrival == Arrival::unsent || !node.up ||
+                    (event.incarnation && event.incarnation != node.incarnation);
   if (gone || arrival == Arrival::cut || arrival == Arrival::overflow) {
     const DropReason reason = arrival == Arrival::cut ? DropReason::cut
                               : gone                  ? DropReason::down
                                                       : DropReason::overflow;
-    if (!event.life && arrival == Arrival::handled && node.refuses)
+    if (!event.incarnation && arrival == Arrival::handled && node.refuses)
       refuse_datagram(event.from, id, event.payload);
     drop(event.from, id, event.payload, event.message, reason, event.cause);
     return;
@@ -238,12 +239,12 @@ void World::flush_completed(const Event& event) {
 void World::start(NodeId id) {
   Node& node = at(id);
   SIM_ASSERT(!node.up, "a node starts only while it is down");
-  SIM_ASSERT(node.pauses == 0 && node.held.empty(), "nothing of an earlier life is left");
+  SIM_ASSERT(node.pauses == 0 && node.held.empty(), "nothing of an earlier incarnation is left");
   node.up = true;
-  node.life = node.life.next();
+  node.incarnation = node.incarnation.next();
   node.restarts_itself = false;
   node.crashed_by = 0;
-  const EventId event = begin_event(OccurrenceKind::booted, id, node.life.value);
+  const EventId event = begin_event(OccurrenceKind::booted, id, node.incarnation.value);
   StepContext context = begin_step(node, id, event);
   node.process->start(context);
   if (watched(OccurrenceKind::booted)) {
@@ -473,7 +474,7 @@ void World::state(NodeId id, const Effects& effects, std::size_t facts, EventId 
   seen.cause = step;
   seen.at = now_;
   seen.node = id;
-  seen.life = at(id).life;
+  seen.incarnation = at(id).incarnation;
   seen.state = state_after;
   for (std::size_t i = 0; i < facts; ++i) {
     seen.fact = &effects.facts[i];
@@ -490,7 +491,7 @@ void World::state(NodeId id, const Effects& effects, std::size_t facts, EventId 
   fingerprint_.fold(outgoing.to.value);
   fingerprint_.fold(content);
   if (tcp_.joins(from, outgoing.to)) return write_to_tcp(from, outgoing, message, step, state);
-  const Time leaves = has_cards_ ? pass_card(from, outgoing, message) : now_;
+  const Time leaves = has_nics_ ? pass_nic(from, outgoing, message) : now_;
   // Fast path: no overrides, and no observer of sent messages.
   if (message_fates_.empty() && !watched(OccurrenceKind::sent)) {
     if (const std::optional<Time> arrival = network_.try_send_fast(from, outgoing.to, leaves)) {
@@ -578,7 +579,7 @@ Occurrence World::occurrence(OccurrenceKind what, NodeId node, EventId cause) co
   seen.cause = cause;
   seen.at = now_;
   seen.node = node;
-  seen.life = at(node).life;
+  seen.incarnation = at(node).incarnation;
   return seen;
 }
 

@@ -82,12 +82,12 @@ struct Counters {
 //   - now() never decreases, and no event is due before it.
 //   - A node that is down has no armed timer, no pause and no waiting effects, and its journal
 //     holds exactly its durable records. A node that is paused runs no handler.
-//   - A node's effects wait in the order of their steps, first for the processor and then for the
+//   - A node's effects wait in the order of their steps, first for the CPU and then for the
 //   disk.
 //     Each leaves once, after the records of its step and of all earlier steps.
 //   - A flush is under way exactly while effects wait for the disk.
 //   - An armed timer is queued no later than its deadline, unless it waits at a paused or busy
-//     node. A processor's queue that is not empty has a dispatch queued, unless its node is paused.
+//     node. A CPU's queue that is not empty has a dispatch queued, unless its node is paused.
 //   - Each message in the queue or among waiting effects holds one reference to its payload.
 //   - An observer changes nothing, so the fingerprint is the same with and without one.
 class World {
@@ -215,13 +215,13 @@ class World {
   }
   bool is_up(NodeId node) const { return at(node).up; }
   bool is_paused(NodeId node) const { return at(node).pauses > 0; }
-  Life life(NodeId node) const { return at(node).life; }
+  Incarnation incarnation(NodeId node) const { return at(node).incarnation; }
   Time local_time(NodeId node) const { return local_time(at(node)); }
   // Whether the node has unflushed records.
   bool is_writing(NodeId node) const {
     return at(node).up && at(node).process->journal_size() > at(node).disk.durable();
   }
-  // Whether none of the node's facts and messages are waiting for its processor or for a flush.
+  // Whether none of the node's facts and messages are waiting for its CPU or for a flush.
   bool is_settled(NodeId node) const { return at(node).held.empty() && at(node).working.empty(); }
   const Usage& usage(NodeId node) const { return at(node).usage; }
   // How often the node reached each of its algorithm's goals; empty if it never reached any.
@@ -261,9 +261,9 @@ class World {
     Kind kind = Kind::deliver;
     NodeId node;
     NodeId from;  // deliver
-    // The node's life at the step (flushed, finished), at the crash (restart), or when the message
-    // arrived at a paused or busy node, or over TCP (deliver; otherwise 0).
-    Life life;
+    // The node's incarnation at the step (flushed, finished), at the crash (restart), or when the
+    // message arrived at a paused or busy node, or over TCP (deliver; otherwise 0).
+    Incarnation incarnation;
     PayloadRef payload;         // deliver
     std::uint64_t message = 0;  // flushed: the node's flush_generation; packet: its slot
     EventId cause;
@@ -327,7 +327,7 @@ class World {
     // needs one test for 0.
     std::uint32_t fault_bits = 0;
     std::uint32_t pauses = 0;
-    Life life;
+    Incarnation incarnation;
     bool up = false;
     std::uint32_t members = 0;  // index into members_
     std::uint32_t first_timer = 0;
@@ -352,14 +352,14 @@ class World {
     bool restarts_itself = false;
   };
 
-  // Bits of Node::fault_bits: the node is paused; its processor has costs; events wait for that; it
+  // Bits of Node::fault_bits: the node is paused; its CPU has costs; events wait for that; it
   // has TCP.
   static constexpr std::uint32_t paused_bit = 0x80000000u;
   static constexpr std::uint32_t costs_bit = 0x40000000u;
   static constexpr std::uint32_t queue_bit = 0x20000000u;
   static constexpr std::uint32_t tcp_bit = 0x10000000u;
 
-  // Flags of a queue entry: it refers to a timer; to a node whose processor may begin a step.
+  // Flags of a queue entry: it refers to a timer; to a node whose CPU may begin a step.
   static constexpr std::uint32_t timer_bit = 0x80000000u;
   static constexpr std::uint32_t dispatch_bit = 0x40000000u;
   // The tie key of requeued events, as after a pause. All other tie keys are greater.
@@ -386,7 +386,7 @@ class World {
     return {counters_.events};
   }
   // The inline functions are the hot path of every event. All are defined and used in world.cc.
-  // `admitted` means that the event comes from the processor's queue.
+  // `admitted` means that the event comes from the CPU's queue.
   inline bool fire(std::uint32_t entry, std::uint64_t sequence, bool admitted);
   inline bool execute(std::uint32_t slot, bool admitted);
   inline Arrival admit(const Node& node, const Event& event);
@@ -431,9 +431,9 @@ class World {
   Time delayed(Node& node, Time deadline);
   void count_double_submits();
 
-  // --- Processors and cards, world_resources.cc ---
+  // --- CPUs and NICs, world_resources.cc ---
   std::uint64_t size_of(PayloadRef payload) const;
-  Time pass_card(NodeId from, Outgoing outgoing, std::uint64_t message);
+  Time pass_nic(NodeId from, Outgoing outgoing, std::uint64_t message);
   Cpu::Work work_of(const Event& event);
   void state_early(Node& node, NodeId id, EventId step);
   bool refuses_request(const Node& node) const;
@@ -441,7 +441,7 @@ class World {
   void queue_dispatch(Node& node, NodeId id);
   std::optional<Cpu::Waiting> take_waiting(Node& node, NodeId id);
   void set_overloaded(NodeId id, bool is_overloaded);
-  void stop_processor(Node& node, NodeId id);
+  void stop_cpu(Node& node, NodeId id);
   void charge_message(Node& node, Activity activity, PayloadRef payload, Cpu::Work work);
   void refuse(Node& node, NodeId id, const Event& event, StepContext& context);
   void note_session_answer(const Effects& effects);
@@ -541,7 +541,7 @@ class World {
   Fingerprint fingerprint_;
   Counters counters_;
   std::uint64_t bytes_journalled_ = 0;
-  bool has_cards_ = false;  // some node has a card with a bandwidth
+  bool has_nics_ = false;  // some node has a NIC with a bandwidth
   bool delivers_once_ = false;
   struct Session {
     RequestId request;

@@ -30,7 +30,7 @@ NodeId World::add_node(NodeSettings settings, std::unique_ptr<Process> process) 
   node.disk = Disk(std::move(settings.disk));
   node.is_client = settings.is_client;
   node.nic = Nic(settings.nic);
-  has_cards_ = has_cards_ || settings.nic.bandwidth;
+  has_nics_ = has_nics_ || settings.nic.bandwidth;
   if (settings.cpu) {
     node.fault_bits |= costs_bit;
     node.cpu = Cpu(std::move(settings.cpu));

@@ -31,8 +31,13 @@ void World::flush_next(Node& node, NodeId id) {
 // Queues the event that releases the oldest waiting step, if `first` before others of its instant.
 void World::queue_flush(const Node& node, NodeId id, Time due, bool first) {
   const std::uint32_t event = events_.acquire();
-  events_[event] = {
-      Kind::flushed, id, {}, node.life, {}, node.flush_generation, held_[node.held.front()].step};
+  events_[event] = {Kind::flushed,
+                    id,
+                    {},
+                    node.incarnation,
+                    {},
+                    node.flush_generation,
+                    held_[node.held.front()].step};
   first ? requeue(event, due) : schedule(due, next_sequence_++, event);
 }
 

@@ -54,7 +54,7 @@ void World::crash(NodeId id, CrashStyle style) {
   node.refuses = style.refuses;
   node.pauses = 0;
   node.fault_bits &= ~paused_bit;
-  stop_processor(node, id);
+  stop_cpu(node, id);
   node.disk.stop(journal_of(node));
   state_survivors(node, id);
   const std::string undone = style.refuses ? "" : lose_power(node, id);
@@ -70,7 +70,7 @@ void World::crash(NodeId id, CrashStyle style) {
   }
   if (style.refuses) announce_kill(id);
   end_connections(id, /*has_event=*/true);
-  // Events that waited for a pause, the processor or a stalled disk now find the node down.
+  // Events that waited for a pause, the CPU or a stalled disk now find the node down.
   std::vector<std::uint32_t> waiting;
   waiting.swap(node.waiting);
   waiting.insert(waiting.end(), node.stalled.begin(), node.stalled.end());
@@ -103,7 +103,7 @@ void World::exit_process(Node& node, NodeId id) {
 void World::restart_later(Node& node, NodeId id, Duration down) {
   node.restarts_itself = true;
   const std::uint32_t slot = events_.acquire();
-  events_[slot] = {Kind::restart, id, {}, node.life, {}, 0, last_event()};
+  events_[slot] = {Kind::restart, id, {}, node.incarnation, {}, 0, last_event()};
   schedule(saturating_add(now_, down), next_sequence_++, slot);
 }
 

@@ -1,4 +1,4 @@
-// The events of CPUs and network cards; see cpu.h and nic.h. A handler runs when its step begins,
+// The events of CPUs and NICs; see cpu.h and nic.h. A handler runs when its step begins,
 // because only then is its cost known. The step's records and messages then wait until the cost is
 // paid.
 #include <algorithm>
@@ -23,7 +23,7 @@ std::uint64_t World::size_of(PayloadRef payload) const {
 }
 
 // Returns when the last byte of the message has left.
-Time World::pass_card(NodeId from, Outgoing outgoing, std::uint64_t message) {
+Time World::pass_nic(NodeId from, Outgoing outgoing, std::uint64_t message) {
   Node& node = at(from);
   if (!node.nic.has_limit() || outgoing.to == from) return now_;
   const Duration time = node.nic.time_of(size_of(outgoing.payload));
@@ -94,12 +94,12 @@ void World::set_overloaded(NodeId id, bool is_overloaded) {
   if (std::exchange(at(id).is_overloaded, is_overloaded) == is_overloaded || !watched(what)) return;
   Occurrence seen = occurrence(what, id, {});
   seen.sentence = cpu_overloaded;
-  seen.target = FaultTarget::processor;
+  seen.target = FaultTarget::cpu;
   show(seen);
 }
 
 // The steps in progress are lost, with their records. Waiting messages find the node down.
-void World::stop_processor(Node& node, NodeId id) {
+void World::stop_cpu(Node& node, NodeId id) {
   set_overloaded(id, false);
   node.cpu.clear(now_, node.waiting);
   discard_all(node.working);
@@ -125,7 +125,7 @@ void World::refuse(Node& node, NodeId id, const Event& event, StepContext& conte
 }
 
 // A fact says what the handler has seen and done, and checks compare its time with the clocks that
-// the handler read. So facts wait only for records, as they do without a processor.
+// the handler read. So facts wait only for records, as they do without a CPU.
 void World::state_early(Node& node, NodeId id, EventId step) {
   Effects early;
   std::swap(early.facts, effects_.facts_ahead);
@@ -164,7 +164,7 @@ bool World::occupy(Node& node, NodeId id, EventId step) {
   held.state = state_;
   node.working.push(slot);
   const std::uint32_t event = events_.acquire();
-  events_[event] = {Kind::finished, id, {}, node.life, {}, 0, step};
+  events_[event] = {Kind::finished, id, {}, node.incarnation, {}, 0, step};
   schedule(end, next_sequence_++, event);
   return true;
 }

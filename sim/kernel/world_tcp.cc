@@ -21,7 +21,7 @@ class World::TcpHost final : public Tcp::Host {
 
   Tcp::Passage carry(Tcp::Path path, Tcp::Write* write) override {
     const bool has_data = write != nullptr;
-    const Time leaves = has_data ? w_.pass_card(path.from, {path.to, write->payload}, 0) : now();
+    const Time leaves = has_data ? w_.pass_nic(path.from, {path.to, write->payload}, 0) : now();
     Delivery delivery =
         w_.network_.send(path.from, path.to, leaves, has_data ? w_.size_of(write->payload) : 0);
     if (delivery.acted != 0) w_.count_conditions(delivery.acted);
@@ -111,7 +111,7 @@ class World::TcpHost final : public Tcp::Host {
   }
   void hand_over(NodeId from, Outgoing outgoing, std::uint64_t message, EventId cause) {
     const std::uint32_t slot = w_.events_.acquire();
-    w_.events_[slot] = {Kind::deliver,    outgoing.to, from,  w_.life(outgoing.to),
+    w_.events_[slot] = {Kind::deliver,    outgoing.to, from,  w_.incarnation(outgoing.to),
                         outgoing.payload, message,     cause, outgoing.connection};
     w_.requeue(slot, now());
   }

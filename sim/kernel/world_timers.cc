@@ -1,6 +1,6 @@
 // Timers with keys. Invariant: such a timer is in keyed_timers_ exactly while it is armed, and its
 // slot is otherwise among the idle ones of its node. A slot never changes its node, because a pause
-// or a processor's queue may still refer to it.
+// or a CPU's queue may still refer to it.
 #include "sim/kernel/world.h"
 
 namespace ballast {

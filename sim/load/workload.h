@@ -236,7 +236,7 @@ struct Workload {
       field("popularity", &Workload::popularity, "How often each key is chosen."),
       field("value_size", &Workload::value_size,
             "The bytes of each value that is written, read, proposed or queued, and of each job. "
-            "They count in cpu.per_byte and in the bandwidths of cards, disks and links.")
+            "They count in cpu.per_byte and in the bandwidths of NICs, disks and links.")
           .at_most(1'000'000'000),
       field("fan_out", &Workload::fan_out,
             "The number of parallel requests per job (operation work), each of a random size. The "

@@ -28,7 +28,7 @@
 //
 //   ReportedState account() const             the state that its facts must add up to
 //   bool is_overloaded(uint64_t queued) const whether to refuse a new request, given that this many
-//                                             wait for the processor already
+//                                             wait for the CPU already
 //   bool has_connect_timeout() const          whether it also hears that a peer is unreachable
 //   bool remembers() const                    without a disk: whether it has recovered its state
 //   bool has_declared_failed(NodeId) const    makes it a failure detector (host/sidecar.h)

@@ -71,6 +71,7 @@ class FactKind {
   InStories in_stories = InStories::on_topic;
   FactActivity activity = FactActivity::none;
   bool is_vote = false;
+  bool is_milestone = false;
   bool changes_account = false;
   bool executes_command = false;
 
@@ -147,7 +148,7 @@ struct StatedFact {
   EventId cause;
   Time at;
   NodeId node;
-  Life life;
+  Incarnation incarnation;
 };
 
 // A set of kinds of facts. Kinds are registered during static initialisation, so a FactSet must not

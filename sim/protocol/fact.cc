@@ -59,9 +59,12 @@ Sentence invoked_words(const Invoked& f) {
   return words;
 }
 
+// The fact does not name the operation, and one without a result, such as a write, has the value 0.
 Sentence returned_words(const Returned& f) {
-  if (f.outcome == Completion::ok) return {"saw {} end: answered {}", f.request, f.value};
-  return {"saw {} end: {}", f.request, f.outcome};
+  if (f.outcome == Completion::fail) return {"saw {} fail", f.request};
+  if (f.outcome == Completion::info) return {"gave up on {}", f.request};
+  if (f.value == 0) return {"completed {}", f.request};
+  return {"completed {} with the result {}", f.request, f.value};
 }
 
 const RegisterFact<Proposed> proposed_fact({
@@ -88,6 +91,7 @@ const RegisterFact<Campaigned> campaigned_fact({
     .summary = "The node stands for election.",
     .code = 3,
     .words = [](const Campaigned& f) { return Sentence("stood for election in term {}", f.term); },
+    .is_milestone = true,
     .activity = FactActivity::contest,
 });
 
@@ -110,12 +114,14 @@ const RegisterFact<Elected> elected_fact({
         [](const Elected& f) {
           return Topics{f.term, entry_term(f.term)};
         },
+    .is_milestone = true,
 });
 
 const RegisterFact<SteppedDown> stepped_down_fact({
     .summary = "The node is no longer a leader or candidate.",
     .code = 6,
     .words = [](const SteppedDown& f) { return Sentence("stepped down in term {}", f.term); },
+    .is_milestone = true,
 });
 
 const RegisterFact<Appended> appended_fact({
@@ -172,6 +178,7 @@ const RegisterFact<SnapshotInstalled> snapshot_installed_fact({
                           entry_term(f.term));
         },
     .in_stories = InStories::always,
+    .is_milestone = true,
 });
 
 const RegisterFact<Reconfigured> reconfigured_fact({
@@ -184,6 +191,7 @@ const RegisterFact<Reconfigured> reconfigured_fact({
 const RegisterFact<CommandAccepted> command_accepted_fact({
     .summary = "The node has answered an operator's command with ok. The simulator states this.",
     .words = command_words,
+    .is_milestone = true,
 });
 
 const RegisterFact<Prepared> prepared_fact({
@@ -280,6 +288,7 @@ const RegisterFact<VotersChanged> voters_changed_fact({
           return Sentence("uses the voters {} from slot {} on", node_set_words(f.voters), f.from);
         },
     .in_stories = InStories::always,
+    .is_milestone = true,
 });
 
 const RegisterFact<PolicySet> policy_set_fact({

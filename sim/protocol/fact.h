@@ -23,7 +23,7 @@ struct Proposed {
 };
 
 // The node has learnt which value is chosen for a slot. A node states this at most once per slot
-// and life.
+// and incarnation.
 struct Decided {
   Slot slot;
   ValueDigest value;

@@ -48,6 +48,9 @@ struct FactOptions {
   InStories in_stories = InStories::on_topic;
   // A vote must be durable before it is given, so a story shows what the node wrote with it.
   bool is_vote = false;
+  // A milestone is a rare change that a reader wants to hear of, such as an election. The page of a
+  // run that held tells it as a step, and keeps it even where other records are left out.
+  bool is_milestone = false;
 
   FactActivity activity = FactActivity::none;
   // For a fact that changes the node's term, log or commit index: applies the change and returns
@@ -78,6 +81,7 @@ class RegisterFact final : FactKind {
     in_stories = options.in_stories;
     activity = options.activity;
     is_vote = options.is_vote;
+    is_milestone = options.is_milestone;
     changes_account = options.account != nullptr;
     executes_command = options.executed != nullptr;
     enlist();

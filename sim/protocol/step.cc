@@ -51,7 +51,7 @@ void StepContext::reply(const Answer& answer, ReturnPath to, std::vector<Outgoin
 void StepContext::record_exception(std::string_view rule) {
   try {
     throw;
-  } catch (const BrokenRule& broken) {
+  } catch (const FailedAssertion& broken) {
     effects->broken_rule = broken.sentence;
   } catch (const WrongSetting& wrong) {
     effects->broken_rule = "the scenario is wrong";

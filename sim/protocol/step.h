@@ -206,8 +206,8 @@ class Step {
   ReturnPath return_path() const { return context_.path; }
 
   // Sends this node's own request to a node of any algorithm. The answer arrives at P::on_answer().
-  // As for any client, retries and redirects are the caller's job, and each life needs new session
-  // numbers. peers.h shows how to find the nodes of another group.
+  // As for any client, retries and redirects are the caller's job, and each incarnation needs new
+  // session numbers. peers.h shows how to find the nodes of another group.
   void call(NodeId to, const Request& request) {
     static_assert(
         requires { &P::on_answer; }, "an algorithm that calls others has on_answer()");

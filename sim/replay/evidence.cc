@@ -64,9 +64,19 @@ RecordingOptions recording_of(const std::string& trace) {
   return options;
 }
 
+bool has_older_format(const std::string& trace) {
+  constexpr std::string_view opening = R"({"seq":0,"what":"trace","format":)";
+  std::string line;
+  std::getline(std::ifstream(trace, std::ios::binary), line);
+  if (!line.starts_with(opening)) return false;
+  line.erase(0, opening.size());
+  return parse_seed(line.substr(0, line.find(','))).value_or(trace_format) < trace_format;
+}
+
 // A program's last words may hold the real time or an address, as those of Go's log.Fatal do.
 std::string_view before_last_words(std::string_view line) {
-  constexpr std::string_view opening = R"("what":"assertion_failed","rule":"the program ended)";
+  constexpr std::string_view opening =
+      R"("what":"assertion_failed","assertion":"the program ended)";
   const std::size_t at = line.find(opening);
   return at == std::string_view::npos ? line : line.substr(0, at + opening.size());
 }
@@ -111,6 +121,10 @@ std::vector<Altered> find_altered(const std::string& directory) {
   record_run(*scenario, {recording_of(there("trace.jsonl")), true, nullptr}, again);
   for (const std::string_view file : evidence_files) {
     if (!fs::is_regular_file(there(file), ignored)) continue;
+    if (file == "trace.jsonl" && has_older_format(there(file))) {
+      altered.push_back({std::string(file), 0});
+      continue;
+    }
     const std::uint64_t line = first_difference(there(file), again.place(file));
     if (line > 0) altered.push_back({std::string(file), line});
   }

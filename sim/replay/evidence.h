@@ -8,8 +8,9 @@
 namespace ballast {
 
 struct Altered {
-  std::string file;        // "trace.jsonl"
-  std::uint64_t line = 0;  // the first line that differs or is missing, counted from 1
+  std::string file;  // "trace.jsonl"
+  std::uint64_t line =
+      0;  // the first that differs, from 1; 0 if an older format prevents the comparison
 };
 
 // Records the run again in a temporary directory and compares the files line by line. Skips missing

@@ -147,7 +147,7 @@ void ExcerptRecorder::note_periods(const Occurrence& seen) {
   if (seen.what == OccurrenceKind::crashed) {
     roles_.crashed(seen.node);
   } else if (seen.fact != nullptr && (seen.fact->is<Elected>() || seen.fact->is<SteppedDown>())) {
-    roles_.hear({seen.fact, seen.event, seen.cause, seen.at, seen.node, seen.life});
+    roles_.hear({seen.fact, seen.event, seen.cause, seen.at, seen.node, seen.incarnation});
   } else {
     return;
   }

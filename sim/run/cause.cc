@@ -46,7 +46,7 @@ Cause cause_of(const Scenario& scenario, const RunOutcome& outcome) {
   }
   cause.property = first.property;
   cause.rule = first.sentence.pattern();
-  if (cause.property == "ensure") cause.rule = without_numbers(cause.rule);
+  if (cause.property == "assertion") cause.rule = without_numbers(cause.rule);
   if (outcome.stall) cause.diagnosis = outcome.stall->diagnosis;
   return cause;
 }

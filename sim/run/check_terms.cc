@@ -33,7 +33,7 @@ class TermsCheck final : public RunCheck {
     const NodeId id = world.last_node();
     if (id.value >= nodes_.size() || !nodes_[id.value].group || !world.is_up(id)) return;
     if (!run_.observer.violations().empty()) return;
-    const StatedFact here{nullptr, world.last_event(), {}, world.now(), id, world.life(id)};
+    const StatedFact here{nullptr, world.last_event(), {}, world.now(), id, world.incarnation(id)};
     run_.observer.checks().guarded(
         here, [&] { look(nodes_[id.value], here); }, "state");
   }
@@ -70,7 +70,8 @@ class TermsCheck final : public RunCheck {
   void look(Node& node, const StatedFact& here) {
     const auto [leads, term] = run_.world.process(here.node).standing(node.field);
     if (!leads || !term) return;
-    if (node.latest.place.life != here.life) node = {node.group, node.field, {{}, here}};
+    if (node.latest.place.incarnation != here.incarnation)
+      node = {node.group, node.field, {{}, here}};
     const Sighting now{*term, here, run_.world.written(here.node)};
     if (now.term < node.latest.term) {
       accuse(rising_terms,

@@ -105,7 +105,7 @@ OccurrenceMask wanted_by(const Checks& checks) {
 }
 
 void notify_checks(Checks& checks, std::size_t group, const Occurrence& seen, const World& world) {
-  checks.guarded({nullptr, seen.event, seen.cause, seen.at, seen.node, seen.life}, [&] {
+  checks.guarded({nullptr, seen.event, seen.cause, seen.at, seen.node, seen.incarnation}, [&] {
     if (seen.what == OccurrenceKind::sent) {
       for (FactListener* watcher : checks.message_watchers()) {
         watcher->sent(seen.node, seen.peer, seen.at, last_arrival(seen, world));

@@ -93,7 +93,7 @@ OccurrenceMask RunObserver::wants() const {
 
 // Every fact passes through this function.
 [[gnu::always_inline]] inline void RunObserver::hear(const Occurrence& seen, const World& world) {
-  const StatedFact heard{seen.fact, seen.event, seen.cause, seen.at, seen.node, seen.life};
+  const StatedFact heard{seen.fact, seen.event, seen.cause, seen.at, seen.node, seen.incarnation};
   const std::size_t group = group_of_[seen.node.value];
   const FactKind& kind = seen.fact->kind();
   checks_.hear(group, heard);
@@ -179,7 +179,7 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
     // As a C string, the rule becomes the pattern that identifies the failure.
     Sentence sentence(std::string(seen.sentence).c_str());
     sentence += std::string(seen.evidence);
-    const char* property = seen.wrong_setting ? wrong_setting : "ensure";
+    const char* property = seen.wrong_setting ? wrong_setting : "assertion";
     checks_.violations().raise({property, sentence, seen.event, seen.at, seen.node, {seen.event}});
   }
 }
@@ -190,7 +190,8 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
   if (!checks_.violations().empty() || injector_.has_left_model()) return;
   StateMatchesFacts* check = checks_.accounts(group_of_[node.value]);
   if (check == nullptr || !world.is_up(node) || !world.is_settled(node)) return;
-  if (!check->confirm(world.process(node), node, world.life(node))) report_account(node, world);
+  if (!check->confirm(world.process(node), node, world.incarnation(node)))
+    report_account(node, world);
 }
 
 void RunObserver::compare_accounts(const World& world) {
@@ -202,7 +203,8 @@ void RunObserver::compare_accounts(const World& world) {
 // The node's account differs from its facts or throws, or its algorithm has no account.
 [[gnu::noinline]] void RunObserver::report_account(NodeId node, const World& world) {
   const std::size_t group = group_of_[node.value];
-  const StatedFact here{nullptr, world.last_event(), {}, world.now(), node, world.life(node)};
+  const StatedFact here{nullptr, world.last_event(),     {}, world.now(),
+                        node,    world.incarnation(node)};
   const auto compare = [&] {
     const std::optional<ReportedState> held = world.process(node).account();
     held ? checks_.accounts(group)->compare(*held, here) : checks_.stop_comparing(group);

@@ -153,7 +153,8 @@ class RunObserver final : public Observer {
   std::vector<SettledSlots> settled_;  // by group
   FactSet snapshot_facts_ = facts<SnapshotTaken, SnapshotInstalled, Checkpointed, Downloaded>();
   std::vector<std::uint64_t> decided_;  // the highest slot, by group
-  // For an algorithm without slots: the commands that each node has executed in its present life.
+  // For an algorithm without slots: the commands that each node has executed in its present
+  // incarnation.
   std::vector<std::uint64_t> executed_;
   std::uint64_t elections_ = 0;
   std::uint64_t routed_ = 0;

@@ -185,7 +185,7 @@ StallEvidence diagnose_leadership(const World& world, Time since, Duration limit
 }
 
 // A single long continuation draws as many timeouts as several short ones, and needs only one copy.
-// Copying a program costs a replay of its life.
+// Copying a program costs a replay of its incarnation.
 std::optional<Duration> answer_with_another_seed(const World& world, std::uint64_t times_the_run,
                                                  const Awaited& awaited) {
   constexpr std::uint64_t max_events = 320'000;  // some thousands of elections among five nodes

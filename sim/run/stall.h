@@ -51,7 +51,7 @@ struct StallEvidence {
   StallCause diagnosis = {};
   std::vector<NodeId> flushing = {};             // the nodes that wait for their disks
   std::vector<NodeId> damaged = {};              // the nodes that cannot start
-  std::vector<ActiveCondition> conditions = {};  // faults of disks, clocks and processors
+  std::vector<ActiveCondition> conditions = {};  // faults of disks, clocks and CPUs
   bool awaits_leader = false;  // the experiments waited for a stable leader instead of an answer
 };
 

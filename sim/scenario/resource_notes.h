@@ -1,4 +1,4 @@
-// Notes on processors, cards and sizes that have no effect.
+// Notes on CPUs, NICs and sizes that have no effect.
 #pragma once
 
 #include "sim/scenario/scenario.h"

@@ -242,10 +242,10 @@ bool read_checks(const Value& v, CheckSpec& check, Reader& r) {
   return good;
 }
 
-// A run can violate a check, a rule of the algorithm itself, or the property of a dialect.
+// A run can violate a check, an assertion of the algorithm, or the property of a dialect.
 bool is_property(const Value& expect, std::string_view name, Reader& r) {
   std::vector<std::string_view> names = check_names();
-  names.push_back("ensure");
+  names.push_back("assertion");
   names.push_back(Linearizable::weaker);
   for (const std::string_view property : programs().properties()) names.push_back(property);
   if (std::find(names.begin(), names.end(), name) != names.end()) return true;
@@ -276,6 +276,7 @@ bool read_expect(const Value& v, bool nodes_known, Scenario& s, Reader& r) {
   ObjectReader object(v, r);
   object.may_have("verdict", expect.verdict);
   object.may_have("property", expect.property);
+  if (expect.property == "ensure") expect.property = "assertion";  // kept tests have the old name
   if (expect.property && !is_property(v, *expect.property, r)) object.fail();
   if (!nodes_known) return false;
   std::vector<Metric> metrics = metrics_for(s);

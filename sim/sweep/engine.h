@@ -37,7 +37,7 @@ class ProgressDisplay {
 };
 
 struct EngineOptions {
-  std::uint32_t jobs = 0;                  // 0 means one per processor
+  std::uint32_t jobs = 0;                  // 0 means one per CPU
   std::optional<std::uint64_t> time_over;  // the wall_milliseconds() at which the sweep ends
   const volatile int* interrupted = nullptr;
   ProgressDisplay* display = nullptr;

@@ -19,7 +19,7 @@ namespace ballast {
 BALLAST_ENUM(SweepEnd, running, all_made, at_failure, time_over, interrupted, covered);
 
 struct SweepPart {
-  static constexpr std::uint64_t known_format = 2;
+  static constexpr std::uint64_t known_format = 3;
 
   std::uint64_t format = known_format;
   SweepPlan plan;

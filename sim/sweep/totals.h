@@ -167,7 +167,7 @@ struct CellTotals {
              field("open_failovers", &CellTotals::open_failovers).needed(),
              field("worst_outage", &CellTotals::worst_outage).needed(),
              field("recoveries", &CellTotals::recoveries).needed(),
-             field("goals", &CellTotals::goals).needed(),
+             field("coverage", &CellTotals::goals).needed(),
 
              field("metrics", &CellTotals::metrics).needed()};
 

@@ -93,7 +93,7 @@ Calm measure_calm(Scenario s, const Profile& profile) {
   if (!calm.takes_fresh_keys) {
     calm.why_no_fresh_keys =
         "even without faults, the store fails to write and read 70 keys between 0 and 1024, so "
-        "the sweep keeps to workload.keys";
+        "the sweep keeps to workload.keys; for a single register, that is as it should be";
   }
   return calm;
 }

@@ -15,7 +15,7 @@ std::uint64_t wall_milliseconds();
 // same for any number of jobs.
 class Trials {
  public:
-  // 0 `jobs` means one per processor; 0 `milliseconds` means no limit. Time also runs out when
+  // 0 `jobs` means one per CPU; 0 `milliseconds` means no limit. Time also runs out when
   // *interrupted becomes non-zero.
   Trials(std::uint32_t jobs, std::uint64_t milliseconds, const volatile int* interrupted = nullptr);
 

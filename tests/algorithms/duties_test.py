@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A service must do its job: bounds, fail-overs, duties and promises. Takes the simulator."""
+"""A service must do its job: bounds, failovers, duties and promises. Takes the simulator."""
 # Test: area repetitive
 import copy
 import json

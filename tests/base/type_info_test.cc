@@ -57,7 +57,7 @@ struct Config {
                    "The range from which a follower draws how long it waits for a leader (5.2).")
                  .at_least((1_ms).ns),
              field("offset", &Config::offset, "").at_least((-1_s).ns).at_most((1_s).ns),
-             field("retry", &Config::retry),
+             field("retry", &Config::retry).under("Retries"),
              field("arrivals", &Config::arrivals, "When requests come."),
              field("members", &Config::members, "").at_least(1),
              field("seed", &Config::seed),
@@ -65,49 +65,31 @@ struct Config {
              field("durable", &Config::durable)};
 };
 
-TEST_CASE("the table of options names type, default and meaning, nested options by their path") {
-  CHECK("\n" + options_table(type_info<Config>()) == R"(
-option                   type                        default               meaning
-mode                     "fast" or "careful"         "careful"             How to go about it.
-loss                     probability                 "1/50"                The share of messages
-                                                                           that a link loses.
-slowdown                 ratio from 0 to 100         "1"
-timeout                  range of durations of at    ["150ms","300ms"]     The range from which a
-                         least 1ms                                         follower draws how long
-                                                                           it waits for a leader
-                                                                           (5.2).
-offset                   duration from -1s to 1s     "0s"
-retry                    object                                            How to try again.
-retry.wait               duration of at least 1us    "5ms"                 The time between two
-                                                                           attempts.
-retry.attempts           whole number from 1 to 10   7                     How often to try.
-arrivals                 {"poisson": ...} or         {"closed":{"clients"  When requests come.
-                         {"closed": ...}             :2}}
-arrivals.poisson         object or rate
-arrivals.poisson.rate    rate                        required              Requests per time.
-arrivals.closed          object or whole number
-arrivals.closed.clients  whole number                1                     How many wait for an
-                                                                           answer.
-members                  list of: whole number of    []
-                         at least 1
-seed                     whole number or null        null
-title                    text                        required
-durable                  true or false               true
-)");
-}
-
-TEST_CASE("table lines never exceed the page width") {
-  TypeInfo info = TypeInfo::object("x", "", {});
-  info.fields.push_back(FieldInfo::optional(std::string(90, 'n'), TypeInfo::of(TypeInfo::Kind::any),
-                                            std::string(300, 'd'), std::string(50, '1')));
-  const std::string table = options_table(info);
-  std::size_t width = 0;
-  std::size_t start = 0;
-  for (std::size_t end; (end = table.find('\n', start)) != std::string::npos; start = end + 1) {
-    width = std::max(width, end - start);
+TEST_CASE("the rows of options name type, default and meaning, nested options by their path") {
+  std::string text = "\n";
+  for (const OptionRow& row : option_rows(type_info<Config>())) {
+    text += row.path + "|" + row.type + "|" + row.usual + "|" + row.meaning.substr(0, 9) + "|" +
+            std::string(row.topic) + "\n";
   }
-  CHECK(width <= 100);
-  CHECK(start == table.size());
+  CHECK(text == R"(
+mode|"fast" or "careful"|"careful"|How to go|
+loss|probability|"1/50"|The share|
+slowdown|ratio from 0 to 100|"1"||
+timeout|range of durations of at least 1ms|["150ms","300ms"]|The range|
+offset|duration from -1s to 1s|"0s"||
+retry|object||How to tr|Retries
+retry.wait|duration of at least 1us|"5ms"|The time |Retries
+retry.attempts|whole number from 1 to 10|7|How often|Retries
+arrivals|{"poisson": ...} or {"closed": ...}|{"closed":{"clients":2}}|When requ|
+arrivals.poisson|object or rate|||
+arrivals.poisson.rate|rate|required|Requests |
+arrivals.closed|object or whole number|||
+arrivals.closed.clients|whole number|1|How many |
+members|list of: whole number of at least 1|[]||
+seed|whole number or null|null||
+title|text|required||
+durable|true or false|true||
+)");
 }
 
 // The part of a schema that follows `"key": ` on one level of indentation or deeper.

@@ -1,6 +1,6 @@
 // The cost of one event and one answer: through two bare pipes, through external::Child, and as a
 // whole event of a run. This executable is also the child, which answers without reading the event.
-// Run it on one processor: taskset -c 0 bench_round_trip
+// Run it on one CPU: taskset -c 0 bench_round_trip
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -73,7 +73,7 @@ void whole_events(const std::string& command) {
   if (run(scenario).counters.timers != trips) std::abort();
 }
 
-// The processor time of this process and its ended children.
+// The CPU time of this process and its ended children.
 double microseconds() {
   long sum = 0;
   for (const auto who : {RUSAGE_SELF, RUSAGE_CHILDREN}) {

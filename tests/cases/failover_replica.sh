@@ -1,5 +1,5 @@
 #!/bin/sh
-# The liveness check must sometimes leave the dead node down, or a fail-over that never happens
+# The liveness check must sometimes leave the dead node down, or a failover that never happens
 # passes.
 b=$(cd "$(dirname "$1")" && pwd)/$(basename "$1")
 t=$(mktemp -d) && trap 'rm -rf "$t"' EXIT && cd "$t" || exit 2
@@ -17,6 +17,6 @@ cat > s.json <<'END'
 END
 for seed in 1 2 3 4 5 6 7 8 9 10; do
   "$b" run s.json --seed $seed --trace facts --out o > out.txt || exit 1
-  grep -q '"node":"n1","life":2' o/trace.jsonl || exit 0
+  grep -q '"node":"n1","incarnation":2' o/trace.jsonl || exit 0
 done
 exit 1

@@ -40,14 +40,15 @@ TEST_CASE("agreement: two nodes that decide differently for one slot are named")
   CHECK(violation.at == Time{4'000'000});
 }
 
-TEST_CASE("agreement: holds over all time, and across the lives of a node") {
+TEST_CASE("agreement: holds over all time, and across the incarnations of a node") {
   Claims claims("agreement", trio);
   claims.state(n1, decided(1, 5));
   claims.crash(n1);
   claims.state(n1, decided(1, 6));
   CHECK(claims.violation().sentence.text() ==
-        "two values are decided for slot 1: n1 decided 5 at 0.001 s in its life 1, n1 decided 6 at "
-        "0.002 s in its life 2");
+        "two values are decided for slot 1: n1 decided 5 at 0.001 s in its incarnation 1, n1 "
+        "decided 6 at "
+        "0.002 s in its incarnation 2");
 }
 
 TEST_CASE("agreement: slots may be skipped, come late, or lie far ahead") {
@@ -109,7 +110,7 @@ TEST_CASE("validity: a proposal after the decision does not count") {
   CHECK(!claims.accepted());
 }
 
-TEST_CASE("integrity: a node decides a slot once in each life") {
+TEST_CASE("integrity: a node decides a slot once in each incarnation") {
   Claims claims("integrity", trio);
   for (std::uint64_t slot = 1; slot <= 100; ++slot) claims.state(n1, decided(slot, slot));
   claims.state(n2, decided(1, 99));  // two nodes that differ are the business of agreement
@@ -118,7 +119,8 @@ TEST_CASE("integrity: a node decides a slot once in each life") {
   CHECK(claims.accepted());
 }
 
-TEST_CASE("integrity: deciding a slot twice in one life is objected to, even the same value") {
+TEST_CASE(
+    "integrity: deciding a slot twice in one incarnation is objected to, even the same value") {
   Claims claims("integrity", trio);
   claims.state(n2, decided(3, 5));
   claims.state(n2, decided(4, 5));
@@ -126,11 +128,11 @@ TEST_CASE("integrity: deciding a slot twice in one life is objected to, even the
   const Violation& violation = claims.violation();
   CHECK(violation.property == "integrity");
   CHECK(violation.sentence.text() ==
-        "n2 decided slot 3 twice in one life: 5 at 0.001 s, 5 at 0.003 s");
+        "n2 decided slot 3 twice in one incarnation: 5 at 0.001 s, 5 at 0.003 s");
   CHECK(violation.witnesses == std::vector<EventId>{{1}, {3}});
 }
 
-TEST_CASE("integrity: a node may not change its decision in a later life") {
+TEST_CASE("integrity: a node may not change its decision in a later incarnation") {
   Claims claims("integrity", trio);
   claims.state(n2, decided(3, 5));
   claims.crash(n2);
@@ -138,7 +140,7 @@ TEST_CASE("integrity: a node may not change its decision in a later life") {
   claims.crash(n2);
   claims.state(n2, decided(3, 6));
   CHECK(claims.violation().sentence.text() ==
-        "n2 decided slot 3 differently in two lives: 5 at 0.002 s, 6 at 0.003 s");
+        "n2 decided slot 3 differently in two incarnations: 5 at 0.002 s, 6 at 0.003 s");
   CHECK(claims.violation().witnesses == std::vector<EventId>{{2}, {3}});
 }
 
@@ -152,7 +154,7 @@ TEST_CASE("integrity: the earlier decision is named exactly, however far it is f
     claims.wait(Duration{100'000'000'000});
     earlier = "5 at 100.002 s,";
   }
-  SUBCASE("many lives later") {
+  SUBCASE("many incarnations later") {
     for (int i = 0; i < 300; ++i) claims.crash(n2);
   }
   SUBCASE("with another value") {
@@ -161,8 +163,8 @@ TEST_CASE("integrity: the earlier decision is named exactly, however far it is f
   }
   claims.state(n2, decided(1, value));
   claims.state(n2, decided(1, value));
-  CHECK(claims.violation().sentence.text().starts_with("n2 decided slot 1 twice in one life: " +
-                                                       earlier));
+  CHECK(claims.violation().sentence.text().starts_with(
+      "n2 decided slot 1 twice in one incarnation: " + earlier));
   CHECK(claims.violation().witnesses == std::vector<EventId>{{2}, {3}});
 }
 

@@ -237,7 +237,7 @@ TEST_CASE("state machine safety: no two nodes apply different entries at one ind
     CHECK(claims.violation().sentence.text() ==
           "n1 applied entry 4 at 0.007 s, although the last entry it applied is 2");
   }
-  SUBCASE("an entry is applied twice in a life") {
+  SUBCASE("an entry is applied twice in an incarnation") {
     claims.state(n1, decided(2, 20));
     CHECK(mentions(claims, "although the last entry it applied is 2"));
   }
@@ -260,7 +260,7 @@ TEST_CASE("state machine safety: no two nodes apply different entries at one ind
     SUBCASE("beyond") {
       claims.state(n1, committed(4, 1));
       claims.state(n1, decided(4, 40));
-      CHECK(mentions(claims, "it has applied none in this life and none beyond 2 before"));
+      CHECK(mentions(claims, "it has applied none in this incarnation and none beyond 2 before"));
     }
   }
   SUBCASE("a node without a commit index may learn decisions in any order") {
@@ -270,7 +270,7 @@ TEST_CASE("state machine safety: no two nodes apply different entries at one ind
   }
 }
 
-TEST_CASE("terms are monotonic, across all lives") {
+TEST_CASE("terms are monotonic, across all incarnations") {
   Claims claims("term_monotonic", group);
   claims.state(n1, term_started(3));
   claims.state(n1, Campaigned{Term{3}});
@@ -282,7 +282,7 @@ TEST_CASE("terms are monotonic, across all lives") {
   SUBCASE("a term falls") {
     claims.state(n1, term_started(2));
     CHECK(claims.violation().sentence.text() ==
-          "n1 was in term 3 at 0.001 s of its life 1, and is in term 2 at 0.006 s");
+          "n1 was in term 3 at 0.001 s of its incarnation 1, and is in term 2 at 0.006 s");
     CHECK(claims.violation().witnesses == std::vector<EventId>{EventId{1}, EventId{6}});
   }
   SUBCASE("a vote, an election or a commitment also shows a lower term") {
@@ -293,7 +293,7 @@ TEST_CASE("terms are monotonic, across all lives") {
   }
 }
 
-TEST_CASE("commit indexes are monotonic within a life") {
+TEST_CASE("commit indexes are monotonic within an incarnation") {
   Claims claims("commit_monotonic", group);
   claims.state(n1, committed(3, 1));
   claims.state(n2, committed(2, 1));
@@ -303,7 +303,7 @@ TEST_CASE("commit indexes are monotonic within a life") {
     CHECK(claims.violation().sentence.text() ==
           "the commit index of n1 fell from 3 (at 0.001 s) to 2 (at 0.003 s)");
   }
-  SUBCASE("a new life learns it anew") {
+  SUBCASE("a new incarnation learns it anew") {
     claims.crash(n1);
     claims.state(n1, committed(1, 2));
     CHECK(claims.accepted());
@@ -327,13 +327,13 @@ TEST_CASE("a first vote may be in term 0") {
   CHECK_FALSE(claims.accepted());
 }
 
-TEST_CASE("a node votes for at most one candidate in a term, across all lives") {
+TEST_CASE("a node votes for at most one candidate in a term, across all incarnations") {
   Claims claims("vote_once_per_term", group);
   const EventId first = claims.state(n1, vote(3, n2));
   claims.state(n1, vote(3, n2));
   claims.state(n4, vote(3, n5));
   REQUIRE(claims.accepted());
-  SUBCASE("twice in one life") {
+  SUBCASE("twice in one incarnation") {
     const EventId second = claims.state(n1, vote(3, n3));
     CHECK(claims.violation().sentence.text() ==
           "n1 voted twice in term 3: for n2 at 0.001 s and for n3 at 0.004 s");

@@ -7,6 +7,7 @@ import json
 import os
 import re
 import resource
+import shutil
 import signal
 import subprocess
 import time
@@ -180,10 +181,10 @@ class Replay(Case):
         self.assertTrue(shown.startswith("same violation, different trace; first divergence betwe"),
                         shown)
         repro["scenario"]["nodes"]["server"]["config"]["bug"] = "none"
-        self.write("mended.json", json.dumps(repro))
-        shown = self.ballast("replay", "mended.json", code=4).stdout
+        self.write("fixed.json", json.dumps(repro))
+        shown = self.ballast("replay", "fixed.json", code=4).stdout
         self.assertTrue(shown.startswith("not reproduced; first divergence between event "), shown)
-        again = self.ballast("replay", "mended.json", "--json", code=4).stdout
+        again = self.ballast("replay", "fixed.json", "--json", code=4).stdout
         answer = json.loads(again)
         self.assertEqual((answer["reproduced"], answer["verdict"]), (False, "held"))
 
@@ -191,6 +192,9 @@ class Replay(Case):
         self.ballast("run", self.small, "--out", "held")
         self.ballast("run", self.small, "--trace", "full", "--trace-cap", "50", "--out", "capped")
         self.assertEqual(self.ballast("replay", "capped").stdout.count("\n"), 2)
+        old = shutil.copytree(self.folder / "held", self.folder / "old") / "trace.jsonl"
+        old.write_text(old.read_text().replace('"format":5', '"format":4'))
+        self.assertIn("older format", self.ballast("replay", "old").stderr)
         for name, line in (("trace.jsonl", 7), ("history.jsonl", 3)):
             for folder in ("held", "capped"):
                 with self.subTest(name=name, folder=folder):

@@ -58,6 +58,8 @@ class OldNames(Case):
         (self.folder / "s.json").write_text(json.dumps({"name": "s", **RAFT}))
         if where == "options":
             return ("bugs run" if old == "--portfolio" else "sweep s.json") + f" {old} x", 64
+        if where == "list":
+            return f"list {old}", 64
         if where == "mutant.class":
             return f"bugs list --up-to {old}", 64
         if where == "profiles":
@@ -72,8 +74,9 @@ class OldNames(Case):
 
     @simulator.needs("balancing")
     def test_each_old_name_of_the_input_is_refused_with_the_new_one(self):
+        elsewhere = {"output", "accepted", "facts.policy_set.rule"}
         for row in RENAMED:
-            for where in set(row["where"].split()) - {"output", "facts.policy_set.rule"}:
+            for where in set(row["where"].split()) - elsewhere:
                 with self.subTest(row["old"], where=where):
                     text = self.ballast(*self.words_with(row["old"], where))
                     self.assertRegex(text, f'did you mean "?{row["new"]}"?\\?')
@@ -127,7 +130,7 @@ class Json(Case):
     @simulator.needs("balancing")
     def test_describe_gives_the_schema_of_each_item(self):
         (raft,) = self.json_of("describe", "raft")["items"]
-        self.assertEqual(raft["text"], run("describe", "raft").stdout)
+        self.assertEqual(raft["text"], run("describe", "raft", "--all").stdout)
         self.assertIn("election_timeout", raft["schema"]["properties"])
         (network,) = self.json_of("describe", "network")["items"]
         self.assertIn("loss", network["schema"]["properties"])

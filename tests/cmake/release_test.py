@@ -118,9 +118,15 @@ class Release(unittest.TestCase):
     def test_no_link_of_the_shipped_documents_is_dead(self):
         """The site and the archive hold the same folder, so the site's links stand for both."""
         site = self.folder / "site"
-        output(ROOT / "scripts/site", site)
+        output("mkdocs", "build", "-q", "-f", ROOT / "scripts/site/mkdocs.yml", "-d", site)
+        (site / "404.html").unlink()
+        contents = (site / "index.html").read_text("utf-8").partition("<article")[0]
+        for page in site.rglob("*.html"):
+            self.assertIn(f'href="{page.relative_to(site)}"', contents)
+            self.assertNotRegex(page.read_text("utf-8"), r"```|\|-+:?\|", f"raw Markdown in {page}")
+        self.assertIn("idempotency", (site / "search/search_index.json").read_text("utf-8"))
         links = [(page, link) for page in site.rglob("*.html") for link in re.findall(
-            r'<(?:a href|img src)="([^":]*)"', page.read_text("utf-8"))]
+            r'<(?:a href|img [^>]*src)="([^":]*)"', page.read_text("utf-8"))]
         self.assertTrue(any(link.endswith(".svg") for _, link in links))
         dead = []
         for page, link in links:
@@ -133,8 +139,8 @@ class Release(unittest.TestCase):
 
 if __name__ == "__main__":
     BUILD = pathlib.Path(BALLAST).parent
-    if not all(map(shutil.which, ("dpkg-shlibdeps", "file", "pandoc"))):
-        print("skipped: scripts/setup --release installs dpkg-dev, file and pandoc")
+    if not all(map(shutil.which, ("dpkg-shlibdeps", "file", "mkdocs"))):
+        print("skipped: scripts/setup --release installs dpkg-dev, file and mkdocs")
         sys.exit(SKIPPED)
     if not (BUILD / "CPackConfig.cmake").exists():
         print("skipped: only a release build for Linux has packages")

@@ -1,4 +1,4 @@
-// Processors, cards and disks against exact results. c is the cost of receiving or of sending a
+// CPUs, NICs and disks against exact results. c is the cost of receiving or of sending a
 // message. Sources: Ailijiang, Charapko and Demirbas, SIGMOD 2019; Whittaker et al., VLDB 2021.
 #include <doctest/doctest.h>
 
@@ -112,30 +112,30 @@ TEST_CASE("EPaxos serves 1 / (c times the messages of a node for each command)" 
   }
 }
 
-TEST_CASE("a card limits a leader to W / ((n - 1) s), and a chain of any length to W / s" *
+TEST_CASE("a NIC limits a leader to W / ((n - 1) s), and a chain of any length to W / s" *
           needs({"replication"})) {
-  const Settings card{"cpu={}", "nic.bandwidth=1GB/s", "workload.value_size=100000"};
+  const Settings nic{"cpu={}", "nic.bandwidth=1GB/s", "workload.value_size=100000"};
   for (const int n : {3, 5}) {
     CAPTURE(n);
-    CHECK(capacity_of(group_of("raft", n, card), 20) == within(2, 1e9 / ((n - 1) * 1e5)));
-    Settings chain = card;
+    CHECK(capacity_of(group_of("raft", n, nic), 20) == within(2, 1e9 / ((n - 1) * 1e5)));
+    Settings chain = nic;
     chain.push_back(config(R"("scheme": "chain")"));
     CHECK(capacity_of(group_of("replica", n, chain), 20) == within(2, 1e9 / 1e5));
   }
 }
 
-TEST_CASE("no algorithm repeats the messages that wait for its card" *
+TEST_CASE("no algorithm repeats the messages that wait for its NIC" *
           needs({"multi_paxos", "viewstamped_replication", "epaxos", "replication"})) {
-  const Settings card{"cpu={}", "nic.bandwidth=1Gbit/s", "nic.backlog=null",
-                      "workload.value_size=10000"};
+  const Settings nic{"cpu={}", "nic.bandwidth=1Gbit/s", "nic.backlog=null",
+                     "workload.value_size=10000"};
   const double leader = 125e6 / (4 * 1e4);
   for (const std::string algorithm :
        {"raft", "multi_paxos", "viewstamped_replication", "replica"}) {
     CAPTURE(algorithm);
-    CHECK(capacity_of(group_of(algorithm, 5, card), 400) == within(6, leader));
+    CHECK(capacity_of(group_of(algorithm, 5, nic), 400) == within(6, leader));
   }
-  // Five cards share the commands, and both PreAccept and Commit carry the value.
-  CHECK(capacity_of(group_of("epaxos", 5, card), 400) >= 0.85 * leader * 5 / 2);
+  // Five NICs share the commands, and both PreAccept and Commit carry the value.
+  CHECK(capacity_of(group_of("epaxos", 5, nic), 400) >= 0.85 * leader * 5 / 2);
 }
 
 TEST_CASE("the answer to a read carries the value") {

@@ -90,7 +90,7 @@ class Curve(simulator.Case):
         self.assertGreater(self.summary()["lines"][0]["points"][0]["p99_ns"]["value"], 100e6)
 
     def test_what_has_no_curve_is_refused_with_a_remedy(self):
-        self.curve(RAFT, "", "nothing in it is finite", '"etcd"', code=65)
+        self.curve(RAFT, "", "are infinitely fast", '"etcd"', code=65)
         self.curve(RAFT, "", "script fixes every request", code=65, cpu=COSTS,
                    workload={"script": [{"at": "1s", "write": 1}]})
         self.curve(ENDPOINTS, "--vary load=10%,20%", "--load or --clients", code=64)

@@ -91,7 +91,7 @@ TEST_CASE("a crash lasts as long as it says, or until a restart") {
   fixture.run_until(10_s);
   CHECK(fixture.world().is_up(n2));
   CHECK(!fixture.world().is_up(n3));
-  CHECK(fixture.world().life(n4) == Life{1});
+  CHECK(fixture.world().incarnation(n4) == Incarnation{1});
 }
 
 TEST_CASE("a node that two crashes hold down restarts when the later one ends") {
@@ -103,7 +103,7 @@ TEST_CASE("a node that two crashes hold down restarts when the later one ends") 
   fixture.seen();
   fixture.run_until(4_s);
   CHECK(fixture.seen() == "4s n1 crashed 0\n");
-  CHECK(fixture.world().life(n1) == Life{2});
+  CHECK(fixture.world().incarnation(n1) == Incarnation{2});
   CHECK(fixture.world().is_up(n2));
   fixture.run_until(5_s);
   CHECK(fixture.world().is_up(n1));
@@ -117,7 +117,7 @@ TEST_CASE("a restart undoes a crash for good") {
   fixture.run_until(5_s);
   CHECK(fixture.world().is_up(n1));  // the second crash is over, the first was undone
   fixture.run_until(10_s);
-  CHECK(fixture.world().life(n1) == Life{3});
+  CHECK(fixture.world().incarnation(n1) == Incarnation{3});
 }
 
 TEST_CASE("a pause lasts for its duration") {

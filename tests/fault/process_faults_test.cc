@@ -110,7 +110,7 @@ TEST_CASE("a staggered crash hits the nodes one by one, and records the offsets"
   CHECK(times.front() >= 1_s);
   CHECK(times.back() <= 1100_ms);
   CHECK(times.front() < times.back());
-  CHECK(fixture.world().life(n3) == Life{2});
+  CHECK(fixture.world().incarnation(n3) == Incarnation{2});
 
   // The replay draws nothing.
   Fault again = fixture.injector.fired().front().fault;
@@ -129,7 +129,7 @@ TEST_CASE("a crash loop ends after its last crash, also if it holds no node down
   FaultFixture fixture({fault(1_s, CrashLoop{only({n1}), 1, 20_ms, 5_ms}, 2_s),
                         fault(1010_ms, Restart{only({n1})})});
   fixture.run_until(5_s);
-  CHECK(fixture.world().life(n1) == Life{2});
+  CHECK(fixture.world().incarnation(n1) == Incarnation{2});
 }
 
 TEST_CASE("a crash loop crashes a node the given number of times, and then leaves it up") {
@@ -143,7 +143,7 @@ TEST_CASE("a crash loop crashes a node the given number of times, and then leave
   CHECK(!fixture.world().is_up(n2));
   CHECK(fixture.injector.healed_at() == std::nullopt);
   fixture.run_until(1999_ms);
-  CHECK(fixture.world().life(n1) == Life{4});
+  CHECK(fixture.world().incarnation(n1) == Incarnation{4});
   CHECK(fixture.world().is_up(n1));
   fixture.run_until(5_s);
   CHECK(fixture.injector.healed_at() == Time{} + 3_s);
@@ -152,7 +152,7 @@ TEST_CASE("a crash loop crashes a node the given number of times, and then leave
   FaultFixture cut_short({fault(1_s, CrashLoop{only({n1}), 1000, 20_ms, 5_ms}, 30_ms)});
   cut_short.run_until(2_s);
   CHECK(cut_short.world().is_up(n1));
-  CHECK(cut_short.world().life(n1) == Life{3});
+  CHECK(cut_short.world().incarnation(n1) == Incarnation{3});
   CHECK(cut_short.injector.healed_at() == Time{} + 1030_ms);
 }
 
@@ -234,7 +234,7 @@ TEST_CASE("a node that a wipe and a crash hold down starts when the later one en
   CHECK(!fixture.world().is_up(n1));
   fixture.run_until(5_s);
   CHECK(fixture.world().is_up(n1));
-  CHECK(fixture.world().life(n1) == Life{2});
+  CHECK(fixture.world().incarnation(n1) == Incarnation{2});
 }
 
 TEST_CASE("a copy of a world with active faults behaves like the original") {

@@ -228,11 +228,11 @@ TEST_CASE("bounded damage hits a minority and never more in one run") {
   CHECK(fired[1].fired);
   CHECK(!fired[2].fired);
   CHECK(!fired[2].why.empty());
-  CHECK(fixture.world().life(n5) == Life{1});
+  CHECK(fixture.world().incarnation(n5) == Incarnation{1});
   CHECK(fired[3].fired);  // it is damaged already
   CHECK(fired[4].fault.action.get<LyingDisk>().nodes == only({n4}));
   CHECK(fired[5].fired);
-  CHECK(fixture.world().life(n1) == Life{2});
+  CHECK(fixture.world().incarnation(n1) == Incarnation{2});
   CHECK(fixture.injector.healed_at() == Time{} + 710_ms);
 }
 

@@ -1,4 +1,4 @@
-// The order of events at a node whose processor, card or disk is busy.
+// The order of events at a node whose CPU, NIC or disk is busy.
 #include <doctest/doctest.h>
 
 #include "tests/support/test_world.h"
@@ -119,7 +119,7 @@ TEST_CASE("the facts of a step that writes nothing bear the time at which its ha
   CHECK(sim.world.counters().facts == 3);
 }
 
-TEST_CASE("a power loss, but no kill, loses the messages that have not left the card") {
+TEST_CASE("a power loss, but no kill, loses the messages that have not left the NIC") {
   for (const bool kills : {false, true}) {
     TestWorldSettings settings = echoing({});
     settings.nics = {NicSpec{ByteRate{12'800}}};  // 10 ms for each note

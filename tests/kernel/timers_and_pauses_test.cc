@@ -134,7 +134,7 @@ TEST_CASE("a timer that was cancelled and set again fires at its new time only")
   CHECK(sim.seen() == "0s n1 booted\n1ms n1 fired second\n9ms n1 fired first\n");
 }
 
-TEST_CASE("timers do not survive a crash, nor do they disturb those of the next life") {
+TEST_CASE("timers do not survive a crash, nor do they disturb those of the next incarnation") {
   StubNode::Config stub = starting([](StubNode&, Steps& step) {
     step.set_timer(Bell::first, step.now() == Time{} ? 5_ms : 20_ms);
   });
@@ -391,7 +391,7 @@ TEST_CASE("pause has no effect on a crashed node, nor restart on a running one")
   sim.world.restart(n1);
   CHECK(sim.seen() == "0s n1 booted\n0s n1 crashed 0\n0s n1 booted\n");
   CHECK(!sim.world.is_paused(n1));
-  CHECK(sim.world.life(n1) == Life{2});
+  CHECK(sim.world.incarnation(n1) == Incarnation{2});
 }
 
 // --- Time and memory -----------------------------------------------------------------------------

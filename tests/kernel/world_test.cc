@@ -152,7 +152,7 @@ TEST_CASE("a restart recovers the durable records, all of them, in order") {
         std::vector<std::uint64_t>{1, 2, 3, 11, 12, 13, 14, 15, 16, 17, 18, 19});
 }
 
-TEST_CASE("a flush of an earlier life makes nothing of the next one durable") {
+TEST_CASE("a flush of an earlier incarnation makes nothing of the next one durable") {
   TestWorld sim({.stubs = {starting([](StubNode&, Steps& step) {
                              step.persist(Kept{1});
                              step.send(n2, Note{7});

@@ -254,7 +254,7 @@ TEST_CASE("a crashed client comes back with sessions that were never used") {
   REQUIRE(invoked.size() == 2);
   CHECK(invoked[0].request == RequestId{me, 3, 1});
   CHECK(invoked[1].request == RequestId{me, 4, 1});
-  fixture.ok({me, 0, 1});  // asked in the earlier life
+  fixture.ok({me, 0, 1});  // asked in the earlier incarnation
   CHECK(fixture.returned().empty());
   fixture.run_until(20_s);
   for (const Returned& over : fixture.returned()) CHECK(over.request.session >= 3);

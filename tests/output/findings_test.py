@@ -82,7 +82,7 @@ class Findings(Case):
         self.tell("epaxos/hot_key")
         share, count = self.find(r"([\d.]+) % of (\d+) instances")
         self.assertAlmostEqual(float(share) / 100 * int(count),
-                               self.summary()["goals"]["epaxos.fast_path"], delta=2)
+                               self.summary()["coverage"]["epaxos.fast_path"], delta=2)
 
     def test_the_times_of_a_lock_add_up(self):
         self.tell("locks/holder_crash")
@@ -122,18 +122,18 @@ class Findings(Case):
         moved, = self.find(r"([\d.]+) % of the replicas moved; the ideal .* is 10.0 %")
         self.assertIn(f"moved_replicas {moved} %", self.shown)
 
-    def test_only_overloaded_endpoints_drown(self):
+    def test_only_a_long_queue_is_called_overloaded(self):
         self.tell("balancing/unequal_round_robin", options="--trace none")
-        self.find("^n3 and n4 drowned")
+        self.find("^n3 and n4 became overloaded")
         self.tell("balancing/unequal_weighted", options="--trace none")
-        self.assertNotIn("drowned", self.shown)
+        self.assertNotIn("overloaded", self.shown)
         self.tell("balancing/unequal_round_robin", options="--trace none",
                   faults=[{"at": "1s", "pause": 3, "for": "1ms"}])
-        self.find("^n4 drowned")
+        self.find("^n4 became overloaded")
         self.find("^At n3, ")
         for change in ("network.loss=15% --until 20s", "network.latency=50ms --until 450ms"):
             self.tell("quick/balancing_equal", (0, 2), f"--trace none --set {change}", expect=None)
-            self.assertNotIn("drowned", self.shown)
+            self.assertNotIn("overloaded", self.shown)
 
     def test_an_ejection_is_told(self):
         self.tell("balancing/black_hole", options="--trace none")

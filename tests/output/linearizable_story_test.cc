@@ -49,7 +49,7 @@ TEST_CASE("a history that cannot be explained is told by the operations on that 
   const std::string text = violation_md(scenario, story);
   CHECK(text.find("In detail: key 0: read -> 1 ") != std::string::npos);
   CHECK(text.find("began request ") != std::string::npos);
-  CHECK(text.find(" end: answered ") != std::string::npos);
+  CHECK(text.find(" with the result 1") != std::string::npos);
   CHECK(text.find("found when the run was over") != std::string::npos);
   REQUIRE(story.rows.size() > 5);
   CHECK(story.rows.back().at == story.at);  // what came later explains nothing

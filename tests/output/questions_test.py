@@ -267,7 +267,7 @@ class Metrics(Case):
 
 
 class Winners(Case):
-    UNEVEN = pool({"new": (3, "5ms"), "old": (1, "20ms")}, 300)  # round robin drowns the old one
+    UNEVEN = pool({"new": (3, "5ms"), "old": (1, "20ms")}, 300)  # round robin overloads the old one
 
     def test_who_is_faster_and_fails_less_wins(self):
         told = self.ask(self.UNEVEN, "--vary policy=round_robin,least_loaded --seeds 1..4",

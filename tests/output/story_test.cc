@@ -1,4 +1,4 @@
-// A violation tells its story: the facts that clash, what led to them, what was lost on the way.
+// A violation tells its story: the facts that conflict, what led to them, what was lost on the way.
 #include "sim/output/story/story.h"
 
 #include <algorithm>

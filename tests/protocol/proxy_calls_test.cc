@@ -56,7 +56,7 @@ TEST_CASE("proxy calls: many calls stay apart while the table grows and shrinks"
   for (std::uint64_t i = 1; i <= 1'000; ++i) {
     CHECK(calls.receivers({client, 0, i}, s1, Outcome::ok) == Paths{{a, {i % 2 == 0 ? i : 0}}});
   }
-  CHECK_THROWS_AS(calls.close(open[0]), BrokenRule);
+  CHECK_THROWS_AS(calls.close(open[0]), FailedAssertion);
 }
 
 }  // namespace

@@ -23,7 +23,7 @@ def apply(body):
 
 options = json.loads(input())["options"]
 print(json.dumps({"protocol": 1, "name": "plain", "operations": ["read", "write"],
-                  "patience": "20ms", **options.get("hello", {})}), flush=True)
+                  "max_timeout": "20ms", **options.get("hello", {})}), flush=True)
 for line in map(json.loads, sys.stdin):
     effects = list(on_request(line)) if line["event"] == "request" else []
     if line["event"] == "message":

@@ -27,7 +27,7 @@ def on_request(event):
 
 
 print(json.dumps({"protocol": 1, "name": "register", "operations": ["read", "write"],
-                  "patience": "100ms", **json.loads(input())["options"]}), flush=True)
+                  "max_timeout": "100ms", **json.loads(input())["options"]}), flush=True)
 for line in map(json.loads, sys.stdin):
     effects = list(on_request(line)) if line["event"] == "request" else []
     if line["event"] == "boot":

@@ -211,7 +211,7 @@ TEST_CASE("a run ends at the first violation") {
 }
 
 TEST_CASE("an algorithm that breaks its own rule is a violation") {
-  CHECK(judged(scenario(Manner::careless)) == "violated; ensure: shops never tire");
+  CHECK(judged(scenario(Manner::careless)) == "violated; assertion: shops never tire");
 }
 
 TEST_CASE("a rule that is broken at boot ends the run there") {

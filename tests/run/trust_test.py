@@ -46,10 +46,10 @@ class KeptTests(Case):
              "faults": [{"at": "200ms", "crash": 1, "for": "10ms"}],
              "workload": {"script": [{"at": "100ms", "write": 7}, {"at": "300ms", "read": 0}]}}
 
-    def keep(self, broken, mended):
+    def keep(self, broken, fixed):
         self.flaws(broken)
         self.play(self.CRASH, 1)
-        self.flaws(mended)
+        self.flaws(fixed)
         self.ballast("replay out --fixed --keep corpus --allow-programs", 0, "FIXED")
 
     def corpus(self, flaws, code, *parts):
@@ -58,12 +58,21 @@ class KeptTests(Case):
         return self.summary()["corpus"][0]["result"]
 
     def test_a_kept_test_catches_its_bug_in_code_with_more_or_fewer_events(self):
-        for broken, mended in [("volatile", "chatty"), ("volatile chatty", "")]:
-            self.keep(broken, mended)
-            self.assertEqual(self.corpus(mended, 0, "1 as expected"), "held")
+        for broken, fixed in [("volatile", "chatty"), ("volatile chatty", "")]:
+            self.keep(broken, fixed)
+            self.assertEqual(self.corpus(fixed, 0, "1 as expected"), "held")
             for flaws in ("volatile", "volatile chatty"):
                 self.assertEqual(self.corpus(flaws, 1), "regression")
             shutil.rmtree(self.folder / "corpus")
+
+    def test_another_anomaly_after_a_fix_is_called_a_second_bug(self):
+        self.flaws("volatile")
+        self.play(self.CRASH, 1)
+        again = "replay out --fixed --keep corpus --allow-programs"
+        self.assertNotIn("second bug", self.ballast(again, 1, "NOT FIXED", "kept nothing"))
+        repro = self.folder / "out/repro.json"
+        repro.write_text(repro.read_text().replace('"sentence": "', '"sentence": "Other: '))
+        self.ballast(again, 1, "second bug")
 
     def test_fewer_events_alone_are_no_fix(self):
         self.flaws("volatile chatty")

@@ -326,7 +326,8 @@ class Figures(Case):
                          r"500/s: .*80\.\d % of the requests were still open")
 
     def test_a_claim_names_its_cause_and_has_one_probability(self):
-        self.sweep(RAFT, 3, (0, 2), "(95 %) of a run under this profile")
+        self.sweep(RAFT, 3, (0, 2), "too few to estimate")
+        self.sweep(RAFT, 10, (0, 2), "per run, at 95 % confidence")
         mutant = {**shipped("bugs/raft_vote_not_persisted"), "expect": None,
                   "workload": {"script": [{"at": "200ms", "write": 1}]}, "duration": "330ms"}
         text = self.sweep(mutant, 30, 1, "inconclusive")

@@ -205,10 +205,10 @@ TEST_CASE("servers that slow down: Prequal notices at once, weights from reports
 
 TEST_CASE("slow start protects a cold server from overload") {
   const RunOutcome spared = run_with(curves + "slow_start.json", {});
-  const RunOutcome drowned =
+  const RunOutcome overloaded =
       run_with(curves + "slow_start.json", {"nodes.balancer.config.slow_start=null"});
   CHECK(spared.fail < 40);  // the requests in flight at the crash
-  CHECK(drowned.fail > 20 * spared.fail);
+  CHECK(overloaded.fail > 20 * spared.fail);
 }
 
 TEST_CASE("a black hole attracts the least loaded, and is ejected as an outlier") {

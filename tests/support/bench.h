@@ -268,7 +268,7 @@ class Bench {
     Step<P> step(context, message_type_, written);
     try {
       handler(node, step);
-    } catch (const BrokenRule& rule) {
+    } catch (const FailedAssertion& rule) {
       result.broken = rule.sentence;
     }
     Fingerprint all;

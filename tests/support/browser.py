@@ -1,7 +1,4 @@
-"""Drives a headless Chromium through the DevTools protocol on a pipe, without further packages.
-
-  browser.py PAGE PICTURE [light|dark] [HEIGHT]      writes a screenshot
-"""
+"""Drives a headless Chromium through the DevTools protocol on a pipe, without further packages."""
 import base64
 import json
 import os
@@ -116,19 +113,3 @@ class Browser:
     def screenshot(self):
         """Returns a PNG."""
         return base64.b64decode(self.call("Page.captureScreenshot")["data"])
-
-
-def main(page, picture, scheme="light", height=900):
-    skip_without_browser()
-    browser = Browser()
-    try:
-        browser.open(page, scheme=scheme, size=(1400, int(height)))
-        if browser.errors:
-            sys.exit(f"{page}: {browser.errors}")
-        pathlib.Path(picture).write_bytes(browser.screenshot())
-    finally:
-        browser.close()
-
-
-if __name__ == "__main__":
-    main(*sys.argv[1:])

@@ -1,9 +1,9 @@
 // Lets a test make claims as nodes would, and hear what a checker objects to.
 //
 //   Claims claims("agreement", group);
-//   claims.state(n1, Decided{{1}, {5}});            // event 1, at 1 ms, in life 1
+//   claims.state(n1, Decided{{1}, {5}});            // event 1, at 1 ms, in incarnation 1
 //   claims.crash(n1);
-//   claims.state(n1, Decided{{1}, {7}});            // event 2, at 2 ms, in life 2
+//   claims.state(n1, Decided{{1}, {7}});            // event 2, at 2 ms, in incarnation 2
 //   CHECK(claims.violation().witnesses == ...);
 #pragma once
 
@@ -24,7 +24,7 @@ class Claims {
   EventId state(NodeId node, const Fact& fact) {
     last_ = last_.next();
     at_ += Duration{1'000'000};
-    checks_.hear(0, {&fact, last_, {}, at_, node, life(node)});
+    checks_.hear(0, {&fact, last_, {}, at_, node, incarnation(node)});
     return last_;
   }
   // Lets time pass before the next fact.
@@ -32,12 +32,12 @@ class Claims {
   // The run comes to its end.
   void finish() { checks_.finish(at_, last_); }
   void crash(NodeId node) {
-    lives_[node] = life(node).next();
+    incarnations_[node] = incarnation(node).next();
     checks_.crashed(0, node, at_);
   }
   // The checker compares what the node holds with what it has stated.
   void hold(NodeId node, const ReportedState& held) {
-    checks_.accounts(0)->compare(held, {nullptr, last_, {}, at_, node, life(node)});
+    checks_.accounts(0)->compare(held, {nullptr, last_, {}, at_, node, incarnation(node)});
   }
   // The node's clock jumps, and then runs with this drift.
   void set_clock(NodeId node, Duration jump, std::int64_t ppm = 0) {
@@ -56,13 +56,13 @@ class Claims {
   const Violation& violation() const { return checks_.violations().all().at(0); }
 
  private:
-  Life life(NodeId node) const {
-    const auto found = lives_.find(node);
-    return found == lives_.end() ? Life{1} : found->second;
+  Incarnation incarnation(NodeId node) const {
+    const auto found = incarnations_.find(node);
+    return found == incarnations_.end() ? Incarnation{1} : found->second;
   }
 
   Checks checks_;
-  std::map<NodeId, Life> lives_;
+  std::map<NodeId, Incarnation> incarnations_;
   EventId last_;
   Time at_;
 };

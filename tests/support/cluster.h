@@ -154,7 +154,7 @@ class Cluster {
     Place& place = at(node);
     expect(!place.up, "the node is up");
     place.up = true;
-    place.life = place.life.next();
+    place.incarnation = place.incarnation.next();
     take(node, "restarts", place.bench.crash_and_recover(place.durable));
   }
   void crash_and_restart(NodeId node) {
@@ -197,7 +197,7 @@ class Cluster {
   // The step that was taken last.
   const Result& last() const { return last_; }
   const Violations& violations() const { return checks_.violations(); }
-  // The property that was broken first, "ensure" for a rule of the algorithm's own, or nothing.
+  // The property that was broken first, "assertion" for a rule of the algorithm's own, or nothing.
   std::string broken() const {
     return checks_.violations().empty() ? std::string()
                                         : checks_.violations().all().front().property;
@@ -218,7 +218,7 @@ class Cluster {
     bool up = true;
     bool stalled = false;
     bool isolated = false;
-    Life life{1};
+    Incarnation incarnation{1};
     Time clock;
     std::deque<Unwritten> unwritten;
     std::size_t durable = 0;  // records
@@ -266,7 +266,7 @@ class Cluster {
     expect(result.forward.empty(), "nobody forwards requests here");
     if (!result.broken.empty()) {
       checks_.violations().raise(
-          {"ensure", std::string(result.broken), event_, now_, node, {event_}});
+          {"assertion", std::string(result.broken), event_, now_, node, {event_}});
     }
     for (const TimerChange& change : result.timers) place.armed[change.timer] = !change.cancel;
     const bool waits = place.stalled && (!result.persist.empty() || !place.unwritten.empty());
@@ -297,7 +297,7 @@ class Cluster {
   void hear(NodeId node, const Result& result, std::size_t begin, std::size_t end, EventId event) {
     for (std::size_t i = begin; i < end; ++i) {
       const Fact& fact = result.facts[i];
-      checks_.hear(0, {&fact, event, {}, now_, node, at(node).life});
+      checks_.hear(0, {&fact, event, {}, now_, node, at(node).incarnation});
     }
   }
   void answer(const Result& result, std::size_t begin, std::size_t end) {

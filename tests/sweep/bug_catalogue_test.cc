@@ -51,7 +51,7 @@ TEST_CASE("the properties that mutants break are checks") {
   const BugCatalogue catalogue = built_in_bugs();
   for (const MutantInfo& mutant : catalogue.mutants()) {
     CAPTURE(mutant.id);
-    static const std::set<std::string> others{"", "ensure", "liveness", "linearizable"};
+    static const std::set<std::string> others{"", "assertion", "liveness", "linearizable"};
     const bool is_check =
         std::any_of(checks().begin(), checks().end(),
                     [&](const CheckInfo& check) { return check.name == mutant.property; });

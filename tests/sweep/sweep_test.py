@@ -227,7 +227,7 @@ class Verdicts(SweepCase):
 
     def test_a_sweep_that_holds_states_its_bound(self):
         shown = self.sweep(self.small, "--seeds", "1..100")
-        self.assertIn("0 violations in 100 runs: failure probability < 3 % (95 %)", shown)
+        self.assertIn("0 violations in 100 runs: failure probability < 3 % per run", shown)
         self.assertFalse((self.folder / "results/small/sweep-1..100/failures").exists())
 
     def test_inconclusive_runs_make_the_sweep_inconclusive(self):
@@ -284,7 +284,7 @@ class Corpus(SweepCase):
                 }, [pathlib.Path(name).name.split(".")[0] for name in bad], shown
 
     @staticmethod
-    def mend(scenario):
+    def fix(scenario):
         scenario["nodes"]["server"]["config"]["bug"] = "none"
 
     @staticmethod
@@ -295,11 +295,11 @@ class Corpus(SweepCase):
         self.entry("canary", {"verdict": "violated"})
         self.entry("canary_moved", {"verdict": "violated"},
                    lambda scenario: scenario["workload"].update(arrivals={"periodic": "1/s"}))
-        self.entry("mended", None, self.mend)
+        self.entry("fixed", None, self.fix)
         results, bad, shown = self.results(0)
         # The scenario's own expectation is part of no event: the canary is the same run.
         self.assertEqual(results, {"canary": "reproduced", "canary_moved": "same_violation",
-                                   "mended": "held"})
+                                   "fixed": "held"})
         self.assertEqual(bad, [])
         self.assertIn("3 earlier failures repeated: 3 as expected", shown)
         self.assertIn("corpus", self.sweep(self.small, "--seeds", "1", "--corpus", "tests/corpus"))
@@ -312,7 +312,7 @@ class Corpus(SweepCase):
         self.assertIn("is back: vote_once_per_term: n3 voted twice", " ".join(shown.split()))
 
     def test_a_blind_canary_and_an_empty_run_are_inconclusive(self):
-        self.entry("blind", {"verdict": "violated"}, self.mend)
+        self.entry("blind", {"verdict": "violated"}, self.fix)
         self.entry("empty", None, self.hurry)
         results, bad, shown = self.results(2)
         self.assertEqual(results, {"blind": "missed", "empty": "inconclusive"})

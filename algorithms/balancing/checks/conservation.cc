@@ -36,7 +36,7 @@ class Conservation final : public Checker {
     states_[node].impaired = impaired;
   }
   void on_fault(const FaultPeriod& fault, Time at) override {
-    const bool slows = fault.target == FaultTarget::processor;
+    const bool slows = fault.target == FaultTarget::cpu;
     if (!slows && fault.target != FaultTarget::pause && fault.target != FaultTarget::clock) return;
     BalancerState& state = states_[fault.node];
     state.impaired |= slows;
@@ -66,7 +66,7 @@ class Conservation final : public Checker {
     TicketTable<Admission> admissions;
     Time heard;             // when this balancer last stated anything
     Time excused;           // the end of its last pause or clock jump
-    bool impaired = false;  // at any time in this life: the backlog may last
+    bool impaired = false;  // at any time in this incarnation: the backlog may last
   };
 
   // Returns a request that was overdue when the balancer last stated a fact. A paused balancer

@@ -81,7 +81,7 @@ class BalancerNarrator final : public Narrator {
       for (const NodeId node : group.nodes) {
         tier_of_[node] = tiers_.size();
         if (group.algorithm == "endpoint" || group.algorithm == "inference_server")
-          can_drown_.insert(node);
+          can_overload_.insert(node);
       }
       tiers_.push_back({group.name});
       by_name[group.name] = &group;
@@ -101,8 +101,8 @@ class BalancerNarrator final : public Narrator {
   }
 
   void on_fault(const FaultPeriod& fault, Time) override {
-    if (can_drown_.erase(fault.node) > 0) struck_.insert(fault.node);
-    if (!fault.node) std::erase_if(can_drown_, [&](NodeId node) { return fault.touches(node); });
+    if (can_overload_.erase(fault.node) > 0) struck_.insert(fault.node);
+    if (!fault.node) std::erase_if(can_overload_, [&](NodeId node) { return fault.touches(node); });
   }
   void crashed(NodeId node, Time) override { open_[node] = {}; }
   void on(const HealthSet& health, const StatedFact& heard) {
@@ -175,19 +175,19 @@ class BalancerNarrator final : public Narrator {
   }
 
   void tell_troubles(std::vector<Sentence>& findings, const Tallies& tallies) const {
-    Trouble drowned, failing;
+    Trouble overloaded, failing;
     for (const auto& [node, tally] : tallies) {
       if (tally.sent < enough) continue;
-      if (tally.has_long_queue() && can_drown_.contains(node)) {
-        drowned.add(node, tally.sent, tally.late);
+      if (tally.has_long_queue() && can_overload_.contains(node)) {
+        overloaded.add(node, tally.sent, tally.late);
       } else if (tally.failed * 10 >= tally.sent) {
         failing.add(node, tally.sent, tally.failed);
       }
     }
-    if (!drowned.nodes.empty()) {
-      findings.emplace_back("{} drowned: {} of {} requests timed out or were stuck at the end",
-                            drowned.names(), share_text(drowned.bad, drowned.sent),
-                            drowned.their());
+    if (!overloaded.nodes.empty()) {
+      findings.emplace_back(
+          "{} became overloaded: {} of {} requests timed out or were stuck at the end",
+          overloaded.names(), share_text(overloaded.bad, overloaded.sent), overloaded.their());
     }
     if (!failing.nodes.empty()) {
       findings.emplace_back("At {}, {} of the requests failed, timed out or were sent again",
@@ -243,7 +243,7 @@ class BalancerNarrator final : public Narrator {
   std::vector<Tier> tiers_;  // one for each group; those of other algorithms stay empty
   PerNode<std::size_t> tier_of_;
   // The servers with a queue of jobs that no fault has touched, so that only load can delay them.
-  std::set<NodeId> can_drown_;
+  std::set<NodeId> can_overload_;
   std::set<NodeId> struck_;                 // such servers after a fault of their own
   PerNode<HashMap<Ticket, Attempt>> open_;  // the last attempt, by balancer and ticket
 };

@@ -170,7 +170,7 @@ class InferenceServer : public WithMutants<InferenceServer> {
 
   Time now_;
   Time timer_set_for_ = Time::max();
-  std::uint32_t call_session_ = 0;  // differs between lives
+  std::uint32_t call_session_ = 0;  // differs between incarnations
   LoadMeter meter_;
   std::vector<NodeId> balancers_;
 };

@@ -40,6 +40,7 @@ struct Options {
 struct BoundedLoad final : PolicyOf<BoundedLoad, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "bounded_load";
+  static constexpr std::string_view topic = "Hashing";
   static constexpr std::string_view summary =
       "Consistent hashing in which an endpoint that has more than its share of the load passes "
       "requests on.";

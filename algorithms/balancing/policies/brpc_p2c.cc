@@ -18,6 +18,7 @@ struct Options {
 struct BrpcP2c final : PolicyOf<BrpcP2c, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "brpc_p2c";
+  static constexpr std::string_view topic = "Power of two choices";
   static constexpr std::string_view summary =
       "Of two distinct endpoints the one with the lower peak latency times (active + 1) / weight. "
       "A failure counts as a timeout; ties are broken at random.";

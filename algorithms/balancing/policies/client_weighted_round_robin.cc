@@ -29,6 +29,7 @@ struct Options {
 struct ClientWeightedRoundRobin final : PolicyOf<ClientWeightedRoundRobin, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "client_weighted_round_robin";
+  static constexpr std::string_view topic = "Round robin and random";
   static constexpr std::string_view summary =
       "Turns by earliest deadline first, by weights that follow from load reports: requests per "
       "second over utilization.";

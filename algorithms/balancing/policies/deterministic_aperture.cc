@@ -26,6 +26,7 @@ struct Options {
 struct DeterministicAperture final : PolicyOf<DeterministicAperture, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "deterministic_aperture";
+  static constexpr std::string_view topic = "Zones and subsets";
   static constexpr std::string_view summary =
       "Each balancer uses an arc of the ring of endpoints, such that all arcs together cover it "
       "evenly; of two drawn from it, the one with the fewer active requests.";

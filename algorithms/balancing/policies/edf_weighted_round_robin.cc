@@ -8,6 +8,7 @@ namespace {
 // together do not all begin with the same endpoint (A58).
 struct EdfWeightedRoundRobin final : PolicyOf<EdfWeightedRoundRobin> {
   static constexpr std::string_view name = "edf_weighted_round_robin";
+  static constexpr std::string_view topic = "Round robin and random";
   static constexpr std::string_view summary =
       "Turns by earliest deadline first: an endpoint is due every 1 / weight, first at a random "
       "moment.";

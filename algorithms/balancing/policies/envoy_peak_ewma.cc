@@ -22,6 +22,7 @@ struct Options {
 struct EnvoyPeakEwma final : PolicyOf<EnvoyPeakEwma, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "envoy_peak_ewma";
+  static constexpr std::string_view topic = "Power of two choices";
   static constexpr std::string_view summary =
       "Of two distinct endpoints the one with the lower average latency times (active + 1), with "
       "averages updated at intervals.";

@@ -18,6 +18,7 @@ struct Options {
 struct First final : PolicyOf<First, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "first";
+  static constexpr std::string_view topic = "Least load";
   static constexpr std::string_view summary =
       "The lowest endpoint with a free slot; if none has one, the one with the fewest requests.";
   static constexpr std::string_view source = "HAProxy, configuration.txt, balance first";

@@ -15,6 +15,7 @@ constexpr std::int64_t steps = 16;  // of slow start; a weight counts so many ti
 // due first.
 struct HaproxyRoundRobin final : PolicyOf<HaproxyRoundRobin> {
   static constexpr std::string_view name = "haproxy_round_robin";
+  static constexpr std::string_view topic = "Round robin and random";
   static constexpr std::string_view summary =
       "Turns in proportion to the weights, the heaviest first, as HAProxy takes them.";
   static constexpr std::string_view source = "HAProxy, lb_fwrr.c";

@@ -22,6 +22,7 @@ struct Options {
 struct JoinIdleQueue final : PolicyOf<JoinIdleQueue, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "join_idle_queue";
+  static constexpr std::string_view topic = "Least load";
   static constexpr std::string_view summary =
       "The endpoint that has been idle for longest, as far as known; if none is, any at random.";
   static constexpr std::string_view source =

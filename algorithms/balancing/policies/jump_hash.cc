@@ -8,6 +8,7 @@ namespace {
 // renumbers all above it.
 struct JumpHash final : PolicyOf<JumpHash> {
   static constexpr std::string_view name = "jump_hash";
+  static constexpr std::string_view topic = "Hashing";
   static constexpr std::string_view summary =
       "Consistent hashing onto the endpoints that are up, numbered in order, whatever their "
       "weight.";

@@ -27,6 +27,7 @@ struct Options {
 struct LeastConnections final : PolicyOf<LeastConnections, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "least_connections";
+  static constexpr std::string_view topic = "Least load";
   static constexpr std::string_view summary =
       "The endpoint with the fewest active requests for its weight.";
   static constexpr std::string_view source =

@@ -8,6 +8,7 @@ namespace {
 // load entirely to the lowest endpoints.
 struct LeastLoaded final : PolicyOf<LeastLoaded> {
   static constexpr std::string_view name = "least_loaded";
+  static constexpr std::string_view topic = "Least load";
   static constexpr std::string_view summary =
       "The endpoint with the fewest unfinished requests; one of them at random if there are more.";
   static constexpr std::string_view source = "join the shortest queue (JSQ)";

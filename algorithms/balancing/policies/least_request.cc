@@ -32,6 +32,7 @@ struct Options {
 struct LeastRequest final : PolicyOf<LeastRequest, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "least_request";
+  static constexpr std::string_view topic = "Power of two choices";
   static constexpr std::string_view summary =
       "The endpoint with the fewest active requests, in a sample or among all; with unequal "
       "weights, round robin by weight / (active + 1)^bias.";

@@ -23,6 +23,7 @@ struct Options {
 struct LeastTime final : PolicyOf<LeastTime, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "least_time";
+  static constexpr std::string_view topic = "Least load";
   static constexpr std::string_view summary =
       "The endpoint with the least average response time times (active + 1), for its weight.";
   static constexpr std::string_view source =

@@ -28,6 +28,7 @@ struct Options {
 struct LeastWork final : PolicyOf<LeastWork, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "least_work";
+  static constexpr std::string_view topic = "Power of two choices";
   static constexpr std::string_view summary =
       "Of d endpoints that are drawn, the one with the least work left, as if sizes were known.";
   static constexpr std::string_view source =

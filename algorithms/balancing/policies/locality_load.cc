@@ -37,6 +37,7 @@ struct Options {
 struct LocalityLoad final : PolicyOf<LocalityLoad, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "locality_load";
+  static constexpr std::string_view topic = "Zones and subsets";
   static constexpr std::string_view summary =
       "Zones in proportion to their idle capacity, which endpoints report; the balancer's own as "
       "long as it is not busier than the others.";

@@ -25,6 +25,7 @@ struct Options {
 struct Maglev final : PolicyOf<Maglev, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "maglev";
+  static constexpr std::string_view topic = "Hashing";
   static constexpr std::string_view summary =
       "Consistent hashing by a table in which endpoints take slots in turns, in their own orders.";
   static constexpr std::string_view source = "Eisenbud et al., NSDI 2016; Envoy, maglev_lb.cc";

@@ -19,6 +19,7 @@ struct Options {
 struct MapHash final : PolicyOf<MapHash, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "map_hash";
+  static constexpr std::string_view topic = "Hashing";
   static constexpr std::string_view summary =
       "The hash of the request's key modulo the sum of the weights. A change moves most keys.";
   static constexpr std::string_view source = "HAProxy, hash-type map-based (lb_map.c)";

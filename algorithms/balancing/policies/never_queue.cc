@@ -5,6 +5,7 @@ namespace {
 
 struct NeverQueue final : PolicyOf<NeverQueue> {
   static constexpr std::string_view name = "never_queue";
+  static constexpr std::string_view topic = "Least load";
   static constexpr std::string_view summary =
       "The first endpoint that is idle; if none is, the shortest expected delay (NQ).";
   static constexpr std::string_view source = "Linux, ip_vs_nq.c";

@@ -29,6 +29,7 @@ std::string network_of(std::string_view key) {
 struct NginxHash final : PolicyOf<NginxHash, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "nginx_hash";
+  static constexpr std::string_view topic = "Hashing";
   static constexpr std::string_view summary =
       "The hash of the request's key modulo the sum of all weights. Only the keys of an endpoint "
       "that is down move.";

@@ -7,6 +7,7 @@ namespace {
 // maxEffort; here only endpoints that are up are drawn, so that the first draw stands.
 struct P2c final : PolicyOf<P2c> {
   static constexpr std::string_view name = "p2c";
+  static constexpr std::string_view topic = "Power of two choices";
   static constexpr std::string_view summary =
       "Of two distinct endpoints the one with the fewer active requests, as Finagle picks.";
   static constexpr std::string_view source = "Finagle, P2CPick.scala";

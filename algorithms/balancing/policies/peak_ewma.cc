@@ -17,6 +17,7 @@ struct Options {
 struct PeakEwma final : PolicyOf<PeakEwma, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "peak_ewma";
+  static constexpr std::string_view topic = "Power of two choices";
   static constexpr std::string_view summary =
       "Of two distinct endpoints the one with the lower latency times (active + 1), where latency "
       "jumps up to a peak at once and decays slowly.";

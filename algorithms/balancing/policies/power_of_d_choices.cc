@@ -32,6 +32,7 @@ struct Options {
 struct PowerOfDChoices final : PolicyOf<PowerOfDChoices, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "power_of_d_choices";
+  static constexpr std::string_view topic = "Power of two choices";
   static constexpr std::string_view summary =
       "The endpoint with the fewest active requests of d that are drawn, whatever its weight.";
   static constexpr std::string_view source =

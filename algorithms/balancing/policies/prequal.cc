@@ -36,6 +36,7 @@ struct Options {
 struct Prequal final : PolicyOf<Prequal, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "prequal";
+  static constexpr std::string_view topic = "Least load";
   static constexpr std::string_view summary =
       "Of endpoints that were probed lately, the one with the lowest latency among those that are "
       "not hot, or else the fewest requests in flight.";

@@ -32,6 +32,7 @@ struct Options {
 struct Priority final : PolicyOf<Priority, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "priority";
+  static constexpr std::string_view topic = "Zones and subsets";
   static constexpr std::string_view summary =
       "Levels of endpoints: the next one gets traffic when too much of those before it is down.";
   static constexpr std::string_view source = "Envoy, priority levels and overprovisioning";

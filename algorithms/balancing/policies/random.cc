@@ -5,6 +5,7 @@ namespace {
 
 struct Random final : PolicyOf<Random> {
   static constexpr std::string_view name = "random";
+  static constexpr std::string_view topic = "Round robin and random";
   static constexpr std::string_view summary =
       "Each endpoint is equally likely, whatever its weight or load.";
   static constexpr std::string_view source = "Envoy, load_balancers.rst";

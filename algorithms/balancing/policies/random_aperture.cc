@@ -30,6 +30,7 @@ struct Options {
 struct RandomAperture final : PolicyOf<RandomAperture, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "random_aperture";
+  static constexpr std::string_view topic = "Zones and subsets";
   static constexpr std::string_view summary =
       "Uses just enough endpoints that each has about one request at a time; of two drawn from "
       "them, the one with the fewer active requests.";

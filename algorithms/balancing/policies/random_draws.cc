@@ -18,6 +18,7 @@ struct Options {
 struct RandomDraws final : PolicyOf<RandomDraws, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "random_draws";
+  static constexpr std::string_view topic = "Power of two choices";
   static constexpr std::string_view summary =
       "Draws from HAProxy's hash ring, so by weight. The fewest active requests per weight win; a "
       "tie goes to the lower request rate per weight in the last second.";

@@ -23,6 +23,7 @@ struct Options {
 struct RandomSubset final : PolicyOf<RandomSubset, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "random_subset";
+  static constexpr std::string_view topic = "Zones and subsets";
   static constexpr std::string_view summary =
       "Each balancer uses a subset of its own: the endpoints whose hashes with its seed are least.";
   static constexpr std::string_view source = "gRPC proposal A68, random_subsetting";

@@ -6,6 +6,7 @@ namespace {
 
 struct RandomTwo final : PolicyOf<RandomTwo> {
   static constexpr std::string_view name = "random_two";
+  static constexpr std::string_view topic = "Power of two choices";
   static constexpr std::string_view summary =
       "Two distinct endpoints drawn by weight; the one with the fewer active requests for its "
       "weight; ties go to the second.";

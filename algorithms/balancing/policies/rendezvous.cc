@@ -9,6 +9,7 @@ namespace {
 // `weight`. The earliest time wins. With equal weights, that is the greatest hash.
 struct Rendezvous final : PolicyOf<Rendezvous> {
   static constexpr std::string_view name = "rendezvous";
+  static constexpr std::string_view topic = "Hashing";
   static constexpr std::string_view summary =
       "Highest random weight: the endpoint whose hash together with the request's key is greatest, "
       "in proportion to the weights. Looks at every endpoint.";

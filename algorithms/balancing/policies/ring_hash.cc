@@ -53,6 +53,7 @@ struct Options {
 struct RingHashPolicy final : PolicyOf<RingHashPolicy, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "ring_hash";
+  static constexpr std::string_view topic = "Hashing";
   static constexpr std::string_view summary =
       "Consistent hashing: the endpoint whose point follows the hash of the request's key on a "
       "ring.";

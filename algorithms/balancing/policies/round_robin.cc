@@ -17,6 +17,7 @@ struct Options {
 struct RoundRobin final : PolicyOf<RoundRobin, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "round_robin";
+  static constexpr std::string_view topic = "Round robin and random";
   static constexpr std::string_view summary =
       "Each endpoint in its turn, in ascending order, whatever its weight or load.";
   static constexpr std::string_view source = "every balancer has it";

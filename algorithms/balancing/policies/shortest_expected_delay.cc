@@ -5,6 +5,7 @@ namespace {
 
 struct ShortestExpectedDelay final : PolicyOf<ShortestExpectedDelay> {
   static constexpr std::string_view name = "shortest_expected_delay";
+  static constexpr std::string_view topic = "Least load";
   static constexpr std::string_view summary =
       "The endpoint with the least (active + 1) / weight; ties go to the first (SED).";
   static constexpr std::string_view source = "Linux, ip_vs_sed.c";

@@ -7,6 +7,7 @@ namespace {
 // 1, 1 give a a b a c a a. An endpoint that is down or excluded keeps its credit.
 struct SmoothWeightedRoundRobin final : PolicyOf<SmoothWeightedRoundRobin> {
   static constexpr std::string_view name = "smooth_weighted_round_robin";
+  static constexpr std::string_view topic = "Round robin and random";
   static constexpr std::string_view summary =
       "Turns in proportion to the weights, spread evenly, as nginx takes them.";
   static constexpr std::string_view source = "nginx, ngx_http_upstream_round_robin.c";

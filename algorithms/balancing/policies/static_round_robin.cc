@@ -5,6 +5,7 @@ namespace {
 
 struct StaticRoundRobin final : PolicyOf<StaticRoundRobin> {
   static constexpr std::string_view name = "static_round_robin";
+  static constexpr std::string_view topic = "Round robin and random";
   static constexpr std::string_view summary =
       "Turns in proportion to the weights, from a table that is rebuilt when an endpoint goes up "
       "or down.";

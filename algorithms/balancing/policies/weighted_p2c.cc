@@ -5,6 +5,7 @@ namespace {
 
 struct WeightedP2c final : PolicyOf<WeightedP2c> {
   static constexpr std::string_view name = "weighted_p2c";
+  static constexpr std::string_view topic = "Power of two choices";
   static constexpr std::string_view summary =
       "Two draws by weight, which may coincide; the one with the fewer active requests for its "
       "weight; ties go to the first.";

@@ -5,6 +5,7 @@ namespace {
 
 struct WeightedRandom final : PolicyOf<WeightedRandom> {
   static constexpr std::string_view name = "weighted_random";
+  static constexpr std::string_view topic = "Round robin and random";
   static constexpr std::string_view summary =
       "Each endpoint is likely in proportion to its weight, whatever its load.";
   static constexpr std::string_view source = "textbooks; Envoy's weighted clusters";

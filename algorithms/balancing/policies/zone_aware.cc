@@ -40,6 +40,7 @@ struct Options {
 struct ZoneAware final : PolicyOf<ZoneAware, Options> {
   using PolicyOf::PolicyOf;
   static constexpr std::string_view name = "zone_aware";
+  static constexpr std::string_view topic = "Zones and subsets";
   static constexpr std::string_view summary =
       "As much as possible stays in the balancer's zone; the rest goes where capacity is left.";
   static constexpr std::string_view source = "Envoy, zone aware routing";

@@ -65,6 +65,7 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
               .at_least(1'000'000),
           field("window", &Config::window,
                 "How many slots a leader may propose beyond its last executed slot (PMMC, WINDOW).")
+              .under("Throughput")
               .limits_capacity()
               .group_wide()
               .at_least(1)
@@ -73,10 +74,12 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
               "thrifty", &Config::thrifty,
               "Whether a leader asks only the quorum that has answered last, and the others only "
               "when it retransmits. These catch up in bulk after each heartbeat (Lamport and Massa "
-              "2004; Moraru, Andersen and Kaminsky 2013, 6.2)."),
+              "2004; Moraru, Andersen and Kaminsky 2013, 6.2).")
+              .under("Throughput"),
           field("checkpoint_every", &Config::checkpoint_every,
                 "The number of slots between checkpoints. A checkpoint replaces the votes and "
                 "decisions that it covers.")
+              .under("Snapshots")
               .at_least(1),
           field("lease", &Config::lease,
                 "How long acceptors ignore other candidates after a heartbeat, so that the leader "
@@ -93,15 +96,18 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
                 "How many members start as voters, counted from the first; 0 for all. The others "
                 "learn "
                 "decisions and can become voters later.")
+              .under("Membership")
               .group_wide()
               .at_most(Configuration::most),
           field(
               "quorums", &Config::quorums,
               "The quorums that elect a leader (phase 1) and that decide (phase 2). Every phase-1 "
               "quorum must intersect every phase-2 quorum. Membership changes need majorities.")
+              .under("Membership")
               .group_wide(),
           field("unsafe_quorums", &Config::unsafe_quorums,
                 "Allows quorums that do not intersect, to show what goes wrong.")
+              .under("Membership")
               .group_wide(),
           field("machine", &Config::machine, "The state machine that the log drives.").group_wide(),
           field("bug", &Config::bug,

@@ -152,6 +152,9 @@ void Config::notes(const Peers& peers, Notes notes) const {
     notes.add("like",
               "differs from etcd on a slow disk: etcd's leader sends entries while it flushes "
               "them; set parallel_writes for that");
+  if (bug.name.starts_with("read_") &&
+      (reads == Reads::log || !peers.may_be_asked(Operation::read)))
+    notes.unused({"bug"}, "no read bypasses the log; set reads, and let the workload read");
   if (reads != Reads::lease) notes.unused({"clock_drift"}, "only reads: lease relies on clocks");
   if (snapshot_after == 0)
     notes.unused({"snapshot_chunk", "snapshot_size", "chunk_size"},

@@ -239,7 +239,8 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
           field("ticks", &Config::ticks,
                 "Whether nodes count time in ticks of one heartbeat, each with a phase of its own, "
                 "as in etcd. A timeout is then a whole number of ticks below the upper end of "
-                "election_timeout, and is drawn anew only when the node's term or role changes."),
+                "election_timeout, and is drawn anew only when the node's term or role changes.")
+              .under("Timing"),
           field("like", &Config::like,
                 "Gives the other options the defaults of this product; etcd is version 3.7. All "
                 "versions have ticks, a heartbeat of 100ms, timeouts from 1s to 2s, check_quorum, "
@@ -250,12 +251,14 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
           field(
               "empty_heartbeats", &Config::empty_heartbeats,
               "Whether heartbeats carry no entries and start upon election (Figure 2). The leader "
-              "resends missing entries when a follower replies."),
+              "resends missing entries when a follower replies.")
+              .under("Timing"),
           field(
               "heartbeats", &Config::heartbeats,
               "Whether heartbeats wait for the leader's disk. Independent heartbeats are empty and "
               "leave at once: a leader whose disk hangs keeps its followers and commits nothing. "
-              "Default: independent with empty_heartbeats, else after_flush."),
+              "Default: independent with empty_heartbeats, else after_flush.")
+              .under("Timing"),
           field("pre_vote", &Config::pre_vote,
                 "Whether a node checks that it could win an election before it increments its term "
                 "(dissertation 9.6)."),
@@ -272,30 +275,36 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
               .group_wide(),
           field("follower_reads", &Config::follower_reads,
                 "Whether followers answer reads, at a read index that they ask their leader for "
-                "(dissertation 6.4)."),
+                "(dissertation 6.4).")
+              .under("Throughput"),
           field("clock_drift", &Config::clock_drift,
                 "The largest clock drift that reads: lease tolerates, as a share of true time. A "
                 "larger value shortens the lease.")
+              .under("Timing")
               .at_most(1),
           field("snapshot_after", &Config::snapshot_after,
                 "The number of applied entries after which a node takes a snapshot (7); 0 for "
                 "never. A "
                 "leader that is sending a snapshot waits for four times as many.")
+              .under("Snapshots")
               .at_most(1'000'000'000),
           field("snapshot_chunk", &Config::snapshot_chunk,
                 "How many words of 8 bytes of a snapshot's keys and sessions one InstallSnapshot "
                 "carries (7); see chunk_size for its data.")
+              .under("Snapshots")
               .at_least(1)
               .at_most(1'000'000'000),
           field("voters", &Config::voters,
                 "The number of initial voters, counted from the first member; 0 for all. The other "
                 "members wait to be added (dissertation 4).")
+              .under("Membership")
               .group_wide()
               .at_most(63),
           field("strict_reconfig", &Config::strict_reconfig,
                 "Whether the leader refuses a change that endangers the quorum, like etcd's "
                 "--strict-reconfig-check. It adds a member only if all voters have been connected "
-                "for 5s, and removes a live one only if a quorum of such voters remains."),
+                "for 5s, and removes a live one only if a quorum of such voters remains.")
+              .under("Membership"),
           field("deduplicate", &Config::deduplicate,
                 "Whether the state machine recognises a client's retry (8). Without sessions, a "
                 "retried write may take effect twice.")
@@ -304,15 +313,18 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
               "parallel_writes", &Config::parallel_writes,
               "Whether a leader sends entries while its own disk is still writing them. The leader "
               "counts itself once the write is durable; if a quorum of followers is faster, it "
-              "commits and answers without waiting for its disk (dissertation 10.2.1)."),
+              "commits and answers without waiting for its disk (dissertation 10.2.1).")
+              .under("Throughput"),
           field(
               "quorums", &Config::quorums,
               "The quorums that elect a leader (phase 1) and that commit (phase 2). Every election "
               "quorum must intersect every other quorum of both phases. Only majorities support "
               "membership changes.")
+              .under("Membership")
               .group_wide(),
           field("unsafe_quorums", &Config::unsafe_quorums,
                 "Allows quorums that do not intersect, to show the consequences.")
+              .under("Membership")
               .group_wide(),
           field("machine", &Config::machine, "The state machine that the log drives (8).")
               .group_wide(),

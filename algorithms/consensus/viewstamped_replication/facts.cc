@@ -10,6 +10,7 @@ const RegisterFact<ViewChangeBegun> view_change_begun_fact({
     .code = 31,
     .words =
         [](const ViewChangeBegun& f) { return Sentence("gave up its view for view {}", f.view); },
+    .is_milestone = true,
     .activity = FactActivity::contest,
     .account =
         [](const ViewChangeBegun& f, StatedAccount& account) {
@@ -25,6 +26,7 @@ const RegisterFact<ViewEntered> view_entered_fact({
         [](const ViewEntered& f) {
           return Sentence("is {} in view {}", f.leads ? "the primary" : "a backup", f.view);
         },
+    .is_milestone = true,
     .account =
         [](const ViewEntered& f, StatedAccount& account) {
           account.on_disk = false;  // a replica keeps its log in memory

@@ -231,7 +231,9 @@ const RegisterMutant<RecoveryFromAny> recovery_from_any("recovery_from_any");
 // As published: a message counts towards a quorum although its sender has crashed since.
 struct EarlierLivesCount final : Mutant<EarlierLivesCount, Vr> {
   using Mutant::Mutant;
-  bool is_from_earlier_life(std::size_t, const Lives&) const override { return false; }
+  bool is_from_earlier_incarnation(std::size_t, const Incarnations&) const override {
+    return false;
+  }
 };
 const RegisterMutant<EarlierLivesCount> earlier_lives_count("earlier_lives_count");
 

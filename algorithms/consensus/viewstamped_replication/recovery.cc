@@ -9,7 +9,7 @@ namespace ballast {
 
 using viewstamped_replication::Backup;
 using viewstamped_replication::GetState;
-using viewstamped_replication::Lives;
+using viewstamped_replication::Incarnations;
 using viewstamped_replication::NewState;
 using viewstamped_replication::OpNumber;
 using viewstamped_replication::Primary;
@@ -36,7 +36,7 @@ bool ViewstampedReplication::handles_while_recovering(const Message& message) co
 }
 
 void ViewstampedReplication::ask_to_recover(Step_& step) {
-  step.broadcast(Recovery{life_});
+  step.broadcast(Recovery{incarnation_});
   step.set_timer(Timer::resend, config_.commit_interval);
 }
 
@@ -46,10 +46,10 @@ void ViewstampedReplication::ask_to_recover(Step_& step) {
 void ViewstampedReplication::receive(NodeId from, const Recovery& recovery, Step_& step) {
   const bool is_primary = std::holds_alternative<Primary>(role_);
   if (!is_primary && !std::holds_alternative<Backup>(role_)) return;
-  std::uint64_t& life = lives_[position_of(from, step.members())];
-  if (recovery.nonce < life) return;  // sent after an earlier crash
-  life = recovery.nonce;
-  RecoveryResponse response{view_, recovery.nonce, std::nullopt, lives_};
+  std::uint64_t& incarnation = incarnations_[position_of(from, step.members())];
+  if (recovery.nonce < incarnation) return;  // sent after an earlier crash
+  incarnation = recovery.nonce;
+  RecoveryResponse response{view_, recovery.nonce, std::nullopt, incarnations_};
   if (may_supply_log(step.self(), view_, step)) response.state = full_state();
   step.send(from, std::move(response));
 }
@@ -64,8 +64,8 @@ void ViewstampedReplication::receive(NodeId from, const RecoveryResponse& respon
   if (known != recovering->responses.end() && known->second.view > response.view) return;
   if (response.state && !has_data(from, response, *response.state, step)) return;
   recovering->responses[from] = response;
-  merge(response.lives);
-  drop_earlier_lives(recovering->responses, step);
+  merge(response.incarnations);
+  drop_earlier_incarnations(recovering->responses, step);
   Term latest;
   for (const auto& [sender, reply] : recovering->responses) latest = std::max(latest, reply.view);
   const Transfer* found = recovered_state(*recovering, latest, step);
@@ -76,7 +76,9 @@ void ViewstampedReplication::receive(NodeId from, const RecoveryResponse& respon
   join(state, latest, step);
 }
 
-bool ViewstampedReplication::is_current_nonce(std::uint64_t nonce) const { return nonce == life_; }
+bool ViewstampedReplication::is_current_nonce(std::uint64_t nonce) const {
+  return nonce == incarnation_;
+}
 
 std::size_t ViewstampedReplication::recovery_quorum(const Step_& step) const {
   return majority(step.members().size());
@@ -100,28 +102,30 @@ const Transfer* ViewstampedReplication::recovered_state(const Recovering& recove
 
 // --- Crash vectors (DISC 2017) -----------------------------------------------------------------
 
-void ViewstampedReplication::merge(const Lives& lives) {
-  for (std::size_t i = 0; i < std::min(lives.size(), lives_.size()); ++i) {
-    lives_[i] = std::max(lives_[i], lives[i]);
+void ViewstampedReplication::merge(const Incarnations& incarnations) {
+  for (std::size_t i = 0; i < std::min(incarnations.size(), incarnations_.size()); ++i) {
+    incarnations_[i] = std::max(incarnations_[i], incarnations[i]);
   }
 }
 
 // A message does not count towards a quorum if its sender is known to have crashed since: the
 // sender may have recovered without the promise that the message makes.
-bool ViewstampedReplication::is_from_earlier_life(std::size_t sender, const Lives& lives) const {
-  return sender >= lives.size() || lives[sender] < lives_[sender];
+bool ViewstampedReplication::is_from_earlier_incarnation(std::size_t sender,
+                                                         const Incarnations& incarnations) const {
+  return sender >= incarnations.size() || incarnations[sender] < incarnations_[sender];
 }
 
 template <class Reply>
-void ViewstampedReplication::drop_earlier_lives(std::map<NodeId, Reply>& replies,
-                                                Step_& step) const {
+void ViewstampedReplication::drop_earlier_incarnations(std::map<NodeId, Reply>& replies,
+                                                       Step_& step) const {
   const std::size_t dropped = std::erase_if(replies, [&](const auto& reply) {
-    return is_from_earlier_life(position_of(reply.first, step.members()), reply.second.lives);
+    return is_from_earlier_incarnation(position_of(reply.first, step.members()),
+                                       reply.second.incarnations);
   });
-  if (dropped > 0) step.reach(Goal::earlier_life_dropped);
+  if (dropped > 0) step.reach(Goal::earlier_incarnation_dropped);
 }
 
-template void ViewstampedReplication::drop_earlier_lives(
+template void ViewstampedReplication::drop_earlier_incarnations(
     std::map<NodeId, viewstamped_replication::DoViewChange>& replies, Step_& step) const;
 
 // --- State transfer ----------------------------------------------------------------------------

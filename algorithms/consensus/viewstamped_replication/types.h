@@ -59,7 +59,7 @@ struct Transfer {
 
 // How often each member is known to have started: the crash vector of Michael et al., "Recovering
 // Shared Objects Without Stable Storage", DISC 2017.
-using Lives = std::vector<std::uint64_t>;
+using Incarnations = std::vector<std::uint64_t>;
 
 // --- Messages ----------------------------------------------------------------------------------
 
@@ -104,9 +104,9 @@ struct DoViewChange {  // to the primary of the new view: this is my log
   View view;
   View last_normal;  // the latest view in which the sender's status was normal
   Transfer state;
-  Lives lives;
+  Incarnations incarnations;
   friend bool operator==(const DoViewChange&, const DoViewChange&) = default;
-  BALLAST_DESCRIBE(DoViewChange, view, last_normal, state, lives);
+  BALLAST_DESCRIBE(DoViewChange, view, last_normal, state, incarnations);
 };
 
 struct StartView {  // from the primary of the new view: this is its log
@@ -126,9 +126,9 @@ struct RecoveryResponse {  // to the recovering replica
   View view;
   std::uint64_t nonce = 0;
   std::optional<Transfer> state;  // from the primary of this view only
-  Lives lives;
+  Incarnations incarnations;
   friend bool operator==(const RecoveryResponse&, const RecoveryResponse&) = default;
-  BALLAST_DESCRIBE(RecoveryResponse, view, nonce, state, lives);
+  BALLAST_DESCRIBE(RecoveryResponse, view, nonce, state, incarnations);
 };
 
 struct GetState {  // to a replica in this view: send me the requests after `op`
@@ -152,9 +152,9 @@ using Message =
 // --- Records -----------------------------------------------------------------------------------
 
 struct Started {  // how often this replica has started
-  std::uint64_t life = 0;
+  std::uint64_t incarnation = 0;
   friend constexpr auto operator<=>(const Started&, const Started&) = default;
-  BALLAST_DESCRIBE(Started, life);
+  BALLAST_DESCRIBE(Started, incarnation);
 };
 
 using Record = std::variant<Started>;
@@ -194,9 +194,9 @@ struct State {
   OpNumber op;
   OpNumber commit;
   OpNumber checkpoint;
-  std::uint64_t life = 0;
+  std::uint64_t incarnation = 0;
   friend constexpr auto operator<=>(const State&, const State&) = default;
-  BALLAST_DESCRIBE(State, status, view, last_normal, op, commit, checkpoint, life);
+  BALLAST_DESCRIBE(State, status, view, last_normal, op, commit, checkpoint, incarnation);
 };
 
 }  // namespace ballast::viewstamped_replication

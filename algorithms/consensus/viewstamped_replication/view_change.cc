@@ -59,7 +59,7 @@ void ViewstampedReplication::agree_to_view_change(NodeId from, Step_& step) {
 
 void ViewstampedReplication::do_view_change(Step_& step) {
   const NodeId primary = primary_of(view_, step);
-  DoViewChange change{view_, last_normal_, full_state(), lives_};
+  DoViewChange change{view_, last_normal_, full_state(), incarnations_};
   if (primary == step.self()) return receive(primary, change, step);
   step.send(primary, std::move(change));
 }
@@ -82,8 +82,8 @@ void ViewstampedReplication::receive(NodeId from, const DoViewChange& change, St
 std::size_t ViewstampedReplication::collect(NodeId from, const DoViewChange& change, Step_& step) {
   auto& changes = std::get<ViewChange>(role_).changes;
   changes[from] = change;
-  merge(change.lives);
-  drop_earlier_lives(changes, step);
+  merge(change.incarnations);
+  drop_earlier_incarnations(changes, step);
   return changes.size();
 }
 

@@ -50,15 +50,15 @@ ViewstampedReplication::ViewstampedReplication(const Config& config)
     : config_(config), machine_(config.machine), checkpoint_(config.machine) {}
 
 void ViewstampedReplication::on_recover(const Record& record) {
-  life_ = std::get<viewstamped_replication::Started>(record).life;
+  incarnation_ = std::get<viewstamped_replication::Started>(record).incarnation;
 }
 
 void ViewstampedReplication::on_start(Step_& step) {
-  const bool is_first = life_ == 0;
-  ++life_;
-  step.persist(viewstamped_replication::Started{life_});
-  lives_.assign(step.members().size(), 0);
-  lives_[position_of(step.self(), step.members())] = life_;
+  const bool is_first = incarnation_ == 0;
+  ++incarnation_;
+  step.persist(viewstamped_replication::Started{incarnation_});
+  incarnations_.assign(step.members().size(), 0);
+  incarnations_[position_of(step.self(), step.members())] = incarnation_;
   if (is_first) return enter(View{1}, step);
   begin_recovery(step);
 }
@@ -93,7 +93,7 @@ ViewstampedReplication::State ViewstampedReplication::state() const {
           log_.last(),
           commit_,
           log_.base,
-          life_};
+          incarnation_};
 }
 
 // 4: "The primary is chosen round-robin, starting with replica 1."

@@ -25,7 +25,7 @@
 //        change counts that message, acknowledged requests are lost (Michael, Ports, Sharma and
 //        Szekeres, "Recovering Shared Objects Without Stable Storage", DISC 2017, who show this for
 //        VRR, Paxos Made Live and JPaxos). As they propose, DoViewChange and RecoveryResponse carry
-//        a crash vector, and messages from an earlier life are dropped.
+//        a crash vector, and messages from an earlier incarnation are dropped.
 //   5.2  In the paper, a replica that hears of a later view truncates its log to its commit-number
 //        and asks for the new log. If the next view change comes first, the replica takes part
 //        without requests that it had acknowledged (Vanlightly, "VR Revisited - State Transfer",
@@ -69,7 +69,7 @@ enum class Goal : std::uint8_t {
   late_start_view,
   recovered,
   recovery_asked_again,
-  earlier_life_dropped,
+  earlier_incarnation_dropped,
   gap_filled_by_transfer,
   later_view_by_transfer,
   transfer_overtaken,
@@ -89,7 +89,8 @@ inline constexpr std::array<GoalInfo, 15> goals{{
     {"recovered", "A replica recovered (4.3)."},
     {"recovery_asked_again",
      "A recovering replica asked again, because too few had answered (4.3)."},
-    {"earlier_life_dropped", "A message was not counted, because its sender had crashed since."},
+    {"earlier_incarnation_dropped",
+     "A message was not counted, because its sender had crashed since."},
     {"gap_filled_by_transfer", "A replica was sent requests of its view that it lacked (5.2)."},
     {"later_view_by_transfer", "A replica was sent the log of a later view (5.2)."},
     {"transfer_overtaken",
@@ -275,17 +276,17 @@ class ViewstampedReplication : public WithMutants<ViewstampedReplication> {
     return download_.has_data(from, offer, state.log.base.value, bytes, config_, step);
   }
   virtual void restore(const StateMachine& checkpoint);
-  void merge(const viewstamped_replication::Lives& lives);
-  virtual bool is_from_earlier_life(std::size_t sender,
-                                    const viewstamped_replication::Lives& lives) const;
+  void merge(const viewstamped_replication::Incarnations& incarnations);
+  virtual bool is_from_earlier_incarnation(
+      std::size_t sender, const viewstamped_replication::Incarnations& incarnations) const;
   template <class Reply>
-  void drop_earlier_lives(std::map<NodeId, Reply>& replies, Step_& step) const;
+  void drop_earlier_incarnations(std::map<NodeId, Reply>& replies, Step_& step) const;
   void ask_again(Step_& step);
 
   Config config_;
 
   // Durable.
-  std::uint64_t life_ = 0;  // how often this replica has started
+  std::uint64_t incarnation_ = 0;  // how often this replica has started
 
   // Volatile.
   viewstamped_replication::Role role_;
@@ -296,7 +297,7 @@ class ViewstampedReplication : public WithMutants<ViewstampedReplication> {
   Download<Message> download_;
   StateMachine machine_;     // the effect of the log up to commit_
   StateMachine checkpoint_;  // the effect of the log up to log_.base
-  viewstamped_replication::Lives lives_;
+  viewstamped_replication::Incarnations incarnations_;
   Time leased_until_;  // the primary's lease, by this replica's clock
   // The unanswered GetState, if any.
   std::optional<viewstamped_replication::GetState> pending_transfer_;

@@ -40,7 +40,7 @@ class OwnIncarnation final : public Checker {
   }
 
  private:
-  PerNode<StatedBelief> highest_;  // of each node about itself, over all its lives
+  PerNode<StatedBelief> highest_;  // of each node about itself, over all its incarnations
 };
 
 class OverrideOrder final : public Checker {
@@ -95,8 +95,8 @@ const RegisterCheck<OwnIncarnation> incarnation_check({
 });
 const RegisterCheck<OverrideOrder> order_check({
     .name = "detector_order",
-    .summary =
-        "Within one life, a node's belief about a member never goes back in the override order.",
+    .summary = "Within one incarnation, a node's belief about a member never goes back in the "
+               "override order.",
     .source = "Das, Gupta and Motivala 2002, section 4.2",
     .scope = CheckScope::all_groups,
     .counts_decisions = true,

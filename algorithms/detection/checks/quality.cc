@@ -113,7 +113,7 @@ class Quality final : public Meter {
 
   void crashed(NodeId id, Time at) override {
     if (!is_measured(id)) return;
-    end_life(id, at);
+    end_incarnation(id, at);
     for (const NodeId observer : observers_) {
       FlatMap<NodeId, View>& views = nodes_[observer.value].views;
       if (views.find(id) != nullptr) end_mistake(views[id], at);
@@ -123,7 +123,7 @@ class Quality final : public Meter {
 
   void report(MetricValues& out, Time ended) override {
     for (NodeId id{1}; is_measured(id); ++id.value) {
-      nodes_[id.value].up ? end_life(id, ended) : end_outage(id);
+      nodes_[id.value].up ? end_incarnation(id, ended) : end_outage(id);
     }
     constexpr Wide second = 1'000'000'000;
     out.set(first_suspicion, first_suspicions_.ns, first_suspicions_.count);
@@ -215,7 +215,7 @@ class Quality final : public Meter {
     view.mistaken = false;
   }
 
-  void end_life(NodeId id, Time at) {
+  void end_incarnation(NodeId id, Time at) {
     Node& node = nodes_[id.value];
     if (node.observes) uptime_.add(at - node.since);
     for (auto& [member, view] : node.views) end_mistake(view, at);

@@ -31,7 +31,7 @@ class RefutationHeeded final : public Checker {
       member.to_accuser = {member.incarnation, at, *arrives};
     }
     if (member.incarnation <= Belief{}.incarnation) return;
-    // A packet from before the refutation may still have waited for the processor.
+    // A packet from before the refutation may still have waited for the CPU.
     const GroundTruth::Node& sender = truth_->node(from);
     if (std::max(member.since, sender.healthy_since) >= at - sender.guarantees.max_delay) return;
     Packet& first = member.packets[to];

@@ -136,8 +136,8 @@ void GroundTruth::on_fault(const FaultPeriod& fault, Time at) {
     if (fault.is_open()) node.paused_at = node.healthy_since == never ? never : at;
     if (!fault.is_open()) node.resumed_at = at;
     node.healthy_since = never;
-  } else if (fault.target == FaultTarget::processor || fault.target == FaultTarget::clock) {
-    if (fault.target == FaultTarget::processor) node.faults += fault.is_open() ? 1 : -1;
+  } else if (fault.target == FaultTarget::cpu || fault.target == FaultTarget::clock) {
+    if (fault.target == FaultTarget::cpu) node.faults += fault.is_open() ? 1 : -1;
     node.healthy_since = node.paused_at = never;
   }
 }

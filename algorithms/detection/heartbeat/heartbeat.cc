@@ -60,7 +60,7 @@ void Heartbeat::on_message(NodeId from, const Message& message, Step<Heartbeat>&
   arm_deadline(step);
 }
 
-// A heartbeat that this life has not sent yet must come from an earlier life.
+// A heartbeat that this incarnation has not sent yet must come from an earlier incarnation.
 void Heartbeat::on_outdated(Beat latest, Step<Heartbeat>& step) {
   if (latest <= own_) return;
   own_ = {latest.incarnation + 1};

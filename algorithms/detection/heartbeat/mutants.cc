@@ -26,7 +26,7 @@ struct NeedsTwoHeartbeats final : Mutant<NeedsTwoHeartbeats, Heartbeat> {
 const RegisterMutant<NeedsTwoHeartbeats> needs_two_heartbeats("needs_two_heartbeats");
 
 // A heartbeat needs a higher counter even after a restart. A restarted member stays failed until
-// it has been up for as long as in its previous life.
+// it has been up for as long as in its previous incarnation.
 struct CounterRestarts final : Mutant<CounterRestarts, Heartbeat> {
   using Mutant::Mutant;
   bool is_fresh(const Beat& beat, const Peer& peer) const override {

@@ -13,7 +13,7 @@ void Swim::merge(const Update& update, Step<Swim>& step) {
   if (update.belief == held && held.status == Status::suspected) confirm(update, step);
 }
 
-// The claim is an accusation, or an incarnation from an earlier life of this node.
+// The claim is an accusation, or an incarnation that this node had before a restart.
 void Swim::refute(Belief claim, Step<Swim>& step) {
   if (claim <= belief(self_)) return;
   incarnation_ = claim.incarnation + 1;

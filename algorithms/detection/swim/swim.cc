@@ -73,7 +73,7 @@ void Swim::list_members(Step<Swim>& step) {
 void Swim::join(Step<Swim>& step) {
   now_ = step.monotonic();
   list_members(step);
-  // A late ack from an earlier life must not match a new ping.
+  // A late ack from an earlier incarnation must not match a new ping.
   sequence_ = step.choose(1'000'000'000);
   const auto phase = [&](Duration period) {
     const auto ns = static_cast<std::uint64_t>(period.ns);

@@ -55,7 +55,7 @@ func hello(options json) string {
 	}
 	return `{"protocol":1,"name":"etcd","summary":"Registers on etcd's raft library.",` +
 		`"timers":["tick","apply"],"operations":["read","write","cas","administer"],` +
-		`"patience":"400ms","removes_duplicates":true,` +
+		`"max_timeout":"400ms","removes_duplicates":true,` +
 		`"vary":{"snapshot_after":[0,0,3,10,40],"pre_vote":[false,true],` +
 		`"apply_lag_ms":[0,0,5,100],"message_bytes":[1,100,1024]},` +
 		`"options":{"voters":"The number of initial voters; 0 for all. The others are learners.",` +

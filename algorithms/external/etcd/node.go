@@ -75,7 +75,7 @@ func (n *node) bootstrap(members []uint64, voters uint64) {
 }
 
 func (n *node) setTick(earliest time.Duration) {
-	n.add(`{"do":"timer","timer":"tick","after":%d,"most":%d}`, earliest, tickInterval)
+	n.add(`{"do":"timer","timer":"tick","after":%d,"max_after":%d}`, earliest, tickInterval)
 }
 
 func (n *node) tick() {
@@ -218,7 +218,7 @@ func (n *node) applyLater(entries []entry, then func()) {
 	if n.applyLag == 0 {
 		n.applyQueued()
 	} else if len(n.applies) == 1 {
-		n.add(`{"do":"timer","timer":"apply","after":0,"most":%d}`, n.applyLag)
+		n.add(`{"do":"timer","timer":"apply","after":0,"max_after":%d}`, n.applyLag)
 	}
 }
 

@@ -72,7 +72,7 @@ func hello(line []byte) string {
 	}
 	return `{"protocol":1,"name":"hashicorp","summary":"Registers on hashicorp/raft.",` +
 		`"operations":["read","write","cas","administer"],` +
-		`"patience":"400ms","removes_duplicates":true,` +
+		`"max_timeout":"400ms","removes_duplicates":true,` +
 		`"vary":{"snapshot_after":[0,0,3,10,40],"pre_vote":[false,true],` +
 		`"log_reads":[false,true]},` +
 		`"options":{"voters":"The number of initial voters; 0 for all. The others are learners.",` +

@@ -78,7 +78,7 @@ class GracePeriod final : public Checker {
 const RegisterCheck<GracePeriod> grace_period_check({
     .name = "grace_period",
     .summary = "A client gives up a live session only after the grace period, so locks survive a "
-               "fail-over.",
+               "failover.",
     .source = "Burrows 2006, sections 2.8 and 2.9",
     .scope = CheckScope::all_groups,
     .rank = 821,

@@ -260,7 +260,7 @@ class PageOnce final : public Checker {
     EventId event;
   };
   const GroundTruth* truth_ = nullptr;
-  Duration processing_;  // the time that the processors of two monitors may add to a message
+  Duration processing_;  // the time that the CPUs of two monitors may add to a message
   std::map<GroupId, Logged> log_;
 };
 const RegisterCheck<PageOnce> page_once(

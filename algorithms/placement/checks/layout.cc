@@ -8,7 +8,7 @@ void Layout::subscribe(Subscriptions& to) {
 }
 
 void Layout::on(const ServerLocated& located, const StatedFact& heard) {
-  boots_.push_back({heard.node, located.life, located.location});
+  boots_.push_back({heard.node, located.incarnation, located.location});
 }
 
 Notable Layout::on(const EditCommitted& edit, const StatedFact& heard) {
@@ -23,9 +23,10 @@ Notable Layout::on(const EditCommitted& edit, const StatedFact& heard) {
 
 Notable Layout::on(const ServerMarked& marked, const StatedFact& heard) {
   if (is_current(heard.node) == Notable::no) return Notable::no;
-  Member entry{marked.server, marked.life, {}, marked.up, marked.in};
+  Member entry{marked.server, marked.incarnation, {}, marked.up, marked.in};
   for (const Member& boot : boots_) {
-    if (boot.server == marked.server && boot.life == marked.life) entry.location = boot.location;
+    if (boot.server == marked.server && boot.incarnation == marked.incarnation)
+      entry.location = boot.location;
   }
   if (servers_.size() <= marked.server.value) servers_.resize(marked.server.value + 1);
   servers_[marked.server.value] = {entry, heard.event};

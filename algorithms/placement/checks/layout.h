@@ -42,7 +42,7 @@ class Layout final : public FactListener {
   Version predecessor() const { return version(predecessor_); }
 
   // The directory's verdict on a server, with the location that the server itself has stated for
-  // the life that the directory knows.
+  // the incarnation that the directory knows.
   Member member(NodeId server) const;
   EventId marked_in(NodeId server) const;
   std::vector<NodeId> eligible() const;

@@ -28,7 +28,7 @@ struct StoreViews : ReplicaGroup {
   FlatMap<Term, std::pair<ViewChosen, EventId>> all;
   ViewChosen latest;
   ViewChosen previous;
-  // The monitors that have stated the latest view in their present life.
+  // The monitors that have stated the latest view in their present incarnation.
   std::vector<NodeId> learners;
 };
 

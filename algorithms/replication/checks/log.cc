@@ -176,7 +176,7 @@ class LocalReads final : public Checker {
     if (read.applied > store.committed) {
       return raise(
           heard,
-          Sentence("{} read key {} as of entry {}, which is not committed: a fail-over can undo it",
+          Sentence("{} read key {} as of entry {}, which is not committed: a failover can undo it",
                    heard.node, read.key, read.applied));
     }
     const PrecedingWrites::Write write = writes_->before(read.request);

@@ -136,7 +136,7 @@ struct ReplicaConfig : AlgorithmConfig, FlowControl {
                 "How the monitors detect failed replicas. Its interval also paces retransmissions.")
               .group_wide(),
           field("lock", &ReplicaConfig::lock,
-                "A group of lock_client nodes. If set, the primary renews a lock, and a fail-over "
+                "A group of lock_client nodes. If set, the primary renews a lock, and a failover "
                 "begins when a backup gets it. A primary serves no client once its lock may have "
                 "lapsed.")
               .group_wide(),
@@ -144,7 +144,7 @@ struct ReplicaConfig : AlgorithmConfig, FlowControl {
                 "Runs a mutant with this bug; none runs the correct replica."),
           field("acks", &ReplicaConfig::acks,
                 "in_sync_replicas: with leader, the primary acknowledges a write as soon as it has "
-                "it (Kafka's acks=1). Any fail-over may then lose writes.")
+                "it (Kafka's acks=1). Any failover may then lose writes.")
               .group_wide(),
           field("min_replicas_to_write", &ReplicaConfig::min_replicas_to_write,
                 "asynchronous: the primary takes no writes while fewer backups are within max_lag, "

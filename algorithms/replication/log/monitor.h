@@ -1,5 +1,5 @@
 // The monitors watch the replicas and choose the sequence of views, like Ceph's monitors or Kafka's
-// controllers. A fail-over needs a majority of them to suspect the same replica, or a backup
+// controllers. A failover needs a majority of them to suspect the same replica, or a backup
 // that has taken the primary's lock.
 #pragma once
 

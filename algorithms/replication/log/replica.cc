@@ -89,7 +89,7 @@ void Replica::truncate(LogIndex last_kept, Step<Replica>& step) {
   step.observe(Truncated{last_kept});
   for (LogIndex* mark : {&flushed_, &stated_, &recovered_}) *mark = std::min(*mark, last_kept);
   if (commit_ <= last_kept) return;
-  // A lossy fail-over has undone applied writes, so the state is rebuilt.
+  // A lossy failover has undone applied writes, so the state is rebuilt.
   commit_ = last_kept;
   machine_ = StateMachine();
   for (const Entry& entry : log_) machine_.apply(entry.request);

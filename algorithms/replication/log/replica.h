@@ -59,7 +59,7 @@ class Replica : public WithMutants<Replica> {
   static constexpr std::string_view name = "replica";
   static constexpr std::string_view summary =
       "Primary-replica replication of a log: primary-backup, chain replication with CRAQ, or "
-      "Kafka's in-sync replicas. Needs replica_monitor for fail-over.";
+      "Kafka's in-sync replicas. Needs replica_monitor for failover.";
   static constexpr std::array operations = {Operation::read, Operation::write, Operation::cas,
                                             Operation::administer};
   static constexpr auto goals = replica_goals;
@@ -174,7 +174,7 @@ class Replica : public WithMutants<Replica> {
   // Volatile.
   LogIndex commit_;     // Kafka's high watermark; the machine has applied the log up to here
   LogIndex stated_;     // as Committed; lossy options acknowledge more than that
-  LogIndex recovered_;  // the entries up to here are from an earlier life
+  LogIndex recovered_;  // the entries up to here are from an earlier incarnation
   StateMachine machine_;
   std::vector<Follower> followers_;
   FlatMap<SessionKey, LogIndex> proposed_;  // the latest entry of each session

@@ -20,7 +20,8 @@
 
 namespace ballast::replication {
 
-// Pairs replies with their round. Tags are random, so they differ between the lives of a node.
+// Pairs replies with their round. Tags are random, so they differ between the incarnations of a
+// node.
 using Tag = std::uint64_t;
 
 struct Get {

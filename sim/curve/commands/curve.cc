@@ -56,7 +56,8 @@ void require_curve(const Scenario& scenario, const std::string& file, bool finds
   std::string why = why_load_is_fixed(scenario);
   if (why.empty() && finds_loads && !has_finite_resource(scenario)) {
     why =
-        "nothing in it is finite, so it has no capacity; give it \"cpu\" costs, or \"hardware\": " +
+        "its servers are infinitely fast, so no load saturates them; give it \"cpu\" costs, or "
+        "\"hardware\": " +
         one_of(hardware_names()) +
         ", as with --set hardware=" + std::string(hardware_names().front());
   }

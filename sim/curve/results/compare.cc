@@ -164,8 +164,12 @@ class ComparisonReport {
     };
     const bool wins = level.empty() && safer.empty() && unknown.empty();
     const bool is_failures = metric.name == "failed";
+    // A number or a truth value needs the name of its setting: "retries=1 wins".
+    const bool is_bare = setting_ != "file" && (names_[best].find_first_of("0123456789") == 0 ||
+                                                names_[best] == "true" || names_[best] == "false");
+    const std::string subject = (is_bare ? setting_ + "=" : "") + names_[best];
     const std::string lead =
-        formatted("{} {} the {} {}, {}{}.", names_[best], wins ? "wins with" : "has",
+        formatted("{} {} the {} {}, {}{}.", subject, wins ? "wins with" : "has",
                   metric.higher_is_better ? "highest" : "lowest",
                   is_failures ? "share of failed requests" : metric.name, value(best),
                   is_failures || all_.variants[best].requests.failed.count() == 0

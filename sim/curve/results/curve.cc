@@ -190,7 +190,7 @@ std::string objective_headline(const Curves& curves) {
   return formatted("{} carries {}{} {} within {}{}.", curves.labels[best],
                    loads.size() > 1 ? "the most load, " : "", is_last ? "at least" : "about",
                    about_rate(loads[best]) + (loads.size() > 1 ? "," : ""), objective,
-                   level.empty() ? "" : formatted(", level with {}", enumerated(level)));
+                   level.empty() ? "" : formatted(", tied with {}", enumerated(level)));
 }
 
 std::string curve_headline(const Curves& curves) {
@@ -286,7 +286,7 @@ ResultTable line_table(const Curves& curves) {
     row.insert(row.end(), {{"capacity", "capacity", rate_cell(line.capacity, capacity_text(line))},
                            {"saturated", line.is_saturated},
                            {"within_objective", objective ? objective_text(*objective) : "",
-                            rate_cell(within, within == 0 ? "at no load" : about_rate(within))},
+                            rate_cell(within, within == 0 ? "never" : about_rate(within))},
                            {"bottleneck", "bottleneck", bottleneck_text(line)},
                            {"gains", list_cell(gains)},
                            {"cost_of_faults", metric_cell(MetricUnit::share, line.cost_of_faults)},
@@ -325,6 +325,8 @@ Result curve_result(const Curves& curves) {
     const std::string label = curves.lines.size() == 1 ? "" : curves.labels[i];
     result.tables.push_back(
         {.key = "", .rows = point_rows(curves, i), .page_title = curves.labels[i]});
+    if (!line.gains.empty() && result.explanation.empty())
+      result.explanation.push_back({"", "The capacity that you gain by doubling something:"});
     if (!line.gains.empty())
       result.explanation.push_back(
           {"", joined({label, gains_text(line, curves.variants[i].groups.size() > 1)}, ": ")});

@@ -7,7 +7,7 @@ namespace ballast {
 
 class Threads final : public history::Workers {
  public:
-  // `jobs` is the number of threads; 0 means one per processor.
+  // `jobs` is the number of threads; 0 means one per CPU.
   explicit Threads(unsigned jobs);
   std::size_t count() const override { return jobs_; }
   void all(std::size_t pieces, history::Work& work) override;

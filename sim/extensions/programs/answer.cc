@@ -18,8 +18,8 @@ constexpr std::int64_t last_time = 4'000'000'000'000'000'000;
 constexpr std::int64_t longest_duration = 100'000'000'000'000'000;
 // Each node has a slot for each timer.
 constexpr std::size_t max_timers = 1'000;
-// From a millisecond to a day. Durations are multiples of the patience, and must not overflow.
-constexpr Limits patiences{1'000'000, 86'400'000'000'000};
+// From a millisecond to a day. Durations are multiples of the max_timeout, and must not overflow.
+constexpr Limits max_timeouts{1'000'000, 86'400'000'000'000};
 
 BALLAST_ENUM(Verb, persist, send, timer, reply, request, observe, fail);
 
@@ -241,12 +241,14 @@ class EffectReader {
       if (!known) object_.fail();
     }
     Duration after{-1};
-    object_.read_member({"after", {}, {0}, effect_.find("most") != nullptr}, &after, read_span);
-    Duration most = after;
-    object_.read_member({"most", {}, {after.ns}}, &most, read_span);
+    const bool is_range = effect_.find("max_after") != nullptr || effect_.find("most") != nullptr;
+    object_.read_member({"after", {}, {0}, is_range}, &after, read_span);
+    Duration max_after = after;
+    object_.read_member({.name = "max_after", .limits = {after.ns}, .former_name = "most"},
+                        &max_after, read_span);
     if (!object_.finish()) return;
     if (after.ns < 0) return step_.cancel_timer(static_cast<std::uint32_t>(index));
-    step_.set_timer(static_cast<std::uint32_t>(index), after, most);
+    step_.set_timer(static_cast<std::uint32_t>(index), after, max_after);
   }
 
   void reply() {
@@ -412,7 +414,8 @@ Hello read_hello(std::string_view line) {
     hello.timers.push_back(std::move(name));
   }
   object.may_have("operations", hello.operations);
-  object.read_member({"patience", {}, patiences}, &hello.patience, read_span);
+  object.read_member({.name = "max_timeout", .limits = max_timeouts, .former_name = "patience"},
+                     &hello.max_timeout, read_span);
   if (const Value* options = object.take("options")) {
     const Reader::Level level = r.enter("options");
     hello.options = *options;

@@ -14,9 +14,9 @@ class Channel {
  public:
   virtual ~Channel() = default;
   // Sends an event and returns the answer, which lasts until the next call. Neither has a newline.
-  // The first event is `hello`. A channel to the host also takes `inspect` as the last event of a
-  // life, and then logs where the threads wait. Or it takes `crash`, and answers with the cache of
-  // files. Throws ProgramError, after which only log() may be called.
+  // The first event is `hello`. A channel to the host also takes `inspect` as the last event of an
+  // incarnation, and then logs where the threads wait. Or it takes `crash`, and answers with the
+  // cache of files. Throws ProgramError, after which only log() may be called.
   virtual std::string_view ask(std::string_view event) = 0;
   // The program's standard error during the last event.
   virtual std::string_view log() const = 0;

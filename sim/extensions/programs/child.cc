@@ -125,7 +125,7 @@ class Deadline {
   std::chrono::steady_clock::time_point end_;
 };
 
-Duration processor_time(int process) {
+Duration cpu_time(int process) {
   clockid_t clock{};
   timespec time{};
   if (clock_getcpuclockid(process, &clock) == 0) clock_gettime(clock, &time);
@@ -304,7 +304,7 @@ void Child::read_until(int done, std::string& output) {
   for (Deadline deadline(timeout_); output.size() <= longest_line;) {
     if (deadline.has_passed()) {
       const Duration earlier =
-          std::exchange(used, processor_time(program_) - before.value_or(Duration{}));
+          std::exchange(used, cpu_time(program_) - before.value_or(Duration{}));
       if (used >= timeout_ || used.ns - earlier.ns < timeout_.ns / 100) break;
       deadline = Deadline(std::max(timeout_ - used, Duration{timeout_.ns / 4}));
     }
@@ -313,7 +313,7 @@ void Child::read_until(int done, std::string& output) {
         {{done, POLLIN, 0}, {stdout_.get(), POLLIN, 0}, {stderr_.get(), POLLIN, 0}}};
     const int ready = poll(pipes.data(), pipes.size(), stdout_.get() < 0 ? 1 : 50);
     if (ready == 1 && pipes[0].revents != 0) return;
-    if (!before) before = processor_time(program_);
+    if (!before) before = cpu_time(program_);
     if (pipes[1].revents != 0 && !read_pipe(stdout_.get(), output)) stdout_.reset();
     if (pipes[2].revents != 0) read_log();
     if (ready == 0) throw_if_ended();

@@ -51,7 +51,7 @@ std::string_view Conversation::ask(NodeId node, std::string_view event) {
   }
   if (listener_ != nullptr) listener_->hear({node, event, answer, channel_->log()});
   if (check_determinism_) {
-    // A new process also reveals state that leaks from one life into the next.
+    // A new process also reveals state that leaks from one incarnation into the next.
     if (!twin_) twin_ = caught_up(program_.start());
     expect_same(event, answer, twin_->ask(event));
   }
@@ -78,7 +78,8 @@ std::string_view Conversation::ask_patiently(std::string_view event) {
 }
 
 std::unique_ptr<Channel> Conversation::caught_up(std::unique_ptr<Channel> channel) const {
-  if (too_long_) throw ProgramError{"a life of over 64 MiB of events and answers cannot be copied"};
+  if (too_long_)
+    throw ProgramError{"an incarnation of over 64 MiB of events and answers cannot be copied"};
   for (std::string_view rest = transcript_; !rest.empty();) {
     const std::string_view event = take_line(rest);
     expect_same(event, take_line(rest), channel->ask(event));

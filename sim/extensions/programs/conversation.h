@@ -1,4 +1,4 @@
-// The events and answers of one life of a node, and the process that has seen them.
+// The events and answers of one incarnation of a node, and the process that has seen them.
 #pragma once
 
 #include <memory>
@@ -16,7 +16,7 @@ constexpr std::string_view usual_causes =
     "threads, or state that survives `boot`";
 
 // A process cannot be copied. A copy of a conversation therefore takes another process when it is
-// first asked, and replays the life to it.
+// first asked, and replays the incarnation to it.
 class Conversation {
  public:
   explicit Conversation(const Settings& settings);
@@ -31,9 +31,9 @@ class Conversation {
   // Tells the listener where the threads of a hosted program wait. Returns false if nobody listens.
   // Only end() may follow.
   bool inspect(NodeId node) const;
-  // The bytes of all events and answers, in all lives.
+  // The bytes of all events and answers, in all incarnations.
   std::uint64_t bytes() const { return bytes_; }
-  // Ends the life, and leaves the process to another one.
+  // Ends the incarnation, and leaves the process to another one.
   void end();
   // Kills the process, which a mistake has left in an unknown state.
   void abandon();

@@ -311,8 +311,8 @@ class ProgramNode final : public Process {
   Conversation conversation_;
   std::vector<Item> journal_;  // from record number dropped_ on
   std::uint64_t dropped_ = 0;
-  NodeId running_as_;                           // during a life under the host
-  std::vector<FileChange> cache_;               // between two lives
+  NodeId running_as_;                           // during an incarnation under the host
+  std::vector<FileChange> cache_;               // between two incarnations
   std::optional<ProgramError> error_of_crash_;  // a crash is no step, so the next boot reports it
   std::uint32_t message_type_ = 0;
   Time booted_;  // on the monotonic clock

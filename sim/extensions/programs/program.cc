@@ -106,7 +106,7 @@ AlgorithmInfo algorithm_of(const Program& program, std::span<const std::string_v
 
 Traits Settings::traits() const {
   const Hello& hello = program->hello();
-  return {.inactivity_timeout = hello.patience,
+  return {.inactivity_timeout = hello.max_timeout,
           .tolerates_disruptive_servers = hello.tolerates_disruptive_servers,
           .non_voters_stand = hello.non_voters_stand,
           .removes_duplicates = hello.removes_duplicates,

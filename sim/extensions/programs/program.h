@@ -32,7 +32,7 @@ struct Hello {
   std::string summary;
   std::vector<std::string> timers;
   std::vector<Operation> operations;
-  Duration patience{1'000'000'000};
+  Duration max_timeout{1'000'000'000};
   Value options;  // a sentence for each option; null if the program takes any
   std::vector<OptionRange> vary;
   bool handles_write_errors = false;

@@ -64,9 +64,9 @@ class Document {
 
 // The members that repro.json and summary.json share.
 void read_outcome(Document& document, Repro& out) {
-  // A summary has format 2, which renamed no member that is read here.
+  // A summary has format 2 or 3, which renamed no member that is read here.
   const std::uint64_t format = document.number("format");
-  if (format != 1 && format != 2) document.refuse("format");
+  if (format < 1 || format > 3) document.refuse("format");
   out.tool = document.text("tool");
   out.fingerprint = document.hash("fingerprint");
   if (document.has("program_digest")) out.program_digest = document.text("program_digest");
@@ -154,6 +154,7 @@ std::optional<Repro> read_repro(const Value& repro, const std::string& file, Pro
   Repro out;
   read_outcome(document, out);
   out.property = document.text("property");
+  if (out.property == "ensure") out.property = "assertion";  // its old name
   if (document.has("sentence")) out.sentence = document.text("sentence");
   out.schema = document.number("fingerprint_schema");
   const Value* inner = document.member("scenario", Value::Kind::object);

@@ -183,7 +183,7 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
   const Names names(scenario);
   std::string out;
   JsonWriter w(out, JsonWriter::Style::indented);
-  w.begin_object().member("format", 2).member("tool", tool_version());
+  w.begin_object().member("format", 3).member("tool", tool_version());
   w.member("scenario", std::string_view(scenario.name)).member("seed", scenario.seed);
   w.member("verdict", name_of(outcome.verdict));
   w.member("headline", run_headline(scenario, outcome));
@@ -216,7 +216,7 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
   }
   write_metrics(w, scenario, outcome);
   write_faults(w, outcome);
-  w.key("goals").begin_object();
+  w.key("coverage").begin_object();
   for (const GoalTally& goal : outcome.goals) {
     w.member(std::string(goal.algorithm) + "." + std::string(goal.goal), goal.count);
   }

@@ -11,12 +11,43 @@ export function countUpTo(sorted, value, low = 0) {
   return low;
 }
 
+// Maps the times of a range to shares of the diagram's width, and back. The map is linear between
+// its knots, and beyond the outer ones.
+export class Scale {
+  constructor(times, shares = [0, 1]) {
+    Object.assign(this, { times, shares, from: times[0], to: times.at(-1) });
+  }
+
+  // Gives each list of sorted times an equal part of the width, and spaces its times evenly in it.
+  static byEvents({ from, to }, lists) {
+    const knots = (list) => [...new Set([from, ...list, to])].sort((a, b) => a - b);
+    const scales = lists.map((list) => {
+      const [first, end] = [from, to].map((time) => countUpTo(list, time));
+      const length = Math.min(end - first, 500);
+      const times = knots(Array.from({ length },
+        (_, i) => list[first + Math.floor((i * (end - first)) / length)]));
+      return new Scale(times, times.map((_, i) => i / (times.length - 1)));
+    });
+    const times = knots(scales.flatMap((scale) => scale.times));
+    return new Scale(times, times.map((time) =>
+      scales.reduce((sum, scale) => sum + scale.share(time), 0) / scales.length));
+  }
+
+  share(time) { return interpolate(this.times, this.shares, time); }
+  time(share) { return interpolate(this.shares, this.times, share); }
+}
+
+function interpolate(xs, ys, x) {
+  const i = Math.min(Math.max(countUpTo(xs, x), 1), xs.length - 1);
+  return ys[i - 1] + ((x - xs[i - 1]) / (xs[i] - xs[i - 1])) * (ys[i] - ys[i - 1]);
+}
+
 // Counts sorted times in equal columns. The cost grows with the columns, not with the times.
-export function histogram(times, { from, to }, columns) {
+export function histogram(times, scale, columns) {
   const counts = new Float64Array(columns);
-  let at = countUpTo(times, Math.ceil(from) - 1);
+  let at = countUpTo(times, Math.ceil(scale.from) - 1);
   for (let column = 0; column < columns && at < times.length; ++column) {
-    const end = from + ((to - from) * (column + 1)) / columns;
+    const end = scale.time((column + 1) / columns);
     if (times[at] > end) continue;
     const next = countUpTo(times, end, at);
     counts[column] = next - at;
@@ -65,6 +96,15 @@ export function ticks({ from, to }, most) {
   const length = Math.floor(to / step) - first + 1;
   const times = Array.from({ length }, (_, i) => (first + i) * step);
   return { times, digits: Math.max(0, 9 - Math.floor(Math.log10(step))) };
+}
+
+// The same for an uneven scale: the ticks are evenly spread, and as round as their distance allows.
+export function unevenTicks(scale, most) {
+  const exact = Array.from({ length: most + 1 }, (_, i) => scale.time((i + 0.5) / (most + 1)));
+  const least = Math.min(1e9, ...exact.slice(1).map((time, i) => time - exact[i]));
+  const power = Math.floor(Math.log10(Math.max(least / 2, 1)));
+  const times = exact.map((time) => Math.round(time / 10 ** power) * 10 ** power);
+  return { times: times.filter((time) => time >= 0), digits: 9 - power };
 }
 
 export function padded(from, to) {

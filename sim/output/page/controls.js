@@ -3,19 +3,29 @@ import { shifted, zoomed } from "./axis.js";
 import { button, element, fill } from "./dom.js";
 import { tipPanel } from "./panels.js";
 
-// An action has a key and perhaps a button. Shift reverses its direction.
+const hasScenes = (view) => view.opening.scenes.length > 0;
+
+// An action has a key and perhaps a button. Shift reverses its direction. A label may be a
+// function of the view.
 const ACTIONS = [
-  { key: "p", label: "Back", act: (view) => view.nextEvent(-1) },
-  { key: "n", label: "Next event", act: (view, way) => view.nextEvent(way) },
-  { key: "m", label: "Message of this node", act: (view, way) => view.nextMessage(way) },
-  { key: "f", label: "Fault", act: (view, way) => view.nextFault(way) },
+  { key: "k", label: (view) => (view.playing ? "Pause" : "Play"),
+    act: (view) => (view.playing ? view.pause() : view.play()) },
+  { key: "j", label: "◂ Step", act: (view) => view.nextScene(-1), needs: hasScenes },
+  { key: "l", label: "Step ▸", act: (view, way) => view.nextScene(way), needs: hasScenes },
+  { key: "p", label: "◂ Event", act: (view) => view.nextEvent(-1) },
+  { key: "n", label: "Event ▸", act: (view, way) => view.nextEvent(way) },
+  { key: "m", label: "Message", act: (view, way) => view.nextMessage(way) },
+  { key: "f", label: "Fault", act: (view, way) => view.nextFault(way),
+    needs: (view) => view.runs.some((run) => run.firedFaults.length > 0) },
   { key: "v", label: "Violation", act: (view, way) => view.nextViolation(way),
     needs: (view) => view.run.story },
   { key: "c", label: "Cause", act: (view) => view.pick(view.run.trace.causeOf(view.focus)) },
-  { key: "s", label: "Slowest request", act: (view) => view.showRequest(view.run.slowest),
+  { key: "s", label: "Slowest", act: (view) => view.showRequest(view.run.slowest),
     needs: (view) => view.run.slowest },
   { key: "o", label: "Other run", act: (view) => view.switchSide(),
     needs: (view) => view.divergence },
+  { key: "e", label: (view) => (view.byEvents ? "Axis: events" : "Axis: time"),
+    act: (view) => view.switchAxis() },
   { key: "+", label: "In", act: (view) => view.zoom(0.5) },
   { key: "=", act: (view) => view.zoom(0.5) },
   { key: "-", label: "Out", act: (view) => view.zoom(2) },
@@ -25,6 +35,7 @@ const ACTIONS = [
   { key: "arrowright", act: (view) => view.pan(0.2) },
 ];
 const actionsOf = (view) => ACTIONS.filter(({ needs }) => !needs || needs(view));
+const buttonsOf = (view) => actionsOf(view).filter(({ label }) => label);
 
 export function pressKey(view, event) {
   if (event.key === "Escape") closeMenus();
@@ -71,11 +82,19 @@ export function toolbar(view) {
   const union = (list) => [...new Set(view.runs.flatMap(list))];
   const names = (lanes) => lanes.map((lane) => lane.name);
   return [
+    buttonsOf(view).map(({ key, act }) => button("action",
+      (event) => act(view, event.shiftKey ? -1 : 1), element("span"), " ", element("kbd", key))),
     filterMenu(view, "nodes", "Nodes", names(view.allLanes), names(view.usualLanes)),
     filterMenu(view, "kinds", "Kinds", union((run) => run.trace.kinds.map((k) => k.label)).sort()),
-    filterMenu(view, "terms", "Terms", union((run) => run.terms.map(String))),
-    actionsOf(view).filter(({ label }) => label).map(({ key, label, act }) =>
-      button("", (event) => act(view, event.shiftKey ? -1 : 1), label, " ", element("kbd", key)))];
+    filterMenu(view, "terms", view.run.hasBallots ? "Ballots" : "Terms",
+      union((run) => run.terms.map(String)))];
+}
+
+export function labelButtons(view) {
+  const texts = buttonsOf(view).map(({ label }) => (label.call ? label(view) : label));
+  view.parts.tools.querySelectorAll(".action span").forEach((span, i) => {
+    if (span.textContent !== texts[i]) fill(span, texts[i]);
+  });
 }
 
 export function followPointer(view, canvas, tip) {

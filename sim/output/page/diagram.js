@@ -1,9 +1,9 @@
 // One frame of the space-time diagram: time runs to the right, and each node has a lane.
-import { countUpTo, histogram, ticks } from "./axis.js";
+import { countUpTo, histogram, ticks, unevenTicks } from "./axis.js";
 import { SIDE_STYLES } from "./charts.js";
 import { Pen } from "./pen.js";
 import { TRACKS } from "./run.js";
-import { duration, seconds, shortened } from "./text.js";
+import { duration, inWords, seconds, shortened } from "./text.js";
 
 const AXIS_HEIGHT = 20;
 const ROLE_HEIGHTS = { follower: 3, candidate: 8, leader: 16 };
@@ -15,6 +15,7 @@ const OUTCOME_COLOURS = { ok: "accent", fail: "bad", info: "term1", open: "plain
 
 export class Diagram {
   bandTexts = []; // they lie above the arrows
+  arrows = []; // {ends, trace, sending} of those that may get a label
   minorLabels = []; // they get the room that the marks leave
 
   constructor(canvas, view) {
@@ -24,17 +25,22 @@ export class Diagram {
     this.top = y += 8;
     if (view.opening.scenes.some((scene) => !scene.node)) y += FAULT_PINS_HEIGHT;
     const servers = view.lanes.filter((lane) => !lane.isClient).length;
-    const tall = 2 * Math.round(Math.min(Math.max(130 / servers, 13), 42));
+    const tall = 2 * Math.round(
+      Math.min(Math.max((view.run.hasBallots ? 200 : 150) / servers, 13), 60));
     this.lanes = view.lanes.map((lane, i) => {
       const bands = view.runs.length === 1 && view.run.states[view.layer.lanes[i].node];
       const rows = bands?.rows || [];
       const framed = view.opening.frames.some((row) => row.node === lane.name);
       const height = rows.length > 0 || framed ? 2 * ROWS_BEGIN : lane.isClient ? 26 : tall;
       const middle = y + height / 2;
-      y += height + ROW_HEIGHT * rows.length;
-      return { ...lane, height, y: middle, role: bands?.role, rows };
+      y += height + (rows.length > 0 ? ROW_HEIGHT * (rows.length + 1) : 0);
+      const caption = view.run.places[view.layer.lanes[i].node] || lane.algorithm;
+      return { ...lane, caption, height, y: middle, role: bands?.role, rows };
     });
-    this.pen = new Pen(canvas, y + 8, view.range);
+    const letters = this.lanes.flatMap(({ caption, rows }) =>
+      [caption.length, ...rows.map(({ key }) => key.length + 1)]);
+    const left = Math.max(58, Math.min(7 * Math.max(...letters) + 4, canvas.clientWidth / 5));
+    this.pen = new Pen(canvas, y + 8, view.scale, Math.round(left));
     this.drawAxis();
     for (const strip of this.strips) strip.draw(this.pen, strip.top);
     const most = (0.6 * this.pen.width) / view.layers.length;
@@ -45,12 +51,14 @@ export class Diagram {
     if (!this.dense) this.drawMessages();
     this.drawMarks();
     for (const label of this.minorLabels) this.pen.label(...label);
+    if (view.playhead !== undefined) this.drawVeil();
     this.drawCaptions();
   }
 
   drawAxis() {
     const { pen, view: { run } } = this;
-    const { times, digits } = ticks(pen.range, pen.width / 110);
+    const { times, digits } = (this.view.byEvents ? unevenTicks : ticks)(pen.range,
+      Math.ceil(pen.width / 120));
     for (const time of times) {
       const x = Math.round(pen.x(time));
       pen.box(x, AXIS_HEIGHT - 4, 1, pen.height, "line", 0.5);
@@ -65,19 +73,26 @@ export class Diagram {
     }
   }
 
+  // While the run plays, its future is pale.
+  drawVeil() {
+    const { pen } = this;
+    const x = Math.max(pen.x(this.view.playhead) + 10, pen.left);
+    pen.box(x, AXIS_HEIGHT, pen.right, pen.height, "paper", 0.85);
+  }
+
   drawCaptions() {
     const { pen } = this;
+    const fits = (text) => pen.widthOf(text) <= pen.left - 2;
     pen.box(0, 0, pen.left, pen.height, "paper");
-    for (const [text, y, colour] of this.strips.flatMap((strip) => strip.captions(strip.top))) {
-      pen.text(text, 0, y, colour ?? "muted");
+    for (const [text, y] of this.strips.flatMap((strip) => strip.captions(strip.top))) {
+      pen.text(text, pen.left - 4, y, "muted", "right");
     }
-    this.lanes.forEach(({ name, algorithm, y, rows }, i) => {
-      const place = this.view.run.places[this.view.layer.lanes[i].node];
-      pen.text(name, 0, y - 5, "ink");
-      pen.text(shortened(place || algorithm, 10), 0, y + 6, "muted");
-      rows.forEach(({ key }, row) =>
-        pen.text(shortened(key, 8), 6, y + ROWS_BEGIN + ROW_HEIGHT * (row + 0.5), "muted"));
-    });
+    for (const { name, caption, y, rows } of this.lanes) {
+      pen.text(name, 0, y - 6, "ink");
+      if (fits(caption)) pen.text(caption, 0, y + 6, "muted");
+      rows.forEach(({ key }, row) => pen.text(fits(key) ? key : shortened(key, 7), 0,
+        y + ROWS_BEGIN + ROW_HEIGHT * (row + 0.5), "muted"));
+    }
   }
 
   // Two runs share a lane: A has its upper half, and B its lower half.
@@ -113,16 +128,18 @@ export class Diagram {
   }
 
   drawRoles(run, node, y, room) {
-    this.eachSpan(run.roles[node], ({ role, term }, x, width) => {
+    this.eachSpan(run.roles[node], ({ role, term, record }, x, width) => {
       const height = Math.min(ROLE_HEIGHTS[role], room - 1);
       const top = Math.round(y - height / 2);
       this.pen.box(x, top, width, height, run.termColour(term));
       if (role === "candidate" && width > 4) this.pen.box(x + 2, top + 2, width - 4, 4, "paper");
+      if (run.trace.kindOf(record).what === "crashed") return;
       if (role !== "leader") {
         const text = width > 90 ? `${run.termName} ${term}` : `${term}`;
-        return this.pen.textWithin([text], x, y, width > 30 ? width : 0, "muted", "paper");
+        return this.bandTexts.push([[text], x, y, width > 30 ? width : 0, "muted", "paper"]);
       }
-      const texts = [`leader of ${run.termName} ${term}`, `${run.termName} ${term}`, `${term}`];
+      const title = run.hasBallots ? "proposes in ballot" : "leader of term";
+      const texts = [`${title} ${term}`, `${run.termName} ${term}`, `${term}`];
       const colours = ["on-term", run.termColour(term)];
       this.bandTexts.push([texts, x + width / 8, y, 0.75 * width, ...colours]);
     });
@@ -210,19 +227,13 @@ export class Diagram {
     const alpha = (view.strong.length > 0 || view.divergence ? 0.25 : 0.8) * (crowded ? 0.5 : 1);
     const plain = { colour: "muted", alpha, head: crowded ? 0 : 6 };
     const { trace } = layer.run;
-    const named = new Set();
+    const hasRoom = sendings.length <= pen.width / (view.strong.length > 0 ? 24 : 12);
     for (const sending of sendings) {
       const fates = trace.fates(sending);
       const style = differing.has(sending) ? { ...plain, alpha: 0.9, ...SIDE_STYLES[side] } : plain;
       for (const fate of fates.length > 0 ? fates : [-1]) {
         const ends = this.drawMessage(layer, sending, fate, style);
-        const { name } = trace.kindOf(sending);
-        // Between frames, the first slow message of each kind gets its name.
-        const slow = view.opening.frames.length > 0 && ends?.[1][0] - ends?.[0][0] > 100;
-        if ((slow && !named.has(name)) || (sendings.length <= 24 && view.strong.length === 0)) {
-          this.nameArrow(ends, name, style.colour);
-          named.add(name);
-        }
+        if (hasRoom) this.arrows.push({ ends, trace, sending, colour: style.colour });
       }
     }
   }
@@ -237,15 +248,37 @@ export class Diagram {
     const end = stub ? [x + 8, from + 18 * Math.sign(to - from)]
       : [this.pen.x(trace.time[fate]), to];
     const about = { run, record: fate < 0 ? sending : fate };
-    return this.pen.arrow(x, from === to ? from - 12 : from, ...end, style, lost, about);
+    const ballot = run.hasBallots && !this.view.divergence && trace.fields(sending).ballot;
+    const own = ballot && { colour: run.termColour(inWords(ballot, trace.nodes)),
+      alpha: style.width ? 1 : 0.55, width: style.width && 2.5 };
+    return this.pen.arrow(x, from === to ? from - 12 : from, ...end, { ...style, ...own }, lost,
+      about);
   }
 
-  nameArrow(ends, name, colour) {
-    if (!ends) return;
-    const [[x0, y0], [x1, y1]] = ends;
-    if (Math.hypot(x1 - x0, y1 - y0) < 24) return;
-    const share = Math.min(0.5, this.lanes[0].height / 2 / Math.abs(y1 - y0));
-    this.pen.label(name, x0 + (x1 - x0) * share, y0 + (y1 - y0) * share, colour);
+  // Each arrow gets the longest label that has room on it, between two lanes and near its sender.
+  // The copies of a broadcast share one label. That of a faint arrow avoids the strong ones.
+  labelArrows(arrows) {
+    const labelled = new Set();
+    const strong = arrows.filter(({ ends, colour }) => ends && colour === "ink").map((a) => a.ends);
+    const isOnStrong = ([x, y]) => strong.some(([[x0, y0], [x1, y1]]) =>
+      (y - y0) * (y - y1) < 0 && Math.abs(x0 + ((x1 - x0) * (y - y0)) / (y1 - y0) - x) < 40);
+    const below = ({ y, rows }) =>
+      y + (rows.length > 0 ? ROWS_BEGIN + 8 + ROW_HEIGHT * rows.length : 12);
+    for (const { ends, trace, sending, colour } of arrows.filter((arrow) => arrow.ends)) {
+      const [[x0, y0], [x1, y1]] = ends;
+      const texts = trace.labels(sending);
+      const broadcast = `${trace.cause[sending]} ${texts[0]}`;
+      if (labelled.has(broadcast) || Math.abs(y1 - y0) < 24) continue;
+      const places = Array.from({ length: 21 }, (_, i) => 0.1 + 0.04 * ((i + 4) % 21))
+        .map((share) => [x0 + (x1 - x0) * share, y0 + (y1 - y0) * share])
+        .filter(([, y]) => this.lanes.every((lane) => y <= lane.y - 12 || y >= below(lane)))
+        .filter((place) => colour === "ink" || !isOnStrong(place));
+      const fitting = texts.filter((text) =>
+        text === texts.at(-1) || this.pen.widthOf(text) < this.pen.width / 2.4);
+      if (fitting.some((text) => places.some((place) => this.pen.label(text, ...place, colour)))) {
+        labelled.add(broadcast);
+      }
+    }
   }
 
   // Shades the gap between two lanes by the number of messages that cross it.
@@ -289,19 +322,22 @@ export class Diagram {
       const sending = trace.sending[record];
       const style = { colour: "ink", width: 1.6, head: 9 };
       if (sending >= 0) {
-        arrows.push([this.drawMessage(layer, sending, record, style), trace.kindOf(record).name]);
+        const ends = this.drawMessage(layer, sending, record, style);
+        arrows.push({ ends, trace, sending, colour: "ink" });
       } else {
         pen.disc(pen.x(trace.time[record]), yOf(record), 2.5, "ink");
       }
     }
     pen.disc(pen.x(view.time), yOf(view.focus), 5, "accent");
+    for (const record of run.hasBallots ? trace.facts("decided") : []) {
+      const [x, y] = [pen.x(trace.time[record]), yOf(record)];
+      const text = `✓ decided ${inWords(trace.fields(record).value)}`;
+      if (!y || x < pen.left || x > pen.right) continue;
+      pen.label(text, x + pen.widthOf(text) / 2 + 4, y, "paper", "good");
+    }
     this.drawScenes();
     for (const text of this.bandTexts) pen.textWithin(...text);
-    for (const [ends, name] of arrows) {
-      // In a narrow frame the arrows lie on top of each other.
-      const isSteep = ends && Math.abs(ends[1][0] - ends[0][0]) < 12;
-      if (!isSteep || view.opening.frames.length === 0) this.nameArrow(ends, name, "ink");
-    }
+    this.labelArrows([...arrows, ...this.arrows]);
   }
 
   // A frame encloses an operation that clashes, from its client to the server that answered.
@@ -325,17 +361,17 @@ export class Diagram {
   drawScenes() {
     const { pen, view: { run, opening } } = this;
     const scenes = [...opening.scenes].sort((a, b) => a.clashes - b.clashes);
-    for (const { node, time, number, clashes, record, text } of scenes) {
+    for (const { node, time, number, clashes, decides, record, text } of scenes) {
       const x = pen.x(time);
       const y = node ? this.lanes.find((lane) => lane.name === node)?.y : this.top + 36;
       if (y === undefined || x < pen.left || x > pen.right) continue;
-      const colour = clashes ? "bad" : "ink";
-      const title = clashes || !node ? `${number}  ${shortened(text.replace("fault: ", ""), 48)}`
-        : number;
+      const colour = clashes ? "bad" : decides ? "good" : "ink";
+      const title = (clashes || !node) && text.length <= 56
+        ? `${number}  ${text.replace(/^fault: /, "")}` : number;
       const place = (label) => (node ? [-20, 20, -36, 36, -52] : [-36, -20, -4]).find((by) =>
         y + by > AXIS_HEIGHT && y + by < pen.height - 7 &&
         pen.label(label, x, y + by, "paper", colour));
-      const offset = place(title) ?? place(number) ?? 0;
+      const offset = (pen.width > 500 ? place(title) : undefined) ?? place(number) ?? 0;
       if (!node) pen.line([[x, y], [x, pen.height]], { colour, alpha: 0.5, dash: [2, 3] });
       pen.line([[x, y], [x, y + offset - 7 * Math.sign(offset)]], { colour, width: 2 });
       if (clashes) pen.box(x - 4, y - 4, 8, 8, colour);

@@ -17,9 +17,14 @@ export const fill = (parent, ...children) => parent.replaceChildren(...present(c
 export const button = (classes, onclick, ...children) =>
   Object.assign(element(`button.${classes}`, children), { onclick });
 
+// On a narrow screen each row becomes a block, in which a cell repeats its heading.
 export const table = (classes, heads, rows) => element("div.scrolls", element(`table.${classes}`,
   element("tr", heads.map((head) => element("th", head))),
-  rows.map((row) => element("tr", row.map((cell) => element("td", cell))))));
+  rows.map((row) => element("tr", row.map((content, i) => {
+    const cell = element("td", content);
+    if (heads[i]) cell.dataset.head = heads[i];
+    return cell;
+  })))));
 
 export function bar(share, classes = "", full = 90) {
   const made = element(`span.bar.${classes}`);

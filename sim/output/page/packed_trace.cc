@@ -48,8 +48,7 @@ std::size_t common_prefix(std::string_view a, std::string_view b) {
 bool is_outline(const Occurrence& seen) {
   if (seen.what == OccurrenceKind::logged) return seen.is_notable;
   if (seen.fact == nullptr) return (mask_of(seen.what) & (with_message | PackedTrace::links)) == 0;
-  return seen.fact->is<TermStarted>() || seen.fact->is<Campaigned>() || seen.fact->is<Elected>() ||
-         seen.fact->is<SteppedDown>();
+  return seen.fact->is<TermStarted>() || seen.fact->kind().is_milestone;
 }
 
 }  // namespace
@@ -136,6 +135,8 @@ void PackedTrace::add(const Occurrence& seen, const World& world) {
   NodeId peer = seen.peer;
   if (seen.fact != nullptr) {
     name = seen.fact->name();
+    if (seen.fact->kind().is_milestone && seen.at > Time{} && milestones_.size() < max_milestones)
+      milestones_.emplace_back(count_, *seen.fact);
     if (const auto* invoked = seen.fact->get_if<Invoked>()) {
       key = invoked->request.session;
     } else if (const auto* returned = seen.fact->get_if<Returned>()) {
@@ -179,11 +180,14 @@ void PackedTrace::add(const Occurrence& seen, const World& world) {
   ++count_;
 }
 
-std::string PackedTrace::write(JsonWriter& w) const {
+std::string PackedTrace::write(JsonWriter& w, const Names& names) const {
   w.begin_object().member("count", count_);
   w.member("before_window", before_window_).member("in_window", in_window_);
   w.member("outline_complete", outline_complete_).key("nodes").raw(nodes_);
-  w.key("kinds").begin_array();
+  w.key("milestones").begin_array();
+  for (const auto& [record, fact] : milestones_)
+    w.begin_object().member("record", record).member("text", names.words(fact)).end_object();
+  w.end_array().key("kinds").begin_array();
   for (const Kind& kind : kinds_) {
     w.begin_object().member("what", name_of(kind.what)).member("name", std::string_view(kind.name));
     w.member("outcome", kind.outcome).end_object();

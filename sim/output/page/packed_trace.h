@@ -13,6 +13,7 @@
 
 #include "sim/base/json_writer.h"
 #include "sim/kernel/observer.h"
+#include "sim/output/text/names.h"
 
 namespace ballast {
 
@@ -35,7 +36,7 @@ class PackedTexts {
 };
 
 // Holds all records of one window of a run. Outside the window it holds the outline: boots, faults,
-// terms and leaders.
+// terms and milestones.
 class PackedTrace {
  public:
   // Timers and writes link the causes, so a page with messages always has them.
@@ -47,10 +48,11 @@ class PackedTrace {
   Time window_start() const { return window_start_; }
 
   // Writes the table of contents as a JSON object, and returns the data.
-  std::string write(JsonWriter& w) const;
+  std::string write(JsonWriter& w, const Names& names) const;
 
  private:
   static constexpr std::uint64_t longest_outline = 100'000;
+  static constexpr std::size_t max_milestones = 1000;  // with words
 
   struct Kind {
     OccurrenceKind what;
@@ -67,8 +69,9 @@ class PackedTrace {
   // A program may give each of its messages another type.
   std::map<std::tuple<OccurrenceKind, std::string, std::string_view>, std::size_t> kind_numbers_;
   std::string records_;
-  std::vector<PackedTexts> fields_;  // by kind
-  std::vector<PackedTexts> states_;  // by node
+  std::vector<PackedTexts> fields_;                         // by kind
+  std::vector<PackedTexts> states_;                         // by node
+  std::vector<std::pair<std::uint64_t, Fact>> milestones_;  // with the numbers of their records
   std::string text_;
   Time window_start_;
   Time time_;

@@ -5,6 +5,7 @@
 #include "sim/base/embedded.h"
 #include "sim/base/escape.h"
 #include "sim/output/files/summary.h"
+#include "sim/output/text/json_text.h"
 #include "sim/run/cause.h"
 #include "sim/scenario/minimal.h"
 
@@ -121,10 +122,17 @@ PageRun page_run(const Scenario& scenario, const RunOutcome& outcome, const Stor
   w.end_array().key("places").begin_array();
   for (const std::string& place : places) w.value(place);
   w.end_array().member("metrics", recording.metrics_csv());
-  w.key("request_times").raw(recording.request_times_json());
-  w.member("fixable", story != nullptr && !is_meant_to_fail(scenario));
+  w.member("meant_to_fail", is_meant_to_fail(scenario));
+  w.key("faults").begin_array();
+  for (const FiredFault& each : outcome.faults) {
+    if (!each.fired) continue;
+    w.begin_object().member("time", each.fault.at.ns).member("kind", name_of(each.fault.action));
+    w.member("options", options_text(each.fault.action, scenario));
+    w.member("lasts", each.fault.lasts.value_or(Duration{}).ns).end_object();
+  }
+  w.end_array().key("request_times").raw(recording.request_times_json());
   if (story != nullptr) write_story(w.key("story"), *story);
-  page.records = recording.packed().write(w.key("trace"));
+  page.records = recording.packed().write(w.key("trace"), Names(scenario));
   w.end_object();
   return page;
 }

@@ -26,7 +26,7 @@ function showRuns({ runs: packed, program, divergence }) {
   };
   const options = { program, divergence, onMove };
   const views = divergence ? [new View(runs, options)]
-    : runs.map((run) => new View([run], options));
+    : runs.map((run, i) => new View([run], { ...options, isShrunk: i > 0 }));
   // A failure has two views, and opens on the second.
   let active;
   const show = (view) => {

@@ -15,7 +15,7 @@ function omissions(view) {
       `The trace level is "${level}". Run with --trace messages to see messages and states.`,
     left_out > 0 && `This page has all records from ${seconds(recorded.from, 3)} to ` +
       `${seconds(recorded.to, 3)}, and elsewhere only ` +
-      `${contents.outline_complete ? "" : "the first 100,000 changes of "}faults and leaders. ` +
+      `${contents.outline_complete ? "" : "the first 100,000 changes of "}faults and roles. ` +
       `For everything, use ballast run with --trace-cap ${records + left_out}.`,
     nodes.length > view.usualLanes.length && `The diagram starts with ${view.usualLanes.length} ` +
       `of ${counted(nodes.length, "node")}. The menu "Nodes" has the others.`,
@@ -24,14 +24,17 @@ function omissions(view) {
 
 export function headPanel(view) {
   const { summary, story } = view.run;
-  const about = ({ summary: s, nodes, end }, title) => element("p",
+  const about = ({ summary: s, servers, end }, title) => element("p",
     title && element("b", `${title} `), badge(s.verdict), element("b", s.scenario),
-    element("span.muted", ` · seed ${s.seed} · ${counted(nodes.length, "node")} · ` +
+    element("span.muted", ` · seed ${s.seed} · ${counted(servers, "server")} · ` +
       `${counted(s.faults.filter((fault) => fault.fired).length, "fault")} · ` +
+      (s.messages.dropped.lost ? `${counted(s.messages.dropped.lost, "lost message")} · ` : "") +
       `${counted(s.events, "event")} in ${duration(end)} · fingerprint ${s.fingerprint}`));
   const reasons = summary.verdict === "inconclusive" ? summary.reasons : [];
-  const notes = [...reasons, ...summary.notes, ...omissions(view)]
-    .map((note) => element("p.note", note));
+  const shrunk = view.isShrunk && "Ballast shrank the failure to this run, so its seed, times " +
+    "and values may differ from those of the full run.";
+  const notes = [shrunk, ...reasons, ...summary.notes, ...omissions(view)]
+    .map((note) => note && element("p.note", note));
   if (view.divergence) {
     const texts = view.runs.map(({ trace }) => trace.ofEvent(view.divergence)
       .map((record) => `${seconds(trace.time[record], 9)}: ${trace.describe(record)}`));
@@ -46,15 +49,21 @@ export function headPanel(view) {
   const counts = `${commas(operations.ok)} of ${counted(operations.invoked, "operation")} ok` +
     (operations.open > 0 ? `, ${commas(operations.open)} open at the end` : "") +
     (latency?.count > 0 ? `; p50 ${duration(latency.p50)}, p99 ${duration(latency.p99)}` : "");
+  const { hasBallots, description } = view.run;
+  const lead = summary.findings.find((text) =>
+    (hasBallots ? text.includes(" was chosen ") : operations.invoked === 0));
+  const findings = summary.findings.filter((text) => text !== lead);
   const sentence = story?.sentence ?? summary.violations[0]?.sentence ??
     (summary.verdict === "held" && summary.final_outage ? `Safe, but ${summary.final_outage}`
-      : operations.invoked > 0 ? counts : `${counted(summary.messages.sent, "message")} sent`);
+      : lead ?? (operations.invoked > 0 ? counts
+        : `${counted(summary.messages.sent, "message")} sent`));
   return [about(view.run), element("h1", shortened(`${sentence}.`, 400)),
     story?.explanation && element("details.muted", element("summary", "In detail"),
       `${story.explanation}.`),
-    story && element("p", "The rule ", element("b", story.property), `: ${story.summary} `,
+    story && element("p", "The property ", element("b", story.property), `: ${story.summary} `,
       story.source && element("span.muted", `(${story.source})`)),
-    !story && summary.findings.length > 0 && element("p", `${summary.findings.join(". ")}.`),
+    !story && description && element("p.muted", description),
+    !story && findings.length > 0 && element("p", `${findings.join(". ")}.`),
     notes];
 }
 
@@ -80,48 +89,70 @@ function logsTable({ run, layer }, replicas, cursor, low, length) {
 export function scenesPanel(view) {
   const { story, trace, hasLogs } = view.run;
   if (view.opening.scenes.length === 0 || view.divergence) return [];
-  const withLogs = hasLogs && story.entry > 0;
+  const withLogs = hasLogs && story?.entry > 0;
   const replicas = view.run.replicasWith(trace.node[view.opening.scenes.at(-1).record]);
-  const sentence = (row) => element("span", element("b", shortened(mainClause(row), 120)),
-    element("span.muted", shortened(row.detail, 120)));
+  const sentence = (row) => element("span", element("b", shortened(mainClause(row), 300)),
+    element("span.muted", shortened(row.detail, 300)));
   const remark = (said) => said && element(said.bad ? "b.bad" : "span", said.text);
-  const card = (scene) => button(scene.clashes ? "scene.clashes" : "scene", () => view.visit(scene),
+  const classes = ({ clashes, decides, explanation }) => ["scene", clashes && "clashes",
+    decides && "decides", explanation?.length > 160 && "long"].filter(Boolean).join(".");
+  const card = (scene) => button(classes(scene), () => view.visit(scene),
     element("span", element("b.number", scene.number), seconds(scene.time, 3),
-      scene.clashes && element("b.bad", scene.operation ? " · clashes" : " · clashing fact")),
+      scene.clashes && element("b.bad", " · in conflict")),
     withLogs && scene.time >= view.run.recorded.from &&
       logsTable(view, replicas, cursorOf(trace, scene), story.entry - 2, 4),
-    scene.main.map(sentence),
+    scene.main.map(sentence), scene.explanation && element("span", scene.explanation),
     withLogs && remark(entryRemark(view.run, scene)),
-    story.before.filter((line) => line.event === scene.event)
-      .map((line) => element("span.bad", element("b", "Breaks a rule: "), line.summary)),
-    scene.then.map((row) => element("span.muted", `Then ${shortened(rowSentence(row), 90)}.`)));
+    story?.before.filter((line) => line.event === scene.event)
+      .map((line) => element("span.bad", element("b", "Already a violation: "), line.summary)),
+    scene.then.map((row) => element("span.muted", `Then ${shortened(rowSentence(row), 200)}.`)));
   return [withLogs && element("p.muted", "Each row is a node's copy of the log. A term is one " +
     "leader's time in office; a box shows the term that wrote the entry. ✓ means committed: the " +
-    "entry must never change."), element("div.scenes", view.opening.scenes.map(card))];
+    "entry must never change."),
+  view.run.hasBallots && element("p", "A ballot is one attempt to get a value chosen. Ballot " +
+    "1.n3 is round 1 of node n3; the higher round wins, and then the higher node. A value is " +
+    "chosen once a quorum, usually a majority of the nodes, has accepted it in one ballot."),
+  element("div.scenes", view.opening.scenes.map(card))];
 }
 
-// A table for each algorithm, with a column for each node.
+// A table has a column for each of a few nodes of one algorithm. A field with long values instead
+// has a line for each node, across the columns.
 function stateTables({ run, cursor, shownNodes, focus }) {
   const { trace } = run;
   const words = (value) => (value === undefined ? "" : inWords(value, trace.nodes));
-  const cell = ({ step, old, fresh }, key) => {
+  const cell = (tag, { step, old, fresh }, key, label = "") => {
     const [before, after] = [old.get(key), fresh.get(key)].map(words);
     const now = trace.event[step?.start] === (trace.kindOf(focus).startsStep
       ? trace.event : trace.cause)[focus];
     const changed = now && before !== after;
-    const made = element(changed ? "td.changed" : "td", element("div", shortened(after, 2000)));
+    const made = element(changed ? `${tag}.changed` : tag, label, after.length <= 160 ? after
+      : element("details", element("summary", counted(after.length, "character")), after));
     if (changed) made.title = `before this step: ${before}`;
     return made;
   };
+  const row = (nodes, key) => {
+    const texts = nodes.map(({ fresh }) => words(fresh.get(key)));
+    const fits = nodes.length === 1 || texts.every((text) => text.length * nodes.length <= 45);
+    const lines = () => nodes.filter((_, i) => !["", "none", "[]"].includes(texts[i]))
+      .map((node) => cell("div", node, key, element("span.muted", `${node.name}: `)));
+    const breakable = key.split(/(?<=[._])/).map((part) => [part, element("wbr")]);
+    return element("tr", element("th", breakable),
+      fits ? nodes.map((node) => cell("td", node, key))
+        : Object.assign(element("td", lines()), { colSpan: nodes.length }));
+  };
+  const columns = innerWidth < 500 ? 3 : 5;
   return [...new Set(shownNodes.map((node) => node.algorithm))].map((algorithm) => {
-    const nodes = shownNodes.filter((node) => node.algorithm === algorithm)
+    const all = shownNodes.filter((node) => node.algorithm === algorithm)
       .map((node) => ({ ...node, step: trace.lastStep(node.id, cursor) }))
       .map((n) => ({ ...n, old: rowsOf(n.step?.before), fresh: rowsOf(n.step?.after) }));
-    const keys = [...new Set(nodes.flatMap(({ fresh }) => [...fresh.keys()]))];
-    return element("div.scrolls", element("table.state",
-      element("tr", element("th", element("b", algorithm)), nodes.map(({ id, name, step }) =>
-        element("td", element("b", name), !step && ` ${run.statusAt(id, cursor).join(", ")}`))),
-      keys.map((key) => element("tr", element("th", key), nodes.map((n) => cell(n, key))))));
+    return [element("b", algorithm), all.map((_, i) => {
+      const nodes = i % columns === 0 ? all.slice(i, i + columns) : [];
+      const keys = [...new Set(nodes.flatMap(({ fresh }) => [...fresh.keys()]))];
+      return nodes.length > 0 && element("table.state",
+        element("tr", element("th"), nodes.map(({ id, name, step }) =>
+          element("td", element("b", name), !step && ` ${run.statusAt(id, cursor).join(", ")}`))),
+        keys.map((key) => row(nodes, key)));
+    })];
   });
 }
 
@@ -130,15 +161,14 @@ function checkList({ run, cursor }) {
   const { checks } = run.summary;
   const names = new Set([...violations.map((each) => each.property),
     ...Object.keys(checks).filter((name) => checks[name] > 0)]);
-  const idle = Object.keys(checks).filter((name) => !names.has(name));
-  return element("div.checks", [...names].map((name) => {
-    const violation = violations.find((each) => each.property === name);
-    if (violation && cursorOf(run.trace, violation) <= cursor) {
-      return element("div.bad", `✗ ${name}: violated at ${seconds(violation.time, 3)}`);
-    }
-    return element("div", `✓ ${name}: no violation so far`);
-  }), idle.length > 0 && element("details.muted",
-    element("summary", `${counted(idle.length, "check")} decided nothing`), idle.join(", ")));
+  const broken = (name) =>
+    violations.find((each) => each.property === name && cursorOf(run.trace, each) <= cursor);
+  const held = [...names].filter((name) => !broken(name));
+  return element("div.checks", [...names].filter(broken).map((name) =>
+    element("div.bad", `✗ ${name}: violated at ${seconds(broken(name).time, 3)}`)),
+  held.length > 0 && element("details",
+    element("summary", `✓ ${counted(held.length, "check")} without a violation so far`),
+    held.join(", ")));
 }
 
 export function eventPanel(view) {
@@ -148,12 +178,13 @@ export function eventPanel(view) {
   const others = trace.ofEvent(trace.event[cursor]).filter((record) => record !== focus);
   return [
     element("h2", view.divergence > 0 && `${"AB"[view.side]}: `,
-      `Event ${commas(trace.event[cursor])} at ${seconds(view.time, 9)}`),
+      `Event ${commas(trace.event[cursor])} at ${seconds(view.time)}`),
     element("div.effects", element("p", element("b", trace.describe(focus))),
       cause >= 0 && element("p", "because ",
         button("link", () => view.pick(cause), trace.describe(cause, false))),
-      others.slice(0, 50).map((record) => element("p.muted", trace.describe(record))),
-      others.length > 50 && `and ${others.length - 50} more`)];
+      others.length > 0 && element("details.muted",
+        element("summary", `${counted(others.length, "more record")} in this event`),
+        others.slice(0, 200).map((record) => element("p", trace.describe(record)))))];
 }
 
 export function statePanel(view) {
@@ -175,14 +206,14 @@ export function storyPanel(view) {
   const section = (title, heads, rows) =>
     rows.length > 0 && [element("h2", title), table("rows", heads, rows)];
   const lines = (list) => list.map((line) => [link(line), line.text]);
-  return [description && [element("h2", "The scenario"), element("p", description)], story && [
+  return story && [description && [element("h2", "The scenario"), element("p", description)],
     section("How it came about", [],
       lines([...story.causes, ...story.losses, { ...story, text: `${story.sentence}.` }]
         .sort((a, b) => a.time - b.time))),
     section("Earlier violations of other properties", [], lines(story.before)),
     section("Timeline", ["time", "node", "what"], story.rows.map((row) =>
       [link(row), row.node, element(row.clashes ? "b.bad" : "span", row.text + row.detail)])),
-    story.left_out > 0 && element("p.muted", `Left out: ${counted(story.left_out, "event")}.`)]];
+    story.left_out > 0 && element("p.muted", `Left out: ${counted(story.left_out, "event")}.`)];
 }
 
 export function requestPanel(view) {
@@ -218,7 +249,7 @@ export function commandsPanel({ run, program }) {
   return (replayable || violated) && [element("h2", "Commands"),
     beside && pageFolder() === "./" && element("p.muted", "In the folder of the results:"),
     replayable && command("replay", line("replay")),
-    replayable && run.fixable &&
+    replayable && run.story && !run.meantToFail &&
       command("when fixed", line("replay", " --fixed --keep tests/corpus")),
     violated && command("shrink", line("shrink"))];
 }

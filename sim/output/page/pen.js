@@ -2,15 +2,16 @@
 // the names of variables in page.css.
 
 export class Pen {
-  left = 74;
   hits = [];
   labels = [];
   crowded = []; // ranges of x that texts within bands avoid
   colours = {};
 
-  constructor(canvas, height, range) {
+  // `range` is a Scale. `left` is the width of the captions.
+  constructor(canvas, height, range, left) {
     canvas.style.height = `${height}px`;
     this.range = range;
+    this.left = left;
     this.right = Math.max(canvas.clientWidth, this.left + 40);
     this.width = this.right - this.left;
     this.height = height;
@@ -26,11 +27,11 @@ export class Pen {
   }
 
   x(time) {
-    return this.left + ((time - this.range.from) / (this.range.to - this.range.from)) * this.width;
+    return this.left + this.range.share(time) * this.width;
   }
 
   time(x) {
-    return this.range.from + ((x - this.left) / this.width) * (this.range.to - this.range.from);
+    return this.range.time((x - this.left) / this.width);
   }
 
   // Returns the left edge and the width of the visible part of a span.
@@ -99,6 +100,10 @@ export class Pen {
     this.use(colour, alpha).fillText(text, x, y);
   }
 
+  widthOf(text) {
+    return this.context.measureText(text).width;
+  }
+
   // Takes the room for a text around a point, unless another text has some of it.
   claim(x, y, width, height) {
     const covers = ([otherX, otherY, otherWidth, otherHeight]) =>
@@ -109,7 +114,7 @@ export class Pen {
 
   // Writes the first of the texts that fits, as near to the middle as other texts allow.
   textWithin(texts, x, y, width, colour, ground) {
-    const widthOf = (text) => this.context.measureText(text).width + 6;
+    const widthOf = (text) => this.widthOf(text) + 6;
     const text = width > 12 && texts.find((each) => widthOf(each) <= width);
     if (!text) return;
     const middle = [0.5, 0.25, 0.75, 0, 1]
@@ -124,9 +129,9 @@ export class Pen {
 
   // Writes a text on a plate, unless it would cover another text.
   label(text, x, y, colour, ground = "paper") {
-    const width = this.context.measureText(text).width + 8;
+    const width = this.widthOf(text) + 8;
     const middle = Math.max(Math.min(x, this.right - width / 2), this.left + width / 2);
-    if (!this.claim(middle, y, width, 15)) return false;
+    if (width > this.width || !this.claim(middle, y, width, 15)) return false;
     this.box(middle - width / 2, y - 8, width, 15, ground, ground === "paper" ? 0.85 : 1);
     this.text(text, middle, y, colour, "center");
     return true;

@@ -9,7 +9,7 @@ function resultPicture(path) {
   const picture = Object.assign(element("img"), { src: path, alt: "The tables as a picture" });
   picture.onerror = () =>
     picture.replaceWith(element("p.muted", "For a picture, run ballast plot on this folder."));
-  return picture;
+  return element("div.scrolls", picture);
 }
 
 export function resultPanel({ result, tables, explanation, picture }) {

@@ -2,14 +2,16 @@
 // from the shared facts of sim/protocol/fact.h, so any algorithm that states them gets the picture.
 import { Intervals, countUpTo } from "./axis.js";
 import { stateBands } from "./states.js";
-import { parseCsv } from "./text.js";
+import { inWords, parseCsv } from "./text.js";
 import { Trace } from "./trace.js";
 
 const ROLES = {
   term_started: "follower", stepped_down: "follower", campaigned: "candidate", elected: "leader",
 };
-// A run without terms shows the rounds of its ballots.
-const BALLOT_ROLES = { prepared: "candidate", promised: "follower", accept_asked: "leader" };
+// A run without terms shows its ballots in their place.
+const BALLOT_ROLES = {
+  prepared: "candidate", promised: "follower", accept_asked: "leader", decided: "follower",
+};
 
 // The number of requests in flight at an endpoint, over time.
 export class Queue {
@@ -40,7 +42,8 @@ export class Run {
     this.summary = run.summary;
     this.description = run.description;
     this.story = run.story;
-    this.fixable = run.fixable;
+    this.firedFaults = run.faults;
+    this.meantToFail = run.meant_to_fail;
     this.groupOf = [-1].concat(run.groups.flatMap((count, group) => Array(count).fill(group)));
     this.servers = this.groupOf.length - 1;
     this.places = [""].concat(run.places);
@@ -74,14 +77,14 @@ export class Run {
   findRoles() {
     const { trace } = this;
     const stated = (names) => trace.facts(...Object.keys(names)).length > 0;
-    const ballots = !stated(ROLES) && stated(BALLOT_ROLES);
+    const ballots = !stated(ROLES) && trace.facts("prepared", "promised").length > 0;
     const names = ballots ? BALLOT_ROLES : ROLES;
     const spans = this.byNode(() => []);
     for (const record of this.factsAndCrashes(Object.keys(names))) {
       const last = spans[trace.node[record]].at(-1);
       const { name } = trace.kindOf(record);
       const fields = trace.fields(record);
-      const term = fields.term ?? fields.ballot?.round ?? last?.term;
+      const term = fields.ballot ? inWords(fields.ballot, trace.nodes) : fields.term ?? last?.term;
       const role = names[name] ?? "follower";
       if (term === undefined) continue;
       if (last?.term === term && (last.role === role || name === "promised")) continue;
@@ -89,9 +92,11 @@ export class Run {
       spans[trace.node[record]].push(
         { from: trace.time[record], to: this.end, record, role, term });
     }
-    const termsOf = (list) => [...new Set(list.map((span) => span.term))].sort((a, b) => a - b);
-    const led = termsOf(spans.flat().filter((span) => span.role === "leader"));
-    this.termName = ballots ? "round" : "term";
+    const termsOf = (list) => [...new Set(list.map((span) => span.term))]
+      .sort((a, b) => parseInt(a) - parseInt(b));
+    const led = termsOf(spans.flat().filter((span) => ballots || span.role === "leader"));
+    this.hasBallots = ballots;
+    this.termName = ballots ? "ballot" : "term";
     this.terms = termsOf(spans.flat());
     this.ranks = new Map((led.length > 0 ? led : this.terms).map((term, i) => [term, i]));
     this.roles = spans.map(Intervals.of);
@@ -104,7 +109,7 @@ export class Run {
 
   // Names a colour of page.css. Terms without a leader leave the hues to those with one.
   termColour(term) {
-    return this.ranks.has(term) ? `term${this.ranks.get(term) % 5}` : "plain";
+    return this.ranks.has(term) ? `term${this.ranks.get(term) % 10}` : "plain";
   }
 
   // A band is one condition of a node, or of its links to a set of peers. Faults can overlap, so
@@ -185,7 +190,8 @@ export class Run {
     const stops = this.bands[node].within({ from: time, to: time })
       .filter((band) => band.stops && band.record <= cursor && cursor < band.until);
     const role = this.roleAt(node, cursor)?.role ?? "follower";
-    return [...(role === "follower" ? [] : [role]), ...stops.map((band) => band.label)];
+    const name = this.hasBallots ? "proposer" : role;
+    return [...(role === "follower" ? [] : [name]), ...stops.map((band) => band.label)];
   }
 
   findOperations() {
@@ -264,14 +270,33 @@ export class Run {
       queue.change(trace.time[record], 1);
       tickets.set(trace.key[record], queue);
     }
+    const markedDown = this.findHealth();
     this.queues = Object.keys(requestTimes.at(-1) ?? {}).map((node) => {
       const sampled = new Queue();
       this.metrics.forEach(({ from_ns, to_ns }, i) => {
         const time = 1000 * ((requestTimes[i][node] ?? 0) - (requestTimes[i - 1]?.[node] ?? 0));
         sampled.change(Number(from_ns), time / (to_ns - from_ns || 1) - sampled.lengths.at(-1));
       });
-      return { name: trace.nodes[node].name, exact: queues[node] ?? new Queue(), sampled };
+      return { node, name: trace.nodes[node].name, exact: queues[node] ?? new Queue(), sampled,
+        markedDown: Intervals.of(markedDown[node]) };
     });
+  }
+
+  // Returns for each endpoint the periods in which some balancer considered it down.
+  findHealth() {
+    const { trace } = this;
+    const periods = this.byNode(() => []);
+    const open = this.byNode(() => new Map());
+    for (const record of this.factsAndCrashes(["health_set"])) {
+      const { endpoint, up = true } = trace.fields(record);
+      const [down, from] = [open[trace.node[record]], trace.time[record]];
+      for (const node of endpoint ? [endpoint.$node] : [...down.keys()]) {
+        if (down.has(node)) down.get(node).to = from;
+        if (up) down.delete(node);
+        else periods[node]?.push(down.set(node, { from, to: this.end }).get(node));
+      }
+    }
+    return periods;
   }
 
   queueLength({ exact, sampled }, from, to) {

@@ -1,6 +1,7 @@
-// Chooses the scenes that tell a violation, the records to draw strongly, and the opening moment.
+// Chooses the scenes that tell a run, the records to draw strongly, and the opening moment.
 import { padded } from "./axis.js";
-import { duration, inWords } from "./text.js";
+import { stepsOf } from "./steps.js";
+import { duration, inWords, rowsOf } from "./text.js";
 
 const MAX_SCENES = 5;
 const SCENE_WEIGHTS = new Map(Object.entries({
@@ -13,7 +14,7 @@ const isMishap = (row) => ["crashed", "paused", "fault"].includes(row.kind);
 function recordOfRow({ trace, story }, row) {
   const records = trace.ofEvent(row.event).filter((i) => {
     const { what, name } = trace.kindOf(i);
-    return trace.nodes[trace.node[i]].name === row.node && [what, name].includes(row.kind);
+    return trace.nameAt(i) === row.node && [what, name].includes(row.kind);
   });
   return records.find((i) => trace.fields(i).index === story.entry) ?? records.at(-1) ?? -1;
 }
@@ -26,7 +27,8 @@ function operationWords(run, operation) {
   if (answer < 0) return { text: run.nameOf(operation), detail: `: ${operation.outcome}, ${took}` };
   const { id, name } = trace.nodes[trace.node[answer]];
   const shown = trace.state(answer) ?? trace.lastStep(id, answer)?.after;
-  const state = inWords(shown ?? {}, trace.nodes);
+  const state = [...rowsOf(shown)].map(([key, value]) => `${key} ${inWords(value, trace.nodes)}`)
+    .filter((field) => field.length <= 40).slice(0, 6).join(", ");
   return { text: `${run.nameOf(operation)}, answered by ${name}`,
     detail: ` after ${took}${state && `. ${name} had ${state}`}` };
 }
@@ -58,6 +60,17 @@ function weighedRows(run) {
   });
 }
 
+// If only a few messages were lost, as in a shrunk run, they are likely to matter.
+function lossRows({ trace, story, summary }) {
+  if (summary.messages.dropped.lost > 4) return [];
+  return [...trace.select(({ what, outcome }) => what === "dropped" && outcome === "lost")]
+    .filter((record) => trace.time[record] <= story.time)
+    .map((record) => ({ record, time: trace.time[record], event: trace.event[record], weight: 51,
+      node: trace.nameAt(record), detail: "",
+      text: `sent ${trace.kindOf(record).name} to ${trace.nodes[trace.peer[record]].name}, ` +
+        "and the network lost it" }));
+}
+
 // A scene is one event with its main rows, and the faults that follow it before the next scene.
 function chooseScenes(rows) {
   const scenes = [];
@@ -76,14 +89,29 @@ function chooseScenes(rows) {
   });
 }
 
-export const NO_SCENES = { scenes: [], frames: [], strong: [] };
+export const NO_SCENES = { scenes: [], frames: [], strong: [], byEvents: false };
 
-// Returns {scenes, frames, strong, range, cursor}. The frames are the rows of operations that
-// clash. A run that held opens on its whole length.
+// A run that held opens on its first step. A balancer's load needs the whole length of the run.
+function heldOpening(run) {
+  const { trace } = run;
+  const steps = stepsOf(run);
+  const scenes = steps.map((step) => (
+    { ...step, main: [{ ...step, detail: "" }], then: [], explanation: step.detail }));
+  const strong = [...new Set(steps.flatMap((step) => step.causes))];
+  const [from, to] = [trace.time[trace.sending[steps[0]?.record]] ?? steps[0]?.time,
+    steps.at(-1)?.time];
+  const isWhole = run.queues.length > 0 || !(run.recorded.from <= from && from < to);
+  const range = isWhole ? padded(0, run.end) : padded(from, to);
+  return { scenes, frames: [], strong, range, byEvents: !isWhole,
+    cursor: steps[0]?.record ?? run.slowest?.record ?? trace.first };
+}
+
+// Returns {scenes, frames, strong, range, byEvents, cursor}. The frames are the rows of operations
+// that conflict.
 export function opening(run) {
   const { story, trace } = run;
-  if (!story) return { ...NO_SCENES, range: padded(0, run.end), cursor: trace.last };
-  const rows = weighedRows(run);
+  if (!story) return heldOpening(run);
+  const rows = [...weighedRows(run), ...lossRows(run)];
   const scenes = chooseScenes(rows);
   const causes = (row) => trace.chain(row.record, row.clashes ? 7 : 3);
   const end = Number(story.time);
@@ -101,11 +129,13 @@ export function opening(run) {
     trace.peer[record] === trace.node[operation.record]);
   const told = rows.filter((row) => row.clashes || row.disputed ||
     scenes.some((scene) => scene.event === row.event));
+  const range = padded(Math.min(start, ...near, ...calls), end);
   return {
     scenes,
     frames,
     strong: [...new Set([...told.flatMap(causes), ...frames.flatMap(attempts)])],
-    range: padded(Math.min(start, ...near, ...calls), end),
+    range,
+    byEvents: frames.some(({ operation: { from, to } }) => 25 * (to - from) < end - range.from),
     cursor: frames.at(-1)?.record ?? cursorOf(trace, story),
   };
 }

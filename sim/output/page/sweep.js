@@ -1,4 +1,4 @@
-// The page of a sweep: failures by kind, the grid, and recovery times.
+// The page of a sweep: its verdict and failures, charts of the grid and the outages, and coverage.
 import { badge, bar, command, element, table } from "./dom.js";
 import { commas, counted, duration, parseCsv } from "./text.js";
 
@@ -18,7 +18,19 @@ function failureList({ failures, runs }) {
         command("run", each.replay_command)]]))];
 }
 
-function gridTable(cells) {
+// A row is [label, value, text].
+function barChart(classes, title, rows) {
+  const most = Math.max(...rows.map(([, value]) => value));
+  const line = ([label, value, text]) => {
+    const filled = bar(0, classes);
+    filled.style.width = `${(60 * value) / most || 0}%`;
+    return [element("span", label), element("span", filled, element("b", text))];
+  };
+  return element(`figure.${classes}`, element("figcaption", title), rows.map(line));
+}
+
+// The charts show the first measures in which the cells differ.
+function gridPanel(cells) {
   const columns = Object.keys(cells[0]);
   const varied = columns.slice(columns.indexOf("file") + 1, columns.indexOf("runs"));
   if (varied.length === 0 || cells.some(({ file }) => file !== cells[0].file)) {
@@ -27,16 +39,20 @@ function gridTable(cells) {
   const metrics = [["runs", "runs", commas], ["violated", "violated", commas, "bad"],
     ["inconclusive", "inconclusive", commas], ["failed_share", "requests failed", percent, "bad"],
     ["open_share", "open at the end", percent, "bad"],
-    ["ok_per_second", "ok/s", String, ""], ["p50_ns", "p50", duration, ""],
-    ["p99_ns", "p99", duration, ""], ["recovery_p50_ns", "recovery p50", duration, ""],
+    ["p99_ns", "p99", duration, ""], ["p50_ns", "p50", duration, ""],
+    ["ok_per_second", "ok/s", (rate) => Number(Number(rate).toPrecision(4)), ""],
+    ["recovery_p50_ns", "recovery p50", duration, ""],
     ["recovery_p99_ns", "recovery p99", duration, ""],
   ].filter(([key]) => cells.some((cell) => cell[key]));
-  const most = metrics.map(([key]) => cells.reduce((max, cell) => Math.max(max, cell[key]), 0));
-  return [element("h2", "The grid"),
+  const charts = metrics.filter(([key, , , colour]) => colour !== undefined &&
+    key !== "open_share" && cells.some((cell) => cell[key] !== cells[0][key])).slice(0, 3);
+  return [element("h2", cells.length > 1 ? `By ${varied.join(" and ")}` : "All runs"),
+    element("div.charts", charts.map(([key, title, format, colour]) => barChart(colour, title,
+      cells.map((cell) => [varied.map((name) => cell[name]).join(", "), Number(cell[key]),
+        cell[key] ? format(cell[key]) : "-"])))),
     table("rows.grid", [...varied, ...metrics.map(([, title]) => title)], cells.map((cell) => [
       ...varied.map((key) => cell[key]),
-      ...metrics.map(([key, , format, colour], i) => cell[key] &&
-        [colour !== undefined && bar(cell[key] / most[i], colour, 50), format(cell[key])])]))];
+      ...metrics.map(([key, , format]) => cell[key] && format(cell[key]))]))];
 }
 
 // Joins the fine buckets of a histogram into those that end at 1, 2, 5, 10 and so on.
@@ -51,37 +67,43 @@ export function coarseBuckets(rows) {
 }
 
 function recoveryChart({ runs, p50, p99, max }, rows) {
-  if (runs === 0) return element("p.muted", "No run has measured one; the check liveness does.");
-  return [element("p", `From healing to the first answer, in ${counted(runs, "run")}: ` +
-    `p50 ${duration(p50)}, p99 ${duration(p99)}, at most ${duration(max)}.`),
-  table("grid.recoveries", ["up to", "runs"], coarseBuckets(rows).map(({ upTo, count }) =>
-    [duration(upTo), [bar(count / runs, "", 600), commas(count)]]))];
+  return runs > 0 && [element("h2", "Recovery times"),
+    element("p", `From the end of the faults to the first answer, in ${counted(runs, "run")}: ` +
+      `p50 ${duration(p50)}, p99 ${duration(p99)}, at most ${duration(max)}.`),
+    barChart("recoveries", "runs by recovery time", coarseBuckets(rows).map(({ upTo, count }) =>
+      [`up to ${duration(upTo)}`, count, commas(count)]))];
 }
 
-function outageChart({ outage, outages }) {
-  const most = Math.max(...outages.map(({ runs }) => runs));
-  return outage && [element("h2", "Outages"), element("p", outage),
-    table("grid", ["longest outage", "runs"], outages.map(({ range, runs }) =>
-      [range, [bar(runs / most, "", 200), commas(runs)]]))];
+const outageChart = ({ outage, outages }) => outage && [element("h2", "Outages"),
+  element("p", outage), barChart("", "runs by their longest outage",
+    outages.map(({ range, runs }) => [range, runs, commas(runs)]))];
+
+function coveragePanel(coverage) {
+  const goals = coverage.filter(({ open }) => open > 0).sort((a, b) => a.runs - b.runs);
+  const reached = goals.filter(({ runs }) => runs > 0).length;
+  return goals.length > 0 && [element("h2", "Coverage"), element("details",
+    element("summary", `The runs reached ${reached} of ${counted(goals.length, "goal")}. ` +
+      "A goal is a rare situation that is worth testing; ballast describe GOAL explains it."),
+    table("rows", ["goal", "runs that reached it"], goals.map(({ algorithm, goal, runs }) =>
+      [`${algorithm}.${goal}`, runs > 0 ? commas(runs) : element("b", "none")])))];
 }
 
 export function sweepPanel({ sweep, grid, recoveries }) {
   const names = [...new Set(sweep.cells.map((cell) => cell.scenario))];
-  const missed = sweep.goals.filter((goal) => goal.open > 0 && goal.runs === 0);
+  const cells = parseCsv(grid);
   const notes = [!sweep.complete && "The sweep is not complete.",
     sweep.runs < sweep.min_runs && `A verdict needs ${counted(sweep.min_runs, "run")}.`,
     sweep.diverged > 0 && `${counted(sweep.diverged, "run")} differed when repeated.`,
-    ...sweep.reservations.map((text) => `${text[0].toUpperCase()}${text.slice(1)}.`),
-    missed.length > 0 &&
-      `Goals never reached: ${missed.map((each) => `${each.algorithm}.${each.goal}`).join(", ")}.`];
+    ...sweep.reservations.map((text) => `${text[0].toUpperCase()}${text.slice(1)}.`)];
   return [
     element("p", badge(sweep.verdict),
       element("b", names.length > 1 ? counted(names.length, "scenario") : names),
       element("span.muted", ` · seeds ${sweep.seeds} · ${counted(sweep.events, "event")} · ` +
         counted(sweep.faults, "fault"))),
     element("h1", sweep.claim), notes.map((note) => note && element("p.note", note)),
-    failureList(sweep), outageChart(sweep), gridTable(parseCsv(grid)),
-    element("h2", "Recovery times"), recoveryChart(sweep.recovery_ns, parseCsv(recoveries)),
+    failureList(sweep), cells.length > 1 && gridPanel(cells), outageChart(sweep),
+    recoveryChart(sweep.recovery_ns, parseCsv(recoveries)), cells.length === 1 && gridPanel(cells),
     sweep.corpus.length > 0 && [element("h2", "Earlier failures, repeated"),
-      table("rows", [], sweep.corpus.map((each) => [each.file, each.property, each.result]))]];
+      table("rows", [], sweep.corpus.map((each) => [each.file, each.property, each.result]))],
+    coveragePanel(sweep.coverage)];
 }

@@ -32,21 +32,38 @@ export function duration(ns) {
   return `${Number((ns / size).toPrecision(3))} ${unit}`;
 }
 
-// {"term":7,"candidate":{"$node":3}} becomes "term 7, candidate n3".
+// "n1, n2 and n3"
+export const listed = (names) => [...new Set(names)]
+  .sort((a, b) => a.localeCompare(b, "en", { numeric: true }))
+  .join(", ").replace(/, (?!.*,)/, " and ");
+
+const isBallot = (value) => Object.keys(value).join() === "round,proposer";
+export const ballotOrder = (a, b) => a.round - b.round || a.proposer?.$node - b.proposer?.$node;
+
+// {"term":7,"candidate":{"$node":3}} becomes "term 7, candidate n3". Ballots and requests have the
+// short forms "2.n3" and "c1.2.7", and a hash or another huge number loses its middle.
 export function inWords(value, nodes, nested = false) {
-  if (value === null || typeof value !== "object") return String(value ?? "none");
-  if (Array.isArray(value)) return `[${value.map((v) => inWords(v, nodes, true)).join(", ")}]`;
+  const inner = (part) => inWords(part, nodes, true);
+  if (value === null || typeof value !== "object") {
+    return String(value ?? "none").replace(/^(-?\d{4})\d{9,}(\d{4})$/, "$1…$2");
+  }
+  if (Array.isArray(value)) return `[${value.map(inner).join(", ")}]`;
   if (Number.isInteger(value.$node)) return nodes[value.$node]?.name ?? "none";
-  const text = Object.entries(value).map(([k, v]) => `${k} ${inWords(v, nodes, true)}`).join(", ");
-  return nested ? `(${text})` : text;
+  if (isBallot(value) && value.round === 0) return "none";
+  if (isBallot(value) || Object.keys(value).join() === "client,session,sequence") {
+    const name = (key) => ["proposer", "client"].includes(key) && nodes[value[key]]?.name;
+    return Object.keys(value).map((key) => name(key) || inner(value[key])).join(".");
+  }
+  const parts = Object.entries(value).map(([key, part]) => `${key} ${inner(part)}`.trimEnd());
+  return nested && parts.length > 1 ? `(${parts.join(", ")})` : parts.join(", ");
 }
 
-// A small object within a state gets a row for each member.
+// A small object within a state gets a row for each member. A digest tells a reader nothing.
 export const rowsOf = (state) => new Map(Object.entries(state ?? {}).flatMap(([key, value]) => {
-  const members = value?.constructor === Object ? Object.entries(value) : [];
+  const members = value?.constructor === Object && !isBallot(value) ? Object.entries(value) : [];
   return members.length < 2 || members.length > 8 ? [[key, value]]
     : members.map(([name, member]) => [`${key}.${name}`, member]);
-}));
+}).filter(([key]) => !key.endsWith("_digest")));
 
 export const shellQuoted = (word) =>
   /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;

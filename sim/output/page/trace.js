@@ -144,6 +144,10 @@ export class Trace {
     return this.kinds[this.kind[record]];
   }
 
+  nameAt(record) {
+    return this.nodes[this.node[record]].name;
+  }
+
   // Returns the records of the wanted kinds, in order.
   select(wanted) {
     return new Int32Array([].concat(...this.kinds.filter(wanted).map((k) => k.records))).sort();
@@ -240,10 +244,25 @@ export class Trace {
     return { start, before, after: before };
   }
 
+  // Returns names for a message, with ever fewer of its short fields: "Accept: ballot 1.n1,
+  // value 7", "Accept: ballot 1.n1", "Accept".
+  labels(record) {
+    const { name } = this.kindOf(record);
+    const fields = this.fields(record);
+    const body = { Request: fields.command, Response: fields.response }[name];
+    const parts = Object.entries(body?.constructor === Object ? body : fields)
+      .map(([key, value]) => [key, inWords(value, this.nodes, true)])
+      .filter(([key, text]) => !["id", "request"].includes(key) && text.length <= 28 &&
+        !["", "none", "[]", body && "0"].includes(text) && !text.includes("…"))
+      .map(([key, text]) => (["operation", "outcome"].includes(key) ? text : `${key} ${text}`));
+    return [2, 1].filter((count) => parts.length >= count)
+      .map((count) => `${name}: ${parts.slice(0, count).join(", ")}`).concat(name);
+  }
+
   // "n1 received VoteReply from n3 (term 7, vote granted)"
   describe(record, withFields = true) {
     const { what, name, outcome } = this.kindOf(record);
-    const node = this.nodes[this.node[record]].name;
+    const node = this.nameAt(record);
     const peer = this.nodes[this.peer[record]]?.name;
     if (what === "fired") return `timer "${this.fields(record).timer}" of ${node} fired`;
     if (what === "logged") return `${node} logged: ${this.fields(record).line}`;

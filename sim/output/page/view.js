@@ -1,8 +1,8 @@
 // A diagram with its panels, and the moment that they show. A view has one run, or two runs that
 // part at an event; the cursor then follows one side.
-import { confined, padded, shifted, zoomed } from "./axis.js";
+import { Scale, confined, padded, shifted, zoomed } from "./axis.js";
 import { stripsOf } from "./charts.js";
-import { followPointer, toolbar } from "./controls.js";
+import { followPointer, labelButtons, toolbar } from "./controls.js";
 import { Diagram } from "./diagram.js";
 import { element, fill } from "./dom.js";
 import { Layer } from "./layer.js";
@@ -11,10 +11,11 @@ import { commandsPanel, eventPanel, headPanel, requestPanel, scenesPanel, stateP
 import { NO_SCENES, cursorOf, opening, violationsOf } from "./story.js";
 
 const USUAL_LANES = { servers: 32, clients: 8 };
+const PLAY_MS = 20000; // to cross the diagram
 
 export class View {
-  constructor(runs, { program, divergence, onMove }) {
-    Object.assign(this, { runs, program, divergence, onMove });
+  constructor(runs, { program, divergence, isShrunk, onMove }) {
+    Object.assign(this, { runs, program, divergence, isShrunk, onMove });
     this.limits = padded(0, Math.max(...runs.map((run) => run.end)));
     this.divergenceTime = Math.min(...runs.map(({ trace, end }) =>
       trace.time[trace.lastOfEvent(divergence - 1) + 1] ?? end));
@@ -40,7 +41,7 @@ export class View {
     const named = new Set(this.runs.flatMap((run) => {
       if (run.story) return run.story.rows.map((row) => row.node);
       const path = run.slowest && run.queues.length > 0 ? run.pathOf(run.slowest) : [];
-      return path.map((record) => run.trace.nodes[run.trace.node[record]].name);
+      return path.map((record) => run.trace.nameAt(record));
     }));
     const room = { ...USUAL_LANES };
     this.usualLanes = this.allLanes.filter(({ name, isClient }) =>
@@ -55,15 +56,18 @@ export class View {
   // See moment.js.
   get moment() {
     return { event: this.run.trace.event[this.cursor], ...this.range, ...this.filters,
-      picked: this.picked, request: this.request?.record, side: this.side || undefined };
+      picked: this.picked, request: this.request?.record, side: this.side || undefined,
+      byEvents: Number(this.byEvents) };
   }
 
   // The opening supplies the parts that the moment lacks.
-  restore({ event, from, to, picked, request, side, ...filters }) {
+  restore({ event, from, to, picked, request, side, byEvents, ...filters }) {
+    this.pause();
     this.side = this.runs[side] ? side : 0;
     const { run, run: { trace }, parts } = this;
     this.opening = { ...opening(run), ...(this.divergence && this.openingAtDivergence()) };
-    this.strips = this.opening.frames.length > 0 ? [] : stripsOf(this.runs, run);
+    this.byEvents = Boolean(byEvents ?? this.opening.byEvents);
+    this.strips = this.opening.frames.length > 0 || run.hasBallots ? [] : stripsOf(this.runs, run);
     this.setFilters(filters);
     const slow = !run.story && !this.divergence && run.queues.length > 0 ? run.slowest : undefined;
     const operations = run.operations[trace.node[request]]?.items;
@@ -94,6 +98,47 @@ export class View {
   get strong() {
     if (this.picked !== undefined) return this.run.trace.chain(this.picked, 12);
     return this.request ? this.path : this.opening.strong;
+  }
+
+  // By events, the scenes and their causes get most of the width, however close they are in time.
+  get scale() {
+    const { range, opening: { scenes, strong }, run: { trace } } = this;
+    if (!this.byEvents) return new Scale([range.from, range.to]);
+    const marks = [...scenes.map(({ time }) => time), ...strong.map((i) => trace.time[i])]
+      .sort((a, b) => a - b);
+    return Scale.byEvents(range, marks.length > 0 ? [trace.time, marks, marks] : [trace.time]);
+  }
+
+  switchAxis() {
+    this.byEvents = !this.byEvents;
+    this.redraw();
+  }
+
+  // Uncovers the diagram from the cursor on, and then from its left edge again.
+  play() {
+    const start = this.scale.share(this.playhead ?? this.time);
+    let [share, last] = [start >= 0 && start < 0.9 ? start : 0, performance.now()];
+    const advance = (now) => {
+      share += Math.min(Math.max(now - last, 0), 100) / PLAY_MS;
+      last = now;
+      this.uncover(Math.min(share, 1));
+      if (share < 1) this.playing = requestAnimationFrame(advance);
+    };
+    advance(last);
+  }
+
+  uncover(share) {
+    const { range, run: { trace } } = this;
+    const time = this.scale.time(share);
+    this.pause();
+    if (trace.lastAtTime(time) !== this.cursor) this.moveToEvent(trace.lastAtTime(time));
+    Object.assign(this, { range, playhead: time });
+  }
+
+  pause() {
+    cancelAnimationFrame(this.playing);
+    this.playing = undefined;
+    this.redraw();
   }
 
   setFilters(filters) {
@@ -129,8 +174,9 @@ export class View {
   moveTo(record) {
     const { trace } = this.run;
     if (!(record >= 0 && record < trace.count)) return;
+    this.pause();
     this.focus = record;
-    this.picked = undefined;
+    this.picked = this.playhead = this.visited = undefined;
     this.cursor = trace.lastOfEvent(trace.event[record]);
     this.reveal(this.time);
     this.redraw(true);
@@ -151,10 +197,28 @@ export class View {
   }
 
   // Goes to a place of the story. A fault bears the number of the event before it.
-  visit({ event, time, kind }) {
+  visit(place) {
+    const { event, time, kind } = place;
     this.moveToEvent(cursorOf(this.run.trace, { event: kind !== "fault" && event, time }));
+    if (place.record >= 0) this.moveTo(place.record);
+    this.visited = place;
     this.reveal(time);
     this.parts.diagram.scrollIntoView({ block: "nearest" });
+  }
+
+  // The index of the last scene that has happened, or -1. Several scenes may share an event.
+  get sceneIndex() {
+    const { scenes } = this.opening;
+    const at = scenes.findIndex((scene) =>
+      (this.visited ? scene === this.visited : scene.record === this.focus));
+    return at >= 0 ? at
+      : scenes.findLastIndex(({ event }) => event <= this.run.trace.event[this.cursor]);
+  }
+
+  nextScene(direction) {
+    const { scenes } = this.opening;
+    this.visit(scenes.at(Math.max(this.sceneIndex + direction, -1) % scenes.length));
+    this.playhead = this.visited.time;
   }
 
   // Each further click at the same place goes back by one cause.
@@ -238,24 +302,28 @@ export class View {
       fill(parts.states, statePanel(this));
       fill(parts.commands, commandsPanel(this));
       parts.board.querySelectorAll(".scene").forEach((card, i) => {
-        card.ariaCurrent = String(this.opening.scenes[i].event === run.trace.event[this.cursor]);
+        card.ariaCurrent = String(i === this.sceneIndex);
       });
       this.stalePanels = false;
     }
+    labelButtons(this);
     this.diagram = new Diagram(parts.diagram, this);
     const legend = [
       this.diagram.dense ? "Shades are messages; zoom in for arrows." : "Arrows are messages.",
       this.divergence && "Faint arrows are the same in both runs.",
       this.strong.length > 0 &&
         `Strong arrows are ${this.strong === this.path ? "one request" : "the causes"}.`,
-      run.terms.length > 0 && `A colour is a ${run.termName}: thick for its leader, hollow for ` +
-        "a candidate, grey if nobody won.",
+      this.byEvents && "The axis spaces events evenly, so it is not to scale.",
+      run.terms.length > 0 && (run.hasBallots ? "A colour is a ballot: hollow while a node " +
+        "prepares it, thick once it proposes a value, thin for a promise."
+        : "A colour is a term: thick for its leader, hollow for a candidate, grey if nobody won."),
       run.states.some((bands) => bands.rows.length > 0) &&
         "The rows below a server are fields of its state.",
-      this.opening.frames.length > 0 && "A frame joins a clashing operation and its server.",
-      run.summary.operations.invoked > 0 && "Bars of clients are operations, with ? if unanswered.",
+      this.opening.frames.length > 0 && "A frame joins a conflicting operation and its server.",
+      run.summary.operations.invoked > 0 &&
+        "Bars of clients are operations: grey if still open, with ? if the client gave up.",
       "Drag or ← → to move, Ctrl and wheel to zoom, click again and again for causes. " +
-        "Shift reverses a key.",
+        "With Shift, a key goes backwards.",
     ].filter(Boolean).join(" ");
     if (legend !== parts.legend.textContent) fill(parts.legend, legend);
     this.onMove();

@@ -102,7 +102,7 @@ void EventLog::keep_records(TraceRecord& logged, const Occurrence& seen, const W
 }
 
 void EventLog::hear(const Occurrence& seen) {
-  const StatedFact heard{seen.fact, seen.event, seen.cause, seen.at, seen.node, seen.life};
+  const StatedFact heard{seen.fact, seen.event, seen.cause, seen.at, seen.node, seen.incarnation};
   checks_.hear(group_of_[seen.node.value], heard);
   const Violations violations = std::exchange(checks_.violations(), {});
   for (const Violation& violation : violations.all()) {

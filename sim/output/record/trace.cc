@@ -123,7 +123,7 @@ void append_trace_details(std::string& out, const Occurrence& seen, const World&
     case OccurrenceKind::persisted:
       return append_records(out, world, seen.node, seen.records);
     case OccurrenceKind::assertion_failed:
-      JsonWriter(out += ",\"rule\":").value(seen.sentence);
+      JsonWriter(out += ",\"assertion\":").value(seen.sentence);
       return;
     case OccurrenceKind::logged:
       JsonWriter(out += ",\"line\":").value(seen.sentence);
@@ -176,7 +176,7 @@ OccurrenceMask TraceSink::wants() const {
 void TraceSink::begin(const Scenario& scenario, const World& world) {
   states_.resize(world.node_count());
   JsonWriter w(about_);
-  w.begin_object().member("seq", 0).member("what", "trace").member("format", 4);
+  w.begin_object().member("seq", 0).member("what", "trace").member("format", trace_format);
   w.member("scenario", std::string_view(scenario.name)).member("seed", scenario.seed);
   w.member("level", name_of(level_));
   w.key("nodes").begin_object();
@@ -198,7 +198,7 @@ void TraceSink::see(const Occurrence& seen, const World& world) {
   append(out, ",\"event\":", seen.event.value);
   append(out, ",\"cause\":", seen.cause.value);
   append(out, ",\"node\":\"", world.name(seen.node));
-  append(out, ",\"life\":", seen.life.value);
+  append(out, ",\"incarnation\":", seen.incarnation.value);
   append(out, ",\"what\":\"", name_of(seen.what));
   append_trace_details(out, seen, world);
   if (!seen.state.empty()) append_state(out, seen);

@@ -14,6 +14,8 @@
 
 namespace ballast {
 
+inline constexpr std::uint64_t trace_format = 5;
+
 // Appends the JSON members that depend on the kind of a record, each after a comma.
 void append_trace_details(std::string& out, const Occurrence& seen, const World& world);
 

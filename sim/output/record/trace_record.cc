@@ -67,7 +67,7 @@ std::string occurrence_text(const Occurrence& seen, const World& world, const Na
       return name + ", " + with_commas(seen.records) +
              (seen.what == OccurrenceKind::crashed ? " records lost" : " records");
     case OccurrenceKind::assertion_failed:
-      return "broke its rule \"" + std::string(seen.sentence) + "\"";
+      return "failed the assertion \"" + std::string(seen.sentence) + "\"";
     case OccurrenceKind::cut:
     case OccurrenceKind::healed:
       return formatted("{} {}", name, links_text(*seen.links, world));
@@ -103,7 +103,7 @@ TraceRecord TraceRecord::of(const Occurrence& seen, const World& world, JsonWrit
   record.cause = seen.cause;
   record.at = seen.at;
   record.node = seen.node;
-  record.life = seen.life;
+  record.incarnation = seen.incarnation;
   record.peer = seen.peer;
   record.message = seen.message;
   record.reason = seen.reason;

@@ -21,7 +21,7 @@ struct TraceRecord {
   EventId cause;
   Time at;
   NodeId node;
-  Life life;
+  Incarnation incarnation;
   NodeId peer;
   std::uint64_t message = 0;
   DropReason reason = DropReason::lost;

@@ -259,7 +259,7 @@ class StoryDraft {
       if (logged.at > violation_.at) break;
       if (logged.what != OccurrenceKind::logged || logged.at < since) continue;
       // The last words of a server are in the headline; what follows them is its stacks.
-      if (violation_.property == "ensure" && logged.at == violation_.at &&
+      if (violation_.property == "assertion" && logged.at == violation_.at &&
           ++last_lines > max_quotes)
         break;
       std::string shape = logged.name;
@@ -299,7 +299,7 @@ class StoryDraft {
     }
   }
 
-  // For a verdict on the history, tells which nodes answered the operations that clash.
+  // For a verdict on the history, tells which nodes answered the operations that conflict.
   void tell_answers(Story& story) {
     if (!violation_.witnesses.empty() || !names_.is_client(violation_.node)) return;
     const TraceRecord* last = log_.returned(violation_.node, violation_.at);
@@ -348,15 +348,30 @@ class StoryDraft {
     return answer;
   }
 
-  // The bytes of a real server's request say little, so this adds the operation.
-  std::string request_text(RequestId request) const {
+  // Returns null if the start of the operation has left the log.
+  const Invoked* invocation(RequestId request) const {
     for (const TraceRecord& logged : log_.all()) {
       const Invoked* begun = logged.fact ? logged.fact->get_if<Invoked>() : nullptr;
-      if (begun == nullptr || begun->request != request || !scenario_.has_real_servers()) continue;
-      return formatted("{}'s {}{} of key {}", names_.of(request.client), name_of(begun->operation),
-                       begun->value == 0 ? "" : " " + std::to_string(begun->value), begun->key);
+      if (begun != nullptr && begun->request == request) return begun;
     }
-    return names_.of(Sentence("{}", request));
+    return nullptr;
+  }
+
+  // The bytes of a real server's request say little, so this adds the operation.
+  std::string request_text(RequestId request) const {
+    const Invoked* begun = scenario_.has_real_servers() ? invocation(request) : nullptr;
+    if (begun == nullptr) return names_.of(Sentence("{}", request));
+    return formatted("{}'s {}{} of key {}", names_.of(request.client), name_of(begun->operation),
+                     begun->value == 0 ? "" : " " + std::to_string(begun->value), begun->key);
+  }
+
+  // The words of Returned leave out a 0, which for a read is a result.
+  std::string fact_text(const Fact& fact) const {
+    const auto* ended = fact.get_if<Returned>();
+    const bool is_zero = ended != nullptr && ended->outcome == Completion::ok && ended->value == 0;
+    const Invoked* begun = is_zero ? invocation(ended->request) : nullptr;
+    const bool is_read = begun != nullptr && begun->operation == Operation::read;
+    return names_.words(fact) + (is_read ? " with the result 0" : "");
   }
 
   // Tells who led when the answer was sent, and what that leader knew.
@@ -388,7 +403,7 @@ class StoryDraft {
       const std::string change = state_change(logged.state, logged.state_after, names_).text;
       return change.empty() ? "showed this state" : "changed its state (" + change + ")";
     }
-    return logged.fact ? names_.words(*logged.fact) : "broke its rule \"" + logged.name + "\"";
+    return logged.fact ? fact_text(*logged.fact) : "failed the assertion \"" + logged.name + "\"";
   }
 
   void keep(const TraceRecord* logged, int weight) {
@@ -455,7 +470,8 @@ class StoryDraft {
   // Facts of the first boot only describe the setup, such as a balancer's weights.
   bool stated_at_first_boot(const TraceRecord& logged) const {
     const TraceRecord* start = log_.start_of(logged.cause);
-    return start != nullptr && start->what == OccurrenceKind::booted && start->life == Life{1};
+    return start != nullptr && start->what == OccurrenceKind::booted &&
+           start->incarnation == Incarnation{1};
   }
 
   // Whether an entry that the story is about lies above `low` and not above `high`.
@@ -469,7 +485,8 @@ class StoryDraft {
     begin_ = weights_.empty() ? violation_.at : log_[weights_.begin()->first].at;
     for (const TraceRecord& logged : log_.all()) {
       if (logged.at > violation_.at) break;
-      const bool reboot = logged.what == OccurrenceKind::booted && logged.life > Life{1};
+      const bool reboot =
+          logged.what == OccurrenceKind::booted && logged.incarnation > Incarnation{1};
       const bool is_fault =
           logged.what == OccurrenceKind::crashed || logged.what == OccurrenceKind::paused ||
           logged.what == OccurrenceKind::damaged || logged.what == OccurrenceKind::refused;
@@ -523,7 +540,7 @@ class StoryDraft {
         if (logged.name == sleep_timer) return "woke from a sleep";
         return "timer " + logged.name + " fired";
       case OccurrenceKind::booted:
-        return logged.life > Life{1} ? "started again" : "started";
+        return logged.incarnation > Incarnation{1} ? "started again" : "started";
       case OccurrenceKind::stated:
       case OccurrenceKind::assertion_failed:
         return deed(logged);
@@ -658,7 +675,7 @@ class StoryDraft {
   std::map<std::uint64_t, int> weights_;  // by position in the log
   std::set<std::uint64_t> with_state_;    // arrivals whose meaning depends on what the node knew
   std::map<std::uint64_t, std::uint64_t> repeats_;  // see StallStory::Row
-  std::vector<EventId> last_steps_;  // of the witnesses, or of the answers that clash
+  std::vector<EventId> last_steps_;  // of the witnesses, or of the answers that conflict
   bool shows_steps_ = false;
   Trail trail_;
   Time begin_;

@@ -1,4 +1,4 @@
-// The story of a violation: the broken property, the facts that clash, and the events that led
+// The story of a violation: the broken property, the facts that conflict, and the events that led
 // there. A reader who knows the algorithm should be able to find the bug from the story alone.
 #pragma once
 

@@ -20,7 +20,7 @@ std::string table(const Story& story) {
   if (story.rows.empty()) return {};
   std::string text =
       "\n## Timeline\n\n"
-      "Any facts that clash are bold. The last column names the causing event.\n\n"
+      "Any facts that conflict are bold. The last column names the causing event.\n\n"
       "| time | node | what | event | cause |\n|--:|---|---|--:|--:|\n";
   for (const StoryRow& row : story.rows) {
     const std::string mark = row.clashes ? "**" : "";

@@ -83,7 +83,7 @@ class FactListener {
   // Names the facts and trackers that this listener needs. Is called again on each copy.
   virtual void subscribe(Subscriptions& to) = 0;
 
-  // The node has lost its volatile state. Its next facts belong to its next life.
+  // The node has lost its volatile state. Its next facts belong to its next incarnation.
   virtual void crashed(NodeId /*node*/, Time /*at*/) {}
 
   // A fault has set or stopped the node's clock or has changed its rate, or the node has booted
@@ -127,7 +127,7 @@ class Checker : public FactListener {
 
  protected:
   // Reports a violation that came to light at `heard`. The witnesses are the earlier events whose
-  // facts clash with it; event 0 is ignored.
+  // facts conflict with it; event 0 is ignored.
   [[gnu::cold]] void raise(const StatedFact& heard, const Sentence& sentence,
                            std::initializer_list<EventId> witnesses = {}) const;
   [[gnu::cold]] void raise(const StatedFact& heard, const Sentence& sentence,

@@ -63,7 +63,7 @@ class Duty : public Checker {
 };
 
 // Knows which nodes a store needs at present, such as the last replica of a shard. The check
-// `liveness` leaves others dead, so that a fail-over must happen. Like a meter, it hears all nodes
+// `liveness` leaves others dead, so that a failover must happen. Like a meter, it hears all nodes
 // and runs whichever checks the scenario names.
 class FaultTolerance : public Meter {
  public:

@@ -16,10 +16,10 @@ namespace ballast {
 // The part of the world that a fault hits.
 //   crash, pause            the whole node
 //   link                    directed links: a cut, or any condition
-//   processor, disk, clock  that part of a node
+//   cpu, disk, clock        that part of a node
 //   load                    the requests of a client
 //   command                 an operator's command, or a timer that is fired early
-BALLAST_ENUM(FaultTarget, crash, pause, link, processor, disk, clock, load, command);
+BALLAST_ENUM(FaultTarget, crash, pause, link, cpu, disk, clock, load, command);
 
 // Overlapping faults of one name at one place are one period. A fault without a duration, such as a
 // jump of the clock, has a period that ends when it begins.

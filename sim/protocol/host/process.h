@@ -69,7 +69,7 @@ class Process {
   virtual void write_failed(std::uint64_t /*records*/, StepContext&) {}
   // Whether deliver() takes a ConnectionError.
   virtual bool handles_connection_errors() const { return false; }
-  // Admission control: whether to refuse a new request, with this many in the processor's queue.
+  // Admission control: whether to refuse a new request, with this many in the CPU's queue.
   virtual bool is_overloaded(std::uint64_t /*queued*/) const { return false; }
   // Answers a request with Outcome::overloaded, at once and without the algorithm.
   virtual void refuse(PayloadRef request, StepContext& context) {

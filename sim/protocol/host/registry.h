@@ -67,6 +67,7 @@ struct CatalogueEntry {
   ConfigSpec (*options)() = nullptr;  // none if it has no options
   // The settings of products that it stands for: "nginx: least_conn; HAProxy: leastconn".
   std::string_view products = {};
+  std::string_view topic = {};  // the heading under which `ballast list` shows it
 };
 
 // The registries, sorted by name. They are complete and constant once main() runs.

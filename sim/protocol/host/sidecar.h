@@ -1,5 +1,5 @@
 // A node runs its main process and any number of sidecars, as Consul's agent and an exporter run
-// beside a service. They share the node's clock, processor, links and crashes.
+// beside a service. They share the node's clock, CPU, links and crashes.
 //
 // A sidecar is an ordinary algorithm without records. It gets the messages of its own Message type,
 // its members are all servers, and its effects never wait for the flushes of the main process. It

@@ -99,6 +99,14 @@ Result fix_result(const FixTrial& trial, const Repro& failure, const std::string
         first.property == failure.property ? "" : " instead of " + property,
         trial.other_seeds == 0 ? "" : formatted(" with seed {}; the recorded seed passes", seed));
     result.explanation = {{"", Names(trial.scenario).brief(first.sentence) + "."}};
+    // The sentence of an anomaly begins with its kind, as in "Stale read: ".
+    const auto kind = [](const std::string& text) { return text.substr(0, text.find(':')); };
+    if (!failure.sentence.empty() && failure.property == Linearizable::name &&
+        kind(failure.sentence) != kind(result.explanation.front().text)) {
+      result.explanation.push_back(
+          {"", "This may be a second bug, because the recorded failure was of another kind. " +
+                   visible(failure.sentence)});
+    }
     const std::string again = shell_quoted(trial.is_exact ? file : formatted("{}@{}", file, seed));
     if (!trial.continued && !arguments.has("--servers"))
       result.next = {{"explain", own_command("shrink") + again + consent_arguments(arguments)}};
@@ -173,6 +181,8 @@ ExitCode confirm_fix(const Repro& given, const std::string& path, const Argument
         {"", corpus == usual_corpus
                  ? "every sweep from this directory now replays it first"
                  : formatted("a sweep with --corpus {} replays it", shell_quoted(corpus))});
+  } else if (!corpus.empty()) {
+    result.next.push_back({"kept", "nothing: only a fixed failure becomes a test"});
   }
   return show_result(result, arguments, exit_code(*result.verdict));
 }
@@ -210,6 +220,8 @@ ExitCode execute_replay(const Arguments& arguments) {
   if (compared.same_fingerprint && compared.same_program && !arguments.has("--program") &&
       std::filesystem::is_directory(path, ignored)) {
     altered = find_altered(path);
+    if (std::erase_if(altered, [](const Altered& each) { return each.line == 0; }) > 0)
+      complain("ballast replay: trace.jsonl has an older format, so it was not compared\n");
   }
   std::string text;
   if (format == Format::json) {

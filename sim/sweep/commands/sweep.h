@@ -20,7 +20,7 @@ struct SweepCommand {
   std::string consent;       // see consent_arguments()
   std::vector<GridAxis> grid;
   SeedList seeds;
-  std::uint32_t jobs = 0;             // 0 means one per processor
+  std::uint32_t jobs = 0;             // 0 means one per CPU
   std::optional<Duration> time;       // no run starts after this much wall-clock time
   std::optional<Shard> shard;         // none for the whole sweep
   std::uint64_t min_runs = 1;         // a sweep with fewer runs is inconclusive

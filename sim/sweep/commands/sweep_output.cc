@@ -29,8 +29,10 @@ void add_corpus(const SweepPart& part, const std::string& consent, std::vector<R
     repeated += !each.tests_nothing();
     good += !each.tests_nothing() && is_good(each.result);
   }
-  lines.push_back({"corpus", formatted("{} repeated: {} as expected",
-                                       counted(repeated, "earlier failure"), with_commas(good))});
+  lines.push_back(
+      {"corpus", formatted("{} repeated: {} as expected{}", counted(repeated, "earlier failure"),
+                           with_commas(good),
+                           good == repeated ? "" : formatted(", {} NOT", repeated - good))});
   for (const CorpusCase& each : part.corpus) {
     if (each.tests_nothing() || !is_good(each.result))
       lines.push_back({"corpus", formatted("{}: {}", visible(each.file), to_text(each))});
@@ -48,8 +50,9 @@ void add_coverage(const CellTotals& sum, std::vector<ResultLine>& lines) {
     if (goal.is_missed()) missed.push_back(formatted("{}.{}", goal.algorithm, goal.goal));
   }
   if (reached + missed.size() > 0)
-    lines.push_back({"goals", formatted("{} of {} covered", reached, reached + missed.size())});
-  if (!missed.empty()) lines.push_back({"goals", "never reached: " + joined(missed)});
+    lines.push_back(
+        {"coverage", formatted("{} of {} goals reached", reached, reached + missed.size())});
+  if (!missed.empty()) lines.push_back({"coverage", "never reached: " + joined(missed)});
 }
 
 std::vector<ResultLine> sweep_details(const SweepResult& result, const std::string& consent) {
@@ -89,7 +92,8 @@ std::string sweep_headline(const SweepResult& result) {
        sum.missed > 0 ? "NOT AS EXPECTED" : "",
        result.too_few() ? "TOO FEW: --min-runs asks for " + with_commas(result.plan().min_runs)
                         : "",
-       result.lacks_goals() ? counted(result.missed_goals(), "goal") + " never reached" : ""});
+       result.lacks_goals() ? counted(result.missed_goals(), "coverage goal") + " never reached"
+                            : ""});
 }
 
 std::vector<ResultLine> failure_lines(const SweepResult& result, const std::string& results,

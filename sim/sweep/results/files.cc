@@ -94,7 +94,7 @@ std::string sweep_json(const SweepResult& result) {
                            {"p50", sum.recoveries.quantile({1, 2})},
                            {"p99", sum.recoveries.quantile({99, 100})},
                            {"max", sum.recoveries.max()}};
-  return row_json({{"format", std::uint64_t{2}},
+  return row_json({{"format", std::uint64_t{3}},
                    {"tool", plan.tool},
                    {"seeds", plan.seeds},
                    {"complete", result.part().ended != SweepEnd::interrupted},
@@ -122,7 +122,7 @@ std::string sweep_json(const SweepResult& result) {
                    {"outages", list_cell(outage_table(sum).rows)},
                    {"asked_metrics", json_cell(to_json(plan.asked_metrics))},
                    {"cells", list_cell(cells)},
-                   {"goals", json_cell(to_json(sum.goals))},
+                   {"coverage", json_cell(to_json(sum.goals))},
                    {"recovery_ns", object_cell(recovery)},
                    {"failures", list_cell(failure_rows(result))},
                    {"corpus", json_cell(to_json(result.part().corpus))}});

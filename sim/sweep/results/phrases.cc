@@ -15,14 +15,14 @@ std::string claim_of_runs(const SweepResult& result) {
   const CellTotals& totals = result.sum();
   if (totals.judged() == 0) return "no run came to a verdict";
   const Interval interval = failure_probability(totals.violated, totals.judged());
-  const std::vector<SweepCell>& cells = result.plan().cells;
-  const bool has_profile = std::any_of(cells.begin(), cells.end(),
-                                       [](const SweepCell& cell) { return !cell.profile.empty(); });
-  const std::string bound = percent(interval.high, Bound::upper) + " (95 %) of a run " +
-                            (has_profile ? "under this profile" : "of this scenario");
-  const std::string runs = counted(totals.judged(), "run") + ": failure probability ";
-  if (totals.violated == 0) return formatted("0 violations in {}< {}", runs, bound);
-  return formatted("{} of {}{} to {}", with_commas(totals.violated), runs,
+  const std::string bound = percent(interval.high, Bound::upper) + " per run, at 95 % confidence";
+  const std::string runs = counted(totals.judged(), "run");
+  // Three runs without a violation leave room for a failure in most runs.
+  if (totals.violated == 0 && totals.judged() <= 3)
+    return formatted("0 violations in {}, too few to estimate a failure probability", runs);
+  if (totals.violated == 0)
+    return formatted("0 violations in {}: failure probability < {}", runs, bound);
+  return formatted("{} of {}: failure probability {} to {}", with_commas(totals.violated), runs,
                    percent(interval.low, Bound::lower), bound);
 }
 
@@ -269,7 +269,7 @@ std::string shortfall(const SweepPart& part) {
     case SweepEnd::all_made:
       return {};
     case SweepEnd::covered:
-      return made + "; every goal was reached";
+      return made + "; every coverage goal was reached";
     case SweepEnd::at_failure:
       return made + ": --fail-fast ended it at the first violation";
     case SweepEnd::time_over:

@@ -9,7 +9,7 @@
 
 namespace ballast {
 
-// "0 violations in 1,000 runs: failure probability < 0.3 % (95 %) of a run under this profile".
+// "0 violations in 1,000 runs: failure probability < 0.3 % per run, at 95 % confidence".
 // If the corpus decides the verdict, the claim begins with that.
 std::string claim(const SweepResult& result);
 // The runs of one failure among those with a verdict: "12 of 10,000 runs (95 % interval 0.06 % to

@@ -25,7 +25,8 @@ void shrink_failure(FailureKind& kind, const Scenario& written, const Scenario& 
   // A relative path keeps the files identical across directories and shards.
   const auto story = record_shrunk(shrunk, recorded.page, directory, folder, ".");
   if (failing.has_real_servers()) kind.story = story;
-  kind.shrunk = schedule_text(shrunk.scenario);
+  kind.shrunk = schedule_text(shrunk.scenario) +
+                (shrunk.complete ? "" : " (time ran out; --shrink gives it more)");
   if (failing.has_random_faults && shrunk.complete)
     kind.signature = shrunk_signature(shrunk.scenario, shrunk.outcome);
 }

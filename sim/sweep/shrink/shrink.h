@@ -27,7 +27,7 @@
 namespace ballast {
 
 struct ShrinkOptions {
-  std::uint32_t jobs = 1;               // parallel runs; 0 means one per processor
+  std::uint32_t jobs = 1;               // parallel runs; 0 means one per CPU
   std::uint64_t milliseconds = 10'000;  // wall-clock limit; 0 for none
   const volatile int* interrupted = nullptr;
   bool explain = true;  // whether to say why each item is needed

@@ -1,5 +1,6 @@
 // Measures a schedule and summarises a shrinking result.
 
+#include "sim/base/rounded.h"
 #include "sim/base/text.h"
 #include "sim/sweep/shrink/search.h"
 
@@ -26,14 +27,10 @@ std::string to_text(const ScheduleSize& after, const ScheduleSize& before) {
     text += after.drawn ? ", random operations"
                         : ", " + part(after.operations, before.operations, "operation");
   }
-  if (before.messages > 0 || after.messages > 0) {
-    text += ", " + with_commas(after.messages) +
-            (after.messages == 1 ? " scripted message (" : " scripted messages (") +
-            with_commas(before.messages) + " lost or duplicated in the original run)";
-  }
+  if (after.messages > 0) text += ", " + counted(after.messages, "scripted message");
   text += ", " + part(after.nodes, before.nodes, "node");
   if (before.clients > 0) text += ", " + part(after.clients, before.clients, "client");
-  return text + ", " + to_text(after.duration) + " of " + to_text(before.duration);
+  return text + ", " + rounded(after.duration) + " of " + rounded(before.duration);
 }
 
 std::vector<std::string> remarks(const Shrunk& shrunk) {

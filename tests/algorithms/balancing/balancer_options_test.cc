@@ -355,11 +355,11 @@ TEST_CASE("autoscaling uses as many endpoints as the load asks for, once they ha
 TEST_CASE("a policy that probes has endpoints asked for their load, and hears of it") {
   BalancerBench balancer(R"({"policy": {"prequal": {"removals_per_query": 0}}})");
   CHECK(balancer.ask_for(1).messages<AskLoad>() == 3);
-  const std::uint64_t before = balancer.state().policy;
+  const std::uint64_t before = balancer.state().policy_digest;
   LoadReport report;
   report.in_flight = 3;
   CHECK(balancer.receive(n3, report).silent());
-  CHECK(balancer.state().policy != before);
+  CHECK(balancer.state().policy_digest != before);
 }
 
 }  // namespace

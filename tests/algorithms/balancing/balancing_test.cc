@@ -146,8 +146,9 @@ TEST_CASE("only the endpoint that has a request can end it") {
   balancer.start();
   balancer.ask_for(1);  // n2 has it
   CHECK(balancer.receive(n3, done(1)).silent());
-  CHECK(balancer.receive(n2, done(2)).silent());                   // not admitted yet
-  CHECK(balancer.receive(n2, Reply{Outcome::ok, 1, 5}).silent());  // a ticket of an earlier life
+  CHECK(balancer.receive(n2, done(2)).silent());  // not admitted yet
+  CHECK(balancer.receive(n2, Reply{Outcome::ok, 1, 5})
+            .silent());  // a ticket of an earlier incarnation
   CHECK(balancer.receive(n2, Reply{Outcome::ok, 0, 1}).silent());
   CHECK(balancer.state().in_flight == 1);
 }
@@ -239,7 +240,8 @@ TEST_CASE("health: an endpoint is up again when it answers a probe that was sent
   REQUIRE(!balancer.state().endpoints[0].up);
   const std::uint64_t round = balancer.state().round;
   CHECK(balancer.receive(n2, ProbeReply{round - 1}).silent());  // it may have crashed after that
-  CHECK(balancer.receive(n2, ProbeReply{round + 1}).silent());  // an answer to an earlier life
+  CHECK(
+      balancer.receive(n2, ProbeReply{round + 1}).silent());  // an answer to an earlier incarnation
   const auto step = balancer.receive(n2, ProbeReply{round});
   REQUIRE(step.stated<HealthSet>() == 1);
   CHECK(step.fact<HealthSet>().endpoint == n2);

@@ -177,7 +177,7 @@ TEST_CASE("lock client: a value that an invalidation has overtaken is not cached
   }
 }
 
-TEST_CASE("lock client: a fail-over empties the cache") {
+TEST_CASE("lock client: a failover empties the cache") {
   for (const Bug bug : {Bug{}, Bug{"watches_lost_at_failover"}}) {
     CAPTURE(bug.name);
     App app(bug);

@@ -145,7 +145,7 @@ TEST_CASE("lock service: a new master waits for every session, also for one with
   for (const Bug bug : {Bug{}, Bug{"readers_forgotten"}}) {
     CAPTURE(bug.name);
     Cell cell(bug, {rival_elected, client_opened});
-    // The correct master tells the session of the fail-over.
+    // The correct master tells the session of the failover.
     CHECK(cell.replies.empty() == (bug != Bug{}));
     const Call write = cell.call(cell.open(), Method::write, 5);
     CHECK(cell.file() == (bug == Bug{} ? 0 : 5));

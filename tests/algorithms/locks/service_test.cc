@@ -95,7 +95,7 @@ void check_range(const std::string& what, const Values& values, Duration least, 
 
 }  // namespace
 
-TEST_CASE("the log holds the largest write, and discards a write that a fail-over cuts short") {
+TEST_CASE("the log holds the largest write, and discards a write that a failover cuts short") {
   constexpr std::int64_t largest = (std::int64_t{1} << 40) - 1;
   const RequestId id{{9}, 65'535, 16'777'215};
   CHECK(fits_log({id, {Operation::write, 1'048'575, largest}}));
@@ -208,7 +208,7 @@ TEST_CASE("a new master waits for a reader that is cut off, unlike that of secti
   CHECK(broken(run(example("cache_invalidation", settings))) == "cache_consistency");
 }
 
-TEST_CASE("acquire keeps its token across a fail-over, and the next holder gets a higher one") {
+TEST_CASE("acquire keeps its token across a failover, and the next holder gets a higher one") {
   const std::string script = R"(
     {"at": "10s", "client": 1, "acquire": 0}, {"at": "11s", "client": 2, "acquire": 0},
     {"at": "12s", "client": 2, "release": 0}, {"at": "40s", "client": 1, "acquire": 0},
@@ -252,7 +252,7 @@ TEST_CASE("a paused holder is counted, and only the resource stops it") {
   CHECK(run(example("redlock_pause", {"faults=[]"})).verdict == Verdict::held);
 }
 
-TEST_CASE("every replicated log can carry the cell through a fail-over") {
+TEST_CASE("every replicated log can carry the cell through a failover") {
   for (const std::string log : {"raft", "multi_paxos", "viewstamped_replication", "epaxos"}) {
     CAPTURE(log);
     const RunOutcome outcome = run(

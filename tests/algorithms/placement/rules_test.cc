@@ -156,7 +156,7 @@ TEST_CASE("directory: a server that restarts in another zone counts in that zone
     DirectoryBench node(one_shard(2, {mutant ? "location_cached" : "none"}), in_zones({1, 2, 2}));
     const NodeId moved = node.shard().replicas.without(n1).front();
     const NodeId left_in_zone_2 = moved == n2 ? n3 : n2;
-    node.receive(moved, Heartbeat{Life{2}, {.zone = 1, .machine = 7}, {}});
+    node.receive(moved, Heartbeat{Incarnation{2}, {.zone = 1, .machine = 7}, {}});
     CHECK(node.shard().learner == (mutant ? NodeId{} : left_in_zone_2));
   }
 }

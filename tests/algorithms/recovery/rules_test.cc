@@ -161,7 +161,9 @@ TEST_CASE("controller: the evictions of a large, unhealthy zone are slow_evictio
   }
 }
 
-TEST_CASE("controller: a task is marked not ready even if an earlier life has marked its machine") {
+TEST_CASE(
+    "controller: a task is marked not ready even if an earlier incarnation has marked its "
+    "machine") {
   for (const bool mutant : {false, true}) {
     CAPTURE(mutant);
     ControllerBench node(controller_config(mutant ? "unready_on_transition" : "none"));

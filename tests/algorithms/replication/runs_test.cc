@@ -5,7 +5,7 @@
 
 namespace ballast::replication {
 
-TEST_CASE("only asynchronous replication loses writes in a quick fail-over") {
+TEST_CASE("only asynchronous replication loses writes in a quick failover") {
   CHECK(metric(held("failover"), "lost_writes") > 0);
   for (const std::string scheme :
        {"semi_synchronous", "synchronous", "chain", "craq", "in_sync_replicas"}) {
@@ -95,7 +95,7 @@ TEST_CASE("the monitors' detectors are measured") {
   CHECK(metric(outcome, "false_suspicions") == 0);
 }
 
-TEST_CASE("a fail-over needs a majority of the monitors to suspect the primary") {
+TEST_CASE("a failover needs a majority of the monitors to suspect the primary") {
   const auto elections = [](const std::string& monitors) {
     return held("primary_backup",
                 {R"(faults=[{"at": "1s", "partition": [[1], )" + monitors + "]}]"})
@@ -105,7 +105,7 @@ TEST_CASE("a fail-over needs a majority of the monitors to suspect the primary")
   CHECK(elections("[4, 5]") > 1);
 }
 
-TEST_CASE("with a lock, the fail-over waits for the lock and not for the detector") {
+TEST_CASE("with a lock, the failover waits for the lock and not for the detector") {
   for (const std::string scheme : {"asynchronous", "semi_synchronous", "synchronous", "chain"}) {
     CAPTURE(scheme);
     const std::string option = replica + "scheme=" + scheme;

@@ -124,7 +124,7 @@ class Node : public WithMutants<Node> {
   virtual void count(NodeId server, std::vector<NodeId>& answered) const {
     add_once(answered, server);
   }
-  // An answer to a round of an earlier life must match no round of this one.
+  // An answer to a round of an earlier incarnation must match no round of this one.
   virtual RoundId round_id(std::uint64_t number) const { return {boot_, number}; }
   // Two servers may choose the same counter, so a timestamp also names its writer.
   virtual NodeId tie_breaker(const Step<Node>& step) const { return step.self(); }

@@ -20,7 +20,7 @@ class Round:
 
 
 class Node(Program):
-    HELLO = {"name": "abd_register", "timers": ["resend"], "patience": "300ms"}
+    HELLO = {"name": "abd_register", "timers": ["resend"], "max_timeout": "300ms"}
 
     def writes_back(self):
         """A read stores its value at a majority, so that no later read returns an older one."""
@@ -36,7 +36,7 @@ class Node(Program):
             answered.append(server)
 
     def round_id(self, number):
-        """An answer to a round of an earlier life must match no round of this one."""
+        """An answer to a round of an earlier incarnation must match no round of this one."""
         return (self.boot, number)
 
     def tie_breaker(self):

@@ -195,7 +195,7 @@ class RecoveryNotSynced(Store):
 def main():
     for event in map(json.loads, sys.stdin):
         if event["event"] == "hello":
-            say(protocol=1, name="file_store", operations=["read", "write"], patience="200ms",
+            say(protocol=1, name="file_store", operations=["read", "write"], max_timeout="200ms",
                 vary={"checkpoint_every": {"min": 1, "max": 100}})
         elif event["event"] == "boot":
             bug = event["options"].get("bug", "none")

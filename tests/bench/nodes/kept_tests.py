@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures whether a kept test catches its bug.
 
-For each mistake of bugs.json: a sweep finds it, `replay --fixed --keep` judges the mended code, and
+For each mistake of bugs.json: a sweep finds it, `replay --fixed --keep` judges the fixed code, and
 a sweep with that corpus runs the mistake again. The option `bug` in the recorded files stands for
 the edit. Exit code 1 if a right fix is refused, or if a kept test misses its bug or fails
 without it.
@@ -46,7 +46,7 @@ def trial(bug, options, folder):
     if ballast("replay", failure, "--fixed", "--keep=corpus") != 0:
         return "fix refused"
     if corpus() not in ("held", "stale"):
-        return "fails when mended"
+        return "fails when fixed"
     edit(folder.glob("corpus/*"), algorithm, mistake)
     return "caught again" if corpus() == "regression" else "missed"
 

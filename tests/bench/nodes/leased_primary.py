@@ -24,7 +24,7 @@ def execute(table, event):
 
 
 class Node(Program):
-    HELLO = {"name": "leased_primary", "timers": ["election", "renew"], "patience": "700ms"}
+    HELLO = {"name": "leased_primary", "timers": ["election", "renew"], "max_timeout": "700ms"}
 
     def clock(self):
         """Leases and promises follow a clock that never jumps."""

@@ -6,7 +6,7 @@ MS = 1_000_000
 
 
 class Program:
-    """One life of a node. A message of the type Vote calls on_vote() with its fields."""
+    """One incarnation of a node. A message of the type Vote calls on_vote() with its fields."""
 
     def __init__(self, boot):
         self.me, self.members = boot["self"], boot["members"]
@@ -34,8 +34,8 @@ class Program:
     def send(self, to, kind, **body):
         self.effects.append({"do": "send", "to": to, "type": kind, "body": body})
 
-    def set_timer(self, timer, after, most=None):
-        self.effects.append({"do": "timer", "timer": timer, "after": after, "most": most})
+    def set_timer(self, timer, after, max_after=None):
+        self.effects.append({"do": "timer", "timer": timer, "after": after, "max_after": max_after})
 
     def reply(self, request, **response):
         self.effects.append({"do": "reply", "request": request, **response})

@@ -200,7 +200,7 @@ class Server : public WithMutants<Server> {
  protected:
   // A read goes through the backup too, because only the backup can tell a deposed primary.
   virtual bool needs_backup(const Request&) const { return true; }
-  // The backup needs the sessions to recognise duplicates after a fail-over.
+  // The backup needs the sessions to recognise duplicates after a failover.
   virtual Table table_to_transfer() const { return disk_.table; }
   // A transfer may be late or duplicated.
   virtual bool should_install(const Transfer& transfer) const {

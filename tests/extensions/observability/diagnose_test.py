@@ -160,7 +160,7 @@ class States(Case):
                          [{"resource": "workers", "places": ["n2", "n3", "n4"]}])
         text = self.call([], "--observed", cpu={"receive": "100us", "request": "2ms"},
                          workload={"arrivals": self.SURGE, "operations": {"write": 1}})
-        self.assertRegex(text, "saturated +the processor of n2")
+        self.assertRegex(text, "saturated +the CPU of n2")
         self.assertIn("LIKELY  the evidence points to the clients", text)
 
     def test_a_retry_storm_is_named_beside_the_pause(self):

@@ -10,7 +10,7 @@ namespace {
 
 using namespace literals;
 
-// A world in the middle of the second life of tests/extensions/programs/service.py.
+// A world in the middle of the second incarnation of tests/extensions/programs/service.py.
 World world_after_restart(const std::string& flaw) {
   external::allow_all_programs();
   Problems problems;
@@ -31,7 +31,7 @@ World world_after_restart(const std::string& flaw) {
   return world;
 }
 
-struct FirstBrokenRule final : Observer {
+struct FirstFailedAssertion final : Observer {
   OccurrenceMask wants() const override { return mask_of(OccurrenceKind::assertion_failed); }
   void see(const Occurrence& seen, const World&) override {
     if (text.empty()) text.append(seen.sentence).append(seen.evidence);
@@ -40,7 +40,7 @@ struct FirstBrokenRule final : Observer {
 };
 
 std::string run_on(World& world) {
-  FirstBrokenRule rule;
+  FirstFailedAssertion rule;
   world.observe(&rule);
   while (rule.text.empty() && world.step(Time{} + 1_s)) continue;
   world.observe(nullptr);

@@ -29,10 +29,11 @@ for line in sys.stdin:
     count.write(b".")
     event = json.loads(line)["event"]
     answer = {"protocol": 1, "name": "stubborn", "timers": ["tick"], "operations": ["write"],
-              "patience": "100ms"} if event == "hello" else {}
+              "max_timeout": "100ms"} if event == "hello" else {}
     if event in ("boot", "timer"):
         term = 1 if event == "boot" else term + 1
-        answer["effects"] = [{"do": "timer", "timer": "tick", "after": "50ms", "most": "100ms"}] + [
+        answer["effects"] = [{"do": "timer", "timer": "tick", "after": "50ms",
+                              "max_after": "100ms"}] + [
             {"do": "observe", "fact": {fact: {"term": term}}}
             for fact in ("term_started", "campaigned")]
     print(json.dumps(answer), flush=True)
@@ -168,11 +169,25 @@ class Mistakes(Case):
         for answer, part in wrong.LINES + wrong.ANSWERS + effects:
             with self.subTest(part):
                 self.canned(answer)
-                self.play(1, "VIOLATED ensure", part)
+                self.play(1, "VIOLATED assertion", part)
+
+    def test_the_old_names_still_work(self):
+        old = STUBBORN.replace("max_timeout", "patience").replace("max_after", "most")
+        self.scenario({"program": "python3 node.py"})
+        fingerprints = []
+        for text in STUBBORN, old, old.replace('"most": "100ms"', '"most": "60ms"'):
+            (self.mine / "node.py").write_text(text)
+            done = simulator.run("run", "s.json", "--allow-programs", "--json", "--profile", "mild",
+                                 cwd=self.mine)
+            fingerprints.append(json.loads(done.stdout)["fingerprint"])
+        self.assertEqual([each == fingerprints[0] for each in fingerprints], [True, True, False])
+        self.canned({"effects": [{"do": "fail", "sentence": "no"}]})
+        self.ballast("run mine/s.json --set expect.verdict=violated --set expect.property=ensure",
+                     0, "VIOLATED assertion")
 
     def test_every_wrong_hello_is_an_invalid_scenario(self):
         for hello, part in [*wrong.HELLOS, ({"error": "batch is 0"}, "scenario: batch is 0"),
-                            ({"patience": 2**62}, "patience is")]:
+                            ({"max_timeout": 2**62}, "max_timeout is")]:
             with self.subTest(part):
                 self.canned(hello=hello)
                 self.ballast("validate mine/s.json", 65, "mine/s.json:1:", part)
@@ -337,7 +352,7 @@ class Commands(Case):
         self.service()
         self.ballast("validate mine/s.json", 0, "answers as service")
         self.ballast("describe program " + shlex.quote(SERVICE), 0, "Serves: read, write",
-                     "flaw: The mistake to make.", cwd=self.mine)
+                     "flaw: any value The mistake", cwd=self.mine)
         self.ballast("describe program ./absent", 65, "cannot be started")
         self.ballast("validate --directory absent --program sh", 64, "a directory that exists")
 

@@ -15,6 +15,6 @@ for line in sys.stdin:
         left = chance.sample(plan["answers"], min(3, len(plan["answers"])))
     if event["event"] == "boot" or event.get("timer") == "next":
         effects = left.pop() if event["event"] == "timer" else []
-        timer = {"do": "timer", "timer": "next", "after": 0, "most": plan["within"] // 3}
+        timer = {"do": "timer", "timer": "next", "after": 0, "max_after": plan["within"] // 3}
         answer = {"effects": effects + ([timer] if left else [])}
     print(json.dumps(answer), flush=True)

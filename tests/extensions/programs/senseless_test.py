@@ -222,7 +222,7 @@ class Senseless(unittest.TestCase):
                              "outcome": chance.choice(["ok", "failed", "redirect"]),
                              "leader": pick("node")},
                             {"do": "timer", "timer": "other", "after": pick(U32),
-                             "most": 2**63 - 1}]
+                             "max_after": 2**63 - 1}]
 
                     world.sweep([answer() for _ in range(200)], round_)
 

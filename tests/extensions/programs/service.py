@@ -5,7 +5,7 @@ import sys
 import time
 
 HELLO = {
-    "protocol": 1, "name": "service", "summary": "A server for tests.", "patience": "100ms",
+    "protocol": 1, "name": "service", "summary": "A server for tests.", "max_timeout": "100ms",
     "timers": ["tick"], "operations": ["read", "write", "acquire", "release", "work"],
     "options": {"flaw": "The mistake to make.", "reuse": "The answer to hello."}}
 boots = 0
@@ -55,7 +55,7 @@ class Node:
     def on_request(self, event):
         request = event["request"]
         if event["operation"] == "work":
-            job = event["now"]  # unique across lives
+            job = event["now"]  # unique across incarnations
             self.jobs[job] = request
             yield {"do": "request", "to": self.members[job % len(self.members)],
                    "request": [self.me, 0, job], "operation": "work", "work": event["work"]}

@@ -3,7 +3,7 @@
 
   threads_starter_test.py BALLAST Threads|Kit
 
-Exit code 77, skipped, without Go, gcc or an x86-64 processor.
+Exit code 77, skipped, without Go, gcc or an x86-64 CPU.
 """
 # Test: long
 import json
@@ -106,7 +106,7 @@ class Threads(Case):
         self.sweep(10, *crowd)
         self.replace("node.go", "// no gap", "n.mu.Unlock(); n.mu.Lock()")
         self.build()
-        self.assertIn("twice in one life", self.sweep(40, *crowd, code=1))
+        self.assertIn("twice in one incarnation", self.sweep(40, *crowd, code=1))
         self.call("sh", "-c", 'cd "$0" && go build -buildvcs=false -o node', self.node)
         self.sweep(20, *crowd)
 

@@ -196,9 +196,9 @@ class Corpus(Case):
         shutil.copy(self.here / "found/repro.json", self.entry)
 
     def test_an_entry_tests_the_checkout_that_is_swept(self):
-        shutil.copytree(self.here, self.top / "mended")
-        (self.top / "mended/node/forgets").unlink()
-        self.ballast(self.SWEEP, 0, "1 as expected", cwd=self.top / "mended")
+        shutil.copytree(self.here, self.top / "fixed")
+        (self.top / "fixed/node/forgets").unlink()
+        self.ballast(self.SWEEP, 0, "1 as expected", cwd=self.top / "fixed")
         self.ballast(self.SWEEP, 1, "is back")
 
     def test_an_entry_never_starts_its_own_command(self):

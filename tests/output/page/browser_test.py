@@ -8,7 +8,6 @@ Exit code 77, skipped, where there is no Chromium.
 """
 # Test: long
 import html
-import itertools
 import json
 import re
 import shlex
@@ -21,6 +20,8 @@ from browser import Browser, skip_without_browser
 from simulator import ROOT
 
 SCENARIOS = ROOT / "scenarios"
+DUEL = SCENARIOS / "quick/paxos_duel.json"
+LAYOUT = (ROOT / "tests/output/page/layout.js").read_text("utf-8")
 FIGURE_8 = SCENARIOS / "bugs/raft_commit_prior_term.json"
 
 
@@ -63,6 +64,51 @@ class PageCase(commands.Case):
 
 
 class Pages(PageCase):
+    def test_the_duel_says_why_the_value_is_adopted(self):
+        self.show(DUEL)
+        self.assertEqual(self.focus(), "n1 prepared (ballot 1.n1)")
+        self.js(LAYOUT)
+        self.assertLess({"Prepare: ballot 1.n3", "Accept: ballot 1.n1, value 111", "✓ decided 111"},
+                        set(self.js("drawn")))
+        self.assertEqual(self.js("['1.n1', '1.n3'].map(b => views[0].run.termColour(b))"),
+                         ["term0", "term1"])
+        self.assertNotIn("()", self.texts(".states")[0])
+        current = '.scene[aria-current="true"]'
+        for number, key in zip("23456787", "lllllllj"):
+            self.key(key)
+            self.assertEqual(self.texts(current + " .number"), [number])
+        self.assertRegex(self.texts(current)[0], "not its own 333.*n1 had accepted 111.*chosen")
+        self.key("r", *["Tab"] * 9, "Enter")
+        self.assertEqual(self.texts(".action span")[0], "Pause")
+        self.js("new Promise(done => setInterval(() => views[0].sceneIndex > 0 && done(), 50))")
+        self.key("Enter")
+        paused = self.js("views[0].playhead")
+        self.browser.next_frame()
+        self.assertEqual([self.js("views[0].playhead"), self.texts(".action span")[0]],
+                         [paused, "Play"])
+
+    def test_no_text_is_cut_or_overlaps(self):
+        uneven = [SCENARIOS / "guide/uneven.json", "--vary", "policy=random,least_loaded"]
+        kinds = [["run", SCENARIOS / f"{name}.json"] for name in """
+            quick/paxos_duel quick/raft_leader_crash bugs/raft_commit_prior_term
+            bugs/raft_read_without_quorum balancing/endpoint_crashes two_phase_commit/three_shards
+            viewstamped_replication/partition locks/master_failover""".split()]
+        kinds += [["sweep", "bug.json", "--seeds", "1..4", "--vary", "network.loss=0%,5%"],
+                  ["compare", *uneven, "--seeds", "1..2", "--plot"],
+                  ["curve", *uneven, "--seeds", "1", "--requests", "1000"]]
+        for i, words in enumerate(kinds):
+            self.ballast(*words, "--out", i)
+            for scheme, width in ("light", 1400), ("dark", 390):
+                with self.subTest(words=words[:2], width=width):
+                    self.open(f"{i}/report.html", scheme=scheme, size=(width, 900))
+                    self.assertEqual(self.js(LAYOUT), [])
+                    self.key("j", "e", "0")
+                    self.assertEqual(self.js(LAYOUT), [])
+        self.open("0/report.html")
+        self.js("document.querySelector('h1').style = 'height: 4px; overflow: hidden';"
+                "Object.getPrototypeOf(views[0].diagram.pen).claim = () => true")
+        self.assertRegex(" ".join(self.js(LAYOUT)), 'is cut.*"Accept[^"]*" overlaps')
+
     def test_keys_step_from_the_contradiction(self):
         self.show(FIGURE_8)
         self.assertIn("n5, leader of term 8, lacks entry 9", self.texts("h1")[0])
@@ -115,8 +161,9 @@ class Pages(PageCase):
             return 0.05 + sum(w * part ** 2.4 for w, part in zip((0.2126, 0.7152, 0.0722), parts))
 
         self.ballast("run", "bug.json", "--out", "run")
-        pairs = [(a, b) for a in ("ink", "muted", "accent", "bad") for b in ("paper", "panel")]
-        pairs += [("ink", "changed"), *(("on-term", f"term{i}") for i in range(5))]
+        pairs = [(a, b) for a in ("ink", "muted", "accent", "bad", "good")
+                 for b in ("paper", "panel")]
+        pairs += [("ink", "changed"), *(("on-term", f"term{i}") for i in range(10))]
         for scheme in ("light", "dark"):
             self.open("run/report.html", scheme=scheme, size=(600, 800))
             corner = self.js("views[0].diagram.pen.context.getImageData(0, 0, 1, 1).data[0]")
@@ -172,21 +219,20 @@ class Pages(PageCase):
             self.js("views[0].diagram.lanes.slice(0, 2).map(({ role, rows }) => [role, "
                     "...rows.map(row => row.spans)].map(s => s.items.map(span => span.text)))"),
             [[["primary"], ["0", "7"]], [["backup"], ["0"]]])
-        labels = self.js("views[0].diagram.pen.labels")
-        for a, b in itertools.combinations(labels, 2):
-            self.assertTrue(any(2 * abs(a[i] - b[i]) >= a[i + 2] + b[i + 2] for i in (0, 1)))
+        self.assertEqual(self.js(LAYOUT), [])
 
     def test_a_sweep_links_to_its_failures(self):
         self.ballast("sweep", "bug.json", "--seeds", "1..4", "--vary", "network.loss=0%,5%",
                      "--out", "sweep")
         self.open("sweep/report.html")
         self.assertEqual(self.texts(".grid td:first-child")[-2:], ["0%", "5%"])
+        self.assertRegex("|".join(self.texts("h2")), r"^Failures.*By network.loss.*Coverage$")
         self.assertRegex(self.js("document.body.innerText"), r"run bug.json .*--seed \d")
         self.open("sweep/" + self.js("document.links[0].getAttribute('href')"))
         self.assertEqual(self.texts(".runs button"), ["Shrunk run", "Full run"])
         self.ballast("sweep", self.small, "--seeds", "1..2", "--profile", "mild", "--out", "sweep")
         self.open("sweep/report.html")
-        self.assertEqual(sum(map(int, self.texts(".recoveries td + td"))), 2)
+        self.assertEqual(sum(map(int, self.texts(".recoveries b"))), 2)
 
     def test_a_diff_opens_where_the_runs_part(self):
         self.write("later.json", FIGURE_8.read_text().replace('"500ms"', '"560ms"'))
@@ -204,17 +250,21 @@ class Pages(PageCase):
         self.show(SCENARIOS / "balancing/endpoint_crashes.json", "--until", "3500ms",
                   "--set", "on_marked_down=end_requests", code=2)
         self.assertIn("Request from n1 to n4 was dropped: down", self.texts(".request td"))
+        rows = self.js("[0, 1, 2].map(row => views[0].strips[2].describe(3.4e9, 40 + 28 * row))")
+        self.assertEqual(["down" in row for row in rows], [False, False, True])
+        self.assertEqual(rows[2], "n4: 0 in flight, down, marked down")
         reds = self.js("""[0, 1, 2, 3, 4].map(row => { const { pen, strips } = views[0].diagram;
-          return pen.context.getImageData(pen.x(3.25e9), strips[2].top + 23 + 12 * row, 1, 1)
+          return pen.context.getImageData(pen.x(3.28e9), strips[2].top + 45 + 28 * row, 1, 1)
             .data[0]; })""")
-        self.assertEqual(reds.index(min(reds)), 2, "the row of the crashed endpoint is darkest")
+        self.assertEqual(reds.index(min(reds)), 2, "the crashed endpoint has the highest bar")
+        self.assertNotRegex(self.texts(".states")[0], r"\d{12}|decided nothing")
 
     def test_the_page_says_what_it_lacks(self):
         for option, advice in (("--trace-cap=9", "--trace-cap 1369"),
                                ("--trace=none", "--trace messages")):
             self.show(FIGURE_8, option)
             self.assertIn(advice, self.texts(".note")[0])
-            self.key(*"npmfvcs+-0")
+            self.key(*"npmfvcs+-0jlekk")
             self.browser.click(500, 500)
             self.assertEqual(self.browser.errors, [])
         self.assertLess((self.folder / "my run/report.html").stat().st_size, 200_000)

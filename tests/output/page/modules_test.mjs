@@ -8,7 +8,8 @@ import os from "node:os";
 import test from "node:test";
 import { fileURLToPath } from "node:url";
 
-import { Intervals, confined, histogram, ticks, zoomed } from "../../../sim/output/page/axis.js";
+import { Intervals, Scale, confined, histogram, ticks, zoomed }
+  from "../../../sim/output/page/axis.js";
 import { Layer } from "../../../sim/output/page/layer.js";
 import { readMoment, writeMoments } from "../../../sim/output/page/moment.js";
 import { Run } from "../../../sim/output/page/run.js";
@@ -85,6 +86,40 @@ test("the scenes of Figure 8 follow the two versions of the entry", () => {
     'timer "election" of n5 fired']);
 });
 
+const told = (...words) => opening(record(...words)).scenes.flatMap(({ main }) => main)
+  .map(({ node, text }) => `${node} ${text}`.trim());
+
+test("a run that held is told in steps", () => {
+  assert.deepEqual(told("quick/paxos_duel"), ["n1 prepared ballot 1.n1",
+    "n1 asked all to accept 111 in ballot 1.n1", "n1 accepted 111 in ballot 1.n1",
+    "n3 prepared ballot 1.n3, which overtakes 1.n1", "n3 refused ballot 1.n1",
+    "n1 promised ballot 1.n3, and reported 111",
+    "n3 asked all to accept 111 in ballot 1.n3, and not its own 333",
+    "n1 decided: 111 is chosen"]);
+  assert.match(told("quick/paxos_duel", "--set", "workload.script.1.at=12ms").at(-1), /333 is/);
+  assert.match(told("quick/raft_leader_crash").join(),
+    /^(n\d) crashed,(n\d) stood for .*,\2 was elected .*,c\d completed .*,\1 restarted$/);
+  assert.match(told("two_phase_commit/three_shards").join(), /Request.*Prepare.*Vote.*completed/);
+  assert.deepEqual(told("balancing/endpoint_crashes", "--trace-cap", "100"),
+    ["n4 crashed", "n1 marked n4 as down", "n4 restarted", "n1 marked n4 as up"]);
+});
+
+test("a step says only what happened", () => {
+  const details = (...words) => opening(record(...words)).scenes.map((s) => s.detail).join();
+  assert.doesNotMatch(details("quick/paxos_duel", "--trace-cap", "85"), /quorum|first vote/);
+  assert.doesNotMatch(details("bugs/paxos_quorums_apart", "--set", "faults=[]", "--seed", "2"),
+    /later proposer/);
+  assert.deepEqual(details("fast_paxos/uncoordinated").match(/first value|collided/g),
+    ["first value", "collided"]);
+  assert.deepEqual(told("guide/first", "--set",
+    'faults=[{"at":"1s","pause":"n1","for":"3s"},{"at":"2s","crash":"n1"}]'),
+  ["n1 paused", "n1 crashed"]);
+  assert.match(told("faults/crash_at_write").join(), /crashed/);
+  assert.match(told("bugs/raft_vote_not_persisted", "--set",
+    'network.messages=[{"from":3,"to":1,"nth":1,"message":"VoteReply","lost":true}]').join(),
+  /n3 sent VoteReply to n1, and the network lost it/);
+});
+
 test("faults become bands, also before the last records", () => {
   const faults = [{ crash: 1 }, { pause: 2 }, { slow_disk: { nodes: 3, flush: "9ms" } },
     { isolate: 4 }, { isolate: 4 }, { partition: [1, 5] }]
@@ -134,7 +169,10 @@ test("filters combine", () => {
 });
 
 test("the axis", () => {
-  assert.deepEqual([...histogram([1, 10, 11, 11, 35, 40, 41], { from: 10, to: 40 }, 3)], [3, 0, 2]);
+  assert.deepEqual([...histogram([1, 10, 11, 11, 35, 40, 41], new Scale([10, 40]), 3)], [3, 0, 2]);
+  const uneven = Scale.byEvents({ from: 0, to: 1000 }, [[-5, 990, 990, 992, 996, 2000]]);
+  assert.deepEqual([990, 992, 994].map((time) => uneven.share(time)), [0.25, 0.5, 0.625]);
+  assert.equal(uneven.time(0.125), 495);
   const spans = [{ from: 0, to: 90 }, { from: 5, to: 6 }, { from: 50, to: 60 }];
   assert.deepEqual(Intervals.of(spans).within({ from: 20, to: 30 }), [spans[0]]);
   assert.equal(Intervals.of(spans).within({ from: 0, to: 50 }, 2), null);

@@ -13,10 +13,10 @@ class BallotMonotonic final : public Checker {
   void subscribe(Subscriptions& to) override { to.subscribe<BallotJoined, InstanceAccepted>(this); }
 
   void on(const BallotJoined& f, const StatedFact& heard) {
-    judge(f.instance, {f.ballot, std::nullopt, heard.event, heard.at, heard.life}, heard);
+    judge(f.instance, {f.ballot, std::nullopt, heard.event, heard.at, heard.incarnation}, heard);
   }
   void on(const InstanceAccepted& f, const StatedFact& heard) {
-    judge(f.instance, {f.ballot, f.value, heard.event, heard.at, heard.life}, heard);
+    judge(f.instance, {f.ballot, f.value, heard.event, heard.at, heard.incarnation}, heard);
   }
 
  private:
@@ -26,7 +26,7 @@ class BallotMonotonic final : public Checker {
     std::optional<ValueDigest> accepted;
     EventId event;
     Time at;
-    Life life;
+    Incarnation incarnation;
   };
 
   void judge(const Instance& instance, const Action& action, const StatedFact& heard) {
@@ -37,7 +37,8 @@ class BallotMonotonic final : public Checker {
     }
     raise(heard,
           Sentence("{} {} for {}, although it had {}{}", heard.node, claim(action), instance,
-                   claim(highest), highest.life == action.life ? "" : ", before a crash"),
+                   claim(highest),
+                   highest.incarnation == action.incarnation ? "" : ", before a crash"),
           {highest.event});
   }
   static Sentence claim(const Action& action) {

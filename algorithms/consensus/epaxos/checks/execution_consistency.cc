@@ -87,7 +87,7 @@ class ExecutionConsistency final : public Checker {
 
   ByInstance<ValueDigest> committed_;
   HashMap<std::uint64_t, Key> keys_;
-  PerNode<HashMap<std::uint64_t, std::size_t>> changes_;  // executed in this life, by key
+  PerNode<HashMap<std::uint64_t, std::size_t>> changes_;  // executed in this incarnation, by key
 };
 
 const RegisterCheck<ExecutionConsistency> execution_consistency_check({

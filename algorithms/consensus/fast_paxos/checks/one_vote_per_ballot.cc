@@ -17,12 +17,12 @@ class OneVotePerBallot final : public Checker {
     const auto round = fast_rounds_.find(accepted.ballot);
     if (round == fast_rounds_.end()) return;
     Vote& first = round->second[heard.node];
-    if (!first.event) first = {accepted.value, heard.event, heard.at, heard.life};
+    if (!first.event) first = {accepted.value, heard.event, heard.at, heard.incarnation};
     if (first.value == accepted.value) return;
     raise(heard,
           Sentence("{} accepted {} in ballot {} at {}, although it had accepted {} in it at {}{}",
                    heard.node, accepted.value, accepted.ballot, heard.at, first.value, first.at,
-                   first.life == heard.life ? "" : ", before a crash"),
+                   first.incarnation == heard.incarnation ? "" : ", before a crash"),
           {first.event});
   }
 
@@ -31,7 +31,7 @@ class OneVotePerBallot final : public Checker {
     ValueDigest value;
     EventId event;
     Time at;
-    Life life;
+    Incarnation incarnation;
   };
   std::map<Ballot, PerNode<Vote>> fast_rounds_;  // the first vote of each acceptor
 };

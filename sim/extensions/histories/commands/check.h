@@ -20,7 +20,7 @@ struct CheckCommand {
   history::Isolation isolation = history::Isolation::strict_serializable;
   std::optional<Duration> limit;                 // wall-clock time
   std::uint64_t bytes = std::uint64_t{1} << 30;  // memory limit of the search
-  std::uint32_t jobs = 0;                        // objects at a time; 0 for all processors
+  std::uint32_t jobs = 0;                        // objects at a time; 0 for all CPUs
   std::string html;                              // where to write the page; empty for none
   Format format = Format::text;
 };

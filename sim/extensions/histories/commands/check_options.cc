@@ -212,7 +212,7 @@ CommandSpec check_spec() {
            "Meaning of a failed operation: it did not happen (default), or it was refused"),
        {"--for", "TIME", "Time limit of the search, as in 30s; default none"},
        {"--memory", "SIZE", "Memory limit of the search; default 1GB"},
-       {"-j,--jobs", "N", "Number of objects to check in parallel; default one per processor"},
+       {"-j,--jobs", "N", "Number of objects to check in parallel; default one per CPU"},
        {"--html", "FILE", "Write a page that shows the operations over time"},
        json_option},
       execute_check};

@@ -119,7 +119,7 @@ void Collector::see(const Occurrence& seen, const World&) {
   Host& host = hosts_[seen.node.value];
   switch (seen.what) {
     case OccurrenceKind::booted:
-      host.restarts += seen.life.value > 1;
+      host.restarts += seen.incarnation.value > 1;
       host.open_calls = 0;
       return host.flushing.reset();
     case OccurrenceKind::persisted:
@@ -139,7 +139,7 @@ void Collector::see(const Occurrence& seen, const World&) {
   }
 }
 
-// Effects may also wait for the processor, and a disk that lies has records that only seem flushed.
+// Effects may also wait for the CPU, and a disk that lies has records that only seem flushed.
 bool Collector::is_flushing(NodeId node) const {
   return world_->is_writing(node) && !world_->is_settled(node);
 }

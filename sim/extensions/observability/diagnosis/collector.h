@@ -62,7 +62,7 @@ class Collector final : public SymptomCollector {
     std::int64_t campaigns = 0;
     std::optional<Time> flushing;  // since when the disk has been busy with its current write
     std::int64_t cores = 1;
-    std::array<Duration, 3> busy;  // of processor, network card and disk, at the last scrape
+    std::array<Duration, 3> busy;  // of CPU, NIC and disk, at the last scrape
     bool balances = false;
     std::int64_t open_calls = 0;
     std::int64_t retries = 0;

@@ -8,8 +8,8 @@
 namespace ballast::diagnosis {
 
 std::string_view resource_of(Signal signal) {
-  return signal == Signal::cpu_busy    ? "processor"
-         : signal == Signal::nic_busy  ? "network card"
+  return signal == Signal::cpu_busy    ? "CPU"
+         : signal == Signal::nic_busy  ? "NIC"
          : signal == Signal::disk_busy ? "disk"
                                        : "workers";
 }

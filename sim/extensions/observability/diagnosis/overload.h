@@ -5,7 +5,7 @@
 
 namespace ballast::diagnosis {
 
-// "processor", "network card", "disk", or "workers" for a queue.
+// "CPU", "NIC", "disk", or "workers" for a queue.
 std::string_view resource_of(Signal signal);
 
 struct Saturation {

@@ -157,7 +157,7 @@ std::size_t Tracer::open(const Occurrence& seen, std::string_view name, std::siz
   span.node = seen.node;
   span.start = world_->local_time(seen.node);
   span.truth = {seen.at, seen.at, seen.event, {}};
-  contexts_.push_back({{}, seen.life, world_->clock_drift(seen.node), step, step});
+  contexts_.push_back({{}, seen.incarnation, world_->clock_drift(seen.node), step, step});
   return index;
 }
 
@@ -218,7 +218,7 @@ std::size_t Tracer::scope_of(const Occurrence& seen, std::size_t step, RequestId
       return own;
     }
     const std::size_t handler = find(handlers_, key(named, seen.node));
-    const bool known = handler != none && contexts_[handler].life == seen.life &&
+    const bool known = handler != none && contexts_[handler].incarnation == seen.incarnation &&
                        contexts_[handler].first_step <= step;
     if (known) scope = handler;
     if (known || scope == none) request = named;
@@ -293,7 +293,7 @@ void Tracer::received(const Occurrence& seen) {
 
   const std::size_t call = message.call;
   if (message.is_answer) {
-    if (contexts_[call].life != seen.life) return;  // the caller has crashed since
+    if (contexts_[call].incarnation != seen.incarnation) return;  // the caller has crashed since
     Span& answerer = run_.spans[message.origin.span];
     if (answerer.parent == call && !contexts_[call].closed) answerer.awaited = true;
     close(call, seen.at, error_of(seen, *world_));
@@ -313,7 +313,8 @@ void Tracer::received(const Occurrence& seen) {
   if (!request.client) return;
   // The node goes on working in an earlier span that has not answered yet.
   const std::size_t earlier = find(handlers_, key(request, seen.node));
-  if (earlier == none || contexts_[earlier].closed || contexts_[earlier].life != seen.life) {
+  if (earlier == none || contexts_[earlier].closed ||
+      contexts_[earlier].incarnation != seen.incarnation) {
     handlers_[key(request, seen.node)] = step.scope;
   }
 }

@@ -78,7 +78,7 @@ class Tracer final : public Recorder {
   // The tracer's notes on a span.
   struct Context {
     RequestId request;  // for which the span works, if known
-    Life life;
+    Incarnation incarnation;
     std::int64_t drift_ppb = 0;
     std::size_t first_step = none;
     std::size_t last_step = none;

@@ -35,7 +35,6 @@ ExitCode validate_or_talk(const Arguments& arguments) {
 }
 
 reference::Entry program_entry(const std::string& command) try {
-  if (command.empty()) throw UsageError{"name the command, as in: describe program ./mynode"};
   const external::Hello& hello = external::Program::of({command}).hello();
   std::string operations;
   for (const Operation operation : hello.operations)
@@ -45,10 +44,8 @@ reference::Entry program_entry(const std::string& command) try {
   reference::Entry entry{hello.name, hello.summary.empty() ? "A program." : hello.summary,
                          wrap("Serves: ", operations.empty() ? "no requests" : operations, 2)};
   entry.details += wrap("Timers: ", timers.empty() ? "none" : timers, 2);
-  entry.details += "Patience: " + to_text(hello.patience) + "\n";
-  if (!hello.options.children.empty()) entry.details += "Options:\n";
+  entry.details += "Longest timeout: " + to_text(hello.max_timeout) + "\n";
   for (const Value& option : hello.options.children) {
-    entry.details += wrap("  " + visible(option.key) + ": ", visible(option.text), 4);
     entry.options.fields.push_back(
         FieldInfo::optional(visible(option.key), {}, visible(option.text)));
   }

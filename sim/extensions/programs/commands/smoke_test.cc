@@ -61,7 +61,7 @@ class Transcript final : public external::Listener {
 std::string smoke_scenario(const external::Program& program, std::uint64_t nodes) {
   const external::Launch& launch = program.launch();
   const external::Hello& hello = program.hello();
-  const auto after = [&](int times) { return to_text(hello.patience * times); };
+  const auto after = [&](int times) { return to_text(hello.max_timeout * times); };
   std::string json;
   JsonWriter w(json);
   w.begin_object().member("name", hello.name).member("duration", after(12));
@@ -74,7 +74,7 @@ std::string smoke_scenario(const external::Program& program, std::uint64_t nodes
                   [](Operation each) { return each != Operation::administer; })) {
     w.key("workload").begin_object().member("retry_after", after(1));
     w.member("timeout", after(12)).key("arrivals").begin_object().key("closed").begin_object();
-    w.member("think", to_text(hello.patience / 2)).end_object().end_object().end_object();
+    w.member("think", to_text(hello.max_timeout / 2)).end_object().end_object().end_object();
   }
   w.key("faults").begin_array().begin_object();
   w.member("at", after(3)).member("crash", 1).member("for", after(1)).end_object().end_array();

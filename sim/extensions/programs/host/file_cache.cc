@@ -59,7 +59,7 @@ std::string read_bytes(const Descriptor& file, std::uint64_t at, std::uint64_t s
   return bytes;
 }
 
-// Every life begins with the same changes, so the files keep their numbers.
+// Every incarnation begins with the same changes, so the files keep their numbers.
 std::vector<FileChange> install(const std::vector<InstalledFile>& files) {
   std::vector<FileChange> changes;
   for (const InstalledFile& file : files) {
@@ -376,7 +376,7 @@ void FileCache::note_failure(std::vector<FileChange> changes) {
 
 std::vector<FileChange> FileCache::take_cache() {
   sync(sync_everything, {});
-  // The next life applies these last, so they must have the present bytes.
+  // The next incarnation applies these last, so they must have the present bytes.
   for (FileChange& change : std::exchange(failed_, {})) {
     const auto found = files_.find(change.file);
     if (found == files_.end() || found->second.size <= change.at) continue;

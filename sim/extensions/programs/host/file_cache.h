@@ -1,6 +1,6 @@
-// The files of a program during one life. The program works in a private folder, and the host
-// reports each change. A sync turns the cached changes of one file or folder into records of the
-// node's journal, so that the disk's latency and all its faults apply. See file_change.h.
+// The files of a program during one incarnation. The program works in a private folder, and the
+// host reports each change. A sync turns the cached changes of one file or folder into records of
+// the node's journal, so that the disk's latency and all its faults apply. See file_change.h.
 #pragma once
 
 #include <map>
@@ -49,7 +49,7 @@ class FileCache {
   // sync writes them (Rebello et al., ATC 2020). Names and sizes stay dirty, and so do mapped
   // pages, because a repeated store cannot be seen.
   void note_failure(std::vector<FileChange> changes);
-  // Ends the life.
+  // Ends the incarnation.
   std::vector<FileChange> take_cache();
 
  private:

@@ -4,6 +4,7 @@
 #include <array>
 #include <map>
 #include <set>
+#include <utility>
 
 #include "sim/base/json_writer.h"
 #include "sim/base/text.h"
@@ -60,7 +61,15 @@ class Writeback {
   }
 
   PowerLoss take() {
-    return {std::move(survivors_), undone_.empty() ? "nothing" : joined(undone_, "; ")};
+    std::map<std::string_view, std::uint64_t> counts;
+    for (const std::string& each : undone_) ++counts[each];
+    std::vector<std::string> parts;
+    for (const std::string& each : undone_) {
+      const std::uint64_t count = std::exchange(counts[each], 0);
+      if (count > 0) parts.push_back(count == 1 ? each : formatted("{} ({} times)", each, count));
+    }
+    if (has_lost_name_) parts.emplace_back("a change of a name needs a sync of its folder");
+    return {std::move(survivors_), parts.empty() ? "nothing" : joined(parts, "; ")};
   }
 
  private:
@@ -125,6 +134,7 @@ class Writeback {
       return survivors_.push_back(change);
     lost_entries_.insert({change.added, change.removed});
     lost_entries_.erase("");
+    has_lost_name_ = true;
     undone_.push_back(formatted("the {} {}",
                                 change.added.empty()     ? "removal of"
                                 : change.removed.empty() ? "creation of"
@@ -139,6 +149,7 @@ class Writeback {
   std::set<std::string> lost_entries_;
   std::vector<FileChange> survivors_;
   std::vector<std::string> undone_;
+  bool has_lost_name_ = false;
   // The last lost bytes, and their place in undone_ from 1.
   struct {
     std::uint64_t file, from, to;

@@ -214,7 +214,7 @@ uint32_t arc4random(void) {
 }
 uint32_t arc4random_uniform(uint32_t bound) { return (uint64_t)arc4random() * bound >> 32; }
 
-// The std::random_device of libstdc++, which would ask the processor.
+// The std::random_device of libstdc++, which would ask the CPU.
 unsigned _ZNSt13random_device9_M_getvalEv(void) { return arc4random(); }
 
 // Rust's crates ask the kernel for randomness through this function.

@@ -9,7 +9,7 @@ static long system_call(long number, long a, long b, long c) {
   return number;
 }
 
-// The std::random_device of libstdc++, which would ask the processor.
+// The std::random_device of libstdc++, which would ask the CPU.
 unsigned _ZNSt13random_device9_M_getvalEv(void) {
   unsigned word = 0;
   system_call(SYS_getrandom, (long)&word, sizeof word, 0);

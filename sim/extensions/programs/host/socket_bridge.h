@@ -1,5 +1,6 @@
-// Joins the sockets of a hosted program to the kernel's TCP. A life must be repeatable from its
-// events, so the program's side (socket_table.h) only reads events and writes orders, both as JSON.
+// Joins the sockets of a hosted program to the kernel's TCP. An incarnation must be repeatable from
+// its events, so the program's side (socket_table.h) only reads events and writes orders, both as
+// JSON.
 #pragma once
 
 #include <map>
@@ -10,7 +11,8 @@
 
 namespace ballast::external {
 
-// A life's number for a connection: odd if the program has connected, and even if a peer has.
+// An incarnation's number for a connection: odd if the program has connected, and even if a peer
+// has.
 using Link = std::int64_t;
 
 // Both use the members of an object.

@@ -1,6 +1,6 @@
-// The sockets of a program during one life, with Linux's semantics. The program's calls arrive as
-// questions of control.h, of which no number is trusted. The network lies beyond socket_bridge.h;
-// connections within the machine never leave this table.
+// The sockets of a program during one incarnation, with Linux's semantics. The program's calls
+// arrive as questions of control.h, of which no number is trusted. The network lies beyond
+// socket_bridge.h; connections within the machine never leave this table.
 #pragma once
 
 #include <deque>

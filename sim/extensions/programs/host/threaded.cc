@@ -5,7 +5,7 @@
 
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/host/guest.h"
-#include "sim/extensions/programs/host/life.h"
+#include "sim/extensions/programs/host/incarnation.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/scenario/programs.h"
 
@@ -27,20 +27,20 @@ class ThreadedChannel final : public Channel {
     if (kind == "hello") {
       greet(line);
     } else if (kind == "crash") {
-      answer_ = life_->cache();
+      answer_ = incarnation_->cache();
     } else if (kind == "inspect") {
-      log_ = life_->inspect();
+      log_ = incarnation_->inspect();
       return answer_ = "{}";
     } else {
       if (kind == "boot") boot(event);
-      if (!life_->absorbs(event))
-        life_->queue_line(kind == "boot" ? to_json(event) : std::string(line));
-      write_answer(life_->run());
+      if (!incarnation_->absorbs(event))
+        incarnation_->queue_line(kind == "boot" ? to_json(event) : std::string(line));
+      write_answer(incarnation_->run());
     }
-    log_ = life_->take_log();
+    log_ = incarnation_->take_log();
     return answer_;
   } catch (const ProgramError&) {
-    log_ = life_ ? life_->take_log() : "";
+    log_ = incarnation_ ? incarnation_->take_log() : "";
     throw;
   }
 
@@ -53,20 +53,20 @@ class ThreadedChannel final : public Channel {
     if (const std::string why = why_host_cannot_run(); !why.empty()) {
       throw ProgramError{cannot_start, ": \"threads\" needs the host, which cannot run: " + why};
     }
-    life_.emplace(launch_, Value{});
-    life_->queue_line(hello_);
-    std::string output = life_->run();
+    incarnation_.emplace(launch_, Value{});
+    incarnation_->queue_line(hello_);
+    std::string output = incarnation_->run();
     for (Duration waited; output.empty();) {
-      waited += std::min(life_->sleep().value_or(longest_greeting), longest_greeting);
+      waited += std::min(incarnation_->sleep().value_or(longest_greeting), longest_greeting);
       if (waited >= longest_greeting) {
         throw ProgramError{"the program waits without having answered hello",
                            {},
                            "; does it end each line, and flush its standard output?"};
       }
       const std::string time = std::to_string(waited.ns);
-      life_->absorbs(parsed(R"({"event":"timer","timer":")" + std::string(sleep_timer) +
-                            R"(","now":)" + time + R"(,"monotonic":)" + time + "}"));
-      output = life_->run();
+      incarnation_->absorbs(parsed(R"({"event":"timer","timer":")" + std::string(sleep_timer) +
+                                   R"(","now":)" + time + R"(,"monotonic":)" + time + "}"));
+      output = incarnation_->run();
     }
     answer_ = output.substr(0, output.find('\n'));
     Value answer;
@@ -75,15 +75,15 @@ class ThreadedChannel final : public Channel {
     if (timers.is(Value::Kind::null)) timers.kind = Value::Kind::array;
     timers.children.push_back({Value::Kind::string, false, std::string(sleep_timer)});
     put(answer, "timers", to_json(timers));
-    take(answer, "reuse");  // each life is a new process anyway
+    take(answer, "reuse");  // each incarnation is a new process anyway
     answer_ = to_json(answer);
   }
 
   // Removes the records and the cache of files from the event.
   void boot(Value& event) {
-    life_.reset();
-    life_.emplace(launch_, event);
-    life_->queue_line(hello_);
+    incarnation_.reset();
+    incarnation_.emplace(launch_, event);
+    incarnation_->queue_line(hello_);
     has_greeted_ = false;
     take(event, "machine");
     for (Value& member : event.children) {
@@ -124,20 +124,20 @@ class ThreadedChannel final : public Channel {
       // mistakes.
       const bool can_wait =
           is_verb(effect, "send") || is_verb(effect, "reply") || is_verb(effect, "observe");
-      if (can_wait && life_->has_synced() && !has_records_) put(effect, "ahead", "true");
+      if (can_wait && incarnation_->has_synced() && !has_records_) put(effect, "ahead", "true");
       write_json(w, effect);
     }
-    life_->write_effects(w);
+    incarnation_->write_effects(w);
     w.end_array();
-    life_->write_orders(w);
+    incarnation_->write_orders(w);
     if (!state.is(Value::Kind::null)) write_json(w.key("state"), state);
     w.end_object();
   }
 
   Launch launch_;
   std::string hello_;
-  std::optional<HostedLife> life_;
-  bool has_greeted_ = false;  // in this life
+  std::optional<HostedIncarnation> incarnation_;
+  bool has_greeted_ = false;  // in this incarnation
   bool has_records_ = false;  // the program uses `persist`
   std::string answer_;
   std::string log_;

@@ -3,7 +3,7 @@
 #include <map>
 
 #include "sim/extensions/programs/cannot_start.h"
-#include "sim/extensions/programs/host/life.h"
+#include "sim/extensions/programs/host/incarnation.h"
 #include "sim/extensions/programs/maelstrom/body.h"
 #include "sim/extensions/programs/maelstrom/services.h"
 #include "sim/extensions/programs/maelstrom/workload.h"
@@ -36,10 +36,10 @@ bool are_neighbours(Neighbours shape, std::int64_t a, std::int64_t b, std::int64
   return a != b;
 }
 
-// A life of a node, from `boot` to a crash.
-class NodeLife {
+// An incarnation of a node, from `boot` to a crash.
+class NodeIncarnation {
  public:
-  NodeLife(const external::Launch& launch, const Options& options, const Value& boot)
+  NodeIncarnation(const external::Launch& launch, const Options& options, const Value& boot)
       : options_(options),
         self_(number(boot, "self")),
         servers_(std::ssize(get(boot, "members").children)),
@@ -111,7 +111,7 @@ class NodeLife {
     if (source.empty()) source = id_of(number(event, "from"));
     if (is_service(source)) {
       const auto call = calls_.find(get(body, "in_reply_to").text);
-      if (call == calls_.end()) return;  // a duplicate, or the reply to an earlier life
+      if (call == calls_.end()) return;  // a duplicate, or the reply to an earlier incarnation
       put(body, "in_reply_to", call->second);
       calls_.erase(call);
     }
@@ -143,7 +143,8 @@ class NodeLife {
     if (destination == setup_client) return continue_setup(body);
     has_sent_ = true;
     if (is_service(destination)) {
-      // A node numbers its messages anew in each life, but a service must tell them all apart.
+      // A node numbers its messages anew in each incarnation, but a service must tell them all
+      // apart.
       const std::string call = std::to_string(++next_call_);
       calls_[call] = to_json(get(body, "msg_id"));
       put(body, "msg_id", call);
@@ -193,7 +194,7 @@ class NodeLife {
   std::int64_t servers_;
   std::int64_t next_call_;
   std::int64_t next_envelope_ = 0;
-  external::HostedLife program_;
+  external::HostedIncarnation program_;
   std::string awaited_ = "init";  // the setup message without an answer; empty after the setup
   bool has_sent_ = false;         // the setup may depend on others
   std::vector<std::string> early_messages_;
@@ -215,19 +216,19 @@ class Bridge final : public external::Channel {
       write_hello(w);
     } else if (kind == "crash") {
       log_.clear();
-      return answer_ = life_->cache();
+      return answer_ = incarnation_->cache();
     } else if (kind == "inspect") {
-      log_ = life_->inspect();
+      log_ = incarnation_->inspect();
     } else {
-      if (kind == "boot") life_.emplace(launch_, options_, event);
-      life_->handle(event, w.key("effects").begin_array());
+      if (kind == "boot") incarnation_.emplace(launch_, options_, event);
+      incarnation_->handle(event, w.key("effects").begin_array());
       w.end_array();
-      log_ = life_->take_log();
+      log_ = incarnation_->take_log();
     }
     w.end_object();
     return answer_;
   } catch (const ProgramError&) {
-    log_ = life_ ? life_->take_log() : "";
+    log_ = incarnation_ ? incarnation_->take_log() : "";
     throw;
   }
 
@@ -237,8 +238,8 @@ class Bridge final : public external::Channel {
   void probe() override try {
     ask(R"({"event":"boot","self":1,"members":[1]})");
   } catch (const ProgramError& error) {
-    if (!life_ || error.rule == external::not_covered) throw;
-    life_.reset();
+    if (!incarnation_ || error.rule == external::not_covered) throw;
+    incarnation_.reset();
   }
 
  private:
@@ -246,13 +247,13 @@ class Bridge final : public external::Channel {
     w.member("protocol", 1).member("name", "maelstrom-" + std::string(name_of(options_.workload)));
     w.key("timers").begin_array().value(sleep_timer).end_array();
     w.key("operations").raw(operations_of(options_.workload));
-    write_json(w.key("patience"), options_.patience);
+    write_json(w.key("max_timeout"), options_.max_timeout);
     w.member("linearizable", options_.workload == WorkloadKind::lin_kv);
   }
 
   external::Launch launch_;
   Options options_;
-  std::optional<NodeLife> life_;
+  std::optional<NodeIncarnation> incarnation_;
   std::string answer_;
   std::string log_;
 };

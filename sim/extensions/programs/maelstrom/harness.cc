@@ -29,7 +29,7 @@ class Wrapper : public ProcessWrapper {
   Pool<Item>& items(const StepContext& context) const {
     return context.pools->typed<Item>(item_type_);
   }
-  // Whether this request arrives for the first time, in any life.
+  // Whether this request arrives for the first time, in any incarnation.
   bool is_new(NodeId from, PayloadRef payload, const StepContext& context) {
     return requests_.insert(draw(items(context).digest(payload.slot), from.value)).second;
   }

@@ -34,9 +34,9 @@ struct Options {
   WorkloadKind workload = WorkloadKind::echo;
   history::Isolation isolation = history::Isolation::strict_serializable;
   Neighbours topology = Neighbours::grid;
-  Duration settle{10'000'000'000};   // from the healing to the final reads
-  Duration patience{1'000'000'000};  // the inactivity timeout
-  std::uint32_t first_id = 0;        // the number in the first node's id
+  Duration settle{10'000'000'000};      // from the healing to the final reads
+  Duration max_timeout{1'000'000'000};  // the inactivity timeout
+  std::uint32_t first_id = 0;           // the number in the first node's id
 };
 
 // Reports every mistake to the reader.

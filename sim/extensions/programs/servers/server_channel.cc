@@ -3,7 +3,7 @@
 #include "sim/base/escape.h"
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/host/guest.h"
-#include "sim/extensions/programs/host/life.h"
+#include "sim/extensions/programs/host/incarnation.h"
 #include "sim/extensions/programs/last_words.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/extensions/programs/servers/spec.h"
@@ -44,19 +44,19 @@ class ServerChannel final : public Channel {
     answer_.clear();
     if (kind == "hello") return answer_ = R"({"protocol":1,"name":"server"})";
     if (kind == "crash") {
-      answer_ = life_->cache();
-      life_.reset();
+      answer_ = incarnation_->cache();
+      incarnation_.reset();
       return answer_;
     }
     if (kind == "boot") {
-      life_.emplace(launch_, event);
+      incarnation_.emplace(launch_, event);
       seen_ = {};
     }
-    life_->absorbs(event);
+    incarnation_->absorbs(event);
     JsonWriter w(answer_);
     w.begin_object();
     const std::string output = run(w);
-    write_answer(w, life_->take_log() + output);
+    write_answer(w, incarnation_->take_log() + output);
     w.end_object();
     return answer_;
   }
@@ -66,13 +66,13 @@ class ServerChannel final : public Channel {
  private:
   // Returns the server's output, also if it ends.
   std::string run(JsonWriter& w) try {
-    std::string output = life_->run();
+    std::string output = incarnation_->run();
     std::string& last = seen_.last_output += output;
     if (last.size() > 64 * longest_log_line) last.erase(0, last.size() / 2);
     return output;
   } catch (const ProgramError& error) {
     if (error.rule != program_ended) throw;
-    std::string output = life_->take_output();
+    std::string output = incarnation_->take_output();
     const std::string words = last_words(seen_.last_output + output);
     w.member("ended", error.detail.substr(0, error.detail.find(without_last_words)) +
                           (words.empty() ? "" : ": " + words));
@@ -91,12 +91,12 @@ class ServerChannel final : public Channel {
         lines.begin_array().value(visible(line)).value(read_line(line, w)).end_array();
     }
     lines.end_array();
-    life_->write_effects(w);
-    life_->write_orders(w.end_array().key("log").raw(log));
+    incarnation_->write_effects(w);
+    incarnation_->write_orders(w.end_array().key("log").raw(log));
     const ReadySpec& ready = spec_.ready;
     if (!seen_.is_ready && (seen_.has_ready_line || !ready.log.pattern))
-      seen_.is_ready =
-          (seen_.has_ready_line && ready.port == 0) || life_->sockets().listens_on(ready.port);
+      seen_.is_ready = (seen_.has_ready_line && ready.port == 0) ||
+                       incarnation_->sockets().listens_on(ready.port);
     w.key("state").begin_object();
     if (!seen_.is_ready) w.member("starting", true);
     if (!seen_.role.empty()) w.member("role", seen_.role);
@@ -134,8 +134,8 @@ class ServerChannel final : public Channel {
 
   Launch launch_;
   ServerSpec spec_;
-  std::optional<HostedLife> life_;
-  // In this life.
+  std::optional<HostedIncarnation> incarnation_;
+  // In this incarnation.
   struct {
     std::string role, term;
     bool has_ready_line = false, is_ready = false;

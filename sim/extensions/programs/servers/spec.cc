@@ -161,6 +161,8 @@ std::optional<std::string> read_server(const Value& group, ObjectReader& object,
   Value given{.kind = Value::Kind::object, .at = group.at};
   ServerSpec::fields.each([&](const FieldSpec& field) {
     if (const Value* member = object.take(field.name)) given.children.push_back(*member);
+    if (!field.former_name.empty() && group.find(field.former_name) != nullptr)
+      given.children.push_back(*object.take(field.former_name));
   });
   ServerSpec spec;
   bool good = read(given, spec, r);
@@ -215,7 +217,7 @@ Hello hello_of_server(const Launch& launch, const ServerSpec& spec) {
   Hello hello;
   hello.name = server_name(launch);
   hello.timers = {std::string(sleep_timer)};
-  hello.patience = spec.patience;
+  hello.max_timeout = spec.max_timeout;
   hello.handles_write_errors = spec.handles_write_errors;
   hello.linearizable = spec.consistency == ServerSpec{}.consistency;
   if (!hello.linearizable) hello.consistency = spec.consistency;

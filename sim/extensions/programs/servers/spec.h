@@ -165,7 +165,7 @@ struct ServerSpec {
   Named<Regex> facts;
   Regex highlight;
   std::optional<ClientSpec> client;
-  Duration patience{2'000'000'000};
+  Duration max_timeout{2'000'000'000};
   std::string consistency = "linearizable";
   Named<std::vector<std::string>> vary;
   std::optional<Duration> restart;
@@ -193,8 +193,9 @@ struct ServerSpec {
       field("highlight", &ServerSpec::highlight,
             "For a server: the pattern of further log lines that a story should quote."),
       field("client", &ServerSpec::client, "For a server: how the workload's requests reach it."),
-      field("patience", &ServerSpec::patience,
+      field("max_timeout", &ServerSpec::max_timeout,
             "For a server: its longest timeout for a silent peer. Random faults scale with it.")
+          .formerly("patience")
           .at_least(1'000'000)
           .at_most(86'400'000'000'000),
       field("consistency", &ServerSpec::consistency, "For a server: the model that it promises."),

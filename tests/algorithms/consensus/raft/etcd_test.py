@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Compares Raft under `like` with measured fail-overs of etcd, and prints both as a table.
+"""Compares Raft under `like` with measured failovers of etcd, and prints both as a table.
 
-A fail-over lasts from kill -9 of the leader until another member logs "became leader". The real
+A failover lasts from kill -9 of the leader until another member logs "became leader". The real
 members ran on loopback and had no clients. A pre-vote and a vote took 1.9 ms together there, so a
 simulated message takes 500 us.
 """
@@ -28,12 +28,12 @@ MEASURED = [
 
 
 def simulate(ballast, version, members, heartbeat, timeout, **options):
-    """The sorted times of the fail-overs. The first election is over when the leader is killed."""
+    """The sorted times of the failovers. The first election is over when the leader is killed."""
     config = {"like": f"etcd {version[:3]}", **options}
     if (heartbeat, timeout) != (100, 1000):
         config.update(heartbeat=f"{heartbeat}ms", election_timeout=f"{timeout}ms")
     kill = 8 * timeout
-    scenario = {"name": "fail-over", "duration": f"{2 * kill}ms", "network": {"latency": "500us"},
+    scenario = {"name": "failover", "duration": f"{2 * kill}ms", "network": {"latency": "500us"},
                 "nodes": {"server": {"count": members, "algorithm": "raft", "config": config}},
                 "faults": [{"at": f"{kill}ms", "crash": {"nodes": "leader", "refuse": True}}],
                 "check": ["election_safety"]}

@@ -45,8 +45,8 @@ inline viewstamped_replication::Prepare prepare(std::uint64_t in_view, std::uint
   return {view(in_view), op(first), std::move(some), op(commit)};
 }
 inline DoViewChange change(std::uint64_t to, std::uint64_t last_normal, Transfer state,
-                           Lives lives = {1, 1, 1}) {
-  return {view(to), view(last_normal), std::move(state), std::move(lives)};
+                           Incarnations incarnations = {1, 1, 1}) {
+  return {view(to), view(last_normal), std::move(state), std::move(incarnations)};
 }
 
 inline Config with_bug(Bug bug) {

@@ -50,7 +50,7 @@ TEST_CASE(
   CHECK(full.view == view(1));
   CHECK(full.nonce == 2);
   CHECK(full.state->log.entries == std::vector{add(1)});
-  CHECK(full.lives == Lives{1, 0, 2});
+  CHECK(full.incarnations == Incarnations{1, 0, 2});
   ViewstampedBench backup(n2);
   CHECK_FALSE(backup.receive(n3, Recovery{2}).message<RecoveryResponse>().state);
   CHECK(backup.receive(n3, Recovery{1}).silent());  // late

@@ -53,11 +53,11 @@ TEST_CASE(
     "different replicas, including itself") {
   Bench<ViewstampedReplication> node(n2, {n1, n2, n3, {4}, {5}}, with_bug(Bug{}));
   node.start();
-  const Lives lives{1, 1, 1, 1, 1};
-  node.receive(n3, change(2, 1, logs(0), lives));
-  node.receive(n3, change(2, 1, logs(0), lives));
+  const Incarnations incarnations{1, 1, 1, 1, 1};
+  node.receive(n3, change(2, 1, logs(0), incarnations));
+  node.receive(n3, change(2, 1, logs(0), incarnations));
   CHECK(node.state().status == Status::view_change);
-  const auto step = node.receive({4}, change(2, 1, logs(0), lives));
+  const auto step = node.receive({4}, change(2, 1, logs(0), incarnations));
   CHECK(node.state().status == Status::primary);
   CHECK(step.messages<StartView>() == 4);
 }
@@ -66,17 +66,17 @@ TEST_CASE(
     "viewstamped replication, 4.2: the new log is of the largest v', and of these the longest") {
   Bench<ViewstampedReplication> node(n2, {n1, n2, n3, {4}, {5}}, with_bug(Bug{}));
   node.start();
-  const Lives lives{1, 1, 1, 1, 1};
+  const Incarnations incarnations{1, 1, 1, 1, 1};
   SUBCASE("the view goes first") {
     node.receive(n1, prepare(1, 1, 5));
-    node.receive(n3, change(7, 1, logs(3), lives));
-    const auto step = node.receive({4}, change(7, 4, logs(2, 0, 40), lives));
+    node.receive(n3, change(7, 1, logs(3), incarnations));
+    const auto step = node.receive({4}, change(7, 4, logs(2, 0, 40), incarnations));
     CHECK(step.message<StartView>().state.log.entries == requests(2, 40));
     CHECK(step.fact<LogCut>().last_kept == op(0));
   }
   SUBCASE("then the op-number") {
-    node.receive(n3, change(7, 4, logs(3, 1, 40), lives));
-    const auto step = node.receive({4}, change(7, 4, logs(2, 2, 40), lives));
+    node.receive(n3, change(7, 4, logs(3, 1, 40), incarnations));
+    const auto step = node.receive({4}, change(7, 4, logs(2, 2, 40), incarnations));
     CHECK(step.message<StartView>().state.log.entries == requests(3, 40));
     // "sets its commit-number to the largest such number it received"
     CHECK(step.message<StartView>().state.commit == op(2));
@@ -132,7 +132,7 @@ TEST_CASE("viewstamped replication: while it changes views a replica logs and an
 
 TEST_CASE("viewstamped replication, DISC 2017: messages sent before a crash do not count") {
   ViewstampedBench node(n2);
-  node.receive(n3, Recovery{2});  // n3 is in its second life
+  node.receive(n3, Recovery{2});  // n3 is in its second incarnation
   node.change_view(2, n1);
   node.receive(n3, change(2, 1, logs(0), {1, 1, 1}));  // and this is from its first
   CHECK(node.state().status == Status::view_change);

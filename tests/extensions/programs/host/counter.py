@@ -32,7 +32,7 @@ def deadlocked(request):
 
 for event in map(json.loads, sys.stdin):
     if event["event"] == "hello":
-        say(protocol=1, name="counter", operations=["add"], patience="100ms")
+        say(protocol=1, name="counter", operations=["add"], max_timeout="100ms")
     elif event["event"] == "request":
         serve = {"locked": locked, "racy": add, "deadlocked": deadlocked}[sys.argv[1]]
         threading.Thread(target=serve, args=(event,)).start()

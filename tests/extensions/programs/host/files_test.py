@@ -116,6 +116,7 @@ while ctypes.memset(page, 120, 1) and c.fsync(f): pass"""
                   workload={"script": [{"at": "500ms", "write": 1}, {"at": "8s", "read": 0}]})
         story, = self.folder.glob("out/failures/*/violation.md")
         self.assertIn("undid the creation of a", story.read_text())
+        self.assertIn("needs a sync of its folder", story.read_text())
 
     def test_corruption_flips_a_bit(self):
         rot = {"nodes": 1, "on_recovery": "undetected", "bounded": False}

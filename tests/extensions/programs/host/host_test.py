@@ -179,7 +179,7 @@ for reading, writing in os.pipe(), [each.detach() for each in socket.socketpair(
         self.play(maelstrom("env -i touch real"), 65, "options of env")
         self.assertFalse((self.folder / "real").exists())
 
-    def test_a_processor_clock_counts_no_waiting(self):
+    def test_a_cpu_clock_counts_no_waiting(self):
         code = ("time.sleep(1); clock = time.pthread_getcpuclockid(threading.get_ident());"
                 "result = [time.process_time(), time.thread_time(), time.clock_gettime(clock)]")
         for seed in range(1, 7):

@@ -22,7 +22,7 @@ def connect():
 
 for event in map(json.loads, sys.stdin):
     if event["event"] == "hello":
-        say(protocol=1, name="sqlite", operations=["read", "write"], patience="200ms")
+        say(protocol=1, name="sqlite", operations=["read", "write"], max_timeout="200ms")
     elif event["event"] == "boot":
         store = connect()
     elif event["event"] == "request" and event["operation"] == "write":

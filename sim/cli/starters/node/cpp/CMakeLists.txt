@@ -12,6 +12,7 @@ endif()
 ballast_add_simulator(mynode_sim mynode.cc)
 
 # Each seed draws its own crashes, partitions, slow disks and clock errors.
+# The sweep first replays the failures that you have kept in tests/corpus of this folder.
 enable_testing()
 add_test(NAME sweep WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
   COMMAND mynode_sim sweep mynode.json --out ${PROJECT_BINARY_DIR}/sweep)

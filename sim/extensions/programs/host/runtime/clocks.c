@@ -48,7 +48,7 @@ void charge_time(Thread* thread) {
 
 // Linux numbers the clock of a process or a thread ~id << 3, with bit 2 set for a thread. The id 0
 // stands for the caller.
-static Nanoseconds read_processor_clock(clockid_t clock) {
+static Nanoseconds read_cpu_clock(clockid_t clock) {
   charge_time(current);
   if (clock < 0 ? (clock & 4) == 0 : clock == CLOCK_PROCESS_CPUTIME_ID) return computed;
   for (const Thread* each = threads; each < threads + thread_count; ++each) {
@@ -58,7 +58,7 @@ static Nanoseconds read_processor_clock(clockid_t clock) {
 }
 
 static Nanoseconds read_clock(clockid_t clock) {
-  if (is_processor_clock(clock)) return read_processor_clock(clock);
+  if (is_cpu_clock(clock)) return read_cpu_clock(clock);
   return now + (is_wall_clock(clock) ? CLOCK_PAGE->wall_offset : 0);
 }
 
@@ -140,7 +140,7 @@ static Nanoseconds time_left(const Timer* timer) { return timer->is_set ? timer-
 
 // Computing takes no time, so the timer of a profiler never rings.
 static void set_timer(Timer* timer, bool is_set, Nanoseconds due, Nanoseconds interval) {
-  timer->is_set = is_set && !is_processor_clock(timer->clock);
+  timer->is_set = is_set && !is_cpu_clock(timer->clock);
   timer->due = due;
   timer->interval = interval;
 }

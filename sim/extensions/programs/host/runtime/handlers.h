@@ -97,9 +97,9 @@ long do_getrusage(int who, struct rusage* usage);
 long do_prlimit64(int process, int resource, const struct rlimit* wanted, struct rlimit* old);
 long do_getrlimit(int resource, struct rlimit* limit);
 long do_setrlimit(int resource, const struct rlimit* limit);
-long do_sched_getaffinity(int thread, size_t size, uint64_t* processors);
+long do_sched_getaffinity(int thread, size_t size, uint64_t* cpus);
 long do_sched_getparam(int thread, int* priority);
-long do_getcpu(unsigned* processor, unsigned* memory_node);
+long do_getcpu(unsigned* cpu, unsigned* memory_node);
 
 // descriptors.c
 long do_dup(int original);

@@ -30,7 +30,7 @@
 long system_call(long number, long a, long b, long c, long d, long e, long f);
 
 #define COUNT(array) ((int)(sizeof(array) / sizeof *(array)))
-enum { page_size = 4096, guest_user = 1000, guest_processors = 2 };
+enum { page_size = 4096, guest_user = 1000, guest_cpus = 2 };
 
 void* memcpy(void* to, const void* from, size_t size);
 void* memset(void* to, int byte, size_t size);
@@ -94,7 +94,7 @@ typedef struct {
   size_t written;              // by a call that blocks
   int idle_polls;              // in a row
   Nanoseconds pause, spun;     // the last pause of its spin, and the sum of them
-  Nanoseconds computed;        // its processor clock
+  Nanoseconds computed;        // its CPU clock
 
   uint64_t mask, pending;
   uint64_t mask_before_suspend;
@@ -161,7 +161,7 @@ Nanoseconds deadline_after(Nanoseconds span);
 Nanoseconds deadline_at(const struct timespec* time, bool on_wall_clock);
 struct timespec timespec_of(Nanoseconds span);
 void start_clocks(void);
-// Adds the time since the last call to the processor clock of a thread; null for a time of waiting.
+// Adds the time since the last call to the CPU clock of a thread; null for a time of waiting.
 void charge_time(Thread* thread);
 // Sends the signals of the timers that are due, and returns the time of the next one.
 Nanoseconds ring_timers(void);

@@ -64,17 +64,17 @@ long do_getrlimit(int resource, struct rlimit* limit) {
   return do_prlimit64(0, resource, NULL, limit);
 }
 
-// With a single processor, runtimes would run their tasks one after the other, and hide races.
-long do_sched_getaffinity(int thread, size_t size, uint64_t* processors) {
-  if (size < sizeof *processors) return -EINVAL;
-  *processors = (1 << guest_processors) - 1;
-  return sizeof *processors;
+// With a single CPU, runtimes would run their tasks one after the other, and hide races.
+long do_sched_getaffinity(int thread, size_t size, uint64_t* cpus) {
+  if (size < sizeof *cpus) return -EINVAL;
+  *cpus = (1 << guest_cpus) - 1;
+  return sizeof *cpus;
 }
 
 long do_sched_getparam(int thread, int* priority) { return *priority = 0; }
 
-long do_getcpu(unsigned* processor, unsigned* memory_node) {
-  if (processor != NULL) *processor = 0;
+long do_getcpu(unsigned* cpu, unsigned* memory_node) {
+  if (cpu != NULL) *cpu = 0;
   if (memory_node != NULL) *memory_node = 0;
   return 0;
 }

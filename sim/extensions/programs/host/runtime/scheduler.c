@@ -202,7 +202,7 @@ Thread* schedule(void) {
   }
 }
 
-// The kernel notes the size of the saved state in the bytes that the processor leaves to software.
+// The kernel notes the size of the saved state in the bytes that the CPU leaves to software.
 size_t vector_size(const ucontext_t* context) {
   const uint32_t* words = (const uint32_t*)context->uc_mcontext.fpregs;
   return words[116] == FP_XSTATE_MAGIC1 ? words[117] : sizeof *context->uc_mcontext.fpregs;

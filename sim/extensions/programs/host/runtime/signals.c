@@ -110,13 +110,13 @@ void deliver_pending(ucontext_t* context) {
 // rdtsc and rdtscp fault, because the host has asked the kernel for that.
 static bool emulate_time_stamp(greg_t* registers) {
   const char* const code = (const char*)registers[REG_RIP];
-  const bool with_processor = starts_with(code, "\x0f\x01\xf9");
-  if (!with_processor && !starts_with(code, "\x0f\x31")) return false;
+  const bool with_cpu = starts_with(code, "\x0f\x01\xf9");
+  if (!with_cpu && !starts_with(code, "\x0f\x31")) return false;
   now += cost_of_reading;
   registers[REG_RAX] = (uint32_t)now;
   registers[REG_RDX] = now >> 32;
-  if (with_processor) registers[REG_RCX] = 0;
-  registers[REG_RIP] += with_processor ? 3 : 2;
+  if (with_cpu) registers[REG_RCX] = 0;
+  registers[REG_RIP] += with_cpu ? 3 : 2;
   return true;
 }
 

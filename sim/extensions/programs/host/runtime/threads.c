@@ -6,7 +6,7 @@
 
 #include "sim/extensions/programs/host/runtime/handlers.h"
 
-// Enough for AMX, the largest state of today's processors.
+// Enough for AMX, the largest state of today's CPUs.
 enum { vector_room = 3 * page_size };
 
 Thread* new_thread(void) {

@@ -4,7 +4,7 @@
 #include "sim/extensions/programs/host/runtime/clock_page.h"
 
 long __vdso_clock_gettime(clockid_t clock, struct timespec* time) {
-  if (--CLOCK_PAGE->free_readings < 0 || is_processor_clock(clock)) {
+  if (--CLOCK_PAGE->free_readings < 0 || is_cpu_clock(clock)) {
     long result = SYS_clock_gettime;
     __asm__ volatile("syscall"
                      : "+a"(result)

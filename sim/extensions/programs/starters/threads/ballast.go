@@ -61,7 +61,7 @@ func serve(hello object) {
 		switch e.Event {
 		case "hello":
 			printLine(hello)
-		case "boot": // each life is a new process
+		case "boot": // each incarnation is a new process
 			rand.Seed(e.Seed) // before Go 1.20, all nodes would draw the same numbers
 			n = boot(e.Self, e.Members)
 		case "request":

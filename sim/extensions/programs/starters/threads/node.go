@@ -145,5 +145,5 @@ func (n *node) ask(kind, answerKind string, m message) (last vote, ok bool) {
 }
 
 func main() {
-	serve(object{"name": "mynode", "operations": []string{"propose"}, "patience": "300ms"})
+	serve(object{"name": "mynode", "operations": []string{"propose"}, "max_timeout": "300ms"})
 }

@@ -1,4 +1,4 @@
-// Runs a Raft of MIT's 6.5840 as a node of Ballast. Each life of a node is a new process.
+// Runs a Raft of MIT's 6.5840 as a node of Ballast. Each incarnation of a node is a new process.
 package main
 
 import (
@@ -18,12 +18,12 @@ import (
 type object = ballast.Object
 
 var hello = object{
-	"protocol":   1,
-	"name":       "mynode",
-	"operations": []string{"read", "write"},
-	"patience":   "1s", // the longest election timeout
-	"options":    object{"snapshot_every": "Entries per snapshot, or 0 for none; default 10."},
-	"vary":       object{"snapshot_every": []int{0, 3, 10}},
+	"protocol":    1,
+	"name":        "mynode",
+	"operations":  []string{"read", "write"},
+	"max_timeout": "1s", // the longest election timeout
+	"options":     object{"snapshot_every": "Entries per snapshot, or 0 for none; default 10."},
+	"vary":        object{"snapshot_every": []int{0, 3, 10}},
 
 	"removes_duplicates": true,
 }

@@ -64,8 +64,8 @@ static const char* separator;
 #define OBSERVE(fact, body, ...) EFFECT("\"observe\",\"fact\":{\"" fact "\":" body "}", __VA_ARGS__)
 
 // Fires the timer once, at a random time between the two durations.
-static void set_timer(const char* name, const char* after, const char* most) {
-  EFFECT(JSON("timer", "timer":"%s", "after":"%s", "most":"%s"), name, after, most);
+static void set_timer(const char* name, const char* after, const char* max_after) {
+  EFFECT(JSON("timer", "timer":"%s", "after":"%s", "max_after":"%s"), name, after, max_after);
 }
 
 // Answers a client.

@@ -78,5 +78,5 @@ static void on_message(long sender, json type, json body) {
 
 int main(void) {
   serve(JSON({"protocol":1, "name":"mynode", "operations":["propose"], "timers":["retry"],
-              "patience":"300ms"}));
+              "max_timeout":"300ms"}));
 }

@@ -34,8 +34,9 @@ func persist(kind string, body fields) {
 }
 
 // setTimer fires the timer once, at a random time between the two durations.
-func setTimer(name, after, most string) {
-	effects = append(effects, object{"do": "timer", "timer": name, "after": after, "most": most})
+func setTimer(name, after, maxAfter string) {
+	effects = append(effects,
+		object{"do": "timer", "timer": name, "after": after, "max_after": maxAfter})
 }
 
 // reply answers a client.

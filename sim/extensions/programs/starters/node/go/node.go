@@ -80,5 +80,5 @@ func (n *node) onMessage(sender int, kind string, body fields) {
 
 func main() {
 	serve(object{"name": "mynode", "operations": []string{"propose"}, "timers": []string{"retry"},
-		"patience": "300ms"})
+		"max_timeout": "300ms"})
 }

@@ -11,7 +11,8 @@ export const send = (to, type, body) => effects.push({ do: "send", to, type, bod
 export const persist = (type, body) => effects.push({ do: "persist", type, body });
 
 /** Fires the timer once, at a random time between the two durations. */
-export const setTimer = (timer, after, most) => effects.push({ do: "timer", timer, after, most });
+export const setTimer = (timer, after, max_after) =>
+  effects.push({ do: "timer", timer, after, max_after });
 
 /** Answers a client. */
 export const reply = (request, value) => effects.push({ do: "reply", request, value });

@@ -61,4 +61,4 @@ class Node {
   }
 }
 
-serve(Node, { name: "mynode", operations: ["propose"], timers: ["retry"], patience: "300ms" });
+serve(Node, { name: "mynode", operations: ["propose"], timers: ["retry"], max_timeout: "300ms" });

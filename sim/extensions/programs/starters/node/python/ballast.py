@@ -18,9 +18,9 @@ def persist(kind, **body):
     _effects.append({"do": "persist", "type": kind, "body": body})
 
 
-def set_timer(name, after, most):
+def set_timer(name, after, max_after):
     """Fires the timer once, at a random time between the two durations."""
-    _effects.append({"do": "timer", "timer": name, "after": after, "most": most})
+    _effects.append({"do": "timer", "timer": name, "after": after, "max_after": max_after})
 
 
 def reply(request, value):

@@ -62,4 +62,4 @@ class Node:
                     reply(request, self.proposal)
 
 
-serve(Node, name="mynode", operations=["propose"], timers=["retry"], patience="300ms")
+serve(Node, name="mynode", operations=["propose"], timers=["retry"], max_timeout="300ms")

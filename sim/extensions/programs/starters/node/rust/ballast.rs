@@ -23,8 +23,9 @@ impl Effects {
     }
 
     /// Fires the timer once, at a random time between the two durations.
-    pub fn set_timer(&mut self, name: &str, after: &str, most: &str) {
-        self.add("timer", format!(r#""timer":"{name}","after":"{after}","most":"{most}""#));
+    pub fn set_timer(&mut self, name: &str, after: &str, max_after: &str) {
+        let times = format!(r#""after":"{after}","max_after":"{max_after}""#);
+        self.add("timer", format!(r#""timer":"{name}",{times}"#));
     }
 
     /// Answers a client.

@@ -98,6 +98,6 @@ impl Node {
 fn main() {
     ballast::serve(
         r#"{"protocol": 1, "name": "mynode", "operations": ["propose"], "timers": ["retry"],
-            "patience": "300ms"}"#,
+            "max_timeout": "300ms"}"#,
     );
 }

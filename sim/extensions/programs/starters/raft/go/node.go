@@ -20,11 +20,11 @@ import (
 type object = map[string]any
 
 var hello = object{
-	"protocol":   1,
-	"name":       "mynode",
-	"timers":     []string{"election", "heartbeat"},
-	"operations": []string{"read", "write"},
-	"patience":   "300ms",
+	"protocol":    1,
+	"name":        "mynode",
+	"timers":      []string{"election", "heartbeat"},
+	"operations":  []string{"read", "write"},
+	"max_timeout": "300ms",
 
 	"removes_duplicates": true,
 }
@@ -182,7 +182,7 @@ func (n *node) onMessage(from int, kind string, m message) {
 // --- Elections (5.2) ---
 
 func (n *node) resetElectionTimer() {
-	n.do("timer", object{"timer": "election", "after": "150ms", "most": "300ms"})
+	n.do("timer", object{"timer": "election", "after": "150ms", "max_after": "300ms"})
 }
 
 func (n *node) follow(leader int) {

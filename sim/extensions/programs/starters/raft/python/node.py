@@ -8,7 +8,7 @@ import json
 import sys
 
 HELLO = {"protocol": 1, "name": "mynode", "timers": ["election", "heartbeat"],
-         "operations": ["read", "write"], "patience": "300ms", "removes_duplicates": True}
+         "operations": ["read", "write"], "max_timeout": "300ms", "removes_duplicates": True}
 BATCH = 32  # entries per message
 
 
@@ -86,7 +86,7 @@ class Node:
     # --- Elections (5.2) ---
 
     def reset_election_timer(self):
-        self.do("timer", timer="election", after="150ms", most="300ms")
+        self.do("timer", timer="election", after="150ms", max_after="300ms")
 
     def follow(self, leader):
         if self.role != "follower":

@@ -30,7 +30,7 @@ type Network struct {
 	waiting  map[int64]chan []byte
 }
 
-// NewNetwork numbers calls from the seed, so that a reply to an earlier life fits no call.
+// NewNetwork numbers calls from the seed, so that a reply to an earlier incarnation fits no call.
 func NewNetwork(seed int64, onTraffic func()) *Network {
 	return &Network{onTraffic: onTraffic, lastCall: seed / 2, waiting: map[int64]chan []byte{}}
 }

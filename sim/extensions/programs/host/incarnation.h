@@ -1,7 +1,7 @@
-// One life of a program in virtual time, from `boot` to a crash, for a channel that translates
-// between the program's lines and Ballast's events. The life keeps four things to itself: a timer
-// for the program's sleeps, the records of its files, a message that tells when they are durable,
-// and the events of its sockets.
+// One incarnation of a program in virtual time, from `boot` to a crash, for a channel that
+// translates between the program's lines and Ballast's events. The incarnation keeps four things to
+// itself: a timer for the program's sleeps, the records of its files, a message that tells when
+// they are durable, and the events of its sockets.
 #pragma once
 
 #include <string>
@@ -14,16 +14,16 @@
 namespace ballast::external {
 
 // All members throw ProgramError.
-class HostedLife {
+class HostedIncarnation {
  public:
-  HostedLife(const Launch& launch, const Value& boot);
+  HostedIncarnation(const Launch& launch, const Value& boot);
 
   // Begins the step of an event. Returns true if the event is not meant for the program.
   bool absorbs(const Value& event);
   void queue_line(std::string_view line) { program_.queue_line(line); }
   // Runs the program until it has used its input and waits. Returns the whole lines that it wrote.
   std::string run();
-  // Ends the step: writes the life's own effects into an open array.
+  // Ends the step: writes the incarnation's own effects into an open array.
   void write_effects(JsonWriter& effects);
   // Writes the member "sockets" of the answer, if the program has a network.
   void write_orders(JsonWriter& answer);
@@ -31,14 +31,14 @@ class HostedLife {
   SocketTable& sockets() { return sockets_; }
   std::string take_output() { return program_.take_output(); }
   std::optional<Duration> sleep() const { return program_.sleep(); }
-  // Whether the program has synced a file in this life.
+  // Whether the program has synced a file in this incarnation.
   bool has_synced() const { return program_.last_ticket() > 0; }
   // Whether a fault or the disk may be the reason why the program is silent.
   bool is_held_up() const { return was_stalled_ || has_synced(); }
   std::string take_log() { return sockets_.take_warnings() + program_.take_log(); }
-  // Returns where the threads wait. The life is of no use afterwards.
+  // Returns where the threads wait. The incarnation is of no use afterwards.
   std::string inspect();
-  // Answers the event `crash` with the changes that no sync has taken, and ends the life.
+  // Answers the event `crash` with the changes that no sync has taken, and ends the incarnation.
   std::string cache();
 
  private:
@@ -54,7 +54,7 @@ class HostedLife {
   bool is_thawing_ =
       false;  // more input comes at this instant, and the program gets it all at once
   bool is_stalled_ = false;
-  bool was_stalled_ = false;       // in this life
+  bool was_stalled_ = false;       // in this incarnation
   bool has_written_ = false;       // in the last step
   std::int64_t first_ticket_ = 0;  // the last one before this step
 };

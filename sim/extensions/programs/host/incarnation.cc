@@ -1,4 +1,4 @@
-#include "sim/extensions/programs/host/life.h"
+#include "sim/extensions/programs/host/incarnation.h"
 
 #include <algorithm>
 
@@ -32,7 +32,7 @@ Launch with_command(Launch launch, const MachineSetup& setup) {
 
 }  // namespace
 
-HostedLife::HostedLife(const Launch& launch, const Value& boot)
+HostedIncarnation::HostedIncarnation(const Launch& launch, const Value& boot)
     : self_(number_at(boot, "self")),
       uptime_{number_at(get(boot, "machine"), "uptime")},
       lead_(lead_of_wall_clock(boot, !launch.server.empty())),
@@ -42,7 +42,7 @@ HostedLife::HostedLife(const Launch& launch, const Value& boot)
       sockets_({static_cast<std::uint32_t>(self_)}, setup_.addresses, seed_of(boot)),
       program_(with_command(launch, setup_), seed_of(boot), setup_.host_name, files_, sockets_) {}
 
-bool HostedLife::absorbs(const Value& event) {
+bool HostedIncarnation::absorbs(const Value& event) {
   wall_ = saturating_add(Time{number_at(event, "now")}, lead_);
   monotonic_ = {number_at(event, "monotonic")};
   files_.set_time(monotonic_ + uptime_);
@@ -72,12 +72,12 @@ bool HostedLife::absorbs(const Value& event) {
   return is_own || kind == "socket";
 }
 
-std::string HostedLife::run() {
+std::string HostedIncarnation::run() {
   if (is_thawing_) return {};
   return program_.run(wall_, monotonic_, std::exchange(wakes_, false));
 }
 
-void HostedLife::write_effects(JsonWriter& effects) {
+void HostedIncarnation::write_effects(JsonWriter& effects) {
   const std::vector<FileChange> synced = files_.take_synced();
   has_written_ = !synced.empty();
   for (const FileChange& change : synced) {
@@ -98,11 +98,11 @@ void HostedLife::write_effects(JsonWriter& effects) {
   effects.end_object();
 }
 
-void HostedLife::write_orders(JsonWriter& answer) {
+void HostedIncarnation::write_orders(JsonWriter& answer) {
   if (!setup_.host_name.empty()) answer.key("sockets").raw(sockets_.take_orders());
 }
 
-std::string HostedLife::cache() {
+std::string HostedIncarnation::cache() {
   std::string answer;
   JsonWriter w(answer);
   write_changes(w.begin_object().key("cache"), files_.take_cache());
@@ -110,7 +110,7 @@ std::string HostedLife::cache() {
   return answer;
 }
 
-std::string HostedLife::inspect() {
+std::string HostedIncarnation::inspect() {
   program_.inspect();
   return take_log();
 }

@@ -1,0 +1,39 @@
+#!/usr/bin/env python3
+"""The figures on the front page are those of the pages under results/."""
+import re
+import unittest
+
+import simulator
+from simulator import ROOT
+
+README = " ".join((ROOT / "README.md").read_text("utf-8").split())
+
+
+def results(name):
+    return (ROOT / f"results/{name}.md").read_text("utf-8")
+
+
+class FrontPage(unittest.TestCase):
+    def test_only_bugs_in_the_tested_versions_count(self):
+        heads, *rows = (line.strip("| ").split(" | ") for line in results("external").splitlines()
+                        if line.startswith(("| scenario | property |", "| `")))
+        counts = [sum(row[0].startswith(f"`{version.split()[0]}_")
+                      and row[heads.index(version)].startswith("**") for row in rows)
+                  for version in ("libraft 0.15", "etcd 3.4", "hashicorp 1.1.2")]
+        self.assertIn(f"[{sum(counts)} bugs in real Raft libraries](results/external.md)", README)
+        self.assertIn("{} in canonical/raft, {} in etcd's raft and {} in hashicorp/raft"
+                      .format(*counts), README)
+        issue = re.search(r"the stale read (\d+)", README)[1]
+        self.assertIn(f"/{issue}): a stale read", results("external"))
+
+    def test_the_agreement_with_proxies(self):
+        cases = re.search(r"\*\*It agrees (in \d+ of \d+ cases)", results("products"))[1]
+        self.assertIn(f"{cases}](results/products.md)", README)
+
+    def test_the_speed(self):
+        speed = re.search(r"\*\*(\d+ runs per CPU-second)", results("speed"))[1]
+        self.assertIn(f"[{speed}](results/speed.md", README)
+
+
+if __name__ == "__main__":
+    simulator.main()
