@@ -3,8 +3,10 @@
 
 #include <filesystem>
 
+#include "sim/base/text.h"
 #include "sim/output/files/repro.h"
 #include "sim/scenario/minimal.h"
+#include "sim/sweep/results/shrunk.h"
 #include "sim/sweep/shrink/subset.h"
 #include "sim/trials/random_faults.h"
 #include "sim/trials/trials.h"
@@ -201,6 +203,20 @@ TEST_CASE("removing nodes updates every reference to a node") {
   CHECK(fewer->workload->script->front().client == 1);
   CHECK_FALSE(with_nodes(scenario, {true, true, true, false, false, true, true}).has_value());
   CHECK_FALSE(with_nodes(scenario, {true, true, true, true, true, false, false}).has_value());
+}
+
+TEST_CASE("a crash at a late write does not keep the writes before it") {
+  for (const auto& [kind, words] : {std::pair("crash_at_write", "during its first disk write"),
+                                    std::pair("write_error", "write_error n1, down")}) {
+    const Shrunk shrunk = shrink_all(scenario_of(replaced(R"({
+      "duration": "3s",
+      "nodes": { "server": { "algorithm": "raft", "config": { "bug": "vote_not_persisted" } } },
+      "workload": { "start": "1s", "arrivals": { "periodic": "50/s" } },
+      "faults": [ { "at": "1s", "KIND": { "nodes": 1, "nth": 16, "down": "1ms" } } ] })",
+                                                          "KIND", kind)));
+    CHECK(schedule_text(shrunk.scenario).find(words) != std::string::npos);
+    CHECK(shrunk.after.operations <= 2);
+  }
 }
 
 TEST_CASE("parallel trials return the lowest successful index") {

@@ -18,6 +18,22 @@ std::string ordinal(std::uint64_t n) {
   return std::to_string(n) + endings[n % 10 > 3 || n / 10 % 10 == 1 ? 0 : n % 10];
 }
 
+std::string fault_text(const Fault& fault, const Scenario& scenario) {
+  const auto span = [&](std::optional<Duration> time) {
+    return time ? Names(scenario).brief({" for {}", *time}) : "";
+  };
+  if (const auto* crash = fault.action.get_if<CrashAtWrite>()) {
+    return formatted(
+        "crash {}{} during its {} disk write after {}{}",
+        options_text(CrashAtWrite{crash->nodes}, scenario), span(crash->down), ordinal(crash->nth),
+        to_brief_text(fault.at),
+        crash->keep == 0 ? "" : ", which saves up to " + counted(crash->keep, "record"));
+  }
+  const std::string options = options_text(fault.action, scenario);
+  return formatted("{}{}{} at {}{}", name_of(fault.action), options.empty() ? "" : " ", options,
+                   to_brief_text(fault.at), span(fault.lasts));
+}
+
 std::string smallest(const Shrunk& shrunk, const std::string& place) {
   std::string text = "\nSmallest schedule found (" + to_text(shrunk.after, shrunk.before) + ")";
   const std::string schedule = schedule_text(shrunk.scenario);
@@ -68,11 +84,7 @@ std::string schedule_text(const Scenario& scenario) {
   const Names names(scenario);
   std::string text;
   const auto add = [&](const std::string& item) { text += (text.empty() ? "" : "; ") + item; };
-  for (const Fault& fault : scenario.faults) {
-    const std::string options = options_text(fault.action, scenario);
-    add(std::string(name_of(fault.action)) + (options.empty() ? "" : " ") + options + " at " +
-        to_brief_text(fault.at) + (fault.lasts ? names.brief({" for {}", *fault.lasts}) : ""));
-  }
+  for (const Fault& fault : scenario.faults) add(fault_text(fault, scenario));
   constexpr std::size_t max_listed = 12;  // a shrink that ran out of time may leave hundreds
   const bool has_script = scenario.workload && scenario.workload->script;
   if (has_script && scenario.workload->script->size() > max_listed) {

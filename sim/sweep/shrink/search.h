@@ -92,6 +92,7 @@ class ShrinkSearch {
   void pin_messages();
   bool pin(std::size_t most, const std::function<void(Scenario&)>& simplify);
   void split_swizzles();
+  void arm_crashes_late();
   void script_healing();
   bool relies_on_order() const;
   bool allows_latency(Duration latency) const;

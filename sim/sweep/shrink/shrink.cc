@@ -324,6 +324,7 @@ void ShrinkSearch::fix_and_reduce() {
 void ShrinkSearch::reduce_drawn() {
   cut_time();
   drop_faults();
+  arm_crashes_late();
   drop_operations();
   if (items() > 2 * enough_items) wander(2 * enough_items);
   rounds();
@@ -381,6 +382,7 @@ void ShrinkSearch::one_round() {
   drop_clients();
   truncate();
   drop_faults();
+  arm_crashes_late();
   if (is_drawn_) script_operations();
   drop_operations();
   simplify_network();
@@ -579,12 +581,14 @@ Shrunk shrink(const Scenario& failing, const RunOutcome& outcome, const ShrinkOp
   search.restore_default_checks(failing);
   Shrunk result = search.take();
   name_groups(result.scenario);
-  if (result.reproduced && options.explain) {
-    // The explanation has its own time limit, so that it also follows a search that timed out.
+  result.after = size_of(result.scenario);
+  // The explanation has its own time limit, so that it also follows a search that timed out, unless
+  // that has left more items than anybody would read about.
+  const bool is_readable = result.complete || result.after.items() <= 2 * enough_items;
+  if (result.reproduced && options.explain && is_readable) {
     result.ablation = ablation(result.scenario, result.outcome, options);
     result.runs += result.ablation.size();
   }
-  result.after = size_of(result.scenario);
   return result;
 }
 

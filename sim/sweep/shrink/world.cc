@@ -87,6 +87,24 @@ class FateRecorder final : public SendRecorder {
   std::map<std::tuple<NodeId, NodeId, std::string>, std::uint64_t> sent_;
 };
 
+class CrashRecorder final : public Recorder {
+ public:
+  OccurrenceMask wants() const override { return mask_of(OccurrenceKind::crashed); }
+  void see(const Occurrence& seen, const World&) override {
+    crashes_.emplace_back(seen.node, seen.at);
+  }
+  // The time of the first crash of one of the nodes after `since`.
+  std::optional<Time> first(const Selector& nodes, Time since) const {
+    for (const auto& [node, at] : crashes_) {
+      if (at > since && std::ranges::count(nodes.parts, node, &Selector::Part::node) > 0) return at;
+    }
+    return std::nullopt;
+  }
+
+ private:
+  std::vector<std::pair<NodeId, Time>> crashes_;
+};
+
 void use_script(Workload& workload, std::vector<ScriptedOperation> operations) {
   workload.script = std::move(operations);
   workload.arrivals = Workload{}.arrivals;
@@ -194,6 +212,29 @@ void ShrinkSearch::split_swizzles() {
     }
   }
   attempt(std::move(s));
+}
+
+// A crash at the 16th write keeps 15 other writes in the schedule. If it is armed just before it
+// fires, it needs none of them.
+void ShrinkSearch::arm_crashes_late() {
+  if (trials_.out_of_time()) return;
+  Scenario s = result_.scenario;
+  std::optional<CrashRecorder> crashes;
+  const auto arm_late = [&](Fault& fault, auto* action) {
+    if (action == nullptr || action->nth == 1) return;
+    if (!crashes) run(result_.scenario, {&crashes.emplace(), true, options_.interrupted});
+    const std::optional<Time> fired = crashes->first(action->nodes, fault.at);
+    if (!fired || *fired - fault.at > fault.lasts.value_or(Duration::max())) return;
+    const Duration wait = *fired - fault.at - Duration{1};
+    action->nth = 1;
+    fault.at += wait;
+    if (fault.lasts) *fault.lasts -= wait;
+  };
+  for (Fault& fault : s.faults) {
+    arm_late(fault, fault.action.get_if<CrashAtWrite>());
+    arm_late(fault, fault.action.get_if<WriteError>());
+  }
+  if (crashes) attempt(std::move(s));
 }
 
 // Leaves the choice of the server to the client wherever the failure allows it.
