@@ -17,6 +17,8 @@ struct ClientSettings;
 constexpr std::string_view start_directory = "$PWD";
 // The timer that wakes the threads of a hosted program.
 constexpr std::string_view sleep_timer = "host_sleep";
+// The message that such a program's node sends to itself, to learn when a sync of a file has ended.
+constexpr std::string_view synced_message = "host_synced";
 
 // The last exchanges with the programs of a run, for program.log.
 class ProgramLog {

@@ -185,8 +185,9 @@ class StoryDraft {
       text += (hop == 0 ? ", " : " ") + trigger_text(*start, names_);
       const TraceRecord* sending = log_.sending(start->message);
       if (sending == nullptr || hop + 1 == max_hops || is_answer_of_service(*start)) break;
-      text += formatted(", which {} had sent at {}", names_.of(start->peer),
-                        to_brief_text(sending->at));
+      text +=
+          formatted(", which {} had {} at {}", names_.of(start->peer),
+                    start->name == synced_message ? "called" : "sent", to_brief_text(sending->at));
       step = sending->cause;
     }
     return text + ".";
@@ -498,7 +499,7 @@ class StoryDraft {
         if (is_about_history()) keep(&logged, 60);
         continue;
       }
-      keep(&logged, 80);
+      keep(&logged, &logged == trail_.crash ? 90 : 80);
       // The last crashes before a wrong answer matter most.
       if (story.losses.size() >= max_losses && (shows_steps_ || scenario_.has_real_servers()))
         story.losses.erase(story.losses.begin());
@@ -515,6 +516,10 @@ class StoryDraft {
                               to_brief_text(logged.at), state.empty() ? "" : " with ", state)));
       }
     }
+    // The trail speaks of this crash, however many have followed it.
+    if (const TraceRecord* crash = trail_.crash;
+        crash != nullptr && !story.losses.empty() && crash->at < story.losses.front().at)
+      story.losses.insert(story.losses.begin(), line_at(*crash, loss(*crash)));
   }
 
   std::string loss(const TraceRecord& crash) const {
@@ -535,7 +540,7 @@ class StoryDraft {
   std::string what(const TraceRecord& logged) const {
     switch (logged.what) {
       case OccurrenceKind::received:
-        return received(logged);
+        return logged.name == synced_message ? "returned from fsync" : received(logged);
       case OccurrenceKind::fired:
         if (logged.name == sleep_timer) return "woke from a sleep";
         return "timer " + logged.name + " fired";

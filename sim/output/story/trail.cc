@@ -156,6 +156,7 @@ class UpdateTrail {
                 : ", and at " + to_brief_text(copy.record->at) + " wrote " +
                       records_text(copy.record->json, names_, Detail::full) + ".";
     if (!carriers_.contains(answer_.number)) {
+      trail_.crash = crash;
       text += Sentence(" Nothing that {} sent or wrote after {}{} holds it.", reader_,
                        crash == nullptr ? "" : "its crash at ",
                        (crash == nullptr ? copy.last : crash)->at);
@@ -259,6 +260,7 @@ std::map<std::uint64_t, int> weigh_past(const EventLog& log, const std::vector<E
 
 std::string trigger_text(const TraceRecord& start, const Names& names) {
   if (start.what == OccurrenceKind::booted) return "when it started";
+  if (start.name == synced_message) return "on returning from fsync";
   if (start.what == OccurrenceKind::received)
     return formatted("on receiving {} from {}", message_text(start.name, start.json, names),
                      names.of(start.peer));

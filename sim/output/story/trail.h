@@ -13,6 +13,7 @@ struct Trail {
   std::vector<StoryLine> sentences;
   std::vector<const TraceRecord*> steps;  // of which they speak
   EventId acknowledged;                   // the update; none if no sentence says so
+  const TraceRecord* crash = nullptr;     // the first after the last sign of the update
 };
 
 // Follows an update from its client through messages, records and crashes, and tells where it

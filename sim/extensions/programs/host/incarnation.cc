@@ -9,7 +9,6 @@
 namespace ballast::external {
 namespace {
 
-constexpr std::string_view synced_message = "host_synced";
 constexpr Duration longest_sleep{86'400'000'000'000};
 
 std::uint64_t seed_of(const Value& boot) {

@@ -60,6 +60,19 @@ class Crashes(Case):
         self.assertEqual(self.outcomes(change), {"", "x"})
         self.assertIn("the rename to a", self.told)
 
+    def test_the_story_tells_the_sync_and_the_crash_that_lost_the_write(self):
+        node = NODE.replace("0 if writes else 1", "0")
+        change = "os.write(new('a'), b'%d' % event['value']); sync('a')"
+        script = [{"at": "3.5s", "write": 7}, {"at": "9s", "read": 0}]
+        server = {"program": python("-c", node, change, "0"), "threads": True}
+        self.play({"duration": "10s", "nodes": {"server": server}}, 1, workload={"script": script},
+                  faults=[POWER_LOSS | {"at": f"{at}s"} for at in range(1, 9)])
+        story = (self.folder / "out/violation.md").read_text().replace("\\", "")
+        self.assertRegex(story, "acknowledged write 7 .* on returning from fsync")
+        for second in 4, 7, 8:  # the last ones may have done the harm, if the first was a kill
+            self.assertRegex(story, rf"n1 crashed.* at {second}\.000 s and")
+        self.assertNotIn("host_synced", story)
+
     def test_a_renamed_folder_takes_its_files_along(self):
         change = ("os.mkdir('t'); d = os.open('t', 0); os.write(new('t/a'), b'x'); sync('t/a'); "
                   "os.rename('t', 'd'); os.fsync(d); sync('.')")
