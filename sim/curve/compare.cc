@@ -45,6 +45,8 @@ struct ComparedRun {
   std::optional<StatisticsReport> statistics;
   std::uint64_t invoked = 0;
   std::uint64_t open = 0;
+  std::uint64_t abandoned = 0;
+  bool has_outage = false;
   bool has_idle_faults = false;
   std::vector<std::uint64_t> jobs;
 };
@@ -56,8 +58,9 @@ ComparedRun compared_run(const Scenario& scenario, const volatile int* interrupt
   if (!outcome.reasons.empty()) end.why = outcome.reasons.front();
   if (!outcome.violations.empty())
     end.why = outcome.violations.front().sentence.text(scenario.server_count());
-  return {end,          metrics_of(outcome),     outcome.statistics, outcome.invoked,
-          outcome.open, outcome.idle_faults > 0, jobs.digests()};
+  return {end,           metrics_of(outcome), outcome.statistics,         outcome.invoked,
+          outcome.open,  outcome.abandoned,   outcome.outage.has_value(), outcome.idle_faults > 0,
+          jobs.digests()};
 }
 
 // Interpolates a percentile, because a difference is often smaller than a bucket of the histogram.
@@ -192,6 +195,8 @@ PairedComparison compare_variants(const std::vector<Scenario>& variants,
     totals.add(metrics, each.metrics);
     totals.invoked += each.invoked;
     totals.open += each.open;
+    totals.abandoned += each.abandoned;
+    totals.with_outage += each.has_outage;
     totals.with_idle_faults += each.has_idle_faults;
     totals.verdicts.push_back(each.end);
     const std::uint64_t failed = each.metrics.requests.value("failed").value_or(0);

@@ -6,6 +6,11 @@
 
 namespace ballast {
 
+std::string abandoned_text(std::uint64_t requests) {
+  if (requests == 0) return {};
+  return formatted("{} failed because the client itself crashed", counted(requests, "request"));
+}
+
 Histogram capped(const Histogram& failed, Duration length) {
   if (failed.min() <= length) return failed;
   Histogram all;

@@ -5,6 +5,7 @@
 
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
+#include "sim/measure/latency.h"
 
 namespace ballast {
 namespace {
@@ -160,6 +161,7 @@ void tell_backoff(const RunContext& run) {
 
 void tell_failing_clients(const RunContext& run) {
   RunOutcome& outcome = run.outcome;
+  if (outcome.abandoned > 0) outcome.findings.push_back(abandoned_text(outcome.abandoned));
   std::set<NodeId> clients = run.observer.metrics().failing_clients();
   run.observer.history().for_each_open([&](const ClientOperation& op) {
     if (run.world.now() - op.invoked > outcome.latencies.max()) clients.insert(op.client);

@@ -12,7 +12,8 @@ namespace ballast {
 void tell_outages(const RunContext& run, std::span<const Outage> outages,
                   std::span<const Failover> failovers);
 
-// Adds a finding if all failed requests were those of a few clients. Call this at the end.
+// Adds a finding if clients crashed with open requests, and if all failed requests were those of a
+// few clients. Call this at the end.
 void tell_failing_clients(const RunContext& run);
 // Adds a finding if TCP has held up a message for long, which can outlast the fault.
 void tell_backoff(const RunContext& run);

@@ -99,7 +99,8 @@ struct RunOutcome {
   std::uint64_t ok = 0;
   std::uint64_t fail = 0;
   std::uint64_t info = 0;
-  std::uint64_t open = 0;                                                    // when the run ended
+  std::uint64_t abandoned = 0;  // the part of `info` that was open when its own client crashed
+  std::uint64_t open = 0;       // when the run ended
   std::array<OperationTally, enumerators(Operation{}).size()> operations{};  // by kind
   Throughput throughput;
   Histogram latencies;  // of operations that returned ok

@@ -250,6 +250,7 @@ void RunObserver::crashed(const Occurrence& seen) {
     downtimes_.push_back({seen.node, seen.at});
   }
   for (const ClientOperation& op : history_.crashed(seen.node, seen.at)) {
+    ++abandoned_;
     record({false, &op, seen.event});
   }
 }
@@ -306,6 +307,7 @@ void RunObserver::report(RunOutcome& outcome) const {
   outcome.ok = history_.ended(Completion::ok);
   outcome.fail = history_.ended(Completion::fail);
   outcome.info = history_.ended(Completion::info);
+  outcome.abandoned = abandoned_;
   outcome.open = history_.open();
   outcome.latencies = history_.latencies();
   outcome.elections = elections_;

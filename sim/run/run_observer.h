@@ -157,6 +157,7 @@ class RunObserver final : public Observer {
   // incarnation.
   std::vector<std::uint64_t> executed_;
   std::uint64_t elections_ = 0;
+  std::uint64_t abandoned_ = 0;
   std::uint64_t routed_ = 0;
 };
 

@@ -70,6 +70,17 @@ class Compare(Case):
         one = self.ballast(*words, 1).stdout
         self.assertEqual(one, self.ballast(*words, 3).stdout)
 
+    def test_rare_outages_and_crashed_clients_are_told(self):
+        (self.folder / "s.json").write_text(json.dumps({
+            "duration": "4s", "nodes": {"server": {"count": 3, "algorithm": "raft"}},
+            "workload": {"clients": 2, "start": "1s", "arrivals": {"closed": {"sessions": 2}}},
+            "faults": [{"at": "2s", "crash": "c1"}]}), encoding="utf-8")
+        self.assertIn(" 2 requests failed because the client", self.ballast("run", "s.json").stdout)
+        shown = self.ballast("compare", "s.json", "--vary", "faults.0.crash=n1,c1,leader").stdout
+        self.assertIn("c1: 20 requests failed because the client itself crashed", shown)
+        self.assertRegex(shown, "n1: [1-9] of 10 runs had an outage")
+        self.assertEqual(shown.count("had an outage"), 1)
+
     def test_usage_errors(self):
         says = {
             ("policy=random",): "got one value",

@@ -65,7 +65,8 @@ class ComparisonReport {
     for (std::size_t v = 0; v < names_.size(); ++v) {
       const VariantTotals& each = all_.variants[v];
       const std::string remarks = joined(
-          {shows(all_.of("p99")) ? p99_of_successes(each.requests) : "",
+          {shows(all_.of("p99")) ? p99_of_successes(each.requests) : "", outage_remark(each),
+           abandoned_text(each.abandoned),
            is_backlog(each.open, each.invoked)
                ? share_text(each.open, each.invoked) + " of the requests were still open at the end"
                : ""},
@@ -126,6 +127,17 @@ class ComparisonReport {
     if (!asked_.empty() || first.values[first.best].values > 0) return first;
     const auto differs = std::ranges::find_if_not(all_.metrics, &MetricComparison::is_tie);
     return differs == all_.metrics.end() ? first : *differs;
+  }
+
+  // An outage often depends on luck, such as the place of the leader. No run is then near the mean.
+  std::string outage_remark(const VariantTotals& variant) const {
+    const bool is_shown = std::ranges::any_of(all_.metrics, [&](const MetricComparison& each) {
+      return each.metric.name == "longest_outage" && shows(each);
+    });
+    const std::size_t runs = variant.verdicts.size();
+    if (!is_shown || variant.with_outage == 0 || variant.with_outage == runs) return {};
+    return formatted("{} of {} runs had an outage, and the others count as 0 s in the mean",
+                     variant.with_outage, runs);
   }
 
   std::string failed_text(std::size_t variant) const {
