@@ -73,6 +73,7 @@ ALLOWED = {
     ("floating point", "sim/curve/commands/fit.cc"): "least squares, as above",
     ("closure", "sim/curve/fit.h"): "the model to fit, which no world holds",
     ("closure", "sim/curve/curve.h"): "reports progress",
+    ("closure", "sim/replay/fix.h"): "reports progress",
     ("thread", "sim/command/terminal.h"): "parallel runs report their progress",
     ("environment", "sim/command/pictures.cc"):
         "which Python draws, and which script may install for it",

@@ -144,7 +144,7 @@ void RunCounter::count() {
   ++runs_;
   const std::uint64_t milliseconds = wall_milliseconds() - begun_;
   if (!line_.is_due(milliseconds)) return;
-  line_.show(formatted("{}: {} runs in {} s", activity_, runs_, milliseconds / 1000));
+  line_.show(formatted("{}: {} in {} s", activity_, counted(runs_, "run"), milliseconds / 1000));
 }
 
 std::size_t stdout_width() { return width_of(STDOUT_FILENO); }

@@ -23,9 +23,11 @@ bool is_canary(const Repro& repro) {
 CorpusCase replay(const Corpus::Entry& entry, const volatile int* interrupted) {
   const std::string again = own_command("replay") + shell_quoted(entry.file);
   set_replay_command(again.c_str());
-  const RunOutcome outcome = is_canary(entry.repro)
-                                 ? run(entry.repro.scenario, {.interrupted = interrupted})
-                                 : try_fix({entry.repro}, interrupted).outcome;
+  const FixRunner run_one = [&](const Scenario& each) {
+    return run(each, {.interrupted = interrupted});
+  };
+  const RunOutcome outcome = is_canary(entry.repro) ? run_one(entry.repro.scenario)
+                                                    : try_fix({entry.repro}, run_one).outcome;
   set_replay_command(nullptr);
   std::string sentence;
   if (!outcome.violations.empty()) {

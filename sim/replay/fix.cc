@@ -30,14 +30,13 @@ Scenario continued(Scenario scenario) {
   return scenario;
 }
 
-FixTrial with_other_seeds(FixTrial trial, const std::string& property,
-                          const volatile int* interrupted) {
+FixTrial with_other_seeds(FixTrial trial, const std::string& property, const FixRunner& run_one) {
   Scenario scenario = trial.scenario;
   for (std::uint64_t events = 0;
        trial.other_seeds < max_other_seeds && events < max_other_events;) {
     ++scenario.seed;
     ++trial.other_seeds;
-    RunOutcome outcome = run(scenario, {.interrupted = interrupted});
+    RunOutcome outcome = run_one(scenario);
     events += outcome.counters.events;
     if (outcome.violations.empty() || outcome.violations.front().property != property) continue;
     trial.result = CorpusResult::regression;
@@ -50,11 +49,11 @@ FixTrial with_other_seeds(FixTrial trial, const std::string& property,
 
 // The exact schedule shows the bug in the code that failed. Other code has other events, so the
 // faults are also tried at their times.
-FixTrial try_record(const Repro& record, const volatile int* interrupted) {
+FixTrial try_record(const Repro& record, const FixRunner& run_one) {
   FixTrial trial;
   const auto attempt = [&](Scenario scenario) {
     trial.scenario = std::move(scenario);
-    trial.outcome = run(trial.scenario, {.interrupted = interrupted});
+    trial.outcome = run_one(trial.scenario);
     return trial.result = judge_entry(record, trial.outcome);
   };
   trial.is_exact = attempt(record.scenario) == CorpusResult::regression;
@@ -72,13 +71,13 @@ Repro failing_schedule(Repro record) {
   return record;
 }
 
-FixTrial try_fix(const std::vector<Repro>& records, const volatile int* interrupted) {
+FixTrial try_fix(const std::vector<Repro>& records, const FixRunner& run_one) {
   FixTrial best;
   for (std::size_t i = 0; i < records.size(); ++i) {
-    FixTrial trial = try_record(records[i], interrupted);
+    FixTrial trial = try_record(records[i], run_one);
     trial.record = i;
     if (trial.result == CorpusResult::held)
-      trial = with_other_seeds(std::move(trial), records[i].property, interrupted);
+      trial = with_other_seeds(std::move(trial), records[i].property, run_one);
     if (trial.result == CorpusResult::regression) return trial;
     if (best.result != CorpusResult::held) best = std::move(trial);
   }

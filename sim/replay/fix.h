@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <vector>
 
 #include "sim/output/files/repro.h"
@@ -23,9 +24,12 @@ struct FixTrial {
 // The record without its expectation, and without the faults that had not fired when it failed.
 Repro failing_schedule(Repro record);
 
+// Runs one scenario. This is where a caller shows progress, or heeds an interrupt.
+using FixRunner = std::function<RunOutcome(const Scenario&)>;
+
 // Runs the records of one failure with the present code. The failure is fixed if no record is
 // violated, if one holds, and if none violates the property with other seeds: a change that only
 // shifts the timing also makes the recorded seed pass. REQUIRES at least one record.
-FixTrial try_fix(const std::vector<Repro>& records, const volatile int* interrupted = nullptr);
+FixTrial try_fix(const std::vector<Repro>& records, const FixRunner& run_one);
 
 }  // namespace ballast

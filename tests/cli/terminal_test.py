@@ -18,6 +18,7 @@ import struct
 import subprocess
 import termios
 
+import copies
 import simulator
 from commands import MS, StormCase
 from simulator import BALLAST
@@ -90,6 +91,13 @@ class Texts(Case):
              "--trace", "none"],
             lambda text, _, process: "s left" in text and not process.send_signal(signal.SIGINT))
         self.assertRegex(shown, r" of 50000.000 s simulated, .* s left\r\033\[Ksmall ")
+
+    def test_trying_a_fix_shows_its_progress(self):
+        self.write("copies.py", copies.node("not __import__('time').sleep(0.2)"))
+        self.write("s.json", json.dumps(copies.SCENARIO))
+        self.ballast("run", "s.json", "--out", "r", "--allow-programs", code=1)
+        shown = self.on_terminal([BALLAST, "replay", "r", "--fixed", "--allow-programs"])
+        self.assertRegex(shown, r"trying the fix: 1 run in \d+ s\r\033\[KNOT FIXED")
 
     def test_short_forms(self):
         for short, long in [("help run", "run --help"), ("help", "--help"),

@@ -168,7 +168,13 @@ ExitCode confirm_fix(const Repro& given, const std::string& path, const Argument
     for (Repro& each : records) take_servers(each.scenario, present);
   }
   set_replay_command(arguments.command_line().c_str());
-  const FixTrial trial = try_fix(records);
+  RunCounter counter("trying the fix");
+  const FixTrial trial = try_fix(records, [&](const Scenario& scenario) {
+    RunOutcome outcome = run(scenario);
+    counter.count();
+    return outcome;
+  });
+  counter.erase();
   set_replay_command(nullptr);
   const Repro& failure = records[trial.record];
   Result result = fix_result(trial, failure, files[trial.record], arguments);
