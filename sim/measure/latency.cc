@@ -8,7 +8,7 @@ namespace ballast {
 
 std::string abandoned_text(std::uint64_t requests) {
   if (requests == 0) return {};
-  return formatted("{} failed because the client itself crashed", counted(requests, "request"));
+  return formatted("{} failed when the client itself crashed", counted(requests, "open request"));
 }
 
 Histogram capped(const Histogram& failed, Duration length) {

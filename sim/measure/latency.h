@@ -30,7 +30,7 @@ inline constexpr std::string_view failures_count =
     "a request that failed counts as at least its timeout in every latency, up to the length of "
     "the run";
 
-// Says that so many requests failed through no fault of the service. Empty for 0.
+// Says that so many requests failed when their client crashed. Empty for 0.
 std::string abandoned_text(std::uint64_t requests);
 
 // The failed requests of a run of this length. If the timeout is longer, each counts as the length.

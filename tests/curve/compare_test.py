@@ -75,11 +75,12 @@ class Compare(Case):
             "duration": "4s", "nodes": {"server": {"count": 3, "algorithm": "raft"}},
             "workload": {"clients": 2, "start": "1s", "arrivals": {"closed": {"sessions": 2}}},
             "faults": [{"at": "2s", "crash": "c1"}]}), encoding="utf-8")
-        self.assertIn(" 2 requests failed because the client", self.ballast("run", "s.json").stdout)
+        self.assertIn(" 2 open requests failed when", self.ballast("run", "s.json").stdout)
         shown = self.ballast("compare", "s.json", "--vary", "faults.0.crash=n1,c1,leader").stdout
-        self.assertIn("c1: 20 requests failed because the client itself crashed", shown)
+        self.assertIn("c1: 20 open requests failed when the client itself crashed", shown)
         self.assertRegex(shown, "n1: [1-9] of 10 runs had an outage")
         self.assertEqual(shown.count("had an outage"), 1)
+        self.assertIn("Under c1, most failed requests were open", " ".join(shown.split()))
 
     def test_usage_errors(self):
         says = {

@@ -35,6 +35,20 @@ class ComparisonReport {
     return is_open && by_failures.winner ? by_failures : by_metric;
   }
 
+  // Whether the service would have answered the requests of a crashed client is unknown.
+  std::string caveat() const {
+    std::vector<std::string> names;
+    for (std::size_t v = 0; v < names_.size(); ++v) {
+      const VariantTotals& each = all_.variants[v];
+      if (2 * each.abandoned > each.requests.failed.count()) names.push_back(names_[v]);
+    }
+    if (names.empty()) return {};
+    return formatted(
+        " Under {}, most failed requests were open when their client crashed; keep the clients up "
+        "to compare the service alone.",
+        enumerated(names));
+  }
+
   ResultTable for_people() const {
     ResultTable table;
     const auto add = [&](std::string_view metric, std::string_view name, ResultCell value,
@@ -213,7 +227,7 @@ Result comparison_result(const GridAxis& axis, const PairedComparison& compared,
     if (report.shows(each) && each.metric.name != "failed") shown.push_back(each.metric.name);
   }
   return {.tables = {report.values(), report.pairs(), report.for_people()},
-          .headline = headline,
+          .headline = headline + report.caveat(),
           .data = {{"winner", winner},
                    {"path", axis.path},
                    {"confidence", json_cell(to_json(compared.confidence))},
