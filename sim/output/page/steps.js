@@ -52,6 +52,7 @@ class BallotTeller {
   wanted = {}; // the value of each proposer, by its name
   promises = [];
   votes = [];
+  late = {}; // the steps that prepared a ballot below the highest; told only with its refusal
 
   constructor(run) {
     this.run = run;
@@ -77,7 +78,11 @@ class BallotTeller {
     const rival = this.highest;
     const wish = node in this.wanted ? `It wants ${this.wanted[node]}. ` : "";
     const text = `prepared ballot ${this.words(ballot)}`;
-    if (rival && ballotOrder(rival, ballot) > 0) return [];
+    if (rival && ballotOrder(rival, ballot) > 0) {
+      this.late[this.words(ballot)] = stepAt(this.run, record, text,
+        `${wish}The higher ballot ${this.words(rival)} has already begun.`);
+      return [];
+    }
     this.highest = ballot;
     return rival ? stepAt(this.run, record, `${text}, which overtakes ${this.words(rival)}`, wish)
       : stepAt(this.run, record, text, `${wish}First it asks every node to promise to refuse ` +
@@ -140,9 +145,10 @@ class BallotTeller {
   Refused({ record, ballot, promised }) {
     if (this.hasRefused || !ballot || !promised) return [];
     this.hasRefused = true;
-    return stepAt(this.run, record, `refused ballot ${this.words(ballot)}`,
+    const refusal = stepAt(this.run, record, `refused ballot ${this.words(ballot)}`,
       `It has promised the higher ballot ${this.words(promised)}.`,
       [...this.run.trace.chain(record, 2), ...this.run.trace.fates(record)]);
+    return [this.late[this.words(ballot)] ?? [], refusal].flat();
   }
 
   decided({ record, value }) {

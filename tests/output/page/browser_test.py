@@ -244,6 +244,9 @@ class Pages(PageCase):
         self.assertEqual(self.js("new Set(views[0].diagram.pen.hits.map(hit => hit.run)).size"), 2)
         self.key("o", "f")
         self.assertRegex(self.texts(".event")[0], "^B: .* at 0.560.*n2 crashed")
+        for width in 1400, 390:
+            self.open("d.html", size=(width, 900))
+            self.assertEqual(self.js(LAYOUT), [])
         self.ballast("diff", self.small, self.small, "--html", "d.html")
 
     def test_balancing_has_queues_and_a_slow_request(self):

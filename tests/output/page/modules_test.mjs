@@ -97,6 +97,10 @@ test("a run that held is told in steps", () => {
     "n3 asked all to accept 111 in ballot 1.n3, and not its own 333",
     "n1 decided: 111 is chosen"]);
   assert.match(told("quick/paxos_duel", "--set", "workload.script.1.at=12ms").at(-1), /333 is/);
+  const script = [3, 1].map((server, i) =>
+    ({ at: `${10 + i}ms`, client: i + 1, server, propose: server }));
+  assert.match(told("quick/paxos_duel", "--set", `workload.script=${JSON.stringify(script)}`)
+    .join(), /^n3 prepared ballot 1.n3,n1 prepared ballot 1.n1,.*refused ballot 1.n1/);
   assert.match(told("quick/raft_leader_crash").join(),
     /^(n\d) crashed,(n\d) stood for .*,\2 was elected .*,c\d completed .*,\1 restarted$/);
   assert.match(told("two_phase_commit/three_shards").join(), /Request.*Prepare.*Vote.*completed/);
