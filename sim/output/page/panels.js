@@ -146,7 +146,7 @@ function stateTables({ run, cursor, shownNodes, focus }) {
       .map((node) => ({ ...node, step: trace.lastStep(node.id, cursor) }))
       .map((n) => ({ ...n, old: rowsOf(n.step?.before), fresh: rowsOf(n.step?.after) }));
     if (all.every(({ step, fresh }) => step && fresh.size === 0)) {
-      return element("p", element("b", algorithm), " shows no state.");
+      return element("p", "The trace holds no state of ", element("b", algorithm), ".");
     }
     return [element("b", algorithm), all.map((_, i) => {
       const nodes = i % columns === 0 ? all.slice(i, i + columns) : [];

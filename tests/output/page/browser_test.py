@@ -263,6 +263,8 @@ class Pages(PageCase):
         self.assertNotRegex(self.texts(".states")[0], r"\d{12}|decided nothing")
 
     def test_the_page_says_what_it_lacks(self):
+        self.show(DUEL, "--trace=facts")
+        self.assertIn("The trace holds no state of paxos.", self.texts(".states")[0])
         for option, advice in (("--trace-cap=9", "--trace-cap 1369"),
                                ("--trace=none", "--trace messages")):
             self.show(FIGURE_8, option)
