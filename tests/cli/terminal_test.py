@@ -76,7 +76,7 @@ class Texts(Case):
     def test_paging_reaches_every_record(self):
         def page(*words):
             return json.loads(self.ballast(*words, "--json").stdout)
-        everything = set(map(str, page("show", "bug.json")["records"]))
+        everything = set(map(str, page("show", "bug.json", "--limit", 1000)["records"]))
         for way, start in [("earlier", ""), ("later", "--from 0s")]:
             seen, shown = set(), {way: "ballast show bug.json --limit 4 " + start}
             for _ in everything:

@@ -37,7 +37,9 @@ class Findings(Case):
         self.assertAlmostEqual(nanoseconds(words) / expected, 1, delta=0.006)
 
     def test_the_leaders_and_the_outage_between_them(self):
-        self.tell("quick/raft_leader_crash")
+        # An outage begins with a request, so frequent requests make it as long as the gap.
+        self.tell("quick/raft_leader_crash", duration="6s",
+                  workload={"clients": 1, "arrivals": {"periodic": "250/s"}})
         first, second = self.facts("elected")
         at, = self.find(f"^{first['node']} was elected at .*, then {second['node']} at {SPAN}")
         self.near(at, second["time"])
@@ -109,8 +111,9 @@ class Findings(Case):
 
     def test_each_alert_follows_its_own_fault(self):
         self.tell("monitoring/latency")
+        leader = self.facts("elected")[0]["node"]
         for alert, fault, began in (("SlowRequests", r"a fault of the network \(latency\)", 50e9),
-                                    ("Restarted of n2", "the crash of n2", 200e9)):
+                                    (f"Restarted of {leader}", f"the crash of {leader}", 200e9)):
             paged, delay = self.find(f"The alert {alert} was paged at {SPAN}, {SPAN} after {fault}")
             self.near(delay, nanoseconds(paged) - began)
         self.tell("monitoring/flapping")

@@ -38,8 +38,11 @@ TEST_CASE("a history that cannot be explained is told by the operations on that 
   const Scenario scenario = scenario_of(R"({
     "name": "registers", "duration": "2s",
     "nodes": { "server": { "count": 2, "algorithm": "separate_registers" } },
-    "workload": { "clients": 2, "arrivals": { "poisson": "20/s" },
-                  "operations": { "read": 1, "write": 1 } },
+    "workload": { "clients": 2, "script": [
+      { "at": "100ms", "client": 1, "server": 1, "write": 1 },
+      { "at": "200ms", "client": 2, "server": 2, "write": 2 },
+      { "at": "300ms", "client": 1, "server": 1, "read": 0 },
+      { "at": "400ms", "client": 2, "server": 2, "read": 0 } ] },
     "check": [ { "linearizable": "register" } ] })");
   StoryBuilder teller(scenario);
   const RunOutcome outcome = run(scenario, {&teller, true, nullptr});

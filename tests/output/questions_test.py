@@ -62,10 +62,11 @@ class Outages(Case):
         scenario = store("raft", election_timeout=["600ms", "1200ms"]) | {
             "network": {"zones": zones}, "faults": [{"at": "4s", "crash": "east"}]}
         scenario["workload"] = STORE["workload"] | {"start": "2s"}
-        self.ask(scenario, "--seeds 1..6", "sweep")
+        scenario["workload"]["arrivals"] = {"periodic": "100/s"}
+        self.ask(scenario, "--seeds 1..20", "sweep")
         outages = [int(row["longest_outage_ns"]) for row in self.rows("runs.csv")]
         self.assertTrue(min(outages) == 0 < max(outages))  # the leader is not always in the east
-        for seed, outage in enumerate(outages, 1):
+        for seed, outage in enumerate(outages[:6], 1):
             self.ask(scenario, f"--seed {seed}")
             self.assertAlmostEqual(outage, self.longest_gap(), delta=120 * MS)
 
@@ -179,7 +180,7 @@ class Counts(Case):
                   faults=[{"at": "3s", "crash": kill}])
 
     def test_a_run_that_a_violation_stops_does_not_vouch_for_its_writes(self):
-        told = self.ask(simulator.shipped("faults/lying_disks"))
+        told = self.ask(simulator.shipped("faults/lying_disks"), expect={"verdict": "violated"})
         self.assertNotEqual(told["metrics"].get("lost_writes"), 0)
 
     def test_does_a_kill_lose_what_waits_for_the_disk(self):
@@ -323,8 +324,9 @@ class Bottlenecks(Case):
         self.assertEqual(line["bottleneck"], "CPU of lb")
 
     def test_a_fault_does_not_change_the_bottleneck(self):
+        # In a short run, the requests that the failover sheds make max_pending a limit too.
         _, helps = self.best_buy(store("viewstamped_replication", 3), "--no-plot --seeds 1",
-                                 cpu={"request": "2ms"}, faults=CRASH)
+                                 cpu={"request": "2ms"}, faults=CRASH, duration="20s")
         self.assertEqual(helps, {"CPU"})
 
     def test_a_fault_that_always_costs_requests_leaves_a_curve(self):

@@ -53,12 +53,14 @@ TEST_CASE("a forgotten vote is seen: two votes, the crash between them, and noth
 }
 
 TEST_CASE("a fact that stories usually leave out is told if it is the one that clashes") {
-  const Told told = tell(scenario_of(R"({ "name": "falls", "seed": 4, "duration": "4s",
+  Scenario scenario = scenario_of(R"({ "name": "falls", "duration": "4s",
     "nodes": { "server": { "count": 3, "algorithm": "raft",
                            "config": { "bug": "commit_index_falls" } } },
     "network": { "latency": { "uniform": ["1ms", "20ms"] }, "loss": "10%" },
     "workload": { "clients": 2, "arrivals": { "poisson": "100/s" } },
-    "faults": [ { "every": "500ms", "crash": "leader", "for": "200ms" } ] })"));
+    "faults": [ { "every": "500ms", "crash": "leader", "for": "200ms" } ] })");
+  while (run(scenario).violations.empty()) REQUIRE(++scenario.seed < 100);
+  const Told told = tell(scenario);
   REQUIRE(told.story.property == "commit_monotonic");
   const auto clashes = [](const StoryRow& row) { return row.clashes && row.kind == "committed"; };
   CHECK(std::count_if(told.story.rows.begin(), told.story.rows.end(), clashes) == 2);

@@ -170,7 +170,9 @@ TEST_CASE("stall: the story says what is broken, since when, and what a request 
   check_story_has(stall_story_of(coordinated(slow_disk)),
                   {"The disk of n2 has been slow since 1.000 s", "waits for the disk of n2"});
   const std::string healed_cut = R"({ "at": "500ms", "partition": [[1], [2]], "for": "100ms" })";
-  const std::string down = stall_story_of(pinned(healed_cut + R"(, { "at": "1s", "crash": 2 })"));
+  Scenario crashed = pinned(healed_cut + R"(, { "at": "1s", "crash": 2 })");
+  crashed.workload->start = 1_s;  // The oldest unanswered request must find n2 down.
+  const std::string down = stall_story_of(crashed);
   check_story_has(down, {"n2 has been down since 1.000 s", "was dropped (down)"});
   CHECK(down.find("cut off") == std::string::npos);
 }

@@ -29,8 +29,9 @@ STORM = {**SMALL, "duration": "700ms",
          "network": {"latency": {"uniform": ["1ms", "9ms"]}, "loss": "5%", "duplicate": "10%"},
          "workload": {**SMALL["workload"], "keys": 2,
                       "operations": {"read": 1, "write": 1, "cas": 2}},
-         "expect": {"verdict": "inconclusive"},  # no write gets through
-         "faults": [{"at": "400ms", "crash": 1, "for": "100ms"},
+         # The early election lets writes through before the faults, whatever the seed.
+         "faults": [{"at": "1ms", "fire_timer": {"nodes": 1, "timer": "election"}},
+                    {"at": "400ms", "crash": 1, "for": "100ms"},
                     {"at": "670ms", "slow_disk": {"nodes": "server"}, "for": "20ms"},
                     {"at": "550ms", "partition": [[1], [2, 3]], "for": "50ms"},
                     {"at": "580ms", "partition": [[1], [2, 3]], "for": "50ms"}]}
