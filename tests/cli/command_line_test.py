@@ -175,7 +175,7 @@ class Replay(Case):
         self.ballast("run", "bug.json", "--out", "bug")
         repro = self.read("bug/repro.json")
         moved = json.loads(json.dumps(repro))
-        moved["scenario"]["workload"]["arrivals"] = {"periodic": "1/s"}
+        moved["scenario"]["disk"]["flush"] = "1000001ns"  # The events keep their order.
         self.write("moved.json", json.dumps(moved))
         shown = self.ballast("replay", "moved.json", code=4).stdout
         self.assertTrue(shown.startswith("same violation, different trace; first divergence betwe"),

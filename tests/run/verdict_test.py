@@ -328,7 +328,8 @@ class Figures(Case):
     def test_a_claim_names_its_cause_and_has_one_probability(self):
         self.sweep(RAFT, 3, (0, 2), "too few to estimate")
         self.sweep(RAFT, 10, (0, 2), "per run, at 95 % confidence")
-        mutant = {**shipped("bugs/raft_vote_not_persisted"), "expect": None,
+        racy = json.loads((simulator.ROOT / "tests/sweep/racy_vote.json").read_text())
+        mutant = {**racy, "expect": None,
                   "workload": {"script": [{"at": "200ms", "write": 1}]}, "duration": "330ms"}
         text = self.sweep(mutant, 30, 1, "inconclusive")
         self.assertEqual(len(set(re.findall(r"[\d.]+ % to [\d.]+ %", text))), 1, text)

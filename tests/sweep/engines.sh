@@ -17,7 +17,7 @@ need() {
 }
 
 # Two files, a grid, failures, and a corpus.
-sweep=(scenarios/bugs/raft_vote_not_persisted.json scenarios/quick/raft_leader_crash.json
+sweep=(tests/sweep/racy_vote.json scenarios/quick/raft_leader_crash.json
   --seeds 1..60 --vary network.loss=0%:4%:2%)
 shards=7
 

@@ -23,6 +23,7 @@ from simulator import BALLAST, ROOT
 
 # The environment of the test process must not leak into the program.
 PLAIN = {"GITHUB_ACTIONS": "", "GITHUB_STEP_SUMMARY": "", "BALLAST_SHARD": "", "CI": "1"}
+RACY = ROOT / "tests/sweep/racy_vote.json"
 
 
 def quiet(words):
@@ -53,6 +54,7 @@ class SweepCase(Case):
 
 class Bytes(SweepCase):
     def test_any_number_of_jobs_gives_the_same_bytes(self):
+        shutil.copy(RACY, self.folder / "bug.json")
         for scenario in (self.small, "bug.json"):
             for more in ([], ["--fail-fast"]):
                 texts = [self.sweep(scenario, "--seeds", "1..60", "--jobs", jobs,
@@ -64,6 +66,7 @@ class Bytes(SweepCase):
                 self.same_directories("jobs-1", "jobs-8")
 
     def test_merged_shards_give_the_bytes_of_one_process(self):
+        shutil.copy(RACY, self.folder / "bug.json")
         grid = [self.small, "bug.json", "--vary", "network.loss=0:0.04:0.02", "--vary",
                 'network.latency={"uniform":["1ms","4ms"]},{"uniform":["5ms","30ms"]}']
         for words, code, shards in [([self.small], 0, 3), (["bug.json"], 0, 4), (grid, 0, 5),
@@ -133,8 +136,13 @@ class Bytes(SweepCase):
 
 class Grid(SweepCase):
     def test_every_cell_is_run_with_every_seed_and_counted(self):
-        shown = self.sweep(self.small, "bug.json", "--seeds", "1..8", "--vary",
-                           "network.loss=0:0.1:0.05", "--out", "out")
+        shutil.copy(RACY, self.folder / "bug.json")
+        grid = ("--vary", "network.loss=0:0.1:0.05", "--out", "out")
+        # Three of the seeds find the bug, and five give latencies in every cell.
+        self.sweep("bug.json", "--seeds", "1..40", *grid)
+        finds = {int(row["seed"]) for row in self.rows("out/runs.csv") if row["failure"]}
+        seeds = sorted(sorted(finds)[:3] + sorted(set(range(1, 41)) - finds)[:5])
+        shown = self.sweep(self.small, "bug.json", "--seeds", ",".join(map(str, seeds)), *grid)
         rows = self.rows("out/runs.csv")
         cells = self.rows("out/grid.csv")
         self.assertEqual([(cell["file"], cell["network.loss"]) for cell in cells],
@@ -144,7 +152,7 @@ class Grid(SweepCase):
         for cell in cells:
             mine = [row for row in rows if all(row[key] == cell[key]
                                                for key in ("file", "network.loss"))]
-            self.assertEqual([row["seed"] for row in mine], [str(seed) for seed in range(1, 9)])
+            self.assertEqual([row["seed"] for row in mine], [str(seed) for seed in seeds])
             for key in ("events", "ok", "dropped", "crashes"):
                 self.assertEqual(int(cell[key]), sum(int(row[key]) for row in mine))
             self.assertEqual(int(cell["violated"]),
@@ -193,6 +201,7 @@ class Grid(SweepCase):
 
 class Verdicts(SweepCase):
     def test_failures_are_told_apart_and_counted(self):
+        shutil.copy(RACY, self.folder / "bug.json")
         shown = self.sweep("bug.json", "--seeds", "1..60", "--out", "out")
         rows = self.rows("out/runs.csv")
         self.assertEqual([row["seed"] for row in rows], [str(seed) for seed in range(1, 61)])
@@ -294,7 +303,7 @@ class Corpus(SweepCase):
     def test_entries_that_behave_as_expected(self):
         self.entry("canary", {"verdict": "violated"})
         self.entry("canary_moved", {"verdict": "violated"},
-                   lambda scenario: scenario["workload"].update(arrivals={"periodic": "1/s"}))
+                   lambda scenario: scenario["disk"].update(flush="1000001ns"))
         self.entry("fixed", None, self.fix)
         results, bad, shown = self.results(0)
         # The scenario's own expectation is part of no event: the canary is the same run.
