@@ -65,7 +65,7 @@ TEST_CASE("a shrunk failure is written beside it: scenario, repro and story") {
   REQUIRE_MESSAGE(repro.has_value(), problems.to_text());
   CHECK(compare(*repro, run(repro->scenario)).same_fingerprint);
   CHECK(files.story.find("Smallest schedule found (2 of 2 faults") != std::string::npos);
-  CHECK(files.story.find("crash n3 at 0.187 s for 4ms") != std::string::npos);
+  CHECK(files.story.find("crash n3 at 0.190 s for 4ms") != std::string::npos);
   CHECK(files.story.find("\"crash\": 3, \"for\": \"4ms\" }` | holds |") != std::string::npos);
   CHECK(files.story.find("ballast replay here/shrunk.repro.json") != std::string::npos);
   CHECK(files.story.find("## How it came about") != std::string::npos);

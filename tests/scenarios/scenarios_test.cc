@@ -156,6 +156,23 @@ TEST_CASE("each mutant is found, and its scenario holds with the correct algorit
   }
 }
 
+TEST_CASE("the scenario of a mutant needs no lucky seed") {
+  for (const std::string& file : shipped("bugs")) {
+    CAPTURE(file);
+    Scenario mutant = load_file(file);
+    Scenario correct = load_file(file, without_bug(mutant));
+    for (std::uint64_t seed = 1; seed <= tries(20); ++seed) {
+      CAPTURE(seed);
+      mutant.seed = correct.seed = seed;
+      const RunOutcome wrong = run(mutant);
+      REQUIRE_MESSAGE(wrong.verdict == Verdict::violated, tell(wrong));
+      CHECK(wrong.violations.front().property == mutant.expect->property.value());
+      const RunOutcome right = run(correct);
+      CHECK_MESSAGE(right.verdict == Verdict::held, tell(right));
+    }
+  }
+}
+
 TEST_CASE("correct algorithms have no violations, whatever the seed" *
           doctest::test_suite("long")) {
   for (const std::string& file : shipped()) {

@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "sim/base/text.h"
+#include "sim/command/arguments.h"
 #include "sim/output/files/repro.h"
 #include "sim/scenario/minimal.h"
 #include "sim/sweep/results/shrunk.h"
@@ -31,7 +32,8 @@ Shrunk shrink_all(const Scenario& scenario, const ShrinkOptions& options = no_bo
 // A lost vote among many irrelevant faults.
 Scenario noisy_vote() {
   return shipped("bugs/raft_vote_not_persisted.json",
-                 {R"(faults=[{"at": "0s", "partition": [[1], [2]], "for": "1s"},
+                 {R"(workload={"clients": 2, "script": [{"at": "100ms", "write": 1}]})",
+                  R"(faults=[{"at": "0s", "partition": [[1], [2]], "for": "1s"},
                              {"at": "20ms", "slow_disk": 1, "for": "10ms"},
                              {"at": "30ms", "pause": "c1", "for": "10ms"},
                              {"at": "40ms", "cut": {"from": 1, "to": "c2"}, "for": "10ms"},
@@ -53,12 +55,10 @@ TEST_CASE("every mutant's scenario shrinks to a few lines that read back to the 
     const Scenario read = scenario_of(minimal_json(shrunk.scenario, remarks(shrunk)));
     CHECK(run(read).fingerprint == shrunk.outcome.fingerprint);
     // Figure 8 needs three crashes and a partly replicated log. The EPaxos bug needs three
-    // recoveries of one instance. With its constant latency, the state transfer needs a log that
-    // exceeds one message of 64 entries.
-    const bool is_transfer = file == "viewstamped_state_transfer_truncates.json";
+    // recoveries of one instance.
     const bool is_figure_8 = file == "raft_commit_prior_term.json";
     const bool is_sutra = file == "epaxos_one_ballot_variable.json";
-    CHECK(shrunk.after.items() <= (is_figure_8 ? 12 : is_sutra ? 22 : is_transfer ? 70 : 10));
+    CHECK(shrunk.after.items() <= (is_figure_8 ? 12 : is_sutra ? 22 : 10));
     CHECK(shrunk.ablation.size() == shrunk.after.items());
     for (const Ablation& need : shrunk.ablation) {
       CHECK_MESSAGE(need.answer != Ablation::Answer::violated, need.item);
@@ -130,6 +130,7 @@ TEST_CASE("a search that is interrupted says that it is not complete") {
 TEST_CASE("two redundant faults are reported as jointly necessary") {
   // A single crash of n3 between its two votes suffices; this scenario has two.
   Scenario scenario = noisy_vote();
+  scenario.workload.reset();
   std::erase_if(scenario.faults, [](const Fault& fault) {
     return !fault.action.is<Partition>() && fault.at != Time{} + 187_ms;
   });

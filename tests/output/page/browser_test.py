@@ -111,37 +111,38 @@ class Pages(PageCase):
 
     def test_keys_step_from_the_contradiction(self):
         self.show(FIGURE_8)
-        self.assertIn("n5, leader of term 8, lacks entry 9", self.texts("h1")[0])
-        self.assertEqual(self.texts(".scene:last-child td.disputed"), ["1✓", "1✓", "", "1", "3"])
+        self.assertIn("n5, leader of term 4, lacks entry 2", self.texts("h1")[0])
+        self.assertEqual(self.texts(".scene:last-child td.disputed"), ["1✓", "1", "1", "1", "2"])
         self.assertEqual(self.texts("td.changed")[0], "leader")
         for key, focus, violated in (
-                ("r", "n5 elected", 2), ("p", "n5 received VoteReply from n1", 1),
-                ("n", "n5 elected", 2), ("v", "n2 committed (index 9", 1),
-                ("M", "n2 received", 0), ("f", "n2 crashed", 1), ("f", "n2 crashed", 0),
-                ("f", "n2 booted", 0), ("m", "n2 received", 0), ("c", "to n2", 0)):
+                ("r", "n5 elected", 2), ("p", "n5 received VoteReply from n4", 1),
+                ("n", "n5 elected", 2), ("v", "n1 committed (index 2", 1),
+                ("M", "n1 received", 0), ("f", "n1 cut", 0), ("f", "n1 crashed", 1),
+                ("f", "n5 booted", 1), ("f", "n5 lifted", 1), ("f", "n1 lifted", 0),
+                ("m", "n1 sent", 0), ("m", "n1 received", 0), ("c", "to n1", 0)):
             self.key(key)
             self.assertIn(focus, self.focus(), key)
             self.assertEqual(len(self.texts(".checks .bad")), violated, key)
-        self.assertIn("n2 crashed", self.texts(".story tr:has(.link)")[0])  # the earliest sentence
+        self.assertIn("n1 crashed", self.texts(".story tr:has(.link)")[0])  # the earliest sentence
         self.js("[...document.querySelectorAll('.story .link')]"
-                ".find(link => link.closest('tr').textContent.includes('n2 committed')).focus()")
+                ".find(link => link.closest('tr').textContent.includes('n1 committed')).focus()")
         self.key("Enter")
-        self.assertIn("n2 committed", self.focus())
+        self.assertIn("n1 committed", self.focus())
         self.key(*"+" * 30)
         self.assertAlmostEqual(self.js("views[0].range.to - views[0].range.from"), 4, 3)
-        self.place("n2 received AppendReply from n1")
+        self.place("n1 received AppendReply from n3")
 
     def test_the_pointer_follows_causes_and_the_address_keeps_the_moment(self):
         self.show(FIGURE_8)
-        place = self.place("n5 received VoteReply from n1 (term 3")
+        place = self.place("n5 received VoteReply from n4 (term 2")
         self.browser.mouse(*place, "Moved")
-        self.assertRegex(self.texts(".tip")[0], "vote granted.*because n1 received RequestVote")
-        for focus in ("n5 received VoteReply", "n1 sent VoteReply", "n1 received RequestVote"):
+        self.assertRegex(self.texts(".tip")[0], "vote granted.*because n4 received RequestVote")
+        for focus in ("n5 received VoteReply", "n4 sent VoteReply", "n4 received RequestVote"):
             self.browser.click(*place)
             self.assertIn(focus, self.focus())
         pictures = [self.picture()]
         self.browser.mouse(*place, "Wheel", deltaX=0, deltaY=-200)
-        for menu, value in (("nodes", "n3"), ("kinds", "Request"), ("terms", "2")):
+        for menu, value in (("nodes", "n3"), ("kinds", "AppendEntries"), ("terms", "3")):
             pictures.append(self.picture())
             for selector in ("summary", f'[value="{value}"]'):
                 self.js(f"document.querySelector('.{menu} {selector}').focus()")
@@ -235,15 +236,15 @@ class Pages(PageCase):
         self.assertEqual(sum(map(int, self.texts(".recoveries b"))), 2)
 
     def test_a_diff_opens_where_the_runs_part(self):
-        self.write("later.json", FIGURE_8.read_text().replace('"500ms"', '"560ms"'))
+        self.write("later.json", FIGURE_8.read_text().replace('"350ms"', '"380ms"'))
         self.ballast("diff", FIGURE_8, "later.json", "--html", self.small, code=73)
         shown = self.ballast("diff", FIGURE_8, "later.json", "--html", "d.html", code=1).stdout
         self.open("d.html")
         self.assertIn(re.search(r"at event \d+", shown)[0], self.texts("h1")[0])
-        self.assertIn("n2 crashed", self.focus())
+        self.assertIn("n1 crashed", self.focus())
         self.assertEqual(self.js("new Set(views[0].diagram.pen.hits.map(hit => hit.run)).size"), 2)
         self.key("o", "f")
-        self.assertRegex(self.texts(".event")[0], "^B: .* at 0.560.*n2 crashed")
+        self.assertRegex(self.texts(".event")[0], "^B: .* at 0.380.*n1 crashed")
         for width in 1400, 390:
             self.open("d.html", size=(width, 900))
             self.assertEqual(self.js(LAYOUT), [])
@@ -265,7 +266,7 @@ class Pages(PageCase):
     def test_the_page_says_what_it_lacks(self):
         self.show(DUEL, "--trace=facts")
         self.assertIn("The trace holds no state of paxos.", self.texts(".states")[0])
-        for option, advice in (("--trace-cap=9", "--trace-cap 1369"),
+        for option, advice in (("--trace-cap=9", "--trace-cap 286"),
                                ("--trace=none", "--trace messages")):
             self.show(FIGURE_8, option)
             self.assertIn(advice, self.texts(".note")[0])

@@ -36,9 +36,15 @@ function record(scenario, ...options) {
 const figure8 = record("bugs/raft_commit_prior_term");
 
 test("the page holds the same records as trace.jsonl", () => {
+  const capped = (seed, cap) => record("quick/raft_five_nodes", "--profile", "default",
+    "--seed", seed, "--until", "1500ms", "--trace", "full", "--trace-cap", cap);
+  // The run must exceed the small cap, and fit on a page.
+  const seed = Array.from({ length: 50 }, (_, i) => `${i + 1}`).find((each) => {
+    const { length } = capped(each, "100000").lines("trace.jsonl");
+    return length > 1000 && length < 8000;
+  });
   for (const cap of ["100000", "700"]) {
-    const { trace, lines } = record("quick/raft_five_nodes", "--profile", "default",
-      "--until", "1500ms", "--trace", "full", "--trace-cap", cap);
+    const { trace, lines } = capped(seed, cap);
     const wanted = lines("trace.jsonl").slice(1).filter((line) => line.what !== "flushed");
     assert.equal(trace.last - trace.first + 1, wanted.length);
     wanted.forEach((line, at) => {
@@ -73,16 +79,16 @@ test("roles and logs from facts agree with the states of Raft", () => {
 test("the scenes of Figure 8 follow the two versions of the entry", () => {
   const { scenes, range, cursor } = opening(figure8);
   assert.deepEqual(scenes.map((s) => [s.node, s.kind, s.clashes, entryRemark(figure8, s).text]), [
-    ["n2", "appended", false, "Its entry 9 is in 1 of 5 logs."],
-    ["n5", "appended", false, "Its entry 9 is in 1 of 5 logs; a different one is on n2."],
-    ["n2", "elected", false, "Its entry 9 is in 1 of 5 logs; a different one is on n5."],
-    ["n2", "committed", true, "Its entry 9 is in 3 of 5 logs; a different one is on n5."],
-    ["n5", "elected", true, "Its entry 9 is not the one committed on n1, n2."]]);
+    ["n1", "appended", false, "Its entry 2 is in 1 of 5 logs."],
+    ["n5", "appended", false, "Its entry 2 is in 1 of 5 logs; a different one is on n1, n2."],
+    ["n1", "elected", false, "Its entry 2 is in 2 of 5 logs; a different one is on n5."],
+    ["n1", "committed", true, "Its entry 2 is in 4 of 5 logs; a different one is on n5."],
+    ["n5", "elected", true, "Its entry 2 is not the one committed on n1."]]);
   const { trace } = figure8;
   assert.ok(range.from > 0 && trace.event[cursor] === figure8.summary.violations[0].event);
   assert.deepEqual(trace.chain(scenes[4].record, 99).map((i) => trace.describe(i, false)), [
-    "n5 elected", "n5 received VoteReply from n1", "n1 sent VoteReply to n5",
-    "n1 received RequestVote from n5", "n5 sent RequestVote to n1",
+    "n5 elected", "n5 received VoteReply from n4", "n4 sent VoteReply to n5",
+    "n4 received RequestVote from n5", "n5 sent RequestVote to n4",
     'timer "election" of n5 fired']);
 });
 
@@ -138,7 +144,7 @@ test("faults become bands, also before the last records", () => {
 });
 
 test("a capped page keeps a stale read from the middle of the run", () => {
-  const run = record("bugs/raft_read_without_quorum", "--until", "3s", "--trace-cap", "1000");
+  const run = record("bugs/raft_read_without_quorum", "--until", "3s", "--trace-cap", "300");
   assert.ok(run.lines("trace.jsonl")[1].time > run.story.time);
   const { text, detail } = opening(run).scenes.at(-1);
   assert.match(text + detail, /^read → \d+, answered by n\d after/);
@@ -167,9 +173,9 @@ test("queues agree with endpoints.csv, and operations with the history", () => {
 });
 
 test("filters combine", () => {
-  const layer = new Layer(figure8, ["n1", "n5"], { kinds: ["RequestVote"], terms: ["8"] });
+  const layer = new Layer(figure8, ["n1", "n5"], { kinds: ["RequestVote"], terms: ["4"] });
   assert.deepEqual(layer.messages.items.map((i) => figure8.trace.describe(i)),
-    ["n5 sent RequestVote to n1 (term 8, last_index 9, last_term 3)"]);
+    ["n5 sent RequestVote to n1 (term 4, last_index 2, last_term 2)"]);
 });
 
 test("the axis", () => {
