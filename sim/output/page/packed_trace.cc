@@ -109,7 +109,8 @@ std::size_t PackedTrace::kind_of(OccurrenceKind what, std::string_view name,
   return kinds_.size() - 1;
 }
 
-// An arrival or a drop has no fields if the reader finds them at the sending.
+// An arrival or a drop has no fields if the reader finds them at the sending. An operator's
+// command has no sending; it arrives as a message from the node to itself.
 void PackedTrace::format_fields(const Occurrence& seen, const World& world) {
   text_.clear();
   JsonWriter w(text_, JsonWriter::Style::typed);
@@ -119,7 +120,7 @@ void PackedTrace::format_fields(const Occurrence& seen, const World& world) {
     append_trace_details(text_, seen, world);
     if (!text_.empty()) (text_ += '}')[0] = '{';
   } else if (seen.what == OccurrenceKind::sent || seen.what == OccurrenceKind::corrupted ||
-             seen.message < first_message_) {
+             seen.message < first_message_ || seen.peer == seen.node) {
     w.begin_object();
     world.pools()[seen.payload].write_members(seen.payload.slot, w);
     w.end_object();

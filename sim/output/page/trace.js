@@ -125,16 +125,18 @@ export class Trace {
     }
   }
 
-  // Messages have consecutive numbers.
+  // The numbers of messages rise, but with gaps: an operator's command arrives without being sent.
   pairMessages() {
     const sent = (this.sent = []);
+    const byNumber = []; // The index counts from the number of the first message.
     for (let i = 0; i < this.count; ++i) {
       const kind = this.kindOf(i);
       if (kind.isSending) sent.push(i);
-      if (!kind.isFate || sent.length === 0) continue;
-      const place = (this.key[i] - this.key[sent[0]]) >>> 0;
-      if (place >= sent.length) continue;
-      let last = (this.sending[i] = sent[place]);
+      if (sent.length === 0) continue;
+      const number = (this.key[i] - this.key[sent[0]]) >>> 0;
+      if (kind.isSending) byNumber[number] = i;
+      if (!kind.isFate || byNumber[number] === undefined) continue;
+      let last = (this.sending[i] = byNumber[number]);
       while (this.nextFate[last] >= 0) last = this.nextFate[last];
       this.nextFate[last] = i;
     }

@@ -35,6 +35,20 @@ function record(scenario, ...options) {
 }
 const figure8 = record("bugs/raft_commit_prior_term");
 
+function assertSameRecords({ trace, lines }) {
+  const wanted = lines("trace.jsonl").slice(1).filter((line) => line.what !== "flushed");
+  assert.equal(trace.last - trace.first + 1, wanted.length);
+  wanted.forEach((line, at) => {
+    const i = trace.first + at;
+    assert.deepEqual([trace.time[i], trace.event[i], trace.cause[i], trace.kindOf(i).what,
+      trace.nodes[trace.node[i]].name, trace.nodes[trace.peer[i]]?.name, trace.state(i)],
+    [line.time, line.event, line.cause, line.what, line.node, line.peer, line.state ?? null]);
+    if (!["sent", "received", "stated"].includes(line.what)) return;
+    const fields = parseJson(trace.fieldsText(i).replace(/\{"\$node":(\d+)\}/g, "$1"));
+    assert.deepEqual([trace.kindOf(i).name, fields], [line.name, line.fields]);
+  });
+}
+
 test("the page holds the same records as trace.jsonl", () => {
   const capped = (seed, cap) => record("quick/raft_five_nodes", "--profile", "default",
     "--seed", seed, "--until", "1500ms", "--trace", "full", "--trace-cap", cap);
@@ -43,20 +57,11 @@ test("the page holds the same records as trace.jsonl", () => {
     const { length } = capped(each, "100000").lines("trace.jsonl");
     return length > 1000 && length < 8000;
   });
-  for (const cap of ["100000", "700"]) {
-    const { trace, lines } = capped(seed, cap);
-    const wanted = lines("trace.jsonl").slice(1).filter((line) => line.what !== "flushed");
-    assert.equal(trace.last - trace.first + 1, wanted.length);
-    wanted.forEach((line, at) => {
-      const i = trace.first + at;
-      assert.deepEqual([trace.time[i], trace.event[i], trace.cause[i], trace.kindOf(i).what,
-        trace.nodes[trace.node[i]].name, trace.nodes[trace.peer[i]]?.name, trace.state(i)],
-      [line.time, line.event, line.cause, line.what, line.node, line.peer, line.state ?? null]);
-      if (!["sent", "received", "stated"].includes(line.what)) return;
-      const fields = parseJson(trace.fieldsText(i).replace(/\{"\$node":(\d+)\}/g, "$1"));
-      assert.deepEqual([trace.kindOf(i).name, fields], [line.name, line.fields]);
-    });
-  }
+  for (const cap of ["100000", "700"]) assertSameRecords(capped(seed, cap));
+});
+
+test("each arrival finds its own sending, also after an operator's command", () => {
+  assertSameRecords(record("raft/leadership_transfer", "--trace", "full"));
 });
 
 test("roles and logs from facts agree with the states of Raft", () => {
