@@ -1,5 +1,4 @@
 // Liveness: a healed core must make progress while the other nodes stay broken.
-// Test: repetitive
 #include <doctest/doctest.h>
 
 #include <set>
@@ -220,12 +219,19 @@ TEST_CASE("a lossy network extends the deadline until enough requests were sent"
   const auto judged = [&](std::uint64_t seed) {
     return run(with_random_faults(scenario_from(text), *find_profile("default"), seed));
   };
-  for (const std::uint64_t seed : {36U, 54U, 60U}) CHECK(judged(seed).verdict == Verdict::held);
   const std::vector<std::string> too_few = {
       "liveness: too few operations were begun to rule out message loss"};
-  std::uint64_t unlucky = 1;
-  while (judged(unlucky).reasons != too_few) REQUIRE(++unlucky < 5000);
-  CHECK(judged(unlucky).verdict == Verdict::inconclusive);
+  // No seed is accused. Most hold, and the search goes on until one has sent too few requests.
+  std::uint64_t seed = 0;
+  std::uint64_t held = 0;
+  for (bool has_found = false; !has_found || seed < 60;) {
+    REQUIRE(++seed < 5000);
+    const RunOutcome outcome = judged(seed);
+    CHECK_MESSAGE(outcome.verdict != Verdict::violated, "seed ", seed);
+    held += outcome.verdict == Verdict::held;
+    has_found |= outcome.verdict == Verdict::inconclusive && outcome.reasons == too_few;
+  }
+  CHECK(held > seed / 2);
 }
 
 // Found by a sweep: each new leader appended retried requests that its log already held. Removed
@@ -276,8 +282,11 @@ TEST_CASE("random timeouts allow for the slowest path through the network") {
 }
 
 TEST_CASE("availability is required during faults while a majority is connected") {
+  // A client that gets no answer from the leader n1 tries n2 next. If n2 were in the minority, it
+  // would send the client back to n1 for as long as the partition lasts.
   Scenario minority =
-      scenario(R"({ "at": "1s", "split": { "sizes": "minority", "with": "leader" } })");
+      scenario(R"({ "at": "1ms", "fire_timer": { "nodes": 1, "timer": "election" } },
+                  { "at": "1s", "partition": [[1, 5], [2, 3, 4]] })");
   minority.check.liveness.reset();
   minority.check.availability = Availability{20};
   minority.duration = 20_s;

@@ -30,11 +30,12 @@ Scenario coordinated(const std::string& faults) {
                        faults + "]}");
 }
 
-// Two-phase commit blocks without n2, although a quorum is left.
+// Two-phase commit blocks without n2, although a quorum is left. The load starts with the faults,
+// so that they meet no transaction halfway.
 Scenario blocking(const std::string& faults) {
   return scenario_from(R"({ "name": "blocking", "duration": "6s",
     "nodes": { "server": { "count": 3, "algorithm": "two_phase_commit" } },
-    "workload": { "clients": 1, "arrivals": { "poisson": "20/s" } },
+    "workload": { "clients": 1, "start": "1s", "arrivals": { "poisson": "20/s" } },
     "check": [ { "availability": { "timeout_multiple": 2 } } ], "faults": [)" +
                        faults + "]}");
 }

@@ -75,7 +75,10 @@ TEST_CASE("a warning comes only where a trial finds no leader either" * needs({"
   CHECK(votes_will_split(paxos).empty());
   // A mean latency of 1.2 ms can separate timeouts within a range of 1 ms.
   Scenario narrow = raft(R"(["150ms", "151ms"])");
-  while (!votes_will_split(narrow).empty()) REQUIRE(++narrow.seed < 20);
+  int warnings = 0;
+  for (narrow.seed = 1; narrow.seed <= 40; ++narrow.seed)
+    warnings += !votes_will_split(narrow).empty();
+  CHECK(warnings < 20);
 }
 
 TEST_CASE("a run without requests is inconclusive") {
