@@ -1,11 +1,10 @@
 #!/usr/bin/env python3
-"""Checks the rules that no compiler checks: layers, banned words, prose, dead references.
+"""Checks the rules that no compiler checks: layers, banned words, dead references.
 
   scripts/tidy.py                          check the whole tree
   scripts/tidy.py --self-test              check that each rule finds its planted violations
   scripts/tidy.py --symbols build/release  check which library functions the simulator calls
   scripts/tidy.py --sizes                  print the lines of each folder
-  scripts/tidy.py --prose [TREE]           print the share of comments that open with a bare pronoun
 
 A finding is one line, `path:line: rule: what is wrong`, and any finding means exit code 1. The
 rules are in scripts/lint/rules.py and bans.py; exceptions and their reasons are in exceptions.py.
@@ -20,7 +19,7 @@ import sys
 import tempfile
 
 sys.dont_write_bytecode = True
-from lint import prose, symbols  # noqa: E402
+from lint import symbols  # noqa: E402
 from lint.exceptions import ALLOWED  # noqa: E402
 from lint.rules import RULES, Tree  # noqa: E402
 
@@ -30,13 +29,7 @@ SKIPPED = 77
 # Code that every rule must accept: words in comments and literals, quotes in numbers, constants.
 CLEAN = """#include <vector>
 // No double, no rand() here.
-// It is fine to continue a block with a pronoun.
 namespace ballast {
-// "It is a quotation."
-int one();    // One node.
-int that();   // That node.
-int items();  // Items.
-const char* help() { return "A count. " "It grows."; }
 constexpr long most = 1'000'000;
 const std::vector<int> primes{2, 3};
 struct Pair {
@@ -50,7 +43,6 @@ void sort_all(std::vector<int> all) { std::sort(all.begin(), all.end()); }
 const char* text() { return "a float // and 'time(' in \\"std::hash\\""; }
 }  // namespace ballast
 """
-CLEAN_MARKDOWN = "# What it is\n\nA tool.\nIt runs.\n\n> It is.\n\n```\n\nIt is output.\n```\n"
 
 
 def read_tree(root):
@@ -109,21 +101,8 @@ def print_sizes():
     return 0
 
 
-def measure_prose(root):
-    tree = read_tree(root)
-    blocks = [text for path in tree.by_hand()
-              for _, text in prose.comment_blocks(path, tree.files[path])]
-    if not blocks:
-        print(f"prose: {root} contains no comments")
-        return 1
-    bare = sum(1 for text in blocks if prose.bare_pronoun(text))
-    print(f"prose: {bare} of {len(blocks)} comment blocks open with a bare pronoun "
-          f"({100 * bare / len(blocks):.1f} %)")
-    return 0
-
-
 def self_test():
-    clean = {"sim/base/clean.cc": CLEAN, "sim/base/README.md": CLEAN_MARKDOWN}
+    clean = {"sim/base/clean.cc": CLEAN, "sim/base/README.md": "# Base\n"}
     failures = [f"{name}: objects to a clean tree: {message}"
                 for _, _, name, message in check_tree(Tree(clean))[0]]
     count = 0
@@ -176,10 +155,7 @@ def main():
     mode.add_argument("--self-test", action="store_true")
     mode.add_argument("--sizes", action="store_true")
     mode.add_argument("--symbols", metavar="BUILD_FOLDER")
-    mode.add_argument("--prose", metavar="TREE", nargs="?", const=ROOT, type=pathlib.Path)
     options = parser.parse_args()
-    if options.prose:
-        return measure_prose(options.prose)
     if options.sizes:
         return print_sizes()
     if options.self_test:

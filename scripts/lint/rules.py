@@ -8,7 +8,6 @@ import re
 from dataclasses import dataclass
 from typing import Callable
 
-from lint import prose
 from lint.bans import BANS, WORDS
 from lint.cxx import code_of, is_cxx, is_mutable_variable, scan
 
@@ -17,7 +16,7 @@ FUNCTION_LINES, COLUMNS = 70, 100
 TOP_LEVEL = {
     "CMakeLists.txt", "CMakePresets.json", "README.md", "sim", "algorithms", "scenarios", "scripts",
     "tests", "results", ".ci", ".clang-format", ".clang-tidy", ".gitignore", ".github",
-    ".gitattributes",
+    ".gitattributes", ".flake8",
 }
 
 # The parts that each part may include besides itself: dependencies point one way.
@@ -188,28 +187,6 @@ for each_ban in WORDS:
     ban_rule(each_ban, lambda tree: [(path, tree.files[path]) for path in tree.by_hand()])
 
 
-@rule("bare pronoun",
-      {"sim/base/a.cc": "// Who asks.\n"},
-      {"sim/base/a.cc": "int x();  // A count.\nint y();  // It grows.\n"},
-      {"sim/base/a.cc": "int x();  // A count.\n// They grow.\n"},
-      {"sim/base/a.cc": "// One that has crashed.\n"},
-      {"sim/base/a.cc": "// --- What is sent ---\n"},
-      {"sim/base/a.cc": 'void f() { field("node", node, "Whoever leads."); }\n'},
-      {"scripts/a.py": "x = 1  # That is enough.\n"},
-      {"scripts/a.py": 'def f():\n    """What is left."""\n'},
-      {"scripts/a": "#!/bin/sh\n# It builds.\n"},
-      {"tests/a.sh": "# It builds.\n"},
-      {"CMakeLists.txt": "# What is built.\n"},
-      {"sim/README.md": "# Title\nIt runs.\n"},
-      {"sim/README.md": "```\ncode\n```\n\n**Who** leads, decides.\n"})
-def bare_pronouns(tree):
-    for path in tree.by_hand():
-        for find in (prose.comment_blocks, prose.help_texts, prose.paragraphs):
-            for number, text in find(path, tree.files[path]):
-                if pronoun := prose.bare_pronoun(text):
-                    yield path, number, f'opens with "{pronoun}": name the subject'
-
-
 # The shell scripts that people start must work with the tools of BSD and macOS, and with Bash 3.2.
 UNPORTABLE = {  # pattern: example
     r"flock|nproc|realpath|tac": 'make -j "$(nproc)"',
@@ -229,7 +206,7 @@ UNPORTABLE = {  # pattern: example
 def portable_shell(tree):
     pattern = re.compile(rf"\b({'|'.join(UNPORTABLE)})\b")
     for path, text in tree.files.items():
-        if not path.startswith("tests/") and re.match(r"#!.*\b(ba)?sh\n", text):
+        if not path.startswith("tests/") and re.match(r"#(!| shellcheck).*\b(ba)?sh\n", text):
             for number, line in tree.lines(path):
                 if found := pattern.search(re.sub(r"(^| )#.*", "", line)):
                     yield path, number, f"`{found[0]}` needs GNU's tools or Bash 4"
@@ -313,7 +290,7 @@ def functions(tree):
 def test_folders(tree):
     """A test lies in the folder that mirrors its code, or in a folder below that."""
     for path in tree.files:
-        if not path.startswith("tests/") or re.match(r"tests/(bench|cases|support)/", path):
+        if not path.startswith("tests/") or re.match(r"tests/(bench|cases|fuzz|support)/", path):
             continue
         folder = path.rpartition("/")[0]
         if re.search(r"_test\.(cc|py|sh)$", path):
@@ -347,8 +324,9 @@ def misspelt_hooks(tree):
     uses = collections.Counter(re.findall(r"\w+", text))
     member = re.compile(r"^ +(?!return)(?:[\w:<>,]+ )+(\w+)(?:\(|\[\]| =)", re.M)
     for path, code in codes.items():
-        for line, found in prose.matches(member, code):
+        for found in member.finditer(code):
             if uses[found[1]] == 1 and found[1] not in HOOKS:
+                line = 1 + code.count("\n", 0, found.start())
                 for hook in difflib.get_close_matches(found[1], HOOKS, 1, 0.75):
                     yield path, line, f"nothing uses {found[1]}; did you mean the hook {hook}?"
 
