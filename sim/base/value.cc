@@ -1,5 +1,7 @@
 #include "sim/base/value.h"
 
+#include <utility>
+
 namespace ballast {
 namespace {
 
@@ -21,6 +23,10 @@ const Value* Value::find(std::string_view name) const {
     if (child.key == name) return &child;
   }
   return nullptr;
+}
+
+Value* Value::find(std::string_view name) {
+  return const_cast<Value*>(std::as_const(*this).find(name));
 }
 
 bool is_comment_key(std::string_view key) { return key == "//" || key == "$comment"; }

@@ -37,6 +37,7 @@ struct Value {
 
   // The member of an object with this name, or null. The keys of an object are all different.
   const Value* find(std::string_view name) const;
+  Value* find(std::string_view name);
 };
 
 // The keys "//" and "$comment" may appear in any object, any number of times, and are ignored.

@@ -12,11 +12,6 @@ namespace {
 
 constexpr std::size_t max_single_groups = 4;
 
-Value* member_of(Value& object, std::string_view key) {
-  const auto found = std::ranges::find(object.children, key, &Value::key);
-  return found == object.children.end() ? nullptr : &*found;
-}
-
 // Changes each time and bandwidth of a resource, also within a distribution.
 void speed_up(Value& value) {
   if (value.key == "overtake_after" || value.key == "backlog") return;  // these times are no costs
@@ -32,7 +27,7 @@ void speed_up(Value& value) {
 // A number, a ratio and a rate all begin with a whole number. An option that is null has no limit.
 void double_option(Value& config, std::string_view path) {
   const std::size_t dot = path.find('.');
-  Value* option = member_of(config, path.substr(0, dot));
+  Value* option = config.find(path.substr(0, dot));
   if (option == nullptr || option->is(Value::Kind::null)) return;
   if (dot != std::string_view::npos) return double_option(*option, path.substr(dot + 1));
   const std::size_t end =
@@ -54,7 +49,7 @@ class UpgradeList {
     Problems none;
     tree_ = parse_json(resolved_json(scenario), "", none).value();
     // Each group gets its own copy of the resources.
-    for (Value& group : member_of(tree_, "nodes")->children) {
+    for (Value& group : tree_.find("nodes")->children) {
       for (const char* key : {"cpu", "nic", "disk"}) {
         if (group.find(key) == nullptr) group.children.push_back(*tree_.find(key));
       }
@@ -63,16 +58,16 @@ class UpgradeList {
 
   // `like` is one of the groups.
   void add_all(const std::vector<std::string>& groups, const NodeGroup& like) {
-    add("CPU", groups, [](Value& group) { speed_up(*member_of(group, "cpu")); });
-    add("NIC", groups, [](Value& group) { speed_up(*member_of(group, "nic")); });
+    add("CPU", groups, [](Value& group) { speed_up(*group.find("cpu")); });
+    add("NIC", groups, [](Value& group) { speed_up(*group.find("nic")); });
     if (like.algorithm->writes)
-      add("disk", groups, [](Value& group) { speed_up(*member_of(group, "disk")); });
+      add("disk", groups, [](Value& group) { speed_up(*group.find("disk")); });
     std::vector<std::string> paths;
     find_limits(like.algorithm->config.info(), "", paths);
     for (const std::string& path : paths) {
       add(path, groups, [&](Value& group) {
         double_option(group, "config." + path);
-        if (Value* variants = member_of(group, "variants")) {
+        if (Value* variants = group.find("variants")) {
           for (Value& variant : variants->children) double_option(variant, "config." + path);
         }
       });
@@ -89,7 +84,7 @@ class UpgradeList {
   // Leaves out a change that changes nothing, or that takes an option beyond its range.
   void add(const std::string& what, const std::vector<std::string>& groups, const auto& change) {
     Value tree = tree_;
-    for (const std::string& name : groups) change(*member_of(*member_of(tree, "nodes"), name));
+    for (const std::string& name : groups) change(*tree.find("nodes")->find(name));
     if (to_json(tree) == to_json(tree_)) return;
     Problems ignored;
     if (auto scenario = read_scenario(tree, ignored))

@@ -10,14 +10,8 @@
 namespace ballast {
 namespace {
 
-Value* member_of(Value& object, std::string_view key) {
-  const auto at = std::find_if(object.children.begin(), object.children.end(),
-                               [&](const Value& member) { return member.key == key; });
-  return at == object.children.end() ? nullptr : &*at;
-}
-
 Value& member_or_new(Value& object, std::string_view key, Value::Kind kind) {
-  if (Value* known = member_of(object, key)) return *known;
+  if (Value* known = object.find(key)) return *known;
   Value added{kind};
   added.key = std::string(key);
   object.children.push_back(std::move(added));
@@ -26,7 +20,7 @@ Value& member_or_new(Value& object, std::string_view key, Value::Kind kind) {
 
 // The options of the first group that runs the algorithm, or else of the first group.
 Value& config_of(Value& scenario, std::string_view algorithm) {
-  Value* nodes = member_of(scenario, "nodes");
+  Value* nodes = scenario.find("nodes");
   SIM_ASSERT(nodes != nullptr && !nodes->children.empty(), "a scenario of the catalogue has nodes");
   for (Value& group : nodes->children) {
     const Value* runs = group.find("algorithm");
