@@ -10,7 +10,8 @@ if("${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12|Cl
   set(strict ${PROJECT_IS_TOP_LEVEL})
 endif()
 option(BALLAST_WERROR "Treat warnings as errors" ${strict})
-option(BALLAST_SANITIZE "Build with AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
+set(BALLAST_SANITIZE "" CACHE STRING "The sanitizers to build with, as in address,undefined")
+option(BALLAST_FUZZ "Instrument the simulator for libFuzzer; needs clang and BALLAST_SANITIZE" OFF)
 option(BALLAST_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 set(BALLAST_PARTS all CACHE STRING
   "The extensions and algorithms to build beside the core, as in raft;balancing;programs")
@@ -67,15 +68,20 @@ target_compile_options(ballast_flags INTERFACE
   -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=
   $<$<BOOL:${BALLAST_WERROR}>:-Werror>
   # GCC 12 sees uninitialised values in moves of std::variant that are not there.
-  $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
+  $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>
+  # GCC collects its garbage only above 512 MB, which saves time and changes no code.
+  $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=524288>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
   # This warning accuses functions that take a temporary and return a reference to something else.
   target_compile_options(ballast_flags INTERFACE -Wno-dangling-reference)
 endif()
 if(BALLAST_SANITIZE)
-  target_compile_options(ballast_flags INTERFACE -fsanitize=address,undefined
+  if(NOT BALLAST_SANITIZE MATCHES "^[a-z,-]+$")
+    message(FATAL_ERROR "BALLAST_SANITIZE is ${BALLAST_SANITIZE}; expected names, such as address")
+  endif()
+  target_compile_options(ballast_flags INTERFACE -fsanitize=${BALLAST_SANITIZE}
     -fno-sanitize-recover=all -fno-omit-frame-pointer)
-  target_link_options(ballast_contract INTERFACE -fsanitize=address,undefined)
+  target_link_options(ballast_contract INTERFACE -fsanitize=${BALLAST_SANITIZE})
 endif()
 if(BALLAST_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Debug")
   target_compile_definitions(ballast_flags INTERFACE _GLIBCXX_ASSERTIONS)
@@ -113,9 +119,15 @@ endfunction()
 ballast_precompile(ballast_hot sim/protocol/precompiled.h)
 ballast_precompile(ballast_cold sim/protocol/precompiled.h <filesystem> <fstream> <chrono>)
 # GCC compiles -Og about as fast as -O0, and the code runs much faster.
-set(barely_optimised $<IF:$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Debug>>>,-Og,-O0>)
-target_compile_options(ballast_cold PUBLIC ${barely_optimised})
+target_compile_options(ballast_cold PUBLIC $<IF:$<CONFIG:Debug>,-O0,-Og>)
+if(BALLAST_FUZZ)
+  foreach(kind ballast_hot ballast_cold)
+    target_compile_options(${kind} PUBLIC -fsanitize=fuzzer-no-link
+      -fsanitize-coverage-allowlist=${PROJECT_SOURCE_DIR}/tests/fuzz/instrumented.txt)
+  endforeach()
+endif()
 
+include(sim/cmake/units.cmake)
 set(edited "")
 if(BALLAST_EDITED_ALONE)
   execute_process(COMMAND git diff --name-only --relative HEAD OUTPUT_VARIABLE edited
@@ -124,8 +136,8 @@ if(BALLAST_EDITED_ALONE)
 endif()
 
 # ballast_compile(TARGET KIND [PATTERN]) compiles a target as ballast_hot (-O2) or as ballast_cold
-# (barely optimised). The files of a folder whose paths match the pattern are one translation unit;
-# other files are compiled alone. See sim/decisions/0012-build-time.md.
+# (barely optimised). The files whose paths match the pattern join their translation unit of
+# sim/cmake/units.cmake; other files are compiled alone.
 function(ballast_compile target kind)
   target_link_libraries(${target} PRIVATE ${kind})
   target_precompile_headers(${target} REUSE_FROM ${kind})
@@ -138,8 +150,7 @@ function(ballast_compile target kind)
   foreach(source IN LISTS sources)
     file(RELATIVE_PATH path ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/${source})
     if(NOT path IN_LIST edited)
-      get_filename_component(folder ${source} DIRECTORY)
-      string(MAKE_C_IDENTIFIER "${folder}" unit)
+      ballast_unit_of(unit ${path})
       set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${unit})
     endif()
   endforeach()

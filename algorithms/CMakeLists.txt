@@ -3,18 +3,15 @@
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.cc)
 ballast_leave_out(sources algorithms/ ${ballast_absent_parts})
 
-# Files with these names take no part in the events of a correct algorithm.
-set(cold "/(mutants|config|notes)[.]cc$|^monitoring/(products|sources)[.]cc$")
-
-# A shipped folder is one translation unit. In any other folder each file is compiled alone, so that
+# A shipped part is one translation unit. In any other folder each file is compiled alone, so that
 # its names clash with none.
 foreach(part IN LISTS ballast_parts)
   if(ballast_folder_${part} MATCHES "^algorithms/(.*)")
     ballast_take(sources own ^${CMAKE_MATCH_1}/)
-    ballast_add_objects(${part} ${cold} . ${own})
+    ballast_add_objects(${part} . ${own})
   endif()
 endforeach()
 ballast_take(sources shared "^(common|example)/|^consensus/[^/]*$")
-ballast_add_objects(algorithms ${cold} ^common/ ${shared})
+ballast_add_objects(algorithms ^common/ ${shared})
 # The files that users have added may need any part, so the small program has none of them.
-ballast_add_objects(added ${cold} ^$ ${sources})
+ballast_add_objects(added ^$ ${sources})

@@ -26,14 +26,10 @@ file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
 list(FILTER sources EXCLUDE REGEX "^cli/main[.]cc$|/starters/")
 ballast_leave_out(sources sim/ ${ballast_absent_parts})
 
-# These folders and files only read options and write text, before or after a run.
-string(JOIN | cold "^(cli|command)/" "/(commands|results|exports|explanations)/"
-  "/proxies/import/" "^scenario/(yaml|graphml)[.]cc$")
-
 foreach(part IN LISTS ballast_parts)
   if(ballast_folder_${part} MATCHES "^sim/(.*)")
     ballast_take(sources own ^${CMAKE_MATCH_1}/)
-    ballast_add_objects(${part} ${cold} . ${own})
+    ballast_add_objects(${part} . ${own})
   endif()
 endforeach()
 if(TARGET ballast_programs)
@@ -42,9 +38,9 @@ if(TARGET ballast_programs)
   target_compile_definitions(ballast_programs PRIVATE BALLAST_VERSION="${PROJECT_VERSION}")
 endif()
 
-ballast_add_objects(sim ${cold} . ${sources})
+ballast_add_objects(sim . ${sources})
 target_link_libraries(ballast_sim PRIVATE Boost::headers nlohmann_json::nlohmann_json)
-target_compile_definitions(ballast_sim PRIVATE BALLAST_VERSION="${PROJECT_VERSION}")
+target_compile_definitions(ballast_sim_cold PRIVATE BALLAST_VERSION="${PROJECT_VERSION}")
 target_sources(ballast_sim_cold PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/embedded.cc)
 target_link_libraries(ballast_sim_cold PRIVATE CLI11::CLI11)
 if(ballast_yaml_link)

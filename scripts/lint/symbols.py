@@ -4,20 +4,20 @@ import pathlib
 import re
 import subprocess
 
-# All objects can influence an event, except those of sim/ that read options and write reports.
-COLD = re.compile(r"sim/CMakeFiles/\w+_cold\.dir/")
-# The symbols that the translation unit of a folder may need for its work around the runs.
+# All objects can influence an event, except the commands, which read options and write reports.
+COMMANDS = re.compile(r"unity_commands_cxx|ballast_(histories|proxies)_cold\.dir/")
+# The symbols that a target, or a unit of sim/cmake/units.cmake, may need around the runs.
 ALLOWED = {
-    "trials": r"exp|lgamma|log|log10|log1p|pow|std::(chrono|thread)::.*",  # intervals, and jobs
-    "sweep": r"std::(chrono|thread)::.*",  # jobs and their time limit
+    "searches": r"std::(chrono|thread)::.*",  # jobs and their time limit
     "extensions_histories": r"std::thread::.*",  # jobs
     # The start and the timeout of a program, and the search for its executable.
     "extensions_programs": r"getenv|clock_gettime|std::(chrono|locale)::.*",
     "extensions_programs_host": r"getenv|std::locale::.*",
     "extensions_programs_maelstrom": r"std::locale::.*",
     "extensions_programs_servers": r"std::locale::.*",
-    "output_files": r"gmtime_r|std::(chrono|locale)::.*",  # the manifest
-    "replay": r"std::locale::.*",  # the files that a replay compares
+    "ballast_programs_cold": r"getenv|std::locale::.*",  # the user's consent, and paths
+    "ballast_observability_cold": r"std::locale::.*",  # paths
+    "output": r"gmtime_r|std::(chrono|locale)::.*",  # the manifest, and file streams
     "run": r"std::thread::.*",  # the watchdog
 }
 
@@ -42,7 +42,7 @@ def objects(build):
     rules = build / "build.ninja"  # tells the current objects from those of earlier builds
     current = rules.read_text() if rules.exists() else None
     found = [[str(path) for path in sorted(build.glob(f"{top}/CMakeFiles/*.dir/**/*.o"))
-              if not COLD.search(str(path))
+              if not COMMANDS.search(str(path))
               and (current is None or str(path.relative_to(build)) in current)]
              for top in ("sim", "algorithms")]
     return sum(found, []) if all(found) else []
@@ -52,8 +52,8 @@ def findings(paths):
     """(object, symbol, why) for each forbidden symbol that one of the objects needs."""
     for path in paths:
         nm = subprocess.run(["nm", "-C", "-u", path], capture_output=True, text=True, check=True)
-        unit = re.search(r"unity_(\w+)_cxx", path)
-        allowed = ALLOWED.get(unit[1], "") if unit else ""
+        allowed = "|".join(symbols for name, symbols in ALLOWED.items()
+                           if f"/unity_{name}_cxx" in path or f"/{name}.dir/" in path)
         for line in nm.stdout.splitlines():
             symbol = line.split(maxsplit=1)[-1].split("@")[0]
             for pattern, why in FORBIDDEN:

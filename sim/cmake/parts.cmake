@@ -68,11 +68,19 @@ endfunction()
 set(ballast_absent_parts ${ballast_all_parts})
 list(REMOVE_ITEM ballast_absent_parts "" ${ballast_parts})
 
-# Compiles the sources as the objects ballast_NAME and, for those that match `cold_pattern`,
-# ballast_NAME_cold. For `unity_pattern`, see ballast_compile.
-function(ballast_add_objects name cold_pattern unity_pattern)
-  set(hot ${ARGN})
-  ballast_take(hot cold ${cold_pattern})
+# Compiles the hot sources as the objects ballast_NAME, and the cold ones as ballast_NAME_cold. For
+# `unity_pattern`, see ballast_compile.
+function(ballast_add_objects name unity_pattern)
+  set(hot "")
+  set(cold "")
+  foreach(source IN LISTS ARGN)
+    file(RELATIVE_PATH path ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/${source})
+    if(path MATCHES "${ballast_cold_sources}" AND NOT path MATCHES "${ballast_hot_sources}")
+      list(APPEND cold ${source})
+    else()
+      list(APPEND hot ${source})
+    endif()
+  endforeach()
   if(hot)
     add_library(ballast_${name} OBJECT ${hot})
     ballast_compile(ballast_${name} ballast_hot ${unity_pattern})

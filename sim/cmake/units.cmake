@@ -1,0 +1,48 @@
+# Says which sources are compiled together, and which are barely optimised. All patterns are matched
+# against paths from the top of the tree. sim/decisions/0012-build-time.md gives the reasons.
+
+# Cold code runs before or after a run: it reads options, starts runs, or explains their results.
+# All other code is hot, and gets -O2.
+string(JOIN | ballast_cold_sources
+  "^sim/(cli|command|curve|replay|scenario|sweep|trials)/"
+  "^sim/output/(files/|story/|page/page[.]cc$|result[.]cc$)"
+  "^sim/extensions/[a-z]+/(commands|explanations|exports|import)/"
+  "/observability/.*/(anomalies|critical_path|formats|incident|overload|ranking|reruns)[.]cc$"
+  "/extensions/programs/(groups|last_words|host/place|servers/scenario|servers/spec)[.]cc$"
+  "^algorithms/.*/(config|mutants|notes|products|trace_files)[.]cc$"
+  "^algorithms/monitoring/(parser|sources)[.]cc$")
+# These files of a cold folder run for each line of a history or an access log, so they are hot.
+set(ballast_hot_sources "^sim/scenario/(json|read_file|recording_file)[.]cc$")
+
+# A folder is one translation unit, unless it is merged with others here. Each line has the name of
+# a unit and the pattern of its sources, and the first line that matches counts. A unit never joins
+# hot with cold code, or one part with another.
+set(ballast_merged_units
+  commands   "^sim/(cli/|command/|[a-z]+/commands/|[a-z]+/results/|trials/interval)"
+  searches   "^sim/(curve|sweep|trials)/"
+  output     "^sim/(output|replay)/"
+  protocol   "^sim/protocol/"
+  history    "^sim/history/"
+  scenario   "^sim/scenario/"
+  algorithm  "^algorithms/"
+  observers  "/observability/.*/(collector|spans|tracer)[.]cc$"
+  extension  "${ballast_cold_sources}"
+  # The tests of one unit are also one program.
+  searches   "^tests/(curve|replay|sweep|trials)/"
+  extensions "^tests/extensions/(observability|programs)/"
+  algorithms_consensus_raft "^tests/algorithms/consensus/raft/")
+
+# Sets `out` to the name of the unit of a source.
+function(ballast_unit_of out path)
+  set(rows ${ballast_merged_units})
+  while(rows)
+    list(POP_FRONT rows unit pattern)
+    if(path MATCHES "${pattern}")
+      set(${out} ${unit} PARENT_SCOPE)
+      return()
+    endif()
+  endwhile()
+  string(REGEX REPLACE "^[a-z]+/(.*)/[^/]*$" "\\1" folder ${path})
+  string(MAKE_C_IDENTIFIER ${folder} unit)
+  set(${out} ${unit} PARENT_SCOPE)
+endfunction()
