@@ -293,8 +293,8 @@ TEST_CASE("the names of the kinds are those of the conditions") {
   };
   using namespace condition;
   std::apply([&](const auto&... each) { (check(each), ...); },
-             std::tuple{Delay{}, Loss{}, Duplicate{}, Replay{}, Reorder{}, Corrupt{}, Clog{},
-                        Bandwidth{}});
+             std::tuple{Delay{}, Loss{}, Duplicate{}, condition::Replay{}, Reorder{}, Corrupt{},
+                        Clog{}, Bandwidth{}});
   CHECK(kind == link_condition_kinds);
 }
 

@@ -21,7 +21,7 @@ RequestVote request_vote(std::uint64_t term, std::uint64_t last_index = 0,
 TEST_CASE("raft 5.2: when servers start up, they begin as followers") {
   Bench<Raft> node{n1, {n1, n2, n3}};
   const auto step = node.start();
-  CHECK(node.state().role == Role::follower);
+  CHECK(node.state().role == raft::Role::follower);
   CHECK(step.timers.size() == 1);
   CHECK(step.timer_set(Timer::election));
   CHECK(step.timer(Timer::election)->min == 150_ms);
@@ -36,7 +36,7 @@ TEST_CASE(
   RaftBench node;
   node.hold({noop(1), entry(1, 10)});
   const auto step = node.fire(Timer::election);
-  CHECK(node.state().role == Role::candidate);
+  CHECK(node.state().role == raft::Role::candidate);
   CHECK(step.record<TermAndVote>() == TermAndVote{Term{2}, n1});
   CHECK(step.messages<RequestVote>() == 2);
   CHECK(*step.message_to<RequestVote>(n2) == request_vote(2, 2, 1));
@@ -51,22 +51,22 @@ TEST_CASE("raft 5.2: a candidate whose vote was split starts a new election in a
   RaftBench node;
   node.fire(Timer::election);
   const auto step = node.fire(Timer::election);
-  CHECK(node.state().role == Role::candidate);
+  CHECK(node.state().role == raft::Role::candidate);
   CHECK(step.record<TermAndVote>() == TermAndVote{Term{2}, n1});
   CHECK(step.message<RequestVote>().term == Term{2});
   // Votes of the first election do not count for the second.
   node.receive(n2, granted(1));
-  CHECK(node.state().role == Role::candidate);
+  CHECK(node.state().role == raft::Role::candidate);
 }
 
 TEST_CASE("raft 5.2: a candidate wins with the votes of a majority of the full cluster") {
   RaftBench node({n1, n2, n3, n4, n5});
   node.fire(Timer::election);
   CHECK(node.receive(n2, granted(1)).silent());
-  CHECK(node.state().role == Role::candidate);
+  CHECK(node.state().role == raft::Role::candidate);
   SUBCASE("three of five elect") {
     const auto step = node.receive(n3, granted(1));
-    CHECK(node.state().role == Role::leader);
+    CHECK(node.state().role == raft::Role::leader);
     CHECK(step.fact<Elected>().term == Term{1});
     CHECK(step.timer_cancelled(Timer::election));
     CHECK(step.timer_set(Timer::heartbeat));
@@ -74,24 +74,24 @@ TEST_CASE("raft 5.2: a candidate wins with the votes of a majority of the full c
   }
   SUBCASE("the same vote twice is one vote") {
     node.receive(n2, granted(1));
-    CHECK(node.state().role == Role::candidate);
+    CHECK(node.state().role == raft::Role::candidate);
   }
   SUBCASE("a refusal is not a vote") {
     node.receive(n3, VoteReply{Term{1}, Vote::stale_log});
     node.receive(n4, VoteReply{Term{1}, Vote::already_voted});
-    CHECK(node.state().role == Role::candidate);
+    CHECK(node.state().role == raft::Role::candidate);
   }
   SUBCASE("votes beyond the majority change nothing") {
     node.receive(n3, granted(1));
     CHECK(node.receive(n4, granted(1)).silent());
-    CHECK(node.state().role == Role::leader);
+    CHECK(node.state().role == raft::Role::leader);
   }
 }
 
 TEST_CASE("raft 5.2: a group of one elects itself") {
   RaftBench node({n1});
   const auto step = node.fire(Timer::election);
-  CHECK(node.state().role == Role::leader);
+  CHECK(node.state().role == raft::Role::leader);
   CHECK(step.send.empty());
   CHECK(step.timer_cancelled(Timer::election));
 }
@@ -172,7 +172,7 @@ TEST_CASE("raft 5.4.1: a voter denies its vote if its own log is more up-to-date
 TEST_CASE("raft 5.1: a server that sees a larger term updates its own and becomes a follower") {
   RaftBench node;
   node.be_elected();
-  REQUIRE(node.state().role == Role::leader);
+  REQUIRE(node.state().role == raft::Role::leader);
   const std::vector<Raft::Message> messages = {
       request_vote(4), VoteReply{Term{4}, Vote::stale_term}, append_entries(4, 0, 0, {}),
       AppendReply{Term{4}, AppendResult::stale_term, {}, {}, {}, {}}};
@@ -180,7 +180,7 @@ TEST_CASE("raft 5.1: a server that sees a larger term updates its own and become
     CAPTURE(name_of(message));
     RaftBench leader = node;
     const auto step = leader.receive(n2, message);
-    CHECK(leader.state().role == Role::follower);
+    CHECK(leader.state().role == raft::Role::follower);
     CHECK(leader.state().term == Term{4});
     CHECK(step.record<TermAndVote>() == TermAndVote{Term{4}, NodeId{}});
     CHECK(step.fact<SteppedDown>().term == Term{1});
@@ -211,7 +211,7 @@ TEST_CASE("raft 5.1: a reply of an earlier term is not counted") {
     node.fire(Timer::election);
     node.fire(Timer::election);
     CHECK(node.receive(n2, granted(1)).silent());
-    CHECK(node.state().role == Role::candidate);
+    CHECK(node.state().role == raft::Role::candidate);
   }
   SUBCASE("an acknowledgement") {
     node.be_elected();
@@ -230,7 +230,7 @@ TEST_CASE(
   RaftBench node;
   node.fire(Timer::election);
   const auto step = node.receive(n2, append_entries(1, 0, 0, {noop(1)}));
-  CHECK(node.state().role == Role::follower);
+  CHECK(node.state().role == raft::Role::follower);
   CHECK(node.state().voted_for == n1);
   CHECK(step.fact<SteppedDown>().term == Term{1});
   CHECK(step.stated<TermStarted>() == 0);
@@ -241,7 +241,7 @@ TEST_CASE(
   // rejects the RPC and continues in candidate state."
   node.fire(Timer::election);
   node.receive(n2, append_entries(1, 1, 1, {}));
-  CHECK(node.state().role == Role::candidate);
+  CHECK(node.state().role == raft::Role::candidate);
 }
 
 TEST_CASE("raft 5.2: a follower remains one as long as it hears from a leader") {
@@ -249,7 +249,7 @@ TEST_CASE("raft 5.2: a follower remains one as long as it hears from a leader") 
   for (int i = 0; i < 3; ++i) {
     const auto step = node.receive(n2, append_entries(1, 0, 0, {}));
     CHECK(step.timer_set(Timer::election));
-    CHECK(node.state().role == Role::follower);
+    CHECK(node.state().role == raft::Role::follower);
   }
 }
 
@@ -266,10 +266,10 @@ TEST_CASE("raft: term, vote and log survive a crash; role and commit index do no
   node.receive(n3, append_entries(2, 2, 1, {noop(2)}, 2));  // replaces entry 3
   node.fire(Timer::election);
   const State before = node.state();
-  CHECK(before.role == Role::candidate);
+  CHECK(before.role == raft::Role::candidate);
   const auto step = node.crash_and_recover();
-  CHECK(node.state() == State{before.term, before.voted_for, Role::follower, before.last_index,
-                              before.last_term, LogIndex{}, LogIndex{}});
+  CHECK(node.state() == State{before.term, before.voted_for, raft::Role::follower,
+                              before.last_index, before.last_term, LogIndex{}, LogIndex{}});
   CHECK(step.timer_set(Timer::election));
   CHECK(step.facts.empty());
   // If a crash cuts the journal in the middle of a step, the earlier records still apply.

@@ -47,9 +47,9 @@ TEST_CASE("raft 4: a candidate asks only voters, and counts only their votes") {
   CHECK(node.fire(Timer::election).messages<RequestVote>() == 2);
   node.receive(n4, granted(1));
   node.receive(n5, granted(1));
-  CHECK(node.state().role == Role::candidate);
+  CHECK(node.state().role == raft::Role::candidate);
   node.receive(n3, granted(1));
-  CHECK(node.state().role == Role::leader);
+  CHECK(node.state().role == raft::Role::leader);
   CHECK(node.fire(Timer::heartbeat).messages<AppendEntries>() == 2);
 }
 
@@ -57,7 +57,7 @@ TEST_CASE("raft 4: a non-voter does not stand for election, but grants votes") {
   Bench<Raft> node(n5, five, voting(3));
   CHECK(node.start().fact<Reconfigured>().voters == 7);
   CHECK(node.fire(Timer::election).timer_set(Timer::election));
-  CHECK(node.state().role == Role::follower);
+  CHECK(node.state().role == raft::Role::follower);
   // "Servers process incoming RPC requests without consulting their current configurations" (4.1).
   CHECK(node.receive(n1, RequestVote{Term{1}, {}, {}}).message<VoteReply>() == granted(1));
 }
@@ -160,9 +160,9 @@ TEST_CASE("raft 4.3: votes under a joint configuration") {
   node.fire(Timer::election);
   node.receive(n4, granted(2));
   node.receive(n5, granted(2));
-  CHECK(node.state().role == Role::candidate);
+  CHECK(node.state().role == raft::Role::candidate);
   node.receive(n2, granted(2));
-  CHECK(node.state().role == Role::leader);
+  CHECK(node.state().role == raft::Role::leader);
 }
 
 TEST_CASE("raft 4.3: a new leader ends its predecessor's joint configuration") {
@@ -188,9 +188,9 @@ TEST_CASE(
   node.ask(change(1, Administration::remove, 1));
   node.receive(n2, matched(1, 1, 2));
   CHECK(node.state().commit_index == LogIndex{1});
-  CHECK(node.state().role == Role::leader);
+  CHECK(node.state().role == raft::Role::leader);
   const auto done = node.receive(n3, matched(1, 1, 2));
-  CHECK(node.state().role == Role::follower);
+  CHECK(node.state().role == raft::Role::follower);
   CHECK(done.fact<SteppedDown>().term == Term{1});
   CHECK(done.replies[0].response.outcome == Outcome::ok);
   CHECK(node.fire(Timer::election).messages<RequestVote>() == 0);
@@ -236,12 +236,12 @@ TEST_CASE(
     const auto asks = node.fire(Timer::election);
     CHECK(asks.messages<RequestVote>() == (bug == Bug{} ? 1 : 0));
     if (bug != Bug{}) continue;
-    CHECK(node.state().role == Role::candidate);
+    CHECK(node.state().role == raft::Role::candidate);
     node.receive(n2, granted(2));
-    CHECK(node.state().role == Role::leader);
+    CHECK(node.state().role == raft::Role::leader);
     // Once the change is committed, n1 no longer stands.
     node.receive(n2, matched(2, 2, 3));
-    CHECK(node.state().role == Role::follower);
+    CHECK(node.state().role == raft::Role::follower);
     CHECK(node.fire(Timer::election).messages<RequestVote>() == 0);
   }
 }
@@ -268,9 +268,9 @@ TEST_CASE("raft: quorums other than majorities elect and commit, and membership 
   node.fire(Timer::election);
   node.receive(n2, granted(1));
   node.receive(n3, granted(1));
-  CHECK(node.state().role == Role::candidate);
+  CHECK(node.state().role == raft::Role::candidate);
   node.receive(n4, granted(1));
-  REQUIRE(node.state().role == Role::leader);
+  REQUIRE(node.state().role == raft::Role::leader);
   node.receive(n5, matched(1, 0, 1));
   CHECK(node.state().commit_index == LogIndex{1});
   CHECK(node.ask(change(1, Administration::remove, 5)).replies[0].response.outcome ==

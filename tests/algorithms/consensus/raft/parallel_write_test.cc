@@ -147,7 +147,7 @@ TEST_CASE("raft: a leader elected by its own vote alone sends nothing before its
     config.empty_heartbeats = !in_parallel;
     RaftBench node({n1, n2, n3}, config);
     const auto alone = node.fire(Timer::election);
-    REQUIRE(node.state().role == Role::leader);
+    REQUIRE(node.state().role == raft::Role::leader);
     CHECK(alone.messages<AppendEntries>() > 0);
     CHECK(alone.sent_ahead == 0);
     CHECK(node.fire(Timer::heartbeat).sent_ahead == 0);

@@ -31,7 +31,7 @@ TEST_CASE(
   RaftBench node({n1, n2, n3}, pre_vote);
   node.hold({noop(1), entry(1, 10)});
   const auto step = node.fire(Timer::election);
-  CHECK(node.state().role == Role::pre_candidate);
+  CHECK(node.state().role == raft::Role::pre_candidate);
   CHECK(node.state().term == Term{1});
   CHECK(step.persist.empty());
   CHECK(step.facts.empty());
@@ -40,7 +40,7 @@ TEST_CASE(
   CHECK(step.messages<PreVote>() == 2);
 
   const auto stands = node.receive(n3, would(2));
-  CHECK(node.state().role == Role::candidate);
+  CHECK(node.state().role == raft::Role::candidate);
   CHECK(stands.record<TermAndVote>() == TermAndVote{Term{2}, n1});
   CHECK(stands.message<RequestVote>().term == Term{2});
 }
@@ -50,14 +50,14 @@ TEST_CASE("raft 9.6: a pre-vote that finds no majority is repeated in the same t
   node.fire(Timer::election);
   node.receive(n2, would(1));
   node.receive(n2, would(1));  // a duplicate counts once
-  CHECK(node.state().role == Role::pre_candidate);
+  CHECK(node.state().role == raft::Role::pre_candidate);
   node.fire(Timer::election);
   // Pre-votes of the previous round do not count.
   node.receive(n3, would(1));
-  CHECK(node.state().role == Role::pre_candidate);
+  CHECK(node.state().role == raft::Role::pre_candidate);
   CHECK(node.state().term == Term{});
   node.receive(n4, would(1));
-  CHECK(node.state().role == Role::candidate);
+  CHECK(node.state().role == raft::Role::candidate);
 }
 
 TEST_CASE(
@@ -99,7 +99,7 @@ TEST_CASE(
   RaftBench node({n1, n2, n3}, pre_vote);
   node.fire(Timer::election);
   const auto step = node.receive(n2, PreVoteReply{Term{7}, PreVoteResult::stale_log});
-  CHECK(node.state().role == Role::follower);
+  CHECK(node.state().role == raft::Role::follower);
   CHECK(node.state().term == Term{7});
   CHECK(step.stated<SteppedDown>() == 0);  // the node never was a candidate
 }
@@ -108,7 +108,7 @@ TEST_CASE("raft 9.6: a message from the leader ends a pre-vote") {
   RaftBench node({n1, n2, n3}, pre_vote);
   node.fire(Timer::election);
   node.receive(n2, append_entries(0, 0, 0, {}));
-  CHECK(node.state().role == Role::follower);
+  CHECK(node.state().role == raft::Role::follower);
 }
 
 TEST_CASE("raft 6.2: a leader steps down if it hears from no majority for an election timeout") {
@@ -119,13 +119,13 @@ TEST_CASE("raft 6.2: a leader steps down if it hears from no majority for an ele
   node.receive(n2, matched(1, 0, 1));
   node.receive(n4, conflict(1, 7, 0, 1));  // any reply counts
   const auto stays = node.fire(Timer::election);
-  CHECK(node.state().role == Role::leader);
+  CHECK(node.state().role == raft::Role::leader);
   CHECK(stays.timer_set(Timer::election));
   // Earlier replies do not count for the next check, and each member counts once.
   node.receive(n2, matched(1, 0, 1));
   node.receive(n2, matched(1, 0, 1));
   const auto falls = node.fire(Timer::election);
-  CHECK(node.state().role == Role::follower);
+  CHECK(node.state().role == raft::Role::follower);
   CHECK(falls.fact<SteppedDown>().term == Term{1});
   CHECK(falls.timer_cancelled(Timer::heartbeat));
   CHECK(falls.timer_set(Timer::election));
@@ -160,9 +160,9 @@ TEST_CASE("raft 4.2.3: a leader is not disturbed either; a higher term in a repl
   RaftBench node({n1, n2, n3}, check_quorum);
   node.be_elected();
   CHECK(node.receive(n3, RequestVote{Term{5}, LogIndex{9}, Term{4}}).silent());
-  CHECK(node.state().role == Role::leader);
+  CHECK(node.state().role == raft::Role::leader);
   node.receive(n3, AppendReply{Term{5}, AppendResult::stale_term, {}, {}, {}, {}});
-  CHECK(node.state().role == Role::follower);
+  CHECK(node.state().role == raft::Role::follower);
   CHECK(node.state().term == Term{5});
 }
 
@@ -173,7 +173,7 @@ TEST_CASE("raft bug own_vote_not_stored: a candidate votes for another one in it
     node.fire(Timer::election);
     node.receive(n2, would(1));
     node.receive(n3, would(1));
-    REQUIRE(node.state().role == Role::candidate);
+    REQUIRE(node.state().role == raft::Role::candidate);
     const auto step = node.receive(n4, RequestVote{Term{1}, {}, {}});
     CHECK(step.message<VoteReply>().vote == (bug == Bug{} ? Vote::already_voted : Vote::granted));
   }

@@ -171,7 +171,7 @@ TEST_CASE("raft 6.4.1: a follower honours a lease across terms, restarts and tim
   SUBCASE("a timer that is early") {
     CHECK(node.fire(Timer::election).timer_set(Timer::election));
     CHECK(node.state().term == Term{1});
-    CHECK(node.state().role == Role::follower);
+    CHECK(node.state().role == raft::Role::follower);
   }
   SUBCASE("a restart: the node assumes that it has just heard a leader") {
     node.crash_and_recover();
@@ -256,7 +256,7 @@ TEST_CASE(
   RaftBench node = leader(with(Reads::log));
   node.ask(transfer(3));
   node.fire(Timer::election);
-  CHECK(node.state().role == Role::leader);
+  CHECK(node.state().role == raft::Role::leader);
   CHECK(node.ask(write(2, 6)).records<Append>() == 1);
 }
 
@@ -268,7 +268,7 @@ TEST_CASE(
   RaftBench node({n1, n2, n3}, config);
   node.hold({noop(1)});
   const auto step = node.receive(n2, TimeoutNow{Term{1}});
-  CHECK(node.state().role == Role::candidate);
+  CHECK(node.state().role == raft::Role::candidate);
   CHECK(step.messages<PreVote>() == 0);
   CHECK(step.message<TransferVote>() == TransferVote{Term{2}, LogIndex{1}, Term{1}});
 

@@ -46,7 +46,7 @@ TEST_CASE("raft ticks: a node draws its phase at the start and keeps it in every
 
   ticks_until_it_stands(node);
   CHECK(node.receive(n2, granted(2)).timer(Timer::heartbeat) == nullptr);
-  REQUIRE(node.state().role == Role::leader);
+  REQUIRE(node.state().role == raft::Role::leader);
   CHECK(node.fire(Timer::heartbeat).messages<AppendEntries>() == 2);
 
   const auto deposed = node.receive(n2, append_entries(3, 0, 0, {}));

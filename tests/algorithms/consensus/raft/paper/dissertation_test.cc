@@ -145,11 +145,11 @@ TEST_CASE(
   group.lead(n1);
   group.administer(n1, Administration::transfer_leadership, 2);
   group.deliver<TimeoutNow>(n1, n2);
-  CHECK(group.state(n2).role == Role::candidate);
+  CHECK(group.state(n2).role == raft::Role::candidate);
   CHECK(group.state(n2).term == Term{2});
   group.settle();
   CHECK(group.leads(n2));
-  CHECK(group.state(n1).role == Role::follower);
+  CHECK(group.state(n1).role == raft::Role::follower);
   CHECK(group.broken() == "");
 }
 
@@ -436,7 +436,7 @@ TEST_CASE(
   RaftGroup group = leased(Bug{});
   group.wait(147_ms);  // 150 ms times 99/101
   group.fire(n2, Timer::election);
-  CHECK(group.state(n2).role == Role::follower);
+  CHECK(group.state(n2).role == raft::Role::follower);
   group.ask_to_read(n1);
   CHECK(group.answer().value == 10);
   group.wait(1_ms);
@@ -472,7 +472,7 @@ TEST_CASE("dissertation 9.6: a majority of pre-votes is not a majority of votes"
         group.fire(n1, Timer::election);
         group.deliver<PreVote>(n1, n2);
         group.deliver<PreVoteReply>(n2, n1);
-        return group.state(n1).role == Role::candidate;
+        return group.state(n1).role == raft::Role::candidate;
       },
       {Bug{"pre_votes_count"}});
 }

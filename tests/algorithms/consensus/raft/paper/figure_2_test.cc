@@ -162,7 +162,7 @@ TEST_CASE("figure 2, all servers 2: a term T > currentTerm in a request or respo
     RaftBench node = leader_at_rest();
     const auto step = node.receive(n2, message);
     CHECK(step.record<TermAndVote>().term == Term{7});
-    CHECK(node.state().role == Role::follower);
+    CHECK(node.state().role == raft::Role::follower);
   }
 }
 
@@ -184,7 +184,7 @@ TEST_CASE(
   CHECK(node.receive(n2, append_entries(1, 0, 0, {})).timer(Timer::election) == nullptr);
   CHECK(node.receive(n2, asks(2, 0, 0)).timer(Timer::election) == nullptr);
   node.fire(Timer::election);
-  CHECK(node.state().role == Role::candidate);
+  CHECK(node.state().role == raft::Role::candidate);
 }
 
 // --- Rules for servers: candidates ---------------------------------------------------------------
@@ -202,16 +202,16 @@ TEST_CASE("figure 2, candidates 2: votes of a majority make a leader") {
   RaftBench node({n1, n2, n3, n4, n5});
   node.fire(Timer::election);
   node.receive(n4, granted(1));
-  CHECK(node.state().role == Role::candidate);
+  CHECK(node.state().role == raft::Role::candidate);
   node.receive(n5, granted(1));
-  CHECK(node.state().role == Role::leader);
+  CHECK(node.state().role == raft::Role::leader);
 }
 
 TEST_CASE("figure 2, candidates 3: AppendEntries of a new leader makes a follower") {
   RaftBench node;
   node.fire(Timer::election);
   node.receive(n2, append_entries(1, 0, 0, {}));
-  CHECK(node.state().role == Role::follower);
+  CHECK(node.state().role == raft::Role::follower);
   CHECK(node.state().term == Term{1});
 }
 
@@ -219,7 +219,7 @@ TEST_CASE("figure 2, candidates 4: if the election timeout elapses, a new electi
   RaftBench node;
   node.fire(Timer::election);
   const auto step = node.fire(Timer::election);
-  CHECK(node.state().role == Role::candidate);
+  CHECK(node.state().role == raft::Role::candidate);
   CHECK(step.message<RequestVote>().term == Term{2});
 }
 

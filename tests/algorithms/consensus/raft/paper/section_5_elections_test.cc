@@ -17,7 +17,7 @@ TEST_CASE(
   RaftGroup group(5);
   group.lead(n3);
   for (const NodeId node : group.nodes()) {
-    CHECK(group.state(node).role == (node == n3 ? Role::leader : Role::follower));
+    CHECK(group.state(node).role == (node == n3 ? raft::Role::leader : raft::Role::follower));
   }
 }
 
@@ -34,8 +34,8 @@ TEST_CASE("raft 5.1: in some situations an election results in a split vote, and
   group.stand(n1, {n3});
   group.stand(n2, {n4});
   group.settle();
-  CHECK(group.state(n1).role == Role::candidate);
-  CHECK(group.state(n2).role == Role::candidate);
+  CHECK(group.state(n1).role == raft::Role::candidate);
+  CHECK(group.state(n2).role == raft::Role::candidate);
 }
 
 TEST_CASE("raft 5.1: there is at most one leader in a given term") {
@@ -85,7 +85,7 @@ TEST_CASE(
         group.heal();
         group.fire(n1, Timer::heartbeat);
         group.replicate(n1, n3);
-        return group.state(n1).role == Role::follower && group.state(n1).term == Term{2};
+        return group.state(n1).role == raft::Role::follower && group.state(n1).term == Term{2};
       },
       {Bug{"higher_term_in_replies_ignored"}});
 }
@@ -113,10 +113,10 @@ TEST_CASE("raft 5.1: if a server receives a request with a stale term, it reject
 
 TEST_CASE("raft 5.2: when servers start up, they begin as followers") {
   RaftGroup group(3);
-  for (const NodeId node : group.nodes()) CHECK(group.state(node).role == Role::follower);
+  for (const NodeId node : group.nodes()) CHECK(group.state(node).role == raft::Role::follower);
   group.lead(n1);
   group.crash_and_restart(n1);
-  CHECK(group.state(n1).role == Role::follower);
+  CHECK(group.state(n1).role == raft::Role::follower);
 }
 
 TEST_CASE("raft 5.2: a server remains in follower state as long as it receives valid RPCs") {
@@ -128,7 +128,7 @@ TEST_CASE("raft 5.2: a server remains in follower state as long as it receives v
     CHECK(group.last().timer_set(Timer::election));
     group.settle();
   }
-  CHECK(group.state(n2).role == Role::follower);
+  CHECK(group.state(n2).role == raft::Role::follower);
 }
 
 TEST_CASE(
@@ -159,7 +159,7 @@ TEST_CASE("raft 5.2: ... for the same term") {
   group.deliver<RequestVote>(n1, n2);
   group.fire(n1, Timer::election);
   group.deliver<VoteReply>(n2, n1);
-  CHECK(group.state(n1).role == Role::candidate);
+  CHECK(group.state(n1).role == raft::Role::candidate);
   CHECK(group.state(n1).term == Term{2});
 }
 
@@ -256,7 +256,7 @@ TEST_CASE(
         group.stand(n1, {});
         group.stand(n2, {n3});
         group.deliver<AppendEntries>(n2, n1);
-        return group.state(n1).role == Role::follower;
+        return group.state(n1).role == raft::Role::follower;
       },
       {Bug{"candidate_not_resigned"}});
 }
@@ -271,7 +271,7 @@ TEST_CASE(
         group.stand(n3, {});
         group.fire(n1, Timer::heartbeat);
         group.deliver<AppendEntries>(n1, n3);
-        return group.state(n3).role == Role::candidate &&
+        return group.state(n3).role == raft::Role::candidate &&
                group.last().message<AppendReply>().result == AppendResult::stale_term;
       },
       {Bug{"stale_leader_obeyed"}});

@@ -200,7 +200,7 @@ TEST_CASE("raft 6: a removed leader steps down once it has committed the C_new l
   CHECK(group.leads(n1));
   group.replicate(n1, n3);
   CHECK(group.state(n1).commit_index == LogIndex{2});
-  CHECK(group.state(n1).role == Role::follower);
+  CHECK(group.state(n1).role == raft::Role::follower);
 }
 
 TEST_CASE(
