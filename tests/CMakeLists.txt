@@ -42,6 +42,21 @@ foreach(file IN LISTS benchmarks)
   add_dependencies(bench bench_${name})
 endforeach()
 
+# The targets of libFuzzer. Other builds only compile them, so that the gate notices if they break.
+file(GLOB readers CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} fuzz/*.cc)
+add_custom_target(fuzzers)
+foreach(file IN LISTS readers)
+  get_filename_component(name ${file} NAME_WE)
+  if(BALLAST_FUZZ)
+    add_executable(fuzz_${name} EXCLUDE_FROM_ALL ${file})
+    target_link_libraries(fuzz_${name} PRIVATE ballast::simulator -fsanitize=fuzzer)
+  else()
+    add_library(fuzz_${name} OBJECT EXCLUDE_FROM_ALL ${file})
+  endif()
+  ballast_compile(fuzz_${name} ballast_cold)
+  add_dependencies(fuzzers fuzz_${name})
+endforeach()
+
 # The simulator with the benchmark of nodes that look like users' code, and its catalogue.
 file(GLOB nodes CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} bench/nodes/*.cc)
 ballast_register_bugs(nodes_bugs.cc tests/bench/nodes/bugs.json)
