@@ -1,8 +1,10 @@
 # Finds the tests. A new file or folder needs no line here; README.md explains the markers.
 find_package(doctest 2.4 REQUIRED)
 find_package(Python3 COMPONENTS Interpreter)
-if(NOT Python3_FOUND)
-  message(STATUS "No Python: only the tests in C++ run (scripts/setup --test installs it)")
+# The distribution's pytest comes first, because it sees the modules that scripts/setup installs.
+find_program(BALLAST_PYTEST NAMES pytest-3 pytest)
+if(NOT Python3_FOUND OR NOT BALLAST_PYTEST)
+  message(STATUS "No pytest: only the tests in C++ run (scripts/setup --test installs it)")
 endif()
 
 # The names that a marker "needs=NAME" may ask for, and that this build lacks.
@@ -20,11 +22,21 @@ list(REMOVE_ITEM lacking_when_alone raft)
 
 # --- Programs that tests and benchmarks use -------------------------------------------------------
 
-add_library(ballast_test_main OBJECT support/main.cc)
-target_link_libraries(ballast_test_main PUBLIC ballast_flags doctest::doctest)
-target_compile_options(ballast_test_main PRIVATE -O0)
-target_compile_definitions(ballast_test_main PUBLIC DOCTEST_CONFIG_SUPER_FAST_ASSERTS
+add_library(ballast_doctest INTERFACE)
+target_link_libraries(ballast_doctest INTERFACE ballast_flags doctest::doctest)
+target_compile_definitions(ballast_doctest INTERFACE DOCTEST_CONFIG_SUPER_FAST_ASSERTS
   BALLAST_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+
+add_library(ballast_test_main OBJECT support/main.cc)
+target_link_libraries(ballast_test_main PUBLIC ballast_doctest)
+target_compile_options(ballast_test_main PRIVATE -O0)
+
+# Tests are compiled like cold code, but with more precompiled headers. Clang takes much longer for
+# -Og than for -O0, which a test does not repay.
+ballast_precompile(ballast_tests support/precompiled.h)
+target_link_libraries(ballast_tests PUBLIC ballast_doctest)
+target_compile_options(ballast_tests PUBLIC
+  $<IF:$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Debug>>>,-Og,-O0>)
 
 # The node of `ballast new node --language cpp`, and algorithms that throw or loop.
 ballast_add_simulator(ballast_with_newcomer
@@ -99,7 +111,7 @@ function(ballast_marker out)
     list(APPEND words ${lines})
   endforeach()
   foreach(word IN LISTS words)
-    if(NOT word MATCHES "^(long|area|nightly|always|heavy|repetitive|serial)$"
+    if(NOT word MATCHES "^(area|long|nightly|always|heavy|serial)$"
         AND NOT word MATCHES "^(needs|lock|simulator)=")
       message(FATAL_ERROR "${ARGN}: \"Test: ${word}\" is no marker; see tests/README.md")
     endif()
@@ -107,10 +119,22 @@ function(ballast_marker out)
   set(${out} ${words} PARENT_SCOPE)
 endfunction()
 
-# Adds a test with the label of its folder. The target tests_FOLDER builds the programs of the
-# folder's fast tests, and the target long_tests those of all others. Exit code 77 means skipped.
+# Sets `out` to the markers in the `pytestmark` of a Python file, in the same form:
+# pytest.mark.needs("yaml") becomes needs=yaml. pytest itself refuses unknown markers.
+function(ballast_pytest_marker out file)
+  file(READ ${file} text)
+  string(REGEX MATCH "\npytestmark = [^\n]*(\n +[^\n]*)*" assignment "${text}")
+  string(REGEX REPLACE "[(]\"([a-z_]+)\"" "=\\1" assignment "${assignment}")
+  string(REGEX MATCHALL "mark[.](area|long|nightly|heavy|serial|(needs|lock|simulator)=[a-z_]+)"
+    words "${assignment}")
+  list(TRANSFORM words REPLACE "^mark[.]" "")
+  set(${out} ${words} PARENT_SCOPE)
+endfunction()
+
+# Adds a test with the label of its folder. Exit code 77 means skipped. The targets long_tests and
+# nightly_tests build the programs of these lanes, and tests_FOLDER those of a folder's other tests.
 function(ballast_add_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 test "" "FOLDER;PROGRAM;TIER" "WORDS;LACKING;COMMAND")
+  cmake_parse_arguments(PARSE_ARGV 1 test "" "FOLDER;PROGRAM" "WORDS;LACKING;ENVIRONMENT;COMMAND")
   foreach(word IN LISTS test_WORDS)
     if(word MATCHES "^needs=(.*)" AND CMAKE_MATCH_1 IN_LIST test_LACKING)
       return()
@@ -122,8 +146,8 @@ function(ballast_add_test name)
   list(JOIN test_LACKING , absent)
   set_property(TEST ${name} PROPERTY LABELS ${test_FOLDER} ${labels})
   set_property(TEST ${name} PROPERTY SKIP_RETURN_CODE 77)
-  set_property(TEST ${name} PROPERTY ENVIRONMENT BALLAST_TIER=${test_TIER} BALLAST_ABSENT=${absent}
-    BALLAST_COMPILER=${CMAKE_CXX_COMPILER} PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/support
+  set_property(TEST ${name} PROPERTY ENVIRONMENT ${test_ENVIRONMENT} BALLAST_ABSENT=${absent}
+    BALLAST_COMPILER=${CMAKE_CXX_COMPILER} PYTHONDONTWRITEBYTECODE=1
     # `ballast new` must not write into the user's own configuration.
     XDG_CONFIG_HOME=${CMAKE_CURRENT_BINARY_DIR}/config)
   if(serial IN_LIST test_WORDS)
@@ -138,15 +162,18 @@ function(ballast_add_test name)
     add_custom_target(${target})
     file(APPEND ${CMAKE_CURRENT_BINARY_DIR}/folders.txt "${test_FOLDER}\n")
   endif()
-  if(long IN_LIST test_WORDS)
+  if(nightly IN_LIST test_WORDS)
+    set(target nightly_tests)
+  elseif(long IN_LIST test_WORDS)
     set(target long_tests)
   endif()
   add_dependencies(${target} ${test_PROGRAM})
 endfunction()
 add_custom_target(long_tests)
+add_custom_target(nightly_tests)
 file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/folders.txt "")  # for scripts/test
 
-# A build with more parts also runs the core's fast tests on the core with Raft alone.
+# At night, a build with more parts repeats the core's tests on the core with Raft alone.
 function(ballast_can_test_alone out folder)
   ballast_can_test(can ${folder} ${lacking_when_alone})
   if(ballast_parts STREQUAL "raft" OR NOT TARGET small_ballast OR BALLAST_SANITIZE)
@@ -155,49 +182,83 @@ function(ballast_can_test_alone out folder)
   set(${out} ${can} PARENT_SCOPE)
 endfunction()
 
-# --- C++: one doctest program for each folder -----------------------------------------------------
+# --- C++: one doctest program for each unit -------------------------------------------------------
 
 file(GLOB_RECURSE files CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *_test.cc)
 list(TRANSFORM files REPLACE "/[^/]*$" "" OUTPUT_VARIABLE folders)
 list(REMOVE_DUPLICATES folders)
+set(programs "")
 foreach(folder IN LISTS folders)
   ballast_can_test(can ${folder} ${lacking})
   if(NOT can)
     continue()
   endif()
-  string(MAKE_C_IDENTIFIER test_${folder} program)
+  ballast_unit_of(unit tests/${folder}/)
+  set(program test_${unit})
+  if(NOT TARGET ${program})
+    list(APPEND programs ${program})
+    add_library(${program}_objects OBJECT)
+    add_executable(${program} $<TARGET_OBJECTS:${program}_objects>)
+    target_link_libraries(${program} PRIVATE ballast_test_main ballast::simulator)
+  endif()
   file(GLOB sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${folder}/*.cc)
-  # A folder is one translation unit: give a file whose names may clash a namespace of its own.
-  add_library(${program}_objects OBJECT ${sources})
-  target_link_libraries(${program}_objects PRIVATE ballast_test_main)
-  ballast_compile(${program}_objects ballast_cold "_test[.]cc$")
-  add_executable(${program} $<TARGET_OBJECTS:${program}_objects>)
-  target_link_libraries(${program} PRIVATE ballast_test_main ballast::simulator)
+  set_property(TARGET ${program}_objects APPEND PROPERTY SOURCES ${sources})
 
+  # The program may also hold the cases of other folders.
+  set(own_cases --source-file=tests/${folder}/* --source-file-exclude=tests/${folder}/*/*)
   ballast_marker(words ${sources})
-  set(usual FOLDER ${folder} LACKING ${lacking} PROGRAM ${program})
-  ballast_add_test(${folder} ${usual} WORDS ${words} COMMAND ${program} --test-suite-exclude=long)
+  set(usual FOLDER ${folder} LACKING ${lacking} PROGRAM ${program} COMMAND ${program} ${own_cases})
+  ballast_add_test(${folder} WORDS ${words} ${usual} --test-suite-exclude=long)
   foreach(source IN LISTS sources)
     file(STRINGS ${source} has_long REGEX "test_suite.\"long\"")
     if(has_long AND NOT TEST ${folder}:long)
-      ballast_add_test(${folder}:long ${usual} WORDS long COMMAND ${program} --test-suite=long)
+      ballast_add_test(${folder}:long WORDS long ${usual} --test-suite=long)
     endif()
   endforeach()
 
   ballast_can_test_alone(can ${folder})
   if(can)
-    add_executable(${program}_alone EXCLUDE_FROM_ALL $<TARGET_OBJECTS:${program}_objects>)
-    target_link_libraries(${program}_alone PRIVATE ballast_test_main ballast_small_simulator)
-    ballast_add_test(${folder}:alone FOLDER ${folder} PROGRAM ${program}_alone WORDS long
-      COMMAND ${program}_alone --test-suite-exclude=long)
+    if(NOT TARGET ${program}_alone)
+      add_executable(${program}_alone EXCLUDE_FROM_ALL $<TARGET_OBJECTS:${program}_objects>)
+      target_link_libraries(${program}_alone PRIVATE ballast_test_main ballast_small_simulator)
+    endif()
+    ballast_add_test(${folder}:alone FOLDER ${folder} PROGRAM ${program}_alone WORDS nightly alone
+      COMMAND ${program}_alone ${own_cases} --test-suite-exclude=long)
   endif()
 endforeach()
+# A program is one translation unit: give a file whose names may clash a namespace of its own.
+foreach(program IN LISTS programs)
+  ballast_compile(${program}_objects ballast_tests "_test[.]cc$")
+endforeach()
 
-if(NOT Python3_FOUND)
+if(NOT Python3_FOUND OR NOT BALLAST_PYTEST)
   return()
 endif()
 
-# --- Scripts: each gets the simulator as its argument ---------------------------------------------
+# --- Python and shell -----------------------------------------------------------------------------
+
+# Adds a Python file as one test for each lane that it has. A case belongs to the slowest lane that
+# it, its class or its file is marked with. The steps of the night start pytest themselves.
+function(ballast_add_pytest name file words)
+  set(fast_cases "not (area or long or nightly)")
+  set(area_cases "area and not (long or nightly)")
+  set(long_cases "long and not nightly")
+  set(lane_of_file fast)
+  if("${words}" MATCHES "(^|;)(area|long|nightly)(;|$)")
+    set(lane_of_file ${CMAKE_MATCH_2})
+    list(REMOVE_ITEM words ${lane_of_file})
+  endif()
+  foreach(lane fast area long)
+    set(usual ${ARGN} WORDS ${words} ${lane} ENVIRONMENT BALLAST_BINARY=$<TARGET_FILE:ballast>
+      COMMAND ${BALLAST_PYTEST} -q tests/${file} -m ${${lane}_cases})
+    file(STRINGS ${file} is_mentioned REGEX "pytest[.]mark[.]${lane}")
+    if(lane STREQUAL lane_of_file)
+      ballast_add_test(${name} ${usual})
+    elseif(is_mentioned)
+      ballast_add_test(${name}:${lane} ${usual})
+    endif()
+  endforeach()
+endfunction()
 
 file(GLOB_RECURSE files CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *_test.py *_test.sh)
 foreach(file IN LISTS files)
@@ -207,28 +268,30 @@ foreach(file IN LISTS files)
     continue()
   endif()
   string(REGEX REPLACE "_test[.](py|sh)$" ".\\1" name ${file})
-  set(command tests/${file})
   if(file MATCHES "[.]py$")
-    set(command ${Python3_EXECUTABLE} -B tests/${file})
+    ballast_pytest_marker(words ${file})
+  else()
+    ballast_marker(words ${file})
   endif()
-  ballast_marker(words ${file})
   set(program ballast)
   if("${words}" MATCHES "simulator=([a-z_]+)")
     set(program ${CMAKE_MATCH_1})
   endif()
-  set(usual FOLDER ${folder} LACKING ${lacking} PROGRAM ${program}
-    COMMAND ${command} $<TARGET_FILE:${program}>)
-  ballast_add_test(${name} ${usual} TIER fast WORDS ${words})
-  file(STRINGS ${file} has_long REGEX "@simulator[.]long")
-  if(has_long)
-    ballast_add_test(${name}:long ${usual} TIER long WORDS ${words} long)
+  set(usual FOLDER ${folder} LACKING ${lacking} PROGRAM ${program})
+  if(file MATCHES "[.]py$")
+    ballast_add_pytest(${name} ${file} "${words}" ${usual})
+    set(alone ENVIRONMENT BALLAST_BINARY=$<TARGET_FILE:small_ballast>
+      COMMAND ${BALLAST_PYTEST} -q tests/${file} -m "not (long or nightly)")
+  else()
+    ballast_add_test(${name} ${usual} WORDS ${words}
+      COMMAND tests/${file} $<TARGET_FILE:${program}>)
+    set(alone COMMAND tests/${file} $<TARGET_FILE:small_ballast>)
   endif()
 
   ballast_can_test_alone(can ${folder})
-  if(can AND program STREQUAL "ballast" AND NOT words MATCHES "long|area")
-    ballast_add_test(${name}:alone FOLDER ${folder} PROGRAM small_ballast TIER fast
-      WORDS ${words} long LACKING ${lacking_when_alone}
-      COMMAND ${command} $<TARGET_FILE:small_ballast>)
+  if(can AND program STREQUAL "ballast" AND NOT words MATCHES "long|nightly")
+    ballast_add_test(${name}:alone FOLDER ${folder} PROGRAM small_ballast
+      WORDS ${words} nightly alone LACKING ${lacking_when_alone} ${alone})
   endif()
 endforeach()
 
@@ -242,7 +305,7 @@ foreach(file IN LISTS files)
     file(READ ../${file} text)
     string(REGEX MATCHALL "\"id\": \"[^\"]+" ids "${text}")
     list(TRANSFORM ids REPLACE ".*\"" "")
-    ballast_add_test(${folder}:mutants FOLDER ${folder} PROGRAM ballast WORDS area
+    ballast_add_test(${folder}:mutants FOLDER ${folder} PROGRAM ballast WORDS area heavy
       COMMAND ballast bugs run ${ids} --trials 1 --up-to 1e5 --correct 1000000)
   endif()
 endforeach()
@@ -255,6 +318,9 @@ foreach(file IN LISTS files)
   file(STRINGS ../${file} has_blocks REGEX "^```(console|json)")
   ballast_marker(words ../${file})
   if(has_blocks AND NOT ballast_absent_parts AND (words OR NOT file MATCHES "^results/"))
+    if(file MATCHES "^scenarios/guide/" AND NOT words MATCHES "long|nightly")
+      list(APPEND words area)
+    endif()
     ballast_add_test(${file} FOLDER scenarios/guide PROGRAM ballast WORDS ${words} heavy
       LACKING ${lacking}
       COMMAND ${Python3_EXECUTABLE} tests/scenarios/run_blocks.py $<TARGET_FILE:ballast> ${file})

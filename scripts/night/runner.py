@@ -64,8 +64,6 @@ class Job:
         limit = min(within, self.limit - self.spent())
         words = [str(word) for word in words]
         variables = {name: str(value) for name, value in variables.items()}
-        if any(word.endswith("_test.py") for word in words):
-            variables["PYTHONPATH"] = os.path.abspath("tests/support")
         self.note("$ " + shlex.join([*map("=".join, variables.items()), *words]))
         with self.log.open("ab") as log:
             process = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
@@ -81,7 +79,7 @@ class Job:
         """Runs a command that must succeed."""
         code = self.call(*words, **variables)
         if code == SKIPPED:
-            raise Skipped(f"{words[0]} lacks a tool")
+            raise Skipped(f"a tool is missing; log: {self.log}")
         if code != 0:
             raise Failed(f"{os.path.basename(words[0])}: {meaning(code)}")
 

@@ -51,6 +51,17 @@ def install(job, tools):
         raise Skipped(f"scripts/setup {tools} could not install its tools")
 
 
+def pytest(job, ballast, test, **variables):
+    """Runs a file or a class of Python tests below tests/, whatever its lane."""
+    program = shutil.which("pytest-3") or "pytest"  # tests/CMakeLists.txt makes the same choice.
+    job.run(program, "-q", "-s", "-m", "", f"tests/{test}", BALLAST_BINARY=ballast, **variables)
+
+
+def build_preset(night, job, preset, target):
+    job.run("cmake", "--preset", preset)
+    job.run("ninja", "-C", f"build/{preset}", "-j", night.jobs, target)
+
+
 def misses_goals(summary):
     return "--profile" in summary["cells"][0]["arguments"] and any(
         goal["open"] and goal["demanded"] and not goal["count"] for goal in summary["coverage"])
@@ -180,8 +191,7 @@ def configurations(night, job):
 @step(3 * MINUTE)
 def answers(night, job):
     """no answer of a program may end the simulator, in more rounds than scripts/test has"""
-    job.run("python3", "tests/extensions/programs/senseless_test.py", night.ballast,
-            BALLAST_SENSELESS_ROUNDS=4)
+    pytest(job, night.ballast, "extensions/programs/senseless_test.py", BALLAST_SENSELESS_ROUNDS=4)
 
 
 @step(2 * MINUTE)
@@ -202,21 +212,21 @@ def slurm(night, job):
 def clojure(night, job):
     """Clojure must read an exported history"""
     install(job, "--clojure")
-    job.run("tests/extensions/observability/formats_test.py", night.ballast, "Clojure")
+    pytest(job, night.ballast, "extensions/observability/formats_test.py::Clojure")
 
 
 @step(2 * MINUTE)
 def collector(night, job):
     """the OpenTelemetry Collector must accept exported spans"""
     install(job, "--collector")
-    job.run("tests/extensions/observability/formats_test.py", night.ballast, "Collector")
+    pytest(job, night.ballast, "extensions/observability/formats_test.py::Collector")
 
 
 @step(2 * MINUTE)
 def page(night, job):
     """the page of a million records must open and move fast"""
     install(job, "--browser")
-    job.run("tests/output/page/browser_test.py", night.ballast, "Speed")
+    pytest(job, night.ballast, "output/page/browser_test.py::Speed")
 
 
 @step(3 * MINUTE)
@@ -265,20 +275,19 @@ def lint(_, job):
 def subdirectory(night, job):
     """Ballast as a subdirectory of a user's project"""
     night.program("CTestTestfile.cmake")
-    job.run("tests/cmake/project_test.py", night.ballast, BALLAST_SUBDIRECTORY="full")
+    pytest(job, night.ballast, "cmake/project_test.py", BALLAST_SUBDIRECTORY="full")
 
 
 @step(20 * MINUTE)
 def includes(night, job):
     """each file must compile alone"""
     install(job, "--test")
-    job.run("cmake", "--preset", "separate")
-    job.run("ninja", "-C", "build/separate", "-j", night.jobs, "all")
+    build_preset(night, job, "separate", "all")
 
 
-@step(45 * MINUTE)
+@step(30 * MINUTE)
 def builds(_, job):
-    """the slower tests with sanitizers; clang -O2 and g++ -O0 must give the same fingerprints"""
+    """clang -O2 and g++ -O0 must give the same fingerprints; the core must build alone"""
     job.run("scripts/test", "--builds")
 
 
@@ -286,8 +295,7 @@ def builds(_, job):
 def aarch64(night, job):
     """64-bit Arm must give the same fingerprints"""
     install(job, "--aarch64")
-    job.run("cmake", "--preset", "aarch64")
-    job.run("ninja", "-C", "build/aarch64", "-j", night.jobs)
+    build_preset(night, job, "aarch64", "all")
     golden = "tests/scenarios/fingerprints.txt"
     job.run("bash", "-o", "pipefail", "-c",
             f"cut -d ' ' -f 2 {golden} | xargs qemu-aarch64 -L /usr/aarch64-linux-gnu "
@@ -299,5 +307,5 @@ def conda(night, job):
     """conda-forge's compiler and libraries, without root, must give the same fingerprints"""
     if not any(map(shutil.which, ("micromamba", "mamba", "conda"))):
         raise Skipped("there is no micromamba, mamba or conda")
-    job.run("tests/cmake/conda_test.py", CMAKE_BUILD_PARALLEL_LEVEL=night.jobs)
-    return job.log.read_text("utf-8").splitlines()[-1]
+    pytest(job, night.ballast, "cmake/conda_test.py", CMAKE_BUILD_PARALLEL_LEVEL=night.jobs)
+    return re.search(r".*, by .*", job.log.read_text("utf-8"))[0]

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Random compositions of the services accuse nobody.
-# Test: area repetitive
+# Test: area
 out=$(mktemp -d)
 trap 'rm -rf -- "$out"' EXIT
 python3 -B scripts/false_alarms --compositions --configurations 40 --jobs 1 --ballast "$1" \

@@ -1,8 +1,11 @@
-"""Checks that the parts of a platform compose: data_path_test.py BALLAST [CLASS...]."""
-# Test: area repetitive
+"""Checks that the parts of a platform compose."""
 import json
 
+import pytest
+
 import simulator
+
+pytestmark = pytest.mark.area
 
 
 def group(algorithm, count=1, members=None, **config):
@@ -25,7 +28,7 @@ class Case(simulator.Case):
 
     def refused(self, nodes, reason, **more):
         (self.folder / "s.json").write_text(json.dumps({"name": "s", "nodes": nodes, **more}))
-        self.ballast("validate s.json", 65, reason)
+        self.command("validate s.json", 65, reason)
 
     def records(self, name, what="stated", **match):
         lines = (self.folder / "out/trace.jsonl").read_text().splitlines()
@@ -252,7 +255,3 @@ class Clients(Case):
         self.play({"duration": "10s", "nodes": {"store": group("quorum_store", 3)},
                    "workload": load, "faults": [{"at": "0s", "crash": 1}]}, 0)
         self.assertEqual(self.failed(), 1)
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,11 +1,13 @@
-#!/usr/bin/env python3
-"""A service must do its job: bounds, failovers, duties and promises. Takes the simulator."""
-# Test: area repetitive
+"""A service must do its job: bounds, failovers, duties and promises."""
 import copy
 import json
 
+import pytest
+
 import simulator
 from simulator import shipped
+
+pytestmark = pytest.mark.area
 
 LOAD = {"clients": 2, "arrivals": {"poisson": "50/s"}, "keys": 8, "retry_after": "100ms"}
 REPLICAS = {"duration": "3s", "workload": LOAD, "faults": [{"at": "1s", "crash": 1}], "nodes": {
@@ -43,7 +45,7 @@ class Bounds(simulator.Case):
                   "lost_writes is 0, but the scenario expects >0",
                   expect={"lost_writes": ">0", "write_outage": "<1ms", "unclean_elections": "<=0"})
         self.assertFalse(self.summary()["as_expected"])
-        self.ballast("run out/scenario.resolved.json --out again", 3, "2 bounds missed")
+        self.command("run out/scenario.resolved.json --out again", 3, "2 bounds missed")
 
     def test_a_measure_without_a_value_misses_its_bound(self):
         self.play(REPLICAS, 3, "detection_time has no value in this run", faults=[],
@@ -140,7 +142,3 @@ class Checks(simulator.Case):
         members = {"duration": "60s", "nodes": {"member": {"count": 4, "algorithm": "swim"}}}
         self.finds("detector_refutation", members, "member", "refutation_ignored",
                    faults=[{"at": "10s", "pause": 1, "for": "3s"}])
-
-
-if __name__ == "__main__":
-    simulator.main()

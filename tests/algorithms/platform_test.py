@@ -1,11 +1,14 @@
-"""Checks the story of scenarios/platform, step by step: platform_test.py BALLAST [CLASS...]."""
+"""Checks the story of scenarios/platform, step by step."""
 import json
 import pathlib
-import tempfile
 import unittest
+
+import pytest
 
 import simulator
 from simulator import ROOT
+
+pytestmark = pytest.mark.area
 
 SCENARIO = ROOT / "scenarios" / "platform" / "platform.json"
 PAUSED, CUT, HEALED = 41, 61, 151
@@ -20,14 +23,11 @@ class Run:
     """A run that must hold."""
 
     def __init__(self, *options, trace="facts", **settings):
-        sets = [f"--set={PATHS.get(k, k)}={json.dumps(v)}" for k, v in settings.items()]
-        with tempfile.TemporaryDirectory() as out:
-            done = simulator.run("run", SCENARIO, *sets, *options, "--trace", trace,
-                                 "--out", out)
-            assert done.returncode == 0, done.stdout + done.stderr
-            self.summary = json.loads(pathlib.Path(out, "summary.json").read_text())
-            assert self.summary["trace"]["left_out"] == 0
-            self.trace = pathlib.Path(out, "trace.jsonl").read_text().splitlines()
+        simulator.ballast("run", SCENARIO, *simulator.settings(settings, PATHS), *options,
+                          "--trace", trace, "--out", "out")
+        self.summary = json.loads(pathlib.Path("out/summary.json").read_text())
+        assert self.summary["trace"]["left_out"] == 0
+        self.trace = pathlib.Path("out/trace.jsonl").read_text().splitlines()
 
     def records(self, name, what="stated", **match):
         """The fields of facts or messages, with their time `at` and their node `on`."""
@@ -132,7 +132,8 @@ class Story(unittest.TestCase):
         self.assertEqual(self.story.placement(HEALED + 29), before)
 
     def test_8_telemetry_alone_names_the_paused_machine_first(self):
-        printed = simulator.run("diagnose", f"{SCENARIO}@{self.seed}", "--observed", "--json")
+        printed = simulator.ballast("diagnose", f"{SCENARIO}@{self.seed}", "--observed", "--json",
+                                    code=(0, 2))
         first = json.loads(printed.stdout)["suspects"][:len(MACHINE) + self.bystanders]
         machine = {f"n{node}" for node in MACHINE}
         self.assertIn(first[0]["place"], machine)
@@ -146,13 +147,13 @@ class Story(unittest.TestCase):
             self.assertEqual(len(used), servers)
 
 
-@simulator.long
+@pytest.mark.long
 class AnotherSeed(Story):
     seed = 2
     bystanders = 1  # the calls to a healthy server fail while it waits for the paused replica
 
 
-@simulator.long
+@pytest.mark.long
 class Variations(unittest.TestCase):
     def test_without_the_lock_delay_the_outage_is_a_minute_shorter(self):
         self.assertAlmostEqual(Run().outage_end() - Run(lock_delay="0s").outage_end(), 60, delta=2)
@@ -187,13 +188,8 @@ class Variations(unittest.TestCase):
 
     def test_random_options_leave_the_masters_agreed_on_the_lock_delay(self):
         faults = [{"at": "8s", "crash": EAST_AGENT}, {"at": "32s", "crash": MASTER}]
-        with tempfile.NamedTemporaryFile("w", suffix=".json") as profile:
-            json.dump({"name": "options", "vary_options": 1, "network": 0, "liveness": 0}, profile)
-            profile.flush()
-            run = Run("--profile", profile.name, duration="80s", faults=faults)
+        (self.folder / "profile.json").write_text(json.dumps(
+            {"name": "options", "vary_options": 1, "network": 0, "liveness": 0}))
+        run = Run("--profile", "profile.json", duration="80s", faults=faults)
         holders = {c["session"] for c in run.records("cell_changed", kind="grant")}
         self.assertGreater(len(holders), 1)
-
-
-if __name__ == "__main__":
-    simulator.main()

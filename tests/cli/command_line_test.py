@@ -1,8 +1,4 @@
-#!/usr/bin/env python3
-"""The program from the outside: exit codes, texts, files, interruption.
-
-  command_line_test.py BALLAST [unittest options]
-"""
+"""The program from the outside: exit codes, texts, files, interruption."""
 import json
 import os
 import re
@@ -12,7 +8,8 @@ import signal
 import subprocess
 import time
 
-import simulator
+import pytest
+
 from commands import SMALL, Case
 from simulator import BALLAST, ROOT
 
@@ -276,7 +273,7 @@ class Texts(Case):
             shown = self.ballast("run", self.small, *words, env=env).stdout
             self.assertEqual(escape in shown, coloured, (words, env))
 
-    @simulator.needs("paxos")
+    @pytest.mark.needs("paxos")
     def test_catalogue(self):
         shown = "".join(self.ballast("list", kind).stdout
                         for kind in ("algorithms", "policies", "faults", "checks", "distributions"))
@@ -292,7 +289,7 @@ class Texts(Case):
         self.assertIn("Facts: decided, proposed\n",
                       self.ballast("describe", "check", "validity").stdout)
 
-    @simulator.needs("paxos")
+    @pytest.mark.needs("paxos")
     def test_a_complete_id_selects_one_mutant(self):
         for word, count in ("paxos.shared_ballots", 1), ("paxos.shared_ballot", 2):
             listed = self.ballast("bugs", "list", word, "--json").stdout
@@ -388,7 +385,3 @@ class Malformed(Case):
         for words in ('unknown key "sede"', "duration is 5", "network.loss is 2", "3 errors",
                       "nowhere: No such file"):
             self.assertIn(words, result.stderr)
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,17 +1,18 @@
-#!/usr/bin/env python3
 """The reference in the terminal is short, and takes back each name that it prints."""
 import json
 import re
+
+import pytest
 
 import simulator
 
 
 def describe(*words):
-    done = simulator.run("describe", *words)
+    done = simulator.ballast("describe", *words, code=None)
     return done.stdout if done.returncode == 0 else None
 
 
-@simulator.needs("balancing", "raft")
+@pytest.mark.needs("balancing", "raft")
 class Describe(simulator.Case):
     def test_the_common_options_come_first(self):
         short, whole = describe("balancer"), describe("balancer", "--all")
@@ -21,19 +22,19 @@ class Describe(simulator.Case):
         self.assertRegex(whole, r"(?s)\npolicy: .*\nRetries:\n.*\nhedge.delay: ")
         self.assertLessEqual(max(map(len, whole.splitlines())), 100)
         self.assertIn("\narrivals: ", describe("workload"))
-        self.ballast("list policies", 0, "Hashing: bounded_load")
+        self.command("list policies", 0, "Hashing: bounded_load")
 
     def test_synonyms(self):
         for word, part in {"SLO": "--objective", "downtime": "longest_outage", "fsync": "flush",
                            "failover": "failover_time", "CPU": "receive", "NIC": "bandwidth",
                            "assertion": "ensure", "incarnation": "boot", "coverage": "raft.",
                            "raft.max_batch": "default 64"}.items():
-            self.ballast(f"describe {word}", 0, part)
-        self.ballast("describe raft.max_bach", 64, "did you mean raft.max_batch?")
+            self.command(f"describe {word}", 0, part)
+        self.command("describe raft.max_bach", 64, "did you mean raft.max_batch?")
 
-    @simulator.long
+    @pytest.mark.long
     def test_each_printed_name_can_be_given_back(self):
-        kinds = json.loads(simulator.run("list", "--json").stdout)
+        kinds = json.loads(simulator.ballast("list", "--json").stdout)
         del kinds["scenarios"], kinds["terms"]
         texts = [item["text"] for kind in kinds
                  for item in json.loads(describe(kind, "--json"))["items"]]
@@ -43,7 +44,3 @@ class Describe(simulator.Case):
         self.assertGreater(len(names), 1000)
         sample = [*sorted(names)[::5], "program"]  # all of them would take minutes
         self.assertEqual([name for name in sample if not describe(name)], [])
-
-
-if __name__ == "__main__":
-    simulator.main()

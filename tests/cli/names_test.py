@@ -2,8 +2,9 @@
 import csv
 import json
 
-import simulator
-from simulator import ROOT, Case, run, shipped
+import pytest
+
+from simulator import ROOT, Case, ballast, shipped
 
 with open(ROOT / "sim/base/renamed.tsv", encoding="utf-8") as table:
     RENAMED = list(csv.DictReader(table, delimiter="\t"))
@@ -51,7 +52,7 @@ class OldNames(Case):
             (self.folder / "s.json").write_text(json.dumps({
                 "nodes": {"server": server}, "workload": {"arrivals": {"poisson": "50/s"}},
                 "statistics": {"control_variates": variates}}))
-            self.ballast("validate s.json", code, said)
+            self.command("validate s.json", code, said)
 
     def words_with(self, old, where):
         """A command line that uses an old name at this place, and its exit code."""
@@ -72,13 +73,13 @@ class OldNames(Case):
         (self.folder / "s.json").write_text(json.dumps(scenario))
         return "validate s.json", 65
 
-    @simulator.needs("balancing")
+    @pytest.mark.needs("balancing")
     def test_each_old_name_of_the_input_is_refused_with_the_new_one(self):
         elsewhere = {"output", "accepted", "facts.policy_set.rule"}
         for row in RENAMED:
             for where in set(row["where"].split()) - elsewhere:
                 with self.subTest(row["old"], where=where):
-                    text = self.ballast(*self.words_with(row["old"], where))
+                    text = self.command(*self.words_with(row["old"], where))
                     self.assertRegex(text, f'did you mean "?{row["new"]}"?\\?')
 
     def test_liveness_heals_in_one_way(self):
@@ -92,9 +93,7 @@ class OldNames(Case):
 
 class Json(Case):
     def json_of(self, *words, code=0):
-        done = run(*words, "--json", cwd=ROOT)
-        self.assertEqual(done.returncode, code, done.stderr)
-        return json.loads(done.stdout)
+        return json.loads(ballast(*words, "--json", cwd=ROOT, code=code).stdout)
 
     def test_every_command_takes_json_and_none_has_a_second_way_to_vary(self):
         commands = self.json_of("help")["commands"]
@@ -105,7 +104,7 @@ class Json(Case):
             self.assertNotIn("--grid", options, command["name"])
         (only,) = self.json_of("help", "run")["commands"]
         self.assertEqual(only["name"], "run")
-        self.ballast("help rnu --json", 64, "did you mean run?")
+        self.command("help rnu --json", 64, "did you mean run?")
 
     def test_validate_gives_each_error_with_its_place(self):
         wrong = self.folder / "wrong.json"
@@ -120,24 +119,20 @@ class Json(Case):
 
     def test_json_says_what_the_text_says(self):
         (only,) = self.json_of("fingerprints", FILE)["files"]
-        self.assertEqual(run("fingerprints", FILE, cwd=ROOT).stdout,
+        self.assertEqual(ballast("fingerprints", FILE, cwd=ROOT).stdout,
                          f"{only['fingerprint']} {FILE}\n")
         for words in (["man"], ["completion", "bash"]):
-            self.assertEqual(self.json_of(*words)["text"], run(*words).stdout)
-        self.assertEqual(self.json_of("schema"), json.loads(run("schema").stdout))
+            self.assertEqual(self.json_of(*words)["text"], ballast(*words).stdout)
+        self.assertEqual(self.json_of("schema"), json.loads(ballast("schema").stdout))
         self.assertIn("crash", [each["name"] for each in self.json_of("list", "faults")["faults"]])
 
-    @simulator.needs("balancing")
+    @pytest.mark.needs("balancing")
     def test_describe_gives_the_schema_of_each_item(self):
         (raft,) = self.json_of("describe", "raft")["items"]
-        self.assertEqual(raft["text"], run("describe", "raft", "--all").stdout)
+        self.assertEqual(raft["text"], ballast("describe", "raft", "--all").stdout)
         self.assertIn("election_timeout", raft["schema"]["properties"])
         (network,) = self.json_of("describe", "network")["items"]
         self.assertIn("loss", network["schema"]["properties"])
         for kind, items in self.json_of("list").items():
             if kind != "scenarios":
                 self.assertEqual(len(self.json_of("describe", kind)["items"]), len(items), kind)
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,53 +1,53 @@
 """The first things that a new user types: the help, `describe`, and a scenario from nothing."""
 import json
 import re
-import shlex
 import shutil
-import subprocess
+
+import pytest
 
 import simulator
-from simulator import BALLAST, ROOT, Case, run
+from simulator import BALLAST, ROOT, Case, ballast
 
 NODES = {"server": {"count": 3, "algorithm": "raft"}}
 SMALL = {"duration": "1s", "nodes": NODES, "workload": {"arrivals": {"poisson": "50/s"}}}
 
 
 class Help(Case):
-    @simulator.needs("histories", "observability")
+    @pytest.mark.needs("histories", "observability")
     def test_the_help_fits_one_screen_and_all_has_the_rest(self):
-        short = run("--help").stdout.replace(BALLAST, "ballast").replace(str(ROOT), "")
+        short = ballast("--help").stdout.replace(BALLAST, "ballast").replace(str(ROOT), "")
         self.assertLess(len(short.splitlines()), 24)
         self.assertLessEqual(max(map(len, short.splitlines())), 80)
         self.assertEqual(len(re.findall(r"(?m)^  \w", short)), 12)
-        self.assertEqual(run("help").stdout, run("--help").stdout)
-        everything = run("help", "--all").stdout
-        for command in json.loads(run("help", "--json").stdout)["commands"]:
+        self.assertEqual(ballast("help").stdout, ballast("--help").stdout)
+        everything = ballast("help", "--all").stdout
+        for command in json.loads(ballast("help", "--json").stdout)["commands"]:
             self.assertIn(f"\n  {command['name']} ", everything)
 
     def test_a_folded_command_names_its_successor(self):
-        self.ballast("node ./mine", 64, "validate --program")
-        self.ballast("critical-path x", 64, "diagnose RUN --critical-path")
+        self.command("node ./mine", 64, "validate --program")
+        self.command("critical-path x", 64, "diagnose RUN --critical-path")
 
-    @simulator.needs("observability", "programs")
+    @pytest.mark.needs("observability", "programs")
     def test_options_of_the_other_use_are_refused(self):
         (self.folder / "s.json").write_text(json.dumps(SMALL))
-        self.ballast("validate", 64, "name a scenario file, or --program")
-        self.ballast("validate s.json --nodes 5", 64, "--nodes goes with --program alone")
-        self.ballast("diagnose s.json --critical-path --runs 20", 64, "--runs has no effect")
+        self.command("validate", 64, "name a scenario file, or --program")
+        self.command("validate s.json --nodes 5", 64, "--nodes goes with --program alone")
+        self.command("diagnose s.json --critical-path --runs 20", 64, "--runs has no effect")
 
-    @simulator.needs("balancing")
+    @pytest.mark.needs("balancing")
     def test_the_reference_is_what_the_program_prints(self):
         pages = list((ROOT / "scenarios/guide/reference").glob("*.md"))
         self.assertGreater(len(pages), 6)
         for path in pages:
             command = re.search(r"`ballast (.*?--markdown)`", path.read_text())[1]
-            printed = run(*command.split()).stdout
+            printed = ballast(*command.split()).stdout
             self.assertTrue(path.read_text(encoding="utf-8") == printed,
                             f"{path} is outdated; run scripts/update reference")
 
-    @simulator.needs("balancing")
+    @pytest.mark.needs("balancing")
     def test_each_product_has_policies(self):
-        page = run("describe", "policies", "--markdown").stdout
+        page = ballast("describe", "policies", "--markdown").stdout
         for product in ("nginx", "HAProxy", "Envoy", "gRPC", "Linkerd", "Finagle"):
             self.assertIn(f"\n| {product} | ", page)
 
@@ -55,42 +55,43 @@ class Help(Case):
 class Describe(Case):
     def test_the_overviews_are_short(self):
         for command in ("list", "describe"):
-            self.assertLess(len(run(command, cwd=self.folder).stdout.splitlines()), 40)
+            self.assertLess(len(ballast(command).stdout.splitlines()), 40)
 
-    @simulator.needs("locks")
+    @pytest.mark.needs("locks")
     def test_words_of_each_kind(self):
         for word, part in (("zones", "network.zones[].nodes"), ("jeopardies", "lease ran out"),
                            ("election_timeout", "raft.election_timeout"), ("HELD", "no proof"),
                            ("torn", "crash.torn"), ("raft.vote_recovered", "vote"),
                            ("network.loss", "share of messages")):
-            self.ballast(f"describe {word}", 0, part)
-        self.ballast("describe jeopardeis", 64, "did you mean jeopard")
+            self.command(f"describe {word}", 0, part)
+        self.command("describe jeopardeis", 64, "did you mean jeopard")
 
     def test_every_label_and_metric_of_a_summary_is_explained(self):
-        shown = run("run", ROOT / "scenarios/replication/failover.json", cwd=self.folder).stdout
+        shown = ballast("run", ROOT / "scenarios/replication/failover.json").stdout
         words = set(re.findall(r"(?m)^  ([a-z]+)  ", shown) + re.findall(r"\b[a-z]+_\w+", shown))
         self.assertLess({"findings", "lost_writes"}, words)
-        self.assertEqual([word for word in sorted(words) if run("describe", word).returncode], [])
+        for word in sorted(words):
+            ballast("describe", word)
 
 
 class FromNothing(Case):
     def test_name_seeds_and_shards_have_defaults(self):
         (self.folder / "my cluster.json").write_text(json.dumps(SMALL))
-        self.assertTrue(self.ballast("run 'my cluster.json' --out out", 0).startswith(
+        self.assertTrue(self.command("run 'my cluster.json' --out out", 0).startswith(
             "my cluster my cluster.json"))
-        self.ballast("replay out", 0, "bit for bit")
-        self.ballast("diagnose 'my cluster.json' --observed", (0, 2), "my cluster seed 1")
-        self.ballast("sweep 'my cluster.json' --profile none", (0, 2), "seeds 1..100")
-        self.ballast("sweep 'my cluster.json' --emit make --for 1m", 0, "--seeds 1..1000000 ")
-        self.ballast("sweep 'my cluster.json' --emit slurm", 0, "--array=1-8")
-        self.ballast("sweep 'my cluster.json' --emit slurm --seeds 1..3", 0, "--array=1-3")
+        self.command("replay out", 0, "bit for bit")
+        self.command("diagnose 'my cluster.json' --observed", (0, 2), "my cluster seed 1")
+        self.command("sweep 'my cluster.json' --profile none", (0, 2), "seeds 1..100")
+        self.command("sweep 'my cluster.json' --emit make --for 1m", 0, "--seeds 1..1000000 ")
+        self.command("sweep 'my cluster.json' --emit slurm", 0, "--array=1-8")
+        self.command("sweep 'my cluster.json' --emit slurm --seeds 1..3", 0, "--array=1-3")
 
     def errors(self, scenario):
         (self.folder / "s.json").write_text(json.dumps(scenario))
-        answer = json.loads(run("validate", "--json", "s.json", cwd=self.folder).stdout)
+        answer = json.loads(ballast("validate", "--json", "s.json", code=None).stdout)
         return [each["message"] for each in answer["files"][0].get("errors", [])]
 
-    @simulator.needs("detection")
+    @pytest.mark.needs("detection")
     def test_the_example_in_an_error_has_the_right_shape(self):
         paths = ["nodes", "network", "workload", "faults", "check", "expect", "cpu", "nic", "disk",
                  "clock", "statistics", "budget", "failure_detector", "nodes.server.config",
@@ -120,7 +121,7 @@ class FromNothing(Case):
 
 
 class Installed(Case):
-    @simulator.needs("observability")
+    @pytest.mark.needs("observability")
     def test_shipped_scenarios_are_found_unless_the_user_has_the_file(self):
         program = self.folder / "prefix/bin/ballast"
         program.parent.mkdir(parents=True)
@@ -130,16 +131,11 @@ class Installed(Case):
             text = json.dumps({"name": name, **SMALL})
             (self.folder / root / "scenarios/a.json").write_text(text)
 
-        def ballast(words, folder="."):
-            return subprocess.run([program, *shlex.split(words)], cwd=self.folder / folder,
-                                  text=True, capture_output=True, check=False)
+        def installed(line, **options):
+            return simulator.call(program, *line.split(), **options).stdout
 
-        self.assertRegex(ballast("run scenarios/a.json").stdout, "^shipped .*/share/ballast/")
-        self.assertRegex(ballast("run scenarios/a.json", "mine").stdout, "^my own")
-        self.assertIn("seed 5", ballast("diagnose scenarios/a.json@5 --observed").stdout)
-        self.assertEqual(ballast("run scenarios/b.json").returncode, 66)
-        self.assertEqual(ballast("new scenario raft scenarios/a.json").returncode, 0)
-
-
-if __name__ == "__main__":
-    simulator.main()
+        self.assertRegex(installed("run scenarios/a.json"), "^shipped .*/share/ballast/")
+        self.assertRegex(installed("run scenarios/a.json", cwd="mine"), "^my own")
+        self.assertIn("seed 5", installed("diagnose scenarios/a.json@5 --observed", code=None))
+        installed("run scenarios/b.json", code=66)
+        installed("new scenario raft scenarios/a.json")

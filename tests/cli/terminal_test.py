@@ -1,10 +1,4 @@
-#!/usr/bin/env python3
-"""The diagram in characters, progress, help, the manual page, and completion in real shells.
-
-  terminal_test.py BALLAST [unittest options]
-
-Exit code 77 if a tool is missing.
-"""
+"""The diagram in characters, progress, help, the manual page, and completion in real shells."""
 import contextlib
 import fcntl
 import json
@@ -18,8 +12,9 @@ import struct
 import subprocess
 import termios
 
+import pytest
+
 import copies
-import simulator
 from commands import MS, StormCase
 from simulator import BALLAST
 
@@ -121,7 +116,7 @@ TYPED = ["swe|ep", "--vers|ion", "help diag|nose", "run sma|ll.json", "run -q sm
          "list fau|lts", "describe raf|t", "describe fault isol|ate", "describe scenario ne|twork"]
 
 
-@simulator.long
+@pytest.mark.long
 class Shells(Case):
     def setUp(self):
         super().setUp()
@@ -172,7 +167,3 @@ class Shells(Case):
             section = re.search(rf"\n   {name}\n((?: {{7}}.*\n|\n)*)", shown)[1]
             for option in set(options) - {"--help"}:
                 self.assertRegex(section, rf"\n {{7}}(-\w, )?{option}\s")
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,19 +1,17 @@
-#!/usr/bin/env python3
 """Builds a copy of Ballast without root, with the packages of conda-forge that scripts/setup names,
 and compares the fingerprints. Needs micromamba, mamba or conda; scripts/nightly runs it.
 
 BALLAST_CONDA_FOLDER names a folder that keeps the packages and the build for the next run.
 """
-# Test: nightly
 import os
-import pathlib
 import re
 import shutil
-import sys
-import tempfile
 
-sys.dont_write_bytecode = True
-from stranger import ROOT, Stranger, advice_of_setup  # noqa: E402
+import pytest
+
+from stranger import ROOT, Stranger, advice_of_setup
+
+pytestmark = pytest.mark.nightly
 
 BUILD = r"""
 cd source
@@ -29,7 +27,8 @@ echo "$version, by $(id -un): $compared"
 """
 
 
-def build(home):
+def test_the_fingerprints_are_the_same(folder):
+    home = ROOT / os.environ.get("BALLAST_CONDA_FOLDER", folder)
     conda = next(filter(None, map(shutil.which, ("micromamba", "mamba", "conda"))))
     for name in ("sim", "algorithms", "scenarios", "scripts", "tests"):
         shutil.copytree(ROOT / name, home / "source" / name, dirs_exist_ok=True)
@@ -41,9 +40,4 @@ def build(home):
     if not (home / "env").exists():
         user.run(conda, "create", "-y", "-q", "-p", home / "env", "--override-channels",
                  "-c", "conda-forge", *packages.split()).check_returncode()
-    return user.run(conda, "run", "-p", home / "env", "bash", "-e", "build.sh").returncode
-
-
-if __name__ == "__main__":
-    with tempfile.TemporaryDirectory() as scratch:
-        sys.exit(build(pathlib.Path(os.environ.get("BALLAST_CONDA_FOLDER", scratch)).resolve()))
+    user.run(conda, "run", "-p", home / "env", "bash", "-e", "build.sh").check_returncode()

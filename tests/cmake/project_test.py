@@ -1,24 +1,20 @@
-#!/usr/bin/env python3
 """Ballast in a user's repository: the package, the generated project and its nightly workflow.
-
-  project_test.py BUILD_DIRECTORY [unittest options]
 
 With BALLAST_SUBDIRECTORY=full, add_subdirectory() also builds all of Ballast, which takes minutes.
 """
-# Test: long lock=installation
 import json
 import os
-import pathlib
 import re
 import shlex
 import shutil
-import subprocess
-import tempfile
 import unittest
+
+import pytest
 
 import simulator
 from simulator import BALLAST, ROOT
 
+pytestmark = [pytest.mark.long, pytest.mark.lock("installation")]
 
 # The unused variable and the narrowing would be errors with Ballast's own flags.
 MINE = """
@@ -59,20 +55,18 @@ const RegisterCheck<NoLeader> check({.name = "no_leader", .summary = "Nobody lea
 """
 
 
+@pytest.mark.shared_folder
 class Project(unittest.TestCase):
     @classmethod
     def shell(cls, command, code=0, cwd="", **environment):
-        done = subprocess.run(["bash", "-ec", command], cwd=cls.folder / cwd, text=True,
-                              check=False, capture_output=True, env={**os.environ, **environment})
-        assert done.returncode == code, f"{command}: {done.returncode}\n{done.stdout}{done.stderr}"
+        done = simulator.call("bash", "-ec", command, code=code, cwd=cls.folder / cwd,
+                              env=environment, timeout=None)
         return done.stdout + done.stderr
 
     @classmethod
     def setUpClass(cls):
-        cls.folder = pathlib.Path(tempfile.mkdtemp())
-        cls.addClassCleanup(shutil.rmtree, cls.folder)
         cls.ours = cls.folder / "our repo/gossip"
-        cls.new = f"{shlex.quote(BUILD)}/ballast new node --language cpp "
+        cls.new = f"{shlex.quote(BALLAST)} new node --language cpp "
         steps = json.loads(cls.shell(cls.new + "--json 'our repo/gossip'"))["commands"]
         (cls.ours / "mine.cc").write_text(MINE, encoding="utf-8")
         with open(cls.ours / "CMakeLists.txt", "a", encoding="utf-8") as file:
@@ -147,8 +141,3 @@ class Project(unittest.TestCase):
                            + "mkdir .ballast/parts; mv .ballast/part .ballast/parts/part-1\n"
                            + merge, cwd=self.ours, GITHUB_RUN_NUMBER="3")
         self.assertRegex(shown, r"(?s)9\.\.12.*HELD")
-
-
-if __name__ == "__main__":
-    BUILD = os.path.dirname(BALLAST)
-    simulator.main()

@@ -1,24 +1,20 @@
-#!/usr/bin/env python3
-"""The packages of cpack, as a user without root and without the source gets them, and their site.
-
-  release_test.py BUILD_DIRECTORY [unittest options]
-"""
-# Test: long lock=installation
+"""The packages of cpack, as a user without root or the source gets them, and their site."""
 import os
-import pathlib
 import platform
 import re
 import shlex
 import shutil
 import subprocess
-import sys
-import tempfile
 import unittest
 import urllib.parse
 
+import pytest
+
 import simulator
-from simulator import BALLAST, ROOT
-from stranger import SKIPPED, Stranger
+from simulator import BUILD, ROOT
+from stranger import Stranger
+
+pytestmark = [pytest.mark.long, pytest.mark.lock("installation")]
 
 TUTORIALS = ("1-replay.md", "2-sweep-in-ci.md", "3-curves.md")
 NOTICES = {"boost": "Boost Software License", "cli11": "University of Cincinnati",
@@ -29,20 +25,25 @@ on_debian_12 = unittest.skipUnless(platform.libc_ver() == ("glibc", "2.36"),
 
 
 def output(*words):
-    return subprocess.check_output(words, text=True)
+    return simulator.call(*words).stdout
 
 
 def files(folder):
     return {path.relative_to(folder).as_posix() for path in folder.rglob("*") if path.is_file()}
 
 
+@pytest.mark.needs_tool("dpkg-shlibdeps", "--release")
+@pytest.mark.needs_tool("file", "--release")
+@pytest.mark.needs_tool("mkdocs", "--release")
+@pytest.mark.skipif(not (BUILD / "CPackConfig.cmake").exists(),
+                    reason="only a release build for Linux has packages")
+@pytest.mark.shared_folder
 class Release(unittest.TestCase):
     maxDiff = None
 
     @classmethod
     def setUpClass(cls):
-        cls.folder = pathlib.Path(tempfile.mkdtemp())
-        cls.addClassCleanup(shutil.rmtree, cls.folder)
+        cls.addClassCleanup(os.umask, os.umask(0o022))
         cls.folder.chmod(0o755)
         output("cpack", "--config", BUILD / "CPackConfig.cmake", "-B", cls.folder / "made")
         shutil.rmtree(cls.folder / "made/_CPack_Packages")
@@ -53,7 +54,9 @@ class Release(unittest.TestCase):
         cls.version = output(cls.prefix / "bin/ballast", "--version").split()[1]
 
     def setUp(self):
-        self.user = Stranger(pathlib.Path(tempfile.mkdtemp(dir=self.folder)))
+        home = self.folder / self._testMethodName
+        home.mkdir()
+        self.user = Stranger(home)
         self.user.environment["PATH"] = f"{self.prefix}/bin:{self.user.environment['PATH']}"
 
     def succeed(self, *words):
@@ -135,15 +138,3 @@ class Release(unittest.TestCase):
             if not target.is_file() or anchor and f'id="{anchor}"' not in target.read_text("utf-8"):
                 dead.append(f"{page.relative_to(site)}: {link}")
         self.assertEqual(dead, [])
-
-
-if __name__ == "__main__":
-    BUILD = pathlib.Path(BALLAST).parent
-    if not all(map(shutil.which, ("dpkg-shlibdeps", "file", "mkdocs"))):
-        print("skipped: scripts/setup --release installs dpkg-dev, file and mkdocs")
-        sys.exit(SKIPPED)
-    if not (BUILD / "CPackConfig.cmake").exists():
-        print("skipped: only a release build for Linux has packages")
-        sys.exit(SKIPPED)
-    os.umask(0o022)
-    simulator.main()

@@ -1,31 +1,19 @@
-#!/usr/bin/env python3
-"""Statistics of a run and comparisons, as people type them.
-
-  compare_test.py BALLAST [unittest options]
-"""
-# Test: repetitive
+"""Statistics of a run and comparisons, as people type them."""
 import csv
 import json
-import pathlib
 import shutil
-import tempfile
-import unittest
+
+import pytest
 
 import simulator
 from simulator import ROOT
 
+pytestmark = pytest.mark.area
 
-class Case(unittest.TestCase):
+
+class Case(simulator.Case):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = pathlib.Path(folder.name)
         shutil.copy(ROOT / "scenarios/quick/balancing_equal.json", self.folder / "equal.json")
-
-    def ballast(self, *words, code=0):
-        result = simulator.run(*words, cwd=self.folder, timeout=300)
-        self.assertEqual(result.returncode, code, f"{words}: {result.stdout}{result.stderr}")
-        return result
 
 
 class Compare(Case):
@@ -218,7 +206,3 @@ class Statistics(Case):
         }.items():
             told = self.ballast("run", "equal.json", "--set", "statistics=" + wrong, code=65)
             self.assertIn(sentence, told.stderr)
-
-
-if __name__ == "__main__":
-    simulator.main()

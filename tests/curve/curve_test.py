@@ -1,14 +1,12 @@
-#!/usr/bin/env python3
-"""`ballast curve` and `ballast fit`, as people type them.
-
-  curve_test.py BALLAST [unittest options]
-"""
-# Test: repetitive
+"""`ballast curve` and `ballast fit`, as people type them."""
 import csv
 import json
-import os
+
+import pytest
 
 import simulator
+
+pytestmark = pytest.mark.area
 
 ENDPOINTS = {
     "nodes": {"balancer": {"algorithm": "balancer", "members": ["fast", "slow"]},
@@ -102,10 +100,8 @@ class Curve(simulator.Case):
         (self.folder / "sitecustomize.py").write_text(
             "import sys; sys.modules['matplotlib'] = None")
         (self.folder / "s.json").write_text(json.dumps({"name": "s", **RAFT}))
-        clean = {key: value for key, value in os.environ.items() if key != "BALLAST_SETUP"}
-        done = simulator.run("curve", "s.json", "--load", "100", "--requests", "100",
-                             cwd=self.folder, env={**clean, "PYTHONPATH": str(self.folder)})
-        self.assertEqual(done.returncode, 0, done.stderr)
+        done = simulator.ballast("curve", "s.json", "--load", "100", "--requests", "100",
+                                 env={"PYTHONPATH": str(self.folder)})
         self.assertIn("capacity", done.stdout)
         self.assertIn("install python3-matplotlib", done.stderr)
 
@@ -139,7 +135,7 @@ class Fit(simulator.Case):
     def fit(self, scenario, rows, options, *parts, code=0):
         (self.folder / "s.json").write_text(json.dumps({"name": "s", **scenario}))
         (self.folder / "m.csv").write_text("\n".join(rows) + "\n")
-        return self.ballast(f"fit s.json m.csv --requests 1000 {options}", code, *parts)
+        return self.command(f"fit s.json m.csv --requests 1000 {options}", code, *parts)
 
     # With one client a write takes 4 latencies and 10 costs, less one that overlaps. With many, the
     # leader of n needs 2 n costs. These rows are for a cost of 30 us and a latency of 200 us.
@@ -158,7 +154,7 @@ class Fit(simulator.Case):
         self.assertEqual([abs(p["error"]) < 0.03 for p in told["points"] if p["predicted"]],
                          [True, True])
         self.assertIn(send["value"], (self.folder / "fitted.json").read_text())
-        again = json.loads(self.ballast("fit fitted.json m.csv --requests 1000 --json", 0))
+        again = json.loads(self.command("fit fitted.json m.csv --requests 1000 --json", 0))
         self.assertEqual(again["points"], told["points"])
 
     def test_settings_that_the_data_cannot_determine_are_named(self):
@@ -206,10 +202,6 @@ class Fit(simulator.Case):
     def test_the_presets_reproduce_their_measurements(self):
         for name, seeds in ("logcabin", "1..4"), ("etcd", "1"):
             files = [simulator.ROOT / "scenarios/measured" / f"{name}.{x}" for x in ("json", "csv")]
-            told = json.loads(simulator.run("fit", *files, "--json", "--seeds", seeds).stdout)
+            told = json.loads(simulator.ballast("fit", *files, "--json", "--seeds", seeds).stdout)
             errors = sorted(abs(point["error"]) for point in told["points"])
             self.assertLess(errors[len(errors) // 2], 0.15, name)
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,27 +1,32 @@
-#!/usr/bin/env python3
-"""Plots: every kind is drawn, is reproducible to the byte, and shows the right numbers.
-
-  plot_test.py BALLAST [unittest options]
-
-Exit code 77, which is "skipped": no Python here has matplotlib.
-"""
-# Test: long
+"""Plots: every kind is drawn, is reproducible to the byte, and shows the right numbers."""
 import hashlib
-import importlib.util
 import json
 import os
 import pathlib
 import pty
-import subprocess
 import sys
-import tempfile
 import unittest
 import xml.etree.ElementTree
+
+import pytest
 
 import simulator
 from simulator import BALLAST, ROOT
 
-DEBIANS = "/usr/bin/python3"
+pytestmark = pytest.mark.long
+
+pytest.importorskip("matplotlib", reason="scripts/setup --plot installs matplotlib")
+sys.path.insert(0, str(ROOT / "scripts/plots"))
+import data  # noqa: E402
+import grids  # noqa: E402
+import inference  # noqa: E402
+import metrics  # noqa: E402
+import style  # noqa: E402
+import tails  # noqa: E402
+import timeline  # noqa: E402
+
+style.set_up()
+
 SCENARIO = """{
   "name": "two endpoints", "duration": "2s",
   "nodes": {
@@ -34,32 +39,21 @@ SCENARIO = """{
 """
 
 
-class Plots(unittest.TestCase):
+@pytest.mark.shared_folder
+class Plots(simulator.Case):
     @classmethod
     def setUpClass(cls):
-        folder = tempfile.TemporaryDirectory()
-        cls.addClassCleanup(folder.cleanup)
-        cls.folder = pathlib.Path(folder.name)
         (cls.folder / "balance.json").write_text(SCENARIO, encoding="utf-8")
         raft = ROOT / "scenarios/quick/raft_leader_crash.json"
-        cls.raft = cls.ballast("run", raft, "--out", "raft")
+        cls.raft = cls.ballast("run", raft, "--out", "raft").stdout
         cls.ballast("run", "balance.json", "--out", "run")
         cls.grid = cls.ballast(
             "sweep", "balance.json", "--profile", "none", "--seeds", "1..3", "--out", "grid",
             "--vary", "workload.arrivals.poisson=50/s,250/s,150/s",
-            "--vary", "nodes.balancer.config.policy=random,least_loaded")
+            "--vary", "nodes.balancer.config.policy=random,least_loaded").stdout
 
-    @classmethod
-    def ballast(cls, *words):
-        return subprocess.run([BALLAST, *map(str, words)], cwd=cls.folder, text=True, check=True,
-                              capture_output=True, timeout=300).stdout
-
-    def plot(self, *words, code=0, environment=None):
-        result = subprocess.run([BALLAST, "plot", *words], cwd=self.folder, text=True,
-                                capture_output=True, check=False, timeout=300,
-                                env={**os.environ, **(environment or {})})
-        self.assertEqual(result.returncode, code, result.stdout + result.stderr)
-        return result
+    def plot(self, *words, **options):
+        return self.ballast("plot", *words, **options)
 
     def drawn(self, *words):
         return {pathlib.Path(line).stem for line in self.plot(*words).stdout.split()}
@@ -70,9 +64,7 @@ class Plots(unittest.TestCase):
         (theirs / "matplotlibrc").write_text("no_such_key: 1\n")  # matplotlib would complain
         for module in ("matplotlib", "sitecustomize", "json"):
             (theirs / f"{module}.py").write_text("import os; os._exit(9)")
-        done = subprocess.run([BALLAST, "plot", "../raft", "cdf", "--out", "."], cwd=theirs,
-                              env={**os.environ, "PYTHONPATH": "."}, text=True,
-                              capture_output=True, check=True)
+        done = self.plot("../raft", "cdf", "--out", ".", cwd=theirs, env={"PYTHONPATH": "."})
         self.assertNotIn("no_such_key", done.stderr)
         self.assertTrue((theirs / "cdf.png").exists())
 
@@ -106,7 +98,7 @@ class Plots(unittest.TestCase):
                                                    "SOURCE_DATE_EPOCH": "1", "MPLBACKEND": "svg",
                                                    "PYTHONHASHSEED": "7"})):
             for name in ("raft", "grid"):
-                self.plot(name, "all", "--out", f"{out}/{name}", environment=environment)
+                self.plot(name, "all", "--out", f"{out}/{name}", env=environment)
             files = sorted((self.folder / out).rglob("*.*"))
             self.assertEqual(len(files), 24)
             digests.append([(file.name, hashlib.sha256(file.read_bytes()).hexdigest())
@@ -136,9 +128,8 @@ class Plots(unittest.TestCase):
 
     def test_a_title_keeps_the_failures_and_a_terminal_sees_progress(self):
         screen, terminal = pty.openpty()
-        subprocess.run([BALLAST, "plot", "run", "--title", "Ours", "cdf", "--out", "ours"],
-                       cwd=self.folder, stdout=terminal, stderr=terminal, check=True,
-                       env={**os.environ, "TERM": "xterm"})
+        self.plot("run", "--title", "Ours", "cdf", "--out", "ours", stdout=terminal,
+                  stderr=terminal, env={"TERM": "xterm"})
         self.assertIn(b"drawing cdf", os.read(screen, 4096))
         text = (self.folder / "ours/cdf.svg").read_text(encoding="utf-8")
         self.assertRegex(text, "(?s)<!-- Ours -->.*of the requests failed")
@@ -146,7 +137,7 @@ class Plots(unittest.TestCase):
     def test_a_comparison_is_one_picture_with_its_intervals(self):
         told = json.loads(self.ballast(
             "compare", "balance.json", "--plot", "--metrics", "mean", "--json", "--vary",
-            'policy=random,{"power_of_d_choices":{"choices":2}},{"random":{}}'))
+            'policy=random,{"power_of_d_choices":{"choices":2}},{"random":{}}').stdout)
         saved = self.folder / "results/balance/compare-policy"
         self.assertEqual(sorted(os.listdir(saved / "plots")), ["compare.png", "compare.svg"])
         (ax,) = metrics.compare(data.read(saved)).axes
@@ -170,7 +161,7 @@ class Plots(unittest.TestCase):
     def test_an_inference_run_shows_every_request_or_refuses(self):
         words = ("run", ROOT / "scenarios/inference/load_counted_late.json", "--out", "gpus",
                  "--until=30s", "--set=nodes.router.config.timeout=8s", "--trace=facts")
-        counts = json.loads(self.ballast(*words, "--json"))["operations"]
+        counts = json.loads(self.ballast(*words, "--json").stdout)["operations"]
         tokens, loads = inference.over_time(data.read(self.folder / "gpus")).axes
         served, failed, waiting, _ = (len(line.get_xdata()) for line in tokens.lines)
         self.assertEqual(served + failed + waiting, counts["invoked"])
@@ -195,15 +186,13 @@ class Plots(unittest.TestCase):
         (scripts / "sitecustomize.py").write_text("import sys; sys.modules['matplotlib'] = None")
         (scripts / "setup").write_text("#!/bin/sh\necho installing >&2; exit 69\n")
         (scripts / "setup").chmod(0o755)
-        told = subprocess.run([BALLAST, "plot", "run"], text=True, capture_output=True,
-                              env={**os.environ, "PYTHONPATH": str(scripts),
-                                   "BALLAST_SETUP": str(scripts / "setup")})
+        told = self.plot("run", code=69,
+                         env={"PYTHONPATH": str(scripts), "BALLAST_SETUP": str(scripts / "setup")})
         self.assertRegex(told.stderr, "installs matplotlib.* minutes\ninstalling\n.* need matplot")
-        self.assertEqual(told.returncode, 69)
 
     def test_a_curve_shows_overload_and_only_the_intervals_that_it_has(self):
         told = self.ballast("curve", "balance.json", "--vary", "policy=random,least_loaded",
-                            "--requests", "1000", "--out", "curve")
+                            "--requests", "1000", "--out", "curve").stdout
         self.assertIn("curve/plots/curve.png", told)
         drawn = (self.folder / "curve/plots/curve.svg").read_text(encoding="utf-8")
         for words in "p50", "p99", "least_loaded", "in overload", "95 % interval":
@@ -284,7 +273,7 @@ class Plots(unittest.TestCase):
         bare.write_text("#!/bin/sh\nexit 1\n", encoding="utf-8")
         bare.chmod(0o755)
         path = f"{bare.parent}:{os.environ['PATH']}"
-        self.plot("run", "cdf", environment={"PATH": path})
+        self.plot("run", "cdf", env={"PATH": path})
 
 
 class Numbers(unittest.TestCase):
@@ -422,23 +411,3 @@ class Numbers(unittest.TestCase):
                 {"sent": "50", "decisions": "10", "ok": "5"}]
         series = data.Series("x", [], [], runs=rows)
         self.assertEqual(grids.bars([series], "decisions"), [("x", 7.5, [10.0, 5.0])])
-
-
-if __name__ == "__main__":
-    if importlib.util.find_spec("matplotlib") is None:
-        has_it = [DEBIANS, "-c", "import matplotlib"]
-        if sys.executable == DEBIANS or subprocess.run(has_it, capture_output=True).returncode:
-            print("skipped: no Python here has matplotlib (scripts/setup --plot installs it)")
-            sys.exit(77)
-        os.execv(DEBIANS, [DEBIANS, "-B", sys.argv[0], BALLAST, *sys.argv[1:]])
-    sys.dont_write_bytecode = True
-    sys.path.insert(0, str(ROOT / "scripts/plots"))
-    import data
-    import grids
-    import inference
-    import metrics
-    import style
-    import tails
-    import timeline
-    style.set_up()
-    simulator.main()

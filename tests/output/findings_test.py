@@ -3,7 +3,6 @@ import collections
 import json
 import re
 
-import simulator
 from simulator import Case, shipped
 
 UNITS = {"us": 1e3, "ms": 1e6, "s": 1e9}
@@ -159,7 +158,3 @@ class Findings(Case):
     def test_a_run_that_is_cut_short_still_tells(self):
         self.tell("locks/chubby", 2, "--until 1s", expect=None)
         self.find("No client held a lock")
-
-
-if __name__ == "__main__":
-    simulator.main()

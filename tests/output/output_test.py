@@ -1,9 +1,4 @@
-#!/usr/bin/env python3
-"""Output files: where they go, which files are never replaced, and how hostile names are escaped.
-
-  output_test.py BALLAST [unittest options]
-"""
-# Test: heavy
+"""Output files: where they go, which are never replaced, and how hostile names are escaped."""
 import csv
 import json
 import os
@@ -15,9 +10,12 @@ import subprocess
 import time
 import xml.etree.ElementTree
 
-import simulator
+import pytest
+
 from commands import SMALL, OutputCase
 from simulator import BALLAST
+
+pytestmark = [pytest.mark.area, pytest.mark.heavy]
 
 # This name tries to be a command of GitHub's log, a terminal code, the end of a here-document,
 # markup, a formula and a substitution of the shell; the last two turn the direction of writing.
@@ -253,7 +251,6 @@ class Leftovers(OutputCase):
         self.assertTrue(busy.exists())
         self.assertTrue((self.folder / "out.tmp-mine/notes.txt").exists())
 
-
     def test_concurrent_processes_may_write_to_one_directory(self):
         command = [BALLAST, "run", self.small, "--out", "out", "-q"]
         for _ in range(8):
@@ -416,7 +413,6 @@ class Names(OutputCase):
         self.write("part/part.json", json.dumps(part))
         self.refuses("merge", "part", code=2)
 
-
     def test_names_with_invalid_utf8(self):
         name = os.fsdecode(b"latin \xe4.json")
         shutil.copy(self.folder / self.small, self.folder / name)
@@ -427,7 +423,3 @@ class Names(OutputCase):
             self.ballast(*sweep, "--shard", f"{i}/2", "--out", f"parts/{i}", env=self.plain)
         self.ballast("merge", "parts", "--out", "merged", env=self.plain)
         self.ballast("run", name)
-
-
-if __name__ == "__main__":
-    simulator.main()

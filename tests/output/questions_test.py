@@ -1,15 +1,15 @@
-#!/usr/bin/env python3
 """Everyday questions about scenarios that the guide does not have. Each test works out the answer
 from the raw files or from a formula, and compares it with Ballast's.
-
-  questions_test.py BALLAST [unittest options]
 """
-# Test: repetitive
 import csv
 import json
 import math
 
+import pytest
+
 import simulator
+
+pytestmark = pytest.mark.area
 
 MS = 1_000_000
 STORE = {"duration": "8s", "nodes": {"db": {"count": 5, "algorithm": "raft"}},
@@ -226,7 +226,7 @@ class Metrics(Case):
         for name, share in ("p95", 0.95), ("p12.5", 0.125):
             by_hand = sorted(latencies)[int(share * len(latencies))]
             self.assertAlmostEqual(told[name + "_ns"] / by_hand, 1, delta=0.01)
-        self.ballast("replay out", 0)
+        self.command("replay out", 0)
 
     def test_every_metric_works_in_every_command(self):
         scenario = store("raft", 3) | {"faults": CRASH, "duration": "4s"}
@@ -249,13 +249,13 @@ class Metrics(Case):
                                 "curve")
                 self.assertAlmostEqual(told["lines"][0]["within_objective"], 100, delta=10)
                 (self.folder / "m.csv").write_text(f"load,{name}\n100,{bound[1:]}\n")
-                told = json.loads(self.ballast("fit s.json m.csv --json", 0))
+                told = json.loads(self.command("fit s.json m.csv --json", 0))
                 self.assertEqual([point["metric"] for point in told["points"]], [name])
 
     def test_a_fit_needs_a_value(self):
         self.ask(self.QUEUE, "--until 1s", code=(0, 2))
         (self.folder / "m.csv").write_text("load,failover_time\n100,1s\n")
-        self.ballast("fit s.json m.csv", 2)
+        self.command("fit s.json m.csv", 2)
 
     def test_how_much_load_meets_an_objective(self):
         line, = self.ask(self.QUEUE, "--no-plot --objective p90=10ms --requests 20000",
@@ -290,7 +290,7 @@ class Winners(Case):
             scenario["nodes"]["app"]["config"]["concurrency"] = workers
             (self.folder / f"{name}.json").write_text(json.dumps(scenario))
         for objective, best in ("p99=20ms", "fast"), ("p99=200ms", "wide"):
-            self.ballast(f"curve fast.json wide.json {QUICK} --out out --objective {objective}", 0)
+            self.command(f"curve fast.json wide.json {QUICK} --out out --objective {objective}", 0)
             self.assertTrue(self.summary()["headline"].startswith(best))
 
     def test_curves_are_compared_at_the_same_load(self):
@@ -336,7 +336,3 @@ class Bottlenecks(Case):
         self.assertAlmostEqual(line["cost_of_faults"], 1 / 5, delta=0.02)
         self.assertAlmostEqual(line["capacity"], 4 * 100, delta=40)
         self.assertGreater(len(line["points"]), 8)
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,8 +1,12 @@
-"""The default trace is short, and says all that whole states say: trace_test.py BALLAST."""
+"""The default trace is short, and says all that whole states say."""
 import copy
 import json
 
+import pytest
+
 import simulator
+
+pytestmark = pytest.mark.area
 
 
 def with_states(records):
@@ -34,7 +38,3 @@ class Trace(simulator.Case):
             self.assertEqual([each["state"] for each in with_states(copy.deepcopy(short))],
                              [each["state"] for each in full])
             self.assertLess(len(json.dumps(short)), 0.7 * len(json.dumps(full)))
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,12 +1,13 @@
-#!/usr/bin/env python3
 """Slips in an algorithm do not compile."""
-# Test: long
 import re
 import subprocess
 import unittest
 
-import simulator
+import pytest
+
 from simulator import COMPILER, ROOT
+
+pytestmark = pytest.mark.long
 
 ECHO = (ROOT / "algorithms/example/echo.cc").read_text()
 OPTION = "  DurationRange retry ="
@@ -102,6 +103,3 @@ class Contract(unittest.TestCase):
     def test_a_forgotten_field_is_an_error(self):
         self.assertIn("every_member_is_described",
                       echo_with("struct Ask {", "struct Ask {\n  int forgotten = 0;"))
-
-
-simulator.main()

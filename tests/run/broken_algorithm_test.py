@@ -1,21 +1,20 @@
-#!/usr/bin/env python3
 """An algorithm or check that throws or loops is reported as a violation with its place, never an
-internal error. Takes the program that holds tests/support/broken_algorithms.cc."""
-# Test: simulator=ballast_with_newcomer
+internal error. The algorithms are in tests/support/broken_algorithms.cc."""
 import json
 import os
 import pathlib
 import signal
 import subprocess
-import tempfile
-import unittest
+
+import pytest
 
 import simulator
-from simulator import BALLAST
+
+pytestmark = [pytest.mark.area, pytest.mark.simulator("ballast_with_newcomer")]
 
 
-def scenario(folder, algorithm, group="server"):
-    path = pathlib.Path(folder) / f"{algorithm}.json"
+def scenario(algorithm, group="server"):
+    path = pathlib.Path(f"{algorithm}.json")
     path.write_text(json.dumps({
         "name": algorithm, "seed": 3, "duration": "1s",
         "nodes": {group: {"count": 2, "algorithm": algorithm}},
@@ -24,18 +23,12 @@ def scenario(folder, algorithm, group="server"):
     return str(path)
 
 
-class BrokenAlgorithm(unittest.TestCase):
+class BrokenAlgorithm(simulator.Case):
     def check_violation(self, algorithm, group, *expected):
-        with tempfile.TemporaryDirectory() as folder:
-            run = subprocess.run([BALLAST, "run", scenario(folder, algorithm, group), "--out",
-                                  "out"], cwd=folder, capture_output=True, text=True, check=False)
-            self.assertEqual(run.returncode, 1, run.stdout + run.stderr)
-            for words in ("VIOLATED", "event", "replay", *expected):
-                self.assertIn(words, " ".join(run.stdout.split()))
-            self.assertNotIn("internal", run.stdout + run.stderr)
-            again = subprocess.run([BALLAST, "replay", "out"], cwd=folder, capture_output=True,
-                                   text=True, check=False)
-            self.assertIn("reproduced", again.stdout)
+        text = self.command(f"run {scenario(algorithm, group)} --out out", 1,
+                            "VIOLATED", "event", "replay", *expected)
+        self.assertNotIn("internal", text)
+        self.command("replay out", 0, "reproduced")
 
     def test_an_exception_is_a_violation_with_its_place(self):
         self.check_violation("thrower", "server", "on_request throws no exception",
@@ -54,16 +47,11 @@ class BrokenAlgorithm(unittest.TestCase):
         self.check_violation("voter", "ensure", "the group has another name")
 
     def test_a_handler_that_does_not_return_is_named_and_interrupted_at_once(self):
-        with tempfile.TemporaryDirectory() as folder:
-            run = subprocess.Popen([BALLAST, "run", scenario(folder, "looper")], cwd=folder,
-                                   stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-            line = run.stderr.readline()
-            for words in ("looper", "n1", "event", "seed 3", "has not returned", "Ctrl-C"):
-                self.assertIn(words, line)
-            os.kill(run.pid, signal.SIGINT)
-            _, rest = run.communicate(timeout=60)
-            self.assertEqual(run.returncode, 130, rest)
-
-
-if __name__ == "__main__":
-    simulator.main()
+        run = subprocess.Popen([simulator.BALLAST, "run", scenario("looper")],
+                               stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        line = run.stderr.readline()
+        for words in ("looper", "n1", "event", "seed 3", "has not returned", "Ctrl-C"):
+            self.assertIn(words, line)
+        os.kill(run.pid, signal.SIGINT)
+        _, rest = run.communicate(timeout=60)
+        self.assertEqual(run.returncode, 130, rest)

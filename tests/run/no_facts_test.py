@@ -1,11 +1,14 @@
-"""Finds and explains the bugs of nodes that state no facts. Takes the simulator."""
-# Test: repetitive
+"""Finds and explains the bugs of nodes that state no facts."""
 import json
 import pathlib
 import shlex
 import sys
 
+import pytest
+
 import simulator
+
+pytestmark = pytest.mark.area
 
 SOURCE = pathlib.Path(__file__).resolve().with_name("plain_store.py")
 PROGRAM = shlex.join([sys.executable, "-S", str(SOURCE)])
@@ -20,7 +23,7 @@ def store(count=1, workload=None, **config):
             "nodes": {"s": {"count": count, "program": PROGRAM, "config": config}}}
 
 
-@simulator.needs("programs")
+@pytest.mark.needs("programs")
 class Terms(simulator.Case):
     def test_a_term_has_one_leader(self):
         leaders = store(2, SCRIPT, states=[{"role": "Leader", "term": 3}])
@@ -41,7 +44,7 @@ class Terms(simulator.Case):
                   faults=[{"at": "0.2s", "crash": 1, "for": "1ms"}])
 
 
-@simulator.needs("programs")
+@pytest.mark.needs("programs")
 class Workloads(simulator.Case):
     def test_final_reads_find_the_loss_of_an_old_write(self):
         crash = [{"at": "300ms", "crash": 1, "for": "1ms"}]
@@ -80,7 +83,7 @@ class Workloads(simulator.Case):
     def test_the_duration_ends_after_so_many_events(self):
         self.play(store(), 0, "256 events", duration="100s", budget={"duration_events": 200})
 
-    @simulator.long
+    @pytest.mark.long
     def test_one_bug_with_two_names_is_one_failure(self):
         self.play(store(skips=1), 1, verb="sweep", options="--seeds 1..30 --shrink 10m")
         failure, = self.summary()["failures"]
@@ -88,7 +91,7 @@ class Workloads(simulator.Case):
         self.assertEqual(len(list(self.folder.glob("out/failures/*"))), 1)
 
 
-@simulator.needs("programs")
+@pytest.mark.needs("programs")
 class Stories(simulator.Case):
     ASKS_BOTH = {"script": [SCRIPT["script"][0], {"at": "50ms", "server": 2, "read": 0}]}
     LATE = [{"at": "0s", "latency": {"from": 1, "to": 2, "add": {"uniform": ["0.1s", "0.2s"]}}}]
@@ -96,7 +99,7 @@ class Stories(simulator.Case):
     def test_the_late_message_is_named(self):
         self.play(store(2, self.ASKS_BOTH), 1, "By then it had reached only n1", "out/program.log",
                   "in Store, which was still on its way when n2 answered", faults=self.LATE)
-        self.ballast("shrink out --allow-programs --out small", 0)
+        self.command("shrink out --allow-programs --out small", 0)
         shrunk = json.loads((self.folder / "small/shrunk.repro.json").read_text())["scenario"]
         self.assertEqual(shrunk["faults"], [])
         self.assertIn("the first Store from n1 to n2 takes",
@@ -105,14 +108,10 @@ class Stories(simulator.Case):
     def test_a_sweep_names_the_line_that_states_a_decision(self):
         self.sweep(store(2), 2, (0, 1), 'observe("decided", slot=index, value=digest)')
 
-    @simulator.needs("balancing")
+    @pytest.mark.needs("balancing")
     def test_the_server_behind_a_balancer_is_blamed(self):
         scenario = store(2, LOAD | {"target": "front"})
         scenario["nodes"]["front"] = {"algorithm": "balancer", "members": ["s"]}
         said = self.play(scenario, 1, faults=self.LATE)
         self.assertRegex(said, r"(Stale read|Lost write): [^.]* n[12]")
         self.assertNotIn("n3 answered", said)
-
-
-if __name__ == "__main__":
-    simulator.main()

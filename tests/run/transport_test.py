@@ -1,8 +1,11 @@
 """Scenarios over TCP: who chooses it, and what clients, balancers, checks and sweeps make of it."""
 import json
 
-import simulator
-from simulator import Case, long, shipped
+import pytest
+
+from simulator import Case, shipped
+
+pytestmark = pytest.mark.area
 
 TCP = {"transport": "tcp", "latency": "1ms"}
 RAFT = {"count": 3, "algorithm": "raft"}
@@ -36,7 +39,7 @@ class Transport(Case):
                 (pool(like="nginx"), {"transport": "datagram"}, False)]:
             self.play(scenario, 0, network={**network, "loss": "2%"})
             self.assertEqual(self.summary()["messages"]["retransmitted"] > 0, is_tcp, scenario)
-            self.ballast("replay out", 0)
+            self.command("replay out", 0)
 
     def test_two_groups_can_have_their_own_transport(self):
         for usual, own, losers in [("datagram", "tcp", {"c1", "n1"}),
@@ -120,22 +123,18 @@ class Transport(Case):
         self.assertEqual(drawn & {"reset_connection", "duplicate", "replay", "reorder"},
                          {"reset_connection"})
 
-    @long
+    @pytest.mark.long
     def test_no_check_accuses_correct_code(self):
         for name in ["detection/swim", "detection/heartbeat", "monitoring/crash", "locks/chubby",
                      "recovery/node_crash", "quick/raft_five_nodes"]:
             self.sweep(shipped(name), 60, 0, options="--profile default --set transport=tcp")
 
-    @long
+    @pytest.mark.long
     def test_a_comparison_says_when_reordering_matters(self):
-        self.ballast("new scenario curve", 0)
+        self.command("new scenario curve", 0)
         for command in ["curve --seeds 1 --no-plot",
                         "compare --seeds 1..2 --set poisson=15000/s --set duration=2s"]:
             words = f"{command} curve.json --vary algorithm=raft,multi_paxos"
-            self.assertNotIn("reordering", self.ballast(words, 0))
-            said = self.ballast(words + " --set transport=datagram", 0, "raft: reordering matters")
+            self.assertNotIn("reordering", self.command(words, 0))
+            said = self.command(words + " --set transport=datagram", 0, "raft: reordering matters")
             self.assertNotIn("multi_paxos: reordering", said)
-
-
-if __name__ == "__main__":
-    simulator.main()

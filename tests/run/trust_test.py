@@ -1,6 +1,4 @@
-#!/usr/bin/env python3
-"""A pass, an accusation and a kept test can each be trusted. Takes the simulator."""
-# Test: repetitive
+"""A pass, an accusation and a kept test can each be trusted."""
 import json
 import pathlib
 import re
@@ -8,7 +6,11 @@ import shlex
 import shutil
 import sys
 
+import pytest
+
 import simulator
+
+pytestmark = pytest.mark.area
 
 RAFT = {"count": 3, "algorithm": "raft"}
 LOAD = {"arrivals": {"poisson": "50/s"}, "keys": 4, "operations": {"read": 1, "write": 1}}
@@ -40,7 +42,7 @@ class Case(simulator.Case):
         (self.folder / "flaws").write_text(words)
 
 
-@simulator.needs("programs")
+@pytest.mark.needs("programs")
 class KeptTests(Case):
     CRASH = {"duration": "1s", "nodes": {"s": register()},
              "faults": [{"at": "200ms", "crash": 1, "for": "10ms"}],
@@ -50,7 +52,7 @@ class KeptTests(Case):
         self.flaws(broken)
         self.play(self.CRASH, 1)
         self.flaws(fixed)
-        self.ballast("replay out --fixed --keep corpus --allow-programs", 0, "FIXED")
+        self.command("replay out --fixed --keep corpus --allow-programs", 0, "FIXED")
 
     def corpus(self, flaws, code, *parts):
         self.flaws(flaws)
@@ -69,16 +71,16 @@ class KeptTests(Case):
         self.flaws("volatile")
         self.play(self.CRASH, 1)
         again = "replay out --fixed --keep corpus --allow-programs"
-        self.assertNotIn("second bug", self.ballast(again, 1, "NOT FIXED", "kept nothing"))
+        self.assertNotIn("second bug", self.command(again, 1, "NOT FIXED", "kept nothing"))
         repro = self.folder / "out/repro.json"
         repro.write_text(repro.read_text().replace('"sentence": "', '"sentence": "Other: '))
-        self.ballast(again, 1, "second bug")
+        self.command(again, 1, "second bug")
 
     def test_fewer_events_alone_are_no_fix(self):
         self.flaws("volatile chatty")
         self.play(self.CRASH, 1)
         self.flaws("volatile")
-        self.ballast("replay out --fixed --allow-programs", 1, "NOT FIXED")
+        self.command("replay out --fixed --allow-programs", 1, "NOT FIXED")
 
     def test_an_entry_whose_fault_does_not_fire_is_stale(self):
         self.keep("volatile", "")
@@ -90,7 +92,7 @@ class KeptTests(Case):
             file.write_text(json.dumps(entry))
             self.assertEqual(self.corpus("", 0, "0 as expected", "no longer fires"), "stale")
 
-    @simulator.needs("balancing")
+    @pytest.mark.needs("balancing")
     def test_shrinking_keeps_the_settings_that_restrain_the_world(self):
         self.flaws("forgets")
         scenario = behind("balancer", {"s": register()}, timeout="7s")
@@ -106,9 +108,9 @@ class KeptTests(Case):
                          [None, "9s", True, "200us", "7s"])
 
 
-@simulator.needs("programs")
+@pytest.mark.needs("programs")
 class Duplicates(Case):
-    @simulator.needs("balancing")
+    @pytest.mark.needs("balancing")
     def test_without_retries_no_profile_repeats_a_request(self):
         (self.folder / "p.json").write_text(json.dumps(
             {"name": "p", "families": ["duplicate", "client"], "family_probability": 1,
@@ -138,7 +140,7 @@ class Duplicates(Case):
         self.play(RETRIED, 1, "Stale read", nodes={"s": register()}, workload={"script": script})
 
 
-@simulator.needs("programs", "balancing", "placement", "replication")
+@pytest.mark.needs("programs", "balancing", "placement", "replication")
 class Promises(Case):
     def test_behind_retries_a_write_may_act_twice_and_the_rest_is_checked(self):
         scenario = behind("balancer", {"s": register()}, retries=2, per_try_timeout="200ms")
@@ -149,7 +151,7 @@ class Promises(Case):
         self.play(scenario, 1, "Duplicate execution", "nodes.front.config", check=["linearizable"])
         self.flaws("forgets")
         self.play(scenario, 1, "VIOLATED linearizable")
-        self.ballast("replay out --allow-programs", 0, "bit for bit")
+        self.command("replay out --allow-programs", 0, "bit for bit")
 
     def test_each_store_is_checked_on_its_own_operations(self):
         quorum = {"count": 3, "algorithm": "quorum_store"}
@@ -186,7 +188,7 @@ class Promises(Case):
                   options="--set workload.operations.read=0")
 
 
-@simulator.needs("programs")
+@pytest.mark.needs("programs")
 class Bounds(Case):
     DEAD = {"duration": "6s", "nodes": {"s": RAFT}, "workload": {**LOAD, "timeout": "20s"},
             "faults": [{"at": "1s", "pause": [1, 2], "for": "3s"}, {"at": "5s", "crash": [1, 2]}]}
@@ -213,11 +215,11 @@ class Bounds(Case):
             self.play({"duration": "1s", "nodes": {"s": register()}, "workload": LOAD}, code,
                       verb="curve", options="--load 100 --requests 100 --no-plot")
             if code:
-                self.ballast("run out/scenario.resolved.json --allow-programs", 1)
-            self.ballast("fit s.json m.csv --requests 100 --allow-programs", code)
+                self.command("run out/scenario.resolved.json --allow-programs", 1)
+            self.command("fit s.json m.csv --requests 100 --allow-programs", code)
 
 
-@simulator.needs("programs", "balancing", "detection", "placement")
+@pytest.mark.needs("programs", "balancing", "detection", "placement")
 class Progress(Case):
     STUCK = {"duration": "10s", "nodes": {"s": register()}, "workload": LOAD,
              "faults": [{"at": "500ms", "crash": 1, "for": "10ms"}]}
@@ -323,7 +325,7 @@ class Progress(Case):
         self.sweep(scenario, 2, 2, "never reached", options="--profile mild --until-covered")
 
 
-@simulator.needs("programs", "detection")
+@pytest.mark.needs("programs", "detection")
 class Costs(Case):
     def test_a_failure_is_replayed_once_for_all_its_files(self):
         boots = []
@@ -334,9 +336,9 @@ class Costs(Case):
             boots.append(len((self.folder / "boots").read_text()) - sum(boots))
         self.assertEqual(boots[1], boots[0] + 2)  # the story follows the write in one more
         failure, = self.folder.glob("out/failures/*")
-        self.ballast(f"replay {failure} --allow-programs", 0)
+        self.command(f"replay {failure} --allow-programs", 0)
 
-    @simulator.long
+    @pytest.mark.long
     def test_a_stuck_run_that_stays_busy_ends(self):
         self.play({"disk": {"flush": {"uniform": ["200us", "2ms"]}},
                    "nodes": {"server": {**RAFT, "count": 5,
@@ -345,19 +347,15 @@ class Costs(Case):
                   "liveness", verb="sweep", options="--seeds 1135..1135 --shrink 0s --trace none")
         self.assertLess(self.summary()["events"], 1_000_000)
 
-    @simulator.long
+    @pytest.mark.long
     def test_a_storm_of_messages_ends(self):
         swim = {"count": 4, "algorithm": "swim", "config": {"bug": "never_refutes"}}
         self.play({"duration": "120s", "nodes": {"member": swim}}, 2, "a storm of messages",
                   verb="sweep", options="--seeds 7..7")
         self.assertLess(self.summary()["events"], 4_000_000)
 
-    @simulator.long
+    @pytest.mark.long
     def test_the_progress_line_names_a_slow_seed(self):
         self.play({"duration": "1000h", "nodes": {"s": RAFT}, "budget": {"events": 10**12}}, 2,
                   "seed 42 has run for", verb="sweep",
                   options="--seeds 42..42 --profile none --for 12s")
-
-
-if __name__ == "__main__":
-    simulator.main()

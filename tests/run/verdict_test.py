@@ -1,14 +1,16 @@
-#!/usr/bin/env python3
-"""A pass shows work, nobody is accused falsely, and figures do not mislead. Takes the simulator."""
-# Test: repetitive
+"""A pass shows work, nobody is accused falsely, and figures do not mislead."""
 import copy
 import csv
 import json
 import re
 import shutil
 
+import pytest
+
 import simulator
 from simulator import shipped
+
+pytestmark = pytest.mark.area
 
 RAFT = {"duration": "2s", "nodes": {"server": {"count": 3, "algorithm": "raft"}},
         "workload": {"arrivals": {"poisson": "20/s"}}}
@@ -73,7 +75,7 @@ class NoFalsePass(Case):
         deaf = [{"at": "1s", "loss": {"rate": "100%"}}]
         self.play(RAFT, 2, "the limit of 15s", check=["availability"], duration="4s", faults=deaf)
 
-    @simulator.long
+    @pytest.mark.long
     def test_a_named_check_must_decide_something(self):
         self.play(RAFT, 2, "no check decided anything", check=["fencing", "shard_ownership"])
         self.play(RAFT, 0, "not checked fencing", check=["fencing", "agreement"])
@@ -125,7 +127,7 @@ class NoFalsePass(Case):
         self.play(jobs, 2, "endpoint had nothing to do",
                   nodes={"b": {**server, "members": ["e"]}, "e": {"algorithm": "endpoint"}})
 
-    @simulator.long
+    @pytest.mark.long
     def test_a_stand_in_that_does_nothing_useful_passes_in_no_area(self):
         watching = {"detects_within": "1h", "recovers_within": "1h", "max_delay": "1s"}
         areas = {
@@ -187,7 +189,7 @@ class NoFalseAccusation(Case):
                 "e": {"count": 6, "algorithm": "endpoint", "config": {"service": "1ms"}}})
         self.sweep(RAFT, 20, (0, 2), " 0 violated", network={"topology": {"random": 0.5}})
 
-    @simulator.long
+    @pytest.mark.long
     def test_progress_behind_a_proxy_needs_a_quorum_of_its_members(self):
         for mode, algorithm in (("direct", "raft"), ("proxy", "raft"), ("proxy", "endpoint")):
             nodes = behind(algorithm, {"mode": mode})
@@ -227,7 +229,7 @@ class NoFalseAccusation(Case):
 
     def test_a_run_that_is_cut_short_misses_no_deadline(self):
         self.play(PAGED, 2, "before its first fault", options="--until 20s")
-        self.ballast("replay out", 0, "INCONCLUSIVE")
+        self.command("replay out", 0, "INCONCLUSIVE")
         self.play(PAGED, 2, "cut short", options="--set rules.0.for=5m --until 170s")
         self.play(RESIZE, 2, duration="15m", options="--until 899s")
         dead = [{"at": "0s", "crash": "all", "for": "1s"}]
@@ -322,7 +324,7 @@ class Figures(Case):
         self.assertRegex(self.sweep(queue, 1, 0, options="--profile none --vary rate=50/s,500/s"),
                          r"failed open .* 80\.\d % .* sign of overload")
         self.assertRegex((self.folder / "out/summary.md").read_text(), r"\| 80\.\d % \|")
-        self.assertRegex(self.ballast("compare s.json --vary rate=50/s,500/s --seeds 1..2", 0),
+        self.assertRegex(self.command("compare s.json --vary rate=50/s,500/s --seeds 1..2", 0),
                          r"500/s: .*80\.\d % of the requests were still open")
 
     def test_a_claim_names_its_cause_and_has_one_probability(self):
@@ -343,7 +345,3 @@ class Figures(Case):
         self.play(RAFT, 0, nodes={"server": {"count": 3, "algorithm": "epaxos"}})
         self.assertAlmostEqual(self.summary()["nodes"]["decisions"],
                                self.summary()["operations"]["ok"], delta=3)
-
-
-if __name__ == "__main__":
-    simulator.main()

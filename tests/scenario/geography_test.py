@@ -1,7 +1,11 @@
-"""Routers, GraphML, round trips and rerouting: geography_test.py BALLAST [Routes] [Graphml]."""
+"""Routers, GraphML, round trips and rerouting."""
 import json
 
+import pytest
+
 import simulator
+
+pytestmark = pytest.mark.area
 
 RAFT = {"server": {"count": 3, "algorithm": "raft"}}
 ZONES = [{"name": "a", "nodes": ["n1", "c1"]}, {"name": "b", "nodes": "n2"},
@@ -67,7 +71,7 @@ class Routes(Case):
         self.assertEqual(self.fates("n1", "n2"), [6, "cut", "cut", 28, 28, 28, 6])
         self.assertEqual(self.fates("n1", "n3"), [13, "cut", "cut", 21, 21, 21, 13])
         self.assertEqual(set(self.fates("n2", "n3")), {8})
-        self.ballast("replay out", 0, "bit for bit")
+        self.command("replay out", 0, "bit for bit")
 
     def test_sweeps_accuse_nobody_while_routes_change(self):
         down = [{"at": "0s", "every": "3s", "for": "2s", "link_down": ends}
@@ -111,7 +115,7 @@ class Routes(Case):
                           for each in self.resolved()["zone_latency"]},
                          {"cb": "2ms", "aa": "250us", "ab": "5.5ms", "ac": "15ms"})
         (self.folder / "m.csv").unlink()
-        self.ballast("replay out", 0, "bit for bit")
+        self.command("replay out", 0, "bit for bit")
 
     def test_the_preset_has_the_published_times(self):
         zones = [{"name": "us-east-1", "nodes": ["n1", "n2", "c1"]},
@@ -131,7 +135,7 @@ class Routes(Case):
         self.go({"round_trips": "/etc/passwd"}, 65, "outside of the scenario's folder")
 
 
-@simulator.needs("graphml")
+@pytest.mark.needs("graphml")
 class Graphml(Case):
     KEYS = ('<key id="n" for="node" attr.name="label" attr.type="string"/>'
             '<key id="y" for="node" attr.name="Latitude" attr.type="double"/>'
@@ -197,7 +201,3 @@ class Graphml(Case):
         self.assertEqual(link["loss"], "1/20")
         self.assertRegex(str(link["latency"]), "3ms.*7ms")
         self.go(write(30), 65, 'the loss is "30"')
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,14 +1,11 @@
-#!/usr/bin/env python3
-"""Input files: recordings that a scenario names, and streams that may never end.
-
-  input_test.py BALLAST [unittest options]
-"""
+"""Input files: recordings that a scenario names, and streams that may never end."""
 import json
 import os
 import shutil
 import subprocess
 
-import simulator
+import pytest
+
 from commands import SMALL, OutputCase
 from simulator import BALLAST
 
@@ -103,7 +100,7 @@ class Streams(OutputCase):
         self.ballast("sweep", self.small, "--seeds", "1..2", "--shard", "1/1", "--out", "part",
                      "--profile", "none", "--resume", timeout=20)
 
-    @simulator.needs("histories")
+    @pytest.mark.needs("histories")
     def test_pipes_of_shells_are_read(self):
         check = "{0} check --model register "
         for command in (check + "<(cat history.jsonl)", check + "/dev/stdin <history.jsonl",
@@ -111,7 +108,3 @@ class Streams(OutputCase):
                         "{0} validate <(cat small.json)"):
             subprocess.run(["bash", "-c", command.format(BALLAST)],
                            cwd=self.folder, check=True, capture_output=True, timeout=60)
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,16 +1,14 @@
-#!/usr/bin/env python3
-"""Notes on settings without effect, and the options that a variant cannot change.
-
-  notes_test.py BALLAST [unittest options]
-"""
-# Test: repetitive
+"""Notes on settings without effect, and the options that a variant cannot change."""
 import copy
 import json
 import re
 
-import simulator
+import pytest
+
 from commands import Case
 from simulator import ROOT
+
+pytestmark = pytest.mark.area
 
 SCENARIOS = ROOT / "scenarios"
 
@@ -245,7 +243,7 @@ class NotesAreTrue(NotesCase):
                 self.assertEqual(self.history(given), self.history(without))
 
     # The balancer states its weights as facts, so they are always in the fingerprint.
-    @simulator.needs("balancing")
+    @pytest.mark.needs("balancing")
     def test_every_policy_uses_weights_or_has_a_note(self):
         needs = {"priority": {"levels": [0, 0, 0, 1]}, "locality_load": {"zones": [0, 0, 1, 1]},
                  "zone_aware": {"zones": [0, 0, 1, 1], "balancers": [1, 1]}}
@@ -415,11 +413,7 @@ class Variants(NotesCase):
             "nodes.a.variants": [slow], "check": ["liveness"],
             "workload.arrivals.poisson": "1/s"})))
 
-    @simulator.needs("balancing")
+    @pytest.mark.needs("balancing")
     def test_describe_marks_the_options_of_the_whole_group(self):
         shown = " ".join(self.ballast("describe", "quorum_store").stdout.split())
         self.assertIn("The number of replicas of each key. The same for the whole group.", shown)
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,15 +1,14 @@
-#!/usr/bin/env python3
-"""Recordings: CSV files, access logs and traces, as users have them.
-
-  recordings_test.py BALLAST [unittest options]
-"""
+"""Recordings: CSV files, access logs and traces, as users have them."""
 import heapq
 import json
 import random
 
-import simulator
+import pytest
+
 from commands import Case
 from simulator import ROOT
+
+pytestmark = pytest.mark.area
 
 MS = 1_000_000
 EPOCH = 1_738_324_800  # 2025-01-31T12:00:00Z
@@ -218,7 +217,3 @@ class Others(RecordingCase):
         self.assertNotEqual(scaled, history(points))
         self.assertIn("cannot be scaled", self.error(
             "at\n1s\n", {"empirical": {"points": [[1, "0s"]], "mean": "1s"}}))
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,17 +1,19 @@
-#!/usr/bin/env python3
 """Each shipped scenario shows what its description says.
 
 A row of claims.tsv quotes a description, and gives conditions such as "elections=2 p99<50ms". They
 hold for the scenario's own seed and settings. In its `expect` they would fail for any reader who
 changes one of these.
 """
-# Test: long
 import csv
 import operator
 import re
 
+import pytest
+
 import simulator
 from simulator import ROOT, shipped
+
+pytestmark = pytest.mark.long
 
 RELATIONS = {"<": operator.lt, "<=": operator.le, "=": operator.eq, ">=": operator.ge,
              ">": operator.gt}
@@ -44,7 +46,7 @@ class Claims(simulator.Case):
         for name, words, conditions, *options in CLAIMS:
             with self.subTest(name):
                 self.assertIn(words, shipped(name)["description"])
-                self.ballast(f"run '{ROOT}/scenarios/{name}.json' --trace none --out out "
+                self.command(f"run '{ROOT}/scenarios/{name}.json' --trace none --out out "
                              + " ".join(options), 0)
                 self.assertEqual(list(missed(self.summary(), conditions)), [])
 
@@ -55,7 +57,3 @@ class Claims(simulator.Case):
                  if path.parent.name not in ("paper", "external")}
         bare = {name for name in names if shipped(name)["expect"] == {"verdict": "held"}}
         self.assertEqual(bare - {name for name, *_ in CLAIMS}, set())
-
-
-if __name__ == "__main__":
-    simulator.main()

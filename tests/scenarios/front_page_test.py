@@ -1,9 +1,7 @@
-#!/usr/bin/env python3
 """The figures on the front page are those of the pages under results/."""
 import re
 import unittest
 
-import simulator
 from simulator import ROOT
 
 README = " ".join((ROOT / "README.md").read_text("utf-8").split())
@@ -33,7 +31,3 @@ class FrontPage(unittest.TestCase):
     def test_the_speed(self):
         speed = re.search(r"\*\*(\d+ runs per CPU-second)", results("speed"))[1]
         self.assertIn(f"[{speed}](results/speed.md", README)
-
-
-if __name__ == "__main__":
-    simulator.main()

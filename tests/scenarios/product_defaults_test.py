@@ -47,7 +47,3 @@ class Defaults(simulator.Case):
         self.holds("recovery/replace_endpoint", 400, [],
                    {"controller": controller, "store": {"lease": "40s"}},
                    {"replacement_time": "<365s"})
-
-
-if __name__ == "__main__":
-    simulator.main()

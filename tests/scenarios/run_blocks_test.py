@@ -3,8 +3,12 @@ import pathlib
 import subprocess
 import sys
 
+import pytest
+
 import simulator
 from simulator import BALLAST
+
+pytestmark = pytest.mark.area
 
 RUN_BLOCKS = pathlib.Path(__file__).with_name("run_blocks.py")
 COMMAND = "printf '%s\\n' first 'took 12 ms' 'a new line' 'sent 7' other 'took 99 ms' last"
@@ -32,7 +36,3 @@ class Update(simulator.Case):
 
     def test_a_refused_command_is_not_recorded(self):
         self.assertEqual(self.update("...", command="ballast rum"), (1, ["..."]))
-
-
-if __name__ == "__main__":
-    simulator.main()

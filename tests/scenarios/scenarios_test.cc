@@ -1,6 +1,5 @@
 // Every shipped scenario is run, meets its own expectation, and is the same run whenever and
 // however it is repeated.
-// Test: repetitive
 #include <doctest/doctest.h>
 
 #include <algorithm>

@@ -1,15 +1,16 @@
 """scripts/test chooses the tests of an area or of a change. Here ctest only lists its choice."""
-# Test: heavy
 import os
-import pathlib
 import re
 import shutil
 import subprocess
 
-import simulator
-from simulator import BALLAST, ROOT
+import pytest
 
-BUILD = pathlib.Path(BALLAST).parent
+import simulator
+from simulator import BUILD, ROOT
+
+pytestmark = [pytest.mark.area, pytest.mark.heavy]
+
 RAFT = "algorithms/consensus/raft"
 ALWAYS = {"scripts/tidy.sh", "scenarios/fingerprints.sh"}
 
@@ -18,7 +19,12 @@ class Choice(simulator.Case):
     def setUp(self):
         super().setUp()
         self.write(".gitignore", "/build/\n/bin/\n")
-        self.write("scripts/test", (ROOT / "scripts/test").read_text())
+        for name in ("scripts/test",):
+            self.write(name, (ROOT / name).read_text())
+        self.write("sim/kernel/disk.h")
+        self.write("sim/fault/injector.h", '#include "sim/kernel/disk.h"\n')
+        self.write("sim/load/client.h", '#include "sim/kernel/clock.h"\n')
+        self.write("sim/trials/trials.h", '#include "sim/fault/injector.h"\n')
         for name in ("scripts/setup", "bin/cmake", "bin/ninja"):
             self.write(name, "#!/bin/sh\n")
         self.write("bin/ctest", f"""#!/bin/sh
@@ -27,6 +33,7 @@ class Choice(simulator.Case):
             echo '100% tests passed, 0 tests failed out of 1'""")
         for name in ("folders.txt", "CTestTestfile.cmake"):
             self.write(f"build/release/tests/{name}", (BUILD / "tests" / name).read_text())
+        (self.folder / "build/asan").symlink_to("release")
         subprocess.run("git init -q; git add -A; git -c user.name=a -c user.email=a commit -qmm",
                        shell=True, cwd=self.folder, check=True)
 
@@ -36,10 +43,8 @@ class Choice(simulator.Case):
         (self.folder / name).chmod(0o755)
 
     def chosen(self, *words, code=0):
-        done = subprocess.run(["scripts/test", *words], cwd=self.folder, text=True, check=False,
-                              env={**os.environ, "PATH": f"bin:{os.environ['PATH']}"},
-                              capture_output=True)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        done = simulator.call("scripts/test", *words, code=code,
+                              env={"PATH": f"bin:{os.environ['PATH']}"})
         return set(re.findall(r"Test +#\d+: (\S+)", done.stdout))
 
     def test_an_algorithm_and_a_change_in_it_get_the_same_tests(self):
@@ -50,14 +55,6 @@ class Choice(simulator.Case):
         self.write(f"{RAFT}/checks/new.cc")
         self.assertEqual(self.chosen("--changed"), wanted)
 
-    def test_a_change_in_the_kernel_concerns_all_fast_tests(self):
-        self.write("sim/kernel/new.cc")
-        self.assertLessEqual(self.chosen(), self.chosen("--changed"))
-
     def test_an_unknown_area_or_commit_is_refused(self):
         self.chosen("rafft", code=64)
         self.chosen("--changed=nowhere", code=64)
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,11 +1,14 @@
-"""Checks that large worlds and long runs fit into little memory: growth_test.py BALLAST."""
-# Test: area heavy
+"""Checks that large worlds and long runs fit into little memory."""
 import json
 import os
 import resource
 import subprocess
 
+import pytest
+
 import simulator
+
+pytestmark = [pytest.mark.area, pytest.mark.heavy]
 
 LOAD = {"start": "300ms", "arrivals": {"poisson": "50/s"}}
 HEAVY_LOAD = {"keys": 20, "arrivals": {"poisson": "1000/s"}}
@@ -111,7 +114,3 @@ class Growth(simulator.Case):
                                         "budget": {"megabytes": 60}})
             self.assertIn("the budget of 60 MB of memory was spent", self.said, name)
             self.assertTrue(30 < used < 120, (name, used))
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,37 +1,24 @@
-#!/usr/bin/env python3
-"""The runner of scripts/nightly, and the verdicts of scripts/false_alarms.
-
-  nightly_test.py BALLAST
-"""
-# Test: heavy
+"""The runner of scripts/nightly, and the verdicts of scripts/false_alarms."""
 import contextlib
 import fcntl
 import io
-import pathlib
-import subprocess
-import sys
-import tempfile
 import types
 import unittest
 from unittest import mock
 
+import pytest
+
 import simulator
+from night import runner
 from simulator import BALLAST, ROOT
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(ROOT / "scripts"))
-from night import runner  # noqa: E402
+pytestmark = [pytest.mark.area, pytest.mark.heavy]
 
 
-class InFolder(unittest.TestCase):
-    def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.out = pathlib.Path(folder.name)
-
+class NightCase(unittest.TestCase):
     def night(self, steps, budget, named=False):
         with contextlib.redirect_stdout(io.StringIO()) as printed:
-            code = runner.run_steps(steps, types.SimpleNamespace(out=self.out), budget, named)
+            code = runner.run_steps(steps, types.SimpleNamespace(out=self.folder), budget, named)
         return code, printed.getvalue()
 
 
@@ -39,7 +26,7 @@ def shell(name, command, cost=100):
     return runner.Step(name, lambda _, job: job.run("sh", "-c", command), cost)
 
 
-class Outcomes(InFolder):
+class Outcomes(NightCase):
     def test_only_exit_code_zero_passes(self):
         code, printed = self.night([
             shell("good", "echo proof"), shell("unclear", "exit 2"), shell("crash", "kill -9 $$"),
@@ -48,13 +35,13 @@ class Outcomes(InFolder):
         for line in ("passed: good", "FAILED: unclear .*inconclusive", "FAILED: crash .*signal 9",
                      "FAILED: broken", "skipped: no_tool", "\n1 passed, 3 failed, 1 skipped\n$"):
             self.assertRegex(printed, line)
-        self.assertIn("\nproof\n", (self.out / "good.log").read_text("utf-8"))
+        self.assertIn("\nproof\n", (self.folder / "good.log").read_text("utf-8"))
 
     def test_a_night_in_which_nothing_ran_is_no_pass(self):
         self.assertEqual(self.night([shell("no_tool", "exit 77")], 1000)[0], 1)
 
     def test_a_step_that_hangs_fails_and_leaves_no_process(self):
-        lock = self.out / "lock"
+        lock = self.folder / "lock"
         hangs = shell("hangs", f"trap '' TERM; flock {lock} sleep 9999 & sleep 9999", cost=0.1)
         code, printed = self.night([hangs, shell("next", "true")], 1000)
         self.assertEqual(code, 1)
@@ -63,7 +50,7 @@ class Outcomes(InFolder):
             fcntl.flock(file, fcntl.LOCK_EX)  # blocks while the background process lives
 
 
-class Budget(InFolder):
+class Budget(NightCase):
     """Steps advance a clock of the test."""
 
     def setUp(self):
@@ -101,26 +88,26 @@ class Budget(InFolder):
     def test_growing_work_fills_its_share(self):
         def work(size):
             self.now += size / 10
-        job = runner.Job(self.out / "log", 1000, 1000)
+        job = runner.Job(self.folder / "log", 1000, 1000)
         self.assertGreater(job.grow(work, 10), 4000)
         self.assertLessEqual(self.now, job.share)
 
 
-class Scripts(InFolder):
+class Scripts(NightCase):
     def script(self, name, sweep_does, *words):
         """Runs a script with a Ballast whose sweeps end in this shell command."""
-        ballast = self.out / "ballast"
+        ballast = self.folder / "ballast"
         ballast.write_text(f'#!/bin/sh\n[ "$1" = sweep ] || exec "{BALLAST}" "$@"\n{sweep_does}\n')
         ballast.chmod(0o755)
-        return subprocess.run([ROOT / "scripts" / name, "--ballast", ballast, "--out", self.out,
-                               *words], stdout=subprocess.PIPE, text=True, check=False)
+        return simulator.call(ROOT / "scripts" / name, "--ballast", ballast, "--out", self.folder,
+                              *words, code=None)
 
     def test_a_failed_configuration_is_kept_and_repeats(self):
         for ending in ("exit 1", "exit 4", "exit 70", "kill -9 $$"):
             done = self.script("false_alarms", ending, "--configurations", "1")
             self.assertEqual(done.returncode, 1)
             self.assertRegex(done.stdout, r"FAILED: .* sweep .*1\.json --profile default --seeds")
-            self.assertTrue((self.out / "1.json").exists())
+            self.assertTrue((self.folder / "1.json").exists())
         shown = {self.script("false_alarms", "", "--show", "7").stdout for _ in range(2)}
         self.assertEqual(len(shown), 1)
         self.assertIn("configuration 7", shown.pop())
@@ -133,7 +120,3 @@ class Scripts(InFolder):
         done = self.script("nightly", write, "--for", "1h", "sweeps")
         self.assertEqual(done.returncode, 1)
         self.assertIn("scenarios/locks/chubby.json: inconclusive", done.stdout)
-
-
-if __name__ == "__main__":
-    simulator.main()

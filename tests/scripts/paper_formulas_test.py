@@ -1,19 +1,9 @@
-#!/usr/bin/env python3
-"""The closed forms of elections against the numbers that the dissertation prints for them.
-
-  formulas_test.py [unittest options]
-"""
-import sys
+"""The closed forms of elections against the numbers that the dissertation prints for them."""
 import unittest
 from fractions import Fraction
 from math import comb
 
-import simulator
-from simulator import ROOT
-
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(ROOT / "scripts"))
-from published import elections, formulas  # noqa: E402
+from published import elections, formulas
 
 
 class SplitVotes(unittest.TestCase):
@@ -30,19 +20,19 @@ class SplitVotes(unittest.TestCase):
         self.assertEqual(formulas.split_vote(5, 4, 1), 1)
 
     def test_three_servers_by_counting(self):
-        # Two of three are up: the vote is split if their timeouts are less than l apart. Of the
-        # unit square that leaves two triangles with sides 1 - l.
+        # Two of three are up: the vote is split if their timeouts are less than p apart. Of the
+        # unit square that leaves two triangles with sides 1 - p.
         for latency in (Fraction(1, 10), Fraction(1, 3), Fraction(4, 5)):
             self.assertEqual(formulas.split_vote(3, 2, latency), 1 - (1 - latency)**2)
 
     def test_by_integration_over_the_first_timeout(self):
-        # The first of s timeouts is at x, and j of the others come within l of it. Up to 1 - l that
+        # The first of s timeouts is at x, and j of the others come within p of it. Up to 1 - p that
         # is a binomial law in what is left of the range; after it all of them do.
         for servers, alive, latency, _ in elections.SPLITS:
-            least, l = alive - servers // 2, Fraction(latency)
-            split = sum(alive * comb(alive - 1, j) * l**j * (1 - l)**(alive - j) / (alive - j)
-                        for j in range(least, alive)) + l**alive
-            self.assertEqual(formulas.split_vote(servers, alive, l), split)
+            least, p = alive - servers // 2, Fraction(latency)
+            split = sum(alive * comb(alive - 1, j) * p**j * (1 - p)**(alive - j) / (alive - j)
+                        for j in range(least, alive)) + p**alive
+            self.assertEqual(formulas.split_vote(servers, alive, p), split)
 
 
 class ElectionTimes(unittest.TestCase):
@@ -64,7 +54,3 @@ class ElectionTimes(unittest.TestCase):
 
     def test_variance_of_the_only_timeout_is_that_of_a_uniform_law(self):
         self.assertEqual(formulas.first_timeout_variance(1), Fraction(1, 12))
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,30 +1,23 @@
-#!/usr/bin/env python3
-"""scripts/paper: the published numbers come out, and where the world is another one they do not.
-
-  published_test.py BALLAST [unittest options]
-"""
-# Test: long
-import pathlib
+"""scripts/paper: the published numbers come out, and where the world is another one they do not."""
 import re
 import shutil
-import subprocess
 import sys
-import tempfile
 import unittest
 
+import pytest
+
 import simulator
+from published import runs, table
 from simulator import BALLAST, ROOT
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(ROOT / "scripts"))
-from published import runs, table  # noqa: E402
+pytestmark = pytest.mark.long
 
 
 def paper(*words, scenarios=None):
     words = [sys.executable, str(ROOT / "scripts/paper"), "--ballast", BALLAST, *words]
     if scenarios:
         words += ["--scenarios", str(scenarios)]
-    return subprocess.run(words, capture_output=True, text=True, check=False)
+    return simulator.call(*words, code=None, cwd=ROOT)
 
 
 class Published(unittest.TestCase):
@@ -60,13 +53,12 @@ class Broken(unittest.TestCase):
     """A world that is not the paper's must give numbers that are not the paper's."""
 
     def differs(self, group, file, old, new, row):
-        with tempfile.TemporaryDirectory() as folder:
-            shutil.copytree(ROOT / "scenarios/paper", folder, dirs_exist_ok=True)
-            scenario = pathlib.Path(folder) / file
-            text = scenario.read_text(encoding="utf-8")
-            self.assertIn(old, text)
-            scenario.write_text(text.replace(old, new), encoding="utf-8")
-            done = paper("--fast", group, scenarios=folder)
+        shutil.copytree(ROOT / "scenarios/paper", self.folder, dirs_exist_ok=True)
+        scenario = self.folder / file
+        text = scenario.read_text(encoding="utf-8")
+        self.assertIn(old, text)
+        scenario.write_text(text.replace(old, new), encoding="utf-8")
+        done = paper("--fast", group, scenarios=self.folder)
         self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
         self.assertRegex(done.stdout, rf"(?m)^ *{row}.*DIFFERS$")
 
@@ -132,21 +124,15 @@ class CommandLine(unittest.TestCase):
         self.assertIn("figure-16", done.stderr)
 
     def test_a_scenario_that_is_missing_is_no_disagreement(self):
-        with tempfile.TemporaryDirectory() as folder:
-            done = paper("delays", scenarios=folder)
+        done = paper("delays", scenarios=self.folder)
         self.assertEqual(done.returncode, 70, done.stdout + done.stderr)
 
     def test_the_page_names_the_command_of_each_number(self):
-        with tempfile.TemporaryDirectory() as folder:
-            out = pathlib.Path(folder) / "page.md"
-            done = paper("delays", "--out", str(out))
-            page = out.read_text(encoding="utf-8")
+        out = self.folder / "page.md"
+        done = paper("delays", "--out", str(out))
+        page = out.read_text(encoding="utf-8")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         rows = re.findall(r"(?m)^\| Raft, .* \| exact \| agrees \| (\d+) \|$", page)
         self.assertTrue(rows)
         for number in rows:
             self.assertRegex(page, rf"(?m)^{number}  ballast run scenarios/paper/delays_raft.json")
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,17 +1,17 @@
-#!/usr/bin/env python3
 """scripts/setup and scripts/ballast on machines that are not Debian: PATH holds only what a test
 puts there."""
-# Test: heavy
 import os
-import pathlib
 import shutil
 import subprocess
-import tempfile
 import unittest
+
+import pytest
 
 import simulator
 from simulator import ROOT
 from stranger import Stranger, advice_of_setup
+
+pytestmark = pytest.mark.heavy
 
 HEADERS = ("nlohmann/json.hpp", "CLI/CLI.hpp", "doctest/doctest.h",
            "boost/graph/adjacency_list.hpp")
@@ -21,12 +21,12 @@ class Machine(unittest.TestCase):
     """A prefix with a compiler, the build tools and the libraries."""
 
     def setUp(self):
-        self.prefix = pathlib.Path(tempfile.mkdtemp(" prefix")).resolve()
-        self.addCleanup(shutil.rmtree, self.prefix)
+        self.folder.chmod(0o755)  # One test runs as another user.
+        self.prefix = self.folder / "a prefix"
         self.bin = self.prefix / "bin"
         for name in (*(f"include/{name}" for name in HEADERS), "bin/c++", "bin/cmake", "bin/ninja"):
             self.write(name)
-        for name in "bash dirname env find ln mkdir mv readlink rm sleep touch".split():
+        for name in "bash dirname env find grep ln mkdir mv readlink rm sleep tail touch".split():
             (self.bin / name).symlink_to(shutil.which(name))
         shutil.copytree(ROOT / "scripts", self.prefix / "source/scripts")
 
@@ -52,7 +52,7 @@ class Setup(Machine):
     def test_python_does_not_start_in_the_working_directory(self):
         self.write("bin/python3", f"pwd >'{self.prefix}/started_in'")
         setup = self.prefix / "source/scripts/setup"
-        setup.write_text(setup.read_text().replace("/usr/lib/python3", "/no/such/folder"))
+        setup.write_text(setup.read_text().replace("/usr/lib*/python3", "/no/such/folder"))
         subprocess.run([setup, "--plot"], cwd=self.prefix, env={"PATH": str(self.bin)}, check=True)
         self.assertEqual((self.prefix / "started_in").read_text(), "/\n")
 
@@ -124,7 +124,3 @@ class FirstBuild(Machine):
         self.assertEqual(self.call("run", "raft.json"), ("small_ballast", small, False))
         self.assertEqual(self.call("run", "paxos.json"), ("ballast", both, True))
         self.assertEqual(self.call("run", "raft.json"), ("ballast", both, False))
-
-
-if __name__ == "__main__":
-    simulator.main()

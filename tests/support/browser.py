@@ -6,17 +6,10 @@ import pathlib
 import select
 import shutil
 import subprocess
-import sys
 import tempfile
 
 BROWSER = next(filter(None, map(shutil.which, ("chromium", "chromium-browser", "google-chrome"))),
                None)
-
-
-def skip_without_browser():
-    if BROWSER is None:
-        print("skipped: no Chromium; scripts/setup --browser installs it")
-        sys.exit(77)
 
 
 class Browser:

@@ -2,11 +2,7 @@
 import filecmp
 import json
 import os
-import pathlib
 import shutil
-import subprocess
-import tempfile
-import unittest
 
 import simulator
 from simulator import ROOT
@@ -37,25 +33,14 @@ STORM = {**SMALL, "duration": "700ms",
                     {"at": "580ms", "partition": [[1], [2, 3]], "for": "50ms"}]}
 
 
-class Case(unittest.TestCase):
+class Case(simulator.Case):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = pathlib.Path(folder.name)
         self.small = self.write("small.json", json.dumps(SMALL, indent=2))
         shutil.copy(BUG, self.folder / "bug.json")
 
     def write(self, name, text):
         (self.folder / name).write_text(text, encoding="utf-8")
         return name
-
-    def ballast(self, *words, code=0, env=None, **more):
-        more = {"timeout": 120, "cwd": self.folder, **more}
-        clean = {key: value for key, value in os.environ.items()
-                 if key not in ("NO_COLOR", "CLICOLOR_FORCE", "FORCE_COLOR")}
-        result = simulator.run(*words, env={**clean, **(env or {})}, **more)
-        self.assertEqual(result.returncode, code, f"{words}: {result.stdout}{result.stderr}")
-        return result
 
     def read(self, *path):
         return json.loads((self.folder.joinpath(*path)).read_text(encoding="utf-8"))
@@ -105,9 +90,8 @@ class StormCase(Case):
     def tool(self, *words, **more):
         if not shutil.which(words[0]):
             self.skipTest(f"no {words[0]}")
-        done = subprocess.run(words, cwd=self.folder, text=True, capture_output=True, timeout=120,
-                              check=False, **more)
-        self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
+        done = simulator.call(*words, **more)
+        self.assertEqual(done.stderr, "", done.stdout)
         return done.stdout
 
     def trace(self, scenario="storm.json"):

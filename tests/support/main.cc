@@ -8,9 +8,12 @@
 #include <iostream>
 #include <string>
 
+#include "sim/base/parts.h"
+
 namespace {
 
 std::string executable;  // as it is called from the root of the source tree
+bool ran_no_case = false;
 
 // Turns a test name into a doctest filter. Commas and quotes become `?`, which matches any
 // character.
@@ -32,10 +35,12 @@ struct SayHowToRepeat : doctest::IReporter {
     if (stats.testCaseSuccess) return;
     out << "\nAgain, alone:  " << executable << " -tc=\"" << filter(name) << "\"\n" << std::flush;
   }
+  void test_run_end(const doctest::TestRunStats& stats) override {
+    ran_no_case = stats.numTestCasesPassingFilters == 0;
+  }
 
   void report_query(const doctest::QueryData&) override {}
   void test_run_start() override {}
-  void test_run_end(const doctest::TestRunStats&) override {}
   void test_case_reenter(const doctest::TestCaseData&) override {}
   void test_case_exception(const doctest::TestCaseException&) override {}
   void subcase_start(const doctest::SubcaseSignature&) override {}
@@ -58,5 +63,7 @@ int main(int argc, char** argv) {
   executable = fs::absolute(argv[0]).lexically_normal().lexically_proximate(root).string();
   fs::current_path(root);
   doctest::Context context(argc, argv);
-  return context.run();
+  const int code = context.run();
+  // A filter that matches nothing is a mistake, unless the cases need a part that this build lacks.
+  return ran_no_case && ballast::absent_parts().empty() ? 1 : code;
 }

@@ -1,101 +1,91 @@
-"""Starts the simulator for a test. Importing this takes the simulator's path from the arguments."""
+"""Starts the simulator and other programs for a test.
+
+The working directory of each test is a folder of its own; tests/conftest.py has that fixture.
+"""
 import json
 import os
 import pathlib
+import platform
 import re
 import shlex
-import shutil
 import subprocess
-import sys
-import tempfile
 import unittest
 
-BALLAST = str(pathlib.Path(sys.argv.pop(1)).resolve())
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+# CTest describes the build in three variables. Without them, the release build is tested.
+BALLAST = os.path.realpath(os.environ.get("BALLAST_BINARY", ROOT / "build/release/ballast"))
 COMPILER = os.environ.get("BALLAST_COMPILER", "c++")
 # The parts and the optional libraries that this build lacks, as in "paxos,programs,yaml".
 ABSENT = os.environ.get("BALLAST_ABSENT", "").split(",")
-os.environ["PATH"] += os.pathsep + str(ROOT / "build/tools")
+if platform.machine() != "x86_64":
+    ABSENT.append("host")  # The host of threads and real servers exists only for x86-64.
+BUILD = pathlib.Path(BALLAST).parent
 
 
-def run(*words, **options):
-    """Runs the simulator to its end. `options` are those of subprocess.run."""
+def call(*words, code=0, env=None, **options):
+    """Runs a program to its end, and returns its subprocess.CompletedProcess.
+
+    `code` is the required exit code, a tuple of allowed ones, or None for any. `env` adds to the
+    environment, and `options` are those of subprocess.run. The test is skipped if Ballast says
+    that it needs a part that this build lacks.
+    """
+    words = [str(word) for word in words]
     usual = {"text": True, "errors": "replace", "stdout": subprocess.PIPE,
-             "stderr": subprocess.PIPE, "check": False, "timeout": 600}
-    done = subprocess.run([BALLAST, *map(str, words)], **{**usual, **options})
+             "stderr": subprocess.PIPE, "timeout": 600}
+    if "input" not in options:
+        usual["stdin"] = subprocess.DEVNULL  # Otherwise Ballast could ask the terminal for consent.
+    done = subprocess.run(words, env={**os.environ, **(env or {})}, check=False,
+                          **{**usual, **options})
     part = re.search(r"needs the part (\w+)", str(done.stderr))
     if part and part[1] in ABSENT:
         raise unittest.SkipTest(part[0])
+    if code is not None and done.returncode not in (code if isinstance(code, tuple) else [code]):
+        raise AssertionError(f"{shlex.join(words)}\nexit code {done.returncode}, expected {code}\n"
+                             f"{done.stdout or ''}{done.stderr or ''}")
     return done
 
 
-def needs(*parts):
-    """Skips a class or a method in a build without these parts. run() does so by itself if Ballast
-    names the part."""
-    return unittest.skipIf(set(parts) & set(ABSENT), f"needs the part {', '.join(parts)}")
+def ballast(*words, **options):
+    """Runs the simulator under test as call() does."""
+    return call(BALLAST, *words, **options)
 
 
-def needs_tool(program, option):
-    return unittest.skipUnless(shutil.which(program), f"scripts/setup {option} installs {program}")
+def one_line(done):
+    """Returns both outputs of a process with single spaces, so that line breaks do not matter."""
+    return " ".join((done.stdout + done.stderr).split())
 
 
-def long(test):
-    """Marks a class or a method that takes more than a few seconds: `scripts/test --long`."""
-    test.tier = "long"
-    return test
-
-
-def nightly(test):
-    """Marks a class that runs only if it is named, as scripts/nightly does."""
-    test.tier = "nightly"
-    return test
-
-
-class Loader(unittest.TestLoader):
-    def getTestCaseNames(self, case):
-        """BALLAST_TIER chooses the fast or the long tests; without it, both run."""
-        wanted = os.environ.get("BALLAST_TIER", "fast long").split()
-        if case.__name__ in sys.argv:
-            wanted += ["nightly"]
-        return [name for name in super().getTestCaseNames(case)
-                if getattr(getattr(case, name), "tier", getattr(case, "tier", "fast")) in wanted]
-
-
-def main():
-    """Runs the tests of a file. Exit code 77 says that all of them were skipped."""
-    result = unittest.main(exit=False, testLoader=Loader()).result
-    print(*(f"skipped {test}: {why}" for test, why in result.skipped), sep="\n")
-    failed = not result.wasSuccessful() or result.testsRun == 0
-    sys.exit(1 if failed else 77 if len(result.skipped) == result.testsRun else 0)
+def settings(values, paths):
+    """Returns a --set option for each value. `paths` maps short keys to paths in the scenario."""
+    return [f"--set={paths.get(key, key)}={json.dumps(value)}" for key, value in values.items()]
 
 
 def shipped(name):
-    """The scenario of this name under scenarios/, as data."""
+    """Returns the scenario of this name under scenarios/, as data."""
     text = (ROOT / "scenarios" / f"{name}.json").read_text()
     return json.loads(re.sub(r"^\s*//.*", "", text, flags=re.MULTILINE))
 
 
 class Case(unittest.TestCase):
-    """A test that works in a folder of its own."""
+    """The base of the test classes that start the simulator. They work in `self.folder`."""
 
-    def setUp(self):
-        self.folder = pathlib.Path(tempfile.mkdtemp())
-        self.addCleanup(shutil.rmtree, self.folder)
+    ballast = staticmethod(ballast)
 
-    def ballast(self, words, code, *parts):
-        """Requires an exit code, or one of a tuple, and parts of the output. Returns the output."""
-        done = run(*shlex.split(words), cwd=self.folder)
-        text = " ".join((done.stdout + done.stderr).split())
-        self.assertIn(done.returncode, code if isinstance(code, tuple) else [code], text)
+    def command(self, line, code, *parts, **options):
+        """Runs a command line, requires an exit code and parts of the output, and returns the
+        output in one line."""
+        text = one_line(ballast(*shlex.split(line), code=code, **options))
         for part in parts:
             self.assertIn(part, text)
         return text
 
     def play(self, scenario, code, *parts, options="", verb="run", **more):
+        """Writes a scenario with the further members `more` to s.json, and runs it into out/."""
         (self.folder / "s.json").write_text(json.dumps({"name": "s", **scenario, **more}))
-        return self.ballast(f"{verb} s.json --out out --allow-programs {options}", code, *parts)
+        return self.command(f"{verb} s.json --out out --allow-programs {options}", code, *parts)
 
     def sweep(self, scenario, seeds, code, *parts, options="", **more):
+        """Sweeps a scenario over the seeds from 1 to `seeds`, without shrinking."""
         return self.play(scenario, code, *parts, verb="sweep",
                          options=f"--seeds 1..{seeds} --shrink 0s {options}", **more)
 

@@ -6,7 +6,6 @@ import shutil
 import subprocess
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-SKIPPED = 77
 
 
 class Stranger:

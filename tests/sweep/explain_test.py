@@ -1,13 +1,6 @@
-#!/usr/bin/env python3
-"""From a failure to its explanation, as people type it: shrink, diff, frontier.
-
-  explain_test.py BALLAST [unittest options]
-"""
+"""From a failure to its explanation, as people type it: shrink, diff, frontier."""
 import json
-import pathlib
 import shutil
-import tempfile
-import unittest
 
 import simulator
 from simulator import ROOT
@@ -15,18 +8,10 @@ from simulator import ROOT
 BUGS = ROOT / "scenarios/bugs"
 
 
-class Case(unittest.TestCase):
+class Case(simulator.Case):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = pathlib.Path(folder.name)
         shutil.copy(BUGS / "raft_vote_not_persisted.json", self.folder / "bug.json")
         shutil.copy(ROOT / "scenarios/quick/raft_leader_crash.json", self.folder / "good.json")
-
-    def ballast(self, *words, code=0):
-        result = simulator.run(*words, cwd=self.folder, timeout=300)
-        self.assertEqual(result.returncode, code, f"{words}: {result.stdout}{result.stderr}")
-        return result
 
     def read(self, name):
         return (self.folder / name).read_text(encoding="utf-8")
@@ -147,7 +132,3 @@ class Frontier(Case):
         shown = self.ballast("frontier", "good.json", "--vary", "network.loss=0%:1%", "--seeds",
                              "1..2", "--until", "1s").stdout
         self.assertIn("no frontier: 1.00% does not break it either", shown)
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,18 +1,17 @@
-#!/usr/bin/env python3
-"""A user's failure, from its headline to the regression test.
-
-  own_failure_test.py BALLAST [unittest options]
-"""
+"""A user's failure, from its headline to the regression test."""
 import json
 import os
 import re
 import shlex
 import subprocess
 
+import pytest
+
 import commands
 import copies
-import simulator
 from simulator import BALLAST
+
+pytestmark = pytest.mark.area
 
 HEADLINE = r"Stale read: c2 read 0 from n2, 29\d ms after n1 had acknowledged write 7\b"
 
@@ -115,7 +114,3 @@ class OwnFailure(commands.Case):
                               env={**os.environ, "SIMULATOR": BALLAST}, capture_output=True)
         self.assertEqual(done.returncode, 1, done.stderr)
         self.assertRegex(done.stdout, HEADLINE)
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,9 +1,4 @@
-#!/usr/bin/env python3
-"""Sweeps: grids, shards, corpora, failures, interruption, and what CI systems read of them.
-
-  sweep_test.py BALLAST [unittest options]
-"""
-# Test: heavy
+"""Sweeps: grids, shards, corpora, failures, interruption, and what CI systems read of them."""
 import csv
 import json
 import os
@@ -16,14 +11,20 @@ import time
 import unittest
 import xml.etree.ElementTree
 
+import pytest
+
 import commands
-import simulator
 from commands import Case
 from simulator import BALLAST, ROOT
 
-# The environment of the test process must not leak into the program.
-PLAIN = {"GITHUB_ACTIONS": "", "GITHUB_STEP_SUMMARY": "", "BALLAST_SHARD": "", "CI": "1"}
+pytestmark = [pytest.mark.area, pytest.mark.heavy]
+
 RACY = ROOT / "tests/sweep/racy_vote.json"
+
+
+@pytest.fixture(autouse=True)
+def as_in_ci(monkeypatch):
+    monkeypatch.setenv("CI", "1")
 
 
 def quiet(words):
@@ -35,8 +36,8 @@ def quiet(words):
 
 
 class SweepCase(Case):
-    def ballast(self, *words, code=0, env=None, **more):
-        return super().ballast(*quiet(words), code=code, env={**PLAIN, **(env or {})}, **more)
+    def ballast(self, *words, **options):
+        return super().ballast(*quiet(words), **options)
 
     def sweep(self, *words, code=0, **more):
         return self.ballast("sweep", *words, code=code, **more).stdout
@@ -48,8 +49,7 @@ class SweepCase(Case):
     def start(self, *words):
         words = quiet(words)
         return subprocess.Popen([BALLAST, *words], cwd=self.folder, text=True,
-                                stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-                                env={**os.environ, **PLAIN})
+                                stdout=subprocess.PIPE, stderr=subprocess.PIPE)
 
 
 class Bytes(SweepCase):
@@ -228,7 +228,7 @@ class Verdicts(SweepCase):
     def test_the_command_of_a_story_works_in_its_folder(self):
         (self.folder / "mysim").symlink_to(BALLAST)
         subprocess.run("./mysim sweep bug.json --seeds 1..20 --out out".split(), cwd=self.folder,
-                       check=True, capture_output=True, env={**os.environ, **PLAIN})
+                       check=True, capture_output=True)
         story, = self.folder.glob("out/failures/*/violation.md")
         command, = [line for line in story.read_text().splitlines() if "# see it again" in line]
         subprocess.run(f"cd {story.parent} && {command}", shell=True, cwd=self.folder, check=True,
@@ -373,10 +373,10 @@ class Interruption(SweepCase):
         begun = time.monotonic()
         self.sweep(self.small, "--seeds", "1..200", "--out", "speed")
         self.count = max(200, int(200 * 3 / (time.monotonic() - begun)))
-        self.command = ("sweep", self.small, "--seeds", f"1..{self.count}")
+        self.words = ("sweep", self.small, "--seeds", f"1..{self.count}")
 
     def whole(self):
-        self.ballast(*self.command, "--out", "whole")
+        self.ballast(*self.words, "--out", "whole")
 
     def signal_after_rows(self, process, where, number, sent):
         """Sends the signal once that many rows stand on the disk."""
@@ -393,10 +393,10 @@ class Interruption(SweepCase):
             time.sleep(0.01)
         return self.fail("no rows came")
 
-    @simulator.long
+    @pytest.mark.long
     def test_ctrl_c_leaves_a_resumable_result(self):
         self.whole()
-        process = self.start(*self.command, "--out", "out")
+        process = self.start(*self.words, "--out", "out")
         shown, _ = self.signal_after_rows(process, "out.tmp-*/runs.csv", self.count // 4,
                                           signal.SIGINT)
         self.assertEqual(process.returncode, 130)
@@ -405,14 +405,14 @@ class Interruption(SweepCase):
         self.assertFalse(summary["complete"])
         self.assertEqual(len(self.rows("out/runs.csv")), summary["runs"])
         self.assertLess(summary["runs"], self.count)
-        on = self.ballast(*self.command, "--out", "out", "--resume")
+        on = self.ballast(*self.words, "--out", "out", "--resume")
         self.assertIn(f"resuming after {summary['runs']:,} runs", on.stderr)
         self.same_directories("whole", "out")
 
-    @simulator.long
+    @pytest.mark.long
     def test_kill_9_costs_no_more_than_the_last_second(self):
         self.whole()
-        sweep = (*self.command, "--out", "out", "--resume")
+        sweep = (*self.words, "--out", "out", "--resume")
         for rows in (1, self.count // 3, self.count * 2 // 3):
             self.signal_after_rows(self.start(*sweep), "out.tmp-*/runs.csv", rows, signal.SIGKILL)
             self.assertFalse((self.folder / "out").exists())
@@ -426,21 +426,21 @@ class Interruption(SweepCase):
         self.same_directories("whole", "out")
         self.assertEqual(list(self.folder.glob("out.tmp-*")), [])
 
-    @simulator.long
+    @pytest.mark.long
     def test_a_killed_shard_resumes(self):
         self.whole()
-        first = (*self.command, "--shard", "1/2", "--out", "parts/1", "--resume")
+        first = (*self.words, "--shard", "1/2", "--out", "parts/1", "--resume")
         self.signal_after_rows(self.start(*first), "parts/1.tmp-*/runs.csv", self.count // 8,
                                signal.SIGKILL)
         self.assertIn("no verdict", self.ballast("merge", "parts", "--out", "out", code=2).stderr)
         self.ballast(*first)
         self.ballast(*first)  # a scheduler may start a task twice
-        self.ballast(*self.command, "--shard", "2/2", "--out", "parts/2")
+        self.ballast(*self.words, "--shard", "2/2", "--out", "parts/2")
         self.ballast("merge", "parts", "--out", "out")
         self.same_directories("whole", "out")
 
     def test_a_different_sweep_is_not_resumed(self):
-        process = self.start(*self.command, "--out", "out")
+        process = self.start(*self.words, "--out", "out")
         self.signal_after_rows(process, "out.tmp-*/runs.csv", 1, signal.SIGINT)
         for more in (["--set", "network.loss=1%"], ["--seeds", "2..5"]):
             seeds = [] if "--seeds" in more else ["--seeds", "1..5"]
@@ -448,9 +448,9 @@ class Interruption(SweepCase):
             self.assertIn("no checkpoint found", on.stderr)
 
     def test_an_unused_checkpoint_is_mentioned(self):
-        process = self.start(*self.command, "--out", "out")
+        process = self.start(*self.words, "--out", "out")
         self.signal_after_rows(process, "out.tmp-*/runs.csv", 1, signal.SIGINT)
-        anew = self.ballast(*self.command, "--out", "out", "--for", "1ns", code=2)
+        anew = self.ballast(*self.words, "--out", "out", "--for", "1ns", code=2)
         self.assertIn("starting over; --resume would continue after ", anew.stderr)
 
     def test_the_files_of_a_running_process_are_left_alone(self):
@@ -525,10 +525,6 @@ class Ci(SweepCase):
         script = self.sweep(*sweep, "--emit", "make", "--shards", "3", "--out", "out")
         self.write("sweep.mk", script)
         subprocess.run(["make", "-j2", "-f", "sweep.mk"], cwd=self.folder, check=True,
-                       capture_output=True, env={**os.environ, **PLAIN})
+                       capture_output=True)
         self.sweep(*sweep, "--out", "whole")
         self.same_directories("whole", "out")
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -2,8 +2,11 @@
 import json
 import sys
 
-import simulator
+import pytest
+
 from simulator import Case
+
+pytestmark = pytest.mark.area
 
 # Node 1 pings node 2 every 100 ms, and logs its connection errors.
 PINGER = """\
@@ -95,7 +98,3 @@ class Refusal(Case):
             drawn |= {each["crash"].get("refuse", False) for each in resolved["faults"]
                       if isinstance(each.get("crash"), dict)}
         self.assertEqual(drawn, {False, True})
-
-
-if __name__ == "__main__":
-    simulator.main()

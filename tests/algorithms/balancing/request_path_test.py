@@ -1,11 +1,12 @@
-#!/usr/bin/env python3
-"""A balancer stands before any group, or `validate` refuses the wiring. Takes the simulator."""
-# Test: repetitive
+"""A balancer stands before any group, or `validate` refuses the wiring."""
 import csv
 import json
 
-import simulator
-from simulator import ROOT, Case, run, shipped
+import pytest
+
+from simulator import ROOT, Case, ballast, shipped
+
+pytestmark = pytest.mark.area
 
 STORES = ["raft", "multi_paxos", "viewstamped_replication", "epaxos"]
 READ_WRITE = {"clients": 3, "keys": 2, "arrivals": {"poisson": "40/s"}, "retry_after": "150ms",
@@ -49,7 +50,7 @@ class AnyGroup(Case):
 
     def test_every_policy_serves_a_store(self):
         names = [each["name"]
-                 for each in json.loads(run("list", "policies", "--json").stdout)["policies"]]
+                 for each in json.loads(ballast("list", "policies", "--json").stdout)["policies"]]
         self.assertGreater(len(names), 40)
         needs = {"priority": {"levels": [0, 0, 1]}, "locality_load": {"zones": [0, 0, 1]},
                  "zone_aware": {"zones": [0, 0, 1], "balancers": [1, 1]}}
@@ -207,6 +208,3 @@ class Shipped(Case):
             slow.append(min(self.routed(0)))
         self.assertGreater(slow[0], slow[1] * 1.1)
         self.assertGreater(slow[1], slow[2] * 5)
-
-
-simulator.main()

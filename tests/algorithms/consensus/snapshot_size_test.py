@@ -1,8 +1,11 @@
 """Snapshots, checkpoints and stored values take the time of NIC and disk."""
 import json
 
-import simulator
-from simulator import Case, long
+import pytest
+
+from simulator import Case
+
+pytestmark = pytest.mark.area
 
 LOGS = {"raft": {"snapshot_after": 20}, "multi_paxos": {"checkpoint_every": 20},
         "viewstamped_replication": {"checkpoint_every": 20}}
@@ -82,13 +85,9 @@ class SnapshotSize(Case):
         self.play(lagging("raft", 100_000), 0, faults=[], expect={"p50": ">10ms"},
                   nodes={"s": {"count": 3, "algorithm": "quorum_store"}})
 
-    @long
+    @pytest.mark.long
     def test_a_slow_download_is_no_violation(self):
         for algorithm in LOGS:
             scenario = lagging(algorithm, snapshot_size=2_000_000_000, chunk_size=100_000)
             self.sweep(scenario, 100, (0, 2), "0 violated", faults=[], duration="4s",
                        workload={"arrivals": {"poisson": "50/s"}})
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,17 +1,14 @@
-#!/usr/bin/env python3
-"""Two-phase commit brings its facts and its check in one file, and every command knows them.
-
-  two_phase_commit_test.py BALLAST [unittest options]
-"""
+"""Two-phase commit brings its facts and its check in one file, and every command knows them."""
 import csv
 import json
-import pathlib
 import re
-import tempfile
-import unittest
+
+import pytest
 
 import simulator
 from simulator import ROOT
+
+pytestmark = pytest.mark.area
 
 PLAIN = ROOT / "scenarios/two_phase_commit/three_shards.json"
 RECOVERS = ROOT / "scenarios/two_phase_commit/coordinator_recovers.json"
@@ -33,17 +30,7 @@ def in_doubt(trace):
     return waiting
 
 
-class TwoPhaseCommit(unittest.TestCase):
-    def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = pathlib.Path(folder.name)
-
-    def ballast(self, *words, code=0):
-        result = simulator.run(*words, cwd=self.folder, timeout=300)
-        self.assertEqual(result.returncode, code, f"{words}: {result.stdout}{result.stderr}")
-        return result.stdout
-
+class TwoPhaseCommit(simulator.Case):
     def read(self, name):
         return (self.folder / name).read_text(encoding="utf-8")
 
@@ -67,12 +54,12 @@ class TwoPhaseCommit(unittest.TestCase):
         self.fail(f"no participant waits for a lost coordinator:\n{story}")
 
     def test_list_and_describe_know_the_facts_and_the_check(self):
-        self.assertIn("two_phase_commit", self.ballast("list", "algorithms"))
-        self.assertIn("atomicity", self.ballast("list", "checks"))
+        self.assertIn("two_phase_commit", self.ballast("list", "algorithms").stdout)
+        self.assertIn("atomicity", self.ballast("list", "checks").stdout)
         for fact in ("txn_begun", "txn_prepared", "txn_decided"):
-            self.assertIn(fact, self.ballast("list", "facts"))
-            self.assertIn(fact, self.ballast("describe", "check", "atomicity"))
-            self.assertIn("Checks: atomicity", self.ballast("describe", "fact", fact))
+            self.assertIn(fact, self.ballast("list", "facts").stdout)
+            self.assertIn(fact, self.ballast("describe", "check", "atomicity").stdout)
+            self.assertIn("Checks: atomicity", self.ballast("describe", "fact", fact).stdout)
 
     def test_the_simulator_names_none_of_them(self):
         for path in [*ROOT.glob("sim/**/*.h"), *ROOT.glob("sim/**/*.cc")]:
@@ -129,7 +116,3 @@ class TwoPhaseCommit(unittest.TestCase):
                               "--set", "nodes.shard.config.participants=3",
                               "--set", "workload.clients=3")
         self.assertEqual({row["property"] for row in violated}, {"liveness"})
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,15 +1,12 @@
-"""Rule files, other names of metrics, and the faults that alerts miss.
-
-  rule_files_test.py BALLAST [unittest options]
-"""
-# Test: needs=yaml
+"""Rule files, other names of metrics, and the faults that alerts miss."""
 import json
-import tempfile
 import textwrap
-import unittest
-from pathlib import Path
+
+import pytest
 
 import simulator
+
+pytestmark = [pytest.mark.area, pytest.mark.needs("yaml")]
 
 RAFT = {"etcd": {"count": 3, "algorithm": "raft", "disk": {"flush": "3ms"},
                  "config": {"heartbeat": "500ms", "election_timeout": ["3s", "6s"],
@@ -22,11 +19,8 @@ PROXY = {"web": {"algorithm": "balancer", "members": ["server"],
 DOWN = "groups: [{name: g, rules: [{alert: Down, expr: up == 0, for: 20s}]}]"
 
 
-class Case(unittest.TestCase):
+class Case(simulator.Case):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = Path(folder.name)
         self.out = self.folder / "out"
 
     def simulate(self, rules=DOWN, faults=(), code=0, nodes=RAFT, duration="3m", **monitor):
@@ -38,9 +32,7 @@ class Case(unittest.TestCase):
             "nodes": {**nodes, "monitor": {"algorithm": "monitor", "config": config}},
             "workload": WRITES if nodes is RAFT else {"arrivals": {"periodic": "5/s"}},
             "faults": list(faults)}))
-        done = simulator.run("run", self.folder / "s.json", "--out", self.out, "--trace", "full")
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-        return " ".join((done.stdout + done.stderr).split())
+        return self.command("run s.json --out out --trace full", code)
 
     def rounds(self):
         entries = (json.loads(line) for line in (self.out / "trace.jsonl").read_text().splitlines()
@@ -99,7 +91,7 @@ class Files(Case):
         self.simulate(faults=[{"at": "35s", "crash": 2}], metrics_like=["etcd"],
                       metric_names={"a{b='c'}": "up"})
         (self.folder / "rules.yml").unlink()
-        self.assertIn("bit for bit", simulator.run("replay", self.out).stdout)
+        self.assertIn("bit for bit", simulator.ballast("replay", self.out).stdout)
 
     def test_mistakes_have_their_place_in_the_file(self):
         text = self.simulate("""\
@@ -251,7 +243,3 @@ class Coverage(Case):
     def test_a_fault_that_comes_and_goes_counts_once(self):
         flap = {"at": "15s", "for": "2m", "flap": {"between": [2, 3], "down": "5s", "up": "5s"}}
         self.assertIn("unseen_faults 1", self.simulate(faults=[flap]))
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,41 +1,34 @@
-"""Runs the monitoring scenarios. Usage: runs_test.py BALLAST Runs|Promtool"""
+"""Runs the monitoring scenarios."""
 import json
 import os
 import random
-import shutil
-import subprocess
 import sys
-import tempfile
-import unittest
-from pathlib import Path
+
+import pytest
 
 import simulator
-from simulator import BALLAST
+from simulator import ROOT, call
 
-SCENARIOS = Path("scenarios/monitoring")
+pytestmark = pytest.mark.area
+
+SCENARIOS = ROOT / "scenarios/monitoring"
 CRASH = {"at": "50s", "crash": 2, "for": "3m"}
 
 
-def execute(*command):
-    return subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-
-
-class Case(unittest.TestCase):
+class Case(simulator.Case):
     def setUp(self):
-        self.folder = Path(tempfile.mkdtemp())
         self.out = self.folder / "run"
-        self.addCleanup(shutil.rmtree, self.folder)
 
     def simulate(self, name, faults=None, pager=None, trace="facts", error=None, more=(),
                  **options):
         settings = {f"nodes.monitor.config.{key}": value for key, value in options.items()}
         settings.update({"faults": faults, "nodes.pager.config": pager, "expect": {}, **dict(more)})
-        done = execute(BALLAST, "run", SCENARIOS / f"{name}.json", "--out", self.out,
-                       "--trace", trace, *(f"--set={key}={json.dumps(value)}"
-                                           for key, value in settings.items() if value is not None))
-        self.assertEqual(done.returncode != 0, bool(error), done.stdout)
+        given = {key: value for key, value in settings.items() if value is not None}
+        done = self.ballast("run", SCENARIOS / f"{name}.json", "--out", self.out, "--trace", trace,
+                            *simulator.settings(given, {}), code=None)
+        self.assertEqual(done.returncode != 0, bool(error), done.stdout + done.stderr)
         if error:
-            return self.assertIn(error, " ".join(done.stdout.split()))
+            return self.assertIn(error, simulator.one_line(done))
         return json.loads((self.out / "summary.json").read_text())["metrics"]
 
     def pages(self):
@@ -121,11 +114,10 @@ class Runs(Case):
                            ({"expr": "up ^ 0.5"}, "is left out: an exponent"),
                            ({"labels": {"a": "{{ $value }}"}}, "keeps a template")]:
             rules = json.dumps([{"alert": "InstanceDown", "expr": "up", **rule}])
-            done = execute(BALLAST, "run", SCENARIOS / "crash.json", "--out", self.out,
-                           "--set=nodes.pager.config={}", "--set=expect={}",
-                           f"--set=nodes.monitor.config.rules={rules}")
-            self.assertEqual(done.returncode, 0, done.stdout)
-            self.assertIn(note, " ".join(done.stdout.split()))
+            done = self.ballast("run", SCENARIOS / "crash.json", "--out", self.out,
+                                "--set=nodes.pager.config={}", "--set=expect={}",
+                                f"--set=nodes.monitor.config.rules={rules}")
+            self.assertIn(note, simulator.one_line(done))
 
     def test_a_rule_that_cannot_be_evaluated_accuses_nobody(self):
         expect = {"expect": [{"fault": "crash", "alert": "A", "within": "1s"}]}
@@ -210,8 +202,8 @@ def random_query(pick, depth=3):
                  f"{pick(['MAX', 'count', 'group'])} without (job) ({a})"])
 
 
-@simulator.needs_tool("promtool", "--promtool")
-@simulator.long
+@pytest.mark.needs_tool("promtool", "--promtool")
+@pytest.mark.long
 class Promtool(Case):
     QUERIES = [
         "rate(messages_sent_total[1m])", "increase(requests_total[100s])",
@@ -237,13 +229,12 @@ class Promtool(Case):
 
     def disagreement(self, name, **options):
         self.simulate(name, trace="full", **options)
-        done = execute(sys.executable, "scripts/prometheus_rules.py", self.out, self.folder)
-        self.assertEqual(done.returncode, 0, done.stdout)
-        done = execute("promtool", "test", "rules", self.folder / "rules_test.yml")
-        return done.stdout[:3000] if done.returncode else None
+        call(sys.executable, ROOT / "scripts/prometheus_rules.py", self.out, self.folder)
+        done = call("promtool", "test", "rules", self.folder / "rules_test.yml", code=None)
+        return (done.stdout + done.stderr)[:3000] if done.returncode else None
 
     def dialects(self):
-        old = "version 2." in execute("promtool", "--version").stdout
+        old = "version 2." in simulator.one_line(call("promtool", "--version"))
         return ("2.x", "3.x") if old else ("3.x", "2.x")
 
     def test_promtool_agrees_on_random_queries(self):
@@ -279,7 +270,3 @@ class Promtool(Case):
         rules = [{"record": f"query{i}", "expr": expr} for i, expr in enumerate(self.QUERIES)]
         self.assertIsNone(self.disagreement("latency", dialect=own, pager={}, rules=rules))
         self.assertIn("got:", self.disagreement("latency", dialect=other))
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,9 +1,10 @@
-"""Tests automatic recovery through the binary: recovery_test.py BALLAST [CLASS...]."""
+"""Tests automatic recovery through the binary."""
 import json
 import pathlib
 import statistics
-import tempfile
 import unittest
+
+import pytest
 
 import simulator
 from simulator import ROOT
@@ -14,20 +15,19 @@ PATHS = {"services": "nodes.store.config.services", "zones": "nodes.store.config
          "bug": "nodes.controller.config.bug", "store_bug": "nodes.store.config.bug"}
 
 
-def call(scenario, settings, *more):
-    sets = [f"--set={PATHS.get(key, key)}={json.dumps(value)}" for key, value in settings.items()]
-    return simulator.run("run", SCENARIOS / f"{scenario}.json", *sets, *more)
+def simulate(scenario, settings, *more):
+    return simulator.ballast("run", SCENARIOS / f"{scenario}.json",
+                             *simulator.settings(settings, PATHS), *more, code=None)
 
 
 class Run:
     """A run that must hold, or break the property `breaks`."""
 
     def __init__(self, scenario, breaks=None, **settings):
-        with tempfile.TemporaryDirectory() as out:
-            done = call(scenario, settings, "--trace=facts", "--out", out)
-            assert done.stdout, done.stderr
-            summary = json.loads(pathlib.Path(out, "summary.json").read_text())
-            self.trace = pathlib.Path(out, "trace.jsonl").read_text().splitlines()
+        done = simulate(scenario, settings, "--trace=facts", "--out", "out")
+        assert done.stdout, done.stderr
+        summary = json.loads(pathlib.Path("out/summary.json").read_text())
+        self.trace = pathlib.Path("out/trace.jsonl").read_text().splitlines()
         violations = summary["violations"]
         verdict = violations[0]["property"] if violations else summary["verdict"]
         assert verdict == (breaks or "held"), f"{settings}\n{done.stdout}"
@@ -141,11 +141,11 @@ class Behaviour(unittest.TestCase):
                                 ({"controller": {"grace": "5s"}}, "monitor_period: 15s"),
                                 ({"controller": {"directory": "worker"}}, "adds and removes"),
                                 ({"services": [{"tasks": 6000}] * 2}, "at most 10000 tasks")]:
-            done = call("node_crash", settings)
+            done = simulate("node_crash", settings)
             self.assertIn(words, done.stdout + done.stderr)
 
 
-@simulator.long
+@pytest.mark.long
 class Series(unittest.TestCase):
     def test_time_to_unknown_and_to_replacement(self):
         for grace in 50, 40:
@@ -169,7 +169,3 @@ class Series(unittest.TestCase):
                 faults[1].update(at="0s", when={"what": "persisted", "node": "store", "nth": nth})
                 run = Run(scenario, faults=faults)
                 self.assertEqual(run.end_state(), undisturbed.end_state(), faults)
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,14 +1,17 @@
-"""Proves each mistake of the benchmark harmful. Usage: nodes_test.py SIMULATOR"""
-# Test: long simulator=ballast_nodes
+"""Proves each mistake of the benchmark harmful."""
 import json
 import pathlib
 import re
 import subprocess
 import sys
 
-HERE = pathlib.Path(__file__).resolve().parent
+import pytest
+
 import simulator
 
+pytestmark = [pytest.mark.long, pytest.mark.simulator("ballast_nodes")]
+
+HERE = pathlib.Path(__file__).resolve().parent
 PROGRAMS = ("leased_primary", "abd_register")
 
 
@@ -73,7 +76,3 @@ class Witnesses(simulator.Case):
                 scenario = load(f"{name}.json")
                 scenario["nodes"]["server"]["directory"] = str(HERE)
                 self.play(scenario, 0, "HELD")
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,11 +1,6 @@
-#!/usr/bin/env python3
-"""Histories judged on the command line: verdicts, exit codes, mistakes, reports.
-
-  check_test.py BALLAST [unittest options]
-"""
+"""Histories judged on the command line: verdicts, exit codes, mistakes, reports."""
 import json
 
-import simulator
 from commands import Case
 from simulator import ROOT
 
@@ -349,7 +344,3 @@ class Check(Case):
     def test_the_history_of_a_run(self):
         self.ballast("run", self.small, "--out", "run")
         self.ballast("check", "run", "--model", "cas-register")
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,12 +1,7 @@
-#!/usr/bin/env python3
-"""Histories as others record them: stores that were not empty, spellings, workloads of Jepsen.
-
-  foreign_histories_test.py BALLAST [unittest options]
-"""
+"""Histories as others record them: stores that were not empty, spellings, workloads of Jepsen."""
 import json
 import subprocess
 
-import simulator
 from commands import Case
 from simulator import BALLAST
 
@@ -335,7 +330,3 @@ class Workloads(Foreign):
                     [BALLAST, "check", self.folder / "example.jsonl", "--model",
                      model], capture_output=True, text=True, check=False)
                 self.assertIn(result.returncode, (0, 1, 2), result.stderr)
-
-
-if __name__ == "__main__":
-    simulator.main()

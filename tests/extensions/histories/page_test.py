@@ -1,18 +1,14 @@
-#!/usr/bin/env python3
-"""The page of `ballast check --html`, as a browser shows it.
-
-  page_test.py BALLAST [unittest options]
-
-Exit code 77, skipped, where there is no Chromium.
-"""
-# Test: long
+"""The page of `ballast check --html`, as a browser shows it."""
 import json
 import random
 
-import simulator
-from browser import Browser, skip_without_browser
+import pytest
+
+from browser import BROWSER, Browser
 from commands import Case
 from simulator import ROOT
+
+pytestmark = [pytest.mark.long, pytest.mark.needs_tool(BROWSER or "chromium", "--browser")]
 
 # Runs within the page, and returns what it saw.
 PROBE = """(()=>{
@@ -185,8 +181,3 @@ class Page(Case):
         seen = self.see("p.html")
         self.assertTrue(all(chart["dots"] > 0 for chart in seen["charts"]))
         self.assertTrue(all(chart["core"] == 0 for chart in seen["charts"]))
-
-
-if __name__ == "__main__":
-    skip_without_browser()
-    simulator.main()

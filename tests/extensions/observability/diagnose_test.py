@@ -1,15 +1,9 @@
-#!/usr/bin/env python3
-"""Diagnoses of known faults, the limits of the observed mode, and the arithmetic of the scores.
-
-  diagnose_test.py BALLAST [unittest options]
-"""
+"""Diagnoses of known faults, the limits of the observed mode, and the arithmetic of the scores."""
 import json
-import pathlib
 import re
 import runpy
 import shlex
 import subprocess
-import tempfile
 import unittest
 
 import simulator
@@ -35,17 +29,14 @@ def fault(at="1s", lasts="500ms", **action):
     return {"at": at, "for": lasts, **action}
 
 
-class Case(unittest.TestCase):
+class Case(simulator.Case):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.file = pathlib.Path(folder.name) / "a scenario.json"
+        self.file = self.folder / "a scenario.json"
 
     def call(self, faults, *words, code=0, **changes):
         scenario = {**RAFT, "faults": faults, **changes}
         self.file.write_text(json.dumps({key: value for key, value in scenario.items() if value}))
-        done = simulator.run("diagnose", self.file, *words, timeout=300)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        done = simulator.ballast("diagnose", self.file, *words, code=code)
         return done.stdout + done.stderr
 
     def observe(self, faults, *words, **changes):
@@ -280,7 +271,3 @@ class Scores(unittest.TestCase):
         z_score, baro = self.script["plain_scores"]([("a", points)], 5, 5)
         self.assertAlmostEqual(z_score["a"], 10 / 2**0.5)
         self.assertEqual(baro["a"], 5)
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,18 +1,12 @@
-#!/usr/bin/env python3
-"""Spans, critical paths and metrics, against the files of the same run and known delays.
-
-  export_test.py BALLAST [unittest options]
-"""
+"""Spans, critical paths and metrics, against the files of the same run and known delays."""
 import collections
 import json
-import pathlib
 import re
-import subprocess
-import tempfile
-import unittest
+
+import pytest
 
 import simulator
-from simulator import BALLAST, ROOT
+from simulator import ROOT, call
 
 JSON = ("--json",)
 EPOCH, MS = 1_577_836_800 * 10**9, 10**6
@@ -35,27 +29,16 @@ def truth(span):
     return int(span.tags["ballast.true_start_ns"]), int(span.tags["ballast.true_end_ns"])
 
 
-class Case(unittest.TestCase):
-    def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = pathlib.Path(folder.name)
-
-    def call(self, *words, code=0, text=None):
-        result = subprocess.run(list(map(str, words)), cwd=self.folder, text=True, input=text,
-                                capture_output=True, check=False, timeout=300)
-        self.assertEqual(result.returncode, code, f"{words}: {result.stdout}{result.stderr}")
-        return result.stderr if code else result.stdout
-
+class Case(simulator.Case):
     def given(self, **changes):
         (self.folder / "s.json").write_text(json.dumps({**RAFT, **changes}))
 
     def recorded(self, name):
-        self.call(BALLAST, "run", "s.json", "--out", "run")
+        self.ballast("run", "s.json", "--out", "run")
         return list(map(json.loads, (self.folder / "run" / name).read_text().splitlines()))
 
     def export(self, to, *words):
-        shown = json.loads(self.call(BALLAST, "export", "--to", to, "s.json", *JSON, *words))
+        shown = json.loads(self.ballast("export", "--to", to, "s.json", *JSON, *words).stdout)
         return (self.folder / shown["file"]).read_text()
 
     def spans(self, *words):
@@ -68,7 +51,7 @@ class Case(unittest.TestCase):
 
     def path(self, *words):
         found = json.loads(
-            self.call(BALLAST, "diagnose", "--critical-path", "s.json", *JSON, *words))
+            self.ballast("diagnose", "--critical-path", "s.json", *JSON, *words).stdout)
         now = found["start_ns"]
         for part in found["path"]:
             self.assertEqual(part["start_ns"], now)
@@ -174,13 +157,13 @@ class Spans(Case):
                 ("otlp --from 2s --until 1s", 64, "after 2s"), ("otlp --from 9s", 2, "no spans"),
                 ("openmetrics --correct-clocks", 64, "needs spans"),
                 ("zipkin --out mine", 73, "did not write it")]:
-            self.assertIn(text, self.call(BALLAST, "export", "s.json", "--to", *words.split(),
-                                          code=code))
+            self.assertIn(text, self.ballast("export", "s.json", "--to", *words.split(),
+                                             code=code).stderr)
         self.recorded("trace.jsonl")
-        self.call(BALLAST, "export", "--to", "otlp", "run")
+        self.ballast("export", "--to", "otlp", "run")
         resolved = self.folder / "run/scenario.resolved.json"
         resolved.write_text(resolved.read_text().replace('"2ms"', '"3ms"'))
-        self.call(BALLAST, "export", "--to", "otlp", "run", code=4)
+        self.ballast("export", "--to", "otlp", "run", code=4)
 
 
 class Paths(Case):
@@ -216,16 +199,16 @@ class Paths(Case):
             self.assertEqual(place, begun["client"])
 
 
-@simulator.needs_tool("promtool", "--promtool")
-@simulator.long
+@pytest.mark.needs_tool("promtool", "--promtool")
+@pytest.mark.long
 class Metrics(Case):
     def test_prometheus_stores_every_sample(self):
         self.given(**STORM, **SKEW)
         text = self.export("openmetrics")
-        self.call("promtool", "tsdb", "create-blocks-from", "openmetrics",
-                  "results/export/metrics.om")
+        call("promtool", "tsdb", "create-blocks-from", "openmetrics",
+             "results/export/metrics.om")
         (self.folder / "data/wal").mkdir()
-        stored = self.call("promtool", "tsdb", "dump", "data").splitlines()
+        stored = call("promtool", "tsdb", "dump", "data").stdout.splitlines()
         self.assertEqual(len(stored), len(re.findall("^ballast_", text, re.M)))
         last = {series: float(value) for series, value, _ in (s.rsplit(" ", 2) for s in stored)}
         records = self.recorded("trace.jsonl")
@@ -239,8 +222,4 @@ class Metrics(Case):
         scrape = "".join(line.removesuffix(" 1577836801.000") + "\n" for line in text.splitlines()
                          if line.startswith("#") or line.endswith(" 1577836801.000"))
         scrape = re.sub(r" counter\n(# HELP \w+)", r"_total counter\n\1_total", scrape)
-        self.call("promtool", "check", "metrics", text=scrape)
-
-
-if __name__ == "__main__":
-    simulator.main()
+        call("promtool", "check", "metrics", input=scrape)

@@ -1,10 +1,4 @@
-#!/usr/bin/env python3
-"""Opens the exports of events, histories and spans with their consumers, and compares with the run.
-
-  formats_test.py BALLAST [unittest options]
-
-Exit code 77 if a tool is missing.
-"""
+"""Opens exported events, histories and spans with their consumers, and compares with the run."""
 import collections
 import http.client
 import json
@@ -18,7 +12,8 @@ import sys
 import unittest
 from time import sleep
 
-import simulator
+import pytest
+
 from commands import MS, SMALL, StormCase
 from simulator import ROOT
 
@@ -73,7 +68,7 @@ class Files(Case):
             self.assertIn(said, done.stderr)
 
 
-@simulator.long
+@pytest.mark.long
 class Consumers(Case):
     def perfetto(self, *words):
         """Returns the events of each track as (time, type, name or value), and the flows."""
@@ -127,7 +122,7 @@ class Consumers(Case):
         self.ballast("check", file, "--model", "list-append", code=1)
 
 
-@simulator.nightly
+@pytest.mark.nightly
 class Clojure(Case):
     @unittest.skipUnless(os.path.exists(CLOJURE), "no libclojure-java")
     def test_the_reader_that_jepsen_uses(self):
@@ -158,7 +153,7 @@ def ask(port, path, body=None):
 
 
 @unittest.skipUnless(OTEL_TUI, "no otel-tui; scripts/setup --collector installs it")
-@simulator.nightly
+@pytest.mark.nightly
 class Collector(Case):
     """The OpenTelemetry Collector inside otel-tui, on its standard ports."""
     ZIPKIN, OTLP, METRICS = PORTS = 9411, 4318, 8888
@@ -202,7 +197,3 @@ class Collector(Case):
 
     def test_otlp(self):
         self.accepts_every_span("otlp", self.OTLP, "/v1/traces")
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,5 +1,4 @@
-#!/usr/bin/env python3
-"""Programs as algorithms: scenarios/guide/other-languages.md. Takes the simulator."""
+"""Programs as algorithms: scenarios/guide/other-languages.md."""
 import json
 import os
 import pathlib
@@ -9,14 +8,15 @@ import shutil
 import signal
 import subprocess
 import sys
-import tempfile
-import unittest
+
+import pytest
 
 import simulator
 import wrong_answers as wrong
 from simulator import BALLAST
 
-os.environ["BALLAST_ALLOW_PROGRAMS"] = "1"
+pytestmark = [pytest.mark.area, pytest.mark.usefixtures("allow_programs")]
+
 HERE = pathlib.Path(__file__).resolve().parent
 SERVICE = shlex.quote(sys.executable) + " -S service.py"
 HELLO = {"protocol": 1, "name": "canned", "timers": ["tick"]}
@@ -40,12 +40,13 @@ for line in sys.stdin:
 """
 
 
-class Case(unittest.TestCase):
+class Case(simulator.Case):
     """Runs in a new folder, whose subfolder `mine` holds the scenario and the program."""
 
     def setUp(self):
-        self.top = pathlib.Path(tempfile.mkdtemp(prefix="ballast test "))
-        self.addCleanup(shutil.rmtree, self.top)
+        self.top = self.folder / "with a space"
+        self.top.mkdir()
+        os.chdir(self.top)
         self.mine = self.top / "mine"
         self.mine.mkdir()
         shutil.copy(HERE / "service.py", self.mine)
@@ -68,16 +69,8 @@ class Case(unittest.TestCase):
             f"while read e; do case $e in *boot*) {on_boot};; *) echo {{}};; esac; done\n")
         self.scenario({"program": "sh canned.sh", "count": count}, **more)
 
-    def ballast(self, words, code, *parts, cwd=None):
-        done = simulator.run(*shlex.split(words), cwd=cwd or self.top, timeout=120)
-        text = " ".join((done.stdout + done.stderr).split())
-        self.assertIn(done.returncode, code if isinstance(code, tuple) else [code], text)
-        for part in parts:
-            self.assertIn(part, text)
-        return text
-
     def play(self, code, *parts, options=""):
-        return self.ballast("run mine/s.json --out out " + options, code, *parts)
+        return self.command("run mine/s.json --out out " + options, code, *parts)
 
     def result(self, name):
         return (self.top / "out" / name).read_text()
@@ -98,7 +91,7 @@ class Protocol(Case):
         for part in ('"Tick"', '"fields":{"odd":0}', '{"Command":{"request":[', '{"count":1}',
                      f'"value":{digest}'):
             self.assertIn(part, trace)
-        self.ballast("replay ../out", 0, "bit for bit", cwd=self.mine)
+        self.command("replay ../out", 0, "bit for bit", cwd=self.mine)
 
     def test_a_lock_service_is_judged(self):
         self.service(operations=("acquire", "release"))
@@ -177,12 +170,12 @@ class Mistakes(Case):
         fingerprints = []
         for text in STUBBORN, old, old.replace('"most": "100ms"', '"most": "60ms"'):
             (self.mine / "node.py").write_text(text)
-            done = simulator.run("run", "s.json", "--allow-programs", "--json", "--profile", "mild",
-                                 cwd=self.mine)
+            done = self.ballast("run", "s.json", "--allow-programs", "--json", "--profile", "mild",
+                                cwd=self.mine, code=None)
             fingerprints.append(json.loads(done.stdout)["fingerprint"])
         self.assertEqual([each == fingerprints[0] for each in fingerprints], [True, True, False])
         self.canned({"effects": [{"do": "fail", "sentence": "no"}]})
-        self.ballast("run mine/s.json --set expect.verdict=violated --set expect.property=ensure",
+        self.command("run mine/s.json --set expect.verdict=violated --set expect.property=ensure",
                      0, "VIOLATED assertion")
 
     def test_every_wrong_hello_is_an_invalid_scenario(self):
@@ -190,7 +183,7 @@ class Mistakes(Case):
                             ({"max_timeout": 2**62}, "max_timeout is")]:
             with self.subTest(part):
                 self.canned(hello=hello)
-                self.ballast("validate mine/s.json", 65, "mine/s.json:1:", part)
+                self.command("validate mine/s.json", 65, "mine/s.json:1:", part)
 
     def test_every_wrong_group_is_an_invalid_scenario(self):
         for group, part in [
@@ -209,7 +202,7 @@ class Mistakes(Case):
                 ({"program": SERVICE, "config": {"flaws": 1}}, 'did you mean "flaw"')]:
             with self.subTest(part):
                 self.scenario(group)
-                self.ballast("validate mine/s.json", 65, part)
+                self.command("validate mine/s.json", 65, part)
 
     def test_the_last_words_of_each_language(self):
         for sample in (HERE / "last_words.txt").read_text().split("\n=== ")[1:]:
@@ -232,12 +225,12 @@ class Mistakes(Case):
     def test_last_words_may_differ_in_a_replay(self):
         self.canned(on_boot="echo process $$ gives up >&2; exit 1")
         self.play(1)
-        self.ballast("replay out", 0, "bit for bit")
+        self.command("replay out", 0, "bit for bit")
 
     def test_an_inherited_signal_action_does_not_hide_the_end(self):
         self.canned(on_boot="exit 3")
-        done = simulator.run("run", "mine/s.json", cwd=self.top,
-                             preexec_fn=lambda: signal.signal(signal.SIGCHLD, signal.SIG_IGN))
+        done = self.ballast("run", "mine/s.json", code=None,
+                            preexec_fn=lambda: signal.signal(signal.SIGCHLD, signal.SIG_IGN))
         self.assertIn("ended with exit code 3", done.stdout)
 
     def test_a_process_that_cannot_be_started_is_no_violation(self):
@@ -247,7 +240,7 @@ class Mistakes(Case):
             self.scenario({"program": f"./shell canned.sh {boots}"}, faults=CRASHES)
             (self.mine / "boots").write_text("")
             (self.mine / "shell").symlink_to("/bin/sh")
-            self.ballast(words + " --jobs 2", 65, "ballast: the program cannot be started")
+            self.command(words + " --jobs 2", 65, "ballast: the program cannot be started")
 
     def test_a_story_leaves_out_a_state_that_the_program_does_not_show(self):
         self.canned({"effects": [{"do": "observe", "fact": {"elected": {"term": 3}}}]}, count=2)
@@ -260,10 +253,10 @@ class Mistakes(Case):
         self.assertNotIn("tocommit(1)", self.play(
             1, "exit code 1: IndexError: tocommit(", "started again at 0.450 s."))
         self.assertIn("n1 ! Traceback", self.result("program.log"))
-        self.ballast("shrink out --jobs 1", 0)
-        self.ballast("run out/shrunk.json --out small", (0, 1), "tocommit(1) is out of range")
+        self.command("shrink out --jobs 1", 0)
+        self.command("run out/shrunk.json --out small", (0, 1), "tocommit(1) is out of range")
 
-    @simulator.long
+    @pytest.mark.long
     def test_a_hang_is_tried_again_and_then_told_with_its_event(self):
         self.scenario({"program": SERVICE, "timeout": "1s", "config": {"flaw": "hangs_once"}})
         self.play((0, 2))
@@ -275,9 +268,9 @@ class Mistakes(Case):
         parts = ('to the event {"event":"timer"', "one process answered {", "and another {",
                  "the real clock", "hash map", "random generator", "threads")
         self.service({"flaw": "random"})
-        self.ballast("sweep mine/s.json --seeds 20..20 --profile none --out sweep", 4, *parts)
+        self.command("sweep mine/s.json --seeds 20..20 --profile none --out sweep", 4, *parts)
         self.play(0)
-        self.ballast("replay out", 4, "not reproduced", *parts)
+        self.command("replay out", 4, "not reproduced", *parts)
 
     def test_processes_are_reused_unless_the_program_objects(self):
         self.service({"flaw": "leaks"}, faults=CRASHES[:1])
@@ -342,7 +335,7 @@ class Search(Case):
 
     def test_the_time_limit_of_a_sweep_ends_a_run_under_way(self):
         self.service()
-        self.ballast("sweep mine/s.json --out out --seeds 1..9 --for 1s --profile none "
+        self.command("sweep mine/s.json --out out --seeds 1..9 --for 1s --profile none "
                      "--set duration=100000s --set budget.events=1000000000", 2)
         self.assertEqual(len(self.result("runs.csv").splitlines()), 1)
 
@@ -350,16 +343,16 @@ class Search(Case):
 class Commands(Case):
     def test_describe_and_validate(self):
         self.service()
-        self.ballast("validate mine/s.json", 0, "answers as service")
-        self.ballast("describe program " + shlex.quote(SERVICE), 0, "Serves: read, write",
+        self.command("validate mine/s.json", 0, "answers as service")
+        self.command("describe program " + shlex.quote(SERVICE), 0, "Serves: read, write",
                      "flaw: any value The mistake", cwd=self.mine)
-        self.ballast("describe program ./absent", 65, "cannot be started")
-        self.ballast("validate --directory absent --program sh", 64, "a directory that exists")
+        self.command("describe program ./absent", 65, "cannot be started")
+        self.command("validate --directory absent --program sh", 64, "a directory that exists")
 
     def test_a_listing_starts_no_program(self):
         self.scenario({"program": "touch started"})
         self.mine.rename(self.top / "scenarios")
-        self.ballast("list scenarios", 0, "scenarios/s.json")
+        self.command("list scenarios", 0, "scenarios/s.json")
         self.assertFalse((self.top / "scenarios/started").exists())
 
     def test_a_replay_starts_only_the_programs_of_its_repro(self):
@@ -368,14 +361,14 @@ class Commands(Case):
         name = "scenario.resolved.json"
         forged = self.result(name).replace("sh canned.sh", "touch started")
         (self.top / "out" / name).write_text(forged)
-        self.ballast("replay out", 4, name + " is not what this run writes")
+        self.command("replay out", 4, name + " is not what this run writes")
         self.assertFalse((self.mine / "started").exists())
 
     def test_the_option_replaces_an_algorithm(self):
         self.service(nodes={"server": {"algorithm": "raft", "config": {"heartbeat": "9ms"}}})
         option = "--program " + shlex.quote(SERVICE.replace("service", "mine/service"))
         self.play(0, "service", options=option + " --set nodes.server.config.reuse=true")
-        self.ballast("sweep mine/s.json --seeds 1..2 --profile none --out sweep " + option, 0)
+        self.command("sweep mine/s.json --seeds 1..2 --profile none --out sweep " + option, 0)
 
     def test_a_failure_moves_to_another_checkout_and_knows_its_program(self):
         self.canned({"effects": [{"do": "fail", "sentence": "no"}]})
@@ -383,13 +376,13 @@ class Commands(Case):
         other = self.top / "other"
         other.mkdir()
         self.mine.rename(other / "mine")
-        self.ballast("replay out", 65, "there is no directory", "--program")
-        self.assertNotIn("another", self.ballast("replay ../out", 0, "bit for bit", cwd=other))
-        self.ballast("replay ../../out", 0, "bit for bit", cwd=other / "mine")
+        self.command("replay out", 65, "there is no directory", "--program")
+        self.assertNotIn("another", self.command("replay ../out", 0, "bit for bit", cwd=other))
+        self.command("replay ../../out", 0, "bit for bit", cwd=other / "mine")
         script = other / "mine/canned.sh"
         script.write_text(script.read_text().replace("cat answer", "echo {}"))
         for words, cwd in [("../out", other), ("out --program 'sh other/mine/canned.sh'", None)]:
-            text = self.ballast("replay " + words, 4, "another program than the one", cwd=cwd)
+            text = self.command("replay " + words, 4, "another program than the one", cwd=cwd)
             self.assertNotRegex(text, "not reproduced|not deterministic")
 
     def test_shards_merge_if_their_programs_are_equal(self):
@@ -399,10 +392,10 @@ class Commands(Case):
             if folder == "changed":
                 with open(self.top / folder / "service.py", "a", encoding="utf-8") as file:
                     file.write("\n")
-            self.ballast(f"sweep s.json --seeds 1..2 --profile none --shard {shard}/2 --out part",
+            self.command(f"sweep s.json --seeds 1..2 --profile none --shard {shard}/2 --out part",
                          0, cwd=self.top / folder)
-        self.ballast("merge a/part b/part --out whole", 0, "HELD")
-        self.ballast("merge a/part changed/part --out mixed", 2, "has another scenario")
+        self.command("merge a/part b/part --out whole", 0, "HELD")
+        self.command("merge a/part changed/part --out mixed", 2, "has another scenario")
 
     def test_no_descendant_survives(self):
         # The program and its child hold a named pipe, which ends when both are dead.
@@ -420,7 +413,3 @@ class Commands(Case):
                 self.assertNotIn(b"VIOLATED", run.communicate()[0])
                 self.assertTrue(select.select([alive], [], [], 20)[0])
                 self.assertEqual(alive.read(1), b"")
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,21 +1,19 @@
 """Builds the adapters of algorithms/external, and checks the findings of results/external.md.
 
-  python3 tests/extensions/programs/rafts_test.py BALLAST
-
 If ETCD_ADAPTER names an adapter built with etcd 3.6 or later, asynchronous writes are tested too.
 """
-# Test: long
 import json
 import os
-import pathlib
 import re
 import subprocess
-import sys
-import tempfile
 import unittest
+
+import pytest
 
 import simulator
 from simulator import BALLAST, ROOT
+
+pytestmark = [pytest.mark.long, pytest.mark.usefixtures("allow_programs")]
 
 LIBRAFT, ETCD = "build/external/libraft", "build/external/etcd"
 HASHICORP, THREADS = "build/external/hashicorp", ("--set", "nodes.server.threads=true")
@@ -23,8 +21,14 @@ VERSIONS = {"libraft-dev": "0.15.0", "golang-etcd-server-dev": "3.4.23",
             "golang-github-hashicorp-raft-dev": "1.1.2"}
 
 
-def call(*words):
-    return subprocess.run(words, cwd=ROOT, capture_output=True, text=True)
+@pytest.fixture(scope="module", autouse=True)
+def adapters():
+    for package, version in VERSIONS.items():
+        if version not in subprocess.getoutput(f"dpkg-query --show {package}"):
+            pytest.skip(f"needs {package} {version}; on Debian 12: scripts/setup --rafts")
+    built = simulator.call(ROOT / "scripts/adapters", code=(0, 69), cwd=ROOT)
+    if built.returncode == 69:  # A package could not be installed.
+        pytest.skip(built.stderr)
 
 
 def columns(text, names):
@@ -34,56 +38,52 @@ def columns(text, names):
     return [[row[head.index(name)] for name in ("scenario", "property", *names)] for row in rows]
 
 
-class Rafts(unittest.TestCase):
-    def ballast(self, command, scenario, *words, code=0):
-        """Returns the output, and the trace if there is one."""
-        with tempfile.TemporaryDirectory() as out:
-            done = call(BALLAST, command, f"scenarios/external/{scenario}.json", "--out", out,
-                        *words)
-            self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-            trace = pathlib.Path(out, "trace.jsonl")
-            return done.stdout + done.stderr, trace.read_text() if trace.exists() else ""
+class Rafts(simulator.Case):
+    def run_external(self, scenario, *words, code=0):
+        """Runs a scenario of scenarios/external into out/."""
+        return self.ballast("run", f"scenarios/external/{scenario}.json", *words,
+                            "--out", self.folder / "out", code=code, cwd=ROOT)
 
     def test_each_scenario_ends_as_it_expects(self):
         for path in sorted((ROOT / "scenarios" / "external").glob("*.json")):
             server = json.loads(path.read_text())["nodes"]["server"]
             if "etcd-new" not in server["program"] and "threads" not in server:
                 with self.subTest(path.stem):
-                    self.ballast("run", path.stem, "--trace", "none")
+                    self.run_external(path.stem, "--trace", "none")
 
     def test_hashicorp_has_each_bug_and_the_controls_cure_it(self):
         """Another build has other schedules, so the test looks for a seed."""
         controls = {"term_goes_back": "--no-fast-path", "deposed_leader_appends": "--no-fast-path",
                     "torn_vote": "--atomic-vote"}
         for path in sorted((ROOT / "scenarios" / "external").glob("hashicorp_*.json")):
-            with self.subTest(path.stem), tempfile.TemporaryDirectory() as out:
-                run = (BALLAST, "run", path, "--trace", "none", "--out", out, "--seed")
-                seed = next((seed for seed in map(str, range(1, 13))
-                             if call(*run, seed).returncode == 0), None)
+            with self.subTest(path.stem):
+                seed = next((seed for seed in range(1, 13) if self.run_external(
+                    path.stem, "--trace", "none", "--seed", seed, code=None).returncode == 0), None)
                 self.assertIsNotNone(seed)
                 if flag := controls.pop(path.stem.partition("_")[2], None):
-                    self.ballast("run", path.stem, "--seed", seed, "--program",
-                                 f"{HASHICORP} {flag}", "--set", 'expect={"verdict":"held"}')
+                    self.run_external(path.stem, "--seed", seed, "--program",
+                                      f"{HASHICORP} {flag}", "--set", 'expect={"verdict":"held"}')
         self.assertEqual(controls, {})
 
     def test_the_published_table_is_true(self):
         programs = {"libraft 0.15": LIBRAFT, "etcd 3.4": ETCD}
-        done = call("scripts/counterexamples", "--ballast", BALLAST,
-                    *map("=".join, programs.items()))
-        self.assertEqual(done.returncode, 0, done.stderr)
+        done = simulator.call("scripts/counterexamples", "--ballast", BALLAST,
+                              *map("=".join, programs.items()), cwd=ROOT)
         page = (ROOT / "results" / "external.md").read_text()
         self.assertEqual(columns(done.stdout, programs), columns(page, programs))
 
     def test_atomic_writes_cure_the_torn_writes(self):
         for scenario in ("etcd_documented_write_order", "etcd_torn_membership"):
-            self.ballast("run", scenario, "--program", ETCD, "--set", 'expect={"verdict":"held"}')
+            self.run_external(scenario, "--program", ETCD, "--set", 'expect={"verdict":"held"}')
 
     def check_adapter(self, program, seeds, *words):
         """The adapter is deterministic, uses every feature, and accuses its library of nothing."""
         words = ("--program", program, "--profile", "default", *words,
                  "--set", "nodes.server.check_determinism=true")
-        traces = "".join(self.ballast("run", "busy_operator", "--seed", seed, *words)[1]
-                         for seed in seeds)
+        traces = ""
+        for seed in seeds:
+            self.run_external("busy_operator", "--seed", seed, *words)
+            traces += (self.folder / "out/trace.jsonl").read_text()
         for sign in ('"snapshot_taken"', '"snapshot_installed"', 'TimeoutNow"', '"crashed"',
                      '"learners":[1-9]'):
             self.assertTrue(re.search(sign, traces), sign)
@@ -103,23 +103,12 @@ class Rafts(unittest.TestCase):
 
     @unittest.skipUnless("ETCD_ADAPTER" in os.environ, "no adapter for a later version")
     def test_asynchronous_writes_under_random_faults(self):
-        self.check_adapter(os.path.abspath(os.environ["ETCD_ADAPTER"]) + " --async")
+        self.check_adapter(str(ROOT / os.environ["ETCD_ADAPTER"]) + " --async")
 
     def test_mistakes_are_refused(self):
         for program, sentence in ((LIBRAFT, "whole number"), (ETCD, "whole number"),
                                   (HASHICORP, "whole number"),
                                   (ETCD + " --async", "3.6"), (ETCD + " --write=x", "atomic")):
-            output, _ = self.ballast("run", "five_nodes", "--program", program,
+            done = self.run_external("five_nodes", "--program", program,
                                      "--set", "nodes.server.config.voters=-1", code=65)
-            self.assertIn(sentence, " ".join(output.split()))
-
-
-if __name__ == "__main__":
-    os.environ["BALLAST_ALLOW_PROGRAMS"] = "1"
-    for package, version in VERSIONS.items():
-        if version not in subprocess.getoutput(f"dpkg-query --show {package}"):
-            print(f"skipped: needs {package} {version}; on Debian 12: scripts/setup --rafts")
-            sys.exit(77)
-    if status := subprocess.call([ROOT / "scripts" / "adapters"]):
-        sys.exit(77 if status == 69 else status)
-    simulator.main()
+            self.assertIn(sentence, simulator.one_line(done))

@@ -1,10 +1,8 @@
-#!/usr/bin/env python3
-"""No answer of a program ends the simulator or sizes a table. Takes the simulator.
+"""No answer of a program ends the simulator or sizes a table.
 
 The test learns every fact and the range of every field from the simulator's own errors, so a new
 fact needs no change here. BALLAST_SENSELESS_ROUNDS=N repeats the random part with N seeds.
 """
-# Test: area heavy
 import functools
 import json
 import os
@@ -14,18 +12,18 @@ import re
 import resource
 import shlex
 import shutil
-import subprocess
 import sys
-import tempfile
 import unittest
 
-import simulator
-from simulator import BALLAST, ROOT
+import pytest
 
-os.environ["BALLAST_ALLOW_PROGRAMS"] = "1"
+import simulator
+from simulator import ROOT
+
+pytestmark = [pytest.mark.area, pytest.mark.heavy, pytest.mark.usefixtures("allow_programs")]
+
 HERE = pathlib.Path(__file__).resolve().parent
 SCENARIOS = ROOT / "scenarios"
-FOLDER = pathlib.Path(tempfile.mkdtemp())
 ROUNDS = int(os.environ.get("BALLAST_SENSELESS_ROUNDS", "1"))
 MEMORY = 400 << 20
 # Some checks and meters listen only beside the groups of their area. The seconds of each run.
@@ -51,14 +49,11 @@ def extremes(low, high):
 U32, U64, I64 = extremes(0, 2**32 - 1), extremes(0, 2**64 - 1), extremes(-2**63, 2**63 - 1)
 
 
-def ballast(*words):
-    """Returns the output, in one line, of a command that must end with a verdict."""
-    done = simulator.run(
-        *words, cwd=FOLDER, timeout=120,
-        preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_AS, (MEMORY, MEMORY)))
-    text = " ".join((done.stdout + done.stderr).split())
-    assert done.returncode in (0, 1, 2), f"exit code {done.returncode} of {words}: {text[-2000:]}"
-    return text
+def judged(*words):
+    """Returns the output of a command that must end with a verdict, within MEMORY."""
+    return simulator.one_line(simulator.ballast(
+        *words, code=(0, 1, 2), timeout=120,
+        preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_AS, (MEMORY, MEMORY))))
 
 
 def observe(name, fields):
@@ -66,14 +61,14 @@ def observe(name, fields):
 
 
 def mistakes(effect):
-    (FOLDER / "answer").write_text(json.dumps({"effects": [effect]}) + "\n")
+    pathlib.Path("answer").write_text(json.dumps({"effects": [effect]}) + "\n")
     script = 'read e; echo "$0"; while read e; do cat answer; done'
     program = shlex.join(["sh", "-c", script, '{"protocol":1,"name":"probe"}'])
-    (FOLDER / "probe.json").write_text(json.dumps(
+    pathlib.Path("probe.json").write_text(json.dumps(
         {"name": "probe", "duration": "1ms",
          "nodes": {"p": {"program": program},
                    "s": {"count": PROBED_NODES - 1, "algorithm": "echo"}}}))
-    return ballast("run", "probe.json", "--trace", "none", "--out", "probe", "-q")
+    return judged("run", "probe.json", "--trace", "none", "--out", "probe", "-q")
 
 
 def shape(name, put):
@@ -93,12 +88,12 @@ def shape(name, put):
 @functools.cache
 def facts():
     """The shapes of the fields of each fact, and the facts that each check hears."""
-    listed = subprocess.check_output([BALLAST, "list", "facts"], text=True)
+    listed = simulator.ballast("list", "facts").stdout
     shapes, heard = {}, {}
     for name in sorted(set(re.findall(r"(?m)^  (\w+)", listed)) - {"invoked", "returned"}):
         keys = set(re.findall(r'missing key "(\w+)"', mistakes(observe(name, {}))))
         shapes[name] = {key: shape(name, lambda v, key=key: {key: v}) for key in sorted(keys)}
-        for check in ballast("describe", "fact", name).partition("Checks: ")[2].split(", "):
+        for check in judged("describe", "fact", name).partition("Checks: ")[2].split(", "):
             heard.setdefault(check, []).append(name)
     return shapes, list(heard.values())
 
@@ -135,13 +130,14 @@ class World:
             scenario["workload"] = {"clients": 2, **shipped["workload"]}
             self.nodes += scenario["workload"]["clients"]
         self.within = seconds * 10**9
-        (FOLDER / "s.json").write_text(json.dumps(scenario))
+        pathlib.Path("s.json").write_text(json.dumps(scenario))
 
     def play(self, answers, *words):
-        (FOLDER / "plan.json").write_text(json.dumps({"answers": answers, "within": self.within}))
-        shutil.rmtree(FOLDER / "out", ignore_errors=True)
-        text = ballast(*words, "s.json", "--out", "out")
-        text += "".join(path.read_text() for path in (FOLDER / "out").rglob("summary.json"))
+        plan = {"answers": answers, "within": self.within}
+        pathlib.Path("plan.json").write_text(json.dumps(plan))
+        shutil.rmtree("out", ignore_errors=True)
+        text = judged(*words, "s.json", "--out", "out")
+        text += "".join(path.read_text() for path in pathlib.Path("out").rglob("summary.json"))
         # An exception is a mistake of Ballast, and a refused answer has tested nothing.
         wrong = re.search("(threw|the program (asked|ended)|sends a program).{0,300}", text)
         assert not wrong, wrong[0]
@@ -166,8 +162,8 @@ class Senseless(unittest.TestCase):
                 if area != "balancing/hedged":
                     continue
                 for form in ("perfetto", "otlp", "openmetrics"):
-                    ballast("export", "out", "--to", form, "--out", f"out/exported.{form}")
-                ballast("diagnose", "out")
+                    judged("export", "out", "--to", form, "--out", f"out/exported.{form}")
+                judged("diagnose", "out")
 
     def test_sequences_of_facts(self):
         shapes, families = facts()
@@ -203,10 +199,12 @@ class Senseless(unittest.TestCase):
                 with self.subTest(area, round=round_):
                     world = World(area, seconds)
                     chance = random.Random(f"{area} {round_}")
-                    pick = lambda of: drawn(of, world.nodes, chance)
+                    pick = functools.partial(drawn, nodes=world.nodes, chance=chance)
                     # Most built-in servers take no reply, and would end the run before the rest.
                     callers = [0, *range(world.servers - 1, world.nodes + 1)]
-                    named = lambda: [chance.choice(callers), pick(U32), pick(U64)]
+
+                    def named():
+                        return [chance.choice(callers), pick(U32), pick(U64)]
 
                     def request():
                         operation = chance.choice(OPERATIONS)
@@ -225,10 +223,3 @@ class Senseless(unittest.TestCase):
                              "max_after": 2**63 - 1}]
 
                     world.sweep([answer() for _ in range(200)], round_)
-
-
-if __name__ == "__main__":
-    try:
-        simulator.main()
-    finally:
-        shutil.rmtree(FOLDER)

@@ -1,50 +1,41 @@
-#!/usr/bin/env python3
 """Tests `ballast new`, `ballast validate --program`, and the node of each language."""
-# Test: area repetitive
 import json
 import os
-import pathlib
 import re
 import shlex
 import shutil
-import subprocess
 import sys
-import tempfile
-import unittest
+
+import pytest
 
 import simulator
-from simulator import BALLAST
+
+pytestmark = pytest.mark.area
 
 SHORTER = {"sweep": "--jobs 1", "compare": "--jobs 1 --seeds 1..2",
            "curve": "--jobs 1 --seeds 1..1 --load 1000/s,2000/s --requests 1000 --no-plot"}
-# A version manager's python3 may be a slow script.
-os.environ["PATH"] = os.path.dirname(sys.executable) + os.pathsep + os.environ["PATH"]
 
 
-class Case(unittest.TestCase):
+@pytest.fixture(autouse=True)
+def plain_python(monkeypatch, tmp_path):
+    """Makes python3 the interpreter itself. A version manager's python3 may be a slow script."""
+    (tmp_path / "python3").symlink_to(sys.executable)
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=os.pathsep)
+
+
+class Case(simulator.Case):
     language = "python"
 
-    def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = pathlib.Path(folder.name)
-
-    def call(self, *words, code=0):
-        done = subprocess.run(words, cwd=self.folder, text=True, capture_output=True, check=False,
-                              timeout=300)
-        self.assertEqual(done.returncode, code, f"{words}: {done.stdout}{done.stderr}")
-        return done
-
-    def ballast(self, command, *words, code=0):
-        return json.loads(self.call(BALLAST, command, "--json", *words, code=code).stdout)
+    def json_of(self, command, *words, code=0):
+        return json.loads(self.ballast(command, "--json", *words, code=code).stdout)
 
     def paste_commands(self, kind, seeds):
         """Writes a program, types the printed commands, and returns the path of its scenario."""
-        made = self.ballast("new", kind, "--language", self.language, "it's $a folder/my-own/")
+        made = self.json_of("new", kind, "--language", self.language, "it's $a folder/my-own/")
         self.assertEqual(list(made["commands"])[-3:], ["validate", "run", "sweep"])
         made["commands"]["sweep"] += f" --seeds 1..{seeds} --jobs 1"
         for step, command in made["commands"].items():
-            done = self.call("sh", "-c", command)
+            done = simulator.call("sh", "-c", command)
             if step == "build":
                 self.assertNotIn("warning", done.stderr)
             else:
@@ -63,13 +54,13 @@ class Language:
 
     def compare_with_python(self, kind, seeds):
         """Returns the names of the events in the traces, which must be equal."""
-        self.ballast("new", kind, "model")
+        self.json_of("new", kind, "model")
         scenarios = self.paste_commands(kind, 8), "model/model.json"
         covered = set()
         for seed in seeds:
             traces = []
             for scenario in scenarios:
-                self.ballast("run", scenario, "--profile", "default", "--seed", str(seed),
+                self.json_of("run", scenario, "--profile", "default", "--seed", str(seed),
                              "--out", "out")
                 lines = (self.folder / "out/trace.jsonl").read_text(encoding="utf-8").splitlines()
                 traces.append([json.loads(line) for line in lines[1:]])
@@ -83,22 +74,22 @@ class Language:
         self.assertLess({"fire_timer", "decided", "crashed"}, covered)
 
 
-@simulator.long
+@pytest.mark.long
 class C(Language, Case):
     language, tool = "c", "cc"
 
 
-@simulator.long
+@pytest.mark.long
 class Rust(Language, Case):
     language, tool = "rust", "rustc"
 
 
-@simulator.long
+@pytest.mark.long
 class JavaScript(Language, Case):
     language, tool = "javascript", "node"
 
 
-@simulator.long
+@pytest.mark.long
 class Go(Language, Case):
     language, tool = "go", "go"
 
@@ -112,14 +103,14 @@ class New(Case):
         self.paste_commands("node", 20)
 
     def test_a_run_says_which_value_was_decided(self):
-        self.ballast("new", "node", "x")
-        self.assertRegex(self.ballast("run", "x/x.json")["findings"][0], "first to decide.* value")
+        self.json_of("new", "node", "x")
+        self.assertRegex(self.json_of("run", "x/x.json")["findings"][0], "first to decide.* value")
 
     def test_the_printed_commands_work_for_the_raft(self):
         self.paste_commands("raft", 2)
 
     def test_a_sweep_finds_the_mistakes_that_a_run_misses(self):
-        self.ballast("new", "node", "x")
+        self.json_of("new", "node", "x")
         file = self.folder / "x/node.py"
         source = file.read_text(encoding="utf-8")
         for old, new in (('persist("Accepted", ', "dict("),
@@ -127,26 +118,26 @@ class New(Case):
             with self.subTest(old):
                 self.assertIn(old, source)
                 file.write_text(source.replace(old, new), encoding="utf-8")
-                self.ballast("run", "x/x.json")
-                done = self.call(BALLAST, "sweep", "x/x.json", "--seeds", "1..40", "--jobs", "1",
-                                 "--shrink", "0s", code=1)
+                self.json_of("run", "x/x.json")
+                done = self.ballast("sweep", "x/x.json", "--seeds", "1..40", "--jobs", "1",
+                                    "--shrink", "0s", code=1)
                 self.assertIn("two values are decided", done.stdout)
 
     def test_each_scenario_holds_without_a_note_and_its_commands_work(self):
         for kind in ("raft", "regions", "balancer", "curve", "platform"):
             with self.subTest(kind):
-                self.call(BALLAST, "new", "scenario", kind)
-                self.assertNotIn("note:", self.call(BALLAST, "validate", f"{kind}.json").stdout)
-                self.assertIn("\nHELD", self.call(BALLAST, "run", f"{kind}.json").stdout)
+                self.ballast("new", "scenario", kind)
+                self.assertNotIn("note:", self.ballast("validate", f"{kind}.json").stdout)
+                self.assertIn("\nHELD", self.ballast("run", f"{kind}.json").stdout)
                 text = (self.folder / f"{kind}.json").read_text(encoding="utf-8")
                 commands = re.findall(r"(?m)^//   ballast (.+?)(?:  |$)", text)
                 self.assertGreater(len(commands), 2)
                 for words in map(shlex.split, commands):
-                    self.call(BALLAST, *words, *SHORTER.get(words[0], "").split())
+                    self.ballast(*words, *SHORTER.get(words[0], "").split())
 
     def test_a_scenario_overwrites_nothing(self):
         (self.folder / "mine.json").touch()
-        self.call(BALLAST, "new", "scenario", "raft", "mine.json", code=73)
+        self.ballast("new", "scenario", "raft", "mine.json", code=73)
         self.assertEqual((self.folder / "mine.json").read_bytes(), b"")
 
     def test_nothing_is_overwritten(self):
@@ -157,7 +148,7 @@ class New(Case):
                 mine.symlink_to("nowhere")
             else:
                 mine.touch()
-            done = self.call(BALLAST, "new", "node", "--language", "rust", mine.parent, code=73)
+            done = self.ballast("new", "node", "--language", "rust", mine.parent, code=73)
             self.assertIn(str(mine), done.stderr)
             self.assertEqual(list(mine.parent.iterdir()), [mine])
             self.assertTrue(mine.is_symlink() or mine.read_bytes() == b"")
@@ -178,20 +169,20 @@ class New(Case):
                             *((["node", name, "--language", "cpp"], "NAME")
                               for name in ("raft", "my-node")),
                             *((["node", name], "NAME") for name in ("", "/", "..", 'a"b', "1a"))):
-            self.assertIn(hint, self.call(BALLAST, "new", *words, code=64).stderr)
+            self.assertIn(hint, self.ballast("new", *words, code=64).stderr)
         self.assertEqual(list(self.folder.iterdir()), [])
 
 
 class Validate(Case):
     def setUp(self):
         super().setUp()
-        self.ballast("new", "raft", "x")
+        self.json_of("new", "raft", "x")
         self.source = (self.folder / "x/node.py").read_text(encoding="utf-8")
 
     def talk(self, *options, old="", new="", code=0):
         self.assertIn(old, self.source)
         (self.folder / "my node.py").write_text(self.source.replace(old, new), encoding="utf-8")
-        return self.ballast("validate", "--nodes", "1", *options,
+        return self.json_of("validate", "--nodes", "1", *options,
                             "--program", "python3 -S 'my node.py'", code=code)
 
     def test_the_first_exchange_of_each_kind_is_shown(self):
@@ -220,17 +211,13 @@ class Validate(Case):
         result = self.talk(old='event["journal"]', new="[]", code=1)
         (self.folder / "again.json").write_text(json.dumps(result["scenario"]), encoding="utf-8")
         self.assertIn("VIOLATED  " + result["property"],
-                      self.call(BALLAST, "run", "again.json", "--allow-programs", code=1).stdout)
+                      self.ballast("run", "again.json", "--allow-programs", code=1).stdout)
 
     def test_a_node_that_serves_nobody_does_not_hold(self):
         result = self.talk(old="self.on_request(event)", new="pass", code=2)
         self.assertIn("served 0 of", result["sentence"])
 
     def test_standard_error_is_shown(self):
-        shown = self.call(BALLAST, "validate", "--program", "sh -c 'read x; echo sorry >&2'",
-                          code=1).stdout
+        shown = self.ballast("validate", "--program", "sh -c 'read x; echo sorry >&2'",
+                             code=1).stdout
         self.assertRegex(shown, r'^   > \{"event":"hello".*\n   ! sorry\nVIOLATED')
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,22 +1,17 @@
-#!/usr/bin/env python3
-"""Tests `ballast new node --language go --threads` and `ballast new node --kit 6.5840`.
-
-  threads_starter_test.py BALLAST Threads|Kit
-
-Exit code 77, skipped, without Go, gcc or an x86-64 CPU.
-"""
-# Test: long
+"""Tests `ballast new node --language go --threads` and `ballast new node --kit 6.5840`."""
 import json
 import pathlib
-import platform
-import shutil
-import subprocess
-import sys
-import tempfile
-import unittest
+
+import pytest
 
 import simulator
-from simulator import BALLAST
+
+pytestmark = [
+    pytest.mark.long,
+    pytest.mark.needs("host"),
+    pytest.mark.needs_tool("go", "--languages"),
+    pytest.mark.needs_tool("gcc", "--languages"),
+]
 
 RAFT = (pathlib.Path(__file__).parent / "lab/raft.go").read_text(encoding="utf-8")
 
@@ -44,25 +39,16 @@ func main() {
 """
 
 
-class Case(unittest.TestCase):
+class Case(simulator.Case):
     OPTIONS = ()
 
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = pathlib.Path(folder.name)
         self.node = self.folder / "it's $a folder/my-own"
-        made = self.call(BALLAST, "new", "node", *self.OPTIONS, "--json", self.node)
+        made = self.ballast("new", "node", *self.OPTIONS, "--json", self.node)
         self.commands = json.loads(made.stdout)["commands"]
 
-    def call(self, *words, code=0):
-        done = subprocess.run(words, cwd=self.folder, text=True, capture_output=True, check=False,
-                              timeout=300)
-        self.assertEqual(done.returncode, code, f"{words}: {done.stdout}{done.stderr}")
-        return done
-
     def build(self, code=0):
-        return self.call("sh", "-c", self.commands["build"], code=code).stderr
+        return simulator.call("sh", "-c", self.commands["build"], code=code).stderr
 
     def replace(self, name, old, new):
         text = (self.node / name).read_text(encoding="utf-8")
@@ -71,9 +57,9 @@ class Case(unittest.TestCase):
 
     def sweep(self, seeds, *words, code=0, shrink="0s"):
         """Returns the output as one line."""
-        done = self.call(BALLAST, "sweep", self.node / "my-own.json", "--seeds", f"1..{seeds}",
-                         "--jobs", "1", "--fail-fast", "--shrink", shrink, "--out", "out", *words,
-                         code=code)
+        done = self.ballast("sweep", self.node / "my-own.json", "--seeds", f"1..{seeds}",
+                            "--jobs", "1", "--fail-fast", "--shrink", shrink, "--out", "out",
+                            *words, code=code)
         return " ".join(done.stdout.split())
 
     def failure(self, name):
@@ -86,8 +72,8 @@ class Threads(Case):
 
     def test_the_node_holds_and_repeats(self):
         self.assertEqual(self.build(), "")
-        runs = [self.call("sh", "-c", self.commands["run"] + " --profile default --seed 2").stdout
-                for _ in range(2)]
+        line = self.commands["run"] + " --profile default --seed 2"
+        runs = [simulator.call("sh", "-c", line).stdout for _ in range(2)]
         self.assertRegex(runs[0], r"(?s)1 decision.*\nHELD\n  fingerprint")
         self.assertEqual(runs[0], runs[1])
         self.assertRegex(self.sweep(10), r"10 held.* [1-9]\d* crashes")
@@ -107,7 +93,7 @@ class Threads(Case):
         self.replace("node.go", "// no gap", "n.mu.Unlock(); n.mu.Lock()")
         self.build()
         self.assertIn("twice in one incarnation", self.sweep(40, *crowd, code=1))
-        self.call("sh", "-c", 'cd "$0" && go build -buildvcs=false -o node', self.node)
+        simulator.call("sh", "-c", 'cd "$0" && go build -buildvcs=false -o node', self.node)
         self.sweep(20, *crowd)
 
     def test_a_missing_fsync_is_found_and_shrunk(self):
@@ -120,15 +106,15 @@ class Threads(Case):
 
     def test_the_script_builds_another_program_even_without_a_c_compiler(self):
         (self.folder / "probe.go").write_text(PROBE, encoding="utf-8")
-        done = self.call("env", "CC=no-such-cc", "sh", self.node / "build.sh", "-o", "probe",
-                         "probe.go")
+        done = simulator.call("env", "CC=no-such-cc", "sh", self.node / "build.sh", "-o", "probe",
+                              "probe.go")
         self.assertIn("C compiler", done.stderr)
-        self.assertEqual(self.call("./probe").stdout, "1")
+        self.assertEqual(simulator.call("./probe").stdout, "1")
 
     def test_the_script_refuses_a_go_that_it_cannot_patch(self):
         (self.folder / "src/sync").mkdir(parents=True)
         (self.folder / "src/sync/mutex.go").write_text("package sync\n", encoding="utf-8")
-        done = self.call("env", f"GOROOT={self.folder}", "sh", self.node / "build.sh", code=1)
+        done = simulator.call("env", f"GOROOT={self.folder}", "sh", self.node / "build.sh", code=1)
         self.assertIn("has no method Mutex.Lock", done.stderr)
 
 
@@ -169,14 +155,7 @@ class Kit(Case):
         for name, text in (("persister.go", "type Persister struct {}"), ("test_test.go", "?")):
             (self.node / "raft" / name).write_text(f"package raft\n{text}\n", encoding="utf-8")
         self.assertIn("leaving out raft/persister.go", self.build())
-        self.call(BALLAST, "run", self.node / "my-own.json", "--out", "out", "--set",
-                  'faults=[{"at": "1s", "crash": "leader", "for": "3s"}]')
+        self.ballast("run", self.node / "my-own.json", "--out", "out", "--set",
+                     'faults=[{"at": "1s", "crash": "leader", "for": "3s"}]')
         self.assertIn("asked to install",
                       (self.folder / "out/program.log").read_text(encoding="utf-8"))
-
-
-if __name__ == "__main__":
-    if not (shutil.which("go") and shutil.which("gcc") and platform.machine() == "x86_64"):
-        print("skipped: needs x86-64, go and gcc (scripts/setup --languages installs them)")
-        sys.exit(77)
-    simulator.main()

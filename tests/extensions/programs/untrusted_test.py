@@ -1,17 +1,17 @@
-#!/usr/bin/env python3
-"""A stranger's scenario, result, part or corpus can do no harm. Takes the simulator."""
+"""A stranger's scenario, result, part or corpus can do no harm."""
 import json
 import os
-import pathlib
 import pty
 import shlex
 import shutil
 import subprocess
-import tempfile
-import unittest
+
+import pytest
 
 import simulator
 from simulator import BALLAST
+
+pytestmark = pytest.mark.area
 
 # A register that states nothing. With the file `forgets` beside it, it drops every write.
 CELL = """echo started >started
@@ -35,14 +35,19 @@ DOUBLE_VOTE = {
     "check": ["vote_once_per_term"]}
 
 
-class Case(unittest.TestCase):
+@pytest.fixture(autouse=True)
+def new_user(monkeypatch, folder):
+    """Gives each test a user who has consented to nothing yet."""
+    monkeypatch.setenv("HOME", str(folder / "home"))
+    monkeypatch.delenv("XDG_CONFIG_HOME")
+
+
+class Case(simulator.Case):
     def setUp(self):
-        self.top = pathlib.Path(tempfile.mkdtemp()).resolve()
-        self.addCleanup(shutil.rmtree, self.top)
-        self.here = self.top / "checkout"
+        self.here = self.folder / "checkout"
         (self.here / "node").mkdir(parents=True)
         (self.here / "node/cell.sh").write_text(CELL)
-        self.environment = {"PATH": os.environ["PATH"], "HOME": str(self.top / "home")}
+        os.chdir(self.here)
         self.cell()
 
     def cell(self, script=(WRITE, READ), name="cell", folder="node", **group):
@@ -50,19 +55,9 @@ class Case(unittest.TestCase):
             "name": name, "duration": "1s", "workload": {"script": script},
             "nodes": {"server": {"program": "sh cell.sh", **group}}}))
 
-    def ballast(self, words, code, *parts, cwd=None, stdin=subprocess.DEVNULL, **variables):
-        done = simulator.run(*shlex.split(words), cwd=cwd or self.here,
-                             env={**self.environment, **variables}, stdin=stdin,
-                             timeout=120, close_fds=False)
-        text = " ".join((done.stdout + done.stderr).split())
-        self.assertEqual(done.returncode, code, f"{words}: {text}")
-        for part in parts:
-            self.assertIn(part, text)
-        return text
-
     def has_started(self):
         """Whether the program has started since the last call."""
-        marks = list(self.top.rglob("started"))
+        marks = list(self.folder.rglob("started"))
         for mark in marks:
             mark.unlink()
         return bool(marks)
@@ -70,7 +65,7 @@ class Case(unittest.TestCase):
     def failure(self):
         """Records a lost write in the folder `found`."""
         (self.here / "node/forgets").touch()
-        self.ballast("run node/cell.json --allow-programs --out found", 1)
+        self.command("run node/cell.json --allow-programs --out found", 1)
         self.assertTrue(self.has_started())
 
     def double_vote(self):
@@ -82,9 +77,7 @@ class Consent(Case):
         """Runs the scenario on a terminal, and returns the exit code and the terminal's text."""
         ours, theirs = pty.openpty()
         os.write(ours, word.encode() + b"\n")
-        done = simulator.run("run", "node/cell.json", cwd=self.here, stdin=theirs,
-                             stderr=theirs, stdout=subprocess.DEVNULL, env=self.environment,
-                             timeout=120)
+        done = self.ballast("run", "node/cell.json", code=None, stdin=theirs, stderr=theirs)
         os.write(theirs, b"END")
         text = ""
         while not text.endswith("END"):
@@ -103,38 +96,38 @@ class Consent(Case):
             "export": "found --to perfetto", "diagnose": "found",
             "curve": "node/cell.json", "fit": "node/cell.json none.csv"}
         for verb, rest in refusing.items():
-            self.ballast(f"{verb} {rest}", 65, "sh cell.sh (in node)", "--allow-programs")
-        self.ballast("validate node/cell.json", 0, "sh cell.sh was not started")
+            self.command(f"{verb} {rest}", 65, "sh cell.sh (in node)", "--allow-programs")
+        self.command("validate node/cell.json", 0, "sh cell.sh was not started")
         self.assertFalse(self.has_started())
-        verbs = [each["name"] for each in json.loads(self.ballast("help --json", 0))["commands"]]
-        reading = {verb for verb in verbs if "--program " in self.ballast("help " + verb, 0)}
+        verbs = [each["name"] for each in json.loads(self.command("help --json", 0))["commands"]]
+        reading = {verb for verb in verbs if "--program " in self.command("help " + verb, 0)}
         self.assertEqual(reading, {*refusing, "validate", "new"})  # new only writes the command
 
     def test_validate_checks_the_rest_of_the_file(self):
         self.cell(count=0)
-        self.ballast("validate node/cell.json", 65, "nodes.server.count")
+        self.command("validate node/cell.json", 65, "nodes.server.count")
         self.assertFalse(self.has_started())
         self.cell([{"at": "0s", "add": 1}])
-        self.ballast("validate node/cell.json", 0)
-        self.ballast("validate node/cell.json --allow-programs", 65, "does not serve")
+        self.command("validate node/cell.json", 0)
+        self.command("validate node/cell.json --allow-programs", 65, "does not serve")
 
     def test_a_refusal_escapes_the_command(self):
         self.cell(program="sh cell.sh \x1b[2K\rls")
-        self.assertNotIn("\x1b", self.ballast("run node/cell.json", 65, r"\u001b[2K\rls"))
+        self.assertNotIn("\x1b", self.command("run node/cell.json", 65, r"\u001b[2K\rls"))
 
     def test_the_flag_and_the_variable_allow_programs(self):
-        self.ballast("run node/cell.json --allow-programs", 0, "seed-1 --allow-programs")
-        self.ballast("run node/cell.json", 0, BALLAST_ALLOW_PROGRAMS="1")
-        self.ballast("run node/cell.json", 65, BALLAST_ALLOW_PROGRAMS="0")
+        self.command("run node/cell.json --allow-programs", 0, "seed-1 --allow-programs")
+        self.command("run node/cell.json", 0, env={"BALLAST_ALLOW_PROGRAMS": "1"})
+        self.command("run node/cell.json", 65, env={"BALLAST_ALLOW_PROGRAMS": "0"})
 
     def test_a_typed_program_allows_no_other(self):
         typed = "run node/cell.json --program 'sh node/cell.sh'"
-        self.ballast(typed, 0, "--program 'sh node/cell.sh'")
+        self.command(typed, 0, "--program 'sh node/cell.sh'")
         self.cell(environment=["SECRET"])
-        self.ballast(typed, 65, "with your SECRET")
+        self.command(typed, 65, "with your SECRET")
         (self.here / "node/cell.json").write_text(json.dumps({"name": "two", "nodes": {
             "a": {"program": "true"}, "b": {"program": "touch second"}}}))
-        self.ballast(typed, 65, "touch second")
+        self.command(typed, 65, "touch second")
         self.assertFalse((self.here / "node/second").exists())
 
     def test_a_yes_is_remembered_for_the_folder_the_command_and_the_variables(self):
@@ -143,46 +136,47 @@ class Consent(Case):
         self.assertIn(str(self.here / "node"), text)
         self.assertFalse(self.has_started())
         self.assertEqual(self.answer("y")[0], 0)
-        self.ballast("run node/cell.json --out kept", 0)
-        self.ballast("replay kept", 0)
-        shutil.copytree(self.here, self.top / "other")
-        self.ballast("run node/cell.json", 65, cwd=self.top / "other")
+        self.command("run node/cell.json --out kept", 0)
+        self.command("replay kept", 0)
+        shutil.copytree(self.here, self.folder / "other")
+        self.command("run node/cell.json", 65, cwd=self.folder / "other")
         for change in ({"program": "sh cell.sh 2"}, {"environment": ["SECRET"]}):
             self.cell(**change)
-            self.ballast("run node/cell.json", 65)
+            self.command("run node/cell.json", 65)
 
     def test_consent_never_comes_from_a_checkout_or_a_pipe(self):
         self.answer("y")
-        shutil.move(self.top / "home/.config", self.here / "config")
-        self.ballast("run node/cell.json", 65, XDG_CONFIG_HOME="config")
-        self.ballast("run node/cell.json", 0, XDG_CONFIG_HOME=str(self.here / "config"))
-        (self.top / "yes").write_text("y\n")
-        with open(self.top / "yes", encoding="utf-8") as yes:
-            self.ballast("run node/cell.json", 65, stdin=yes)
+        shutil.move(self.folder / "home/.config", self.here / "config")
+        self.command("run node/cell.json", 65, env={"XDG_CONFIG_HOME": "config"})
+        self.command("run node/cell.json", 0, env={"XDG_CONFIG_HOME": str(self.here / "config")})
+        (self.folder / "yes").write_text("y\n")
+        with open(self.folder / "yes", encoding="utf-8") as yes:
+            self.command("run node/cell.json", 65, stdin=yes)
 
     def test_new_allows_what_it_writes(self):
-        self.ballast("new node mine", 0)
-        self.ballast("validate mine/mine.json", 0, "answers as mine")
+        self.command("new node mine", 0)
+        self.command("validate mine/mine.json", 0, "answers as mine")
 
     def test_job_scripts_allow_programs_only_if_the_sweep_has_one(self):
         self.double_vote()
         for scheduler in ("github", "kubernetes", "make", "parallel", "slurm"):
             emit = f"--seeds 1..2 --emit {scheduler} --shards 2 --allow-programs"
-            self.ballast("sweep node/cell.json " + emit, 0, "BALLAST_ALLOW_PROGRAMS=1")
-            self.assertNotIn("ALLOW", self.ballast("sweep vote.json " + emit, 0))
+            self.command("sweep node/cell.json " + emit, 0, "BALLAST_ALLOW_PROGRAMS=1")
+            self.assertNotIn("ALLOW", self.command("sweep vote.json " + emit, 0))
 
     def test_a_program_gets_few_variables_and_no_other_descriptors(self):
         (self.here / "node/cell.sh").write_text("env >seen; ls /proc/$$/fd >open\n" + CELL)
         self.cell(environment=["WANTED"])
-        with open(self.top / "private", "w", encoding="utf-8") as private:
+        with open(self.folder / "private", "w", encoding="utf-8") as private:
             os.dup2(private.fileno(), 77)
             self.addCleanup(os.close, 77)
-        self.ballast("run node/cell.json --allow-programs", 0, SECRET="1", WANTED="2")
+        self.command("run node/cell.json --allow-programs", 0, close_fds=False,
+                     env={"SECRET": "1", "WANTED": "2"})
         names = {line.partition("=")[0] for line in (self.here / "node/seen").read_text().split()}
         self.assertEqual(names & {"SECRET", "WANTED", "PATH"}, {"WANTED", "PATH"})
         self.assertNotIn("77", (self.here / "node/open").read_text().split())
         self.cell(environment=["LD_PRELOAD=evil.so"])
-        self.ballast("validate node/cell.json", 65, "without its value")
+        self.command("validate node/cell.json", 65, "without its value")
 
 
 class Corpus(Case):
@@ -196,34 +190,34 @@ class Corpus(Case):
         shutil.copy(self.here / "found/repro.json", self.entry)
 
     def test_an_entry_tests_the_checkout_that_is_swept(self):
-        shutil.copytree(self.here, self.top / "fixed")
-        (self.top / "fixed/node/forgets").unlink()
-        self.ballast(self.SWEEP, 0, "1 as expected", cwd=self.top / "fixed")
-        self.ballast(self.SWEEP, 1, "is back")
+        shutil.copytree(self.here, self.folder / "fixed")
+        (self.folder / "fixed/node/forgets").unlink()
+        self.command(self.SWEEP, 0, "1 as expected", cwd=self.folder / "fixed")
+        self.command(self.SWEEP, 1, "is back")
 
     def test_an_entry_never_starts_its_own_command(self):
         self.entry.write_text(self.entry.read_text().replace("sh cell.sh", "touch forged"))
-        self.ballast(self.SWEEP, 1, "is back")
+        self.command(self.SWEEP, 1, "is back")
         self.double_vote()
-        self.ballast("sweep vote.json --seeds 5 --shrink 0s --allow-programs", 1, "skipped")
-        self.assertEqual(list(self.top.rglob("forged")), [])
+        self.command("sweep vote.json --seeds 5 --shrink 0s --allow-programs", 1, "skipped")
+        self.assertEqual(list(self.folder.rglob("forged")), [])
 
     def test_an_entry_of_another_program_is_skipped(self):
         shutil.copytree(self.here / "node", self.here / "lock")
         (self.here / "lock/forgets").unlink()
         self.cell(name="lock", folder="lock")
-        self.ballast(self.SWEEP.replace("node/", "lock/"), 0, "skipped")
+        self.command(self.SWEEP.replace("node/", "lock/"), 0, "skipped")
 
     def test_an_entry_of_another_program_in_the_same_folder_is_skipped(self):
         shutil.copy(self.here / "node/cell.sh", self.here / "node/other.sh")
         (self.here / "node/forgets").unlink()
         self.cell(name="other", program="sh other.sh")
-        self.ballast(self.SWEEP, 0, "skipped")
+        self.command(self.SWEEP, 0, "skipped")
 
     def test_an_entry_is_no_link(self):
         self.entry.unlink()
         self.entry.symlink_to(self.here / "found/repro.json")
-        self.ballast(self.SWEEP, 66, "symbolic link")
+        self.command(self.SWEEP, 66, "symbolic link")
 
 
 class Results(Case):
@@ -236,61 +230,61 @@ class Results(Case):
         files = [path for path in (self.here / "out").rglob("*") if path.is_file()]
         self.assertIn("shrunk.json", [path.name for path in files])
         for path in files:
-            for absolute in (str(self.top), os.path.dirname(BALLAST), "--allow-programs")[
+            for absolute in (str(self.folder), os.path.dirname(BALLAST), "--allow-programs")[
                     :2 if path.name == "manifest.json" else 3]:
                 self.assertNotIn(absolute, path.read_text(), path)
         folder = next((self.here / "out/failures").iterdir())
-        self.ballast("replay . --allow-programs", 0, "bit for bit", cwd=folder)
-        self.ballast("run shrunk.json --allow-programs --out ../../../again", 1, "VIOLATED",
+        self.command("replay . --allow-programs", 0, "bit for bit", cwd=folder)
+        self.command("run shrunk.json --allow-programs --out ../../../again", 1, "VIOLATED",
                      cwd=folder)
 
     def test_a_typed_program_never_runs_beside_the_result(self):
         self.failure()
         shutil.copytree(self.here / "found", self.here / "node/report")
-        self.ballast("run node/report/scenario.resolved.json --program 'sh cell.sh' "
+        self.command("run node/report/scenario.resolved.json --program 'sh cell.sh' "
                      "--allow-programs", 65)
         self.assertFalse(self.has_started())
 
     def test_links_in_a_result_are_refused(self):
         self.double_vote()
-        self.ballast("run vote.json --out report", 1)
-        notes = self.top / "notes.md"
+        self.command("run vote.json --out report", 1)
+        notes = self.folder / "notes.md"
         notes.write_text("# my notes\n")
         (self.here / "report/shrunk.repro.json").touch()
         (self.here / "report/shrunk.md").symlink_to(notes)
         for verb in ("shrink", "replay", "show"):
-            self.ballast(verb + " report", 66, "shrunk.md is a symbolic link")
-        self.ballast("shrink report/repro.json", 73, "shrunk.md is a symbolic link")
+            self.command(verb + " report", 66, "shrunk.md is a symbolic link")
+        self.command("shrink report/repro.json", 73, "shrunk.md is a symbolic link")
         self.assertEqual(notes.read_text(), "# my notes\n")
 
     def test_links_below_results_are_refused(self):
         self.double_vote()
-        (self.top / "outside").mkdir()
+        (self.folder / "outside").mkdir()
         (self.here / "results").mkdir()
         for name in ("vote", "export"):
-            (self.here / "results" / name).symlink_to(self.top / "outside")
+            (self.here / "results" / name).symlink_to(self.folder / "outside")
         for words in ("run vote.json", "sweep vote.json --seeds 1", "shrink vote.json",
                       "export vote.json --to perfetto"):
-            self.ballast(words, 73, "symbolic link")
-        self.assertEqual(list((self.top / "outside").iterdir()), [])
+            self.command(words, 73, "symbolic link")
+        self.assertEqual(list((self.folder / "outside").iterdir()), [])
 
     def parts(self):
         self.double_vote()
         for i in (1, 2):
-            self.ballast(f"sweep vote.json --seeds 4..5 --shard {i}/2 --shrink 0s --out parts/{i}",
+            self.command(f"sweep vote.json --seeds 4..5 --shard {i}/2 --shrink 0s --out parts/{i}",
                          0)
 
     def test_merge_copies_nothing_from_outside(self):
         self.parts()
-        (self.top / "secrets").mkdir()
+        (self.folder / "secrets").mkdir()
         link = next(self.here.glob("parts/*/failures/*")) / "more"
-        link.symlink_to(self.top / "secrets")
-        self.ballast("merge parts --out merged", 2, "more is a symbolic link")
+        link.symlink_to(self.folder / "secrets")
+        self.command("merge parts --out merged", 2, "more is a symbolic link")
         link.unlink()
-        (self.here / "parts/1").rename(self.top / "elsewhere")
-        (self.here / "parts/1").symlink_to(self.top / "elsewhere")
-        self.ballast("merge parts --out merged", 2, "1 is a symbolic link")
-        self.ballast("merge parts/1 parts/2 --out merged", 1)  # the user names this link
+        (self.here / "parts/1").rename(self.folder / "elsewhere")
+        (self.here / "parts/1").symlink_to(self.folder / "elsewhere")
+        self.command("merge parts --out merged", 2, "1 is a symbolic link")
+        self.command("merge parts/1 parts/2 --out merged", 1)  # the user names this link
 
     def test_a_part_cannot_forge_a_command(self):
         self.parts()
@@ -302,13 +296,13 @@ class Results(Case):
                 path.write_text(json.dumps(part))
 
         forge(arguments=["--allow-programs", "--quiet"])
-        self.ballast("merge parts --out merged", 2, "unknown arguments")
+        self.command("merge parts --out merged", 2, "unknown arguments")
         forge(arguments=["--program", "touch forged"])
-        self.ballast("merge parts --out merged", 1)
+        self.command("merge parts --out merged", 1)
         for name in ("summary.json", "summary.md", "junit.xml", "report.html"):
             self.assertNotIn("touch forged", (self.here / "merged" / name).read_text())
         forge(arguments=["--set", "a; touch forged"], file="--allow-programs")
-        self.ballast("merge parts --out merged", 1)
+        self.command("merge parts --out merged", 1)
         summary = json.loads((self.here / "merged/summary.json").read_text())
         again = summary["failures"][0]["replay_command"]
         self.assertEqual(shlex.split(again)[2::4], ["./--allow-programs", "a; touch forged"])
@@ -321,12 +315,8 @@ class Results(Case):
             "nodes": {"e": {"algorithm": "endpoint",
                             "config": {"service": {"recorded": "long.csv"}}}},
             "workload": {"keys": 200_000, "arrivals": {"replay": "long.csv"}}}))
-        self.ballast("run long.json --set loss=0% --trace none --out out", 0)
+        self.command("run long.json --set loss=0% --trace none --out out", 0)
         self.assertGreater((self.here / "out/scenario.resolved.json").stat().st_size, 16 << 20)
         for words in ("replay out", "export out --to perfetto",
                       "validate out/scenario.resolved.json"):
-            self.ballast(words, 0)
-
-
-if __name__ == "__main__":
-    simulator.main()
+            self.command(words, 0)

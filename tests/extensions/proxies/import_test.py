@@ -1,11 +1,9 @@
 """`ballast import`: from configurations of HAProxy, nginx and Envoy to scenarios that run."""
 import json
-import os
 import random
 import re
 
-import simulator
-from simulator import Case, run
+from simulator import Case, ballast
 
 HAPROXY = """\
 global
@@ -81,12 +79,10 @@ class Import(Case):
         (self.folder / "proxy").write_text(text)
         path = self.folder / "scenario.json"
         path.unlink(missing_ok=True)
-        done = run("import", "proxy", "--json", *options, cwd=self.folder,
-                   env={**os.environ, **variables})
-        self.assertEqual(done.returncode, 0, done.stderr)
+        done = ballast("import", "proxy", "--json", *options, env=variables)
         self.answer = json.loads(done.stdout)
         self.scenario = json.loads(re.sub(r"(?m)(^|  )// .*", "", path.read_text()))
-        self.ballast("run scenario.json --until 2s --trace none --out out", (0, 2))
+        self.command("run scenario.json --until 2s --trace none --out out", (0, 2))
         return self.scenario["nodes"]["balancer"]["config"]
 
     def lines(self, fate):
@@ -95,7 +91,7 @@ class Import(Case):
     def test_a_sweep_holds_although_the_settings_cannot_reach_a_goal(self):
         self.imported("backend web\n timeout server 1s\n server a a:80\n server b b:80\n",
                       "--rate", "10/s")
-        self.ballast("sweep scenario.json --seeds 1..10 --set duration=10s", 0, "never reached")
+        self.command("sweep scenario.json --seeds 1..10 --set duration=10s", 0, "never reached")
 
     def test_only_a_variable_that_the_user_names_is_expanded(self):
         text = 'backend web\n option httpchk GET /?t=${TOKEN}\n server "s$TOKEN" a:80 check\n'
@@ -105,11 +101,11 @@ class Import(Case):
             written = (self.folder / "scenario.json").read_text() + json.dumps(self.answer)
             self.assertEqual({word for word in ("secret", "typed") if word in written},
                              {value} - {None})
-        self.ballast("import proxy --env UNSET_ --out other.json", 64, "NAME=VALUE")
+        self.command("import proxy --env UNSET_ --out other.json", 64, "NAME=VALUE")
 
     def refused(self, text, options, code, *parts):
         (self.folder / "proxy").write_text(text)
-        self.ballast(f"import proxy --out refused.json {options}", code, *parts)
+        self.command(f"import proxy --out refused.json {options}", code, *parts)
         self.assertFalse((self.folder / "refused.json").exists())
 
     def test_haproxy_inherits_from_named_defaults(self):
@@ -191,13 +187,13 @@ class Import(Case):
         self.assertEqual(self.scenario["workload"]["arrivals"]["replay"]["requests"], "day.csv")
         self.imported(ENVOY, "--log", "day.csv", "--concurrency", "2")
         self.assertEqual(self.scenario["workload"]["arrivals"]["replay"]["workers"], 2)
-        shown = self.ballast("import proxy --log day.csv --out new/s.json", 0)
-        self.ballast("run new/s.json" + shown.rpartition("new/s.json")[2], (0, 2))
+        shown = self.command("import proxy --log day.csv --out new/s.json", 0)
+        self.command("run new/s.json" + shown.rpartition("new/s.json")[2], (0, 2))
         self.refused(ENVOY, "--log lost.csv", 65, "lost.csv")
 
     def test_nothing_is_overwritten(self):
         self.imported(ENVOY)
-        self.ballast("import proxy", 73, "will not overwrite scenario.json")
+        self.command("import proxy", 73, "will not overwrite scenario.json")
 
     def test_all_errors_have_their_lines(self):
         self.refused('backend b from x\n balanse first\n timeout server 5x\n server a\n'
@@ -217,29 +213,29 @@ class Import(Case):
 
     def test_compare_takes_two_configurations_or_scenarios(self):
         self.write_two_files()
-        self.ballast("import new.cfg --fault kill --rate 20 --out new.json", 0)
+        self.command("import new.cfg --fault kill --rate 20 --out new.json", 0)
         for other in ("new.cfg", "new.json"):
-            self.ballast(f"compare old.cfg {other} --fault kill --rate 20", 0,
+            self.command(f"compare old.cfg {other} --fault kill --rate 20", 0,
                          "ignored: cookie SERVERID", f"{other} wins")
-        self.ballast("compare old.cfg new.json --rate 30", 0, "workloads differ", "their faults")
-        told = json.loads(self.ballast("compare old.cfg new.cfg --fault kill --rate 20 --json", 0))
+        self.command("compare old.cfg new.json --rate 30", 0, "workloads differ", "their faults")
+        told = json.loads(self.command("compare old.cfg new.cfg --fault kill --rate 20 --json", 0))
         failed, = (each for each in told["differences"] if each["metric"] == "failed")
         self.assertAlmostEqual(failed["difference"]["value"], 0.02, delta=0.01)
-        self.ballast("compare old.cfg new.cfg --rate 20 --seeds 1..2", 0, "No value wins")
-        self.ballast("compare old.cfg", 64, "several files")
-        self.ballast("compare old.cfg new.cfg --vary retries=1,2", 64, "several files")
-        self.ballast("compare new.json new.json --fault kill", 64, "--fault is for")
+        self.command("compare old.cfg new.cfg --rate 20 --seeds 1..2", 0, "No value wins")
+        self.command("compare old.cfg", 64, "several files")
+        self.command("compare old.cfg new.cfg --vary retries=1,2", 64, "several files")
+        self.command("compare new.json new.json --fault kill", 64, "--fault is for")
 
     def test_curve_draws_a_line_for_each_file(self):
         self.write_two_files(change="server s5 10.0.0.5:80")
         (self.folder / "day.csv").write_text("at,service\n0s,10ms\n1s,30ms\n")
-        self.ballast("curve old.cfg new.cfg --log day.csv --concurrency 1 --load 220/s --seeds 1 "
+        self.command("curve old.cfg new.cfg --log day.csv --concurrency 1 --load 220/s --seeds 1 "
                      "--requests 3000 --no-plot --out out", (0, 2), "chooses the arrivals")
         lines = (self.folder / "out/curve.csv").read_text().splitlines()[1:]
         self.assertEqual([line.split(",")[0] for line in lines], ["old.cfg", "new.cfg"])
 
     def routes(self, words):
-        return json.loads(run("route", *words.split(), "--json", cwd=self.folder).stdout)["keys"]
+        return json.loads(ballast("route", *words.split(), "--json").stdout)["keys"]
 
     def test_route_gives_the_map_of_haproxy(self):
         self.write_two_files("balance uri\n hash-type consistent", "server s5 10.0.0.5:80")
@@ -253,9 +249,9 @@ class Import(Case):
                              [server == "2" for server in measured])
         self.assertEqual({each.get("moves_to") for each in self.routes("old.cfg --to new.cfg")},
                          {None, "10.0.0.5:80"})
-        self.ballast("route old.cfg --without n2", 0, "of 1,000 keys, 0 of them between")
-        self.ballast("route old.cfg --without n9", 64, "10.0.0.1:80")
-        self.ballast("route old.cfg --set policy=leastconn", 65, "does not pick by a hash")
+        self.command("route old.cfg --without n2", 0, "of 1,000 keys, 0 of them between")
+        self.command("route old.cfg --without n9", 64, "10.0.0.1:80")
+        self.command("route old.cfg --set policy=leastconn", 65, "does not pick by a hash")
 
     def test_a_log_gives_the_requests_of_the_backend_and_the_key_of_the_hash(self):
         # These lines are of HAProxy 2.6.12 and nginx 1.22.1.
@@ -272,12 +268,12 @@ class Import(Case):
         for policy, key in [("balance uri", "/item/195"), ("balance source", "127.3.1.1")]:
             self.write_two_files(policy)
             self.assertEqual([each["key"] for each in self.routes("old.cfg --log h.log")], [key])
-        self.ballast("import old.cfg --log h.log", 0, "gives 1 request", "left out 1 of the 2")
+        self.command("import old.cfg --log h.log", 0, "gives 1 request", "left out 1 of the 2")
         for policy, key in [("hash $request_uri", "/item/195?v=2"), ("ip_hash", "127.3.1.1")]:
             (self.folder / "n.conf").write_text(f"upstream u {{ {policy}; server 10.0.0.1; }}")
             self.assertEqual([each["key"] for each in self.routes("n.conf --log n.log")], [key])
-        self.ballast("compare n.conf old.cfg --log n.log --seeds 1..2", 0, "the same requests")
-        self.ballast("import n.conf --log h.log --out other.json", 65, "no line names")
+        self.command("compare n.conf old.cfg --log n.log --seeds 1..2", 0, "the same requests")
+        self.command("import n.conf --log h.log --out other.json", 65, "no line names")
 
     def test_a_query_does_not_count_under_balance_uri(self):
         self.write_two_files("balance uri")
@@ -286,8 +282,8 @@ class Import(Case):
 
     def test_a_mistyped_word_is_named(self):
         self.write_two_files("option redispach\n timeout sever 1s", "server x 10.0.0.9:80 weigth 5")
-        self.ballast("import new.cfg", 0, "mean redispatch?", "mean server?", "mean weight?")
-        self.ballast("run new.cfg", 65, "the command import")
+        self.command("import new.cfg", 0, "mean redispatch?", "mean server?", "mean weight?")
+        self.command("run new.cfg", 65, "the command import")
 
     def test_route_agrees_with_a_run(self):
         (self.folder / "r.csv").write_text("at,key\n" + "".join(f"{n}s,{n}\n" for n in range(20)))
@@ -313,8 +309,4 @@ class Import(Case):
             data[at:at + chance.randrange(9)] = chance.choices(b"{}\"';$\\\n 0\0\xff", k=2)
             (self.folder / "proxy").write_bytes(data)
             (self.folder / "scenario.json").unlink(missing_ok=True)
-            self.ballast(f"import proxy --backend '{backend}'", (0, 64, 65))
-
-
-if __name__ == "__main__":
-    simulator.main()
+            self.command(f"import proxy --backend '{backend}'", (0, 64, 65))

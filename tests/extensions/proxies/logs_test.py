@@ -1,8 +1,11 @@
 """Access logs and Envoy's YAML, as people have them."""
-# Test: needs=yaml
 import json
 
+import pytest
+
 import simulator
+
+pytestmark = pytest.mark.needs("yaml")
 
 NGINX = """http {{ {} upstream web {{ server app1:80; server app2:80; }}
                   server {{ location / {{ proxy_pass http://web; }} }} }}"""
@@ -55,10 +58,10 @@ class Logs(simulator.Case):
         (self.folder / "p").write_text(config)
         (self.folder / "log").write_text("\n".join(lines))
         (self.folder / "s.json").unlink(missing_ok=True)
-        self.ballast(f"import p --log log --out s.json {options}", code, *parts)
+        self.command(f"import p --log log --out s.json {options}", code, *parts)
 
     def expect(self, **bounds):
-        self.ballast(f"run s.json --out out --trace none --set 'expect={json.dumps(bounds)}'", 0)
+        self.command(f"run s.json --out out --trace none --set 'expect={json.dumps(bounds)}'", 0)
 
     def test_each_format_gives_the_servers_time_without_the_proxys_own_answers(self):
         for config, form, line, served, own in FORMATS:
@@ -97,11 +100,7 @@ class Logs(simulator.Case):
 
     def test_envoys_yaml_stands_for_a_scenario(self):
         (self.folder / "e.yaml").write_text(ENVOY.format(""))
-        self.ballast("import e.yaml", 0, "1.050000000s")
-        self.ballast("compare e.yaml --vary retries=0,1 --seeds 1..2 --until 1s", 0)
-        self.ballast("run scenario.json --set policy=weighted_round_robin", 65,
+        self.command("import e.yaml", 0, "1.050000000s")
+        self.command("compare e.yaml --vary retries=0,1 --seeds 1..2 --until 1s", 0)
+        self.command("run scenario.json --set policy=weighted_round_robin", 65,
                      'did you mean "edf_weighted_round_robin"')
-
-
-if __name__ == "__main__":
-    simulator.main()

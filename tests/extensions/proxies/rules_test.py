@@ -2,6 +2,8 @@
 import json
 import re
 
+import pytest
+
 import simulator
 
 SERVERS = "".join(f" server s{n} 10.0.0.{n}:80\n" for n in (1, 2, 3, 4))
@@ -15,7 +17,7 @@ class Rules(simulator.Case):
     def imported(self, text, options=""):
         (self.folder / "p").write_text(text)
         (self.folder / "i.json").unlink(missing_ok=True)
-        self.said = self.ballast(f"import p --out i.json --rate 20/s {options}", 0)
+        self.said = self.command(f"import p --out i.json --rate 20/s {options}", 0)
         return json.loads(re.sub(r"// .*", "", (self.folder / "i.json").read_text()))
 
     def config(self, text):
@@ -69,7 +71,7 @@ class Rules(simulator.Case):
         self.assertNotIn("total_connections",
                          self.config(json.dumps(cluster | {"http2_protocol_options": {}})))
 
-    @simulator.needs("replication", "locks", "raft")
+    @pytest.mark.needs("replication", "locks", "raft")
     def test_patronis_primary_gets_all_and_a_failover_costs_the_lock_and_rise(self):
         for rise, least, most in (1, 29, 36), (4, 38, 45):
             scenario = self.imported(BACKEND.format(
@@ -81,7 +83,7 @@ class Rules(simulator.Case):
         trace = (self.folder / "out/trace.jsonl").read_text()
         self.assertEqual(set(re.findall(r'"routed".*?"endpoint":(\d+)', trace)), {"2"})
 
-    @simulator.needs("raft", "detection")
+    @pytest.mark.needs("raft", "detection")
     def test_a_probe_asks_any_store_for_its_role(self):
         nodes = {"b": {"algorithm": "balancer", "members": ["s"], "config": {
             "probe_type": "primary"}}, "s": {"count": 3, "algorithm": "raft"}}
@@ -97,7 +99,3 @@ class Rules(simulator.Case):
         self.assertNotIn("timeout client", said)
         self.assertRegex(self.said, "haproxy ignored line 7.* harmless .*client.*9000.*redispatch")
         self.play(self.imported(text, "--fault kill"), 0, "approximated: option redispatch 2")
-
-
-if __name__ == "__main__":
-    simulator.main()

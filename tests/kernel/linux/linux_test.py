@@ -1,19 +1,22 @@
-#!/usr/bin/env python3
-"""Compares Ballast's TCP with Linux's, as recorded in recorded.json."""
-import argparse
+"""Compares Ballast's TCP with Linux's, as recorded in recorded.json.
+
+With BALLAST_RECORD=1, the test first measures this machine (45 s) and rewrites that file.
+"""
 import asyncio
 import json
 import os
 import pathlib
 import platform
-import subprocess
 import sys
-import tempfile
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.dont_write_bytecode = True
-sys.path.append(str(HERE.parents[1] / "support"))
-from probes import FAULT_AT, KNOWN_MISSES, PROBES, figures, run_all  # noqa: E402
+import pytest
+
+import simulator
+from probes import FAULT_AT, KNOWN_MISSES, PROBES, figures, run_all
+
+pytestmark = [pytest.mark.area, pytest.mark.needs("programs")]
+
+RECORD = pathlib.Path(__file__).with_name("recorded.json")
 
 # Node 1 sends to node 2.
 NODE = """\
@@ -39,7 +42,7 @@ def ns(seconds):
     return round(seconds * 1e9)
 
 
-def simulate(ballast, probe, seed, folder):
+def simulate(probe, seed, folder):
     fault = {"loss": {"loss": {"rate": f"{probe.loss:.0%}", "to": 2}},
              "cut": {"cut": {"from": 1, "to": 2}}, "cut back": {"cut": {"from": 2, "to": 1}},
              "kill": {"crash": {"nodes": 2, "refuse": True}}, "freeze": {"pause": 2},
@@ -52,9 +55,7 @@ def simulate(ballast, probe, seed, folder):
         "network": {"transport": "tcp", "latency": "50us",
                     **({"tcp_timeout": f"{probe.timeout}s"} if probe.timeout else {})},
         "faults": [{"at": f"{FAULT_AT}s", **fault, "for": f"{probe.lasts}s"}]}))
-    done = subprocess.run([ballast, "run", "probe.json", "--allow-programs", "--out", "out"],
-                          cwd=folder, text=True, capture_output=True, check=False)
-    assert done.returncode in (0, 2), done.stdout + done.stderr
+    simulator.ballast("run", "probe.json", "--allow-programs", "--out", "out", code=(0, 2))
     numbers, arrivals, errors = {}, {}, []
     for record in map(json.loads, (folder / "out/trace.jsonl").read_text().splitlines()[1:]):
         kind = record["what"], record.get("name")
@@ -79,33 +80,23 @@ def shown(found):
                      else f"{name} {value:.2f} s" for name, value in found.items())
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("ballast", type=lambda path: pathlib.Path(path).resolve())
-    parser.add_argument("--record", action="store_true", help="first measure Linux anew (45 s)")
-    given = parser.parse_args()
-    if "programs" in os.environ.get("BALLAST_ABSENT", "").split(","):
-        print("skipped: needs the part programs")
-        return 77
-    if given.record:
+@pytest.fixture(scope="module")
+def record():
+    if os.environ.get("BALLAST_RECORD"):
         found = {"linux": platform.release().split("-")[0]}
         for probe, trials in zip(PROBES, asyncio.run(run_all())):
             found[probe.name] = figures(probe, trials)
-        (HERE / "recorded.json").write_text("{\n" + ",\n".join(
+        RECORD.write_text("{\n" + ",\n".join(
             f"{json.dumps(name)}: {json.dumps(value)}" for name, value in found.items()) + "\n}\n")
-    record, wrong = json.loads((HERE / "recorded.json").read_text()), []
-    published = (HERE.parents[2] / "results/products.md").read_text().splitlines()
-    for probe in PROBES:
-        with tempfile.TemporaryDirectory() as folder:
-            ours = figures(probe, [simulate(given.ballast, probe, 1 + n, pathlib.Path(folder))
-                                   for n in range(probe.trials)])
-        real = record[probe.name]
-        missed = ", ".join(name for name in ours if not agrees(name, real[name], ours[name]))
-        print(row := f"| {probe.name} | {shown(real)} | {shown(ours)} | {missed} |")
-        if missed != KNOWN_MISSES.get(probe.name, "") or row not in published:
-            wrong.append(probe.name)
-    return f"these differ from Linux or from results/products.md: {wrong}" if wrong else 0
+    return json.loads(RECORD.read_text())
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+@pytest.mark.parametrize("probe", PROBES, ids=lambda probe: probe.name)
+def test_a_probe_agrees_with_linux_and_with_the_published_table(probe, record, folder):
+    ours = figures(probe, [simulate(probe, 1 + trial, folder) for trial in range(probe.trials)])
+    real = record[probe.name]
+    missed = ", ".join(name for name in ours if not agrees(name, real[name], ours[name]))
+    row = f"| {probe.name} | {shown(real)} | {shown(ours)} | {missed} |"
+    print(f"\n{row}", end="")
+    assert missed == KNOWN_MISSES.get(probe.name, "")
+    assert row in (simulator.ROOT / "results/products.md").read_text().splitlines()

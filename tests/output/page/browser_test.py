@@ -1,23 +1,18 @@
-#!/usr/bin/env python3
-"""The pages of runs and sweeps in a headless Chromium, with real keys and clicks.
-
-  browser_test.py BALLAST Pages      what the pages show and do
-  browser_test.py BALLAST Speed      a million records; needs an idle machine
-
-Exit code 77, skipped, where there is no Chromium.
-"""
-# Test: long
+"""The pages of runs and sweeps in a headless Chromium, with real keys and clicks."""
 import html
 import json
 import re
 import shlex
 import time
 
+import pytest
+
 import commands
 import copies
-import simulator
-from browser import Browser, skip_without_browser
+from browser import BROWSER, Browser
 from simulator import ROOT
+
+pytestmark = [pytest.mark.long, pytest.mark.needs_tool(BROWSER or "chromium", "--browser")]
 
 SCENARIOS = ROOT / "scenarios"
 DUEL = SCENARIOS / "quick/paxos_duel.json"
@@ -287,8 +282,10 @@ class Pages(PageCase):
         self.assertTrue(self.js("obeyed"))
 
 
-@simulator.nightly
+@pytest.mark.nightly
 class Speed(PageCase):
+    """A page of a million records. The test needs an idle machine."""
+
     PAN = """(async () => {
       const [view] = views;
       view.setRange({ from: 0.2 * view.run.end, to: (0.2 + SHARE) * view.run.end });
@@ -314,8 +311,3 @@ class Speed(PageCase):
                 self.assertGreater(records, 1_000_000)
                 self.assertLess(opened, 3)
                 self.assertGreater(rate, 30)
-
-
-if __name__ == "__main__":
-    skip_without_browser()
-    simulator.main()

@@ -1,17 +1,18 @@
-"""Tests inference through the binary: inference_test.py BALLAST [CLASS...]."""
-# Test: repetitive
+"""Tests inference through the binary."""
 import json
 import pathlib
 import random
 import re
-import subprocess
-import tempfile
 import unittest
+
+import pytest
 
 import models
 import simulator
 from models import PROMPT_TOKEN, RUNNING_REQUEST, STEP
-from simulator import BALLAST, ROOT
+from simulator import ROOT
+
+pytestmark = pytest.mark.area
 
 SCENARIOS = ROOT / "scenarios" / "inference"
 PATHS = {"gpu": "nodes.gpu.config", "gpus": "nodes.gpu.count", "jump": "nodes.gpu.config.jump",
@@ -24,9 +25,9 @@ COSTS = {"step": f"{STEP}ns", "prompt_token": f"{PROMPT_TOKEN}ns", "context_toke
          "running_request": f"{RUNNING_REQUEST}ns", "request_overhead": "0s"}
 
 
-def call(command, scenario, settings, *more):
-    sets = [f"--set={PATHS.get(key, key)}={json.dumps(value)}" for key, value in settings.items()]
-    return simulator.run(command, SCENARIOS / f"{scenario}.json", *sets, *more)
+def simulate(command, scenario, settings, *more, code=0):
+    return simulator.ballast(command, SCENARIOS / f"{scenario}.json",
+                             *simulator.settings(settings, PATHS), *more, code=code)
 
 
 class Run(dict):
@@ -34,11 +35,9 @@ class Run(dict):
 
     def __init__(self, scenario, *more, level="none", **settings):
         requests = {}
-        with tempfile.TemporaryDirectory() as out:
-            done = call("run", scenario, settings, f"--trace={level}", "--out", out, *more)
-            assert done.returncode == 0, f"{settings}\n{done.stdout}{done.stderr}"
-            summary = json.loads(pathlib.Path(out, "summary.json").read_text())
-            trace = pathlib.Path(out, "trace.jsonl").read_text() if level == "facts" else ""
+        simulate("run", scenario, settings, f"--trace={level}", "--out", "out", *more)
+        summary = json.loads(pathlib.Path("out/summary.json").read_text())
+        trace = pathlib.Path("out/trace.jsonl").read_text() if level == "facts" else ""
         for record in (json.loads(line) for line in trace.splitlines() if '"stated"' in line):
             facts = requests.setdefault(str(record["fields"].get("request")), {})
             facts[record["name"]] = dict(record["fields"], at=record["time"])
@@ -181,38 +180,36 @@ class Behaviour(unittest.TestCase):
         texts = ["\n\n".join(json.dumps(x) for x in (line(0, 600, 5), line(1750, 70, 8))) + "\n",
                  "TIMESTAMP,ContextTokens,GeneratedTokens\r\n2024-02-29 23:59:59.2500900,600,5\r\n"
                  "2024-03-01 00:00:01+00:00,70,8\r\n"]
-        with tempfile.TemporaryDirectory() as folder:
-            file = pathlib.Path(folder, "trace")
-            for text in texts:
-                file.write_text(text)
-                run = replay(str(file), "--recordings", folder)
-                self.assertEqual([run.column("invoked", f) for f in ("at", "value", "expected")],
-                                 [[0, 1_750_000_000], [600, 70], [5, 8]])
-                file.write_text(text.replace("70", "-70"))
-                done = call("run", "formula", {"inference": {"trace": str(file)}},
-                            "--recordings", folder)
-                self.assertIn("trace:3:", done.stderr)
+        file = self.folder / "trace"
+        for text in texts:
+            file.write_text(text)
+            run = replay(str(file), "--recordings", self.folder)
+            self.assertEqual([run.column("invoked", f) for f in ("at", "value", "expected")],
+                             [[0, 1_750_000_000], [600, 70], [5, 8]])
+            file.write_text(text.replace("70", "-70"))
+            done = simulate("run", "formula", {"inference": {"trace": str(file)}},
+                            "--recordings", self.folder, code=65)
+            self.assertIn("trace:3:", done.stderr)
 
     def test_unusable_trace_files_are_explained(self):
         header, row = "TIMESTAMP,ContextTokens,GeneratedTokens\n", "2023-11-16 18:17:03,9,9\n"
-        with tempfile.TemporaryDirectory() as folder:
-            file = pathlib.Path(folder, "trace")
-            for text, words in [(header + row.replace("-11-", "-13-"), "expected a time"),
-                                (header + row.replace(",9,", ",,"), '""'),
-                                (header, "no requests"),
-                                ("\ufeff" + json.dumps(line(0, 9, 9)) + "\n{", "trace:2:")]:
-                file.write_text(text, encoding="utf-8")
-                done = call("run", "formula", {"inference": {"trace": str(file)}},
-                            "--recordings", folder)
-                self.assertIn(words, done.stderr)
+        file = self.folder / "trace"
+        for text, words in [(header + row.replace("-11-", "-13-"), "expected a time"),
+                            (header + row.replace(",9,", ",,"), '""'),
+                            (header, "no requests"),
+                            ("\ufeff" + json.dumps(line(0, 9, 9)) + "\n{", "trace:2:")]:
+            file.write_text(text, encoding="utf-8")
+            done = simulate("run", "formula", {"inference": {"trace": str(file)}},
+                            "--recordings", self.folder, code=65)
+            self.assertIn(words, done.stderr)
 
     def test_a_run_that_ends_in_its_warmup_is_explained(self):
-        with tempfile.TemporaryDirectory() as out:
-            for command, *more in [
-                    ("compare", "--vary=policy=llm_d,random", "--out", out),
-                    ("frontier", "--vary=nodes.gpu.count=2:3", "--require=goodput>=1")]:
-                done = call(command, "eight_gpus", {"duration": "3s"}, "--seeds=1..2", *more)
-                self.assertIn("warmup", done.stdout)
+        for command, *more in [
+                ("compare", "--vary=policy=llm_d,random", "--out", "out"),
+                ("frontier", "--vary=nodes.gpu.count=2:3", "--require=goodput>=1")]:
+            done = simulate(command, "eight_gpus", {"duration": "3s"}, "--seeds=1..2", *more,
+                            code=None)
+            self.assertIn("warmup", done.stdout)
 
     def test_mistakes_are_explained(self):
         for settings, words in [
@@ -222,7 +219,7 @@ class Behaviour(unittest.TestCase):
                 ({"gpu": {"token_budget": 9}}, "at least max_batch"),
                 ({"inference": {"answer": {"uniform": [9, 1]}}}, "[100, 300]"),
                 ({"inference": {"trace": [line(5, 1, 1), line(4, 1, 1)]}}, "sort the trace")]:
-            self.assertIn(words, call("run", "formula", settings).stderr)
+            self.assertIn(words, simulate("run", "formula", settings, code=65).stderr)
 
 
 def formula_error(load, requests, gpus=1, answer=200):
@@ -304,7 +301,7 @@ class Measurements(unittest.TestCase):
                 self.assertAlmostEqual(ours[1] / real[1], 1, delta=0.07)
 
 
-@simulator.long
+@pytest.mark.long
 class Series(unittest.TestCase):
     def test_the_formula_to_a_tenth_of_a_percent(self):
         for load in (0.01, 0.1, 0.3, 0.5, 0.7, 0.8, 0.9):
@@ -320,7 +317,7 @@ class Series(unittest.TestCase):
         self.assertLess(formula_error(0.7, 400_000, answer={"recorded": [100] * 9 + [1100]}), 0.001)
 
     def test_every_policy_serves_prompts(self):
-        listed = subprocess.check_output([BALLAST, "list", "policies"], text=True)
+        listed = simulator.ballast("list", "policies").stdout
         names = re.findall(r"^ {0,2}(\w+)  ", listed, re.M)
         self.assertGreater(len(names), 40)
         options = {"zone_aware": {"zones": [0, 0, 1], "balancers": [1, 1]},
@@ -333,10 +330,4 @@ class Series(unittest.TestCase):
 
     def test_random_faults_accuse_nothing(self):
         for name in ("eight_gpus", "separate_pools"):
-            with tempfile.TemporaryDirectory() as out:
-                done = call("sweep", name, {"rate": "10/s"}, "--seeds=1..30", "--out", out)
-                self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-
-
-if __name__ == "__main__":
-    simulator.main()
+            simulate("sweep", name, {"rate": "10/s"}, "--seeds=1..30", "--out", "out")

@@ -1,5 +1,5 @@
 // Single queues and simple dispatching against the closed forms. Times are in ms, the mean service.
-// Test: area repetitive
+// Test: area
 #include <doctest/doctest.h>
 
 #include <cmath>

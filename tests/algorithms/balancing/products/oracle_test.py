@@ -1,17 +1,17 @@
-#!/usr/bin/env python3
-"""Holds the model to the real HAProxy and nginx, which run inside Ballast: first with a case for
-each rule, and then with random configurations under random faults."""
-# Test: long
-import argparse
-import concurrent.futures
-import pathlib
-import random
-import sys
-import tempfile
+"""Holds the model to the real HAProxy and nginx, which run inside Ballast.
 
-sys.dont_write_bytecode = True
-from products_test import SKIPPED, figures, misses, real, row, simulate  # noqa: E402
-from cases import Case, poisson  # noqa: E402
+There is a case for each rule. With BALLAST_RANDOM=FIRST..LAST, the cases are instead the random
+configurations and faults of these seeds.
+"""
+import os
+import random
+
+import pytest
+
+from cases import Case, poisson
+from comparison import for_each, misses, needs_proxies, row, simulated_figures
+
+pytestmark = pytest.mark.long
 
 CHECK = "default-server check inter 1s"
 HTTP_CHECK = f"option httpchk GET /health; {CHECK}"
@@ -114,33 +114,16 @@ def random_case(seed):
                    victims=one((1,), (1,), (2,), (1, 2)), posts=one(False, False, True))
 
 
-def measure(ballast, case, inside):
-    with tempfile.TemporaryDirectory() as folder:
-        return figures(case, [simulate(ballast, case, trial, pathlib.Path(folder), inside)
-                              for trial in range(case.trials)])
+def chosen_cases():
+    if seeds := os.environ.get("BALLAST_RANDOM"):
+        first, last = map(int, seeds.split(".."))
+        return [random_case(seed) for seed in range(first, last + 1)]
+    return RULES
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("ballast", type=lambda path: pathlib.Path(path).resolve())
-    parser.add_argument("--random", type=int, nargs=2, metavar=("FIRST", "LAST"),
-                        help="the random cases of these seeds, in place of the rules")
-    given = parser.parse_args()
-    if not all((real.TOOLS / name).exists() for name in ("haproxy", "nginx")):
-        print("skipped: HAProxy or nginx is missing; scripts/setup --servers unpacks them")
-        return SKIPPED
-    cases = [*map(random_case, range(given.random[0], given.random[1] + 1))
-             ] if given.random else RULES
-    wrong = 0
-    with concurrent.futures.ThreadPoolExecutor(2) as pool:
-        for case, sides in zip(cases, pool.map(lambda case: [
-                measure(given.ballast, case, inside) for inside in (True, False)], cases)):
-            wrong += bool(misses(case, *sides))
-            if misses(case, *sides) or not given.random:
-                print(row(case, *sides), f"{case.fault}: {case.directives}" * bool(given.random))
-    print(f"{len(cases) - wrong} of {len(cases)} cases agree")
-    return 1 if wrong else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+@needs_proxies
+@for_each(chosen_cases())
+def test_the_model_agrees_with_the_proxy(case):
+    real, model = simulated_figures(case, inside=True), simulated_figures(case)
+    assert not misses(case, real, model), (
+        f"{row(case, real, model)} {case.fault}: {case.directives}")

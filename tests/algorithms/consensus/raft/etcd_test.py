@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Compares Raft under `like` with measured failovers of etcd, and prints both as a table.
 
 A failover lasts from kill -9 of the leader until another member logs "became leader". The real
@@ -10,9 +9,12 @@ import json
 import math
 import pathlib
 import statistics
-import subprocess
-import sys
-import tempfile
+
+import pytest
+
+import simulator
+
+pytestmark = pytest.mark.area
 
 SEEDS = 1000
 SHARES = (0.1, 0.5, 0.9)
@@ -27,7 +29,7 @@ MEASURED = [
 ]
 
 
-def simulate(ballast, version, members, heartbeat, timeout, **options):
+def simulate(version, members, heartbeat, timeout, **options):
     """The sorted times of the failovers. The first election is over when the leader is killed."""
     config = {"like": f"etcd {version[:3]}", **options}
     if (heartbeat, timeout) != (100, 1000):
@@ -37,13 +39,10 @@ def simulate(ballast, version, members, heartbeat, timeout, **options):
                 "nodes": {"server": {"count": members, "algorithm": "raft", "config": config}},
                 "faults": [{"at": f"{kill}ms", "crash": {"nodes": "leader", "refuse": True}}],
                 "check": ["election_safety"]}
-    with tempfile.TemporaryDirectory() as scratch:
-        folder = pathlib.Path(scratch)
-        (folder / "etcd.json").write_text(json.dumps(scenario))
-        subprocess.run([ballast, "sweep", "etcd.json", "--seeds", f"1..{SEEDS}", "--out", "out"],
-                       cwd=folder, capture_output=True, check=True)
-        runs = csv.DictReader((folder / "out/runs.csv").read_text().splitlines())
-        return sorted(int(run["leader_since_ns"]) / 1e6 - kill for run in runs)
+    pathlib.Path("etcd.json").write_text(json.dumps(scenario))
+    simulator.ballast("sweep", "etcd.json", "--seeds", f"1..{SEEDS}", "--out", "out")
+    runs = csv.DictReader(pathlib.Path("out/runs.csv").read_text().splitlines())
+    return sorted(int(run["leader_since_ns"]) / 1e6 - kill for run in runs)
 
 
 def share_above(times, limit):
@@ -67,23 +66,21 @@ def row(setting, side, figures):
     return "| " + " | ".join(map(str, cells)) + " |"
 
 
-def main():
-    ballast, wrong = pathlib.Path(sys.argv[1]).resolve(), []
+def test_failovers_agree_with_etcd():
+    wrong = []
     print("| etcd | members | heartbeat | timeout | | trials | mean | p10 | p50 | p90 | max "
           "| over two timeouts |\n" + "|---" * 12 + "|")
     for setting, real in MEASURED:
-        times, timeout = simulate(ballast, *setting), setting[-1]
+        times, timeout = simulate(*setting), setting[-1]
         print(row(setting, "real", real))
         print(row([""] * 4, "Ballast", (
             SEEDS, statistics.fmean(times), *(times[int(share * SEEDS)] for share in SHARES),
             times[-1], share_above(times, 2 * timeout))))
         if not agrees(timeout, real, times):
-            wrong.append(f"Ballast differs from etcd at {setting}")
+            wrong.append(setting)
+    assert not wrong
+
+
+def test_the_comparison_rejects_a_raft_without_ticks():
     setting, real = MEASURED[0]
-    if agrees(setting[-1], real, simulate(ballast, *setting, ticks=False)):
-        wrong.append("the comparison is too weak: it accepts Raft without ticks")
-    return "\n".join(wrong) or 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+    assert not agrees(setting[-1], real, simulate(*setting, ticks=False))

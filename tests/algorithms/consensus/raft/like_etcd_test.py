@@ -1,10 +1,13 @@
 """`like: etcd` refuses the changes that the real etcd refuses, and has no sessions."""
-# Test: long needs=programs
 import hashlib
 import itertools
 import json
 
+import pytest
+
 import simulator
+
+pytestmark = [pytest.mark.long, pytest.mark.needs("programs")]
 
 ETCD = ("etcd --name {name} --data-dir data --listen-peer-urls http://{address}:2380 "
         "--initial-advertise-peer-urls http://{address}:2380 "
@@ -47,7 +50,7 @@ class LikeEtcd(simulator.Case):
         lines = (self.folder / "out/trace.jsonl").read_text().splitlines()[1:]
         return any(json.loads(line)["time"] >= 12e9 for line in lines if '"reconfigured"' in line)
 
-    @simulator.needs_tool("etcd", "--servers")
+    @pytest.mark.needs_tool("etcd", "--servers")
     def test_both_refuse_the_same_changes(self):
         """The last members are killed at 3 s. They stay down, or return long before or shortly."""
         outcomes = set()
@@ -79,7 +82,3 @@ class LikeEtcd(simulator.Case):
         self.assertNotIn("differs from etcd", self.play(scenario, 0))
         self.play(scenario, 0, "on a slow disk", disk={"flush": "20ms"})
         self.play(scenario, (0, 1), "forward requests", faults=[{"at": "5s", "isolate": 1}])
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,10 +1,11 @@
 """Crashes the files of programs under the host."""
 import json
-import platform
-import sys
 
-import simulator
+import pytest
+
 from host_test import HERE, Case, python
+
+pytestmark = [pytest.mark.area, pytest.mark.needs("host")]
 
 POWER_LOSS = {"at": "1s", "crash": 1, "for": "100ms"}
 KILL = {"at": "1s", "crash": {"nodes": 1, "refuse": True}, "for": "100ms"}
@@ -139,7 +140,7 @@ while ctypes.memset(page, 120, 1) and c.fsync(f): pass"""
         self.assertEqual(max(found), 1)
 
 
-@simulator.long
+@pytest.mark.long
 class SQLite(Case):
     def sweep(self, mode, synchronous, code):
         server = {"program": python(HERE / "sqlite_store.py", mode, synchronous), "threads": True}
@@ -157,9 +158,3 @@ class SQLite(Case):
     def test_the_other_settings_lose_commits_as_its_manual_says(self):
         for settings in ("WAL", "NORMAL"), ("DELETE", "FULL"):
             self.sweep(*settings, 1)
-
-
-if __name__ == "__main__":
-    if platform.machine() != "x86_64":
-        sys.exit(77)
-    simulator.main()

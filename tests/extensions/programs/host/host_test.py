@@ -4,7 +4,6 @@ import errno
 import json
 import os
 import pathlib
-import platform
 import re
 import shlex
 import shutil
@@ -13,8 +12,12 @@ import sys
 import time
 from unittest import mock
 
+import pytest
+
 import simulator
 from simulator import COMPILER
+
+pytestmark = [pytest.mark.area, pytest.mark.needs("host")]
 
 HERE = pathlib.Path(__file__).resolve().parent
 NOBODY = 65534
@@ -123,7 +126,7 @@ for reading, writing in os.pipe(), [each.detach() for each in socket.socketpair(
     def test_every_machine_looks_the_same(self):
         self.assertEqual(self.probe("""result = [os.getuid(), len(os.sched_getaffinity(0)),
     os.uname().nodename, os.getcwd(), os.path.exists("/proc/loadavg"), os.getenv("HOME")]"""),
-            [[1000, 2, "node", "/ballast/1/2/node", False, "/tmp"]])
+                         [[1000, 2, "node", "/ballast/1/2/node", False, "/tmp"]])
 
     def test_what_has_no_virtual_counterpart_ends_the_run(self):
         for code, sentence in [("ctypes.CDLL(None).inotify_init()", "system call inotify_init"),
@@ -252,7 +255,7 @@ os.write(os.open("b", os.O_CREAT | os.O_WRONLY | os.O_SYNC), b"b"); note()""",
         self.assertEqual(self.probe(f"""for name in "given", "{log}":
     with open(name, "a") as file: file.write("+")
 result = [open("given").read(), open("{log}").read()]""", workload=self.TWICE),
-            [["old+", "+"], ["old++", "++"]])
+                         [["old+", "+"], ["old++", "++"]])
         self.assertEqual((self.folder / "given").read_text(), "old")
         self.assertFalse(log.exists())
 
@@ -281,7 +284,7 @@ b.write(b"+"); os.fsync(b.fileno())""", workload=self.TWICE, faults=[self.CRASH]
         for name in ("README.md", "other.py", "results/a", "x" * 200):
             (self.folder / name).parent.mkdir(exist_ok=True)
             (self.folder / name).touch()
-            self.ballast("replay out --allow-programs", 0, "bit for bit")
+            self.command("replay out --allow-programs", 0, "bit for bit")
 
     def test_the_disk_of_a_node_has_a_size(self):
         code = """result = []
@@ -361,7 +364,7 @@ def counter(style):
             "workload": {"clients": 3, "keys": 1, "arrivals": {"poisson": "30/s"}}}
 
 
-@simulator.long
+@pytest.mark.long
 class Threads(Case):
     STALLS = [{"at": f"{100 * call}ms", "stall_thread": {"nodes": 1, "call": call}, "for": "80ms"}
               for call in range(1, 9)]
@@ -371,11 +374,11 @@ class Threads(Case):
         self.sweep(counter("locked"), 5, 0, faults=self.STALLS)
         self.sweep(counter("racy"), 5, 1, "linearizable", faults=self.STALLS)
         failure = min(self.folder.glob("out/**/repro.json")).parent
-        self.ballast(f"replay {failure} --allow-programs", 0, "bit for bit")
-        self.ballast(f"shrink {failure} --out small.json --for 10s --allow-programs", 0)
+        self.command(f"replay {failure} --allow-programs", 0, "bit for bit")
+        self.command(f"shrink {failure} --out small.json --for 10s --allow-programs", 0)
         small = (self.folder / "small.json").read_text()
         self.assertEqual(small.count('"stall_thread"'), 1)
-        self.ballast("run small.json --out small --allow-programs", 1, "linearizable")
+        self.command("run small.json --out small --allow-programs", 1, "linearizable")
 
     def test_the_default_sweep_stalls_threads(self):
         drawn = ""
@@ -433,8 +436,8 @@ for event in map(json.loads, sys.stdin):
         self.assertRegex(self.play(scenario, 1, check=["liveness"]), r"none for [12]\d{4}ms")
 
     def test_a_program_without_threads_needs_no_change(self):
-        self.ballast("new raft x", 0)
-        self.ballast("sweep x/x.json --set nodes.server.threads=true --seeds 1..2 --allow-programs",
+        self.command("new raft x", 0)
+        self.command("sweep x/x.json --set nodes.server.threads=true --seeds 1..2 --allow-programs",
                      0)
 
     def test_a_deadlock_shows_where_each_thread_waits(self):
@@ -444,7 +447,7 @@ for event in map(json.loads, sys.stdin):
         self.assertRegex(self.log(), r"line \d+ in deadlocked")
 
 
-@simulator.long
+@pytest.mark.long
 class Repeats(Case):
     """Each node of nodes/ has one fingerprint, whatever the load, core, user and folder are."""
 
@@ -528,9 +531,3 @@ class Repeats(Case):
     def test_cpp(self):
         self.build(COMPILER, "-std=c++17", "-pthread", "-o", "node", "node.cc")
         self.assertGreater(len(self.expect_one_fingerprint("./node", 20)), 1)
-
-
-if __name__ == "__main__":
-    if platform.machine() != "x86_64":
-        sys.exit(77)
-    simulator.main()

@@ -9,14 +9,16 @@ import shlex
 import shutil
 import subprocess
 import sys
-import tempfile
 import unittest
 from unittest import mock
+
+import pytest
 
 import simulator
 from simulator import COMPILER
 
-os.environ["BALLAST_ALLOW_PROGRAMS"] = "1"
+pytestmark = [pytest.mark.area, pytest.mark.usefixtures("allow_programs")]
+
 HERE = pathlib.Path(__file__).resolve().parent
 
 # Each workload, with what Ballast says about nodes that share no state.
@@ -64,11 +66,7 @@ def node(*words):
     return python(str(HERE / "node.py"), *words)
 
 
-class Case(unittest.TestCase):
-    def setUp(self):
-        self.folder = pathlib.Path(tempfile.mkdtemp())
-        self.addCleanup(shutil.rmtree, self.folder)
-
+class Case(simulator.Case):
     def write(self, kind, program, count=1, config=(), group=(), **members):
         server = {"count": count, "program": program, "protocol": "maelstrom",
                   "config": {"workload": kind, **dict(config)}, **dict(group)}
@@ -77,13 +75,8 @@ class Case(unittest.TestCase):
             "name": "s", "duration": "3s", "nodes": {"server": server}, "workload": workload,
             **members}))
 
-    def ballast(self, code, *words):
-        done = simulator.run(*words, cwd=self.folder, timeout=300)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-        return " ".join((done.stdout + done.stderr).split())
-
     def play(self, code, *words):
-        return self.ballast(code, "run", "s.json", "--out", "out", *words)
+        return simulator.one_line(self.ballast("run", "s.json", "--out", "out", *words, code=code))
 
     def results(self):
         lines = map(json.loads, (self.folder / "out/history.jsonl").read_text().splitlines())
@@ -137,7 +130,7 @@ class Runs(Case):
 reply["id"] = [os.urandom(8).hex() + open("/dev/urandom", "rb").read(8).hex(), time.time()]"""))
 
     def test_the_scenario_of_new_runs(self):
-        self.ballast(0, "new", "scenario", "maelstrom", "s.json", "--workload", "kafka",
+        self.ballast("new", "scenario", "maelstrom", "s.json", "--workload", "kafka",
                      "--program", node("kafka", "lin-kv", 'reply["x"] = "\\""'))
         self.assertIn("3 maelstrom-kafka", self.play(0))
 
@@ -152,7 +145,7 @@ reply["id"] = [os.urandom(8).hex() + open("/dev/urandom", "rb").read(8).hex(), t
         self.assertIn("needs clients", self.play(65))
 
 
-@simulator.long
+@pytest.mark.long
 class Sweeps(Case):
     def test_each_spoilt_reply_is_named(self):
         polls = "for log in reply.get('msgs', {}).values(): "
@@ -185,7 +178,7 @@ class Sweeps(Case):
         change = "if (n := body['msg_id']) < 9: reply.update(type='error', code=n % 2 * 13 or None)"
         self.write("txn-list-append", node("txn-list-append", "memory", change))
         self.play(0)
-        self.ballast(0, "check", "out", "--model", "list-append")
+        self.ballast("check", "out", "--model", "list-append")
 
     def test_a_missing_final_read_proves_nothing(self):
         change = "if 'value' in reply: reply.update(type='error', code=11)"
@@ -205,7 +198,7 @@ class Sweeps(Case):
         self.play(0)
         self.assertIn('{"n0": ["n1", "n2"], "n1": ["n0"], "n2": ["n0"]}',
                       (self.folder / "out/program.log").read_text())
-        self.ballast(0, "check", "out", "--model", "set-full")
+        self.ballast("check", "out", "--model", "set-full")
         self.assertNotIn('"n0"', self.play(0, "--set", "nodes.server.config.first_id=1") +
                          (self.folder / "out/program.log").read_text())
 
@@ -268,7 +261,7 @@ for m in map(json.loads, sys.stdin):
         for first, kind in enumerate(WORKLOADS):
             with self.subTest(kind):
                 self.write(kind, node(kind, "lin-kv"), 3)
-                self.ballast(0, "sweep", "s.json", "--seeds", f"{2 * first + 1}..{2 * first + 2}")
+                self.ballast("sweep", "s.json", "--seeds", f"{2 * first + 1}..{2 * first + 2}")
 
     def test_the_faults_of_maelstrom_never_cut_off_a_service(self):
         self.write("echo", node("echo", "lin-kv"), 3, duration="8s")
@@ -279,13 +272,9 @@ for m in map(json.loads, sys.stdin):
         self.write("pn-counter", node("pn-counter", "memory"), faults=[
             {"at": "200ms", "pause": 1, "for": "100ms"}, {"at": "1s", "crash": 1, "for": "100ms"}])
         self.play(1)
-        self.assertIn("bit for bit", self.ballast(0, "replay", "out"))
-        self.ballast(0, "shrink", "out", "--out", "small.json", "--for", "200s")
+        self.command("replay out", 0, "bit for bit")
+        self.ballast("shrink", "out", "--out", "small.json", "--for", "200s")
         small = json.loads(re.sub(r"(?m)^//.*", "", (self.folder / "small.json").read_text()))
         self.assertEqual(["crash" in fault for fault in small["faults"]], [True])
         self.assertEqual(["add" in each for each in small["workload"]["script"]], [True])
-        self.assertIn("has the value 0", self.ballast(1, "run", "small.json", "--out", "out"))
-
-
-if __name__ == "__main__":
-    simulator.main()
+        self.command("run small.json --out out", 1, "has the value 0")

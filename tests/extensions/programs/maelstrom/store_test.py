@@ -26,7 +26,7 @@ class Store(simulator.Case):
         (self.folder / "history.edn").write_text("".join(
             f"{{:process 0, :type :{kind}, :f :{f}, :value {value}}}\n"
             for f, *values in operations for kind, value in zip(("invoke", "ok"), values)))
-        self.ballast(f"check . {options}", code, *parts)
+        self.command(f"check . {options}", code, *parts)
 
     def test_each_workload_is_recognised_and_judged(self):
         for operations, wrong, report in WORKLOADS:
@@ -44,7 +44,7 @@ class Store(simulator.Case):
         self.check(stale, 64, "choose one level")
 
     def test_nothing_passes_unchecked(self):
-        self.ballast("check .", 66, "history.edn")
+        self.command("check .", 66, "history.edn")
         self.check([("generate", "nil")], 2, "no operation succeeded")
         self.check([*ADDS, ("read, :final? true", "nil")], 2, "no final read")
         self.check([("poll", "nil", '[[:poll {"1" [[0 "x"]]}]]')], 2, "line 2 is not as")
@@ -55,7 +55,3 @@ class Store(simulator.Case):
         self.check([*SENDS, ("poll", "[[:poll]]", "[[:poll {}]]")], 2, "no poll returned")
         self.check([*SENDS, ("poll", "[[:poll]]", '[[:poll {"1" [[0 7]]}]]')], 0,
                    "the last 3 messages", options="--json")
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,5 +1,4 @@
-"""The real etcd, Redis, NATS, HAProxy and nginx inside Ballast. Takes the simulator."""
-# Test: long needs=balancing needs=observability needs=proxies
+"""The real etcd, Redis, NATS, HAProxy and nginx inside Ballast."""
 import json
 import os
 import pathlib
@@ -8,8 +7,17 @@ import shlex
 import shutil
 import subprocess
 
+import pytest
+
 import simulator
 from python_server import ServerCase
+
+pytestmark = [
+    pytest.mark.long,
+    pytest.mark.needs("balancing"),
+    pytest.mark.needs("observability"),
+    pytest.mark.needs("proxies"),
+]
 
 HERE = pathlib.Path(__file__).resolve().parent
 TOOLS = simulator.ROOT / "build/tools"
@@ -19,11 +27,11 @@ FAULTS = [{"at": "3s", "loss": "5%", "for": "2s"}, {"at": "3200ms", "isolate": 2
           {"at": "4500ms", "crash": {"nodes": 2, "refuse": True}, "for": "100ms"}]
 
 
-@simulator.needs_tool("nginx", "--servers")
-@simulator.needs_tool("nats-server", "--servers")
+@pytest.mark.needs_tool("nginx", "--servers")
+@pytest.mark.needs_tool("nats-server", "--servers")
 class Products(ServerCase):
     def starter(self, name, **more):
-        self.ballast(f"new scenario {name}", 0, "apt install")
+        self.command(f"new scenario {name}", 0, "apt install")
         text = (self.folder / f"{name}.json").read_text()
         return json.loads(re.sub(r"(?m)^\s*//.*", "", text)) | more
 
@@ -70,7 +78,7 @@ class Products(ServerCase):
     def test_nginx_repeats(self):
         self.repeats("nginx")
 
-    @simulator.needs_tool("strace", "--servers")
+    @pytest.mark.needs_tool("strace", "--servers")
     def test_no_socket_of_the_kernel_is_opened(self):
         """strace also shows a call that the host has trapped, but then with its SIGSYS."""
         if subprocess.run(["strace", "true"], capture_output=True, check=False).returncode:
@@ -114,9 +122,9 @@ class Products(ServerCase):
         if "3.4.23" not in subprocess.check_output(["etcd", "--version"], text=True):
             self.skipTest("the bugs are those of etcd 3.4.23")
         sweep = f"sweep --allow-programs --shrink 0s {shlex.quote(str(HERE))}/etcd_"
-        self.ballast(sweep + "20418.json --seeds 1..60 --fail-fast", 1, "Stale read")
-        self.ballast(sweep + "20418.json --seeds 1..10 --set faults.0.for=400ms", 0)
-        self.ballast(sweep + "14370.json --seeds 1..10", 0)
+        self.command(sweep + "20418.json --seeds 1..60 --fail-fast", 1, "Stale read")
+        self.command(sweep + "20418.json --seeds 1..10 --set faults.0.for=400ms", 0)
+        self.command(sweep + "14370.json --seeds 1..10", 0)
 
     def test_nats_loses_writes_if_all_lose_power(self):
         scenario = self.starter("nats", duration="30s")
@@ -124,10 +132,10 @@ class Products(ServerCase):
         self.sweep(scenario, 6, 1, "linearizable", options="--fail-fast",
                    faults=[{"at": "10s", "crash": "nats", "for": "1s"}])
 
-    @simulator.needs_tool("tcpdump", "--servers")
+    @pytest.mark.needs_tool("tcpdump", "--servers")
     def test_tcpdump_reads_the_capture(self):
         self.play(self.starter("haproxy", duration="1s", faults=[]), 0)
-        self.ballast("export --to pcap out --out run.pcap", 0)
+        self.command("export --to pcap out --out run.pcap", 0)
         with open(self.folder / "run.pcap", "rb") as capture:
             packets = subprocess.run(["tcpdump", "-nvv", "-r", "-"], stdin=capture, text=True,
                                      capture_output=True, check=True).stdout
@@ -139,9 +147,5 @@ class Products(ServerCase):
         (self.folder / "nginx.conf").write_text("""events {}
 http { upstream app { server localhost:8001; server app.example:80; server app.example:81; }
        server { listen 8080; server_name shop; location /api/ { proxy_pass http://app; } } }""")
-        self.ballast("compare nginx.conf --real --seeds 1..2 --until 5s --allow-programs", 0,
+        self.command("compare nginx.conf --real --seeds 1..2 --until 5s --allow-programs", 0,
                      "is within 20 % of the real proxy")
-
-
-if __name__ == "__main__":
-    simulator.main()

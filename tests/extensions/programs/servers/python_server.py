@@ -1,9 +1,9 @@
 """Small servers in Python, for the tests that need none of the real ones."""
 import os
-import platform
 import shlex
 import sys
-import unittest
+
+import pytest
 
 import simulator
 
@@ -18,7 +18,7 @@ def server(code, **keys):
             "files": {"main.py": lines, **keys.get("files", {})}}
 
 
-@unittest.skipUnless(platform.machine() == "x86_64", "the host needs x86-64")
+@pytest.mark.needs("host")
 class ServerCase(simulator.Case):
     def log(self, node):
         """Without the times."""

@@ -1,10 +1,12 @@
-"""Templates, readiness, roles, clients and stories of servers. Takes the simulator."""
-# Test: repetitive
+"""Templates, readiness, roles, clients and stories of servers."""
 import json
 import re
 
-import simulator
+import pytest
+
 from python_server import PYTHON, ServerCase, server
+
+pytestmark = pytest.mark.area
 
 # A store in memory, which answers each request on a connection of its own.
 STORE = """values = dict()
@@ -54,7 +56,7 @@ class Templates(ServerCase):
             "n1=198.18.0.1+n2=10.0.0.1+n3=192.168.0.9 n1",
             "<n2>", "<n3>", " 192.168.0.9 n2"])
         (self.folder / "t").unlink()
-        self.ballast("replay out --allow-programs", 0, "bit for bit")
+        self.command("replay out --allow-programs", 0, "bit for bit")
 
     def test_every_mistake_has_its_error(self):
         self.play(store(roles={"a": "("}, facts={"elected": "x", "electd": "x"}, vary={"v": []},
@@ -87,10 +89,10 @@ class Templates(ServerCase):
 
     def test_a_server_needs_consent_and_has_no_curve(self):
         self.play(store(), 65, "computes in no simulated time", verb="curve")
-        self.ballast("frontier s.json --allow-programs --vary workload.arrivals.poisson=1/s:9/s",
+        self.command("frontier s.json --allow-programs --vary workload.arrivals.poisson=1/s:9/s",
                      65, "computes in no simulated time")
-        self.ballast("run s.json", 65, "not allowed")
-        self.ballast("validate s.json", 0, "was not started")
+        self.command("run s.json", 65, "not allowed")
+        self.command("validate s.json", 0, "was not started")
 
 
 class Logs(ServerCase):
@@ -122,8 +124,8 @@ class Logs(ServerCase):
             return store(f"[values.update({kept}), {USUAL}][1]", "'{v}'", vary={"v": ["a"]})
         self.play(scenario(""), 1, workload=SCRIPT, faults=RESTART)
         (self.folder / "s.json").write_text(json.dumps(scenario("[(key, '7')]")))
-        self.ballast("replay out --fixed --allow-programs", 1, "ran the recorded configuration")
-        self.ballast("replay out --fixed --allow-programs --servers s.json", 0, "FIXED")
+        self.command("replay out --fixed --allow-programs", 1, "ran the recorded configuration")
+        self.command("replay out --fixed --allow-programs --servers s.json", 0, "FIXED")
 
     def test_a_term_has_one_leader(self):
         for keys in {"roles": {"leader": r"won (?P<term>\d)"}}, {
@@ -143,7 +145,7 @@ class Logs(ServerCase):
         for text, left in ("{each s: {name}}", "1 of 3"), ("{each s: {name}} n3", "3 of 3"), (
                 "", "3 of 3"):
             self.play(store(count=3, files={"f": [text]}), 1, workload=SCRIPT, faults=RESTART)
-            self.ballast("shrink out --allow-programs", (0, 1), left + " nodes")
+            self.command("shrink out --allow-programs", (0, 1), left + " nodes")
 
 
 class Clients(ServerCase):
@@ -179,7 +181,7 @@ class Clients(ServerCase):
         said = self.play(scenario, 1, "n1 answered c1's write 7", workload=SCRIPT, faults=RESTART)
         self.assertNotIn("from c1", said)
 
-    @simulator.needs("balancing", "monitoring", "detection")
+    @pytest.mark.needs("balancing", "monitoring", "detection")
     def test_the_seams(self):
         scenario = store()
         self.play(scenario, 0, failure_detector="swim", cpu={"send": "100us"}, ties="shuffled")
@@ -191,7 +193,3 @@ class Clients(ServerCase):
         self.play(scenario, 0, duration="40s")
         scenario["nodes"]["m"] = {"algorithm": "balancer", "members": ["s"]}
         self.play(scenario, 65, "cannot talk to a real server")
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,12 +1,14 @@
-"""Sockets, forks and files of servers under the host. Takes the simulator."""
-# Test: repetitive
+"""Sockets, forks and files of servers under the host."""
 import pathlib
 import shlex
 import subprocess
 import sys
 
-import simulator
+import pytest
+
 from python_server import PYTHON, ServerCase, server
+
+pytestmark = pytest.mark.area
 
 PROBES = pathlib.Path(__file__).resolve().with_name("socket_probes.py")
 DIAL = "s = create_connection(('n2', 80))\n"
@@ -136,7 +138,3 @@ log = os.open('log', os.O_WRONLY | os.O_CREAT); os.fsync(log); os.write(log, b'x
                                faults=[{"at": "1s", "crash": 1, "for": "1s"}]).split()[1]
                      for seed in range(1, 9)}
             self.assertEqual(found == {"True"}, system == "ext4")
-
-
-if __name__ == "__main__":
-    simulator.main()

@@ -1,7 +1,4 @@
-#!/usr/bin/env python3
-"""Compares Ballast with HAProxy and nginx; by default with their results in recorded.json."""
-# Test: area repetitive
-import argparse
+"""Runs a case on the model or on the real HAProxy or nginx, and compares the figures."""
 import concurrent.futures
 import contextlib
 import gc
@@ -10,41 +7,44 @@ import os
 import pathlib
 import re
 import statistics
-import subprocess
-import sys
-import tempfile
 import zlib
 
-sys.dont_write_bytecode = True
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[3] / "support"))
-import real  # noqa: E402
-from cases import CASES, KNOWN_MISSES, PORT, SLOW  # noqa: E402
+import pytest
+
+import real
+import simulator
+from cases import CASES, KNOWN_MISSES, PORT, SLOW
 
 RECORD = pathlib.Path(__file__).with_name("recorded.json")
-PAGE = pathlib.Path(__file__).resolve().parents[4] / "results/products.md"
-SKIPPED = 77
 # Two requests, or the time in which two arrive. Latencies have only the relative tolerance.
 SLACK = {"failed": 2, "slow": 2, "out": 0.05, "back": 0.05, "used again": 0.05, "mean": 0,
          "p99": 0}
+
+needs_proxies = pytest.mark.skipif(
+    not all((real.TOOLS / name).exists() for name in ("haproxy", "nginx")),
+    reason="scripts/setup --servers unpacks HAProxy and nginx")
+
+
+def for_each(cases):
+    """Runs a test once for each case. The option -k of pytest chooses cases by their names."""
+    return pytest.mark.parametrize("case", cases, ids=lambda case: case.name)
+
+
+def recorded():
+    """Returns the figures that the real proxies gave on a real kernel, by the name of the case."""
+    return json.loads(RECORD.read_text())
 
 
 def seconds(value):
     return f"{round(value * 1e6)}us"
 
 
-def call(ballast, folder, *words):
-    done = subprocess.run([ballast, *words], cwd=folder, text=True, capture_output=True,
-                          check=False)
-    if done.returncode not in (0, 2):  # too few requests may succeed for a verdict
-        raise RuntimeError(done.stdout + done.stderr)
-
-
-def imported_options(ballast, case, trial, folder):
+def imported_options(case, trial, folder):
     """The balancer's options, from the very file that the real proxy reads."""
     (folder / "proxy.conf").write_text(real.configuration(case, trial))
     (folder / "imported.json").unlink(missing_ok=True)
-    call(ballast, folder, "import", "proxy.conf", "--log", "requests.csv", "--out", "imported.json",
-         *["--posts=100%"] * case.posts)
+    simulator.ballast("import", "proxy.conf", "--log", "requests.csv", "--out", "imported.json",
+                      *["--posts=100%"] * case.posts, cwd=folder)
     imported = json.loads(re.sub("//.*", "", (folder / "imported.json").read_text()))
     options = imported["nodes"]["balancer"]["config"]
     if "probe_interval" in options:
@@ -96,18 +96,19 @@ def scenario(case, trial, proxy):
                          "arrivals": {"replay": "requests.csv"}}}
 
 
-def simulate(ballast, case, trial, folder, inside):
+def simulate(case, trial, inside):
     """Returns the answers and the changes of health, as real.run does."""
-    folder = folder / re.sub(r"\W+", "_", f"{case.name} {trial}")
+    folder = pathlib.Path(re.sub(r"\W+", "_", f"{case.name} {trial}"))
     folder.mkdir(parents=True, exist_ok=True)
     (folder / "requests.csv").write_text("at,service,key\n" + "".join(
         f"{seconds(at)},{seconds(service)},{key}\n" for at, service, key in case.requests(trial)))
     proxy = real_proxy(case, trial) if inside else {
         "algorithm": "balancer", "members": [f"s{n}" for n in case.servers()],
-        "config": imported_options(ballast, case, trial, folder)}
+        "config": imported_options(case, trial, folder)}
     (folder / "scenario.json").write_text(json.dumps(scenario(case, trial, proxy), indent=1))
-    call(ballast, folder, "run", "scenario.json", "--trace", "messages" if inside else "facts",
-         "--out", "out", "--allow-programs")
+    # The run may be inconclusive, because too few requests succeed for a verdict.
+    simulator.ballast("run", "scenario.json", "--trace", "messages" if inside else "facts",
+                      "--out", "out", "--allow-programs", cwd=folder, code=(0, 2))
     answers, servers, health, unread = {}, {}, [], {}
     for line in (folder / "out/trace.jsonl").read_text().splitlines()[1:]:
         record = json.loads(line)
@@ -170,6 +171,11 @@ def figures(case, trials):
     return {name: mean([figure(name, case, number, *trial[:2])
                         for number, trial in enumerate(pooled if name == "p99" else trials)])
             for name in case.figures}
+
+
+def simulated_figures(case, inside=False):
+    """Returns the figures of the model or, with `inside`, of the real proxy inside Ballast."""
+    return figures(case, [simulate(case, trial, inside) for trial in range(case.trials)])
 
 
 def agrees(name, measured, simulated):
@@ -245,106 +251,3 @@ def row(case, measured, simulated):
         cells[1] += f"; {equal} of {len(measured['picks'])} equal"
     missed = ", ".join(sorted(misses(case, measured, simulated)))
     return f"| {case.name} | {cells[0]} | {cells[1]} | {missed} |"
-
-
-def record_anew(cases, record):
-    results, troubles = measure(cases)
-    record.update(results)
-    RECORD.write_text("{\n" + ",\n".join(f"{json.dumps(case.name)}: {json.dumps(record[case.name])}"
-                                         for case in CASES if case.name in record) + "\n}\n")
-    print(*troubles, f"recorded {len(results)} of {len(cases)} cases", sep="\n")
-    return SKIPPED if troubles else 0
-
-
-def compare_with_record(cases, record, simulated):
-    wrong, published = 0, PAGE.read_text().splitlines()
-    for case in cases:
-        line = row(case, record[case.name], simulated[case.name])
-        missed = misses(case, record[case.name], simulated[case.name])
-        if record[case.name]["inputs"] != inputs(case):
-            print(f"{case.name}: the case has changed; use --record")
-        elif missed != known(case):
-            print(line, f"known misses: {sorted(known(case))}")
-        elif line not in published:
-            print(line, f"is not in {PAGE.name}; use --table")
-        else:
-            continue
-        wrong += 1
-    print(f"{len(cases) - wrong} of {len(cases)} cases are as expected")
-    return 1 if wrong else 0
-
-
-def compare_inside(cases, record, simulated):
-    wrong = [case for case in cases if misses(case, record[case.name], simulated[case.name])]
-    print(*(row(case, record[case.name], simulated[case.name]) for case in wrong),
-          f"{len(cases) - len(wrong)} of {len(cases)} cases agree with the real kernel", sep="\n")
-    # Of 2,500 handshakes, 17.5 should be lost. The record has 14.2 by chance, and these seeds 18.
-    return 1 if {case.name for case in wrong} - {"nginx: 0.7% loss"} else 0
-
-
-def compare_with_products(cases, record, simulated):
-    """Fails only for a miss that repeats and that the record confirms; any other doubt skips."""
-    def new_misses(case, results):
-        return misses(case, results[case.name], simulated[case.name]) - known(case)
-
-    for _ in range(2):
-        results, troubles = measure(cases)
-        cases = [case for case in cases if case.name not in results or new_misses(case, results)]
-        if not cases:
-            print("Ballast agrees with the real products")
-            return 0
-        if len(troubles) > 10:
-            print(f"skipped: {len(troubles)} cases were disturbed, such as {troubles[0]}")
-            return SKIPPED
-    code = SKIPPED
-    for case in cases:
-        if case.name in results:
-            print(row(case, results[case.name], simulated[case.name]))
-            if new_misses(case, results) & new_misses(case, record):
-                code = 1
-            else:
-                troubles.append(f"{case.name}: the product differs from its record")
-    print(*(f"skipped: {trouble}" for trouble in troubles), sep="\n")
-    return code
-
-
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("ballast", type=lambda path: pathlib.Path(path).resolve())
-    mode = parser.add_mutually_exclusive_group()
-    mode.add_argument("--real", action="store_true", help="compare with the running products")
-    mode.add_argument("--record", action="store_true", help="run them and write recorded.json")
-    mode.add_argument("--table", action="store_true", help="print the table of results/products.md")
-    parser.add_argument("--inside", action="store_true", help="run the products inside Ballast")
-    parser.add_argument("--only", nargs="+", default=[""], metavar="TEXT",
-                        help="only the cases whose names contain one of these")
-    parser.add_argument("--keep", type=pathlib.Path, metavar="DIR", help="keep scenarios and runs")
-    given = parser.parse_args()
-    cases = [case for case in CASES if any(text in case.name for text in given.only)]
-    if not cases:
-        parser.error("no case has such a name")
-    record = json.loads(RECORD.read_text())
-    if given.real or given.record or given.inside:
-        try:
-            print(*(f"{product} {real.version(product)}" for product in ("haproxy", "nginx")))
-        except (OSError, subprocess.CalledProcessError):
-            print("skipped: HAProxy or nginx is missing; scripts/setup --servers unpacks them")
-            return SKIPPED
-    if given.record:
-        return record_anew(cases, record)
-    with tempfile.TemporaryDirectory() as scratch:
-        folder = given.keep or pathlib.Path(scratch)
-        simulated = {
-            case.name: figures(case, [simulate(given.ballast, case, trial, folder, given.inside)
-                                      for trial in range(case.trials)]) for case in cases}
-    if given.table:
-        print("| case | real | Ballast | misses |\n|---|---|---|---|")
-        print(*(row(case, record[case.name], simulated[case.name]) for case in cases), sep="\n")
-        return 0
-    if given.inside:
-        return compare_inside(cases, record, simulated)
-    return (compare_with_products if given.real else compare_with_record)(cases, record, simulated)
-
-
-if __name__ == "__main__":
-    sys.exit(main())

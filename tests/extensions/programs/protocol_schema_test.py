@@ -1,24 +1,15 @@
-#!/usr/bin/env python3
-"""The schema of the protocol accepts real conversations and rejects wrong answers. Takes the
-simulator. Exit code 77, skipped, where the package python3-jsonschema is missing."""
+"""The schema of the protocol accepts real conversations and rejects wrong answers."""
 import json
-import os
 import re
-import sys
 
-import simulator
-from simulator import ROOT
-
-DEBIAN_PYTHON = "/usr/bin/python3"
-try:
-    import jsonschema
-except ImportError:
-    if sys.executable != DEBIAN_PYTHON and os.path.exists(DEBIAN_PYTHON):
-        os.execv(DEBIAN_PYTHON, [DEBIAN_PYTHON, *sys.argv])
-    sys.exit(77)
+import jsonschema
+import pytest
 
 import wrong_answers as wrong
 from program_test import CRASHES, HELLO, SERVICE, Case
+from simulator import ROOT
+
+pytestmark = pytest.mark.usefixtures("allow_programs")
 
 FOLDER = ROOT / "sim/extensions/programs"
 SCHEMA = json.loads((FOLDER / "schema.json").read_text())
@@ -46,7 +37,3 @@ class Schema(Case):
                      + [answer for answer, _ in wrong.ANSWERS]
                      + [{"effects": [effect]} for effect, _ in wrong.EFFECTS]):
             self.assertFalse(VALIDATOR.is_valid(line), line)
-
-
-if __name__ == "__main__":
-    simulator.main()
