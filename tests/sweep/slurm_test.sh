@@ -3,7 +3,13 @@
 # own start in a temporary directory, as the current user; the script that `ballast sweep --emit
 # slurm` prints is submitted; the merge waits for the shards, and its result is, byte for byte, that
 # of one process. A shard that is lost and submitted again alone changes nothing.
+#
+# The daemons run as root, and Slurm listens on all addresses. The test therefore enters a network
+# namespace of its own, which has only loopback: nobody else can reach them.
 # Test: long
+if [[ ${2-} != isolated ]] && unshare --net --uts true 2>/dev/null; then
+  exec unshare --net --uts "$0" "$1" isolated
+fi
 source "$(dirname -- "${BASH_SOURCE[0]}")/engines.sh"
 pids=()
 clean_up() {
@@ -14,8 +20,13 @@ clean_up() {
 }
 trap clean_up EXIT
 PATH=$PATH:/usr/sbin
-need slurmctld slurmd sbatch munged
+need slurmctld slurmd sbatch munged ip
 [[ $EUID -eq 0 ]] || skip 'slurmd wants to be root'
+[[ ${2-} == isolated ]] || skip 'this machine allows no network namespace'
+ip link set lo up
+# getaddrinfo() with AI_ADDRCONFIG, as Slurm calls it, needs an IPv4 address besides 127.0.0.1.
+ip address add 127.0.0.2/8 dev lo
+hostname localhost
 
 # starts NAME COMMAND...: in the background until the end.
 starts() {
