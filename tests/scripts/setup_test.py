@@ -94,6 +94,25 @@ class Build(Machine):
     def test_calls_through_a_link_build_one_after_the_other(self):
         self.succeed(3)
 
+    def build(self, code):
+        return simulator.call(self.bin / "ballast", "run", code=code, env={"PATH": str(self.bin)},
+                              timeout=60)
+
+    def test_without_a_terminal_a_silent_build_shows_its_progress_twice_a_minute(self):
+        # In this test a second takes no time. The build ends after 100 of them.
+        (self.bin / "sleep").unlink()
+        self.write("bin/sleep", """until [ -s seconds ]; do :; done; read -r now <seconds
+            [ "$now" -lt 100 ] || { touch over; exit 1; }; echo $((now + 1)) >seconds""")
+        self.write("bin/cmake", "echo [3/29]; echo 0 >seconds; until [ -e over ]; do :; done")
+        done = self.build(0)
+        self.assertEqual((done.stdout, done.stderr.count("[3/29]")), ("ran run\n", 3))
+
+    def test_a_failed_build_shows_its_errors_and_runs_nothing(self):
+        self.write("bin/cmake", "echo a.cc:1: error; exit 1")
+        done = self.build(70)
+        self.assertIn("a.cc:1: error", done.stderr)
+        self.assertEqual(done.stdout, "")
+
     def test_the_lock_of_a_killed_build_stops_nobody(self):
         (self.prefix / "source/build/release/.builder").symlink_to("99999999")
         self.succeed(1)
