@@ -10,7 +10,7 @@ import pathlib
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests/support"))
-from browser import Browser
+from browser import Browser  # noqa: E402
 
 WIDTH = 880
 ONLY_THE_STEP = """header, nav, .board > p, .scene:not([aria-current="true"]) { display: none }

@@ -268,7 +268,7 @@ def benchmarks(night, job):
 @step(15 * MINUTE)
 def lint(_, job):
     """clang-tidy must find nothing"""
-    job.run("scripts/clang_checks", "tidy")
+    job.run("scripts/linters", "tidy")
 
 
 @step(10 * MINUTE)
@@ -283,6 +283,42 @@ def includes(night, job):
     """each file must compile alone"""
     install(job, "--test")
     build_preset(night, job, "separate", "all")
+
+
+@step(6 * MINUTE, programs=("nightly_tests",))
+def small(_, job):
+    """the tests of the core must pass on the program that has only the core and Raft"""
+    job.run("scripts/test", "--small")
+
+
+@step(60 * MINUTE)
+def sanitizers(_, job):
+    """the tests with AddressSanitizer and UndefinedBehaviorSanitizer"""
+    job.run("scripts/test", "--sanitize")
+
+
+@step(10 * MINUTE)
+def races(night, job):
+    """ThreadSanitizer must find no data race in a parallel sweep, curve or check"""
+    install(job, "--compilers")
+    build_preset(night, job, "tsan", "ballast")
+    pytest(job, "build/tsan/ballast", "sweep/races_test.py")
+
+
+@step(25 * MINUTE, weight=2)
+def fuzzers(night, job):
+    """libFuzzer must crash no reader of scenarios, histories, proxy configurations or logs"""
+    install(job, "--compilers")
+    build_preset(night, job, "asan", "fuzzers")
+    seconds = max(job.left(), 4 * MINUTE)  # The build may have taken most of the step's share.
+    job.run("scripts/fuzz", "--for", f"{seconds:.0f}s", "--out", night.out / "fuzz")
+
+
+@step(35 * MINUTE)
+def coverage(night, job):
+    """the share of each folder's lines that the tests run"""
+    job.run("scripts/coverage", "--out", night.out / "coverage")
+    return f"see {night.out / 'coverage/coverage.md'}"
 
 
 @step(30 * MINUTE)

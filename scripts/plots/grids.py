@@ -4,8 +4,6 @@ import numpy as np
 import style
 from data import Metric, NoData, label_of, natural, number, plain, short
 
-
-
 MAX_ROWS = 24  # of bars or boxes
 
 

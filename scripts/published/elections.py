@@ -183,12 +183,12 @@ def as_printed(p, paper):
 def against(group, what, p, ours, runs, source):
     tolerance = 3 * sqrt(p * (1 - p) / runs)
     group.rows.append(Row(what, percent(float(p)), percent(ours),
-                                f"± {percent(tolerance)}", abs(ours - p) <= tolerance, source))
+                          f"± {percent(tolerance)}", abs(ours - p) <= tolerance, source))
 
 
 def points(what, paper, ours, source):
     return Row(what, percent(paper), percent(ours), "± 2 points", abs(ours - paper) <= 0.02,
-                     source)
+               source)
 
 
 def first_timeouts(group, ballast, runs):

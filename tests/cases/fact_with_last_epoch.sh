@@ -1,4 +1,4 @@
-#!/bin/sh
+#!/usr/bin/env bash
 # A program states shard_placed with the largest epoch. The simulator must reach a verdict.
 ballast=$(realpath "$1"); cd "$(mktemp -d)" || exit 2; trap 'rm -rf "$PWD"' EXIT
 cat > node.sh <<'N'

@@ -19,7 +19,7 @@ class Choice(simulator.Case):
     def setUp(self):
         super().setUp()
         self.write(".gitignore", "/build/\n/bin/\n")
-        for name in ("scripts/test",):
+        for name in ("scripts/test", "scripts/progress.sh"):
             self.write(name, (ROOT / name).read_text())
         self.write("sim/kernel/disk.h")
         self.write("sim/fault/injector.h", '#include "sim/kernel/disk.h"\n')
@@ -54,6 +54,29 @@ class Choice(simulator.Case):
         self.assertEqual(self.chosen("--changed"), ALWAYS)
         self.write(f"{RAFT}/checks/new.cc")
         self.assertEqual(self.chosen("--changed"), wanted)
+
+    def test_a_change_in_the_core_concerns_its_folder_and_its_direct_users(self):
+        self.write("sim/kernel/disk.cc")
+        self.assertEqual(self.chosen("--changed"), self.chosen("kernel", "fault"))
+
+    def test_a_source_without_a_header_concerns_the_users_of_its_folder(self):
+        self.write("sim/kernel/new.cc")
+        self.assertEqual(self.chosen("--changed"), self.chosen("kernel", "fault", "load"))
+
+    def test_a_change_in_the_fixtures_concerns_all_fast_tests(self):
+        self.write("tests/conftest.py")
+        self.assertLessEqual(self.chosen(), self.chosen("--changed"))
+
+    def test_the_sanitizers_run_only_the_area(self):
+        self.assertEqual(self.chosen("--sanitize", "kernel"), self.chosen("kernel") - ALWAYS)
+        self.chosen("--sanitize", "--dev", "kernel", code=64)
+
+    def test_each_test_belongs_to_the_gate_or_to_the_night(self):
+        listed = simulator.call("ctest", "--test-dir", "build/release/tests", "-N").stdout
+        # The step `routers` of the night runs this page.
+        chosen = [*self.chosen(), *self.chosen("--long"), *self.chosen("--small"),
+                  "scenarios/guide/inference.md"]
+        self.assertCountEqual(chosen, re.findall(r"Test +#\d+: (\S+)", listed))
 
     def test_an_unknown_area_or_commit_is_refused(self):
         self.chosen("rafft", code=64)

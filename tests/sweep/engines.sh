@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Shared by the tests of job engines: runs a reference sweep in one process and compares with it.
 # Source this file with the program as $1. All output stays in $work.
 set -euo pipefail
@@ -19,6 +20,7 @@ need() {
 # Two files, a grid, failures, and a corpus.
 sweep=(tests/sweep/racy_vote.json scenarios/quick/raft_leader_crash.json
   --seeds 1..60 --vary network.loss=0%:4%:2%)
+# shellcheck disable=SC2034  # The tests that source this file use it.
 shards=7
 
 make_whole() {
