@@ -46,10 +46,7 @@ const RegisterFact<Admitted> admitted_fact({
           return Sentence("admitted {} (ticket {}), due within {}", f.request, f.ticket,
                           f.deadline);
         },
-    .topics =
-        [](const Admitted& f) {
-          return Topics{f.ticket, f.request};
-        },
+    .topics = [](const Admitted& f) { return Topics{f.ticket, f.request}; },
 });
 
 }  // namespace

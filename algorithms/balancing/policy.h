@@ -44,7 +44,8 @@ namespace ballast::balancing {
 class Chance {
  public:
   template <class Step>
-  requires(!std::derived_from<Step, Chance>) explicit Chance(Step& step)
+    requires(!std::derived_from<Step, Chance>)
+  explicit Chance(Step& step)
       : step_(&step),
         choose_([](void* s, std::uint64_t n) { return static_cast<Step*>(s)->choose(n); }) {}
   // From 0 to n - 1. REQUIRES n > 0.

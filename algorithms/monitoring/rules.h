@@ -20,7 +20,7 @@ TypeInfo make_type_info(Type<Period>, const Limits&);
 
 // Describes a duration with bounds that keep sums of times from overflowing.
 template <class S, class D>
-constexpr auto period(std::string_view name, D S::*member, std::string_view doc,
+constexpr auto period(std::string_view name, D S::* member, std::string_view doc,
                       Duration least = 1_ms) {
   return field(name, member, doc).at_least(least.ns).at_most((3'600'000_s).ns);
 }

@@ -40,10 +40,7 @@ const RegisterFact<ShardPlaced> shard_placed_fact({
           if (f.weight > 1) words += Sentence(", weight {}", f.weight);
           return words;
         },
-    .topics =
-        [](const ShardPlaced& f) {
-          return Topics{f.shard, f.epoch};
-        },
+    .topics = [](const ShardPlaced& f) { return Topics{f.shard, f.epoch}; },
 });
 
 const RegisterFact<MapPublished> map_published_fact({

@@ -61,10 +61,7 @@ const RegisterFact<WriteAcknowledged> write_acknowledged_fact({
           return Sentence("acknowledged entry {}, a write of key {}, in epoch {}", f.index, f.key,
                           f.epoch);
         },
-    .topics =
-        [](const WriteAcknowledged& f) {
-          return Topics{f.index, f.request};
-        },
+    .topics = [](const WriteAcknowledged& f) { return Topics{f.index, f.request}; },
 });
 
 const RegisterFact<ReadLocally> read_locally_fact({

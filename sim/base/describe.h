@@ -50,14 +50,10 @@
 namespace ballast {
 
 template <class T>
-concept Described = requires {
-  T::fields;
-};
+concept Described = requires { T::fields; };
 
 template <class T>
-concept NamedEnum = std::is_enum_v<T> && requires(T e) {
-  enumerators(e);
-};
+concept NamedEnum = std::is_enum_v<T> && requires(T e) { enumerators(e); };
 
 template <NamedEnum E>
 constexpr std::string_view name_of(E e) {
@@ -71,9 +67,8 @@ inline constexpr auto member_at = static_cast<const At&>(T::fields).value.member
 // Calls visit(field, value) for each field of a described struct, in order.
 template <class T, class Visit>
 [[gnu::always_inline]] constexpr void for_each_field(T&& object, Visit&& visit) {
-  std::remove_cvref_t<T>::fields.each([&](const auto& f) __attribute__((always_inline)) {
-    visit(f, object.*(f.member));
-  });
+  std::remove_cvref_t<T>::fields.each(
+      [&](const auto& f) __attribute__((always_inline)) { visit(f, object.*(f.member)); });
 }
 
 template <class... Ts>
@@ -117,8 +112,10 @@ constexpr void fold(Fingerprint& f, T v) {
   f.fold(static_cast<std::uint64_t>(v));
 }
 template <class E>
-requires std::is_enum_v<E>
-constexpr void fold(Fingerprint& f, E v) { f.fold(static_cast<std::uint64_t>(v)); }
+  requires std::is_enum_v<E>
+constexpr void fold(Fingerprint& f, E v) {
+  f.fold(static_cast<std::uint64_t>(v));
+}
 template <class Tag, class Rep>
 constexpr void fold(Fingerprint& f, const Id<Tag, Rep>& v) {
   f.fold(static_cast<std::uint64_t>(v.value));

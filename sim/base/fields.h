@@ -32,7 +32,7 @@ struct FieldSpec {
 template <class S, class T>
 struct Field : FieldSpec {
   using Type = T;
-  T S::*member;
+  T S::* member;
 
   // An extreme bound moves in by one, so that it differs from "no bound given": a duration may be
   // negative, and a ratio above 1, only where a bound says so (see read.h).
@@ -80,7 +80,7 @@ struct Field : FieldSpec {
 };
 
 template <class S, class T>
-constexpr Field<S, T> field(std::string_view name, T S::*member, std::string_view doc = {}) {
+constexpr Field<S, T> field(std::string_view name, T S::* member, std::string_view doc = {}) {
   return {{name, doc}, member};
 }
 

@@ -33,7 +33,8 @@ class JsonWriter {
   JsonWriter& value(const char* text) { return value(std::string_view(text)); }
   JsonWriter& value(bool truth) { return raw(truth ? "true" : "false"); }
   template <std::integral T>
-  requires(!std::same_as<T, bool>) JsonWriter& value(T number) {
+    requires(!std::same_as<T, bool>)
+  JsonWriter& value(T number) {
     return integer(std::conditional_t<std::is_signed_v<T>, std::int64_t, std::uint64_t>{number});
   }
   JsonWriter& null() { return raw("null"); }

@@ -24,9 +24,7 @@ constexpr std::size_t longest_plain_list = 1'000;
 template <class T>
 struct Packing {};
 template <class T>
-concept Packable = requires {
-  &Packing<T>::pack;
-};
+concept Packable = requires { &Packing<T>::pack; };
 
 template <>
 struct Packing<Duration> {

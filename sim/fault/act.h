@@ -125,7 +125,8 @@ Wake begin(const Imposed<Condition>& imposed, FaultContext& context) {
   return impose(static_cast<const Condition&>(imposed), imposed, context);
 }
 template <class Action>
-requires(Action::properties.is_shape) Wake begin(const Action&, FaultContext&) {
+  requires(Action::properties.is_shape)
+Wake begin(const Action&, FaultContext&) {
   SIM_ASSERT(false, "a partition shape is resolved before it is applied");
   return std::nullopt;
 }

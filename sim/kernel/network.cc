@@ -55,7 +55,7 @@ const LinkProfile& Network::profile(NodeId from, NodeId to) const {
   return profiles_[link(from, to).profile];
 }
 
-bool Network::route_has(bool Harm::*kind, NodeId from, NodeId to) const {
+bool Network::route_has(bool Harm::* kind, NodeId from, NodeId to) const {
   if (!has_routes()) return harm(from, to).*kind;
   return (harm(from, to).*kind && !link(from, to).is_bypassed()) ||
          any_hop(from, to, [&](NodeId here, NodeId next) { return harm(here, next).*kind; });

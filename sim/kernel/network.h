@@ -263,7 +263,7 @@ class Network {
     const Link& known = link(from, to);
     return known.version == version_ ? known.harm : find_harm(from, to);
   }
-  bool route_has(bool Harm::*kind, NodeId from, NodeId to) const;
+  bool route_has(bool Harm::* kind, NodeId from, NodeId to) const;
   // Each pair and hop has its own streams, so other traffic on a hop does not affect the draws.
   // Hops count from 1.
   std::uint64_t hop_word(Purpose purpose, NodeId from, NodeId to, std::uint64_t hop,

@@ -18,7 +18,7 @@ constexpr std::uint64_t last_with_digit(std::uint64_t word, unsigned shift, unsi
 }
 
 // One pass of a counting sort, stable, by the digit of one level.
-template <std::uint64_t Pending::*word>
+template <std::uint64_t Pending::* word>
 void sort_by_digit(const std::vector<Pending>& from, std::vector<Pending>& to, unsigned shift) {
   std::array<std::uint32_t, 256> start{};
   for (const Pending& entry : from) ++start[(entry.*word >> shift) & 255];

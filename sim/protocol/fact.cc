@@ -110,10 +110,7 @@ const RegisterFact<Elected> elected_fact({
     .summary = "The node has become the leader of a term.",
     .code = 5,
     .words = [](const Elected& f) { return Sentence("was elected leader of term {}", f.term); },
-    .topics =
-        [](const Elected& f) {
-          return Topics{f.term, entry_term(f.term)};
-        },
+    .topics = [](const Elected& f) { return Topics{f.term, entry_term(f.term)}; },
     .is_milestone = true,
 });
 
@@ -307,10 +304,7 @@ const RegisterFact<Routed> routed_fact({
                                        : "sent {} (ticket {}) to {}",
                           f.request, f.ticket, f.endpoint);
         },
-    .topics =
-        [](const Routed& f) {
-          return Topics{f.ticket, f.request};
-        },
+    .topics = [](const Routed& f) { return Topics{f.ticket, f.request}; },
     .related = [](const Routed& f) { return Topics{f.endpoint}; },
 });
 
@@ -321,10 +315,7 @@ const RegisterFact<Ended> ended_fact({
         [](const Ended& f) {
           return Sentence("ended {} (ticket {}) as {}", f.request, f.ticket, f.ending);
         },
-    .topics =
-        [](const Ended& f) {
-          return Topics{f.ticket, f.request};
-        },
+    .topics = [](const Ended& f) { return Topics{f.ticket, f.request}; },
 });
 
 const RegisterFact<Invoked> invoked_fact({

@@ -197,8 +197,7 @@ class Step {
   // at P::on_answer(), where return_path() has the ticket. Call hang_up() once when the answer has
   // come or is no longer needed; a crash hangs up on all calls.
   CallId proxy(NodeId to, const Request& request, Ticket ticket, ConnectionId over = {}) {
-    static_assert(
-        requires { &P::on_answer; }, "a proxy has on_answer()");
+    static_assert(requires { &P::on_answer; }, "a proxy has on_answer()");
     return context_.proxy(to, request, ticket, over);
   }
   void hang_up(CallId call) { context_.proxy_calls->close(call); }
@@ -209,8 +208,7 @@ class Step {
   // As for any client, retries and redirects are the caller's job, and each incarnation needs new
   // session numbers. peers.h shows how to find the nodes of another group.
   void call(NodeId to, const Request& request) {
-    static_assert(
-        requires { &P::on_answer; }, "an algorithm that calls others has on_answer()");
+    static_assert(requires { &P::on_answer; }, "an algorithm that calls others has on_answer()");
     ensure(request.id.client == self(), "a call names the calling node as its client");
     forward(to, request);
   }

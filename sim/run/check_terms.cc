@@ -34,8 +34,7 @@ class TermsCheck final : public RunCheck {
     if (id.value >= nodes_.size() || !nodes_[id.value].group || !world.is_up(id)) return;
     if (!run_.observer.violations().empty()) return;
     const StatedFact here{nullptr, world.last_event(), {}, world.now(), id, world.incarnation(id)};
-    run_.observer.checks().guarded(
-        here, [&] { look(nodes_[id.value], here); }, "state");
+    run_.observer.checks().guarded(here, [&] { look(nodes_[id.value], here); }, "state");
   }
 
   void report() override {

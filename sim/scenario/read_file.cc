@@ -27,7 +27,7 @@ bool is_null_device(const struct stat& status) {
 
 // Why this kind of file is refused; empty if it is accepted.
 std::string reason_to_refuse(int file) {
-  struct stat status {};
+  struct stat status{};
   if (fstat(file, &status) != 0) return std::generic_category().message(errno);
   if (S_ISREG(status.st_mode)) return {};
   if (S_ISDIR(status.st_mode)) return "a directory; expected a file";

@@ -131,36 +131,21 @@ std::optional<Profile> ablated_profile(std::string_view name) {
          p.family_probability = {1, 1};
          p.few_families_share = {0, 1};
        }},
-      {"no-triggered",
-       [](Profile& p) {
-         p.triggered_share = {0, 1};
-       }},
+      {"no-triggered", [](Profile& p) { p.triggered_share = {0, 1}; }},
       {"no-event-driven", [](Profile& p) { std::erase(p.families, Family::event_driven); }},
       {"no-combined", [](Profile& p) { std::erase(p.families, Family::combined); }},
       {"no-dense", [](Profile& p) { p.dense_share = {}; }},
       {"no-write-once", [](Profile& p) { p.write_once_share = {}; }},
       {"no-event-cap", [](Profile& p) { p.event_cap_share = {}; }},
-      {"no-clients",
-       [](Profile& p) {
-         p.vary_clients = {0, 1};
-       }},
-      {"no-targets",
-       [](Profile& p) {
-         p.targeted = {0, 1};
-       }},
+      {"no-clients", [](Profile& p) { p.vary_clients = {0, 1}; }},
+      {"no-targets", [](Profile& p) { p.targeted = {0, 1}; }},
       {"no-options",
        [](Profile& p) {
          p.vary_options = {0, 1};
          p.network = {0, 1};
        }},
-      {"no-asynchronous",
-       [](Profile& p) {
-         p.asynchronous_share = {0, 1};
-       }},
-      {"no-short-runs",
-       [](Profile& p) {
-         p.short_run_share = {0, 1};
-       }},
+      {"no-asynchronous", [](Profile& p) { p.asynchronous_share = {0, 1}; }},
+      {"no-short-runs", [](Profile& p) { p.short_run_share = {0, 1}; }},
   };
   const auto ablation = ablations.find(name);
   if (ablation == ablations.end()) return std::nullopt;

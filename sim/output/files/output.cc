@@ -88,7 +88,7 @@ void refuse_link(const std::string& path) {
 }
 
 bool is_stream(const std::string& path) {
-  struct stat status {};
+  struct stat status{};
   return stat(path.c_str(), &status) == 0 &&
          (S_ISCHR(status.st_mode) || S_ISFIFO(status.st_mode) || S_ISSOCK(status.st_mode));
 }
@@ -113,7 +113,7 @@ class PreparedFile {
     for (const Leftover& each : leftovers_of(place_)) {
       if (each.maker == Leftover::Maker::ended) fs::remove(each.path, error);
     }
-    struct stat before {};
+    struct stat before{};
     const bool exists = stat(place_.c_str(), &before) == 0;
     int descriptor = -1;
     for (unsigned number = 1; descriptor < 0; ++number) {
@@ -231,7 +231,7 @@ bool exchange_names(const std::string& a, const std::string& b) {
 }
 
 bool can_be_renamed(const std::string& path) {
-  struct statx status {};
+  struct statx status{};
   const bool is_mount_point = statx(AT_FDCWD, path.c_str(), 0, STATX_BASIC_STATS, &status) == 0 &&
                               (status.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
   return !is_mount_point && access(fs::path(path).parent_path().c_str(), W_OK) == 0;

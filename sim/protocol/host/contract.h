@@ -16,46 +16,33 @@ using StateOf = decltype(std::declval<const P&>().state());
 
 // Whether the class has a public handler of this name that takes the event.
 template <class P>
-concept HasOnRecover = requires(P node, const typename P::Record& record) {
-  node.on_recover(record);
-};
+concept HasOnRecover =
+    requires(P node, const typename P::Record& record) { node.on_recover(record); };
 template <class P>
-concept HasOnStart = requires(P node, Step<P>& step) {
-  node.on_start(step);
-};
+concept HasOnStart = requires(P node, Step<P>& step) { node.on_start(step); };
 template <class P>
-concept HasOnRequest = requires(P node, const Request& request, Step<P>& step) {
-  node.on_request(request, step);
-};
+concept HasOnRequest =
+    requires(P node, const Request& request, Step<P>& step) { node.on_request(request, step); };
 template <class P>
 concept HasOnMessage = requires(P node, const typename P::Message& message, Step<P>& step) {
   node.on_message(NodeId{}, message, step);
 };
 template <class P>
-concept HasOnTimer = requires(P node, typename P::Timer timer, Step<P>& step) {
-  node.on_timer(timer, step);
-};
+concept HasOnTimer =
+    requires(P node, typename P::Timer timer, Step<P>& step) { node.on_timer(timer, step); };
 template <class P>
 concept HasOnWriteError = requires(P node, const std::vector<typename P::Record>& lost,
-                                   Step<P>& step) {
-  node.on_write_error(lost, step);
-};
+                                   Step<P>& step) { node.on_write_error(lost, step); };
 template <class P>
 concept HasOnConnectionError = requires(P node, const ConnectionError& error, Step<P>& step) {
   node.on_connection_error(error, step);
 };
 template <class P>
-concept HasOnMainStep = requires(P node, const MainStep& main) {
-  node.on_main_step(main);
-};
+concept HasOnMainStep = requires(P node, const MainStep& main) { node.on_main_step(main); };
 template <class P>
-concept HasOnMainFlush = requires(P node) {
-  node.on_main_flush(Duration{});
-};
+concept HasOnMainFlush = requires(P node) { node.on_main_flush(Duration{}); };
 template <class P>
-concept DetectsFailures = requires {
-  &P::has_declared_failed;
-};
+concept DetectsFailures = requires { &P::has_declared_failed; };
 
 // Goes on to the next rule only if this one holds, so that one mistake gives one error.
 #define BALLAST_RULE(sentence, ...)          \
@@ -63,8 +50,7 @@ concept DetectsFailures = requires {
     static_assert(sizeof(P) == 0, sentence); \
     return false;                            \
   } else
-#define BALLAST_UNHANDLED(handler) \
-  requires { P::Unhandled::handler; }
+#define BALLAST_UNHANDLED(handler) requires { P::Unhandled::handler; }
 
 // A failure detector can run as a sidecar.
 template <class P, bool IsSidecar = DetectsFailures<P>>

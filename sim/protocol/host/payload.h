@@ -92,8 +92,16 @@ class Pool final : public AnyPool {
   }
   const Message& operator[](std::uint32_t slot) const { return cells_[slot].message; }
   // The header of a request or an answer. Faults do not corrupt it, and hashes leave it out.
-  ReturnPath path(std::uint32_t slot) const requires has_path { return cells_[slot].path; }
-  void set_path(std::uint32_t slot, ReturnPath path) requires has_path { cells_[slot].path = path; }
+  ReturnPath path(std::uint32_t slot) const
+    requires has_path
+  {
+    return cells_[slot].path;
+  }
+  void set_path(std::uint32_t slot, ReturnPath path)
+    requires has_path
+  {
+    cells_[slot].path = path;
+  }
 
   std::unique_ptr<AnyPool> clone() const override {
     return std::unique_ptr<AnyPool>(new Pool(*this));

@@ -31,7 +31,7 @@ std::string new_folder_name() {
 }
 
 struct stat status_of(const std::string& path) {
-  struct stat status {};
+  struct stat status{};
   require_success(lstat(path.c_str(), &status) == 0);
   return status;
 }

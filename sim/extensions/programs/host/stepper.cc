@@ -67,7 +67,7 @@ Stepper::Stepper(const Launch& launch, std::uint64_t seed, std::string_view host
   control_.reset(ends[0]);
   their_control_.reset(ends[1]);  // stays open, so that only Child notices the program's end
   why_no_host_.empty() ? start_host(launch) : start_with_library(launch);
-  struct stat pipe {};
+  struct stat pipe{};
   require_success(fstat(child_->input(), &pipe) == 0);
   now_.input = pipe.st_ino;
   now_.seed = seed;
