@@ -305,7 +305,7 @@ def races(night, job):
     pytest(job, "build/tsan/ballast", "sweep/races_test.py")
 
 
-@step(25 * MINUTE, weight=2)
+@step(30 * MINUTE, weight=2)
 def fuzzers(night, job):
     """libFuzzer must crash no reader of scenarios, histories, proxy configurations or logs"""
     install(job, "--compilers")
