@@ -38,7 +38,7 @@ def test_a_sweep_of_programs():
 @pytest.mark.needs("host")
 def test_a_sweep_of_programs_under_the_host():
     ballast("new", "node", "mine")
-    ballast("sweep", "mine/mine.json", "--set", "threads=true", "--allow-programs",
+    ballast("sweep", "mine/mine.json", "--set", "nodes.server.threads=true", "--allow-programs",
             "--seeds", "1..6", *JOBS, code=NO_VIOLATION)
 
 
