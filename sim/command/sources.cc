@@ -3,12 +3,34 @@
 #include <filesystem>
 #include <utility>
 
+#include "sim/command/terminal.h"
+#include "sim/output/files/earlier.h"
 #include "sim/scenario/embed.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/programs.h"
 #include "sim/trials/seeds.h"
 
 namespace ballast {
+
+std::string follow_to_earlier(const std::string& path, bool needs_failure) {
+  std::string found = present_or_earlier(path);
+  const std::filesystem::path repro = std::filesystem::path(found) / "repro.json";
+  if (const std::filesystem::path kept = present_or_earlier(repro); kept != repro) {
+    const std::string failure = kept.parent_path();
+    if (needs_failure) found = failure;
+    if (!needs_failure)
+      complain("ballast: this is a newer result; the earlier failure is in " + visible(failure) +
+               "\n");
+  }
+  if (found != path)
+    complain("ballast: a newer result has taken this place; reading " + visible(found) + "\n");
+  return found;
+}
+
+void mention_previous(const ResultDirectory& directory) {
+  if (directory.previous().empty()) return;
+  complain("ballast: the previous result is kept in " + visible(directory.previous()) + "\n");
+}
 
 NamedRun find_run(const std::string& path, const Arguments& arguments) {
   std::error_code ignored;
@@ -19,7 +41,7 @@ NamedRun find_run(const std::string& path, const Arguments& arguments) {
     seed = parse_seed(std::string_view(path).substr(at + 1));
     if (seed) file.resize(at);
   }
-  const Sources sources = find_sources(file);
+  const Sources sources = find_sources(follow_to_earlier(file));
   if (!sources.error.empty())
     throw InputError{"ballast: " + sources.error + "\n", ExitCode::no_input};
   NamedRun run;

@@ -7,9 +7,17 @@
 #include "sim/command/arguments.h"
 #include "sim/command/exit_code.h"
 #include "sim/output/files/repro.h"
+#include "sim/output/files/results.h"
 #include "sim/output/page/page.h"
 
 namespace ballast {
+
+// Returns the path at which a recorded run lies now, and tells the user if a newer result has
+// moved it; see earlier.h. With `needs_failure`, a directory whose run is not violated stands for
+// its last earlier one that was.
+std::string follow_to_earlier(const std::string& path, bool needs_failure = false);
+// Tells the user where a committed directory has kept the previous result, if it has.
+void mention_previous(const ResultDirectory& directory);
 
 // A run given as a result directory, a repro.json, a scenario, or FILE@SEED.
 struct NamedRun {

@@ -132,7 +132,7 @@ class Files(Case):
         self.ballast("run", "bug.json", "--out", "out")
         self.ballast("run", self.small, "--trace", "none", "--out", "out")
         self.assertEqual(sorted(os.listdir(self.folder / "out")),
-                         ["latency.csv", "manifest.json", "metrics.csv",
+                         ["earlier", "latency.csv", "manifest.json", "metrics.csv",
                           "report.html", "scenario.resolved.json", "summary.json"])
 
     def test_names_tell_changed_scenarios_apart(self):

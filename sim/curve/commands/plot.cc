@@ -1,6 +1,7 @@
 // `ballast plot`: passes its options on to the plotting code.
 
 #include "sim/command/pictures.h"
+#include "sim/command/sources.h"
 #include "sim/curve/commands/commands.h"
 
 namespace ballast {
@@ -12,7 +13,9 @@ ExitCode execute_plot(const Arguments& arguments) {
     if (arguments.has(option)) options.push_back(option + "=" + arguments.text(option));
   }
   if (format_of(arguments) == Format::json) options.emplace_back("--json");
-  return draw_pictures(arguments.all("RESULTS"), options);
+  std::vector<std::string> words = arguments.all("RESULTS");
+  for (std::string& word : words) word = follow_to_earlier(word);
+  return draw_pictures(words, options);
 }
 
 }  // namespace

@@ -221,6 +221,19 @@ int lock_file(const std::string& path, bool& held_by_other) {
   return -1;
 }
 
+int await_lock(const std::string& path) {
+  for (;;) {
+    const int file = open(path.c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    if (file < 0) return -1;
+    struct stat locked{}, present{};
+    const bool has_lock = flock(file, LOCK_EX) == 0 && fstat(file, &locked) == 0;
+    if (has_lock && stat(path.c_str(), &present) == 0 && present.st_ino == locked.st_ino)
+      return file;
+    ::close(file);
+    if (!has_lock) return -1;
+  }
+}
+
 void unlock(int lock) {
   if (lock >= 0) ::close(lock);
 }

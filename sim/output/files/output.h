@@ -45,6 +45,9 @@ constexpr std::string_view manifest_file = "manifest.json";
 int make_locked(const std::string& path);
 // Returns the descriptor that holds the lock, or -1 and whether another process has it.
 int lock_file(const std::string& path, bool& held_by_other);
+// Waits for the lock of the file that has this path, even if another file takes the path meanwhile.
+// Returns the descriptor that holds the lock, or -1 if the file is missing or cannot be locked.
+int await_lock(const std::string& path);
 void unlock(int lock);
 
 // Swaps two folders atomically. Returns false if one is missing or the file system cannot swap.

@@ -6,8 +6,10 @@
 #include <filesystem>
 #include <fstream>
 #include <system_error>
+#include <utility>
 
 #include "sim/base/pattern.h"
+#include "sim/output/files/earlier.h"
 #include "sim/output/files/invocation.h"
 #include "sim/output/files/repro.h"
 #include "sim/output/files/summary.h"
@@ -22,33 +24,14 @@ namespace {
 namespace fs = std::filesystem;
 
 // The names that a run or a sweep writes. A directory with any other name belongs to the user.
-constexpr std::array<std::string_view, 27> known_files{"compare.csv",
-                                                       "curve.csv",
-                                                       "elections.csv",
-                                                       "endpoints.csv",
-                                                       "failures",
-                                                       "grid.csv",
-                                                       "history.jsonl",
-                                                       "junit.xml",
-                                                       "latency.csv",
-                                                       "manifest.json",
-                                                       "metrics.csv",
-                                                       "part.json",
-                                                       "plots",
-                                                       "program.log",
-                                                       "queue.csv",
-                                                       "report.html",
-                                                       "repro.json",
-                                                       "runs.csv",
-                                                       "scenario.resolved.json",
-                                                       "shrunk.html",
-                                                       "shrunk.json",
-                                                       "shrunk.md",
-                                                       "shrunk.repro.json",
-                                                       "summary.json",
-                                                       "summary.md",
-                                                       "trace.jsonl",
-                                                       "violation.md"};
+constexpr std::array<std::string_view, 28> known_files{
+    "compare.csv",   "curve.csv",   earlier_folder,  "elections.csv",
+    "endpoints.csv", "failures",    "grid.csv",      "history.jsonl",
+    "junit.xml",     "latency.csv", "manifest.json", "metrics.csv",
+    "part.json",     "plots",       "program.log",   "queue.csv",
+    "report.html",   "repro.json",  "runs.csv",      "scenario.resolved.json",
+    "shrunk.html",   "shrunk.json", "shrunk.md",     "shrunk.repro.json",
+    "summary.json",  "summary.md",  "trace.jsonl",   "violation.md"};
 
 OutputError cannot_create(const std::string& path, std::string_view why) {
   return {true, path + ": cannot create the results: " + std::string(why)};
@@ -102,7 +85,8 @@ std::string foreign_among(const std::vector<std::string>& names, const fs::path&
     const fs::path path = folder / name;
     const bool known = std::ranges::count(known_files, name) > 0 || log_of_node->matches(name);
     const bool is_folder = fs::symlink_status(path, error).type() == fs::file_type::directory;
-    if (!known || is_folder != (name == "failures" || name == "plots")) return name;
+    if (!known || is_folder != (name == "failures" || name == "plots" || name == earlier_folder))
+      return name;
     if (!is_folder) continue;
     for (const std::string& inner : names_in(path)) {
       if (name == "plots" && !is_own_plot(path / inner)) return name + "/" + inner;
@@ -146,6 +130,7 @@ ResultDirectory::~ResultDirectory() {
   std::error_code error;
   if (!committed_ && !kept_) fs::remove_all(scratch_, error);
   unlock(lock_);
+  unlock(lock_of_previous_);
 }
 
 void ResultDirectory::check_place() const {
@@ -300,14 +285,31 @@ void ResultDirectory::remove_leftover(const std::string& leftover) const {
   }
 }
 
-void ResultDirectory::commit(std::string_view manifest, std::string_view except) {
-  try {
-    check_place();
-  } catch (OutputError& changed) {
-    keep();
-    changed.sentence += "; the results are in " + scratch_;
-    throw;
+// Hard links cost no space, and leave the previous result whole until the new one has its place.
+void ResultDirectory::link_or_copy(const std::string& from, const std::string& name) const {
+  using enum fs::copy_options;
+  std::error_code error;
+  fs::copy(from, place(name), recursive | skip_symlinks | create_hard_links, error);
+  if (!error) return;
+  fs::remove_all(place(name), error);
+  fs::copy(from, place(name), recursive | skip_symlinks, error);
+  if (error) throw cannot_create(path_, "cannot keep " + from + ": " + error.message());
+}
+
+void ResultDirectory::take_in_previous() {
+  const bool is_kept = keeps_previous_ || has_other_failure(target_, scratch_);
+  const std::string folder = next_earlier_name(target_);
+  for (const std::string& name : content()) {
+    if (name == earlier_folder) link_or_copy(target_ + "/" + name, name);
   }
+  for (const std::string& name : content()) {
+    if (!is_kept || name == earlier_folder) continue;
+    link_or_copy(target_ + "/" + name, folder + "/" + name);
+    previous_ = shown(folder);
+  }
+}
+
+void ResultDirectory::commit(std::string_view manifest, std::string_view except) {
   // Overwrite in place: the lock is on this file, and the disk may have no room for a new one.
   const std::string marker = place(manifest_file);
   std::ofstream out(marker, std::ios::binary | std::ios::in | std::ios::out);
@@ -315,11 +317,39 @@ void ResultDirectory::commit(std::string_view manifest, std::string_view except)
   close_or_throw(out, shown(manifest_file));
   std::error_code error;
   fs::resize_file(marker, manifest.size(), error);
-  if (!except.empty()) fs::remove(place(except), error);
-  if (beside_ != target_) return move_content();
+  // A sweep resumes from the file `except`, so that file stays for as long as an error may come.
+  const auto finish = [&] {
+    if (!except.empty()) fs::remove(place(except), error);
+  };
+  // This rename fails if another process has just put its own result there.
+  if (!fs::exists(target_, error)) {
+    finish();
+    fs::rename(scratch_, target_, error);
+    committed_ = !error;
+  }
+  if (!committed_) {
+    // Processes replace a result one after the other, so each sees the failures of the last.
+    lock_of_previous_ = await_lock(target_ + "/" + std::string(manifest_file));
+    try {
+      check_place();
+      take_in_previous();
+    } catch (OutputError& refusal) {
+      keep();
+      refusal.sentence += "; the results are in " + scratch_;
+      throw;
+    }
+    finish();
+    beside_ == target_ ? replace_folder() : move_content();
+  }
+  unlock(std::exchange(lock_, -1));
+  unlock(std::exchange(lock_of_previous_, -1));
+}
+
+void ResultDirectory::replace_folder() {
+  std::error_code error;
   const fs::file_status before = fs::status(target_, error);
   if (fs::exists(before)) fs::permissions(scratch_, before.permissions(), error);
-  // Another process may put its own result there at the same moment; it is as good as ours.
+  // Without file locks, another process may put its own result there at the same moment.
   for (int attempt = 0; attempt < 10 && !committed_; ++attempt) {
     if (exchange_names(scratch_, target_)) {
       committed_ = true;

@@ -39,7 +39,12 @@ class ResultDirectory {
   // Copies a file or folder from elsewhere.
   void copy(const std::string& from, std::string_view name) const;
   // Moves everything to its place, with the manifest and without the file `except`.
+  // The previous result is kept if it has a failure that this one lacks; see earlier.h.
   void commit(std::string_view manifest, std::string_view except = {});
+  // Makes commit() keep the previous result even if that has no such failure.
+  void keep_previous() { keeps_previous_ = true; }
+  // After commit(): the path of the previous result; empty if it was not kept.
+  const std::string& previous() const { return previous_; }
 
   // Sets whether the temporary folder survives if commit() is never called.
   void keep(bool kept = true) { kept_ = kept; }
@@ -54,6 +59,10 @@ class ResultDirectory {
  private:
   void check_place() const;
   std::vector<std::string> content() const;  // the names that commit() replaces
+  // Adds the earlier results, and the previous one if it must be kept, to the temporary folder.
+  void take_in_previous();
+  void link_or_copy(const std::string& from, const std::string& name) const;
+  void replace_folder();
   // Fills a folder that cannot be renamed. Removes its manifest first and writes the new one last.
   void move_content();
   void make_scratch();
@@ -64,7 +73,10 @@ class ResultDirectory {
   std::string beside_;  // the same, or a name in it if it can only be filled
   std::string scratch_;
   std::vector<std::string> inputs_;
+  std::string previous_;
   int lock_ = -1;
+  int lock_of_previous_ = -1;
+  bool keeps_previous_ = false;
   bool kept_ = false;
   bool committed_ = false;
 };

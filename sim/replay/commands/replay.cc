@@ -194,7 +194,7 @@ ExitCode confirm_fix(const Repro& given, const std::string& path, const Argument
 }
 
 ExitCode execute_replay(const Arguments& arguments) {
-  const std::string path = arguments.text("PATH");
+  const std::string path = follow_to_earlier(arguments.text("PATH"), arguments.has("--fixed"));
   const Format format = format_of(arguments);
   const Painter paint = painter_of(arguments);
   if (arguments.has("--keep") && !arguments.has("--fixed")) {

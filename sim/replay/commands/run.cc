@@ -5,6 +5,7 @@
 #include "sim/command/load.h"
 #include "sim/command/metric_options.h"
 #include "sim/command/present.h"
+#include "sim/command/sources.h"
 #include "sim/output/files/invocation.h"
 #include "sim/output/files/manifest.h"
 #include "sim/output/files/repro.h"
@@ -138,6 +139,7 @@ ExitCode execute_run(const Arguments& arguments) {
   progress.erase();
   set_replay_command(nullptr);
   directory.commit(manifest_json(arguments.command_line(), wall_milliseconds() - begun));
+  if (!arguments.has("--quiet")) mention_previous(directory);
   if (out.empty()) point_at("results/latest", stem + "/" + name);
 
   if (!print(format == Format::json

@@ -91,7 +91,7 @@ Result shrink_result(const Shrunk& shrunk, const std::string& id, const std::str
 }
 
 ExitCode execute_shrink(const Arguments& arguments) {
-  const std::string path = arguments.text("PATH");
+  const std::string path = follow_to_earlier(arguments.text("PATH"), /*needs_failure=*/true);
   const std::uint32_t jobs = jobs_of(arguments);
   const Duration limit =
       arguments.duration("--for", Duration{1'000'000}).value_or(Duration{30'000'000'000});

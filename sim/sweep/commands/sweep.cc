@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sim/command/interrupt.h"
+#include "sim/command/sources.h"
 #include "sim/scenario/programs.h"
 #include "sim/sweep/commands/job_script.h"
 #include "sim/sweep/commands/sweep_output.h"
@@ -102,6 +103,7 @@ ExitCode execute(const SweepCommand& command, const std::string& command_line) {
     complain(programs().why_not_deterministic(
         loaded.scenario(first->run % loaded.plan.cells.size(), first->seed)));
   }
+  if (!command.quiet) mention_previous(directory);
   if (command.shard) return finish_shard(part, directory.path(), command);
   if (command.out.empty()) point_at("results/latest", loaded.plan.place);
   return show_sweep(SweepResult(part), directory.path(), command.format, command.quiet,

@@ -83,6 +83,8 @@ SweepPart write_result(const LoadedPlan& loaded, const SweepPart& part,
     if (loaded.plan.single()) directory.write("scenario.resolved.json", resolved_scenario(loaded));
     if (part.complete) directory.replace(part_file, part_json(final_part));
   }
+  if (part.ended == SweepEnd::interrupted && !was_interrupted(directory.path()))
+    directory.keep_previous();
   directory.commit(manifest, options.shard || !part.complete ? "" : part_file);
   if (part.complete) remove_checkpoints(directory, loaded.plan, part.shard);
   return final_part;

@@ -72,6 +72,11 @@ void remove_checkpoints(const ResultDirectory& directory, const SweepPlan& plan,
   }
 }
 
+bool was_interrupted(const std::string& folder) {
+  const std::optional<SweepPart> part = part_in(folder);
+  return part && part->ended == SweepEnd::interrupted;
+}
+
 SweepLog::SweepLog(ResultDirectory& directory, SweepPart& part,
                    const std::optional<SweepCheckpoint>& checkpoint)
     : directory_(directory), part_(part) {

@@ -27,6 +27,9 @@ std::optional<SweepCheckpoint> find_checkpoint(const ResultDirectory& directory,
 void remove_checkpoints(const ResultDirectory& directory, const SweepPlan& plan,
                         const Shard& shard);
 
+// Whether the folder holds the result of a sweep that was interrupted.
+bool was_interrupted(const std::string& folder);
+
 // Writes into an uncommitted ResultDirectory and marks it to be kept. All members throw
 // OutputError.
 class SweepLog final : public RowSink {
