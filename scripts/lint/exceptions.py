@@ -18,6 +18,8 @@ ALLOWED = {
     ("clock", "sim/trials/trials.cc"): "limits the search time; no run reads it",
     ("thread", "sim/trials/calm_runs.h"): "the threads of a sweep share one result",
     ("thread", "sim/sweep/engine.cc"): "runs the seeds of a sweep in parallel",
+    ("thread", "sim/sweep/engine.h"): "the workers that an interrupted sweep leaves behind",
+    ("thread", "sim/command/interrupt.cc"): "the watchdog asks whether results are unsaved",
     ("thread", "sim/kernel/handler_watch.h"):
         "tells the watchdog which handler is running; no world reads it",
     ("thread", "sim/kernel/handler_watch.cc"): "the list of worlds to watch, as above",

@@ -32,7 +32,7 @@ namespace {
 
 // Names a handler after 5 s. After a minute the handler counts as endless, which is a violation.
 void report_stuck_handler(const StuckHandler& stuck) {
-  if (*interrupted() != 0) {
+  if (*interrupted() != 0 && !UnsavedResults::exist()) {
     end_program("ballast: interrupted in " + stuck.place() + ", which does not return\n",
                 ExitCode::interrupted);
   }

@@ -1,5 +1,6 @@
 #include "sim/command/interrupt.h"
 
+#include <atomic>
 #include <csignal>
 #include <type_traits>
 
@@ -8,6 +9,7 @@ namespace {
 
 static_assert(std::is_same_v<std::sig_atomic_t, int>);
 volatile std::sig_atomic_t pressed = 0;
+std::atomic<int> unsaved_results = 0;
 
 void note(int signal) {
   pressed = 1;
@@ -22,5 +24,9 @@ void catch_interrupts() {
 }
 
 const volatile int* interrupted() { return &pressed; }
+
+UnsavedResults::UnsavedResults() { ++unsaved_results; }
+UnsavedResults::~UnsavedResults() { --unsaved_results; }
+bool UnsavedResults::exist() { return unsaved_results > 0; }
 
 }  // namespace ballast

@@ -5,6 +5,7 @@
 #include <condition_variable>
 #include <exception>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <thread>
 
@@ -14,7 +15,8 @@
 namespace ballast {
 namespace {
 
-class SweepEngine {
+// The workers share the ownership of the engine, because an abandoned one outlives run_sweep().
+class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
  public:
   SweepEngine(const LoadedPlan& loaded, const EngineOptions& options, SweepPart& part,
               RowSink& sink)
@@ -33,15 +35,15 @@ class SweepEngine {
     const std::uint64_t left = std::max<std::uint64_t>(1, total_ - part_.rows);
     jobs = std::max(1U, static_cast<unsigned>(std::min<std::uint64_t>(jobs, left)));
     working_ = jobs;
-    {
-      std::vector<std::jthread> workers;
-      for (unsigned i = 0; i < jobs; ++i) workers.emplace_back([this] { work(); });
-      try {
-        supervise();
-      } catch (...) {
-        stop(std::current_exception());
-      }
+    try {
+      for (unsigned i = 0; i < jobs; ++i)
+        options_.abandoned->workers.emplace_back([self = shared_from_this()] { self->work(); });
+      supervise();
+    } catch (...) {
+      stop(std::current_exception());
     }
+    const std::scoped_lock lock(mutex_);
+    is_over_ = true;
     if (failed_) std::rethrow_exception(failed_);
     finish();
   }
@@ -102,7 +104,7 @@ class SweepEngine {
   std::optional<SweepRow> execute(std::uint64_t run) const {
     const std::uint64_t cell = runs_.cell(run);
     const std::string again =
-        run_command(part_.plan.cells[static_cast<std::size_t>(cell)], runs_.seed(run));
+        run_command(loaded_.plan.cells[static_cast<std::size_t>(cell)], runs_.seed(run));
     set_replay_command(again.c_str());
     const Scenario scenario = loaded_.scenario(cell, runs_.seed(run));
     const bool random_faults = loaded_.has_random_faults(cell);
@@ -110,7 +112,7 @@ class SweepEngine {
       const RunOutcome outcome = ballast::run(scenario, {.interrupted = &abandon_});
       if (abandon_ != 0 && (outcome.cut_short || outcome.verdict == Verdict::inconclusive))
         return std::nullopt;
-      return sweep_row(part_.plan, run, cell, scenario, outcome, random_faults);
+      return sweep_row(loaded_.plan, run, cell, scenario, outcome, random_faults);
     };
     std::optional<SweepRow> row = once();
     if (row && runs_.repeated(run)) {
@@ -132,6 +134,7 @@ class SweepEngine {
   // Buffers the row, then stores all rows that are next in order.
   void deliver(std::uint64_t place, SweepRow row) {
     const std::scoped_lock lock(mutex_);
+    if (is_over_) return;
     begun_.erase(row.run);
     pending_.emplace(place, std::move(row));
     for (auto first = pending_.begin(); first != pending_.end() && first->first == part_.rows;
@@ -155,7 +158,7 @@ class SweepEngine {
     room_.notify_all();
   }
 
-  // Reports progress and writes checkpoints until all workers are done.
+  // Reports progress and writes checkpoints until all workers are done, or the user interrupts.
   void supervise() {
     const std::uint64_t begun = wall_milliseconds();
     std::uint64_t save_at = begun + 1'000;
@@ -167,6 +170,7 @@ class SweepEngine {
         stop_ = true;
         room_.notify_all();
       }
+      if (is_interrupted()) return;
       const std::uint64_t now = wall_milliseconds();
       if (now >= save_at && working_ > 0) {
         sink_.save();
@@ -200,10 +204,17 @@ class SweepEngine {
     }
     part_.complete = part_.ended == SweepEnd::all_made || part_.ended == SweepEnd::at_failure ||
                      part_.ended == SweepEnd::covered;
+    if (part_.complete) return;
+    std::vector<SweepRow>& finds = options_.abandoned->finds;
+    for (const auto& [place, row] : pending_) {
+      if (row.verdict == Verdict::violated && part_.totals.find(row.failure) == nullptr &&
+          std::ranges::count(finds, row.failure, &SweepRow::failure) == 0)
+        finds.push_back(row);
+    }
   }
 
   const LoadedPlan& loaded_;
-  const EngineOptions& options_;
+  const EngineOptions options_;
   const SweepRuns runs_;
   const std::uint64_t total_;  // how many runs the part has
   const std::uint64_t resumed_rows_;
@@ -219,6 +230,7 @@ class SweepEngine {
   std::uint64_t events_ = 0;
   unsigned working_ = 0;
   bool stop_ = false;
+  bool is_over_ = false;                          // From then on, part_ and sink_ may be gone.
   std::map<std::uint64_t, SweepRow> pending_;     // by row number
   std::map<std::uint64_t, std::uint64_t> begun_;  // the wall_milliseconds() of the runs under way
   std::exception_ptr failed_;
@@ -230,7 +242,7 @@ void run_sweep(const LoadedPlan& loaded, const EngineOptions& options, SweepPart
                RowSink& sink) {
   if (part.complete) return;
   part.ended = SweepEnd::running;
-  SweepEngine(loaded, options, part, sink).run_all();
+  std::make_shared<SweepEngine>(loaded, options, part, sink)->run_all();
 }
 
 }  // namespace ballast

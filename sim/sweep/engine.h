@@ -2,6 +2,8 @@
 // does not depend on the number of jobs.
 #pragma once
 
+#include <thread>
+
 #include "sim/sweep/part.h"
 #include "sim/sweep/plan.h"
 
@@ -36,11 +38,22 @@ class ProgressDisplay {
   virtual void update(const SweepProgress& progress) = 0;
 };
 
+// What is left of the runs that a sweep has abandoned.
+struct AbandonedRuns {
+  // After an interrupt, the engine does not wait for a worker whose handler is slow to return. The
+  // destructor does, so this object must not outlive the LoadedPlan.
+  std::vector<std::jthread> workers;
+  // Runs that are not counted, because an earlier one was abandoned, but have found a failure that
+  // no counted run has. There is one for each failure.
+  std::vector<SweepRow> finds;
+};
+
 struct EngineOptions {
   std::uint32_t jobs = 0;                  // 0 means one per CPU
   std::optional<std::uint64_t> time_over;  // the wall_milliseconds() at which the sweep ends
   const volatile int* interrupted = nullptr;
   ProgressDisplay* display = nullptr;
+  AbandonedRuns* abandoned = nullptr;  // must be set
 };
 
 // Continues from part.next until all runs are done, time runs out, the user interrupts, or the

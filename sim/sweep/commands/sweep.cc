@@ -76,10 +76,10 @@ std::vector<std::string> inputs_of(const SweepCommand& command, const SweepPlan&
 
 SweepPart record_with_progress(const SweepCommand& command, const LoadedPlan& loaded,
                                const Corpus& corpus, const std::string& command_line,
-                               ResultDirectory& directory) {
+                               ResultDirectory& directory, AbandonedRuns& abandoned) {
   SweepProgressLine progress;
   EngineOptions engine{command.jobs, std::nullopt, interrupted(),
-                       command.quiet ? nullptr : &progress};
+                       command.quiet ? nullptr : &progress, &abandoned};
   if (command.time) engine.time_over = wall_milliseconds() + whole_milliseconds(*command.time);
   return record_sweep(loaded, corpus, resume_point(command, loaded, directory),
                       {engine, command.shard, command.shrink_milliseconds, command_line},
@@ -97,7 +97,15 @@ ExitCode execute(const SweepCommand& command, const std::string& command_line) {
       command.out.empty() ? default_directory(command, loaded.plan) : command.out,
       inputs_of(command, loaded.plan));
   catch_interrupts();
-  const SweepPart part = record_with_progress(command, loaded, corpus, command_line, directory);
+  AbandonedRuns abandoned;
+  const UnsavedResults unsaved;
+  const SweepPart part =
+      record_with_progress(command, loaded, corpus, command_line, directory, abandoned);
+  for (const SweepRow& row : abandoned.finds) {
+    complain(formatted("ballast sweep: a run after the counted ones has violated {}:\n  {}{}\n",
+                       row.property, run_command(loaded.plan.cells[row.cell], row.seed),
+                       command.consent));
+  }
   if (const std::optional<Example>& first = part.totals.first_diverged;
       first && *interrupted() == 0) {
     complain(programs().why_not_deterministic(
