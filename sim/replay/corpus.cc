@@ -88,8 +88,9 @@ Corpus load_corpus(const std::string& directory, const std::vector<Scenario>& sw
 }
 
 std::string CorpusCase::command() const {
-  return own_command("replay") + shell_quoted(file) +
-         (result == CorpusResult::missed ? "" : " --fixed");
+  const std::string again = own_command("replay") + shell_quoted(file);
+  if (result == CorpusResult::missed) return again;
+  return again + " --fixed" + (servers.empty() ? "" : " --servers " + shell_quoted(servers));
 }
 
 std::string why_stale(const RunOutcome& outcome) {

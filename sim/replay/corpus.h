@@ -30,16 +30,17 @@ struct CorpusCase {
   std::string file;
   std::string property;  // the property that the entry records
   CorpusResult result = CorpusResult::held;
-  std::string sentence;  // the violation, or why the run is inconclusive or tests nothing
+  std::string sentence;      // the violation, or why the run is inconclusive or tests nothing
+  std::string servers = {};  // the swept file whose real servers the entry has run, if it has any
   bool tests_nothing() const {
     return result == CorpusResult::skipped || result == CorpusResult::stale;
   }
   // The command that repeats the entry as the sweep has judged it.
   std::string command() const;
-  static constexpr auto fields = Fields{field("file", &CorpusCase::file).needed(),
-                                        field("property", &CorpusCase::property).needed(),
-                                        field("result", &CorpusCase::result).needed(),
-                                        field("sentence", &CorpusCase::sentence).needed()};
+  static constexpr auto fields = Fields{
+      field("file", &CorpusCase::file).needed(), field("property", &CorpusCase::property).needed(),
+      field("result", &CorpusCase::result).needed(),
+      field("sentence", &CorpusCase::sentence).needed(), field("servers", &CorpusCase::servers)};
 };
 
 // The *.repro.json files of a directory, sorted by name.

@@ -1,6 +1,7 @@
 #include "sim/scenario/programs.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "sim/base/parts.h"
 #include "sim/scenario/json.h"
@@ -85,6 +86,25 @@ void write_algorithm(JsonWriter& w, const NodeGroup& group) {
 }
 
 bool is_unstarted(const NodeGroup& group) { return group.program && !group.program->has_answered; }
+
+void take_server(Value& recorded, const Value& present) {
+  const Value before = std::exchange(recorded, present);
+  recorded.key = before.key;
+  // These keys describe the machines of the recorded run, and not the server.
+  for (const std::string_view key : {"count", "members", "cpu", "nic", "disk", "clock"}) {
+    std::erase_if(recorded.children, [&](const Value& member) { return member.key == key; });
+    if (const Value* member = before.find(key)) recorded.children.push_back(*member);
+  }
+  const Value *vary = present.find("vary"), *drawn_values = before.find("config");
+  if (vary == nullptr || drawn_values == nullptr) return;
+  Value& config = *recorded.find("config");
+  for (const Value& drawn : drawn_values->children) {
+    const Value* offered = vary->find(drawn.key);
+    if (offered != nullptr && config.find(drawn.key) == nullptr &&
+        std::ranges::count(offered->children, drawn.text, &Value::text) > 0)
+      config.children.push_back(drawn);
+  }
+}
 
 std::string programs_digest(const Scenario& scenario) {
   Fingerprint all;

@@ -89,6 +89,10 @@ std::vector<Value*> groups_in(Value& scenario);
 bool names_program(const Value& scenario);
 // Applies --program, unless the command is empty.
 void replace_program(Value& scenario, const std::string& command, Problems& problems);
+// Makes a recorded group run a real server as the group `present` configures it. The number of
+// nodes stays, and so does each value that a sweep has drawn, if "vary" still offers it. REQUIRES
+// that `present` is a group of a resolved scenario.
+void take_server(Value& recorded, const Value& present);
 // Replaces or adds a member that holds a string.
 void set_member(Value& object, const std::string& key, const std::string& text, Position at);
 

@@ -129,13 +129,18 @@ void replace_launch(Value& group, const external::Launch& launch) {
   }
 }
 
+struct SweptGroup {
+  const Scenario* scenario = nullptr;
+  const NodeGroup* group = nullptr;
+};
+
 // Finds the swept program that stands for the program of a recorded group: by the name of the
-// scenario, or by the directory and the command; the name of the group breaks ties. Returns null if
+// scenario, or by the directory and the command; the name of the group breaks ties. Returns nulls if
 // the group belongs to another program, whose directory exists here too.
-const external::Launch* counterpart(const Value& group, const std::string& scenario_name,
+SweptGroup counterpart(const Value& group, const std::string& scenario_name,
                                     const std::string& file, const std::vector<Scenario>& swept) {
   const std::string directory = directory_of(group, file);
-  const external::Launch* best = nullptr;
+  SweptGroup best;
   std::array<bool, 4> best_match{};
   for (const Scenario& scenario : swept) {
     for (const NodeGroup& candidate : scenario.groups) {
@@ -146,8 +151,8 @@ const external::Launch* counterpart(const Value& group, const std::string& scena
           scenario.name == scenario_name, fs::equivalent(launch.directory, directory, ignored),
           candidate.name == group.key, launch.command == command_of(group)->text};
       if (!match[0] && !(match[1] && match[3]) && !directory.empty()) continue;
-      if (best != nullptr && match <= best_match) continue;
-      best = &launch;
+      if (best.group != nullptr && match <= best_match) continue;
+      best = {&scenario, &candidate};
       best_match = match;
     }
   }
@@ -262,12 +267,17 @@ std::string ExternalPrograms::adopt(Value& recorded, const std::string& file,
   const std::string name = recorded.find("name") == nullptr ? "" : recorded.find("name")->text;
   for (Value* group : groups_in(recorded)) {
     if (!has_program(*group)) continue;
-    const external::Launch* launch = counterpart(*group, name, file, swept);
-    if (launch == nullptr) {
+    const SweptGroup present = counterpart(*group, name, file, swept);
+    if (present.group == nullptr) {
       return "no scenario of this sweep has its program, " + in_quotes(command_of(*group)->text) +
              " in " + visible(directory_of(*group, file));
     }
-    replace_launch(*group, *launch);
+    if (present.group->program->is_server) {
+      Problems none;
+      const Value resolved = *parse_json(resolved_json(*present.scenario), "", none);
+      take_server(*group, *resolved.find("nodes")->find(present.group->name));
+    }
+    replace_launch(*group, external::settings_of(present.group->config)->program->launch());
   }
   return {};
 }

@@ -120,26 +120,22 @@ Result fix_result(const FixTrial& trial, const Repro& failure, const std::string
   return result;
 }
 
-// Replaces the recorded servers by those of a scenario's file. Their number stays, and so do the
-// values that a sweep has drawn from "vary".
+// Replaces the recorded servers by those of a scenario's file.
 void take_servers(Scenario& recorded, const Scenario& given) {
   Problems problems;
   Value old = *parse_json(resolved_json(recorded), "", problems);
   Value present = *parse_json(resolved_json(given), "", problems);
+  std::vector<Value*> servers = groups_in(present);
+  std::erase_if(servers, [](const Value* group) { return group->find("server") == nullptr; });
   for (Value* group : groups_in(old)) {
     if (group->find("server") == nullptr) continue;
     const Value* same = present.find("nodes")->find(group->key);
+    // The only group may have been renamed.
+    if (same == nullptr && recorded.groups.size() == 1 && servers.size() == 1)
+      same = servers.front();
     if (same == nullptr || same->find("server") == nullptr)
       throw UsageError{"--servers has no server in a group " + in_quotes(group->key)};
-    const Value before = std::exchange(*group, *same), *vary = same->find("vary");
-    for (Value& member : group->children) {
-      if (member.key == "count") member = *before.find("count");
-      if (member.key != "config" || vary == nullptr) continue;
-      for (const Value& drawn : before.find("config")->children) {
-        if (vary->find(drawn.key) != nullptr && member.find(drawn.key) == nullptr)
-          member.children.push_back(drawn);
-      }
-    }
+    take_server(*group, *same);
   }
   std::optional<Scenario> changed = read_recorded(old, "", problems, {});
   if (!changed) throw InputError{problems.to_text()};

@@ -1,5 +1,6 @@
 #include "sim/sweep/results/record.h"
 
+#include <algorithm>
 #include <filesystem>
 
 #include "sim/base/text.h"
@@ -66,6 +67,19 @@ SweepPart new_part(const LoadedPlan& loaded, const Shard& shard) {
   return part;
 }
 
+// Replays the kept tests, and notes the swept file that has configured the real servers of each.
+std::vector<CorpusCase> replay_kept_tests(const Corpus& corpus, const SweepPlan& plan,
+                                          const volatile int* interrupted) {
+  std::vector<CorpusCase> cases = replay_corpus(corpus, interrupted);
+  for (const Corpus::Entry& entry : corpus.entries) {
+    const auto replayed = std::ranges::find(cases, entry.file, &CorpusCase::file);
+    if (replayed == cases.end() || !entry.repro.scenario.has_real_servers()) continue;
+    const auto cell = std::ranges::find(plan.cells, entry.repro.scenario.name, &SweepCell::name);
+    replayed->servers = (cell == plan.cells.end() ? plan.cells.front() : *cell).file;
+  }
+  return cases;
+}
+
 // Writes and commits the result. Returns the part with the shrunk schedules and any divergences.
 SweepPart write_result(const LoadedPlan& loaded, const SweepPart& part,
                        const SweepRecordOptions& options, const std::string& manifest,
@@ -100,7 +114,8 @@ SweepPart record_sweep(const LoadedPlan& loaded, const Corpus& corpus,
       checkpoint ? checkpoint->part : new_part(loaded, options.shard.value_or(Shard{}));
   SweepLog journal(directory, part, checkpoint);
   try {
-    if (part.shard.index == 1) part.corpus = replay_corpus(corpus, options.engine.interrupted);
+    if (part.shard.index == 1)
+      part.corpus = replay_kept_tests(corpus, loaded.plan, options.engine.interrupted);
     run_sweep(loaded, options.engine, part, journal);
     journal.close();
     const std::string manifest = manifest_json(options.command_line, wall_milliseconds() - begun);
