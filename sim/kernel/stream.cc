@@ -6,6 +6,19 @@
 #include "sim/base/random.h"
 
 namespace ballast {
+namespace {
+
+// Puts the body of an HTTP answer between its status line and its headers, because a story has room
+// only for the beginning of a text. Any other text stays as it is.
+std::string with_body_first(const std::string& text) {
+  constexpr std::string_view empty_line = "\r\n\r\n";
+  const std::size_t headers = text.find("\r\n"), end = text.find(empty_line);
+  if (!text.starts_with("HTTP/") || end == std::string::npos) return text;
+  return text.substr(0, headers) + ' ' + text.substr(end + empty_line.size()) +
+         text.substr(headers, end - headers);
+}
+
+}  // namespace
 
 std::string to_text(SocketAddress address) {
   std::string text;
@@ -44,7 +57,7 @@ void Pool<StreamSegment>::write_members(std::uint32_t slot, JsonWriter& w) const
   w.member("port", std::uint32_t{segment.port});
   if (segment.bytes.empty()) return;
   w.member("length", segment.bytes.size());
-  if (is_text(segment.bytes)) w.member("text", std::string_view(segment.bytes).substr(0, longest));
+  if (is_text(segment.bytes)) w.member("text", with_body_first(segment.bytes).substr(0, longest));
 }
 
 template <>

@@ -8,6 +8,7 @@
 #include "sim/base/escape.h"
 #include "sim/base/sort.h"
 #include "sim/check/checks.h"
+#include "sim/kernel/stream.h"
 #include "sim/output/story/stall_story.h"
 #include "sim/output/story/subjects.h"
 #include "sim/output/story/trail.h"
@@ -322,12 +323,25 @@ class StoryDraft {
     }
   }
 
+  // An HTTP answer may end with its connection. Its bytes have then come in an earlier segment.
+  void keep_last_bytes(const TraceRecord& arrival) {
+    const TraceRecord* last = nullptr;
+    for (const TraceRecord& each : log_.all()) {
+      if (each.number <= arrival.number && each.what == OccurrenceKind::received &&
+          each.node == arrival.node && each.peer == arrival.peer &&
+          each.name == name_of(SegmentKind::Data))
+        last = &each;
+    }
+    if (last != nullptr) keep(last, 90);
+  }
+
   // Returns the sending of the answer that ended the operation, if the log has it.
   const TraceRecord* tell_answer(const TraceRecord& end, Story& story) {
     keep(&end, clash);
     const TraceRecord* arrival = log_.start_of(end.cause);
     if (arrival == nullptr || arrival->what != OccurrenceKind::received) return nullptr;
     keep(arrival, 90);
+    if (scenario_.has_real_servers()) keep_last_bytes(*arrival);
     subjects_.nodes.insert(arrival->peer);
     const TraceRecord* answer = log_.sending(arrival->message);
     if (answer == nullptr) return nullptr;

@@ -121,8 +121,8 @@ struct ClientSpec {
              field("operations", &ClientSpec::operations,
                    "The operations that the server serves, by name."),
              field("failed", &ClientSpec::failed,
-                   "Matches the errors after which an update has certainly not happened. After any "
-                   "other error, its outcome is unknown."),
+                   "Matches the answers, of any status, after which an update has certainly not "
+                   "happened. After any other error, its outcome is unknown."),
              field("base64", &ClientSpec::base64,
                    "Whether keys and values travel in base64. {raw_expected} is never encoded."),
              field("headers", &ClientSpec::headers, "Further lines of each HTTP request."),

@@ -272,10 +272,11 @@ class WireClient final : public DivertedClient {
   Response judge(const Command& command, const std::optional<Reply>& reply) const {
     const OperationSpec& operation = operation_of(command);
     const bool is_absent = reply && operation.absent.search(reply->text);
-    if (!reply || (reply->is_error && !is_absent)) {
+    // An error that `absent` knows, such as a 404, is a result even if `failed` matches it too.
+    const bool is_refusal = reply && spec_.failed.search(reply->text);
+    if (!reply || (reply->is_error ? !is_absent : is_refusal)) {
       const bool has_no_effect = command.operation == Operation::read ||
-                                 command.operation == Operation::work ||
-                                 (reply && spec_.failed.search(reply->text));
+                                 command.operation == Operation::work || is_refusal;
       return {has_no_effect ? Outcome::failed : Outcome::unknown, 0, {}};
     }
     const auto groups = reply->is_error ? std::nullopt : operation.value.search(reply->text);
