@@ -8,7 +8,7 @@ string(JOIN | ballast_cold_sources
   "^sim/output/(files/|story/|page/page[.]cc$|result[.]cc$)"
   "^sim/extensions/[a-z]+/(commands|explanations|exports|import)/"
   "/observability/.*/(anomalies|critical_path|formats|incident|overload|ranking|reruns)[.]cc$"
-  "/extensions/programs/(groups|last_words|host/place|servers/scenario|servers/spec)[.]cc$"
+  "/extensions/programs/(groups|last_words|host/place|servers/(first_start|scenario|spec))[.]cc$"
   "^algorithms/.*/(config|mutants|notes|products|trace_files)[.]cc$"
   "^algorithms/monitoring/(parser|sources)[.]cc$")
 # These files of a cold folder run for each line of a history or an access log, so they are hot.

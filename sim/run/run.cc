@@ -10,6 +10,7 @@
 #include "sim/run/outage_causes.h"
 #include "sim/run/outcome.h"
 #include "sim/run/prefix.h"
+#include "sim/run/program_notes.h"
 #include "sim/run/run_check.h"
 #include "sim/run/sampler.h"
 #include "sim/run/usage.h"
@@ -261,6 +262,7 @@ class Runner final : public RunExtension {
     SIM_ASSERT(metrics.balances(world_.now()), "time in the system is the sum of all sojourns");
     injector_.finish();
     observer_.report(outcome_);
+    report_programs(scenario_, world_, outcome_);
     for (const auto& check : checks_) check->report();
     // A request that a violation or a budget cut short does not count as failed.
     const bool is_on_time = !stopped_ || world_.now() == until_;

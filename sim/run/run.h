@@ -141,6 +141,11 @@ struct RunOutcome {
   // The election time of the leader that is in office at the end, if any.
   std::optional<Time> leader_since;
 
+  // Of programs and real servers; see ProgramReport. `notes` has both too. A sweep repeats the
+  // warnings of any run, and the files and patterns that were unused in every run.
+  std::vector<std::string> warnings;
+  std::vector<std::string> unused;
+
   // Whether the verdict is the one that the scenario expects; true if it expects none.
   bool as_expected = true;
   // A sentence for each bound of `expect` that the run has missed.

@@ -279,7 +279,7 @@ std::uint64_t RunObserver::decisions() const {
 }
 
 void RunObserver::report_logs(RunOutcome& outcome) const {
-  outcome.notes.insert(outcome.notes.end(), warnings_.begin(), warnings_.end());
+  outcome.warnings.assign(warnings_.begin(), warnings_.end());
   if (error_answers_.empty()) return;
   const auto usual =
       std::ranges::max_element(error_answers_, {}, [](const auto& each) { return each.second; });

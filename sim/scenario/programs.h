@@ -51,10 +51,8 @@ class Programs {
   // `checks` is the place of "check". Leaves other scenarios alone.
   virtual bool fit_to_dialect(Scenario&, Position /*checks*/, Reader&) const { return true; }
   // Starts the real servers of a valid scenario once, and reports those that do not become ready.
-  // Returns the time that they take.
-  virtual std::optional<Duration> await_servers(const Scenario&, Reader&) const {
-    return Duration{};
-  }
+  // Adds the programs that they run to the digests of their groups. Returns their start-up time.
+  virtual std::optional<Duration> await_servers(Scenario&, Reader&) const { return Duration{}; }
   // Whether a group may have fewer nodes. The files of a real server may name some of them.
   virtual bool may_shrink(const Scenario&, const NodeGroup&) const { return true; }
   // Both make the processes of a scenario that has a dialect.

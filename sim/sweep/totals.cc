@@ -118,6 +118,8 @@ SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
   row.outage = outcome.outage;
   row.recovery = outcome.recovery;
   row.goals = outcome.goals;
+  row.warnings = outcome.warnings;
+  row.unused = outcome.unused;
   row.csv = csv_line(run_columns(plan, row, outcome));
   return row;
 }
@@ -138,7 +140,19 @@ void add_goals(std::vector<GoalTotal>& sum, const std::vector<GoalTotal>& more) 
   }
 }
 
+void CellTotals::add_program_notes(const std::vector<std::string>& their_warnings,
+                                   const std::vector<std::string>& their_unused) {
+  for (const std::string& warning : their_warnings) {
+    const auto place = std::ranges::lower_bound(warnings, warning);
+    if (place == warnings.end() || *place != warning) warnings.insert(place, warning);
+  }
+  if (runs() == 0) unused = their_unused;
+  std::erase_if(
+      unused, [&](const std::string& each) { return std::ranges::count(their_unused, each) == 0; });
+}
+
 void CellTotals::add(const SweepRow& row) {
+  add_program_notes(row.warnings, row.unused);
   switch (row.verdict) {
     case Verdict::held:
       ++held;
@@ -214,6 +228,7 @@ void CellTotals::add_undecided(const UndecidedTotal& more) {
 }
 
 void CellTotals::add(const CellTotals& other) {
+  if (other.runs() > 0) add_program_notes(other.warnings, other.unused);
   held += other.held;
   violated += other.violated;
   inconclusive += other.inconclusive;

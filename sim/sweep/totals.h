@@ -47,7 +47,8 @@ struct SweepRow {
   std::optional<Outage> outage;  // the longest
   std::optional<Duration> recovery;
   std::vector<GoalTally> goals;
-  std::vector<CheckTally> undecided;  // the checks that decided nothing, and say why
+  std::vector<CheckTally> undecided;          // the checks that decided nothing, and say why
+  std::vector<std::string> warnings, unused;  // see RunOutcome
 };
 // `random_faults` says whether the nemesis generated the faults.
 SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
@@ -127,6 +128,8 @@ struct CellTotals {
   std::optional<Example> worst_outage;
   Histogram recoveries;  // from healing to the first answer in the liveness check
   std::vector<GoalTotal> goals;
+  std::vector<std::string> warnings;  // of any run, sorted
+  std::vector<std::string> unused;    // in every run
 
   std::uint64_t runs() const { return held + violated + inconclusive; }
   std::uint64_t judged() const { return held + violated; }
@@ -168,11 +171,15 @@ struct CellTotals {
              field("worst_outage", &CellTotals::worst_outage).needed(),
              field("recoveries", &CellTotals::recoveries).needed(),
              field("coverage", &CellTotals::goals).needed(),
-
+             field("warnings", &CellTotals::warnings),
+             field("unused", &CellTotals::unused),
              field("metrics", &CellTotals::metrics).needed()};
 
  private:
   void add_outages(const Histogram& more, const std::optional<Example>& worst);
+  // REQUIRES that the new runs are not counted yet.
+  void add_program_notes(const std::vector<std::string>& their_warnings,
+                         const std::vector<std::string>& their_unused);
   void add_undecided(const UndecidedTotal& more);
 };
 

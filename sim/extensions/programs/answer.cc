@@ -463,8 +463,8 @@ Value apply_answer(std::string_view line, const AnsweringNode& node) {
       r.error({}, "state is no object");
     }
   }
-  for (const char* key : {"sockets", "log", "ended"}) {
-    if (node.has_network) object.take(key);
+  for (const char* key : {"sockets", "log", "report", "ended", "refused", "real_change"}) {
+    if (node.is_hosted) object.take(key);
   }
   object.finish();
   if (!problems.empty()) reject("the program's answer is wrong", problems, line);

@@ -24,8 +24,8 @@ struct AnsweringNode {
   Step<StepTypes>& step;
   std::span<const std::string_view> timers;
   std::uint32_t node_count = 0;
-  std::string& state;        // compact JSON
-  bool has_network = false;  // the host then adds the members "sockets", "log" and "ended"
+  std::string& state;      // compact JSON
+  bool is_hosted = false;  // the host then adds members of its own, such as "sockets" and "log"
 };
 // Requests the effects of the answer from the step, and updates the state. Returns the answer.
 Value apply_answer(std::string_view line, const AnsweringNode& node);

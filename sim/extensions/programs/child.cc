@@ -15,6 +15,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <ctime>
+#include <filesystem>
 #include <optional>
 #include <span>
 #include <system_error>
@@ -130,6 +131,19 @@ Duration cpu_time(int process) {
   timespec time{};
   if (clock_getcpuclockid(process, &clock) == 0) clock_gettime(clock, &time);
   return {std::int64_t{time.tv_sec} * 1'000'000'000 + time.tv_nsec};
+}
+
+// A server may compute in any process of its group, while the script that has started it waits.
+Duration cpu_time_with_group(int program, int group) {
+  Duration sum = cpu_time(program);
+  std::error_code error;
+  for (std::filesystem::directory_iterator each("/proc", error), end; !error && each != end;
+       each.increment(error)) {
+    const auto process =
+        static_cast<int>(std::strtol(each->path().filename().c_str(), nullptr, 10));
+    if (process > 0 && process != program && getpgid(process) == group) sum += cpu_time(process);
+  }
+  return sum;
 }
 
 }  // namespace
@@ -299,12 +313,13 @@ std::string_view Child::read_line() {
 void Child::read_until(int done, std::string& output) {
   if (++waits_ == 0) reap_forks();
   // On a busy machine, a program that computes gets its time in several rounds.
-  std::optional<Duration> before;  // is read only for a slow answer, because that is dear
+  std::optional<Duration> before;  // Reading this is expensive, so only a slow answer does.
+  Deadline slow(timeout_ / 100);
   Duration used;
   for (Deadline deadline(timeout_); output.size() <= longest_line;) {
     if (deadline.has_passed()) {
       const Duration earlier =
-          std::exchange(used, cpu_time(program_) - before.value_or(Duration{}));
+          std::exchange(used, cpu_time_with_group(program_, guard_) - before.value_or(Duration{}));
       if (used >= timeout_ || used.ns - earlier.ns < timeout_.ns / 100) break;
       deadline = Deadline(std::max(timeout_ - used, Duration{timeout_.ns / 4}));
     }
@@ -313,7 +328,7 @@ void Child::read_until(int done, std::string& output) {
         {{done, POLLIN, 0}, {stdout_.get(), POLLIN, 0}, {stderr_.get(), POLLIN, 0}}};
     const int ready = poll(pipes.data(), pipes.size(), stdout_.get() < 0 ? 1 : 50);
     if (ready == 1 && pipes[0].revents != 0) return;
-    if (!before) before = cpu_time(program_);
+    if (!before && slow.has_passed()) before = cpu_time_with_group(program_, guard_);
     if (pipes[1].revents != 0 && !read_pipe(stdout_.get(), output)) stdout_.reset();
     if (pipes[2].revents != 0) read_log();
     if (ready == 0) throw_if_ended();

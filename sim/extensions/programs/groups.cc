@@ -13,6 +13,7 @@
 #include "sim/extensions/programs/line.h"
 #include "sim/extensions/programs/program_log.h"
 #include "sim/extensions/programs/servers/ends.h"
+#include "sim/extensions/programs/servers/first_start.h"
 #include "sim/extensions/programs/servers/scenario.h"
 #include "sim/extensions/programs/servers/spec.h"
 #include "sim/run/run.h"
@@ -242,7 +243,7 @@ class ExternalPrograms final : public Programs {
                     const std::vector<Scenario>& swept) const override;
   bool fit_to_dialect(Scenario& scenario, Position checks, Reader& r) const override;
   std::vector<std::string_view> properties() const override;
-  std::optional<Duration> await_servers(const Scenario& scenario, Reader& r) const override {
+  std::optional<Duration> await_servers(Scenario& scenario, Reader& r) const override {
     return external::await_servers(scenario, r);
   }
   bool may_shrink(const Scenario& scenario, const NodeGroup& group) const override {

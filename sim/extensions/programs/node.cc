@@ -9,6 +9,7 @@
 #include "sim/extensions/programs/host/socket_bridge.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/extensions/programs/servers/site.h"
+#include "sim/protocol/host/program_report.h"
 
 namespace ballast::external {
 namespace {
@@ -80,6 +81,7 @@ class ProgramNode final : public Process {
     if (is_hosted_) {
       write_changes(w.key("machine").begin_object().member("uptime", booted_.ns).key("cache"),
                     std::exchange(cache_, {}));
+      w.key("attributes").raw(attributes_);
       if (TemplateUse unused; settings_.site)
         write_json(w.key("setup"), settings_.site->setup_of(context.self, settings_, unused));
       w.end_object();
@@ -145,11 +147,23 @@ class ProgramNode final : public Process {
     stall_ = stall;
     return timer_count() - 1;  // the channel lists its own timer last
   }
-  std::uint64_t bytes_exchanged() const override { return is_hosted_ ? conversation_.bytes() : 0; }
+  std::uint64_t bytes_exchanged() const override {
+    return is_hosted_ ? conversation_.bytes() - report_bytes_ : 0;
+  }
   bool log_waits(NodeId self) const override { return is_hosted_ && conversation_.inspect(self); }
+  void add_to(ProgramReport& report) const override {
+    if (server() != nullptr) {
+      for (const std::string& words : usable_settings(*server()))
+        report.is_used[words] |= report_.is_used.contains(words);
+    }
+    report.warnings.insert(report_.warnings.begin(), report_.warnings.end());
+    report.executed.insert(report_.executed.begin(), report_.executed.end());
+  }
 
   void crash(std::uint64_t durable) override {
     dropped_ = std::min(dropped_, durable);
+    const bool is_wipe = !running_as_ && durable == 0 && journal_size() > 0;
+    if (is_wipe) attributes_ = "[]";
     if (running_as_) keep_cache(durable);
     while (journal_size() > durable) journal_.pop_back();
     state_ = "{}";
@@ -243,6 +257,7 @@ class ProgramNode final : public Process {
     if (failed_) return;
     const Value answer = parsed(conversation_.ask(self, R"({"event":"crash"})"));
     std::ranges::move(read_changes(get(answer, "cache")), std::back_inserter(cache_));
+    attributes_ = to_json(get(answer, "attributes"));
   } catch (const ProgramError& error) {
     conversation_.abandon();
     error_of_crash_ = error;
@@ -272,9 +287,10 @@ class ProgramNode final : public Process {
     Step<StepTypes> step(context, message_type_, journal_);
     try {
       if (error_of_crash_) throw ProgramError(*error_of_crash_);
-      const Value answer = apply_answer(
-          conversation_.ask(context.self, event_),
-          {step, algorithm_.timers, context.node_count, state_, settings_.site != nullptr});
+      const Value answer =
+          apply_answer(conversation_.ask(context.self, event_),
+                       {step, algorithm_.timers, context.node_count, state_, is_hosted_});
+      if (const Value* report = answer.find("report")) read_report(*report);
       if (settings_.site) obey_host(answer, context);
       conversation_.expect_silence();
     } catch (const ProgramError& error) {
@@ -285,7 +301,15 @@ class ProgramNode final : public Process {
       context.effects->broken_rule = error.rule;
       context.effects->detail = error.detail;
       context.effects->evidence = evidence_;
+      context.effects->wrong_setting = error.rule == changes_real_file || error.rule == not_covered;
     }
+  }
+
+  void read_report(const Value& report) {
+    for (const Value& each : get(report, "used").children) report_.is_used[each.text] = true;
+    for (const Value& each : get(report, "warnings").children) report_.warnings.insert(each.text);
+    for (const Value& each : get(report, "executed").children) report_.executed.insert(each.text);
+    report_bytes_ += std::string_view(R"(,"report":)").size() + to_json(report).size();
   }
 
   void obey_host(const Value& answer, StepContext& context) {
@@ -294,6 +318,9 @@ class ProgramNode final : public Process {
     for (const Value& line : get(answer, "log").children)
       log_.push_back({line.children[0].text, line.children[1].truth});
     context.effects->log = &log_;
+    if (const Value* why = answer.find("refused")) throw ProgramError{not_covered, why->text};
+    if (const Value* why = answer.find("real_change"))
+      throw ProgramError{changes_real_file, why->text};
     const Value* ended = answer.find("ended");
     if (ended == nullptr) return;
     if (!server()->restart) throw ProgramError{"the server ended", ended->text};
@@ -313,6 +340,7 @@ class ProgramNode final : public Process {
   std::uint64_t dropped_ = 0;
   NodeId running_as_;                           // during an incarnation under the host
   std::vector<FileChange> cache_;               // between two incarnations
+  std::string attributes_ = "[]";               // of the files, as JSON
   std::optional<ProgramError> error_of_crash_;  // a crash is no step, so the next boot reports it
   std::uint32_t message_type_ = 0;
   Time booted_;  // on the monotonic clock
@@ -320,6 +348,9 @@ class ProgramNode final : public Process {
   std::string event_;
   SocketBridge sockets_;
   std::vector<LogLine> log_;  // of the last step
+  ProgramReport report_;
+  // Reports depend on the machine's files, so they must not count towards the cost of a run.
+  std::uint64_t report_bytes_ = 0;
   bool has_ended_ = false;
   bool is_thawing_ = false;
   std::optional<Time> thawed_;

@@ -9,7 +9,6 @@
 
 #include "sim/base/escape.h"
 #include "sim/extensions/programs/answer.h"
-#include "sim/extensions/programs/host/guest.h"
 #include "sim/extensions/programs/node.h"
 #include "sim/extensions/programs/servers/site.h"
 
@@ -153,7 +152,7 @@ std::uint64_t digest_of(const Launch& launch) {
   const std::filesystem::path directory = launch.directory;
   const std::vector<std::string> words = words_of(launch.command);
   Fingerprint all;
-  bool found = !launch.server.empty() && fold_file(all, guest_of(launch).file);
+  bool found = !launch.server.empty();  // The first start shows which programs a server runs.
   for (const std::string& word : words) found = fold_file(all, directory / word) || found;
   const char* path = std::getenv("PATH");
   for (std::string_view rest = path == nullptr ? "" : path; !found && !rest.empty();) {
@@ -162,6 +161,15 @@ std::uint64_t digest_of(const Launch& launch) {
     found = fold_file(all, directory / folder / words[0]);
   }
   return all.value();
+}
+
+std::uint64_t digest_of_files(const std::set<std::string>& paths) {
+  std::uint64_t sum = 0;
+  for (const std::string& path : paths) {
+    Fingerprint content;
+    if (fold_file(content, path)) sum += content.value();
+  }
+  return sum;
 }
 
 void merge_options(Value& options, const Value& changes) {

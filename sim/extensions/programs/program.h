@@ -4,6 +4,7 @@
 #include <any>
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -65,6 +66,8 @@ class Listener {
 
 // Hashes the files that the words of the command name or, if there is none, the program in PATH.
 std::uint64_t digest_of(const Launch& launch);
+// Hashes the contents of the files, whatever their names and their order.
+std::uint64_t digest_of_files(const std::set<std::string>& paths);
 
 // A program that has answered `hello`, with its idle processes. All threads share it.
 class Program {

@@ -14,6 +14,8 @@
 
 namespace ballast {
 
+struct ProgramReport;
+
 // The changes that faults make to a client's workload.
 struct Load {
   Ratio pace{1, 1};        // the multiplier of the request rate
@@ -122,6 +124,8 @@ class Process {
   virtual std::uint64_t bytes_exchanged() const { return 0; }
   // For the same, after a recorded run: logs where its threads wait. Returns whether it has.
   virtual bool log_waits(NodeId /*self*/) const { return false; }
+  // For the same: adds what all incarnations so far have done.
+  virtual void add_to(ProgramReport&) const {}
 
   // For a sidecar (sidecar.h): whether the payload is one of its messages, its handler for the
   // steps of the main process, whether it is a failure detector, and its verdict on a node.

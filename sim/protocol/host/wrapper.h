@@ -56,6 +56,7 @@ class ProcessWrapper : public Process {
   }
   std::uint64_t bytes_exchanged() const override { return inner_->bytes_exchanged(); }
   bool log_waits(NodeId self) const override { return inner_->log_waits(self); }
+  void add_to(ProgramReport& report) const override { inner_->add_to(report); }
   void see_flush(Duration took) override { inner_->see_flush(took); }
   std::string_view algorithm() const override { return inner_->algorithm(); }
   std::uint32_t timer_count() const override { return inner_->timer_count(); }

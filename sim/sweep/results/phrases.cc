@@ -5,6 +5,7 @@
 #include "sim/base/escape.h"
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
+#include "sim/run/program_notes.h"
 #include "sim/trials/interval.h"
 
 namespace ballast {
@@ -75,6 +76,15 @@ std::vector<std::string> reservations(const SweepResult& result) {
         "where they apply an entry finds bugs much sooner: " +
         line);
     break;
+  }
+  for (std::size_t i = 0; i < result.plan().cells.size(); ++i) {
+    const CellTotals& cell = result.totals().cells[i];
+    // A note that holds for only some cells of a grid names each of them.
+    const bool is_common = cell.warnings == sum.warnings && cell.unused == sum.unused;
+    for (std::string note : program_notes(cell.warnings, cell.unused)) {
+      if (!is_common) note.insert(0, label(result.plan(), result.plan().cells[i]) + ": ");
+      if (std::ranges::count(all, note) == 0) all.push_back(note);
+    }
   }
   if (sum.with_idle_faults > 0) {
     all.push_back(

@@ -31,8 +31,25 @@ enum {
   control_written = -9,      // the file with the inode `number` has `size` new bytes from `at` on
   control_mapped = -10,      // that file can now change through memory
   control_named = -11,       // the first path is new, and the second is gone; one may be empty
-  control_copied = -12       // the path is now a private copy of the machine's file
+  control_copied = -12,      // the path is now a private copy of the machine's file
+  control_stat = -13,        // answered with the attributes of the inode `number`
+  control_chmod = -14,       // that file now has the mode `size`
+  control_utime = -15,       // that file now has the modification time `at`
+  // Only the host of a server sends the next four.
+  control_opened = -16,       // the node has opened its own file with this path
+  control_executed = -17,     // a process runs the machine's file with this real path
+  control_look = -18,         // may the node see the machine's file? Has its path and its real path
+  control_real_change = -19,  // the node tries to change the machine's file with this path
+  control_warning = -20       // the first path is a sentence for the user
 };
+// If control_named or control_copied makes a new file, `size` is its mode.
+// For control_look, `size` says why the node looks.
+enum Look {
+  look_by_name,
+  look_in_listing,
+  look_behind_own  // The node has a file of its own at this path, so it misses nothing.
+};
+
 // Further values of `what`: calls on the socket `number`. Each has the `result` of its system call.
 // An address is the IPv4 address * 65536 + the port.
 enum {
@@ -52,6 +69,9 @@ enum {
 };
 enum { max_sockets = 8192, max_transfer = 65536 };
 
+// Wall clocks start at this second, 2024-01-01. Files that were there before have this time.
+enum { first_second = 1704067200 };
+
 // In place of an inode.
 enum { sync_everything = -1 };
 
@@ -61,6 +81,7 @@ struct ControlQuestion {
   long long number;
   long long size;
   long long at;
+  long long wall;  // the program's wall clock in nanoseconds, in a question about a file
   char text[104];
 };
 
@@ -80,8 +101,10 @@ struct ControlAnswer {
   long long used;         // of disk_size, by the files that have a name
   long long result;
   long long address;
+  // For control_stat, whose `result` is the number of the file, or 0; see FileAttributes.
+  long long mode, modified, changed;
   long long socket_count;  // so many SocketReadiness follow each answer, by the socket's number
-  long long is_server;     // an unmodified one: it may fork, and all its output is its log
+  long long is_server;     // an unmodified one: it may start processes, and its output is its log
   char host_name[16];      // empty if the program has no network
 };
 

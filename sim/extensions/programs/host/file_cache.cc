@@ -41,6 +41,11 @@ std::string for_people(const std::string& path) {
   return visible(path.substr(path.starts_with(here) ? here.size() : 0));
 }
 
+// See FileChange. The number 0 stands for a folder of the machine.
+std::string entry_in(std::uint64_t folder, const std::string& path) {
+  return folder == 0 ? path : formatted("{}{}", folder, path.substr(path.rfind('/')));
+}
+
 // A program can forge a record with `persist`.
 bool stays_inside(const std::string& entry) {
   return entry.find('\0') == std::string::npos && (entry + "/").find("/../") == std::string::npos;
@@ -59,35 +64,60 @@ std::string read_bytes(const Descriptor& file, std::uint64_t at, std::uint64_t s
   return bytes;
 }
 
-// Every incarnation begins with the same changes, so the files keep their numbers.
-std::vector<FileChange> install(const std::vector<InstalledFile>& files) {
-  std::vector<FileChange> changes;
-  for (const InstalledFile& file : files) {
-    if (file.path.ends_with('/')) continue;
-    const std::uint64_t number = changes.size() + 1;
-    changes.push_back({.kind = FileChange::Kind::name, .file = number, .added = file.path});
-    changes.push_back({.file = number, .bytes = file.text});
-  }
-  return changes;
+std::int64_t inode_at(const std::string& path) {
+  return static_cast<std::int64_t>(status_of(path).st_ino);
+}
+
+// The attributes of a file that was there before the run. The mode 0 stands for the usual one.
+FileAttributes first_attributes(std::uint64_t number, bool is_folder, std::uint32_t mode = 0) {
+  constexpr std::int64_t time = std::int64_t{first_second} * 1'000'000'000;
+  if (mode == 0) mode = is_folder ? 0755 : 0644;
+  return {number, (is_folder ? S_IFDIR : S_IFREG) | mode, time, time};
 }
 
 }  // namespace
 
 FileCache::FileCache() : folder_(new_folder_name()) {}
 
+// Every incarnation begins with the same changes, so the files keep their numbers. The folders on
+// the way get numbers too, so that a start script can remove or rename them.
+std::vector<FileChange> FileCache::install(const std::vector<InstalledFile>& files) {
+  std::vector<FileChange> changes;
+  std::map<std::string, std::uint64_t> folders;
+  const auto add = [&](const std::string& path, bool is_folder) {
+    const std::string parent = parent_of(path);
+    changes.push_back({.kind = FileChange::Kind::name,
+                       .file = ++last_number_,
+                       .is_folder = is_folder,
+                       .added = entry_in(folders[parent], path)});
+    return last_number_;
+  };
+  for (const InstalledFile& file : files) {
+    for (std::size_t end = 0; (end = file.path.find('/', end + 1)) != std::string::npos;) {
+      const std::string folder = file.path.substr(0, end);
+      if (!folders.contains(folder)) folders[folder] = add(folder, true);
+    }
+    const bool is_folder = file.path.ends_with('/');
+    const std::uint64_t number = is_folder ? folders[parent_of(file.path)] : add(file.path, false);
+    const std::uint32_t mode = file.mode == 0 && file.text.starts_with("#!") ? 0755 : file.mode;
+    attributes_[number] = first_attributes(number, is_folder, mode);
+    if (is_folder) continue;
+    changes.push_back({.file = number, .bytes = file.text});
+    if (!file.key.empty()) unopened_[number] = file.key;
+  }
+  return changes;
+}
+
 // The constructor delegates, so that an error still runs the destructor.
 FileCache::FileCache(const MachineSetup& setup, const std::vector<FileChange>& durable,
-                     std::vector<FileChange> cached)
+                     std::vector<FileChange> cached, const std::vector<FileAttributes>& attributes)
     : FileCache() {
   is_ext4_ = setup.file_system == FileSystem::ext4;
   std::vector<FileChange> all = install(setup.files);
   all.insert(all.end(), durable.begin(), durable.end());
   all.insert(all.end(), cached.begin(), cached.end());
   restore_names(all);
-  for (const InstalledFile& file : setup.files) {
-    std::error_code ignored;
-    fs::create_directories(folder_ + parent_of(file.path), ignored);
-  }
+  for (const FileAttributes& each : attributes) attributes_[each.file] = each;
   for (const FileChange& change : all) {
     last_number_ = std::max(last_number_, change.file);
     const auto found = files_.find(change.file);
@@ -163,7 +193,8 @@ void FileCache::restore_names(const std::vector<FileChange>& changes) {
       const int result = !is_new            ? link(first->second.c_str(), real.c_str())
                          : change.is_folder ? mkdir(real.c_str(), 0755)
                                             : creat(real.c_str(), 0644);
-      require_written(result >= 0);
+      // A folder exists already if it lies on the way to a file in a folder of the machine.
+      require_written(result >= 0 || (change.is_folder && errno == EEXIST));
       if (is_new && !change.is_folder) close(result);
       add_entry(at->first, path, change.file);
       if (change.is_folder) folders.emplace_back(formatted("{}/", change.file), path + "/");
@@ -181,10 +212,7 @@ std::string FileCache::entry_of(const std::string& path) const {
   if (path.empty()) return {};
   if (utf8(path) != path) throw ProgramError{not_covered, ": the name of a file is not UTF-8"};
   require_success(path.starts_with('/') && stays_inside(path));
-  const std::string parent = parent_of(path);
-  const std::uint64_t folder =
-      number_of(static_cast<std::int64_t>(status_of(folder_ + parent).st_ino));
-  return folder == 0 ? path : formatted("{}{}", folder, path.substr(parent.size()));
+  return entry_in(number_of(inode_at(folder_ + parent_of(path))), path);
 }
 
 // Returns the number of the file.
@@ -199,6 +227,7 @@ std::uint64_t FileCache::add_entry(const std::string& entry, const std::string& 
   if (file.names++ == 0) {
     file.inode = inode;
     file.is_folder = S_ISDIR(status.st_mode);
+    attributes_.try_emplace(number, first_attributes(number, file.is_folder));
     const int flags = (file.is_folder ? O_RDONLY : O_RDWR) | O_CLOEXEC | O_NOFOLLOW;
     file.descriptor.reset(open(real.c_str(), flags));
     if (file.descriptor.get() < 0 && errno == EMFILE && allow_more_descriptors())
@@ -213,6 +242,7 @@ std::uint64_t FileCache::add_entry(const std::string& entry, const std::string& 
 void FileCache::drop_name(std::uint64_t number) {
   if (number == 0 || --files_[number].names > 0) return;
   numbers_.erase(files_[number].inode);
+  if (!files_[number].is_folder) unlinked_[files_[number].inode] = number;
   mapped_.erase(number);
   files_.erase(number);
   // The dirty pages of a deleted file are dropped.
@@ -221,7 +251,8 @@ void FileCache::drop_name(std::uint64_t number) {
     cached_bytes_ -= dirty.back().bytes.size();
 }
 
-void FileCache::note_name(const std::string& added, const std::string& removed) {
+void FileCache::note_name(const std::string& added, const std::string& removed,
+                          std::uint32_t mode) {
   FileChange change{.kind = FileChange::Kind::name,
                     .path = for_people(added.empty() ? removed : added),
                     .made = now_,
@@ -231,12 +262,21 @@ void FileCache::note_name(const std::string& added, const std::string& removed) 
   if (!removed.empty() && access((folder_ + removed).c_str(), F_OK) == 0) return;
   if (!added.empty()) {
     const bool replaces = entries_.contains(change.added);
-    change.file = add_entry(change.added, added, last_number_ + 1);
+    const std::uint64_t number_if_new = last_number_ + 1;
+    change.file = add_entry(change.added, added, number_if_new);
     // Before a file replaces another, ext4 writes its data (auto_da_alloc).
     if (is_ext4_ && replaces) {
       for (FileChange& each : cache_[change.file]) each.made = now_ - writeback_age;
     }
     change.is_folder = files_[change.file].is_folder;
+    FileAttributes& attributes = attributes_[change.file];
+    if (change.file == number_if_new)
+      attributes = {change.file, (change.is_folder ? S_IFDIR : S_IFREG) | mode, wall_};
+    attributes.changed = wall_;
+  }
+  for (const std::string& path : {added, removed}) {
+    const std::int64_t folder = path.empty() ? 0 : inode_at(folder_ + parent_of(path));
+    if (number_of(folder) != 0) touch(folder);
   }
   if (const auto gone = entries_.extract(change.removed)) {
     change.is_folder = files_[gone.mapped()].is_folder;
@@ -246,13 +286,46 @@ void FileCache::note_name(const std::string& added, const std::string& removed) 
 }
 
 // The machine's file has been on its disk all along, so the copy counts as written back.
-void FileCache::note_copy(const std::string& path) {
+void FileCache::note_copy(const std::string& path, std::uint32_t mode) {
   const Time now = std::exchange(now_, now_ - writeback_age);
-  note_name(path, {});
+  note_name(path, {}, mode);
   const struct stat status = status_of(folder_ + path);
   note_write(static_cast<std::int64_t>(status.st_ino), 0,
              static_cast<std::uint64_t>(status.st_size));
   now_ = now;
+}
+
+FileAttributes* FileCache::attributes_of(std::int64_t inode) {
+  if (const std::uint64_t number = number_of(inode)) return &attributes_[number];
+  return unlinked_.contains(inode) ? &attributes_[unlinked_[inode]] : nullptr;
+}
+
+std::vector<FileAttributes> FileCache::attributes() const {
+  std::vector<FileAttributes> all;
+  for (const auto& [number, each] : attributes_) all.push_back(each);
+  return all;
+}
+
+void FileCache::touch(std::int64_t inode) { note_modification_time(inode, wall_); }
+
+void FileCache::note_modification_time(std::int64_t inode, std::int64_t nanoseconds) {
+  if (FileAttributes* attributes = attributes_of(inode)) {
+    attributes->modified = nanoseconds;
+    attributes->changed = wall_;
+  }
+}
+
+void FileCache::note_mode(std::int64_t inode, std::uint32_t mode) {
+  if (FileAttributes* attributes = attributes_of(inode)) {
+    attributes->mode = (attributes->mode & S_IFMT) | mode;
+    attributes->changed = wall_;
+  }
+}
+
+void FileCache::note_opening(const std::string& path) {
+  if (unopened_.empty()) return;
+  if (const auto first = unopened_.extract(number_of(inode_at(folder_ + path))))
+    opened_.push_back(first.mapped());
 }
 
 void FileCache::cache(FileChange change) {
@@ -277,6 +350,7 @@ void FileCache::cache_write(std::uint64_t number, std::uint64_t at, std::string_
 }
 
 void FileCache::note_write(std::int64_t inode, std::uint64_t at, std::uint64_t size) {
+  touch(inode);
   const std::uint64_t number = number_of(inode);
   if (number == 0 || at > disk_size || size > disk_size) return;
   const std::string bytes = read_bytes(files_[number].descriptor, at, size);
@@ -287,6 +361,7 @@ void FileCache::note_write(std::int64_t inode, std::uint64_t at, std::uint64_t s
 }
 
 void FileCache::note_size(std::int64_t inode, std::uint64_t size) {
+  touch(inode);
   const std::uint64_t number = number_of(inode);
   if (number == 0 || size > disk_size || std::exchange(files_[number].size, size) == size) return;
   cache({FileChange::Kind::size, number, files_[number].path, now_, size});
@@ -309,6 +384,7 @@ void FileCache::compare_mapping(std::uint64_t number) {
     if (old.compare(at, page_size, page) != 0) cache_write(number, at, page);
   }
   now_ = now;
+  if (content != old) touch(files_[number].inode);
   old = std::move(content);
 }
 

@@ -14,14 +14,25 @@
 
 namespace ballast::external {
 
+// What stat() says about a file or a folder. These values are no part of the journal: they outlast
+// every crash, as if the file system wrote them at once.
+struct FileAttributes {
+  std::uint64_t file = 0;  // its number
+  std::uint32_t mode = 0;  // with the bits of its type
+  // In nanoseconds on the program's wall clock: the last change of the content, and of anything.
+  std::int64_t modified = 0;
+  std::int64_t changed = 0;
+  BALLAST_DESCRIBE(FileAttributes, file, mode, modified, changed);
+};
+
 // Paths are the program's, and absolute. All members throw ProgramError if the machine's own disk
 // fails, or OutputError if it is full.
 class FileCache {
  public:
   // Fills a new folder with the installed files, the durable changes, and then those that are still
-  // cached.
+  // cached. The attributes are those with which the last incarnation has ended.
   FileCache(const MachineSetup& setup, const std::vector<FileChange>& durable,
-            std::vector<FileChange> cached);
+            std::vector<FileChange> cached, const std::vector<FileAttributes>& attributes);
   FileCache(const FileCache&) = delete;
   ~FileCache();
 
@@ -34,12 +45,24 @@ class FileCache {
 
   // The time of the changes that follow; see FileChange::made.
   void set_time(Time now);
-  // See control.h.
+  // The same for FileAttributes.
+  void set_wall_time(std::int64_t nanoseconds) { wall_ = nanoseconds; }
+  // See control.h. A mode applies if the file is new.
   void note_write(std::int64_t inode, std::uint64_t at, std::uint64_t size);
   void note_size(std::int64_t inode, std::uint64_t size);
   void note_mapping(std::int64_t inode);
-  void note_name(const std::string& added, const std::string& removed);
-  void note_copy(const std::string& path);
+  void note_name(const std::string& added, const std::string& removed, std::uint32_t mode);
+  void note_copy(const std::string& path, std::uint32_t mode);
+  void note_mode(std::int64_t inode, std::uint32_t mode);
+  void note_modification_time(std::int64_t inode, std::int64_t nanoseconds);
+  void note_opening(const std::string& path);
+
+  // Null for a folder of the machine. A file that is open keeps its attributes without a name.
+  FileAttributes* attributes_of(std::int64_t inode);
+  // Those of all files that have had a name, because a power loss may undo a removal.
+  std::vector<FileAttributes> attributes() const;
+  // The keys of the scenario's files that the program has opened for the first time.
+  std::vector<std::string> take_opened() { return std::exchange(opened_, {}); }
 
   // Syncs a file, a folder or sync_everything. `path` is that of a folder. Returns whether there
   // was anything to write.
@@ -65,6 +88,8 @@ class FileCache {
 
   FileCache();
   void require_written(bool succeeded) const;
+  std::vector<FileChange> install(const std::vector<InstalledFile>& files);
+  void touch(std::int64_t inode);
   void restore_names(const std::vector<FileChange>& changes);
   std::uint64_t number_of(std::int64_t inode) const;
   std::uint64_t add_entry(const std::string& entry, const std::string& path,
@@ -84,6 +109,11 @@ class FileCache {
   std::map<std::uint64_t, File> files_;            // by number, because inodes differ between runs
   std::map<std::int64_t, std::uint64_t> numbers_;  // by inode
   std::map<std::string, std::uint64_t> entries_;
+  std::int64_t wall_ = 0;
+  std::map<std::uint64_t, FileAttributes> attributes_;  // by number
+  std::map<std::int64_t, std::uint64_t> unlinked_;      // the numbers of removed files, by inode
+  std::map<std::uint64_t, std::string> unopened_;       // the keys of installed files, by number
+  std::vector<std::string> opened_;
   // The host does not see a store into mapped memory, so such files are compared with a copy.
   std::map<std::uint64_t, std::string> mapped_;
   Time compared_;

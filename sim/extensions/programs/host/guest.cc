@@ -29,7 +29,7 @@ namespace fs = std::filesystem;
 
 // Every guest gets these, unless the scenario's `environment` names the variable.
 constexpr std::string_view guest_variables[] = {
-    "PATH=/usr/local/bin:/usr/bin:/bin",
+    "PATH=/usr/local/bin:/usr/bin:/bin:/usr/sbin",
     "HOME=/tmp",
     "TMPDIR=/tmp",
     "LANG=C.UTF-8",
@@ -51,7 +51,13 @@ std::string_view name_and_sign(std::string_view variable) {
   return variable.substr(0, variable.find('=') + 1);
 }
 
-// Whether a script, or one that it sources, has the command `exec` with more than redirections.
+bool is_shell(const fs::path& file) {
+  constexpr std::string_view shells[] = {"sh", "bash", "dash", "zsh", "ksh"};
+  return std::ranges::count(shells, file.filename().string()) > 0;
+}
+
+// Whether the launcher of a program, or a script that it sources, has the command `exec` with more
+// than redirections.
 bool has_exec(std::string script, const fs::path& folder, int depth = 4) {
   std::ranges::replace(script, ';', '\n');
   std::istringstream lines(script);
@@ -81,6 +87,20 @@ struct Command {
 
   fs::path path() const { return fs::path(directory) / file; }
 
+  // Debian leaves the folder of its servers out of a user's PATH, so this adds it.
+  std::string search_path() const {
+    std::string folders = std::getenv("PATH") == nullptr ? "" : std::getenv("PATH");
+    for (const std::string& each : variables) {
+      if (each.starts_with("PATH=")) folders = each.substr(5);
+    }
+    return folders + ":/usr/sbin";
+  }
+
+  ProgramError not_found() const {
+    return {cannot_start, ": " + excerpt(file) + std::string(no_executable),
+            "; a file in " + excerpt(directory) + " is written ./NAME, and needs chmod +x"};
+  }
+
   // Replaces a bare name by its place in PATH. Returns false if it has none.
   bool locate() {
     const auto is_executable = [](const fs::path& each) {
@@ -88,13 +108,8 @@ struct Command {
       return fs::is_regular_file(each, ignored) && access(each.c_str(), X_OK) == 0;
     };
     if (file.find('/') != std::string::npos) return is_executable(path());
-    std::string_view folders = std::getenv("PATH") == nullptr ? "" : std::getenv("PATH");
-    for (const std::string& each : variables) {
-      if (each.starts_with("PATH=")) folders = std::string_view(each).substr(5);
-    }
-    // Debian leaves the folder of its servers out of a user's PATH.
-    const std::string all = std::string(folders) + ":/usr/sbin";
-    for (folders = all; !folders.empty();) {
+    const std::string all = search_path();
+    for (std::string_view folders = all; !folders.empty();) {
       const fs::path found = fs::path(folders.substr(0, folders.find(':'))) / file;
       folders.remove_prefix(std::min(folders.find(':'), folders.size() - 1) + 1);
       if (!is_executable(directory / found)) continue;
@@ -149,7 +164,7 @@ struct Command {
   bool follow_shell(const Launch& launch) {
     Descriptor report, shim;
     open_image(report, {}, 0);
-    open_image(shim, shim_image, library_descriptor);
+    open_image(shim, launcher_image, library_descriptor);
     ChildOptions options{{file}, directory, variables, {report.get(), shim.get()}};
     options.words.insert(options.words.end(), arguments.begin() + 1, arguments.end());
     options.environment.insert(options.environment.begin(), preload_variable());
@@ -186,16 +201,15 @@ Guest guest_from(const Command& command, const Launch& launch) {
   std::error_code ignored;
   Guest guest;
   guest.directory = fs::canonical(command.directory, ignored).string();
-  guest.file = fs::canonical(command.path(), ignored).string();
   const fs::path relative = (fs::path(BALLAST_GUEST_DIRECTORY) / command.file).lexically_normal();
   const bool is_nearby =
       relative.string().starts_with("/ballast/") && !fs::is_symlink(command.path(), ignored);
-  guest.guest_file = is_nearby ? relative.string() : as_guest_sees(guest.file, guest.directory);
+  guest.file = is_nearby ? relative.string()
+                         : as_guest_sees(fs::canonical(command.path(), ignored), guest.directory);
   for (const std::string& each : command.arguments) {
     guest.arguments.push_back(as_guest_sees(each, guest.directory));
   }
   // The first value of a variable wins.
-  guest.variables = {preload_variable()};
   for (const std::string& name : launch.environment) {
     if (const char* value = std::getenv(name.c_str()))
       guest.variables.push_back(name + "=" + value);
@@ -209,32 +223,23 @@ Guest guest_from(const Command& command, const Launch& launch) {
   }
   guest.variables.insert(guest.variables.end(), std::begin(guest_variables),
                          std::end(guest_variables));
-  for (std::string& each : guest.variables) {
-    if (each.starts_with("PYTHONPATH=")) each += ":" BALLAST_PYTHON_DIRECTORY;
-  }
-  guest.variables.emplace_back("PYTHONPATH=" BALLAST_PYTHON_DIRECTORY);
   return guest;
 }
 
 Guest find_guest(const Launch& launch) {
   const auto refusal = [](const std::string& why) { return ProgramError{not_covered, ": " + why}; };
-  constexpr std::string_view shells[] = {"sh", "bash", "dash", "zsh", "ksh"};
   constexpr int max_wrappers = 16;
   const std::vector<std::string> words =
       words_of(launch.expanded.empty() ? launch.command : launch.expanded);
   Command command{launch.directory, words[0], words};
   for (int step = 0; step < max_wrappers; ++step) {
-    if (!command.locate()) {
-      throw ProgramError{
-          cannot_start, ": " + excerpt(command.file) + " is no executable file",
-          "; a file in " + excerpt(command.directory) + " is written ./NAME, and needs chmod +x"};
-    }
+    if (!command.locate()) throw command.not_found();
     const std::string name = fs::path(command.file).filename().string();
     if (command.follow_interpreter()) continue;
     if (name == "env") {
       if (!command.follow_env())
         throw refusal("the host cannot follow the options of env; give it only NAME=VALUE");
-    } else if (std::ranges::count(shells, name) > 0 && command.may_call_exec()) {
+    } else if (is_shell(name) && command.may_call_exec()) {
       if (!command.follow_shell(launch)) {
         throw refusal(
             "the script does not start the node with exec; end it with a line such as: exec "
@@ -247,7 +252,37 @@ Guest find_guest(const Launch& launch) {
   throw refusal("the command leads through too many scripts; name the node itself");
 }
 
+// Whether a server's command is a script, a shell, or a wrapper such as `nice etcd`.
+bool runs_other_programs(Command command) {
+  const auto is_in_path = [&](const std::string& word) {
+    return word.find('/') == std::string::npos && Command{command.directory, word, {word}}.locate();
+  };
+  return is_shell(command.file) || command.file.ends_with("/env") ||
+         std::any_of(command.arguments.begin() + 1, command.arguments.end(), is_in_path) ||
+         command.follow_interpreter();
+}
+
 }  // namespace
+
+Guest guest_of_server(const Launch& launch, const MachineSetup& setup) {
+  const std::vector<std::string> words = words_of(setup.command);
+  Command command{launch.directory, words[0], words};
+  const bool is_own =
+      words[0].find('/') != std::string::npos &&
+      std::ranges::count(setup.files, guest_path(words[0]), &InstalledFile::path) > 0;
+  if (!is_own && !command.locate()) throw command.not_found();
+  Guest guest = guest_from(command, launch);
+  // A script gets its own name as it was written, unless that leads too far up for the host.
+  if (is_own) guest.arguments[0] = words[0];
+  if (command.file.starts_with('/') || guest_path(command.file).starts_with("/ballast/"))
+    guest.file = guest.arguments[0];
+  // An absolute path must mean the same in the command as in the server's files and scripts.
+  std::copy(words.begin() + 1, words.end(), guest.arguments.begin() + 1);
+  // The user's PATH differs between machines, so only a command that needs it gets it.
+  if (is_own || runs_other_programs(command))
+    guest.variables.insert(guest.variables.begin(), "PATH=" + command.search_path());
+  return guest;
+}
 
 std::string why_host_cannot_run() {
   if (const char* off = std::getenv("BALLAST_NO_HOST"); off != nullptr && *off != 0) {
@@ -261,13 +296,12 @@ std::string why_host_cannot_run() {
   return host_image.empty() ? "it needs Linux on x86-64" : "";
 }
 
-const Guest& guest_of(const Launch& launch) {
+const Guest& guest_of_program(const Launch& launch) {
   require_consent(launch);
   static std::mutex mutex;
   static std::list<std::pair<Launch, Guest>> known;
   Launch key = launch;
   key.options.clear();
-  key.server.clear();
   const std::lock_guard lock(mutex);
   for (const auto& [each, guest] : known) {
     if (each == key) return guest;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "sim/extensions/programs/child.h"
+#include "sim/extensions/programs/host/setup.h"
 
 namespace ballast::external {
 
@@ -15,16 +16,23 @@ std::string why_host_cannot_run();
 // The texts are as the program will see them, with its directory called BALLAST_GUEST_DIRECTORY.
 struct Guest {
   std::string directory;  // the real one
-  std::string file;       // the real executable
-  std::string guest_file;
+  std::string file;
   std::vector<std::string> arguments;
   std::vector<std::string> variables;  // as "NAME=value"
 };
 
+// The detail of a ProgramError ends with this if the first word of a command is not found.
+constexpr std::string_view no_executable = " is no executable file";
+
+// Finds the first word of a server's command among the node's files or in PATH. Nothing runs: a
+// script is the guest itself. Throws ProgramError.
+Guest guest_of_server(const Launch& launch, const MachineSetup& setup);
+
+// For a program that speaks a protocol, and may start no process under the host.
 // Follows PATH, #! lines and env. A shell script, such as the shim of a version manager, runs once
 // outside the host, until it calls exec. The result lasts until the simulator ends. Throws
 // ProgramError, also for a command that the host cannot follow. REQUIRES that the host can run.
-const Guest& guest_of(const Launch& launch);
+const Guest& guest_of_program(const Launch& launch);
 
 // Makes a program load the library that it inherits.
 std::string preload_variable();

@@ -23,6 +23,7 @@ if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   set(bare -nostdlib -ffreestanding -fno-stack-protector -fcf-protection=none -fno-strict-aliasing
     -fno-asynchronous-unwind-tables -mgeneral-regs-only -s)
   ballast_compile_c(${bare} ${from}/shim.c -shared -fPIC -o shim)
+  ballast_compile_c(${bare} ${from}/shim.c -DBALLAST_LAUNCHER -shared -fPIC -o launcher)
   ballast_compile_c(${bare} ${from}/runtime/vdso.c -shared -fPIC -o vdso.so
     -Wl,-T,${from}/runtime/vdso.lds,--hash-style=sysv,--build-id=none,-soname,linux-vdso.so.1)
 
@@ -37,11 +38,11 @@ if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   list(TRANSFORM runtime PREPEND "-xc;")  # g++ applies the option to one file only
   ballast_compile_c(${bare} ${runtime} -fPIE -fvisibility=hidden -static -o host
     -Wl,-Ttext-segment=0x7e9000000000,--no-relax,-z,noexecstack)
-  list(APPEND built shim host)
+  list(APPEND built shim launcher host)
 endif()
 
 set(text "#include \"sim/extensions/programs/host/images.h\"\nnamespace ballast::external {\n")
-foreach(name preload shim host)
+foreach(name preload shim launcher host)
   set(bytes "")
   if(name IN_LIST built)
     file(READ ${to}/${name} bytes HEX)

@@ -6,8 +6,9 @@
 namespace ballast::external {
 
 extern const std::span<const unsigned char> preload_image;  // preload.c
-// Both are empty except on x86-64.
-extern const std::span<const unsigned char> host_image;  // runtime/
-extern const std::span<const unsigned char> shim_image;  // shim.c
+// These are empty except on x86-64.
+extern const std::span<const unsigned char> host_image;      // runtime/
+extern const std::span<const unsigned char> shim_image;      // shim.c
+extern const std::span<const unsigned char> launcher_image;  // shim.c, for a launcher script
 
 }  // namespace ballast::external

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/base/escape.h"
 #include "sim/base/random.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/scenario/programs.h"
@@ -35,11 +36,15 @@ HostedIncarnation::HostedIncarnation(const Launch& launch, const Value& boot)
     : self_(number_at(boot, "self")),
       uptime_{number_at(get(boot, "machine"), "uptime")},
       lead_(lead_of_wall_clock(boot, !launch.server.empty())),
-      setup_(member_as<MachineSetup>(get(boot, "machine"), "setup")),
+      setup_(with_real_copies(member_as<MachineSetup>(get(boot, "machine"), "setup"),
+                              launch.directory)),
+      real_files_(setup_, launch.directory, report_),
       files_(setup_, read_changes(get(boot, "journal")),
-             read_changes(get(get(boot, "machine"), "cache"))),
+             read_changes(get(get(boot, "machine"), "cache")),
+             member_as<std::vector<FileAttributes>>(get(boot, "machine"), "attributes")),
       sockets_({static_cast<std::uint32_t>(self_)}, setup_.addresses, seed_of(boot)),
-      program_(with_command(launch, setup_), seed_of(boot), setup_.host_name, files_, sockets_) {}
+      program_(with_command(launch, setup_), seed_of(boot), setup_, files_, real_files_, sockets_) {
+}
 
 bool HostedIncarnation::absorbs(const Value& event) {
   wall_ = saturating_add(Time{number_at(event, "now")}, lead_);
@@ -97,14 +102,24 @@ void HostedIncarnation::write_effects(JsonWriter& effects) {
   effects.end_object();
 }
 
-void HostedIncarnation::write_orders(JsonWriter& answer) {
+void HostedIncarnation::write_members(JsonWriter& answer) {
   if (!setup_.host_name.empty()) answer.key("sockets").raw(sockets_.take_orders());
+  if (report_.is_used.empty() && report_.warnings.empty() && report_.executed.empty()) return;
+  answer.key("report").begin_object().key("used").begin_array();
+  for (const auto& [words, is_used] : report_.is_used) answer.value(utf8(words));
+  answer.end_array().key("warnings").begin_array();
+  for (const std::string& warning : report_.warnings) answer.value(warning);
+  answer.end_array().key("executed").begin_array();
+  for (const std::string& path : report_.executed) answer.value(utf8(path));
+  answer.end_array().end_object();
+  report_ = {};
 }
 
 std::string HostedIncarnation::cache() {
   std::string answer;
   JsonWriter w(answer);
   write_changes(w.begin_object().key("cache"), files_.take_cache());
+  write_json(w.key("attributes"), files_.attributes());
   w.end_object();
   return answer;
 }

@@ -25,9 +25,13 @@ class HostedIncarnation {
   std::string run();
   // Ends the step: writes the incarnation's own effects into an open array.
   void write_effects(JsonWriter& effects);
-  // Writes the member "sockets" of the answer, if the program has a network.
-  void write_orders(JsonWriter& answer);
+  // Writes the host's own members of the answer: "sockets" if the program has a network, and
+  // "report" if the step has added to that.
+  void write_members(JsonWriter& answer);
 
+  // Holds what the current step has to report.
+  ProgramReport& report() { return report_; }
+  std::vector<std::string> take_opened_files() { return files_.take_opened(); }
   SocketTable& sockets() { return sockets_; }
   std::string take_output() { return program_.take_output(); }
   std::optional<Duration> sleep() const { return program_.sleep(); }
@@ -38,7 +42,8 @@ class HostedIncarnation {
   std::string take_log() { return sockets_.take_warnings() + program_.take_log(); }
   // Returns where the threads wait. The incarnation is of no use afterwards.
   std::string inspect();
-  // Answers the event `crash` with the changes that no sync has taken, and ends the incarnation.
+  // Answers the event `crash` with the changes that no sync has taken and with the attributes of
+  // the files, and ends the incarnation.
   std::string cache();
 
  private:
@@ -46,6 +51,8 @@ class HostedIncarnation {
   Duration uptime_;  // of the machine, at the boot
   Duration lead_;
   MachineSetup setup_;
+  ProgramReport report_;
+  RealFiles real_files_;
   FileCache files_;
   SocketTable sockets_;
   Stepper program_;

@@ -1,6 +1,9 @@
 #include "sim/extensions/programs/host/setup.h"
 
 #include <algorithm>
+#include <filesystem>
+
+#include "sim/extensions/programs/host/control.h"
 
 namespace ballast::external {
 namespace {
@@ -8,6 +11,17 @@ namespace {
 constexpr std::uint32_t network = 0x0a000000, spare_network = 0xc6120000;
 
 }  // namespace
+
+std::string guest_path(const std::string& name) {
+  const std::string path =
+      (std::filesystem::path(BALLAST_GUEST_DIRECTORY) / name).lexically_normal();
+  return path.starts_with("/var/run/") ? path.substr(path.find("/run/")) : path;
+}
+
+std::string scenario_path(const std::string& path) {
+  if (!path.starts_with("/ballast/")) return path;
+  return std::filesystem::path(path).lexically_relative(BALLAST_GUEST_DIRECTORY);
+}
 
 std::uint32_t AddressBook::ip_of(NodeId node) const {
   for (const Alias& each : aliases) {

@@ -33,8 +33,16 @@ struct AddressBook {
 struct InstalledFile {
   std::string path;  // absolute; that of a folder ends with a slash
   std::string text;
-  BALLAST_DESCRIBE(InstalledFile, path, text);
+  // The key under which the scenario names the file; empty for one that every node has.
+  std::string key = {};
+  std::uint32_t mode = 0;  // 0 stands for 0644, or for 0755 if it is a folder or a script
+  BALLAST_DESCRIBE(InstalledFile, path, text, key, mode);
 };
+
+// The absolute path under which a program sees a file that its scenario names.
+std::string guest_path(const std::string& name);
+// The reverse: a path from the program's folder, if the file lies in or near that.
+std::string scenario_path(const std::string& path);
 
 struct MachineSetup {
   std::string host_name;  // empty if the program has no network
@@ -42,7 +50,8 @@ struct MachineSetup {
   AddressBook addresses;
   std::vector<InstalledFile> files;
   FileSystem file_system = FileSystem::posix;
-  BALLAST_DESCRIBE(MachineSetup, host_name, command, addresses, files, file_system);
+  std::vector<std::string> real_files = {};  // as the scenario names them
+  BALLAST_DESCRIBE(MachineSetup, host_name, command, addresses, files, file_system, real_files);
 };
 
 }  // namespace ballast::external

@@ -17,8 +17,10 @@ unsigned _ZNSt13random_device9_M_getvalEv(void) {
 }
 
 // --- Scripts -------------------------------------------------------------------------------------
-// A shell script that starts the node runs outside the host, until it calls exec. The library then
+// The launcher of a protocol node runs outside the host, until it calls exec. The library then
 // writes the directory, the file, the arguments and the variables to the simulator, and ends it.
+// Only the library for launchers has this part: under the host, exec must reach the host.
+#ifdef BALLAST_LAUNCHER
 
 static long script;  // the id of the shell's process
 
@@ -56,3 +58,4 @@ int execve(const char* file, char* const* arguments, char* const* variables) {
   while (*variables != 0) report("v", *variables++);
   return (int)system_call(SYS_exit_group, 0, 0, 0);
 }
+#endif

@@ -22,7 +22,7 @@ namespace {
 
 static_assert(control_descriptor == Child::first_inherited);
 
-constexpr std::int64_t wall_origin = 1'704'067'200'000'000'000;  // 2024-01-01
+constexpr std::int64_t wall_origin = std::int64_t{first_second} * 1'000'000'000;
 constexpr std::int64_t monotonic_origin = 100'000'000'000'000;  // programs subtract from this clock
 // Two requests never see the same time, just as on a real machine.
 constexpr std::int64_t cost_of_input = 1'000;
@@ -59,33 +59,37 @@ std::string text_of(const ControlQuestion& question) {
 
 }  // namespace
 
-Stepper::Stepper(const Launch& launch, std::uint64_t seed, std::string_view host_name,
-                 FileCache& files, SocketTable& sockets)
-    : files_(files), sockets_(sockets), why_no_host_(why_host_cannot_run()) {
+Stepper::Stepper(const Launch& launch, std::uint64_t seed, const MachineSetup& setup,
+                 FileCache& files, RealFiles& real_files, SocketTable& sockets)
+    : files_(files),
+      real_files_(real_files),
+      sockets_(sockets),
+      why_no_host_(why_host_cannot_run()) {
   int ends[2];
   require_success(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) == 0);
   control_.reset(ends[0]);
   their_control_.reset(ends[1]);  // stays open, so that only Child notices the program's end
-  why_no_host_.empty() ? start_host(launch) : start_with_library(launch);
+  why_no_host_.empty() ? start_host(launch, setup) : start_with_library(launch);
   struct stat pipe{};
   require_success(fstat(child_->input(), &pipe) == 0);
   now_.input = pipe.st_ino;
   now_.seed = seed;
   now_.is_server = !launch.server.empty();
-  host_name.copy(now_.host_name, sizeof now_.host_name - 1);
+  setup.host_name.copy(now_.host_name, sizeof now_.host_name - 1);
 }
 
-void Stepper::start_host(const Launch& launch) {
-  const Guest& guest = guest_of(launch);
+void Stepper::start_host(const Launch& launch, const MachineSetup& setup) {
+  const Guest guest =
+      launch.server.empty() ? guest_of_program(launch) : guest_of_server(launch, setup);
   Descriptor shim, host;
   open_image(shim, shim_image, library_descriptor);
   open_image(host, host_image, host_descriptor);
-  ChildOptions options{{"/proc/self/fd/" + std::to_string(host_descriptor), files_.folder(),
-                        guest.file, guest.guest_file},
-                       guest.directory,
-                       guest.variables,
-                       {their_control_.get(), shim.get(), host.get()},
-                       files_.folder()};
+  ChildOptions options{
+      {"/proc/self/fd/" + std::to_string(host_descriptor), files_.folder(), guest.file},
+      guest.directory,
+      guest.variables,
+      {their_control_.get(), shim.get(), host.get()},
+      files_.folder()};
   options.words.insert(options.words.end(), guest.arguments.begin(), guest.arguments.end());
   child_.emplace(launch, options);
 }
@@ -102,6 +106,7 @@ std::string Stepper::run(Time wall, Time monotonic, bool wakes) {
   const auto set_clocks = [&] {
     now_.wall = std::clamp(wall.ns, -wall_origin, wall_origin) + wall_origin + busy_;
     now_.monotonic = std::min(monotonic.ns, wall_origin) + monotonic_origin + busy_;
+    files_.set_wall_time(now_.wall);
   };
   set_clocks();
   if (now_.monotonic > logged_at_ + longest_dying) child_->forget_taken_log();
@@ -140,7 +145,7 @@ std::string Stepper::take_log() {
 }
 
 std::optional<Duration> Stepper::sleep() const {
-  if (deadline_ == control_no_deadline) return std::nullopt;
+  if (!deadline_ || deadline_ == control_no_deadline) return std::nullopt;
   if (*deadline_ > now_.monotonic) return Duration{*deadline_ - now_.monotonic};
   return Duration{1'000'000} *
          std::clamp<std::int64_t>(idle_polls_ - free_polls, 0, max_milliseconds_per_poll);
@@ -198,9 +203,21 @@ ControlQuestion Stepper::next_question() {
   return question;
 }
 
+void Stepper::serve_stat(std::int64_t inode) {
+  const FileAttributes* found = files_.attributes_of(inode);
+  const FileAttributes attributes = found == nullptr ? FileAttributes{} : *found;
+  now_.result = static_cast<long long>(attributes.file);
+  now_.mode = attributes.mode;
+  now_.modified = attributes.modified;
+  now_.changed = attributes.changed;
+}
+
 void Stepper::serve_files(const ControlQuestion& question) {
   const std::string paths = std::string(attached_) + '\0', path = paths.substr(0, paths.find('\0'));
   const auto size = static_cast<std::uint64_t>(question.size);
+  const char* const second_path = &paths[path.size() + 1];
+  const auto mode = static_cast<std::uint32_t>(question.size & ALLPERMS);
+  if (question.wall != 0) files_.set_wall_time(question.wall);
   switch (question.what) {
     case control_sync:
       if (files_.sync(question.number, path)) now_.ticket = ++last_ticket_;
@@ -212,9 +229,27 @@ void Stepper::serve_files(const ControlQuestion& question) {
     case control_mapped:
       return files_.note_mapping(question.number);
     case control_named:
-      return files_.note_name(path, &paths[path.size() + 1]);
+      return files_.note_name(path, second_path, mode);
     case control_copied:
-      return files_.note_copy(path);
+      real_files_.note_copy(path);
+      return files_.note_copy(path, mode);
+    case control_stat:
+      return serve_stat(question.number);
+    case control_chmod:
+      return files_.note_mode(question.number, mode);
+    case control_utime:
+      return files_.note_modification_time(question.number, question.at);
+    case control_opened:
+      return files_.note_opening(path);
+    case control_executed:
+      return real_files_.note_execution(path);
+    case control_look:
+      now_.result = real_files_.is_visible(path, second_path, question.size);
+      return;
+    case control_warning:
+      return real_files_.warn(visible(utf8(path)));
+    case control_real_change:
+      real_files_.refuse_change(path);
     case control_usage:
       now_.used = files_.used();
       return;
@@ -291,6 +326,7 @@ void Stepper::collect_last_output() {
   output_.clear();
   try {
     for (const long long end = now_.monotonic + patience; now_.monotonic < end;) {
+      now_.result = 0;  // Nobody serves the questions now, so the machine's files are hidden.
       answer();
       const long long what = next_question().what;
       if (what <= socket_open || what == control_no_deadline || what == control_refused ||

@@ -7,6 +7,7 @@
 #include "sim/extensions/programs/child.h"
 #include "sim/extensions/programs/host/control.h"
 #include "sim/extensions/programs/host/file_cache.h"
+#include "sim/extensions/programs/host/real_files.h"
 #include "sim/extensions/programs/host/socket_table.h"
 #include "sim/protocol/host/process.h"
 
@@ -15,8 +16,8 @@ namespace ballast::external {
 class Stepper {
  public:
   // The constructor and run() throw ProgramError. The files and sockets must outlive this object.
-  Stepper(const Launch& launch, std::uint64_t seed, std::string_view host_name, FileCache& files,
-          SocketTable& sockets);
+  Stepper(const Launch& launch, std::uint64_t seed, const MachineSetup& setup, FileCache& files,
+          RealFiles& real_files, SocketTable& sockets);
 
   void queue_line(std::string_view line) { input_.append(line) += '\n'; }
   // Runs the program until it waits for a later time or for more input. Returns the whole lines
@@ -40,7 +41,7 @@ class Stepper {
   void inspect();
 
  private:
-  void start_host(const Launch& launch);
+  void start_host(const Launch& launch, const MachineSetup& setup);
   void start_with_library(const Launch& launch);
   bool feed();
   void count_lines(std::string_view lines);
@@ -48,11 +49,13 @@ class Stepper {
   ControlQuestion next_question();
   void await_wait();
   void serve_files(const ControlQuestion& question);
+  void serve_stat(std::int64_t inode);
   std::string explain_spin(const ControlQuestion& question);
   void explain_timeout(ProgramError& error);
   void collect_last_output();
 
   FileCache& files_;
+  RealFiles& real_files_;
   SocketTable& sockets_;
   std::string why_no_host_;  // empty under the host
   Descriptor control_, their_control_;

@@ -129,7 +129,7 @@ class ThreadedChannel final : public Channel {
     }
     incarnation_->write_effects(w);
     w.end_array();
-    incarnation_->write_orders(w);
+    incarnation_->write_members(w);
     if (!state.is(Value::Kind::null)) write_json(w.key("state"), state);
     w.end_object();
   }

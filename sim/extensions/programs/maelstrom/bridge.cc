@@ -69,6 +69,7 @@ class NodeIncarnation {
     program_.write_effects(effects);
   }
 
+  void write_members(JsonWriter& answer) { program_.write_members(answer); }
   std::string take_log() { return program_.take_log(); }
   std::string inspect() { return program_.inspect(); }
   std::string cache() { return program_.cache(); }
@@ -222,7 +223,7 @@ class Bridge final : public external::Channel {
     } else {
       if (kind == "boot") incarnation_.emplace(launch_, options_, event);
       incarnation_->handle(event, w.key("effects").begin_array());
-      w.end_array();
+      incarnation_->write_members(w.end_array());
       log_ = incarnation_->take_log();
     }
     w.end_object();

@@ -1,7 +1,5 @@
 #include "sim/extensions/programs/servers/scenario.h"
 
-#include <deque>
-
 #include "sim/base/text.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/extensions/programs/servers/ends.h"
@@ -24,14 +22,6 @@ class SocketDialect final : public ClientDialect {
   }
   std::string history_members(const World&, const RequestId&, bool) const override { return {}; }
 };
-
-// Null if the workload names a group that does not exist.
-const NodeGroup* target_of(const Scenario& scenario) {
-  const std::string& name = scenario.workload->target;
-  const auto found = name.empty() ? scenario.groups.begin()
-                                  : std::ranges::find(scenario.groups, name, &NodeGroup::name);
-  return found == scenario.groups.end() ? nullptr : &*found;
-}
 
 void check_templates(Scenario& scenario, const NodeGroup& group,
                      std::vector<std::string>& problems) {
@@ -109,80 +99,14 @@ std::vector<std::string> problems_of(Scenario& scenario, const NodeGroup& group)
   return problems;
 }
 
-std::string awaited(const ServerSpec& spec) {
-  const Port port = spec.awaited_port();
-  const std::string listens = formatted("it must listen on {}, and not only on 127.0.0.1",
-                                        port == 0 ? "a port" : formatted("port {}", port));
-  if (!spec.ready.log.pattern) return listens;
-  return "a line must match ready.log" + (port == 0 ? "" : ", and " + listens);
-}
-
-// Runs the servers without requests and faults until all are ready.
-class FirstStart final : public Observer {
- public:
-  FirstStart(const Scenario& scenario, Reader& r)
-      : scenario_(scenario), r_(r), world_(build_world(scenario)) {}
-
-  std::optional<Duration> run() {
-    constexpr std::uint64_t max_events = 2'000'000;
-    world_.observe(this);
-    world_.boot();
-    for (NodeId node{1}; good_ && node.value <= scenario_.server_count(); node = node.next()) {
-      const ServerSpec* spec = server_in(group_of(node).config);
-      while (good_ && spec != nullptr && is_starting(node)) {
-        if (world_.step(Time{} + spec->ready.within) && world_.counters().events < max_events)
-          continue;
-        report(node, formatted("it is not ready after {}; {}", spec->ready.within, awaited(*spec)));
-      }
-    }
-    return good_ ? std::optional(world_.now() - Time{}) : std::nullopt;
-  }
-
- private:
-  OccurrenceMask wants() const override {
-    return mask_of(OccurrenceKind::logged) | mask_of(OccurrenceKind::assertion_failed);
-  }
-  void see(const Occurrence& seen, const World&) override {
-    constexpr std::size_t max_lines = 5;
-    if (seen.what == OccurrenceKind::assertion_failed)
-      return report(seen.node, formatted("{}{}", seen.sentence, seen.evidence));
-    std::deque<std::string>& log = logs_[seen.node];
-    log.emplace_back(seen.sentence);
-    if (log.size() > max_lines) log.pop_front();
-  }
-
-  const NodeGroup& group_of(NodeId node) const {
-    if (node.value > scenario_.server_count()) return *target_of(scenario_);
-    std::uint32_t last = 0;
-    return *std::ranges::find_if(scenario_.groups, [&](const NodeGroup& each) {
-      return (last += each.count) >= node.value;
-    });
-  }
-  bool is_starting(NodeId node) const {
-    std::string state;
-    write_state(node, world_.process(node), state);
-    return !world_.is_up(node) || get(parsed(state), "starting").truth;
-  }
-  void report(NodeId node, std::string why) {
-    const NodeGroup& group = group_of(node);
-    if (!reported_.insert(group.name).second) return;
-    if (!logs_[node].empty())
-      why += "; its log ends with: " + joined({logs_[node].begin(), logs_[node].end()}, " | ");
-    if (lower(why).find("address family not supported") != std::string::npos)
-      why += "; the simulated network has no IPv6, so remove such addresses";
-    good_ = r_.error(group.at, formatted("nodes.{}: {} does not start on {}: {}", group.name,
-                                         world_.process(node).algorithm(), world_.name(node), why));
-  }
-
-  const Scenario& scenario_;
-  Reader& r_;
-  World world_;
-  std::map<NodeId, std::deque<std::string>> logs_;
-  std::set<std::string> reported_;
-  bool good_ = true;
-};
-
 }  // namespace
+
+const NodeGroup* target_of(const Scenario& scenario) {
+  const std::string& name = scenario.workload->target;
+  const auto found = name.empty() ? scenario.groups.begin()
+                                  : std::ranges::find(scenario.groups, name, &NodeGroup::name);
+  return found == scenario.groups.end() ? nullptr : &*found;
+}
 
 const ClientDialect& socket_dialect() {
   static const SocketDialect dialect;
@@ -196,19 +120,6 @@ bool fit_to_servers(Scenario& scenario, Reader& r) {
       good = r.error(group.at, "nodes." + group.name + problem);
   }
   return good;
-}
-
-// The seed is fixed, so that all runs of a scenario get the same answer.
-std::optional<Duration> await_servers(const Scenario& scenario, Reader& r) {
-  if (std::ranges::any_of(scenario.groups, is_unstarted)) return Duration{};
-  Scenario idle = scenario;
-  idle.seed = 1;
-  idle.faults.clear();
-  if (idle.workload) idle.workload->script.emplace();
-  if (idle.workload) idle.workload->final_reads.reset();
-  const std::optional<Duration> ready = FirstStart(idle, r).run();
-  constexpr Duration unit{100'000'000};
-  return ready ? std::optional(unit * (ready->ns / unit.ns + 1)) : std::nullopt;
 }
 
 // Removing a node moves the numbers of the later ones, so no text may name any node itself.

@@ -7,9 +7,10 @@
 
 namespace ballast::external {
 
+// The group that gets the workload; null if that does not exist. REQUIRES a workload.
+const NodeGroup* target_of(const Scenario& scenario);
 const ClientDialect& socket_dialect();
 bool fit_to_servers(Scenario& scenario, Reader& r);
-std::optional<Duration> await_servers(const Scenario& scenario, Reader& r);
 bool may_shrink_beside_servers(const Scenario& scenario, const NodeGroup& group);
 std::unique_ptr<Process> make_client_of_servers(const Scenario& scenario,
                                                 const ClientSettings& settings);

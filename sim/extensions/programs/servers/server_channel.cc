@@ -2,6 +2,7 @@
 
 #include "sim/base/escape.h"
 #include "sim/extensions/programs/cannot_start.h"
+#include "sim/extensions/programs/consent.h"
 #include "sim/extensions/programs/host/guest.h"
 #include "sim/extensions/programs/host/incarnation.h"
 #include "sim/extensions/programs/last_words.h"
@@ -28,14 +29,7 @@ class ServerChannel final : public Channel {
   void probe() override {
     if (const std::string why = why_host_cannot_run(); !why.empty())
       throw ProgramError{cannot_start, ": a server needs the host, which cannot run: " + why};
-    try {
-      guest_of(launch_);
-    } catch (ProgramError& error) {
-      if (const std::string_view package = package_of(server_name(launch_));
-          error.rule == cannot_start && !package.empty())
-        error.evidence = formatted("; on Debian and Ubuntu: apt install {}", package);
-      throw;
-    }
+    require_consent(launch_);
   }
 
   std::string_view ask(std::string_view line) override {
@@ -48,10 +42,7 @@ class ServerChannel final : public Channel {
       incarnation_.reset();
       return answer_;
     }
-    if (kind == "boot") {
-      incarnation_.emplace(launch_, event);
-      seen_ = {};
-    }
+    if (kind == "boot") boot(event);
     incarnation_->absorbs(event);
     JsonWriter w(answer_);
     w.begin_object();
@@ -64,13 +55,29 @@ class ServerChannel final : public Channel {
   std::string_view log() const override { return {}; }
 
  private:
-  // Returns the server's output, also if it ends.
+  void boot(const Value& event) try {
+    incarnation_.emplace(launch_, event);
+    seen_ = {};
+  } catch (ProgramError& error) {
+    const std::string_view package = package_of(server_name(launch_));
+    if (error.detail.ends_with(no_executable) && !package.empty())
+      error.evidence = formatted("; on Debian and Ubuntu: apt install {}", package);
+    throw;
+  }
+
+  void note_use(const std::string& words) { incarnation_->report().is_used[words] = true; }
+
+  // Returns the server's output, also if it ends or the host stops it.
   std::string run(JsonWriter& w) try {
     std::string output = incarnation_->run();
     std::string& last = seen_.last_output += output;
     if (last.size() > 64 * longest_log_line) last.erase(0, last.size() / 2);
     return output;
   } catch (const ProgramError& error) {
+    if (error.rule == not_covered || error.rule == changes_real_file) {
+      w.member(error.rule == not_covered ? "refused" : "real_change", error.detail);
+      return incarnation_->take_output();
+    }
     if (error.rule != program_ended) throw;
     std::string output = incarnation_->take_output();
     const std::string words = last_words(seen_.last_output + output);
@@ -92,7 +99,8 @@ class ServerChannel final : public Channel {
     }
     lines.end_array();
     incarnation_->write_effects(w);
-    incarnation_->write_orders(w.end_array().key("log").raw(log));
+    for (const std::string& file : incarnation_->take_opened_files()) note_use(unopened(file));
+    incarnation_->write_members(w.end_array().key("log").raw(log));
     const ReadySpec& ready = spec_.ready;
     if (!seen_.is_ready && (seen_.has_ready_line || !ready.log.pattern))
       seen_.is_ready = (seen_.has_ready_line && ready.port == 0) ||
@@ -107,10 +115,12 @@ class ServerChannel final : public Channel {
   // Returns whether the line is notable.
   bool read_line(std::string_view line, JsonWriter& effects) {
     bool is_notable = spec_.highlight.search(line).has_value();
+    if (is_notable) note_use(unmatched("highlight"));
     seen_.has_ready_line = seen_.has_ready_line || spec_.ready.log.search(line);
     for (const auto& [role, regex, at] : spec_.roles.members) {
       const auto groups = regex.search(line);
       if (!groups) continue;
+      note_use(unmatched("roles." + role));
       is_notable |= std::exchange(seen_.role, role) != role;
       seen_.term.clear();
       for (std::size_t i = 0; i < groups->size(); ++i) {
@@ -120,6 +130,7 @@ class ServerChannel final : public Channel {
     for (const auto& [fact, regex, at] : spec_.facts.members) {
       const auto groups = regex.search(line);
       if (!groups) continue;
+      note_use(unmatched("facts." + fact));
       is_notable = true;
       effects.begin_object().member("do", "observe").member("ahead", true);
       effects.key("fact").begin_object().key(fact).begin_object();

@@ -1,9 +1,6 @@
 #include "sim/extensions/programs/servers/site.h"
 
-#include <filesystem>
-
 #include "sim/base/text.h"
-#include "sim/extensions/programs/host/control.h"
 #include "sim/extensions/programs/line.h"
 
 namespace ballast::external {
@@ -137,15 +134,21 @@ std::string Site::expand(std::string_view text, NodeId node, TemplateUse& use) c
   return filled_in(out.append(text), values_of(node));
 }
 
-// Names, and the user and folders that the server's package would make. All users are the same.
-std::vector<InstalledFile> Site::system_files(NodeId node, const std::string& user) const {
+// Names, and the user and folders that the server's package would make. All users are the same. A
+// start script may run any server, so its node has the packages of all that Ballast knows.
+std::vector<InstalledFile> Site::system_files(NodeId node, const std::string& server) const {
+  std::vector<std::string> packaged{server.substr(0, server.find('-'))};
+  if (package_of(server).empty())
+    packaged.insert(packaged.end(), {"etcd", "haproxy", "nats", "nginx", "redis"});
+  std::vector<std::string> accounts = packaged;
+  accounts.insert(accounts.end(), {"www-data", "nobody", "nogroup", "root"});
   const auto line = [&](const std::string& name, NodeId of) {
     return to_text(SocketAddress{addresses_.ip_of(of)}) + ' ' + name + '\n';
   };
   std::string hosts = "127.0.0.1 localhost\n", users, groups;
   for (const auto& [name, each] : names_) hosts += line(name, each);
   if (node.value > addresses_.servers) hosts += line(name_of_node(node), node);
-  for (const std::string name : {user.c_str(), "www-data", "nobody", "nogroup", "root"}) {
+  for (const std::string& name : accounts) {
     users += name + ":x:1000:1000::/tmp:/bin/false\n";
     groups += name + ":x:1000:\n";
   }
@@ -156,8 +159,11 @@ std::vector<InstalledFile> Site::system_files(NodeId node, const std::string& us
       {"/etc/nsswitch.conf", "hosts: files\npasswd: files\ngroup: files\n"},
       {"/etc/passwd", users},
       {"/etc/group", groups}};
-  for (const char* folder : {"/var/lib/", "/var/log/", "/var/cache/", "/var/run/", "/run/"})
-    files.push_back({folder + user + '/', ""});
+  for (const char* folder : {"/tmp/", "/var/tmp/", "/dev/shm/", "/run/lock/", "/var/lock/"})
+    files.push_back({folder, "", "", 01777});
+  for (const char* folder : {"/var/lib/", "/var/log/", "/var/cache/", "/var/run/", "/run/"}) {
+    for (const std::string& user : packaged) files.push_back({folder + user + '/', ""});
+  }
   return files;
 }
 
@@ -176,15 +182,13 @@ MachineSetup Site::setup_of(NodeId node, const Settings& settings, TemplateUse& 
     if (use.wants_placeholders) collect_placeholders(text, use.placeholders);
     return expand(filled_in(text, variables), node, use);
   };
-  const std::string name = server_name(launch);
   MachineSetup setup{name_of_node(node), fill(launch.command), addresses_,
-                     system_files(node, name.substr(0, name.find('-')))};
+                     system_files(node, server_name(launch))};
   if (spec == nullptr) return setup;
   setup.file_system = spec->file_system;
   for (const auto& [path, lines, at] : spec->files.members)
-    setup.files.push_back(
-        {(std::filesystem::path(BALLAST_GUEST_DIRECTORY) / path).lexically_normal(),
-         fill(lines.text)});
+    setup.files.push_back({guest_path(path), fill(lines.text), path});
+  setup.real_files = spec->real_files;
   return setup;
 }
 

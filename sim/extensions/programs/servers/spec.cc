@@ -1,5 +1,6 @@
 #include "sim/extensions/programs/servers/spec.h"
 
+#include "sim/base/escape.h"
 #include "sim/extensions/programs/item.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/history/history.h"
@@ -195,6 +196,20 @@ std::string server_name(const Launch& launch) {
     if (name != "env" && word.find('=') == std::string::npos && is_plain_name(name)) return name;
   }
   return "server";
+}
+
+std::string unopened(std::string_view file) { return "no node opened " + visible(file); }
+std::string unmatched(std::string_view pattern) { return "no line matched " + visible(pattern); }
+
+std::vector<std::string> usable_settings(const ServerSpec& spec) {
+  std::vector<std::string> all;
+  for (const auto& file : spec.files.members) {
+    if (!file.key.ends_with('/')) all.push_back(unopened(file.key));
+  }
+  for (const auto& role : spec.roles.members) all.push_back(unmatched("roles." + role.key));
+  for (const auto& fact : spec.facts.members) all.push_back(unmatched("facts." + fact.key));
+  if (spec.highlight.pattern) all.push_back(unmatched("highlight"));
+  return all;
 }
 
 Launch client_launch(const Launch& server, const ClientSpec& client) {

@@ -159,6 +159,7 @@ struct ReadySpec {
 
 struct ServerSpec {
   Named<FileLines> files;
+  std::vector<std::string> real_files;
   Named<std::string> hosts;
   ReadySpec ready;
   Named<Regex> roles;
@@ -180,6 +181,10 @@ struct ServerSpec {
       field("files", &ServerSpec::files,
             "For a server: its files by path, each as a list of lines or as the name of a "
             "template. A path that ends with / is a folder."),
+      field(
+          "real_files", &ServerSpec::real_files,
+          "For a server: files and folders of this machine of which each node gets a copy, at the "
+          "same path. Otherwise it sees only software, and the files that its command names."),
       field("hosts", &ServerSpec::hosts,
             "For a server: further names and addresses, each with the node or the group that has "
             "it: {\"db1\": \"n1\", \"127.0.0.1:8001\": \"n2\"}. All nodes know them."),
@@ -217,6 +222,12 @@ std::optional<std::string> read_server(const Value& group, ObjectReader& object,
 // Both REQUIRE the launch of a server. The name is that of its executable.
 ServerSpec server_of(const Launch& launch);
 std::string server_name(const Launch& launch);
+// The words for a file of `files` that no node has opened, and for a pattern such as
+// "facts.elected" that no line has matched; see ProgramReport.
+std::string unopened(std::string_view file);
+std::string unmatched(std::string_view pattern);
+// The words for all files and patterns of a server.
+std::vector<std::string> usable_settings(const ServerSpec& spec);
 // The launch of the user's own client.
 Launch client_launch(const Launch& server, const ClientSpec& client);
 // Debian's package of one of the servers that Ballast is tested with; empty for any other.

@@ -129,11 +129,11 @@ for reading, writing in os.pipe(), [each.detach() for each in socket.socketpair(
                          [[1000, 2, "node", "/ballast/1/2/node", False, "/tmp"]])
 
     def test_what_has_no_virtual_counterpart_ends_the_run(self):
-        for code, sentence in [("ctypes.CDLL(None).inotify_init()", "system call inotify_init"),
+        for code, sentence in [("ctypes.CDLL(None).shmget(0, 0, 0)", "system call shmget"),
                                ("ctypes.CDLL(None).syscall(499)", "system call 499"),
                                ("os.system('true')", "it starts a process")]:
             with self.subTest(code):
-                self.probe(code, 1, "cannot simulate this program", sentence)
+                self.probe(code, 2, "cannot simulate this program", sentence)
 
     def test_the_network_is_out_of_bounds(self):
         self.probe("import socket; socket.socket()", 1, "Address family not supported")
@@ -194,7 +194,7 @@ for reading, writing in os.pipe(), [each.detach() for each in socket.socketpair(
     def test_without_the_host_only_threads_are_refused(self):
         with mock.patch.dict(os.environ, BALLAST_NO_HOST="1"):
             self.assertEqual(self.probe("time.sleep(1); result = int(time.time())"), [1704067201])
-            self.probe("threading.Thread().start()", 1, "it starts a thread", "BALLAST_NO_HOST")
+            self.probe("threading.Thread().start()", 2, "it starts a thread", "BALLAST_NO_HOST")
             self.play(counter("locked"), 65, '"threads" needs the host', "BALLAST_NO_HOST")
 
 

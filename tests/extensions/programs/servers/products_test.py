@@ -93,6 +93,15 @@ class Products(ServerCase):
             self.assertIn(f" {name}(", calls)
             self.assertEqual(calls.count(f" {name}("), calls.count(f"si_syscall=__NR_{name},"))
 
+    def test_haproxy_runs_as_debian_starts_it(self):
+        scenario = self.starter("haproxy", duration="4s", faults=[])
+        scenario["nodes"]["proxy"] |= {
+            "server": "haproxy -Ws -f haproxy.cfg -p /run/haproxy.pid -S /run/haproxy-master.sock",
+            "check_determinism": True}
+        self.play(scenario, 0, expect={"failed": "< 1%"})
+        self.play(scenario, 0, faults=[{"at": "1s", "crash": 1, "for": "100ms"}])
+        self.assertEqual(self.log(1).count("Loading success"), 2)
+
     def test_the_presets_compare_and_set(self):
         for name in "etcd", "redis-sentinel":
             scenario = self.starter(name, duration="6s")

@@ -8,6 +8,22 @@ import pytest
 import simulator
 
 PYTHON = shlex.join([os.path.realpath(sys.executable), "-Su"])
+# A store in memory, which answers each request on a connection of its own.
+STORE = """values = dict()
+print('starting empty')
+while True:
+    with own.accept()[0] as peer:
+        words = peer.recv(999).decode().split()
+        if not words: continue
+        print(*words[:2])
+        key, _, value = words[1].partition('=')
+        if value: values[key] = value
+        peer.sendall(('HTTP/1.0 ' + ANSWER).encode())"""
+USUAL = r"('200 OK\r\n\r\n' + values[key] if key in values else '404 No\r\n\r\n')"
+CLIENT = {"operations": {"write": {"send": "PUT /{key}={value}"}, "read": {
+    "send": "GET /{key}", "value": r"^200 (\d+)", "absent": "^404"}}}
+SCRIPT = {"script": [{"at": "100ms", "write": 7}, {"at": "900ms", "read": 0}]}
+RESTART = [{"at": "500ms", "crash": 1, "for": "10ms"}]
 
 
 def server(code, **keys):
@@ -16,6 +32,11 @@ def server(code, **keys):
              "own = create_server(('', 80))", *code.splitlines(), "time.sleep(9999)"]
     return {"server": f"{PYTHON} main.py", **keys,
             "files": {"main.py": lines, **keys.get("files", {})}}
+
+
+def store(answer=USUAL, before="", **keys):
+    group = server(before + "\n" + STORE.replace("ANSWER", answer), **{"client": CLIENT, **keys})
+    return {"duration": "3s", "nodes": {"s": group}, "workload": {}}
 
 
 @pytest.mark.needs("host")

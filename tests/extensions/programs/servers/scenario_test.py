@@ -4,24 +4,10 @@ import re
 
 import pytest
 
-from python_server import PYTHON, ServerCase, server
+from python_server import CLIENT, PYTHON, RESTART, SCRIPT, USUAL, ServerCase, server, store
 
 pytestmark = pytest.mark.area
 
-# A store in memory, which answers each request on a connection of its own.
-STORE = """values = dict()
-print('starting empty')
-while True:
-    with own.accept()[0] as peer:
-        words = peer.recv(999).decode().split()
-        if not words: continue
-        print(*words[:2])
-        key, _, value = words[1].partition('=')
-        if value: values[key] = value
-        peer.sendall(('HTTP/1.0 ' + ANSWER).encode())"""
-USUAL = r"('200 OK\r\n\r\n' + values[key] if key in values else '404 No\r\n\r\n')"
-CLIENT = {"operations": {"write": {"send": "PUT /{key}={value}"}, "read": {
-    "send": "GET /{key}", "value": r"^200 (\d+)", "absent": "^404"}}}
 OWN_CLIENT = """import json, socket, sys
 for event in map(json.loads, sys.stdin):
     if event["event"] == "hello":
@@ -32,13 +18,6 @@ for event in map(json.loads, sys.stdin):
             body = peer.makefile().read().partition("\\n\\n")[2]
         print(json.dumps({"do": "reply", "request": event["request"], "value": int(body or 0)}))
 """
-SCRIPT = {"script": [{"at": "100ms", "write": 7}, {"at": "900ms", "read": 0}]}
-RESTART = [{"at": "500ms", "crash": 1, "for": "10ms"}]
-
-
-def store(answer=USUAL, before="", **keys):
-    group = server(before + "\n" + STORE.replace("ANSWER", answer), **{"client": CLIENT, **keys})
-    return {"duration": "3s", "nodes": {"s": group}, "workload": {}}
 
 
 class Templates(ServerCase):
@@ -127,6 +106,41 @@ class Logs(ServerCase):
         self.command("replay out --fixed --allow-programs", 1, "ran the recorded configuration")
         self.command("replay out --fixed --allow-programs --servers s.json", 0, "FIXED")
 
+    def test_a_kept_test_runs_the_present_config_and_variants(self):
+        def configure(**keys):
+            scenario = store(f"[values.update({{kept}}), {USUAL}][1]", **keys)
+            (self.folder / "s.json").write_text(json.dumps(scenario | {"workload": SCRIPT}))
+        good, bad = {"kept": "[(key, '7')]"}, {"kept": ""}
+        configure(config=bad)
+        self.ballast("run", "s.json", "--allow-programs", "--out", "out",
+                     "--set", f"faults={json.dumps(RESTART)}", code=1)
+        configure(config=good)
+        self.command("replay out --fixed --allow-programs --servers s.json --keep tests/corpus", 0)
+        sweep = "sweep s.json --seeds 1 --profile none --allow-programs".split()
+        self.ballast(*sweep)
+        for keys in {"config": bad}, {"config": good, "variants": [{"nodes": 1, "config": bad}]}:
+            configure(**keys)
+            self.command(re.search("replay .*", self.ballast(*sweep, code=1).stdout)[0], 1)
+
+    def test_one_note_lists_the_unused_files_and_patterns(self):
+        scenario = store(before="if {number} == 2: open('/etc/used'); print('now {mood}')", count=2,
+                         files={"/etc/used": [], "/etc/idle": []}, highlight="never",
+                         vary={"mood": ["calm", "bold"]}, roles={"calm": "calm", "bold": "bold"},
+                         facts={"elected": r"won (?P<term>\d)"})
+        names = r"/etc/\w+|main\.py|(?:roles|facts)\.\w+|highlight"
+        always = ["/etc/idle", "facts.elected", "highlight"]
+        self.play(scenario, (0, 1))
+        note, = (note for note in self.summary()["notes"] if "/etc/idle" in note)
+        self.assertCountEqual(re.findall(names, note), [*always, "roles.bold"])
+        (self.folder / "p.json").write_text('{"name": "p", "vary_options": 1, "liveness": 0}')
+        self.sweep(scenario, 12, (0, 1, 2), options="--profile p.json", duration="200ms")
+        self.assertCountEqual(re.findall(names, str(self.summary()["reservations"])), always)
+
+    def test_a_story_shows_the_body_of_an_answer_with_long_headers(self):
+        answer = r"'200 OK\r\nx: ' + 'x' * 600 + '\r\n\r\n' + values.get(key, '0 was lost')"
+        self.play(store(answer), 1, workload=SCRIPT, faults=RESTART)
+        self.assertIn("0 was lost", (self.folder / "out/violation.md").read_text())
+
     def test_a_term_has_one_leader(self):
         for keys in {"roles": {"leader": r"won (?P<term>\d)"}}, {
                 "facts": {"elected": r"won (?P<term>\d)"}}:
@@ -156,6 +170,7 @@ class Clients(ServerCase):
     def test_only_a_certain_failure_is_one(self):
         for answer, failed, outcomes in [(r"'500 X\r\n\r\n'", "", ["info", "fail"]),
                                          (r"'500 X\r\n\r\n'", "^500", ["fail", "fail"]),
+                                         (r"'200 X\r\n\r\n1 error'", "error", ["fail", "fail"]),
                                          (r"'200 X\r\ncontent-length: 9\r\n\r\n1'", "",
                                           ["info", "fail"])]:
             self.play(store(answer, client=CLIENT | {"failed": failed}), 2, workload=SCRIPT)

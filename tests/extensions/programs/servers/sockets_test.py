@@ -78,7 +78,7 @@ except OSError: print(len(kept))"""
         writes = "s = own.accept()[0]\nfor _ in range(100): s.send(b'x' * 50); time.sleep(0.1)"
         self.assertEqual(self.logs(reads, writes), "True")
 
-    def test_other_families_get_an_error_and_exec_ends_the_run(self):
+    def test_other_families_get_an_error(self):
         said = self.logs(TIMED + """
 for kind in [AF_INET6], [AF_NETLINK, SOCK_RAW], [AF_INET, SOCK_DGRAM]: timed(lambda: socket(*kind))
 timed(lambda: socket(AF_UNIX).connect('/dev/log'))
@@ -88,8 +88,6 @@ timed(lambda: create_connection(('8.8.8.8', 53)))""")
         self.assertEqual([line.split()[0] for line in said.splitlines()[1:]],
                          ["EAFNOSUPPORT", "EAFNOSUPPORT", "EPROTONOSUPPORT", "ENOENT", "EISCONN",
                           "ENETUNREACH"])
-        self.logs("os.system('true')", code=65)
-        self.assertIn("may call fork, but not exec", self.said)
 
     def test_a_daemon_keeps_its_log_and_its_end_is_noticed(self):
         self.assertEqual(self.logs("""if os.fork(): os._exit(0)
@@ -125,7 +123,7 @@ for each in kept: each.connect_ex(('n1', 80))"""
 numbers = [0, 1, 2, 3, -1, 80, 70000, 2**31, 2**62, -2**63, 0x0a000002 << 16 | 80, 0x60004]
 for _ in range(100):
     question = random.randrange(-114, -99), *random.choices(numbers, k=3)
-    os.write(100, struct.pack('4q104x', *question) + b'x' * random.randrange(3))
+    os.write(100, struct.pack('4q112x', *question) + b'x' * random.randrange(3))
     own.getsockname()"""
         for seed in range(1, 6):
             self.logs(server(forges, timeout="1s"), "", code=(1, 2, 4, 65), seed=seed)

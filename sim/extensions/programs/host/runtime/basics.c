@@ -40,6 +40,13 @@ bool starts_with(const char* text, const char* start) {
   return *start == 0;
 }
 
+int parse_number(const char* text) {
+  if (*text == 0 || length_of(text) > 9) return -1;
+  int number = 0;
+  for (; *text >= '0' && *text <= '9'; ++text) number = 10 * number + *text - '0';
+  return *text == 0 ? number : -1;
+}
+
 void clear(Text* text) {
   text->size = 0;
   text->is_cut = false;

@@ -46,6 +46,9 @@ typedef struct {
 #define SYS_faccessat2 439
 #define SYS_epoll_pwait2 441
 #endif
+#ifndef SYS_fchmodat2
+#define SYS_fchmodat2 452
+#endif
 
 // clang-format off
 static const Call calls[512] = {
@@ -54,10 +57,10 @@ static const Call calls[512] = {
     QUIET(gettid), QUIET(set_tid_address), QUIET(prctl), PASSES(arch_prctl),
     ANSWERS(set_robust_list, 0), ANSWERS(membarrier, 0), ANSWERS(clone3, -ENOSYS),
     ANSWERS(rseq, -ENOSYS),
-    // Processes (processes.c). Another program would run outside the host.
-    SWITCHES(fork), BY(quiet, vfork, refuse_process), BY(quiet, execve, refuse_process),
-    QUIET(wait4), BY(quiet, setsid, do_getpid), ANSWERS(setpgid, 0),
-    QUIET(waitid), ANSWERS(pidfd_open, -ENOSYS),
+    // Processes (processes.c, exec.c). Only a server may start one.
+    SWITCHES(fork), SWITCHES(vfork), QUIET(execve), SWITCHES(wait4), SWITCHES(waitid),
+    QUIET(getpgrp), QUIET(getpgid), QUIET(setpgid), QUIET(getsid), QUIET(setsid),
+    ANSWERS(pidfd_open, -ENOSYS),
 
     // Time (clocks.c). Libraries that find no timerfd give their timeouts to epoll.
     SWITCHES(clock_gettime), SWITCHES(gettimeofday), SWITCHES(time), SWITCHES(times),
@@ -76,18 +79,18 @@ static const Call calls[512] = {
     ANSWERS(mincore, -ENOSYS), ANSWERS(pkey_alloc, -ENOSYS), ANSWERS(get_mempolicy, -ENOSYS),
 
     // The machine, the user and chance (machine.c).
-    BY(quiet, getrandom, fill_random), QUIET(getpid), QUIET(getppid), BY(quiet, getpgrp, do_getpid),
-    BY(quiet, getpgid, do_getpid), BY(quiet, getsid, do_getpid), QUIET(getuid),
+    BY(quiet, getrandom, fill_random), QUIET(getpid), QUIET(getppid), QUIET(getuid),
     BY(quiet, geteuid, do_getuid), BY(quiet, getgid, do_getuid), BY(quiet, getegid, do_getuid),
-    QUIET(getresuid), BY(quiet, getresgid, do_getresuid), ANSWERS(getgroups, 0), QUIET(umask),
+    QUIET(getresuid), BY(quiet, getresgid, do_getresuid), ANSWERS(getgroups, 0),
     QUIET(uname), QUIET(sysinfo), QUIET(getrusage), QUIET(getrlimit), QUIET(prlimit64),
     QUIET(setrlimit), QUIET(sched_getaffinity), ANSWERS(sched_setaffinity, 0),
     QUIET(sched_getparam), ANSWERS(sched_getscheduler, 0), ANSWERS(sched_setscheduler, 0),
     ANSWERS(sched_get_priority_min, 0), ANSWERS(sched_get_priority_max, 0),
     ANSWERS(getpriority, 20), ANSWERS(setpriority, 0), QUIET(getcpu), ANSWERS(capget, -ENOSYS),
-    ANSWERS(personality, 0),
+    ANSWERS(personality, 0), ANSWERS(ioprio_set, 0),
     // A server gives up its privileges, and stays the same user.
     ANSWERS(setuid, 0), ANSWERS(setgid, 0), ANSWERS(setgroups, 0), ANSWERS(chroot, 0),
+    ANSWERS(setreuid, 0), ANSWERS(setregid, 0), ANSWERS(setresuid, 0), ANSWERS(setresgid, 0),
 
     // Descriptors (descriptors.c). Libraries fall back from the calls that are missing.
     BY(reads, read, do_read), BY(reads, readv, do_readv), SWITCHES(write), SWITCHES(writev),
@@ -95,7 +98,7 @@ static const Call calls[512] = {
     PASSES(pipe2), PASSES(eventfd), PASSES(eventfd2), QUIET(epoll_create), QUIET(epoll_ctl),
     BY(quiet, epoll_create1, do_epoll_create), SWITCHES(poll), SWITCHES(ppoll), SWITCHES(select),
     SWITCHES(pselect6), SWITCHES(epoll_wait), SWITCHES(epoll_pwait),
-    SWITCHES(epoll_pwait2), ANSWERS(close_range, -ENOSYS), ANSWERS(io_uring_setup, -ENOSYS),
+    SWITCHES(epoll_pwait2), QUIET(close_range), ANSWERS(io_uring_setup, -ENOSYS),
     ANSWERS(splice, -ENOSYS), ANSWERS(copy_file_range, -ENOSYS),
     // Sockets (sockets.c). The real network is out of bounds. A pair of sockets is a pipe.
     QUIET(socket), QUIET(bind), QUIET(listen), SWITCHES(accept), SWITCHES(accept4),
@@ -113,16 +116,21 @@ static const Call calls[512] = {
     BY(quiet, faccessat2, do_faccessat), QUIET(readlink), QUIET(readlinkat), QUIET(getcwd),
     QUIET(chdir), QUIET(fchdir), QUIET(mkdir), QUIET(mkdirat), QUIET(rmdir), SWITCHES(unlink),
     SWITCHES(unlinkat), SWITCHES(rename), SWITCHES(renameat), SWITCHES(renameat2), QUIET(link),
-    QUIET(linkat), ANSWERS(symlink, -EPERM), ANSWERS(symlinkat, -EPERM), QUIET(truncate),
+    QUIET(linkat), BY(quiet, symlink, refuse_special_file), BY(quiet, mknod, refuse_special_file),
+    BY(quiet, symlinkat, refuse_special_file), BY(quiet, mknodat, refuse_special_file),
+    BY(quiet, inotify_init, refuse_inotify), BY(quiet, inotify_init1, refuse_inotify),
+    QUIET(truncate),
     QUIET(ftruncate), QUIET(fallocate), ANSWERS(fadvise64, 0), ANSWERS(readahead, 0),
     SWITCHES(fsync), BY(switches, fdatasync, do_fsync), SWITCHES(sync),
     BY(switches, syncfs, do_sync), SWITCHES(msync), ANSWERS(sync_file_range, 0),
-    // Modes, owners, times and attributes are not kept.
-    BY(quiet, chmod, touch_path), BY(quiet, chown, touch_path), BY(quiet, utime, touch_path),
-    BY(quiet, utimes, touch_path), BY(quiet, fchmodat, touch_path_at),
-    BY(quiet, fchownat, touch_path_at), BY(quiet, utimensat, touch_path_at), ANSWERS(fchmod, 0),
-    ANSWERS(fchown, 0), ANSWERS(getxattr, -ENOTSUP), ANSWERS(fgetxattr, -ENOTSUP),
-    ANSWERS(listxattr, -ENOTSUP), ANSWERS(flistxattr, -ENOTSUP),
+    // Modes and times (attributes.c). Owners and extended attributes are not kept.
+    QUIET(umask), QUIET(chmod), QUIET(fchmod), QUIET(fchmodat), BY(quiet, fchmodat2, do_fchmodat),
+    QUIET(utime), QUIET(utimes), QUIET(utimensat), QUIET(chown), BY(quiet, lchown, do_chown),
+    QUIET(fchownat), ANSWERS(fchown, 0),
+    ANSWERS(getxattr, -ENOTSUP), ANSWERS(lgetxattr, -ENOTSUP), ANSWERS(fgetxattr, -ENOTSUP),
+    ANSWERS(setxattr, -ENOTSUP), ANSWERS(lsetxattr, -ENOTSUP), ANSWERS(fsetxattr, -ENOTSUP),
+    ANSWERS(listxattr, -ENOTSUP), ANSWERS(llistxattr, -ENOTSUP), ANSWERS(flistxattr, -ENOTSUP),
+    ANSWERS(removexattr, -ENOTSUP), ANSWERS(fremovexattr, -ENOTSUP),
 };
 // clang-format on
 

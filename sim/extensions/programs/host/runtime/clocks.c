@@ -131,8 +131,8 @@ Nanoseconds ring_timers(void) {
   return earliest;
 }
 
-void forget_timers(void) {
-  timers->is_set = false;
+void forget_timers(bool keeps_alarm) {
+  timers->is_set &= keeps_alarm;
   timer_count = 1;
 }
 

@@ -9,7 +9,7 @@ Descriptor descriptors[max_descriptors];
 int descriptor_count;
 
 static bool is_valid(int descriptor) { return descriptor >= 0 && descriptor < max_descriptors; }
-static bool is_hosts(int descriptor) {
+bool is_hosts(int descriptor) {
   return descriptor >= control_descriptor && descriptor <= output_descriptor;
 }
 
@@ -38,6 +38,7 @@ long adopt(long descriptor, Kind kind) {
   release_socket((int)descriptor);
   known->kind = kind;
   known->number = 0;
+  known->inode = 0;
   known->timeouts[0] = known->timeouts[1] = 0;
   known->syncs = false;
   known->path[0] = known->listed[0] = 0;
@@ -74,6 +75,36 @@ long do_close(int descriptor) {
   has_changed |= kind_of(descriptor) == stream || kind_of(descriptor) == private_file;
   if (is_valid(descriptor)) adopt(descriptor, stream);
   return KERNEL(close, descriptor);
+}
+
+// Visits the guest's descriptors in a range, in rising order. Only the kernel knows them all,
+// because it makes pipes without the host.
+static void for_each_descriptor(unsigned first, unsigned last, long (*visit)(int)) {
+  const long folder = KERNEL(open, "/proc/self/fd", O_RDONLY | O_DIRECTORY);
+  if (folder < 0) refuse("the host cannot list the open files of a process", "");
+  _Alignas(Entry) char entries[page_size];
+  for (long size; (size = KERNEL(getdents64, folder, entries, sizeof entries)) > 0;) {
+    for (const char* at = entries; at < entries + size; at += ((const Entry*)at)->size) {
+      const long each = parse_number(((const Entry*)at)->name);
+      if (first <= each && each <= last && each != folder && !is_hosts((int)each)) visit((int)each);
+    }
+  }
+  KERNEL(close, folder);
+}
+
+static long mark_for_exec(int descriptor) { return KERNEL(fcntl, descriptor, F_SETFD, FD_CLOEXEC); }
+
+static long close_if_marked(int descriptor) {
+  return KERNEL(fcntl, descriptor, F_GETFD) & FD_CLOEXEC ? do_close(descriptor) : 0;
+}
+
+void close_on_exec(void) { for_each_descriptor(0, ~0U, close_if_marked); }
+
+long do_close_range(unsigned first, unsigned last, int flags) {
+  enum { only_at_exec = 4 };  // CLOSE_RANGE_CLOEXEC
+  if (first > last) return -EINVAL;
+  for_each_descriptor(first, last, flags & only_at_exec ? mark_for_exec : do_close);
+  return 0;
 }
 
 // Whether the pipes to the simulator are full depends on real time, so they must go on blocking.
@@ -139,8 +170,7 @@ static long read_stream(int descriptor, const struct iovec* parts, int count, in
 
 // Runs the current call, which writes these parts. The only kernel thread must not block, so a call
 // that blocks writes what fits, and goes on whenever it is tried again.
-static long write_stream(int descriptor, const struct iovec* parts, int count, int flags) {
-  if (kind_of(descriptor) == simulated_socket) return write_socket(descriptor, parts, count, flags);
+static long write_pipe(int descriptor, const struct iovec* parts, int count, int flags) {
   if (!blocks(descriptor, flags)) return change_descriptor();
   size_t total = 0;
   struct iovec rest = {0};
@@ -158,6 +188,13 @@ static long write_stream(int descriptor, const struct iovec* parts, int count, i
   has_changed = has_made_call = true;
   current->written += got;
   return current->written == total ? (long)total : poll_for(never, 0);
+}
+
+static long write_stream(int descriptor, const struct iovec* parts, int count, int flags) {
+  if (kind_of(descriptor) == simulated_socket) return write_socket(descriptor, parts, count, flags);
+  const long result = write_pipe(descriptor, parts, count, flags);
+  if (result == -EPIPE && (flags & MSG_NOSIGNAL) == 0) send_signal(current, SIGPIPE);
+  return result;
 }
 
 long do_pread64(int descriptor, char* bytes, size_t size) {

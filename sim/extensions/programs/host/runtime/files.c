@@ -4,37 +4,44 @@
 
 #include "sim/extensions/programs/host/runtime/handlers.h"
 
-// --- Inodes --------------------------------------------------------------------------------------
-
-// The real inodes of the program's files differ between runs, so the guest sees a count. The kernel
-// may give a new file the inode of a removed one.
-static long number_of(const struct stat* status, bool is_new) {
-  static struct {
-    uint64_t inode;
-    long number;
-  } known[1 << 14];
-  static long count;
-  const uint64_t inode = status->st_ino ^ status->st_dev << 40;
-  int place = (int)(inode % COUNT(known));
-  for (int i = 0; i < COUNT(known) && known[place].number != 0 && known[place].inode != inode;
-       ++i) {
-    place = (place + 1) % COUNT(known);
-  }
-  if (is_new || known[place].inode != inode) known[place].number = ++count;
-  known[place].inode = inode;
-  return known[place].number;
-}
-
 static void note_name(const char* added, const char* removed) {
   ask_about((struct ControlQuestion){.what = control_named}, added, removed);
 }
 
-static void note_new(const Path* path) {
-  ask_about(
-      (struct ControlQuestion){.what = shared_type(path) == 0 ? control_named : control_copied},
-      path->guest.chars, "");
-  struct stat status;
-  if (KERNEL(stat, path->own.chars, &status) == 0) number_of(&status, true);
+// The copy of a machine's file keeps the mode of that file.
+static void note_new(const Path* path, int mode) {
+  struct stat original;
+  const bool is_copy = KERNEL(stat, path->shared.chars, &original) == 0;
+  if (is_copy) mode = original.st_mode;
+  ask_about((struct ControlQuestion){.what = is_copy ? control_copied : control_named,
+                                     .size = without_umask(mode)},
+            path->guest.chars, "");
+}
+
+void note_opening(const Path* path) {
+  if (simulator.is_server)
+    ask_about((struct ControlQuestion){.what = control_opened}, path->guest.chars, "");
+}
+
+static void warn(const char* sentence) {
+  ask_about((struct ControlQuestion){.what = control_warning}, sentence, "");
+}
+
+long refuse_special_file(void) {
+  warn(
+      "a node tried to make a symbolic link or a named pipe, which its simulated disk cannot hold");
+  return -EPERM;
+}
+
+long refuse_inotify(void) {
+  warn("a node asked for inotify and got ENOSYS, so it must poll to see that a file has changed");
+  return -ENOSYS;
+}
+
+long refuse_change(const Path* path) {
+  if (simulator.is_server)
+    ask_about((struct ControlQuestion){.what = control_real_change}, path->guest.chars, "");
+  return -EACCES;
 }
 
 // --- Opening -------------------------------------------------------------------------------------
@@ -49,9 +56,6 @@ static long open_memory_map(void) {
 
 static long open_device(const Path* path, int flags) {
   const char* const name = path->guest.chars;
-  if (compare(name, "/dev/stdin") == 0) return do_dup(0);
-  if (compare(name, "/dev/stdout") == 0) return do_dup(1);
-  if (compare(name, "/dev/stderr") == 0) return do_dup(2);
   const bool is_random = compare(name, "/dev/random") == 0 || compare(name, "/dev/urandom") == 0;
   return adopt(KERNEL(open, is_random ? "/dev/zero" : name, flags & ~O_CREAT),
                is_random ? entropy : shared_file);
@@ -69,28 +73,27 @@ static bool copy_to_own(const Path* path) {
 }
 
 long inode_of(int descriptor) {
-  struct stat status = {0};
-  KERNEL(fstat, descriptor, &status);
-  return status.st_ino;
+  return descriptor >= 0 && descriptor < descriptor_count ? descriptors[descriptor].inode : 0;
 }
 
 void note_change(int descriptor, struct ControlQuestion change) {
   if (kind_of(descriptor) != private_file) return;
   change.number = inode_of(descriptor);
-  ask(change);
+  ask_about(change, "", "");
 }
 
 static void note_size(int descriptor, long size) {
   note_change(descriptor, (struct ControlQuestion){.what = control_resized, .size = size});
 }
 
-static long open_own(const Path* path, int flags) {
+static long open_own(const Path* path, int flags, int mode) {
   const bool is_new = own_type(path) == 0;
   if (is_new) {
     const int type = shared_type(path);
     if (type == S_IFDIR) return -EISDIR;
     if (type != 0 && (flags & O_CREAT) && (flags & O_EXCL)) return -EEXIST;
     if (type == 0 && (flags & O_CREAT) == 0) return -ENOENT;
+    if (type != 0 && simulator.is_server) return refuse_change(path);
     const long error = prepare_own(path);
     if (error != 0) return error;
     if (type == S_IFREG && (flags & O_TRUNC) == 0 && !copy_to_own(path)) return -ENOSPC;
@@ -99,102 +102,65 @@ static long open_own(const Path* path, int flags) {
   const long file =
       adopt(on_real_disk(KERNEL(open, path->own.chars, flags & ~(O_SYNC | O_DIRECT), 0644)),
             private_file);
-  if (is_new && own_type(path) != 0) note_new(path);
+  if (is_new && own_type(path) != 0) note_new(path, mode);
   if (file < 0) return file;
+  if (!is_new && (flags & O_ACCMODE) != O_WRONLY) note_opening(path);
+  descriptors[file].inode = own_inode(path);
   descriptors[file].syncs = (flags & O_DSYNC) != 0;
   if (!is_new && (flags & O_TRUNC)) note_size((int)file, 0);
   return file;
 }
 
-long do_openat(int directory_descriptor, const char* name, int flags) {
+// All that a server writes below /var/log goes to its log. The file exists, but stays empty.
+static long open_log(const Path* path, int flags, int mode) {
+  const long file = own_type(path) == 0 ? open_own(path, flags, mode) : -EEXIST;
+  if (file >= 0) do_close((int)file);
+  return adopt(KERNEL(dup, output_descriptor), output);
+}
+
+long do_openat(int directory_descriptor, const char* name, int flags, int mode) {
   Path path;
   const long error = resolve(directory_descriptor, name, &path);
   if (error != 0) return error;
   if ((flags & O_TMPFILE) == O_TMPFILE) return -EOPNOTSUPP;
   if (compare(path.guest.chars, "/proc/self/maps") == 0) return open_memory_map();
+  const int named = descriptor_named(&path);
+  if (named >= 0) return do_fcntl(named, flags & O_CLOEXEC ? F_DUPFD_CLOEXEC : F_DUPFD, 0);
   if (starts_with(path.guest.chars, "/dev/") && path.shared.size > 0)
     return open_device(&path, flags);
   if (simulator.is_server && starts_with(path.guest.chars, "/var/log/") &&
       (flags & O_ACCMODE) != O_RDONLY)
-    return adopt(KERNEL(dup, output_descriptor), output);
+    return open_log(&path, flags, mode);
   const int own = own_type(&path);
+  if (simulator.is_server && starts_with(path.guest.chars, "/var/log/") && own == S_IFREG)
+    warn(
+        "a node read a file below /var/log, which stays empty because its lines go to the node's "
+        "log");
+  // `flock FILE` asks to create a file that it only reads.
+  if ((flags & (O_ACCMODE | O_EXCL | O_TRUNC)) == O_RDONLY && shared_type(&path) == S_IFREG)
+    flags &= ~O_CREAT;
   if ((flags & (O_ACCMODE | O_CREAT | O_TRUNC)) != 0 || own == S_IFREG)
-    return open_own(&path, flags);
+    return open_own(&path, flags, mode);
 
   const long file = KERNEL(open, visible_file(&path), flags);
   struct stat status;
   if (file < 0 || KERNEL(fstat, file, &status) != 0) return file;
   if (!S_ISDIR(status.st_mode)) return adopt(file, path.is_in_project ? project_file : shared_file);
   if (adopt(file, directory) < 0) return -EMFILE;
+  descriptors[file].inode = own_inode(&path);
   memcpy(descriptors[file].path, path.guest.chars, path.guest.size + 1);
   return file;
 }
 
-long do_open(const char* name, int flags) { return do_openat(AT_FDCWD, name, flags); }
-long do_creat(const char* name) { return do_open(name, O_WRONLY | O_CREAT | O_TRUNC); }
+long do_open(const char* name, int flags, int mode) {
+  return do_openat(AT_FDCWD, name, flags, mode);
+}
+long do_creat(const char* name, int mode) {
+  return do_open(name, O_WRONLY | O_CREAT | O_TRUNC, mode);
+}
 long do_memfd_create(void) { return adopt(pass_to_kernel(), project_file); }
 
 // --- Looking -------------------------------------------------------------------------------------
-
-// Hides the user, the file system and real time. The machine's files keep their times, by which
-// Python and Java validate their caches.
-static void disguise(struct stat* status, bool is_machines) {
-  static const struct timespec origin = {1704067200, 0};  // 2024-01-01
-  status->st_uid = status->st_gid = guest_user;
-  status->st_mode &= ~(S_IWGRP | S_IWOTH);
-  status->st_nlink = 1;
-  status->st_blksize = page_size;
-  if (S_ISDIR(status->st_mode)) status->st_size = page_size;
-  status->st_blocks = (status->st_size + 511) / 512;
-  if (!is_machines || !S_ISREG(status->st_mode)) {
-    status->st_ino = number_of(status, false);
-    status->st_dev = 1;
-    status->st_mtim = origin;
-  }
-  status->st_atim = status->st_ctim = status->st_mtim;
-}
-
-long do_fstat(int descriptor, struct stat* status) {
-  const long error = KERNEL(fstat, descriptor, status);
-  if (error == 0) disguise(status, kind_of(descriptor) == shared_file);
-  if (kind_of(descriptor) == simulated_socket) status->st_mode = S_IFSOCK | 0755;
-  return error;
-}
-
-long do_newfstatat(int directory_descriptor, const char* name, struct stat* status, int flags) {
-  if ((flags & AT_EMPTY_PATH) && (name == NULL || name[0] == 0)) {
-    return do_fstat(directory_descriptor, status);
-  }
-  Path path;
-  long error = resolve(directory_descriptor, name, &path);
-  if (error != 0) return error;
-  const char* const file = visible_file(&path);
-  error = KERNEL(newfstatat, AT_FDCWD, file, status, flags);
-  if (error == 0) disguise(status, file != path.own.chars && !path.is_in_project);
-  return error;
-}
-
-long do_stat(const char* name, struct stat* status) {
-  return do_newfstatat(AT_FDCWD, name, status, 0);
-}
-long do_lstat(const char* name, struct stat* status) {
-  return do_newfstatat(AT_FDCWD, name, status, AT_SYMLINK_NOFOLLOW);
-}
-
-// Every file that exists can be written, as a private copy.
-long do_faccessat(int directory_descriptor, const char* name, int mode) {
-  Path path;
-  const long error = resolve(directory_descriptor, name, &path);
-  return error != 0 ? error : KERNEL(access, visible_file(&path), mode & ~W_OK);
-}
-
-long do_access(const char* name, int mode) { return do_faccessat(AT_FDCWD, name, mode); }
-
-// Modes, owners and times are not kept, so these calls only look for the file.
-long touch_path(const char* name) { return do_access(name, F_OK); }
-long touch_path_at(int directory_descriptor, const char* name) {
-  return name == NULL ? 0 : do_faccessat(directory_descriptor, name, F_OK);
-}
 
 long do_readlinkat(int directory_descriptor, const char* name, char* target, size_t room) {
   Path path;
@@ -232,15 +198,15 @@ long do_statfs(long file, struct statfs* status) {
 static long resolve_own(int directory_descriptor, const char* name, Path* path) {
   const long error = resolve(directory_descriptor, name, path);
   if (error != 0) return error;
-  return shared_type(path) != 0 ? -EACCES : own_type(path) == 0 ? -ENOENT : 0;
+  return shared_type(path) != 0 ? refuse_change(path) : own_type(path) == 0 ? -ENOENT : 0;
 }
 
-long do_mkdirat(int directory_descriptor, const char* name) {
+long do_mkdirat(int directory_descriptor, const char* name, int mode) {
   Path path;
   long error = resolve(directory_descriptor, name, &path);
   if (error == 0) error = shared_type(&path) != 0 ? -EEXIST : prepare_own(&path);
   if (error == 0) error = on_real_disk(KERNEL(mkdir, path.own.chars, 0755));
-  if (error == 0) note_new(&path);
+  if (error == 0) note_new(&path, mode);
   return error;
 }
 
@@ -258,6 +224,8 @@ static long name_anew(long call, int from_directory, const char* from, int to_di
   Path old, new;
   long error = resolve_own(from_directory, from, &old);
   if (error == 0) error = resolve(to_directory, to, &new);
+  if (error == 0 && simulator.is_server && shared_type(&new) != 0)
+    error = call == SYS_linkat || flags != 0 ? -EEXIST : refuse_change(&new);
   if (error == 0) error = prepare_own(&new);
   if (error != 0) return error;
   error = on_real_disk(
@@ -279,7 +247,7 @@ long do_linkat(int from_directory, const char* from, int to_directory, const cha
   return name_anew(SYS_linkat, from_directory, from, to_directory, to, 0);
 }
 
-long do_mkdir(const char* name) { return do_mkdirat(AT_FDCWD, name); }
+long do_mkdir(const char* name, int mode) { return do_mkdirat(AT_FDCWD, name, mode); }
 long do_unlink(const char* name) { return do_unlinkat(AT_FDCWD, name, 0); }
 long do_rmdir(const char* name) { return do_unlinkat(AT_FDCWD, name, AT_REMOVEDIR); }
 long do_rename(const char* from, const char* to) {
@@ -297,7 +265,7 @@ long do_ftruncate(int descriptor, long size) {
 }
 
 long do_truncate(const char* name, long size) {
-  const long file = do_open(name, O_WRONLY);
+  const long file = do_open(name, O_WRONLY, 0);
   if (file < 0) return file;
   const long error = do_ftruncate((int)file, size);
   do_close((int)file);
@@ -322,11 +290,8 @@ static long await_disk(long long inode, const char* folder, long result) {
 long sync_file(int descriptor, long result) {
   const Kind kind = kind_of(descriptor);
   if (kind == private_file) return await_disk(inode_of(descriptor), "", result);
-  Path path;
-  if (kind == directory && resolve(descriptor, ".", &path) == 0) {
-    // The inode of a machine's folder may equal that of a private file on another file system.
-    return await_disk(shared_type(&path) == 0 ? inode_of(descriptor) : 0, path.guest.chars, result);
-  }
+  if (kind == directory)
+    return await_disk(inode_of(descriptor), descriptors[descriptor].path, result);
   return kind == shared_file || kind == project_file || (kind == output && simulator.is_server)
              ? result
              : -EINVAL;

@@ -42,12 +42,21 @@ long do_set_tid_address(int* cleared_at_exit);
 long do_prctl(int option, char* name);
 
 // processes.c
-long fork_guest(long flags, int* child_id);
+long fork_guest(long flags, long stack, int* child_id);
 long do_fork(void);
+long do_vfork(void);
 long refuse_process(void);
 long do_getppid(void);
-long do_waitid(void);
+long do_getpgid(int id);
+long do_getpgrp(void);
+long do_setpgid(int id, int group);
+long do_getsid(int id);
+long do_setsid(void);
+long do_waitid(int type, int id, siginfo_t* info, int options, struct rusage* usage);
 long do_wait4(int id, int* status, int options, struct rusage* usage);
+
+// exec.c
+long do_execve(const char* name, char** arguments, char** environment);
 
 // clocks.c
 Nanoseconds span_of_timeval(const struct timeval* span);
@@ -90,7 +99,6 @@ long do_brk(long end);
 long do_getpid(void);
 long do_getuid(void);
 long do_getresuid(uid_t* real, uid_t* effective, uid_t* saved);
-long do_umask(void);
 long do_uname(struct utsname* names);
 long do_sysinfo(struct sysinfo* info);
 long do_getrusage(int who, struct rusage* usage);
@@ -106,6 +114,7 @@ long do_dup(int original);
 long do_dup3(int original, int copy, int flags);
 long do_dup2(int original, int copy);
 long do_close(int descriptor);
+long do_close_range(unsigned first, unsigned last, int flags);
 long do_flock(int descriptor, int operation);
 long do_fcntl(int descriptor, int command, long argument);
 long do_ioctl(int descriptor, unsigned request, long argument);
@@ -157,28 +166,22 @@ long do_chdir(const char* name);
 long do_fchdir(int descriptor);
 
 // files.c
-long do_openat(int directory_descriptor, const char* name, int flags);
-long do_open(const char* name, int flags);
-long do_creat(const char* name);
+long refuse_special_file(void);
+long refuse_inotify(void);
+long do_openat(int directory_descriptor, const char* name, int flags, int mode);
+long do_open(const char* name, int flags, int mode);
+long do_creat(const char* name, int mode);
 long do_memfd_create(void);
-long do_fstat(int descriptor, struct stat* status);
-long do_newfstatat(int directory_descriptor, const char* name, struct stat* status, int flags);
-long do_stat(const char* name, struct stat* status);
-long do_lstat(const char* name, struct stat* status);
-long do_faccessat(int directory_descriptor, const char* name, int mode);
-long do_access(const char* name, int mode);
-long touch_path(const char* name);
-long touch_path_at(int directory_descriptor, const char* name);
 long do_readlinkat(int directory_descriptor, const char* name, char* target, size_t room);
 long do_readlink(const char* name, char* target, size_t room);
 long do_statfs(long file, struct statfs* status);
-long do_mkdirat(int directory_descriptor, const char* name);
+long do_mkdirat(int directory_descriptor, const char* name, int mode);
 long do_unlinkat(int directory_descriptor, const char* name, int flags);
 long do_renameat2(int from_directory, const char* from, int to_directory, const char* to,
                   unsigned flags);
 long do_renameat(int from_directory, const char* from, int to_directory, const char* to);
 long do_linkat(int from_directory, const char* from, int to_directory, const char* to);
-long do_mkdir(const char* name);
+long do_mkdir(const char* name, int mode);
 long do_unlink(const char* name);
 long do_rmdir(const char* name);
 long do_rename(const char* from, const char* to);
@@ -189,6 +192,23 @@ long do_fallocate(int descriptor, int mode, long offset, long size);
 long do_fsync(int descriptor);
 long do_sync(void);
 long do_msync(long address, long size, int flags);
+
+// attributes.c
+long do_fstat(int descriptor, struct stat* status);
+long do_newfstatat(int directory_descriptor, const char* name, struct stat* status, int flags);
+long do_stat(const char* name, struct stat* status);
+long do_lstat(const char* name, struct stat* status);
+long do_faccessat(int directory_descriptor, const char* name, int mode);
+long do_access(const char* name, int mode);
+long do_umask(int mask);
+long do_fchmod(int descriptor, int mode);
+long do_fchmodat(int directory_descriptor, const char* name, int mode);
+long do_chmod(const char* name, int mode);
+long do_fchownat(int directory_descriptor, const char* name);
+long do_chown(const char* name);
+long do_utimensat(int directory_descriptor, const char* name, const struct timespec* times);
+long do_utimes(const char* name, const struct timeval* times);
+long do_utime(const char* name, const time_t* times);
 
 // listing.c
 long do_getdents64(int descriptor, char* out, unsigned room);

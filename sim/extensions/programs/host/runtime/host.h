@@ -13,6 +13,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <time.h>
@@ -37,6 +38,8 @@ void* memset(void* to, int byte, size_t size);
 size_t length_of(const char* text);
 int compare(const char* a, const char* b);
 bool starts_with(const char* text, const char* start);
+// Returns -1 unless the text is one to nine digits.
+int parse_number(const char* text);
 
 // A text that grows up to a limit.
 typedef struct {
@@ -54,6 +57,7 @@ uint64_t next_random(uint64_t* state);
 
 extern struct ControlAnswer simulator;  // its last answer
 void ask(struct ControlQuestion question);
+// Asks about a file, and so adds the time.
 void ask_about(struct ControlQuestion question, const char* path, const char* second_path);
 // Returns the bytes that end the answer.
 const char* ask_with(struct ControlQuestion question, struct iovec first, struct iovec second);
@@ -72,6 +76,7 @@ typedef enum {
   sleeping,
   on_futex,
   on_disk,
+  on_vfork,  // until its child calls exec or ends
   spinning,
   polling,  // its call is tried again whenever something has changed
 } State;
@@ -126,6 +131,8 @@ Thread* schedule(void);
 void resume(ucontext_t* context, Thread* thread);
 size_t vector_size(const ucontext_t* context);
 Thread* new_thread(void);
+// Replaces all threads by a new current one, which keeps the caller's signal mask.
+void reset_threads(void);
 void describe_thread(const Thread* thread, Text* text);
 
 // --- processes.c ---------------------------------------------------------------------------------
@@ -148,6 +155,10 @@ void await_turn(Nanoseconds deadline, long busy_calls);
 // status that is returned.
 int end_process(int status);
 long signal_process(int id, int signal);
+// Takes the id of a process group, 0 for the caller's, or 1 for all other processes.
+long signal_group(int group, int signal);
+// Lets the parent go on, if it waits in vfork.
+void release_parent(void);
 
 // --- clocks.c ------------------------------------------------------------------------------------
 
@@ -165,12 +176,15 @@ void start_clocks(void);
 void charge_time(Thread* thread);
 // Sends the signals of the timers that are due, and returns the time of the next one.
 Nanoseconds ring_timers(void);
-void forget_timers(void);
+// A new process has no timers. A new program keeps only the one of alarm().
+void forget_timers(bool keeps_alarm);
 
 // --- signals.c -----------------------------------------------------------------------------------
 
 bool has_handler(int signal);
 bool keeps_zombies(void);
+// Gives each signal that has a handler its default action, as exec does.
+void reset_handlers(void);
 // Sets the mask, unless it is null, until the current call returns. Returns false if that lets a
 // signal in.
 bool wait_with_mask(const uint64_t* mask);
@@ -202,13 +216,20 @@ enum { stack_size = 8 << 20 };
 // Returns an address range that nothing has used before.
 long reserve(long size);
 void start_memory(void);
+// Removes all memory of the guest, and gives it a new stack and heap.
+void reset_memory(void);
 
 extern int guest_pid;
 void start_machine(uint64_t seed);
 long fill_random(char* bytes, size_t size);
 
-// Loads the guest and jumps into it.
-_Noreturn void start_guest(const char* path, char** arguments, char** environment);
+// The limits of a command's arguments and environment together, in bytes.
+enum { room_for_texts = 1 << 18, room_for_pointers = 1 << 15 };
+#define FIRST_STACK_POINTER ((long*)(STACK_TOP - room_for_texts - room_for_pointers))
+// Takes the auxiliary vector that the kernel has given to the host.
+void start_loader(const void* auxiliary);
+// Maps the executable at a real path, and fills the stack. Returns the first instruction.
+long load_program(const char* path, char** arguments, char** environment);
 
 // --- descriptors.c, paths.c and files.c ----------------------------------------------------------
 
@@ -230,6 +251,7 @@ typedef struct {
   bool syncs;  // O_SYNC
   int number;  // of a socket or an epoll
   bool is_unix;
+  long inode;               // of a private file or folder; 0 for anything else
   Nanoseconds timeouts[2];  // SO_RCVTIMEO and SO_SNDTIMEO
   char path[max_path];      // of a directory
   char listed[256];         // the last name that getdents has returned
@@ -239,8 +261,21 @@ extern int descriptor_count;  // the slots that were ever used
 // Notes the kind of a descriptor that the kernel has returned, and returns the same result.
 long adopt(long descriptor, Kind kind);
 Kind kind_of(int descriptor);
+// Whether the descriptor belongs to the host, and not to the guest; see control.h.
+bool is_hosts(int descriptor);
 void start_descriptors(void);
 bool blocks(int descriptor, int flags);
+// Closes the descriptors that have FD_CLOEXEC.
+void close_on_exec(void);
+
+// A name in a folder, as getdents64 returns it.
+typedef struct {
+  uint64_t inode;
+  int64_t next;
+  uint16_t size;
+  uint8_t type;
+  char name[];
+} Entry;
 
 // A path of the guest, and what stands for it.
 typedef struct {
@@ -250,21 +285,40 @@ typedef struct {
   bool is_in_project;
 } Path;
 extern Text guest_program, guest_directory;
-void start_paths(const char* private_folder, const char* program);
+void start_paths(const char* private_folder);
+// Sets guest_program, which /proc/self/exe leads to.
+void set_program(const Path* path);
 long resolve(int directory, const char* name, Path* path);
+// The descriptor that a path such as /dev/stdout or /dev/fd/63 stands for, or -1.
+int descriptor_named(const Path* path);
 // Both return the type of the file (S_IFREG, ...), or 0 if there is none.
 int own_type(const Path* path);
 int shared_type(const Path* path);
+// The real inode of the private file or folder, or 0 if there is none.
+long own_inode(const Path* path);
+// Whether the guest may see the machine's file of this name in a folder.
+bool is_listed(const Path* folder, const char* name);
 // The private file if there is one, and otherwise the machine's.
 const char* visible_file(const Path* path);
 // Makes the folders of a new private file. Returns an error if the guest has no such folder.
 long prepare_own(const Path* path);
 
 long inode_of(int descriptor);
+// The guest tries to change one of the machine's files. For a server, that ends the run.
+long refuse_change(const Path* path);
+// Tells the simulator that a server uses one of its own files.
+void note_opening(const Path* path);
 // Tells the simulator of a change, if the file is private.
 void note_change(int descriptor, struct ControlQuestion change);
 // Makes the current thread wait for the disk, and returns `result`.
 long sync_file(int descriptor, long result);
+
+// --- attributes.c --------------------------------------------------------------------------------
+
+// The mode that a new file gets if the guest asks for this one.
+int without_umask(int mode);
+// Like stat() or, with AT_SYMLINK_NOFOLLOW, like lstat().
+long stat_path(const Path* path, struct stat* status, int flags);
 
 // --- sockets.c and epoll.c -----------------------------------------------------------------------
 

@@ -27,9 +27,12 @@ long write_output(const char* bytes, size_t size) {
   return size;
 }
 
-void ask(struct ControlQuestion question) { ask_about(question, "", ""); }
+void ask(struct ControlQuestion question) {
+  ask_with(question, (struct iovec){0}, (struct iovec){0});
+}
 
 void ask_about(struct ControlQuestion question, const char* path, const char* second_path) {
+  question.wall = now + CLOCK_PAGE->wall_offset;
   ask_with(question, (struct iovec){(char*)path, length_of(path) + 1},
            (struct iovec){(char*)second_path, length_of(second_path) + 1});
 }

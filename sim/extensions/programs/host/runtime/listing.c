@@ -2,14 +2,6 @@
 // order depends on the file system and its history.
 #include "sim/extensions/programs/host/runtime/handlers.h"
 
-typedef struct {
-  uint64_t inode;
-  int64_t next;
-  uint16_t size;
-  uint8_t type;
-  char name[];
-} Entry;
-
 static char buffer[1 << 23];
 static size_t buffer_size;
 static Entry* entries[sizeof buffer / sizeof(Entry)];
@@ -29,6 +21,14 @@ static void read_folder(const char* path, const char* last) {
     Entry* const entry = (Entry*)(buffer + next);
     next += entry->size;
     if (compare(entry->name, last) > 0) entries[entry_count++] = entry;
+  }
+}
+
+static void read_shared_folder(const Path* path, const char* last) {
+  const int first = entry_count;
+  read_folder(path->shared.chars, last);
+  for (int i = entry_count; i-- > first;) {
+    if (!is_listed(path, entries[i]->name)) entries[i] = entries[--entry_count];
   }
 }
 
@@ -64,7 +64,7 @@ long do_getdents64(int descriptor, char* out, unsigned room) {
   if (compare(path.guest.chars, BALLAST_PYTHON_DIRECTORY) == 0) {
     add_python_module();
   } else if (compare(path.guest.chars, "/tmp") != 0) {  // which is in flux
-    read_folder(path.shared.chars, last);
+    read_shared_folder(&path, last);
   }
   sort_entries();
   size_t size = 0;

@@ -1,16 +1,10 @@
-// Starts the host, and loads the guest as the kernel's execve would.
-//
-//   host PRIVATE_FOLDER FILE GUEST_PATH_OF_FILE ARGUMENT...
+// Maps an executable and fills its stack, as the kernel's execve would.
 #include <elf.h>
 #include <sys/mman.h>
 
 #include "sim/extensions/programs/host/runtime/handlers.h"
 
 __asm__(
-    ".text\n"
-    ".globl _start\n"
-    "_start: mov %rsp, %rdi\n"
-    "  call start_host\n"
     ".section .rodata\n"
     "vdso_start: .incbin \"vdso.so\"\n"
     "vdso_end:\n"
@@ -86,11 +80,12 @@ static Image load(const char* path, long base) {
   return image;
 }
 
-static long load_vdso(void) {
-  char* const page = (char*)CLOCK_PAGE + page_size;
-  memcpy(page, vdso_start, vdso_end - vdso_start);
-  KERNEL(mprotect, page, page_size, PROT_READ | PROT_EXEC);
-  return (long)page;
+static char* const vdso_page = (char*)CLOCK_PAGE + page_size;
+
+void start_loader(const void* auxiliary) {
+  own_auxiliary = auxiliary;
+  memcpy(vdso_page, vdso_start, vdso_end - vdso_start);
+  KERNEL(mprotect, vdso_page, page_size, PROT_READ | PROT_EXEC);
 }
 
 static long own_auxiliary_value(uint64_t type) {
@@ -101,10 +96,8 @@ static long own_auxiliary_value(uint64_t type) {
 }
 
 // The top of the guest's stack has a fixed size, so that no address depends on the arguments.
-enum { room_for_texts = 1 << 18, room_for_pointers = 1 << 15 };
-static char* next_text = (char*)STACK_TOP - room_for_texts;
-static long* const stack_bottom = (long*)(STACK_TOP - room_for_texts - room_for_pointers);
-static long* next_word = stack_bottom;
+static char* next_text;
+static long* next_word;
 
 static long keep_text(const char* text) {
   const size_t size = length_of(text) + 1;
@@ -114,7 +107,7 @@ static long keep_text(const char* text) {
 }
 
 static void push(long word) {
-  if (next_word == stack_bottom + room_for_pointers / sizeof word)
+  if (next_word == FIRST_STACK_POINTER + room_for_pointers / sizeof word)
     refuse("it has too many arguments", "");
   *next_word++ = word;
 }
@@ -124,7 +117,10 @@ static void push_texts(char** texts) {
   push(0);
 }
 
-void start_guest(const char* path, char** arguments, char** environment) {
+long load_program(const char* path, char** arguments, char** environment) {
+  next_text = (char*)STACK_TOP - room_for_texts;
+  next_word = FIRST_STACK_POINTER;
+  is_go = false;
   const Image program = load(path, program_base);
   const Image interpreter =
       program.interpreter[0] == 0 ? (Image){0} : load(program.interpreter, reserve(1 << 24));
@@ -135,7 +131,7 @@ void start_guest(const char* path, char** arguments, char** environment) {
                                {AT_PHNUM, program.header_count},
                                {AT_ENTRY, program.entry},
                                {AT_BASE, interpreter.base},
-                               {AT_SYSINFO_EHDR, load_vdso()},
+                               {AT_SYSINFO_EHDR, (long)vdso_page},
                                {AT_RANDOM, (long)random},
                                {AT_PLATFORM, keep_text("x86_64")},
                                {AT_EXECFN, keep_text(guest_program.chars)},
@@ -158,31 +154,5 @@ void start_guest(const char* path, char** arguments, char** environment) {
     push(auxiliary[i][0]);
     push(auxiliary[i][1]);
   }
-  start_descriptors();
-  trap_system_calls();
-  __asm__ volatile("mov %0, %%rsp; xor %%edx, %%edx; jmp *%1"
-                   :
-                   : "D"(stack_bottom),
-                     "a"(interpreter.entry != 0 ? interpreter.entry : program.entry)
-                   : "memory");
-  __builtin_unreachable();
-}
-
-__attribute__((used)) void start_host(long* stack) {
-  char** const words = (char**)stack + 1;
-  char** const environment = words + stack[0] + 1;
-  char** end = environment;
-  while (*end != NULL) ++end;
-  own_auxiliary = (const Elf64_auxv_t*)(end + 1);
-
-  start_python();
-  ask((struct ControlQuestion){.what = control_loaded});
-  start_memory();
-  start_processes();
-  start_clocks();
-  uint64_t seed = simulator.seed;
-  start_machine(next_random(&seed));
-  start_scheduler(next_random(&seed));
-  start_paths(words[1], words[3]);
-  start_guest(words[2], words + 4, environment);
+  return interpreter.entry != 0 ? interpreter.entry : program.entry;
 }

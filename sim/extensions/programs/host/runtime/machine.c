@@ -25,8 +25,6 @@ long do_getresuid(uid_t* real, uid_t* effective, uid_t* saved) {
   return 0;
 }
 
-long do_umask(void) { return 022; }
-
 long do_uname(struct utsname* names) {
   *names = (struct utsname){"Linux", "node", "6.1.0", "#1", "x86_64", "(none)"};
   if (simulator.host_name[0] != 0)

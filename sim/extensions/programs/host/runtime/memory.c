@@ -26,14 +26,20 @@ long reserve(long size) {
   return start;
 }
 
-void start_memory(void) {
+static void map_zeros(long address, long size) {
   const int flags = MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED | MAP_NORESERVE;
-  const int rights = PROT_READ | PROT_WRITE;
-  if (KERNEL(mmap, heap_start, heap_size, rights, flags, -1, 0) < 0 ||
-      KERNEL(mmap, STACK_TOP - stack_size, stack_size, rights, flags, -1, 0) < 0 ||
-      KERNEL(mmap, CLOCK_PAGE, 2 * page_size, rights, flags, -1, 0) < 0) {
+  if (KERNEL(mmap, address, size, PROT_READ | PROT_WRITE, flags, -1, 0) < 0)
     refuse("the host gets no memory; look at `ulimit -v`", "");
-  }
+}
+
+static void map_heap_and_stack(void) {
+  map_zeros(heap_start, heap_size);
+  map_zeros(STACK_TOP - stack_size, stack_size);
+}
+
+void start_memory(void) {
+  map_heap_and_stack();
+  map_zeros((long)CLOCK_PAGE, 2 * page_size);
 }
 
 static long place_mapping(long address, long size, int rights, int flags, int file, long offset) {
@@ -104,4 +110,12 @@ long do_brk(long end) {
   const long kept = whole_pages(end);
   if (kept < heap_end) KERNEL(madvise, kept, heap_end - kept, MADV_DONTNEED);
   return heap_end = end;
+}
+
+void reset_memory(void) {
+  if (KERNEL(munmap, 0, STACK_TOP) != 0) refuse("the kernel keeps the old program at an exec", "");
+  next_mapping = first_mapping;
+  heap_end = heap_start;
+  read_only_count = 0;
+  map_heap_and_stack();
 }

@@ -1,14 +1,14 @@
 // The guest sees the machine's files, and over them the node's private folder. Whatever the guest
-// writes, at whichever path, goes into that folder; the machine's files never change.
+// writes, at whichever path, goes into that folder; the machine's files never change. A server sees
+// only those of the machine's files that the simulator allows; see real_files.h.
 #include "sim/extensions/programs/host/runtime/handlers.h"
 
 Text guest_program, guest_directory;
 static Text private_folder;
 static bool has_private_folder;  // it is made for the first private file
 
-void start_paths(const char* folder, const char* program) {
+void start_paths(const char* folder) {
   append(&private_folder, folder);
-  append(&guest_program, program);
   append(&guest_directory, BALLAST_GUEST_DIRECTORY);
   has_private_folder = KERNEL(access, folder, F_OK) == 0;
 }
@@ -51,8 +51,6 @@ static bool is_hidden(const char* path) {
   for (int i = 0; i < COUNT(shown); ++i) {
     if (compare(path, shown[i]) == 0) return false;
   }
-  // The same server may really run on this machine.
-  if (simulator.is_server && (lies_in(path, "/var") || lies_in(path, "/run"))) return true;
   return lies_in(path, "/proc") || lies_in(path, "/sys") || starts_with(path, "/dev/") ||
          starts_with(path, "/tmp/hsperfdata_");  // the running JVMs
 }
@@ -75,7 +73,19 @@ static bool find_in_project(Path* path) {
   return false;
 }
 
-long resolve(int directory_descriptor, const char* name, Path* path) {
+static bool may_see(const Path* path, enum Look why) {
+  const char* const name = path->guest.chars;
+  // The host itself has chosen the devices and the files of /proc that are left.
+  if (!simulator.is_server || starts_with(name, "/dev/") || starts_with(name, "/proc/") ||
+      lies_in(name, BALLAST_PYTHON_DIRECTORY))
+    return true;
+  if (shared_type(path) == 0) return false;
+  if (own_type(path) != 0) why = look_behind_own;
+  ask_about((struct ControlQuestion){.what = control_look, .size = why}, name, path->shared.chars);
+  return simulator.result != 0;
+}
+
+static long translate(int directory_descriptor, const char* name, Path* path) {
   if (name == NULL) return -EFAULT;
   if (name[0] == 0) return -ENOENT;
   clear(&path->guest);
@@ -89,7 +99,12 @@ long resolve(int directory_descriptor, const char* name, Path* path) {
   }
   append_names(&path->guest, name);
   if (compare(path->guest.chars, "/proc/self/exe") == 0)
-    return resolve(AT_FDCWD, guest_program.chars, path);
+    return translate(AT_FDCWD, guest_program.chars, path);
+  // /var/run is a symbolic link to /run, and a node can have no such links.
+  if (simulator.is_server && lies_in(path->guest.chars, "/var/run")) {
+    const Text written = path->guest;
+    return translate(AT_FDCWD, written.chars + length_of("/var"), path);
+  }
   if (path->guest.size == 0) append(&path->guest, "/");
   if (path->guest.size >= max_path) return -ENAMETOOLONG;
 
@@ -103,6 +118,37 @@ long resolve(int directory_descriptor, const char* name, Path* path) {
   return path->own.is_cut || path->shared.is_cut ? -ENAMETOOLONG : 0;
 }
 
+long resolve(int directory_descriptor, const char* name, Path* path) {
+  const long error = translate(directory_descriptor, name, path);
+  if (error == 0 && !may_see(path, look_by_name)) clear(&path->shared);
+  return error;
+}
+
+bool is_listed(const Path* folder, const char* name) {
+  if (!simulator.is_server) return true;
+  Text whole = folder->guest;
+  append(&whole, "/");
+  append(&whole, name);
+  Path path;
+  return translate(AT_FDCWD, whole.chars, &path) == 0 && may_see(&path, look_in_listing);
+}
+
+int descriptor_named(const Path* path) {
+  static const char* const streams[] = {"/dev/stdin", "/dev/stdout", "/dev/stderr"};
+  static const char* const folders[] = {"/dev/fd/", "/proc/self/fd/"};
+  const char* const name = path->guest.chars;
+  for (int i = 0; i < COUNT(streams); ++i) {
+    if (compare(name, streams[i]) == 0) return i;
+  }
+  for (int i = 0; i < COUNT(folders); ++i) {
+    if (!starts_with(name, folders[i])) continue;
+    const int descriptor = parse_number(name + length_of(folders[i]));
+    // A file would have to be opened anew, with an offset of its own.
+    if (kind_of(descriptor) <= log_stream && !is_hosts(descriptor)) return descriptor;
+  }
+  return -1;
+}
+
 static int type_of(const char* file, int flags) {
   struct stat status;
   return KERNEL(newfstatat, AT_FDCWD, file, &status, flags) == 0 ? status.st_mode & S_IFMT : 0;
@@ -113,6 +159,11 @@ int own_type(const Path* path) {
 }
 
 int shared_type(const Path* path) { return type_of(path->shared.chars, 0); }
+
+long own_inode(const Path* path) {
+  struct stat status;
+  return has_private_folder && KERNEL(lstat, path->own.chars, &status) == 0 ? status.st_ino : 0;
+}
 
 // A private folder may only be the frame for a private file. The machine's one may be a link.
 const char* visible_file(const Path* path) {
@@ -125,10 +176,12 @@ long prepare_own(const Path* path) {
   if (own_type(path) == 0 && !take_space(size_of_name)) return -ENOSPC;
   Path parent;
   Text name = path->guest;
-  append(&name, "/..");
+  cut_last_name(&name);
+  append(&name, "/");
   const long error = resolve(AT_FDCWD, name.chars, &parent);
   if (error != 0 || own_type(&parent) == S_IFDIR) return error;
-  if (!parent.is_in_project) parent.shared = parent.guest;
+  // A program may write into a hidden folder such as /dev/shm. A server has its own.
+  if (!parent.is_in_project && !simulator.is_server) parent.shared = parent.guest;
   if (own_type(&parent) != 0 || shared_type(&parent) != S_IFDIR) return -ENOENT;
   if (!has_private_folder && on_real_disk(KERNEL(mkdir, private_folder.chars, 0700)) != 0) {
     refuse("the host cannot make the folder ", private_folder.chars);
@@ -144,6 +197,32 @@ long prepare_own(const Path* path) {
   return 0;
 }
 
+// Follows all symbolic links in the path of a real file.
+static Text canonical_path(const char* real) {
+  const long file = KERNEL(open, real, O_PATH);
+  Text link = {0}, target = {0};
+  append(&link, "/proc/self/fd/");
+  append_number(&link, file < 0 ? 0 : file);
+  const long size = KERNEL(readlink, link.chars, target.chars, sizeof target.chars - 1);
+  if (file < 0 || size < 0) refuse("the host cannot follow the path ", real);
+  target.size = size;
+  KERNEL(close, file);
+  return target;
+}
+
+// Programs find their libraries from this path, so it must not be that of a symbolic link.
+void set_program(const Path* path) {
+  const bool is_link = type_of(path->shared.chars, AT_SYMLINK_NOFOLLOW) == S_IFLNK;
+  guest_program = path->guest;
+  if (own_type(path) != 0 || (path->is_in_project && !is_link)) return;
+  const Text target = canonical_path(path->shared.chars), project = canonical_path(".");
+  guest_program = target;
+  if (!lies_in(target.chars, project.chars)) return;
+  clear(&guest_program);
+  append(&guest_program, BALLAST_GUEST_DIRECTORY);
+  append(&guest_program, target.chars + project.size);
+}
+
 long do_getcwd(char* path, size_t room) {
   if (room <= guest_directory.size) return -ERANGE;
   memcpy(path, guest_directory.chars, guest_directory.size + 1);
@@ -154,7 +233,8 @@ static long change_directory(int directory_descriptor, const char* name) {
   Path path;
   const long error = resolve(directory_descriptor, name, &path);
   if (error != 0) return error;
-  if (type_of(visible_file(&path), 0) != S_IFDIR) return -ENOENT;
+  const int type = type_of(visible_file(&path), 0);
+  if (type != S_IFDIR) return type == 0 ? -ENOENT : -ENOTDIR;
   guest_directory = path.guest;
   return 0;
 }

@@ -1,5 +1,5 @@
-// fork() without exec(), as Redis uses it for snapshots and nginx for workers. Each process of a
-// server is a real one with its own copy of the host. They take turns: only one runs, and only that
+// The processes of a server: its start script, its workers, and the programs that they run. Each
+// is a real process with its own copy of the host. They take turns: only one runs, and only that
 // one talks to the simulator.
 #include <linux/futex.h>
 #include <sched.h>
@@ -10,7 +10,8 @@
 
 typedef struct {
   int id;  // as the guest sees it; 0 for a free slot
-  int parent;
+  int parent, group, session;
+  bool holds_parent;  // from vfork until it calls exec or ends
   bool is_alive;
   int status;
   int has_turn;  // a futex
@@ -26,7 +27,7 @@ bool has_made_call;
 
 static struct __attribute__((aligned(page_size))) {
   Process processes[128];  // the first is the one that the simulator has started
-  int count;               // the slots that were ever used; 0 before the first fork
+  int count;               // the slots that were ever used
   int forks;
   struct ControlAnswer answer;
   Nanoseconds time;
@@ -39,6 +40,17 @@ void start_processes(void) {
   if (simulator.is_server && (KERNEL(mmap, &shared, sizeof shared, rights, flags, -1, 0) < 0 ||
                               KERNEL(mmap, &family, sizeof family, rights, flags, -1, 0) < 0))
     refuse("the host gets no shared memory", "");
+  first[family.count++] =
+      (Process){.id = guest_pid, .group = guest_pid, .session = guest_pid, .is_alive = true};
+}
+
+// Returns null if there is no such process. The id 0 stands for the caller.
+static Process* find_process(int id) {
+  if (id == 0) return self;
+  for (Process* each = first; each < first + family.count; ++each) {
+    if (each->id == id && (each->is_alive || each->parent != 0)) return each;
+  }
+  return NULL;
 }
 
 // --- Turns ---------------------------------------------------------------------------------------
@@ -99,6 +111,10 @@ static void take_turn(void) {
   now = family.time;
   has_made_call = false;
   for (Thread* each = threads; each < threads + thread_count; ++each) {
+    if (each->state == on_vfork) {
+      const Process* const child = find_process((int)each->registers[REG_RAX]);
+      if (child == NULL || !child->holds_parent) each->state = runnable;
+    }
     if (!waits_on_shared_futex(each) || *each->futex == (int)each->registers[REG_RDX]) continue;
     each->state = runnable;
     each->registers[REG_RAX] = 0;
@@ -111,7 +127,7 @@ static void take_turn(void) {
 }
 
 void await_turn(Nanoseconds deadline, long busy_calls) {
-  if (family.count == 0) return report_wait(deadline, busy_calls);
+  if (family.forks == 0) return report_wait(deadline, busy_calls);
   if (has_made_call) wake_watchers();
   self->deadline = deadline;
   self->watches = is_held_up();
@@ -124,15 +140,16 @@ void await_turn(Nanoseconds deadline, long busy_calls) {
 // --- Beginning and ending ------------------------------------------------------------------------
 
 long refuse_process(void) {
-  if (simulator.is_server)
-    refuse("it starts another program; a server may call fork, but not exec", "");
   refuse("it starts a process; a script must end with a line such as: exec python3 node.py", "");
 }
 
-// Every process is a real child of the simulator, which can thus wait for them all.
-long fork_guest(long flags, int* child_id) {
-  if (!simulator.is_server || (flags & (CLONE_VM | CLONE_FILES))) refuse_process();
-  if (family.count == 0) first[family.count++] = (Process){.id = guest_pid, .is_alive = true};
+// Every process is a real child of the simulator, which can thus wait for them all. The child of
+// vfork gets a copy of the memory, as POSIX allows. A `stack` of 0 stands for the caller's.
+long fork_guest(long flags, long stack, int* child_id) {
+  if (!simulator.is_server) refuse_process();
+  if ((flags & CLONE_FILES) || (flags & (CLONE_VM | CLONE_VFORK)) == CLONE_VM)
+    refuse("it starts a process that shares its memory or its descriptors", "");
+  if (flags & (CLONE_NEWNS | CLONE_NEWUSER | CLONE_NEWPID | CLONE_NEWNET)) return -EPERM;
   Process* child = first + 1;
   while (child < first + family.count && child->id != 0) ++child;
   if (child == first + COUNT(family.processes)) return -EAGAIN;
@@ -140,6 +157,9 @@ long fork_guest(long flags, int* child_id) {
   enum { ids_of_process = 2000, max_ids = 100000 };
   *child = (Process){.id = first->id + (family.forks++ % max_ids + 1) * ids_of_process,
                      .parent = guest_pid,
+                     .group = self->group,
+                     .session = self->session,
+                     .holds_parent = flags & CLONE_VFORK,
                      .is_alive = true,
                      .deadline = now};
   for (int each = 0; each < descriptor_count; ++each) hold_socket(each);
@@ -147,7 +167,7 @@ long fork_guest(long flags, int* child_id) {
   const uint64_t seed = draw_for_schedule();
   const long process = KERNEL(clone, CLONE_PARENT | SIGCHLD);
   if (process < 0) refuse("the machine cannot start another process; use fewer --jobs", "");
-  if (process > 0) return child->id;
+  if (process > 0) return flags & CLONE_VFORK ? wait_until(on_vfork, never, child->id) : child->id;
 
   self = child;
   for (Thread* each = threads; each < threads + thread_count; ++each) {
@@ -157,40 +177,27 @@ long fork_guest(long flags, int* child_id) {
   current->id = guest_pid = self->id;
   current->pending = 0;
   if (flags & CLONE_CHILD_SETTID) *child_id = guest_pid;
-  forget_timers();
+  if (stack != 0) current->registers[REG_RSP] = stack;
+  forget_timers(/*keeps_alarm=*/false);
   watch_for_spins();
   take_turn();
   return 0;
 }
 
-long do_fork(void) { return fork_guest(0, NULL); }
-long do_getppid(void) { return self->parent == 0 ? 1 : self->parent; }
+long do_fork(void) { return fork_guest(0, 0, NULL); }
+long do_vfork(void) { return fork_guest(CLONE_VFORK, 0, NULL); }
 
-long signal_process(int id, int signal) {
-  for (Process* each = first; each < first + family.count; ++each) {
-    if (id == 0 || each->id != id) continue;
-    if (signal != 0) each->signals |= (uint64_t)1 << (signal - 1);
-    each->deadline = now;
-    return 0;
-  }
-  return -ESRCH;
-}
-
-// The others must see the end of this process's pipes in their next turn.
-static void close_descriptors(void) {
-  enum { close_range = 436 };
-  for (int each = 0; each < descriptor_count; ++each) release_socket(each);
-  const bool has_range = system_call(close_range, output_descriptor + 1, ~0U, 0, 0, 0, 0) == 0;
-  for (int each = 0; each < (has_range ? control_descriptor : max_descriptors); ++each) {
-    if (each < control_descriptor || each > output_descriptor) KERNEL(close, each);
-  }
+void release_parent(void) {
+  if (self->holds_parent) signal_process(self->parent, 0);
+  self->holds_parent = false;
 }
 
 // The simulator watches the first process. If that has only started a daemon, it stays, and ends as
 // the last one does.
 int end_process(int status) {
-  if (family.count == 0 || (self == first && status != 0)) return status;
-  close_descriptors();
+  if (family.forks == 0 || (self == first && status != 0)) return status;
+  do_close_range(0, ~0U, 0);  // The others must see the end of its pipes in their next turn.
+  release_parent();
   self->is_alive = false;
   self->status = first->status = status;
   for (Process* each = first; each < first + family.count; ++each) {
@@ -205,22 +212,80 @@ int end_process(int status) {
   return first->status;
 }
 
-long do_waitid(void) {
-  if (family.count > 0) refuse("it makes the system call ", "waitid");
-  return -ECHILD;
+// --- Groups and signals --------------------------------------------------------------------------
+
+long do_getppid(void) { return self->parent == 0 ? 1 : self->parent; }
+long do_getpgrp(void) { return self->group; }
+long do_getpgid(int id) { return find_process(id) == NULL ? -ESRCH : find_process(id)->group; }
+long do_getsid(int id) { return find_process(id) == NULL ? -ESRCH : find_process(id)->session; }
+long do_setsid(void) { return self->session = self->group = self->id; }
+
+long do_setpgid(int id, int group) {
+  Process* const process = find_process(id);
+  if (process == NULL) return -ESRCH;
+  process->group = group == 0 ? process->id : group;
+  return 0;
+}
+
+long signal_process(int id, int signal) {
+  Process* const process = find_process(id);
+  if (id == 0 || process == NULL) return -ESRCH;
+  if (signal != 0) process->signals |= (uint64_t)1 << (signal - 1);
+  process->deadline = now;
+  return 0;
+}
+
+// The caller comes last, because the signal may end it.
+long signal_group(int group, int signal) {
+  enum { all_others = 1 };
+  if (group == 0) group = self->group;
+  long result = -ESRCH;
+  for (const Process* each = first; each < first + family.count; ++each) {
+    if (each != self && each->is_alive && (each->group == group || group == all_others))
+      result = signal_process(each->id, signal);
+  }
+  return self->group == group ? do_tgkill(guest_pid, 0, signal) : result;
+}
+
+// --- Waiting -------------------------------------------------------------------------------------
+
+// Whether the first argument of wait4 selects this process.
+static bool is_awaited(const Process* process, int id) {
+  if (process->parent != guest_pid) return false;
+  if (id > 0) return process->id == id;
+  return id == -1 || process->group == (id == 0 ? self->group : -id);
 }
 
 long do_wait4(int id, int* status, int options, struct rusage* usage) {
   bool exists = false;
   for (Process* each = first; each < first + family.count; ++each) {
-    if (each->parent != guest_pid || (id > 0 && each->id != id)) continue;
+    if (!is_awaited(each, id)) continue;
     exists = true;
     if (each->is_alive) continue;
     if (status != NULL) *status = each->status;
     if (usage != NULL) *usage = (struct rusage){0};
     id = each->id;
-    *each = (Process){0};
+    if ((options & WNOWAIT) == 0) *each = (Process){0};
     return id;
   }
-  return !exists ? -ECHILD : options & WNOHANG ? 0 : poll_for(never, 0);
+  if (!exists) return -ECHILD;
+  return options & WNOHANG ? 0 : poll_for(never, 0);
+}
+
+long do_waitid(int type, int id, siginfo_t* info, int options, struct rusage* usage) {
+  if (type > P_PGID) return -EINVAL;
+  if ((options & WEXITED) == 0) refuse("it waits for a process to stop", "");
+  int status = 0;
+  const int awaited = type == P_ALL ? -1 : type == P_PID ? id : -id;
+  const long child = do_wait4(awaited, &status, options, usage);
+  if (child < 0) return child;
+  if (info == NULL) return 0;
+  *info = (siginfo_t){0};
+  if (child == 0) return 0;
+  info->si_signo = SIGCHLD;
+  info->si_code = WIFEXITED(status) ? CLD_EXITED : CLD_KILLED;
+  info->si_pid = (int)child;
+  info->si_uid = guest_user;
+  info->si_status = WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status);
+  return 0;
 }

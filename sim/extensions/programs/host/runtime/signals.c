@@ -19,6 +19,13 @@ bool keeps_zombies(void) {
   return actions[SIGCHLD].handler != (long)SIG_IGN && (actions[SIGCHLD].flags & SA_NOCLDWAIT) == 0;
 }
 
+void reset_handlers(void) {
+  for (int signal = 1; signal < COUNT(actions); ++signal) {
+    const long kept = has_handler(signal) ? (long)SIG_DFL : actions[signal].handler;
+    actions[signal] = (Action){.handler = kept};
+  }
+}
+
 static bool is_ignored(int signal) {
   if (actions[signal].handler != (long)SIG_DFL) return !has_handler(signal);
   return signal == SIGCHLD || signal == SIGURG || signal == SIGWINCH || signal == SIGCONT;
@@ -151,9 +158,9 @@ void on_timeout(int signal, siginfo_t* info, ucontext_t* context) { report_spin(
 // Ends a wait with the bytes so far or with EINTR, or lets the call begin again after the handler.
 static void interrupt(Thread* thread, int signal) {
   enum { size_of_syscall_instruction = 2 };
-  static const long restarted[] = {SYS_read,   SYS_readv,   SYS_recvfrom, SYS_recvmsg,
-                                   SYS_write,  SYS_writev,  SYS_sendto,   SYS_sendmsg,
-                                   SYS_accept, SYS_accept4, SYS_wait4,    SYS_futex};
+  static const long restarted[] = {SYS_read,   SYS_readv,  SYS_recvfrom, SYS_recvmsg, SYS_write,
+                                   SYS_writev, SYS_sendto, SYS_sendmsg,  SYS_accept,  SYS_accept4,
+                                   SYS_wait4,  SYS_waitid, SYS_flock,    SYS_fcntl,   SYS_futex};
   bool can_restart = false;
   for (int i = 0; i < COUNT(restarted); ++i)
     can_restart |= thread->call == restarted[i] && thread->deadline == never;
@@ -189,7 +196,8 @@ void send_signal(Thread* thread, int signal) {
   if (signal == SIGKILL || (!is_blocked && !has_handler(signal))) return die(signal);
   thread->pending |= bit_of(signal);
   has_changed = true;
-  if (is_blocked || thread->state == runnable || thread->state == on_disk) return;
+  const bool is_uninterruptible = thread->state == on_disk || thread->state == on_vfork;
+  if (is_blocked || thread->state == runnable || is_uninterruptible) return;
   if (thread->state != spinning) interrupt(thread, signal);
   thread->state = runnable;
 }
@@ -209,7 +217,8 @@ long do_tgkill(int process, int id, int signal) {
 
 long do_tkill(int id, int signal) { return do_tgkill(guest_pid, id, signal); }
 long do_kill(int process, int signal) {
-  return do_tgkill(process == 0 ? guest_pid : process, 0, signal);
+  if (signal < 0 || signal >= COUNT(actions)) return -EINVAL;
+  return process > 0 ? do_tgkill(process, 0, signal) : signal_group(-process, signal);
 }
 
 // --- Handlers, masks and waiting -----------------------------------------------------------------

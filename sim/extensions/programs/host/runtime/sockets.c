@@ -123,7 +123,7 @@ long do_bind(int descriptor, const struct sockaddr* address, socklen_t size) {
   if (address->sa_family != AF_UNIX)
     return ask_with_address(descriptor, socket_bind, address, size);
   const long file =
-      do_open(((const struct sockaddr_un*)address)->sun_path, O_WRONLY | O_CREAT | O_EXCL);
+      do_open(((const struct sockaddr_un*)address)->sun_path, O_WRONLY | O_CREAT | O_EXCL, 0777);
   if (file == -EEXIST) return -EADDRINUSE;
   return file < 0 ? file : do_close((int)file);
 }

@@ -9,8 +9,9 @@
 // Enough for AMX, the largest state of today's CPUs.
 enum { vector_room = 3 * page_size };
 
+static int started;  // The threads of this program so far.
+
 Thread* new_thread(void) {
-  static int started;
   Thread* thread = threads;
   while (thread < threads + thread_count && thread->state != unused) ++thread;
   if (thread == threads + max_threads) refuse("it has more than 2048 threads", "");
@@ -25,6 +26,21 @@ Thread* new_thread(void) {
                      .vectors = vectors,
                      .signal_stack.ss_flags = SS_DISABLE};
   return thread;
+}
+
+void reset_threads(void) {
+  const Thread caller = *current;
+  memset(threads, 0, thread_count * sizeof *threads);
+  thread_count = started = 0;
+  current = new_thread();
+  current->call = caller.call;
+  current->mask = caller.mask;
+  current->pending = caller.pending;
+  current->registers[REG_CSGSFS] = caller.registers[REG_CSGSFS];
+  // The ABI prescribes these modes of the floating-point units for the start of a program.
+  call_context->uc_mcontext.fpregs->cwd = 0x37f;
+  call_context->uc_mcontext.fpregs->mxcsr = 0x1f80;
+  __asm__ volatile("wrfsbase %0" : : "r"(0L));
 }
 
 void describe_thread(const Thread* thread, Text* text) {
@@ -46,8 +62,7 @@ void describe_thread(const Thread* thread, Text* text) {
 }
 
 long do_clone(long flags, long stack, int* parent_id, int* child_id, uint64_t thread_pointer) {
-  if ((flags & CLONE_THREAD) == 0)
-    return stack == 0 ? fork_guest(flags, child_id) : refuse_process();
+  if ((flags & CLONE_THREAD) == 0) return fork_guest(flags, stack, child_id);
   Thread* const child = new_thread();
   memcpy(child->registers, current->registers, sizeof child->registers);
   memcpy(child->vectors, call_context->uc_mcontext.fpregs, vector_size(call_context));

@@ -1,0 +1,45 @@
+// Decides which files of this machine the node of a server can see: software (software.h), the
+// text files that its command names, and the folders on the way to them. Data that the same server
+// has left here would otherwise enter the run, and its results.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "sim/extensions/programs/host/setup.h"
+#include "sim/protocol/host/program_report.h"
+
+namespace ballast::external {
+
+// Returns the setup with copies of its `real_files` among its `files`. `directory` is the real
+// folder of the server. Throws ProgramError if one cannot be read, or they do not fit on the disk.
+MachineSetup with_real_copies(MachineSetup setup, const std::string& directory);
+
+// Serves one incarnation. A `path` is absolute, and as the node sees it. A `real` path is the
+// machine's, and may be relative to the server's folder.
+class RealFiles {
+ public:
+  // The setup and the report must outlive this object.
+  RealFiles(const MachineSetup& setup, const std::string& directory, ProgramReport& report);
+
+  // The report gets a warning if the node may miss a hidden file. `look` is a Look of control.h.
+  bool is_visible(const std::string& path, const std::string& real, std::int64_t look);
+  void warn(std::string sentence) { report_.warnings.insert(std::move(sentence)); }
+  void note_execution(const std::string& real);
+  // A server tries to change a visible file. Throws ProgramError, with the line to add.
+  [[noreturn]] void refuse_change(const std::string& path) const;
+  // Any other program sees all files, and has now changed its private copy of one.
+  void note_copy(const std::string& path);
+
+ private:
+  // Returns an empty path if the file does not exist.
+  std::string canonical(const std::string& real) const;
+  bool is_replaced(const std::string& path) const;
+
+  const MachineSetup& setup_;
+  ProgramReport& report_;
+  std::string directory_;           // canonical
+  std::vector<std::string> named_;  // canonical; these are visible, but not the files in them
+};
+
+}  // namespace ballast::external

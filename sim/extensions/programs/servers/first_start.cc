@@ -1,0 +1,154 @@
+#include "sim/extensions/programs/servers/first_start.h"
+
+#include "sim/base/escape.h"
+#include "sim/base/text.h"
+#include "sim/command/load.h"
+#include "sim/extensions/programs/line.h"
+#include "sim/extensions/programs/servers/scenario.h"
+#include "sim/extensions/programs/servers/spec.h"
+#include "sim/output/files/output.h"
+#include "sim/protocol/host/program_report.h"
+#include "sim/run/program_notes.h"
+#include "sim/run/run.h"
+#include "sim/scenario/programs.h"
+
+namespace ballast::external {
+namespace {
+
+std::string awaited(const ServerSpec& spec) {
+  const Port port = spec.awaited_port();
+  const std::string listens = formatted("it must listen on {}, and not only on 127.0.0.1",
+                                        port == 0 ? "a port" : formatted("port {}", port));
+  if (!spec.ready.log.pattern) return listens;
+  return "a line must match ready.log" + (port == 0 ? "" : ", and " + listens);
+}
+
+// The log of a node that is starting.
+class StartLog {
+ public:
+  void add(Time at, std::string_view line) {
+    constexpr std::size_t max_quoted = 5;
+    text_ += formatted("{}  {}\n", fixed_point(at.ns / 1000, 6), line);
+    last_lines_.emplace_back(line);
+    if (last_lines_.size() > max_quoted) last_lines_.erase(last_lines_.begin());
+  }
+
+  // Writes the log to a file of this name, and returns the words about it that end an error.
+  std::string keep(const std::string& name) const {
+    if (text_.empty()) return {};
+    const std::string heading = "# The log of a server that did not start, with simulated times.\n";
+    const std::string quoted = "; its log ends with: " + joined(last_lines_, " | ");
+    try {
+      const std::string path = in_results("failed-starts/" + name);
+      write_files({{path, heading + text_, heading, /*named_by_user=*/false}}, {});
+      return quoted + "; the whole log is in " + path;
+    } catch (const OutputError& error) {
+      return quoted + "; the whole log is not kept, because of " + error.sentence;
+    }
+  }
+
+ private:
+  std::string text_;
+  std::vector<std::string> last_lines_;
+};
+
+// Runs the servers without requests and faults until all are ready.
+class FirstStart final : public Observer {
+ public:
+  FirstStart(const Scenario& scenario, Reader& r)
+      : scenario_(scenario), r_(r), world_(build_world(scenario)) {}
+
+  std::optional<Duration> run() try {
+    constexpr std::uint64_t max_events = 2'000'000;
+    world_.observe(this);
+    world_.boot();
+    for (NodeId node{1}; good_ && node.value <= scenario_.server_count(); node = node.next()) {
+      const ServerSpec* spec = server_in(group_of(node).config);
+      while (good_ && spec != nullptr && is_starting(node)) {
+        if (world_.step(Time{} + spec->ready.within) && world_.counters().events < max_events)
+          continue;
+        report(node, formatted("it is not ready after {}; {}", spec->ready.within, awaited(*spec)));
+      }
+    }
+    return good_ ? std::optional(world_.now() - Time{}) : std::nullopt;
+  } catch (const ProgramError& error) {
+    report(booting_, error.text());
+    return std::nullopt;
+  }
+
+  ProgramReport report_of(const std::string& group) const {
+    ProgramReport all;
+    for (NodeId node{1}; node.value <= scenario_.server_count(); node = node.next()) {
+      if (group_of(node).name == group) world_.process(node).add_to(all);
+    }
+    return all;
+  }
+
+ private:
+  OccurrenceMask wants() const override {
+    return mask_of(OccurrenceKind::booted) | mask_of(OccurrenceKind::logged) |
+           mask_of(OccurrenceKind::assertion_failed);
+  }
+  void see(const Occurrence& seen, const World&) override {
+    if (seen.what == OccurrenceKind::booted) booting_ = seen.node.next();
+    if (seen.what == OccurrenceKind::logged) logs_[seen.node].add(seen.at, seen.sentence);
+    if (seen.what == OccurrenceKind::assertion_failed)
+      report(seen.node, formatted("{}{}", seen.sentence, seen.evidence));
+  }
+
+  const NodeGroup& group_of(NodeId node) const {
+    if (node.value > scenario_.server_count()) return *target_of(scenario_);
+    std::uint32_t last = 0;
+    return *std::ranges::find_if(scenario_.groups, [&](const NodeGroup& each) {
+      return (last += each.count) >= node.value;
+    });
+  }
+  bool is_starting(NodeId node) const {
+    std::string state;
+    write_state(node, world_.process(node), state);
+    return !world_.is_up(node) || get(parsed(state), "starting").truth;
+  }
+  void report(NodeId node, std::string why) {
+    const NodeGroup& group = group_of(node);
+    if (!reported_.insert(group.name).second) return;
+    why += logs_[node].keep(formatted("{}-{}.log", folder_name(scenario_.name), world_.name(node)));
+    if (lower(why).find("address family not supported") != std::string::npos)
+      why += "; the simulated network has no IPv6, so remove such addresses";
+    const std::set<std::string> warnings = report_of(group.name).warnings;
+    for (const std::string& note : program_notes({warnings.begin(), warnings.end()}, {}))
+      why += "; " + note;
+    good_ = r_.error(group.at, formatted("nodes.{}: {} does not start on {}: {}", group.name,
+                                         world_.process(node).algorithm(), world_.name(node), why));
+  }
+
+  const Scenario& scenario_;
+  Reader& r_;
+  World world_;
+  NodeId booting_{1};  // The nodes boot in the order of their numbers.
+  std::map<NodeId, StartLog> logs_;
+  std::set<std::string> reported_;
+  bool good_ = true;
+};
+
+}  // namespace
+
+// The seed is fixed, so that all runs of a scenario get the same answer.
+std::optional<Duration> await_servers(Scenario& scenario, Reader& r) {
+  if (std::ranges::any_of(scenario.groups, is_unstarted)) return Duration{};
+  Scenario idle = scenario;
+  idle.seed = 1;
+  idle.faults.clear();
+  if (idle.workload) idle.workload->script.emplace();
+  if (idle.workload) idle.workload->final_reads.reset();
+  FirstStart start(idle, r);
+  const std::optional<Duration> ready = start.run();
+  if (!ready) return std::nullopt;
+  for (NodeGroup& group : scenario.groups) {
+    if (group.program)
+      group.program->digest += digest_of_files(start.report_of(group.name).executed);
+  }
+  constexpr Duration unit{100'000'000};
+  return unit * (ready->ns / unit.ns + 1);
+}
+
+}  // namespace ballast::external

@@ -1,0 +1,12 @@
+// Starts the real servers of a scenario once, without requests and faults.
+#pragma once
+
+#include "sim/scenario/scenario.h"
+
+namespace ballast::external {
+
+// See Programs::await_servers. The whole log of a server that does not start is written below
+// results/, and the error names that file.
+std::optional<Duration> await_servers(Scenario& scenario, Reader& r);
+
+}  // namespace ballast::external

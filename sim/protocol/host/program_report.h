@@ -1,0 +1,19 @@
+// What the nodes of a group have done with their configuration and with the machine's files. Only
+// programs under the host have something to report. No event depends on a report.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+
+namespace ballast {
+
+struct ProgramReport {
+  // For each file and pattern of the scenario: the words that say that it is unused, as in "no node
+  // opened redis.conf", and whether a node has used it after all.
+  std::map<std::string, bool> is_used;
+  std::set<std::string> warnings;  // sentences without a full stop
+  std::set<std::string> executed;  // the real paths of the programs and scripts that have run
+};
+
+}  // namespace ballast

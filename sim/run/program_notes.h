@@ -1,0 +1,18 @@
+// The notes on what programs and real servers have done in a run.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "sim/run/run.h"
+
+namespace ballast {
+
+// Adds the reports of all nodes to the `warnings`, `unused` and `notes` of the outcome.
+void report_programs(const Scenario& scenario, const World& world, RunOutcome& outcome);
+
+// Returns a note for each of the first few warnings, and one note for all that is unused.
+std::vector<std::string> program_notes(std::vector<std::string> warnings,
+                                       const std::vector<std::string>& unused);
+
+}  // namespace ballast
