@@ -43,6 +43,9 @@ struct Launch {
   bool threads = false;                       // the host runs a program of Ballast's own protocol
   std::string server = {};                    // for a real server: the JSON of its ServerSpec
   std::string expanded = {};  // the command without placeholders, if it may have had some
+  // For a real server: each name and value that the scenario may give to a placeholder of the
+  // command. A value can add words to the command, so the user's consent must cover them all.
+  std::vector<std::pair<std::string, std::string>> values = {};
   friend bool operator==(const Launch&, const Launch&) = default;
 };
 

@@ -2,6 +2,7 @@
 
 #include "sim/base/escape.h"
 #include "sim/extensions/programs/cannot_start.h"
+#include "sim/extensions/programs/servers/site.h"
 
 namespace ballast::external {
 namespace {
@@ -29,11 +30,11 @@ void require_consent(const Launch& launch) {
   for (const std::string& name : launch.environment) {
     variables += (variables.empty() ? ", with your " : ", ") + visible(name);
   }
-  throw ProgramError{
-      not_allowed,
-      ": " + visible(launch.command) + " (in " + visible(launch.directory) + variables + ")",
-      "; it would run with your rights. If you trust it, add --allow-programs or "
-      "set BALLAST_ALLOW_PROGRAMS=1"};
+  throw ProgramError{not_allowed,
+                     ": " + visible(joined(possible_commands(launch), ", or ")) + " (in " +
+                         visible(launch.directory) + variables + ")",
+                     "; it would run with your rights. If you trust it, add --allow-programs or "
+                     "set BALLAST_ALLOW_PROGRAMS=1"};
 }
 
 }  // namespace ballast::external

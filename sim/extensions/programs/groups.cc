@@ -15,7 +15,7 @@
 #include "sim/extensions/programs/servers/ends.h"
 #include "sim/extensions/programs/servers/first_start.h"
 #include "sim/extensions/programs/servers/scenario.h"
-#include "sim/extensions/programs/servers/spec.h"
+#include "sim/extensions/programs/servers/site.h"
 #include "sim/run/run.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/programs.h"
@@ -136,10 +136,10 @@ struct SweptGroup {
 };
 
 // Finds the swept program that stands for the program of a recorded group: by the name of the
-// scenario, or by the directory and the command; the name of the group breaks ties. Returns nulls if
-// the group belongs to another program, whose directory exists here too.
+// scenario, or by the directory and the command; the name of the group breaks ties. Returns nulls
+// if the group belongs to another program, whose directory exists here too.
 SweptGroup counterpart(const Value& group, const std::string& scenario_name,
-                                    const std::string& file, const std::vector<Scenario>& swept) {
+                       const std::string& file, const std::vector<Scenario>& swept) {
   const std::string directory = directory_of(group, file);
   SweptGroup best;
   std::array<bool, 4> best_match{};
@@ -185,6 +185,7 @@ bool read_manner(const Value& group, ObjectReader& object, external::Launch& lau
   if (group.find("server") != nullptr) {
     launch.threads = true;
     launch.server = external::read_server(group, object, r).value_or("");
+    external::add_all_placeholder_values(launch, group);
     return !launch.server.empty();
   }
   object.may_have("threads", launch.threads);

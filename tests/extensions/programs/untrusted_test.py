@@ -86,6 +86,41 @@ class Consent(Case):
         os.close(theirs)
         return done.returncode, text
 
+    @pytest.mark.needs("host")
+    def test_consent_covers_the_values_of_placeholders_and_the_real_files(self):
+        def server(**keys):
+            group = {"server": "sh -c 'echo {word}; sleep 99'", "ready": {"log": "."},
+                     "vary": {"word": ["one", "two"]}, **keys}
+            (self.here / "node/cell.json").write_text(json.dumps({"nodes": {"s": group}}))
+        server()
+        code, question = self.answer("y")
+        self.assertEqual(code, 2)
+        self.assertRegex(question, r"echo one; sleep 99'\s+command .*echo two; sleep 99'")
+        server(config={"word": "two"})
+        self.command("run node/cell.json", 2)
+        for keys in ({"config": {"word": "evil"}}, {"vary": {"word": ["one", "evil"]}},
+                     {"variants": [{"nodes": 1, "config": {"word": "evil"}}]},
+                     {"real_files": ["evil"]}):
+            server(**keys)
+            code, question = self.answer("n")
+            self.assertEqual(code, 65)
+            self.assertRegex(question, r"(?s)evil.*\[y/N\]")
+
+    @pytest.mark.needs("host")
+    def test_consent_covers_the_text_of_a_script_among_the_files(self):
+        def server(line, word):
+            group = {"server": "sh start", "files": {"start": [line, "sleep 99"]},
+                     "ready": {"log": "."}, "config": {"word": word}}
+            (self.here / "node/cell.json").write_text(json.dumps({"nodes": {"s": group}}))
+        server("echo {word}", "one")
+        self.assertEqual(self.answer("y")[0], 2)
+        self.command("run node/cell.json", 2)
+        for line, word in ("evil {word}", "one"), ("echo {word}", "evil"):
+            server(line, word)
+            code, question = self.answer("n")
+            self.assertEqual(code, 65)
+            self.assertRegex(question, r"(?s)evil.*\[y/N\]")
+
     def test_no_command_starts_a_program_without_consent(self):
         self.failure()
         refusing = {

@@ -7,11 +7,12 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <sstream>
 
 #include "sim/base/describe.h"
 #include "sim/base/json_writer.h"
 #include "sim/command/terminal.h"
-#include "sim/extensions/programs/servers/spec.h"
+#include "sim/extensions/programs/servers/site.h"
 
 namespace ballast {
 namespace {
@@ -43,15 +44,36 @@ std::vector<std::string> files_of(const external::Launch& launch) {
   return paths;
 }
 
-// The line that allows this launch: all that the user agrees to.
-std::string entry_of(const external::Launch& launch) {
+// The content of these files can reach a result, which the user may then share.
+std::vector<std::string> real_files_of(const external::Launch& launch) {
+  return launch.server.empty() ? std::vector<std::string>{}
+                               : external::server_of(launch).real_files;
+}
+
+// The lines that allow this launch: all that the user agrees to. Each value of a placeholder has a
+// line of its own, because a recorded run has only the values that were drawn for it.
+std::vector<std::string> entries_of(const external::Launch& launch) {
   std::string line;
   JsonWriter w(line);
   w.begin_object().member("folder", folder_of(launch)).member("command", launch.command);
   write_json(w.key("environment"), launch.environment);
   if (!launch.server.empty()) write_json(w.key("files"), files_of(launch));
-  w.end_object();
-  return line;
+  if (const auto real_files = real_files_of(launch); !real_files.empty())
+    write_json(w.key("real_files"), real_files);
+  for (const auto& [path, text] : external::files_with_code(launch))
+    w.member("text of " + path, text);
+  std::vector<std::string> entries{line + '}'};
+  for (const auto& [name, value] : launch.values)
+    entries.push_back(line + R"(,"placeholder":)" + to_json(std::vector{name, value}) + '}');
+  return entries;
+}
+
+std::string where_it_runs(const external::Launch& launch) {
+  if (!launch.server.empty())
+    return "on the simulated disk of each node, which is no defence against a hostile program";
+  if (launch.threads || launch.protocol != external::Launch{}.protocol)
+    return "on the real machine until a launcher script calls exec, and then on a simulated disk";
+  return "on the real machine, among your files";
 }
 
 bool is_remembered(const std::string& entry) {
@@ -65,13 +87,24 @@ bool is_remembered(const std::string& entry) {
 bool user_agrees(const external::Launch& launch) {
   if (isatty(STDIN_FILENO) == 0 || isatty(STDERR_FILENO) == 0) return false;
   std::string question = "The scenario names a program, which would run with all your rights:\n";
-  question += "  command      " + visible(launch.command) + "\n";
+  for (const std::string& command : external::possible_commands(launch))
+    question += "  command      " + visible(command) + "\n";
   question += "  folder       " + visible(folder_of(launch)) + "\n";
   for (const std::string& name : launch.environment) {
     question += "  environment  " + visible(name) + "\n";
   }
-  for (const std::string& path : files_of(launch))
+  std::map<std::string, std::string> code = external::files_with_code(launch);
+  for (const std::string& path : files_of(launch)) {
     question += "  file         " + visible(path) + "\n";
+    std::istringstream lines(code[path]);
+    for (std::string line; std::getline(lines, line);)
+      question += "             | " + visible(line) + "\n";
+  }
+  for (const auto& [name, value] : launch.values)
+    question += "  placeholder  " + visible(name) + " = " + visible(value) + "\n";
+  for (const std::string& path : real_files_of(launch))
+    question += "  real file    " + visible(path) + "\n";
+  question += "  runs         " + where_it_runs(launch) + "\n";
   complain(question + "Allow this command in this folder, now and later? [y/N] ");
   std::string answer;
   for (int c = std::getchar(); c != EOF && c != '\n'; c = std::getchar()) {
@@ -103,31 +136,38 @@ void UserConsent::read(const CommandSpec& command, const Arguments& arguments) {
       typed.directory = arguments.text(option.names);
     }
   }
-  if (!typed.command.empty()) allowed_.push_back(entry_of(typed));
+  if (!typed.command.empty()) allowed_ = entries_of(typed);
 }
 
 bool UserConsent::allows(const external::Launch& launch) {
   if (allows_all_) return true;
-  const std::string entry = entry_of(launch);
+  std::vector<std::string> entries = entries_of(launch);
+  const std::string whole = joined(entries, "\n");
   const std::lock_guard lock(mutex_);
-  if (contains(allowed_, entry)) return true;
-  if (contains(refused_, entry)) return false;
-  bool allowed = is_remembered(entry);
+  std::erase_if(entries, [&](const std::string& entry) { return contains(allowed_, entry); });
+  if (entries.empty()) return true;
+  if (contains(refused_, whole)) return false;
+  bool allowed = std::ranges::all_of(entries, is_remembered);
   if (!allowed && use_ == ProgramUse::asks && user_agrees(launch)) {
     remember_consent(launch);
     allowed = true;
   }
-  (allowed ? allowed_ : refused_).push_back(entry);
+  if (allowed) {
+    allowed_.insert(allowed_.end(), entries.begin(), entries.end());
+  } else {
+    refused_.push_back(whole);
+  }
   return allowed;
 }
 
 void remember_consent(const external::Launch& launch) {
-  const std::string entry = entry_of(launch);
-  if (is_remembered(entry)) return;
+  std::vector<std::string> entries = entries_of(launch);
+  std::erase_if(entries, is_remembered);
+  if (entries.empty()) return;
   const fs::path path = file_of_allowed_programs();
   std::error_code ignored;
   fs::create_directories(path.parent_path(), ignored);
-  if (std::ofstream(path, std::ios::app) << entry + "\n" << std::flush) return;
+  if (std::ofstream(path, std::ios::app) << joined(entries, "\n") + "\n" << std::flush) return;
   complain(formatted("ballast: cannot remember that {} is allowed: {}\n", visible(launch.command),
                      path.empty() ? "HOME is not set" : "cannot write " + visible(path.string())));
 }

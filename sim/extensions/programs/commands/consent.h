@@ -28,9 +28,8 @@ class UserConsent final : public external::Consent {
   std::mutex mutex_;
   ProgramUse use_ = ProgramUse::asks;
   bool allows_all_ = false;
-  // Each of these is a line of the file of allowed programs.
-  std::vector<std::string> allowed_;
-  std::vector<std::string> refused_;
+  std::vector<std::string> allowed_;  // lines, as in the file of allowed programs
+  std::vector<std::string> refused_;  // for each launch, all its lines
 };
 
 // Allows a command in a folder from now on, in the user's configuration. Warns if that fails.

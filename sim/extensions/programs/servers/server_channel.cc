@@ -7,7 +7,7 @@
 #include "sim/extensions/programs/host/incarnation.h"
 #include "sim/extensions/programs/last_words.h"
 #include "sim/extensions/programs/line.h"
-#include "sim/extensions/programs/servers/spec.h"
+#include "sim/extensions/programs/servers/site.h"
 
 namespace ballast::external {
 namespace {
@@ -56,7 +56,10 @@ class ServerChannel final : public Channel {
 
  private:
   void boot(const Value& event) try {
-    incarnation_.emplace(launch_, event);
+    // However the node has got its values, the start of its process asks for consent to them.
+    Launch launch = launch_;
+    add_placeholder_values(launch, get(event, "options"));
+    incarnation_.emplace(launch, event);
     seen_ = {};
   } catch (ProgramError& error) {
     const std::string_view package = package_of(server_name(launch_));
@@ -79,6 +82,7 @@ class ServerChannel final : public Channel {
       return incarnation_->take_output();
     }
     if (error.rule != program_ended) throw;
+    seen_.has_ended = true;
     std::string output = incarnation_->take_output();
     const std::string words = last_words(seen_.last_output + output);
     w.member("ended", error.detail.substr(0, error.detail.find(without_last_words)) +
@@ -100,6 +104,7 @@ class ServerChannel final : public Channel {
     lines.end_array();
     incarnation_->write_effects(w);
     for (const std::string& file : incarnation_->take_opened_files()) note_use(unopened(file));
+    watch_port();
     incarnation_->write_members(w.end_array().key("log").raw(log));
     const ReadySpec& ready = spec_.ready;
     if (!seen_.is_ready && (seen_.has_ready_line || !ready.log.pattern))
@@ -110,6 +115,17 @@ class ServerChannel final : public Channel {
     if (!seen_.role.empty()) w.member("role", seen_.role);
     if (!seen_.term.empty()) write_group(w.key("term"), seen_.term);
     w.end_object();
+  }
+
+  // A script may outlive the server that it has started. Only the port then shows the server's end.
+  void watch_port() {
+    if (incarnation_->sockets().listens_on(spec_.ready.port)) {
+      seen_.has_listened = true;
+    } else if (std::exchange(seen_.has_listened, false) && !seen_.has_ended) {
+      incarnation_->report().warnings.insert(
+          "a server closed its port while processes of its node went on; if it has died behind a "
+          "script, start it with exec so that Ballast sees its end");
+    }
   }
 
   // Returns whether the line is notable.
@@ -150,6 +166,7 @@ class ServerChannel final : public Channel {
   struct {
     std::string role, term;
     bool has_ready_line = false, is_ready = false;
+    bool has_listened = false, has_ended = false;
     std::string last_output;  // Go sleeps between the reason for a panic and its stacks
   } seen_;
   std::string answer_;

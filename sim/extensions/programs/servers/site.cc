@@ -27,7 +27,56 @@ void collect_placeholders(std::string_view text, std::set<std::string>& names) {
   }
 }
 
+std::string placeholder_text(const Value& option) {
+  return option.is(Value::Kind::string) ? option.text : to_json(option);
+}
+
+void add_placeholder_value(Launch& launch, const std::string& name, const Value& value) {
+  const std::pair entry{name, placeholder_text(value)};
+  if (std::ranges::count(launch.values, entry) > 0) return;
+  std::string code = launch.command;
+  for (const auto& [path, text] : files_with_code(launch)) code += text;
+  if (code.find('{' + name + '}') != none) launch.values.push_back(entry);
+}
+
 }  // namespace
+
+std::map<std::string, std::string> files_with_code(const Launch& launch) {
+  std::map<std::string, std::string> texts;
+  if (launch.server.empty()) return texts;
+  const bool is_known = !package_of(server_name(launch)).empty();
+  for (const ServerSpec spec = server_of(launch);
+       const auto& [path, lines, at] : spec.files.members) {
+    if (!is_known || lines.text.starts_with("#!")) texts[path] = lines.text;
+  }
+  return texts;
+}
+
+void add_placeholder_values(Launch& launch, const Value& config) {
+  for (const Value& option : config.children) add_placeholder_value(launch, option.key, option);
+}
+
+void add_all_placeholder_values(Launch& launch, const Value& group) {
+  add_placeholder_values(launch, get(group, "config"));
+  for (const Value& values : get(group, "vary").children) {
+    for (const Value& value : values.children) add_placeholder_value(launch, values.key, value);
+  }
+  for (const Value& variant : get(group, "variants").children)
+    add_placeholder_values(launch, get(variant, "config"));
+}
+
+std::vector<std::string> possible_commands(const Launch& launch) {
+  std::map<std::string, std::string> first;
+  for (const auto& [name, value] : launch.values) first.try_emplace(name, value);
+  std::vector<std::string> commands{filled_in(launch.command, first)};
+  for (const auto& [name, value] : launch.values) {
+    if (first[name] == value || launch.command.find('{' + name + '}') == none) continue;
+    std::map<std::string, std::string> other = first;
+    other[name] = value;
+    commands.push_back(filled_in(launch.command, other));
+  }
+  return commands;
+}
 
 std::string filled_in(std::string_view text, const std::map<std::string, std::string>& values) {
   std::string out;
@@ -149,7 +198,7 @@ std::vector<InstalledFile> Site::system_files(NodeId node, const std::string& se
   for (const auto& [name, each] : names_) hosts += line(name, each);
   if (node.value > addresses_.servers) hosts += line(name_of_node(node), node);
   for (const std::string& name : accounts) {
-    users += name + ":x:1000:1000::/tmp:/bin/false\n";
+    users += name + ":x:1000:1000::/tmp:/bin/sh\n";
     groups += name + ":x:1000:\n";
   }
   std::vector<InstalledFile> files{
@@ -157,11 +206,16 @@ std::vector<InstalledFile> Site::system_files(NodeId node, const std::string& se
       {"/etc/host.conf", "multi on\n"},
       {"/etc/resolv.conf", ""},
       {"/etc/nsswitch.conf", "hosts: files\npasswd: files\ngroup: files\n"},
+      {"/etc/pam.d/su",
+       "auth required pam_permit.so\naccount required pam_permit.so\nsession required "
+       "pam_permit.so\n"},
       {"/etc/passwd", users},
       {"/etc/group", groups}};
   for (const char* folder : {"/tmp/", "/var/tmp/", "/dev/shm/", "/run/lock/", "/var/lock/"})
     files.push_back({folder, "", "", 01777});
-  for (const char* folder : {"/var/lib/", "/var/log/", "/var/cache/", "/var/run/", "/run/"}) {
+  for (const char* folder : {"/var/local/", "/var/opt/", "/var/spool/"})
+    files.push_back({folder, ""});
+  for (const char* folder : {"/var/lib/", "/var/log/", "/var/cache/", "/run/"}) {
     for (const std::string& user : packaged) files.push_back({folder + user + '/', ""});
   }
   return files;
@@ -175,8 +229,7 @@ MachineSetup Site::setup_of(NodeId node, const Settings& settings, TemplateUse& 
     if (spec != nullptr) variables[range.option] = range.values.front().text;
   }
   for (const Value& option : settings.options.children) {
-    if (spec != nullptr)
-      variables[option.key] = option.is(Value::Kind::string) ? option.text : to_json(option);
+    if (spec != nullptr) variables[option.key] = placeholder_text(option);
   }
   const auto fill = [&](std::string_view text) {
     if (use.wants_placeholders) collect_placeholders(text, use.placeholders);

@@ -13,6 +13,19 @@ namespace ballast::external {
 // Replaces each {NAME} that `values` has. All other braces stay, and so does ${NAME}.
 std::string filled_in(std::string_view text, const std::map<std::string, std::string>& values);
 
+// The texts of those `files` that may be run, by their paths. Only if the command is a server that
+// Ballast knows are the files without a #! line taken for its configuration.
+std::map<std::string, std::string> files_with_code(const Launch& launch);
+
+// Adds the members of a `config` to Launch::values, if the command or such a file has their
+// placeholders.
+void add_placeholder_values(Launch& launch, const Value& config);
+// The same for the `config`, `vary` and `variants` of a group that has not been validated yet.
+void add_all_placeholder_values(Launch& launch, const Value& group);
+// The command with the first value of each placeholder, and then with each other value in turn.
+// The names and addresses of nodes remain placeholders.
+std::vector<std::string> possible_commands(const Launch& launch);
+
 // Collects what the templates of some nodes have used.
 struct TemplateUse {
   bool wants_placeholders = false;
